@@ -24,12 +24,12 @@ public sealed class SocketOperationSpecs(MixedPair pair) : IClassFixture<MixedPa
     }
 
     [Fact]
-    public async Task An_operation_that_only_the_original_knows_should_be_refused_politely_and_the_socket_live_on()
+    public async Task An_operation_that_is_not_taken_from_nodes_should_be_refused_with_the_reason_and_the_socket_live_on()
     {
         var answer = await pair.Original.CallAsync(new { operation = "add_ssh_key", name = "none", key = "none", host = "none", hostname = "none", replicated = true });
         var back = answer.GetProperty("replicated").EnumerateArray().Single();
         Assert.Equal(pair.Ours.Address, back.GetProperty("node").GetString());
-        Assert.Contains("add_ssh_key", back.GetRawText(), StringComparison.Ordinal);
+        Assert.Contains("from another node must be a name below", back.GetRawText(), StringComparison.Ordinal);
         await pair.Cluster.UntilMeshedAsync("system", "data");
     }
 
