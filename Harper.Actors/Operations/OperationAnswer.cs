@@ -18,6 +18,9 @@ public sealed record OperationAnswer(int Status, Action<Utf8JsonWriter> Write)
     /// <summary>The body is a file instead of JSON. It replaces everything else if the carrier can send files.</summary>
     public FileAnswer? File { get; init; }
 
+    /// <summary>What a caller who subscribes to the search gets instead of the body; null: the operation has no events.</summary>
+    public SearchEvents? Events { get; init; }
+
     /// <summary>The text of a session that began, for the carrier's cookie; empty: the session ended; null: nothing changes.</summary>
     public string? Session { get; init; }
 
@@ -70,6 +73,10 @@ public sealed record OperationAnswer(int Status, Action<Utf8JsonWriter> Write)
     })
     { RetryAfterSeconds = error.RetryAfterSeconds };
 }
+
+/// <summary>The records that a search finds, then their changes.</summary>
+/// <param name="after">The id of the last event that the reader has seen; null: none.</param>
+public delegate IAsyncEnumerable<Resources.ResourceEvent> SearchEvents(string? after, CancellationToken cancellation);
 
 /// <param name="Name">The name under which a client may store the file.</param>
 /// <param name="Write">Throws before the first byte if the file cannot be made.</param>

@@ -20,14 +20,14 @@ namespace Harper.Actors.Resources;
 /// whichever node it came; changes are read from the transaction log. A reader that names its last event resumes after it, here or at another node. If the log
 /// no longer reaches back that far, the reader is told so and begins anew.
 /// </summary>
-internal sealed class TableEvents(ResourceRequest request, TableAccess access, string? after)
+internal sealed class TableEvents(DataSession reader, TableAccess access, RecordQuery query, RecordKey? onlyKey, string? after)
 {
     private const int StretchBytes = 1 << 20;
     private const int MostKnown = 100_000;
     private static readonly TimeSpan MarkEvery = TimeSpan.FromSeconds(15);
 
-    private readonly RecordQuery _query = UrlQueryParser.Parse(request.Target.Query);
-    private readonly RecordKey? _key = request.Target.IsCollection ? null : PathKey.Parse(request.Target.Id!, access.Definition).Key;
+    private readonly RecordQuery _query = query;
+    private readonly RecordKey? _key = onlyKey;
 
     /// <summary>
     /// Keys of the records that the reader was sent and that still match. Null: there are too many to remember, or the reader resumed and had some before.
@@ -36,6 +36,22 @@ internal sealed class TableEvents(ResourceRequest request, TableAccess access, s
 
     /// <summary>The session whose records were sent at the beginning. It is kept until the log shows the first transaction that its view lacks.</summary>
     private DataSession? _firstView;
+
+    public TableEvents(ResourceRequest request, TableAccess access, string? after)
+        : this(request.Data, access, UrlQueryParser.Parse(request.Target.Query), request.Target.IsCollection ? null : PathKey.Parse(request.Target.Id!, access.Definition).Key, after)
+    {
+    }
+
+    /// <summary>The condition of a search operation. Unlike that of a query it reads no other tables, so it is bound only once.</summary>
+    private SearchCondition? Searched { get; init; }
+
+    /// <param name="wanted">The attributes to send; null: all.</param>
+    public static TableEvents OfSearch(DataSession reader, TableAccess access, SearchQuery search, IEnumerable<string>? wanted, string? after)
+    {
+        if (search.Limit is not null || search.Offset > 0 || search.Sort.Length > 0) throw OperationError.Bad("A subscription takes no 'sort', 'limit' or 'offset'");
+        var select = wanted is null ? null : new Selection([.. wanted.Select(name => new SelectedAttribute(name))]);
+        return new TableEvents(reader, access, new RecordQuery { Select = select }, null, after) { Searched = search.Condition };
+    }
 
     public async IAsyncEnumerable<ResourceEvent> ReadAsync([EnumeratorCancellation] CancellationToken cancellation)
     {
@@ -80,7 +96,7 @@ internal sealed class TableEvents(ResourceRequest request, TableAccess access, s
                 continue;
             }
             position = stretch.ReadThrough;
-            using var data = request.Data.Beside();
+            using var data = reader.Beside();
             foreach (var transaction in stretch.Transactions)
             {
                 if (_firstView is not null && !IsShown(transaction)) Forget();
@@ -114,7 +130,7 @@ internal sealed class TableEvents(ResourceRequest request, TableAccess access, s
     {
         Forget();
         var through = access.Database.Engine.Positions.Through;
-        var session = request.Data.Beside();
+        var session = reader.Beside();
         ((IQueryScope)session).View(access.DatabaseName);
         return (session, new EventId(through));
     }
@@ -147,7 +163,7 @@ internal sealed class TableEvents(ResourceRequest request, TableAccess access, s
     {
         _sentKeys = [];
         ResourceEvent? last = null;
-        var search = new QueryBinding(access.DatabaseName, access.Definition, session).Bind(_query);
+        var search = Searched is not null ? new SearchQuery(Searched) : new QueryBinding(access.DatabaseName, access.Definition, session).Bind(_query);
         if (_key is { } key)
         {
             if (await session.FindAsync(access, key, cancellation).ConfigureAwait(false) is { } record && search.Condition?.Matches(record.Record) != false) last = Present(session, record);
@@ -178,7 +194,7 @@ internal sealed class TableEvents(ResourceRequest request, TableAccess access, s
         var (version, position) = (transaction.Stamp.Version, transaction.Position);
         if (change.Kind != ChangeKind.Delete && AsOf(session, change, seen) is { } record)
         {
-            var condition = _query.Condition is null ? null : new QueryBinding(access.DatabaseName, access.Definition, session).Bind(_query).Condition;
+            var condition = _query.Condition is null ? Searched : new QueryBinding(access.DatabaseName, access.Definition, session).Bind(_query).Condition;
             if (condition?.Matches(record.Record) != false)
             {
                 Know(key);
@@ -188,7 +204,7 @@ internal sealed class TableEvents(ResourceRequest request, TableAccess access, s
         // The record was deleted after this change. The reader is told when the delete itself comes.
         if (change.Kind == ChangeKind.Patch && IsDeletedLater(session, key, seen)) return null;
         // The reader never had this record, so it gets no event when the record leaves the result. Without a condition, every delete is an event.
-        if (_sentKeys?.Remove(key) == false && (_query.Condition is not null || change.Kind != ChangeKind.Delete)) return null;
+        if (_sentKeys?.Remove(key) == false && (_query.Condition is not null || Searched is not null || change.Kind != ChangeKind.Delete)) return null;
         return json =>
         {
             WriteHead(json, key, position);

@@ -236,7 +236,10 @@ internal sealed partial class HarperHost : IAsyncDisposable
         var admin = new AdminEndpoint(node.Running.Admin, _stopping.Token);
         _operations.Use(new OperationsEndpoint(
             new RequestFront(Config.OperationsApi.Cors, authentication, security.OperationsClients), Config.Authentication, operations, admin, RootFolder.SpoolOf(Config), node.Running.Databases,
-            request => OpenApi.Describe(Resources!.All, Config.Http.UrlFor(request.Host.Host)), loggers.CreateLogger<OperationsEndpoint>()).HandleAsync);
+            request => OpenApi.Describe(Resources!.All, Config.Http.UrlFor(request.Host.Host)), loggers.CreateLogger<OperationsEndpoint>())
+        {
+            Stopping = _stopping.Token,
+        }.HandleAsync);
     }
 
     /// <summary>A first start hashes the administrator's password, which is slow by design, while the databases open.</summary>

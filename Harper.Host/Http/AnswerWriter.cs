@@ -46,19 +46,9 @@ internal static class AnswerWriter
         Prepare(context, answer, type, started);
         try
         {
-            if (folder is null)
-            {
-                await StreamAsync(context.Response.Body, answer, type, cancellation).ConfigureAwait(false);
-                return;
-            }
             // The server's own minimum rate would end the connection of a client that pauses.
-            if (context.Features.Get<IHttpMinResponseDataRateFeature>() is { } least) least.MinDataRate = null;
-            var patient = new PatientAnswer(context.Response.Body, folder, Patience, cancellation);
-            await using (patient.ConfigureAwait(false))
-            {
-                await StreamAsync(patient, answer, type, cancellation).ConfigureAwait(false);
-                await patient.FinishAsync().ConfigureAwait(false);
-            }
+            if (folder is not null && context.Features.Get<IHttpMinResponseDataRateFeature>() is { } least) least.MinDataRate = null;
+            await StreamAsync(context.Response.Body, answer, type, folder, cancellation).ConfigureAwait(false);
         }
         catch (Exception failure) when (!context.Response.HasStarted && failure is OperationError)
         {
@@ -91,6 +81,21 @@ internal static class AnswerWriter
         {
             context.Response.Clear();
             throw;
+        }
+    }
+
+    internal static async ValueTask StreamAsync(Stream body, OperationAnswer answer, AnswerType type, string? folder, CancellationToken cancellation)
+    {
+        if (folder is null)
+        {
+            await StreamAsync(body, answer, type, cancellation).ConfigureAwait(false);
+            return;
+        }
+        var patient = new PatientAnswer(body, folder, Patience, cancellation);
+        await using (patient.ConfigureAwait(false))
+        {
+            await StreamAsync(patient, answer, type, cancellation).ConfigureAwait(false);
+            await patient.FinishAsync().ConfigureAwait(false);
         }
     }
 

@@ -6,6 +6,7 @@ using Harper.Core.Memory;
 using Harper.Core.Operations;
 using Harper.Host.Configuration;
 using Harper.Host.Http.ContentTypes;
+using Harper.Host.Http.Rest;
 using Harper.Host.Security;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
@@ -22,6 +23,9 @@ internal sealed partial class OperationsEndpoint(
     private const string Health = "HarperDB is running.";
 
     private readonly NodeStatus _status = new(databases);
+
+    /// <summary>Ends the subscriptions.</summary>
+    public CancellationToken Stopping { get; init; }
 
     public async Task HandleAsync(HttpContext context)
     {
@@ -91,7 +95,8 @@ internal sealed partial class OperationsEndpoint(
         var (caller, refusal) = await IdentifyAsync(context).ConfigureAwait(false);
         var type = BodyTypes.Of(context.Request.ContentType);
         if (refusal is null) CheckRequest(context.Request, type);
-        if (AnswerTypes.Choose(context.Request.Headers.Accept) is null)
+        var subscribes = context.Request.Headers.Accept == "text/event-stream";
+        if (!subscribes && AnswerTypes.Choose(context.Request.Headers.Accept) is null)
         {
             await AnswerWriter.WriteAsync(context, Refusal(406, "Not Acceptable", AnswerTypes.NotAcceptable), started, context.RequestAborted).ConfigureAwait(false);
             return;
@@ -104,9 +109,30 @@ internal sealed partial class OperationsEndpoint(
         }
         var fields = refusal is null ? Parse(type, body.Bytes) : ParseOfNobody(type, body.Bytes, context.Request.Headers.Authorization.Count > 0) ?? throw refusal;
         if (log.IsEnabled(LogLevel.Information)) LogRequest(caller.User, RequestLog.Shorten(fields));
+        if (subscribes && fields.Text("operation") is not ("search_by_value" or "search_by_conditions"))
+            throw new OperationError(406, "Only search_by_value and search_by_conditions answer with events");
         var answer = await dispatcher.RunAsync(fields, caller, CallOrigin.Http, context.RequestAborted).ConfigureAwait(false);
+        if (subscribes && answer.Events is { } events)
+        {
+            await SubscribeAsync(context, caller, events).ConfigureAwait(false);
+            return;
+        }
         if (answer.Session is { } session) SessionCookie.Write(context, session, config.SessionLife, config.CookieDomains);
         await AnswerWriter.WriteAsync(context, answer, started, context.RequestAborted, spoolFolder).ConfigureAwait(false);
+    }
+
+    private async Task SubscribeAsync(HttpContext context, Caller caller, SearchEvents events)
+    {
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, Stopping);
+        using var watch = front.Watch(context, caller, ended);
+        try
+        {
+            await EventStreams.SendEventsAsync(context, events(context.Request.Headers["Last-Event-ID"], ended.Token), ended.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (ended.IsCancellationRequested)
+        {
+            // The reader goes on at another node, or learns at its next try that it may not.
+        }
     }
 
     /// <summary>

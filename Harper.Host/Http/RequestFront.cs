@@ -10,6 +10,8 @@ namespace Harper.Host.Http;
 /// <summary>Does what the operations port and the data port have in common: checks pages of other origins, and finds out who calls.</summary>
 internal sealed class RequestFront(CorsConfig cors, Authentication authentication, ClientCertificates? clients)
 {
+    private static readonly TimeSpan WatchEvery = TimeSpan.FromSeconds(30);
+
     /// <summary>Begins the answer. Returns true if the request was a browser's preflight, which is answered then.</summary>
     public bool Begin(HttpContext context, out long started)
     {
@@ -38,6 +40,35 @@ internal sealed class RequestFront(CorsConfig cors, Authentication authenticatio
         ? authentication.IdentifyAsync(
             context.Request.Headers.Authorization, context.Connection.RemoteIpAddress, context.RequestAborted, SessionCookie.Read(context.Request))
         : IdentifyByCertificateAsync(context, clients);
+
+    /// <summary>
+    /// Ends a subscription when its reader could not begin it any more: the user is gone, the password or the role has changed, or the token is too old.
+    /// </summary>
+    public Timer Watch(HttpContext context, Caller caller, CancellationTokenSource ended)
+    {
+        async void Look(object? _)
+        {
+            try
+            {
+                var now = await IdentifyAsync(context).ConfigureAwait(false);
+                if (now.User == caller.User && now.SuperUser == caller.SuperUser && now.Role.IsSameAs(caller.Role)) return;
+            }
+            catch (Exception failure) when (failure is OperationError or ObjectDisposedException or InvalidOperationException)
+            {
+                // The reader may not subscribe any more.
+            }
+            try
+            {
+                await ended.CancelAsync().ConfigureAwait(false);
+            }
+            catch (ObjectDisposedException)
+            {
+                // The subscription has ended by itself.
+            }
+        }
+
+        return new Timer(Look, null, WatchEvery, WatchEvery);
+    }
 
     private async ValueTask<Caller> IdentifyByCertificateAsync(HttpContext context, ClientCertificates asked) => await authentication.IdentifyAsync(
         context.Request.Headers.Authorization, context.Connection.RemoteIpAddress, context.RequestAborted, SessionCookie.Read(context.Request),

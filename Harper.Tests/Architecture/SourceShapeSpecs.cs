@@ -11,6 +11,7 @@ public sealed partial class SourceShapeSpecs
     private static readonly Dictionary<string, string[]> AllowedReferences = new()
     {
         ["Harper.Core"] = [],
+        ["Harper.Client"] = ["Microsoft.Extensions.Diagnostics.HealthChecks"],
         ["Harper.Storage.Rocks"] = ["Harper.Core", "RocksDB"],
         ["Harper.Actors"] = ["Harper.Core", "Akka.Cluster", "Akka.Streams", "Hyperion"],
     };

@@ -1,5 +1,6 @@
 using Harper.Actors.Data;
 using Harper.Actors.Databases;
+using Harper.Actors.Resources;
 using Harper.Core.Json;
 using Harper.Core.Operations.Writes;
 using Harper.Core.Permissions;
@@ -45,7 +46,10 @@ public sealed class SearchOperations(IDatabaseDirectory databases, OperationSett
             return OperationAnswer.Streamed(new KeyRead(session, access, keys, Selection).WriteAsync);
         }
         var query = SearchBinding.Query(arguments, table);
-        return OperationAnswer.Streamed(new SearchRead(session, access, query, Selection).WriteAsync);
+        return OperationAnswer.Streamed(new SearchRead(session, access, query, Selection).WriteAsync) with
+        {
+            Events = (after, cancellation) => TableEvents.OfSearch(session, access, query, arguments.Wanted, after).ReadAsync(cancellation),
+        };
 
         // Attributes that were added while the request was on its way are written too.
         JsonSelection? Selection(TableDefinition now) => SearchBinding.Selection(arguments, now);

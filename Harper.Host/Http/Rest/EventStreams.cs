@@ -84,7 +84,7 @@ internal static class EventStreams
         await reading.ConfigureAwait(false);
     }
 
-    private static void Write(Action<Utf8JsonWriter> write, string? id, RestType type, ArrayBufferWriter<byte> to)
+    public static void Write(Action<Utf8JsonWriter> write, string? id, RestType type, ArrayBufferWriter<byte> to)
     {
         var target = type.Form is null ? to : new ArrayBufferWriter<byte>(1024);
         using (var json = new Utf8JsonWriter(target, type.Options))

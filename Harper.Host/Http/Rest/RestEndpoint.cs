@@ -13,8 +13,6 @@ namespace Harper.Host.Http.Rest;
 /// <summary>The data port: finds the resource that a URL names, runs it, commits what it wrote, and only then answers.</summary>
 internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory resources, DataAccess data, string spoolFolder, TimeSpan deadline, ILogger<RestEndpoint> log, CancellationToken stopping)
 {
-    private static readonly TimeSpan WatchEvery = TimeSpan.FromSeconds(30);
-
     private static readonly HashSet<string> KnownMethods = new(StringComparer.Ordinal)
     {
         "GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS", "QUERY", "COPY", "MOVE",
@@ -86,7 +84,7 @@ internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory
         if (method == "GET" && writer.Type == RestType.Events)
         {
             using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, stopping);
-            using var watch = Watch(context, caller, ended);
+            using var watch = front.Watch(context, caller, ended);
             await EventStreams.SendEventsAsync(context, resource.SubscribeAsync(request, request.Header("Last-Event-ID"), ended.Token), ended.Token).ConfigureAwait(false);
             return;
         }
@@ -118,7 +116,7 @@ internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory
             {
                 var resource = resources.Find(path.Span) ?? throw new OperationError(404, $"No resource was found to handle {path}");
                 var caller = await front.IdentifyAsync(context).ConfigureAwait(false);
-                watch = Watch(context, caller, ended);
+                watch = front.Watch(context, caller, ended);
                 session = data.Open(caller);
                 var request = RequestOf(context, resource, session, path, query);
                 return resource.SubscribeAsync(request, request.Header("Last-Event-ID"), ended.Token);
@@ -129,35 +127,6 @@ internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory
             watch?.Dispose();
             session?.Dispose();
         }
-    }
-
-    /// <summary>
-    /// Ends a subscription when its reader could not begin it any more: the user is gone, the password or the role has changed, or the token is too old.
-    /// </summary>
-    private Timer Watch(HttpContext context, Caller caller, CancellationTokenSource ended)
-    {
-        async void Look(object? _)
-        {
-            try
-            {
-                var now = await front.IdentifyAsync(context).ConfigureAwait(false);
-                if (now.User == caller.User && now.SuperUser == caller.SuperUser && now.Role.IsSameAs(caller.Role)) return;
-            }
-            catch (Exception failure) when (failure is OperationError or ObjectDisposedException or InvalidOperationException)
-            {
-                // The reader may not subscribe any more.
-            }
-            try
-            {
-                await ended.CancelAsync().ConfigureAwait(false);
-            }
-            catch (ObjectDisposedException)
-            {
-                // The subscription has ended by itself.
-            }
-        }
-
-        return new Timer(Look, null, WatchEvery, WatchEvery);
     }
 
     /// <summary>Runs a request that may write. Its writes are committed before the client gets the answer.</summary>

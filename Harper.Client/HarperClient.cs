@@ -1,0 +1,71 @@
+using System.Text.Json;
+
+namespace Harper.Client;
+
+/// <summary>The way to a cluster, or to a node in this process. One instance serves all threads of a program.</summary>
+public sealed class HarperClient : IDisposable
+{
+    private readonly IDisposable? _owned;
+
+    /// <param name="url">A node's operations port, such as <c>http://localhost:9925</c>.</param>
+    public HarperClient(string url, string username, string password)
+        : this(new HarperClientOptions { Urls = [url], Username = username, Password = password })
+    {
+    }
+
+    public HarperClient(HarperClientOptions options)
+        : this(new HttpConnection(options), options) => _owned = (IDisposable)Connection;
+
+    /// <summary>A client over a connection that its caller owns. It is cheap enough to make one per request.</summary>
+    public HarperClient(IHarperConnection connection, HarperClientOptions? options = null)
+    {
+        Connection = connection;
+        Options = options ?? new HarperClientOptions();
+        Json = RecordJson.From(Options.Json);
+    }
+
+    internal IHarperConnection Connection { get; }
+
+    internal HarperClientOptions Options { get; }
+
+    internal JsonSerializerOptions Json { get; }
+
+    /// <summary>A table that exists. Nothing is sent until it is used.</summary>
+    /// <param name="name">Null: the name in the type's <c>[Table]</c>, or else that of the type.</param>
+    /// <param name="database">Null: the <c>Schema</c> in the type's <c>[Table]</c>, or else the client's database.</param>
+    public ITable<T> Table<T>(string? name = null, string? database = null) where T : class => new Table<T>(this, name, database);
+
+    /// <summary>Creates the table if it is missing, and adds the attributes that the type has gained. It removes and changes nothing.</summary>
+    public async Task<ITable<T>> EnsureTableAsync<T>(string? name = null, string? database = null, CancellationToken cancellation = default) where T : class
+    {
+        await TableSchema.EnsureAsync(TableBinding.Of<T>(this, name, database), cancellation).ConfigureAwait(false);
+        return Table<T>(name, database);
+    }
+
+    /// <summary>Begins to collect writes that take effect together.</summary>
+    public HarperTransaction BeginTransaction() => new(this);
+
+    /// <summary>Runs any operation of the operations API: <c>RunAsync(new { operation = "cluster_status" })</c>. Names are sent as they are written.</summary>
+    /// <exception cref="HarperException">The node refused it, or did not answer.</exception>
+    public Task<JsonElement> RunAsync(object operation, CancellationToken cancellation = default) =>
+        RunAsync(JsonSerializer.SerializeToUtf8Bytes(operation), isRepeatable: false, cancellation);
+
+    public void Dispose() => _owned?.Dispose();
+
+    internal async Task<JsonElement> RunAsync(ReadOnlyMemory<byte> operation, bool isRepeatable, CancellationToken cancellation)
+    {
+        using var answer = await Connection.RunAsync(operation, isRepeatable, cancellation).ConfigureAwait(false);
+        return await JsonSerializer.DeserializeAsync<JsonElement>(answer, Json, cancellation).ConfigureAwait(false);
+    }
+
+    /// <param name="write">The fields of the operation.</param>
+    internal Task<JsonElement> WriteAsync(Action<Utf8JsonWriter> write, CancellationToken cancellation)
+    {
+        var operation = RecordJson.Object(json =>
+        {
+            write(json);
+            if (Options.Confirmations != 0) json.WriteNumber("replicatedConfirmation", Options.Confirmations);
+        });
+        return RunAsync(operation, isRepeatable: false, cancellation);
+    }
+}

@@ -1,0 +1,38 @@
+using System.Text.Json;
+
+namespace Harper.Client;
+
+/// <summary>Where a client finds its nodes, and how it stores records. A client in process uses only the latter.</summary>
+public sealed class HarperClientOptions
+{
+    /// <summary>The operations ports of nodes of one cluster, such as <c>https://server-one:9925</c>. The client stays with one until it fails.</summary>
+    public IList<string> Urls { get; set; } = [];
+
+    public string? Username { get; set; }
+
+    public string? Password { get; set; }
+
+    /// <summary>An operation token, instead of name and password.</summary>
+    public string? Token { get; set; }
+
+    /// <summary>A PEM file with the authorities that signed the nodes' certificates; null: those of the operating system.</summary>
+    public string? CertificateAuthority { get; set; }
+
+    /// <summary>Changes the HTTP handler, for example to show a client certificate.</summary>
+    public Action<SocketsHttpHandler>? ConfigureHandler { get; set; }
+
+    /// <summary>How long a node may be silent while an answer is due. The default is a little more than a node gives an operation.</summary>
+    public TimeSpan Timeout { get; set; } = TimeSpan.FromSeconds(130);
+
+    /// <summary>How long a subscription that was cut tries to go on before it fails.</summary>
+    public TimeSpan ResumeTimeout { get; set; } = TimeSpan.FromMinutes(2);
+
+    /// <summary>The database of tables that name none.</summary>
+    public string Database { get; set; } = "data";
+
+    /// <summary>How many other nodes must have a write on their disks before it is answered.</summary>
+    public int Confirmations { get; set; }
+
+    /// <summary>How records become JSON. By default the names of attributes are in camel case.</summary>
+    public JsonSerializerOptions Json { get; set; } = JsonSerializerOptions.Web;
+}

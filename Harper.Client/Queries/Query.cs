@@ -1,0 +1,49 @@
+using System.Linq.Expressions;
+
+namespace Harper.Client;
+
+/// <inheritdoc cref="IQuery{T}"/>
+public class Query<T> : IQuery<T> where T : class
+{
+    private readonly Search _search;
+
+    private protected Query(TableBinding binding, Search search) => (Binding, _search) = (binding, search);
+
+    private protected TableBinding Binding { get; }
+
+    private Search Unpaged => _search.IsPaged
+        ? throw new NotSupportedException("A node filters and sorts first: call Where and OrderBy before Skip and Take")
+        : _search;
+
+    public IQuery<T> Where(Expression<Func<T, bool>> predicate)
+    {
+        var condition = new PredicateReader(predicate.Parameters[0], Binding.Client.Json).Read(predicate.Body);
+        return With(Unpaged with { Condition = Condition.Join(isAnd: true, _search.Condition, condition) });
+    }
+
+    public IQuery<T> OrderBy<TValue>(Expression<Func<T, TValue>> property) => With(Unpaged with { Order = [(PathOf(property), false)] });
+
+    public IQuery<T> OrderByDescending<TValue>(Expression<Func<T, TValue>> property) => With(Unpaged with { Order = [(PathOf(property), true)] });
+
+    public IQuery<T> ThenBy<TValue>(Expression<Func<T, TValue>> property) => With(Unpaged with { Order = [.. _search.Order, (PathOf(property), false)] });
+
+    public IQuery<T> ThenByDescending<TValue>(Expression<Func<T, TValue>> property) => With(Unpaged with { Order = [.. _search.Order, (PathOf(property), true)] });
+
+    public IQuery<T> Skip(int count) => count <= 0 ? this : With(_search with { Offset = checked(_search.Offset + count), Limit = _search.Limit - count });
+
+    public IQuery<T> Take(int count) => With(_search with { Limit = Math.Clamp(count, 0, Math.Max(0, _search.Limit ?? int.MaxValue)) });
+
+    public IAsyncEnumerator<T> GetAsyncEnumerator(CancellationToken cancellationToken = default)
+    {
+        var isEmpty = _search.Limit <= 0 || _search.Condition == Condition.Never;
+        return (isEmpty ? AsyncEnumerable.Empty<T>() : Binding.ReadAsync<T>(_search.ToOperation(Binding), cancellationToken)).GetAsyncEnumerator(cancellationToken);
+    }
+
+    public IAsyncEnumerable<Change<T>> SubscribeAsync(string? after = null, CancellationToken cancellation = default) => _search.IsPaged || _search.Order.Count > 0
+        ? throw new NotSupportedException("Changes come in the order in which they happen: subscribe without OrderBy, Skip and Take")
+        : Subscription<T>.ReadAsync(Binding, _search.ToOperation(Binding), after, cancellation);
+
+    private Query<T> With(Search search) => new(Binding, search);
+
+    private AttributePath PathOf(LambdaExpression property) => AttributePath.Of(property.Body, Binding.Client.Json);
+}

@@ -1,0 +1,48 @@
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+
+namespace Harper.Client;
+
+/// <summary>Finds the attributes of a record in the serializer's description of its type, so that queries use the names and forms that are stored.</summary>
+internal static class RecordProperties
+{
+    private static readonly ConditionalWeakTable<JsonPropertyInfo, JsonSerializerOptions> WithOwnConverter = [];
+
+    public static IEnumerable<JsonPropertyInfo> Stored(this JsonTypeInfo type) => type.Properties.Where(property => property is { Get: not null, IsExtensionData: false });
+
+    public static JsonPropertyInfo? Find(this JsonTypeInfo type, string member) =>
+        type.Stored().FirstOrDefault(property => (property.AttributeProvider as MemberInfo)?.Name == member);
+
+    public static JsonPropertyInfo? Key(this JsonTypeInfo type) => type.Stored().FirstOrDefault(Has<PrimaryKeyAttribute>) ?? type.Find("Id");
+
+    /// <summary>In a positional record the mark lies on the parameter of the constructor.</summary>
+    public static bool Has<TMark>(this JsonPropertyInfo property) where TMark : Attribute =>
+        property.AttributeProvider?.IsDefined(typeof(TMark), inherit: true) == true
+        || property.AssociatedParameter?.AttributeProvider?.IsDefined(typeof(TMark), inherit: true) == true;
+
+    /// <summary>The property's type without its question mark.</summary>
+    public static Type PlainType(this JsonPropertyInfo property) => Nullable.GetUnderlyingType(property.PropertyType) ?? property.PropertyType;
+
+    /// <summary>A value in the form in which the property would store it.</summary>
+    public static JsonElement ToJson(this JsonPropertyInfo property, object? value)
+    {
+        // The compiler compares enumerations and characters as numbers.
+        if (value is not null && property.PlainType().IsEnum) value = Enum.ToObject(property.PlainType(), value);
+        if (value is int letter && property.PlainType() == typeof(char)) value = (char)letter;
+        return JsonSerializer.SerializeToElement(value, property.PropertyType.IsInstanceOfType(value) ? property.PropertyType : typeof(object), OptionsOf(property));
+    }
+
+    public static object? FromJson(this JsonPropertyInfo property, JsonElement value) => value.Deserialize(property.PropertyType, OptionsOf(property));
+
+    private static JsonSerializerOptions OptionsOf(JsonPropertyInfo property) =>
+        property.CustomConverter is null or RecordJson.IKeepsForm ? property.Options : WithOwnConverter.GetValue(property, AddConverter);
+
+    private static JsonSerializerOptions AddConverter(JsonPropertyInfo property)
+    {
+        var options = new JsonSerializerOptions(property.Options);
+        options.Converters.Insert(0, property.CustomConverter!);
+        return options;
+    }
+}

@@ -1,0 +1,40 @@
+namespace Harper.Client;
+
+/// <summary>A table whose records are of one type, and the query for all of them. Each write is one transaction.</summary>
+public interface ITable<T> : IQuery<T> where T : class
+{
+    string Database { get; }
+
+    string Name { get; }
+
+    /// <summary>The record with a key; null: there is none.</summary>
+    Task<T?> GetAsync(object key, CancellationToken cancellation = default);
+
+    /// <summary>The records with these keys, in their order. Missing ones are left out.</summary>
+    IAsyncEnumerable<T> GetManyAsync<TKey>(IEnumerable<TKey> keys, CancellationToken cancellation = default) where TKey : notnull;
+
+    /// <summary>Adds a record. The node makes a key for one whose key is null.</summary>
+    /// <exception cref="HarperException">409: the key is taken.</exception>
+    Task<WriteResult> InsertAsync(T record, CancellationToken cancellation = default);
+
+    /// <summary>Adds records. Those whose keys are taken are skipped, and the result names them.</summary>
+    Task<WriteResult> InsertAsync(IEnumerable<T> records, CancellationToken cancellation = default);
+
+    /// <summary>Adds the record, or overwrites all of its properties. Stored attributes that the type does not know stay.</summary>
+    Task<WriteResult> UpsertAsync(T record, CancellationToken cancellation = default);
+
+    /// <inheritdoc cref="UpsertAsync(T, CancellationToken)"/>
+    Task<WriteResult> UpsertAsync(IEnumerable<T> records, CancellationToken cancellation = default);
+
+    /// <summary>Changes some properties of a record; false: there is no such record.</summary>
+    Task<bool> UpdateAsync(object key, Action<Patch<T>> change, CancellationToken cancellation = default);
+
+    /// <summary>False: there was no such record.</summary>
+    Task<bool> DeleteAsync(object key, CancellationToken cancellation = default);
+
+    Task<WriteResult> DeleteManyAsync<TKey>(IEnumerable<TKey> keys, CancellationToken cancellation = default) where TKey : notnull;
+}
+
+/// <summary>The keys of a write, of the type of the key's property.</summary>
+/// <param name="Skipped">Keys that an insert found taken, or that an update or a delete did not find.</param>
+public sealed record WriteResult(IReadOnlyList<object> Written, IReadOnlyList<object> Skipped);

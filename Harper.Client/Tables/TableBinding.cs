@@ -1,0 +1,52 @@
+using System.ComponentModel.DataAnnotations.Schema;
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+
+namespace Harper.Client;
+
+/// <summary>Joins a type of records with the table that holds them, and writes the parts that all operations on that table share.</summary>
+internal sealed record TableBinding(HarperClient Client, string Database, string Name, JsonTypeInfo Type, JsonPropertyInfo Key)
+{
+    public static TableBinding Of<T>(HarperClient client, string? name, string? database)
+    {
+        var type = client.Json.GetTypeInfo(typeof(T));
+        var key = type.Key() ?? throw new InvalidOperationException($"{typeof(T).Name} has no key: give it a public property Id, or mark one with [PrimaryKey]");
+        var mark = typeof(T).GetCustomAttribute<TableAttribute>();
+        return new TableBinding(client, database ?? mark?.Schema ?? client.Options.Database, name ?? mark?.Name ?? typeof(T).Name, type, key);
+    }
+
+    public void WriteHead(string operation, Utf8JsonWriter json)
+    {
+        json.WriteString("operation", operation);
+        json.WriteString("database", Database);
+        json.WriteString("table", Name);
+    }
+
+    public void WriteSearchHead(string operation, Utf8JsonWriter json)
+    {
+        WriteHead(operation, json);
+        json.WriteStartArray("get_attributes");
+        json.WriteStringValue("*");
+        json.WriteEndArray();
+    }
+
+    public void WriteKeys<TKey>(IEnumerable<TKey> keys, Utf8JsonWriter json)
+    {
+        json.WriteStartArray("ids");
+        foreach (var key in keys) Key.ToJson(key).WriteTo(json);
+        json.WriteEndArray();
+    }
+
+    /// <summary>A table without a declared schema makes numbers as keys, also where the type has texts.</summary>
+    public object KeyOf(JsonElement key) => Key.PropertyType == typeof(string) ? key.ToString() : Key.FromJson(key)!;
+
+    public async IAsyncEnumerable<T> ReadAsync<T>(ReadOnlyMemory<byte> search, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        using var answer = await Client.Connection.RunAsync(search, isRepeatable: true, cancellation).ConfigureAwait(false);
+        await foreach (var record in JsonSerializer.DeserializeAsyncEnumerable<T>(answer, Client.Json, cancellation).ConfigureAwait(false)) yield return record!;
+    }
+
+    public override string ToString() => $"{Database}.{Name}";
+}

@@ -1,0 +1,88 @@
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+
+namespace Harper.Client;
+
+/// <summary>Makes a table that fits a type of records.</summary>
+internal static class TableSchema
+{
+    /// <summary>Other types are stored as their JSON is. So is a long, which keeps all digits that way: a declared Long ends at 2^53.</summary>
+    private static readonly Dictionary<Type, string> Types = new()
+    {
+        [typeof(string)] = "String",
+        [typeof(Guid)] = "String",
+        [typeof(bool)] = "Boolean",
+        [typeof(int)] = "Int",
+        [typeof(float)] = "Float",
+        [typeof(double)] = "Float",
+        [typeof(decimal)] = "Float",
+        [typeof(DateTime)] = "Date",
+        [typeof(DateTimeOffset)] = "Date",
+    };
+
+    /// <summary>Looks before it creates, so that a role that may not create tables gets along with one that is complete.</summary>
+    public static async Task EnsureAsync(TableBinding table, CancellationToken cancellation)
+    {
+        if (await DescribeAsync(table, cancellation).ConfigureAwait(false) is not { } description)
+        {
+            await CreateAsync(table, "create_table", json => WriteTable(table, json), cancellation).ConfigureAwait(false);
+            return;
+        }
+        if (description.GetProperty("hash_attribute").GetString() is var key && key != table.Key.Name)
+            throw new InvalidOperationException($"The key of {table} is '{key}', and that of {table.Type.Type.Name} '{table.Key.Name}': move [PrimaryKey]");
+        var known = description.GetProperty("attributes").EnumerateArray().Select(attribute => attribute.GetProperty("attribute").GetString()).ToHashSet();
+        foreach (var property in table.Type.Stored().Where(property => !known.Contains(property.Name)))
+            await CreateAsync(table, "create_attribute", json => WriteAttribute("attribute", property, json), cancellation).ConfigureAwait(false);
+    }
+
+    private static async Task<JsonElement?> DescribeAsync(TableBinding table, CancellationToken cancellation)
+    {
+        try
+        {
+            return await table.Client.RunAsync(RecordJson.Object(json => table.WriteHead("describe_table", json)), isRepeatable: true, cancellation).ConfigureAwait(false);
+        }
+        catch (HarperException missing) when (missing.Status == 404)
+        {
+            return null;
+        }
+    }
+
+    private static async Task CreateAsync(TableBinding table, string operation, Action<Utf8JsonWriter> fields, CancellationToken cancellation)
+    {
+        var body = RecordJson.Object(json =>
+        {
+            table.WriteHead(operation, json);
+            fields(json);
+        });
+        try
+        {
+            await table.Client.RunAsync(body, isRepeatable: true, cancellation).ConfigureAwait(false);
+        }
+        catch (HarperException refusal) when (refusal.Message.Contains("already exists", StringComparison.Ordinal))
+        {
+            // Another instance of the program was faster.
+        }
+    }
+
+    private static void WriteTable(TableBinding table, Utf8JsonWriter json)
+    {
+        json.WriteString("primary_key", table.Key.Name);
+        json.WriteStartArray("attributes");
+        foreach (var property in table.Type.Stored())
+        {
+            json.WriteStartObject();
+            WriteAttribute("name", property, json);
+            json.WriteBoolean("indexed", property.Has<IndexedAttribute>());
+            json.WriteEndObject();
+        }
+        json.WriteEndArray();
+    }
+
+    /// <summary>A property that the program converts by itself may have any form, and gets no type.</summary>
+    private static void WriteAttribute(string field, JsonPropertyInfo property, Utf8JsonWriter json)
+    {
+        json.WriteString(field, property.Name);
+        var converters = property.Options.Converters.Where(converter => converter.CanConvert(property.PlainType())).Append(property.CustomConverter);
+        if (converters.All(converter => converter is null or RecordJson.IKeepsForm) && Types.TryGetValue(property.PlainType(), out var type)) json.WriteString("type", type);
+    }
+}

@@ -1,0 +1,113 @@
+using System.Buffers;
+using System.IO.Pipelines;
+using System.Runtime.CompilerServices;
+using System.Text;
+using System.Text.Json;
+using Harper.Actors.Operations;
+using Harper.Actors.Resources;
+using Harper.Client;
+using Harper.Core.Operations;
+using Harper.Host.Http;
+using Harper.Host.Http.ContentTypes;
+using Harper.Host.Http.Rest;
+
+namespace Harper.Host.Embedding;
+
+/// <summary>Runs the operations of a client in this process, with the rights of one caller and the same answers as over HTTP.</summary>
+/// <param name="spoolFolder">Where a long answer waits for a slow reader; null: the search waits, until its deadline.</param>
+/// <param name="stopping">Ends the searches and subscriptions, whose views would keep the stores open.</param>
+internal sealed class LocalConnection(OperationDispatcher dispatcher, Caller caller, string? spoolFolder = null, CancellationToken stopping = default)
+    : IHarperConnection
+{
+    private static readonly PipeOptions Buffered = new(pauseWriterThreshold: 256 * 1024, resumeWriterThreshold: 128 * 1024, useSynchronizationContext: false);
+
+    public async Task<Stream> RunAsync(ReadOnlyMemory<byte> operation, bool isRepeatable, CancellationToken cancellation)
+    {
+        var answer = await AnswerAsync(operation, cancellation).ConfigureAwait(false);
+        if (answer.File is not null) throw new HarperException(406, "The answer of this operation is a file: ask for it on the operations port");
+        if (answer.Stream is null) return Whole(answer);
+        var pipe = new Pipe(Buffered);
+        _ = FillAsync(pipe.Writer, answer, cancellation);
+        return pipe.Reader.AsStream();
+    }
+
+    public async IAsyncEnumerable<RawEvent> SubscribeAsync(ReadOnlyMemory<byte> search, string? after, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        var answer = await AnswerAsync(search, cancellation).ConfigureAwait(false);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation, stopping);
+        var events = (answer.Events ?? throw new HarperException(406, "Only searches have events"))(after, ended.Token).GetAsyncEnumerator(ended.Token);
+        await using (events.ConfigureAwait(false))
+            while (await NextAsync(events).ConfigureAwait(false) is { } happened) yield return happened;
+    }
+
+    private async Task<OperationAnswer> AnswerAsync(ReadOnlyMemory<byte> operation, CancellationToken cancellation)
+    {
+        cancellation.ThrowIfCancellationRequested();
+        var answer = await dispatcher.RunAsync(operation, caller, CallOrigin.Http, cancellation).ConfigureAwait(false);
+        return answer.Status < 400 ? answer : throw HarperException.Of(answer.Status, Encoding.UTF8.GetString(Whole(answer).ToArray()));
+    }
+
+    private async ValueTask<RawEvent?> NextAsync(IAsyncEnumerator<ResourceEvent> events)
+    {
+        try
+        {
+            stopping.ThrowIfCancellationRequested();
+            if (!await events.MoveNextAsync().ConfigureAwait(false)) return null;
+            var json = new ArrayBufferWriter<byte>();
+            if (events.Current.Write is { } write) EventStreams.Write(write, null, RestType.Json, json);
+            return new RawEvent(events.Current.Id, json.WrittenMemory);
+        }
+        catch (Exception failure) when (ForClient(failure) is { } told)
+        {
+            throw told;
+        }
+    }
+
+    /// <summary>A failure reaches the reader through the pipe. A reader that leaves ends the search at its next write.</summary>
+    private async Task FillAsync(PipeWriter pipe, OperationAnswer answer, CancellationToken cancellation)
+    {
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation, stopping);
+        try
+        {
+            await AnswerWriter.StreamAsync(new WatchedPipe(pipe).AsStream(leaveOpen: true), answer, AnswerType.Json, spoolFolder, ended.Token).ConfigureAwait(false);
+            await pipe.CompleteAsync().ConfigureAwait(false);
+        }
+        catch (Exception failure)
+        {
+            await pipe.CompleteAsync(ForClient(failure) ?? failure).ConfigureAwait(false);
+        }
+    }
+
+    private HarperException? ForClient(Exception failure) => failure switch
+    {
+        _ when stopping.IsCancellationRequested => new HarperException(503, "The node stops", failure),
+        OperationError error => new HarperException(error.Status, error.Message),
+        IdleReaderException => new HarperException(HarperException.NoAnswer, failure.Message),
+        _ => null,
+    };
+
+    private static MemoryStream Whole(OperationAnswer answer)
+    {
+        var body = new MemoryStream();
+        using (var json = new Utf8JsonWriter(body, RestType.Json.Options)) answer.Write(json);
+        body.Position = 0;
+        return body;
+    }
+
+    /// <summary>Fails once the reader has left. A plain pipe would go on taking bytes, and drop them.</summary>
+    private sealed class WatchedPipe(PipeWriter pipe) : PipeWriter
+    {
+        public override async ValueTask<FlushResult> FlushAsync(CancellationToken cancellationToken = default) =>
+            await pipe.FlushAsync(cancellationToken).ConfigureAwait(false) is { IsCompleted: false } flushed ? flushed : throw new IOException("The reader has left");
+
+        public override void Advance(int bytes) => pipe.Advance(bytes);
+
+        public override Memory<byte> GetMemory(int sizeHint = 0) => pipe.GetMemory(sizeHint);
+
+        public override Span<byte> GetSpan(int sizeHint = 0) => pipe.GetSpan(sizeHint);
+
+        public override void CancelPendingFlush() => pipe.CancelPendingFlush();
+
+        public override void Complete(Exception? exception = null) => pipe.Complete(exception);
+    }
+}
