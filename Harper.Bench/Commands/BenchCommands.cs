@@ -31,6 +31,7 @@ internal static class BenchCommands
         root.Subcommands.Add(Simple("report", "Makes the page and its plots anew from all results; measures nothing", Remake));
         root.Subcommands.Add(Loop("commit-loop", "The committer over the store, nothing else", CommitLoop.Execute));
         root.Subcommands.Add(Loop("copy-loop", "A copy and a catch-up without sockets and actors, stage by stage", CopyLoop.Execute));
+        root.Subcommands.Add(Rivals());
         root.Subcommands.Add(Micro());
         root.Subcommands.Add(Gate());
         root.Subcommands.Add(Latency());
@@ -55,6 +56,15 @@ internal static class BenchCommands
         command.SetAction(parse => Guard(() => RunCommand.Execute(new RunOptions(
             Settings(parse), parse.GetValue(names) ?? [], parse.GetValue(quick), parse.GetValue(rounds) ?? (parse.GetValue(quick) ? 2 : 3),
             parse.GetValue(ours), parse.GetValue(restarts)))));
+        return command;
+    }
+
+    private static Command Rivals()
+    {
+        var names = new Argument<string[]>("names") { Description = "Rows and systems to measure, such as single-4 or PostgreSQL; all without any", Arity = ArgumentArity.ZeroOrMore };
+        var rounds = new Option<int>("--rounds") { Description = "How often each system is measured, in alternation", DefaultValueFactory = _ => 3 };
+        var command = new Command("rivals", "Single inserts, reads and batches beside the original, PostgreSQL and MariaDB Galera") { names, rounds };
+        command.SetAction(parse => Guard(() => RivalsCommand.Execute(Settings(parse), parse.GetValue(names) ?? [], parse.GetValue(rounds))));
         return command;
     }
 

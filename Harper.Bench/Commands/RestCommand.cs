@@ -12,13 +12,7 @@ internal static class RestCommand
         var ours = settings.Build(Console.WriteLine);
         SystemUnderTest[] systems = oursOnly || OriginalInstall.Find() is not { } original ? [ours] : [ours, original];
         var recorder = Recording.Begin(settings, "rest", $"{rounds} rounds{settings}", systems, [], RestRow.All.Length * (1 + (rounds * systems.Length)));
-        foreach (var row in RestRow.All)
-            recorder.Step($"limit of {row.Name}", Kinds.Ceiling, "rest-" + row.Name, null, 0, TimeSpan.FromMinutes(2), () => { }, add =>
-            {
-                var most = RestRun.Ceiling(row, settings.Trial);
-                add(new Result("", "", "rest-" + row.Name, "", 0) { Ceiling = Math.Round(most) });
-                return most.ToString("n0", System.Globalization.CultureInfo.InvariantCulture);
-            });
+        foreach (var row in RestRow.All) recorder.Limit("rest-" + row.Name, () => RestRun.Ceiling(row, settings.Trial));
         for (var round = 1; round <= rounds; round++)
             foreach (var system in round % 2 == 1 ? systems : [.. systems.Reverse()])
             {

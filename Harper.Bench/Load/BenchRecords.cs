@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using System.Text.Json;
 
 namespace Harper.Bench.Load;
 
@@ -28,6 +29,15 @@ internal static class BenchRecords
         json.Append('"');
         for (var i = 0; i < extras.Length; i++) json.Append(CultureInfo.InvariantCulture, $",\"{extras[i]}\":{number * (7919 + 2 * i) % 10007}");
         json.Append('}');
+    }
+
+    /// <summary>The values of a record with a sequential key, in the order of its attributes.</summary>
+    public static object[] Values(int number)
+    {
+        var json = new StringBuilder();
+        Append(json, SequentialKey(number), number, 90, []);
+        using var record = JsonDocument.Parse(json.ToString());
+        return [.. record.RootElement.EnumerateObject().Select(member => member.Value.ValueKind == JsonValueKind.Number ? member.Value.GetInt32() : (object)member.Value.GetString()!)];
     }
 
     private static string MakePadding()

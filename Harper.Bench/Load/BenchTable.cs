@@ -4,7 +4,8 @@ namespace Harper.Bench.Load;
 
 /// <summary>A table for the load. Dynamic tables index every attribute; typed ones index none, unless asked for.</summary>
 /// <param name="Indexed">For a typed table: how many of sixteen attributes are indexed; null: it has the usual five attributes, none indexed.</param>
-internal sealed record BenchTable(string Database, string Name, bool Typed = false, int? Indexed = null)
+/// <param name="Wide">False: the table has the usual five attributes although some are indexed.</param>
+internal sealed record BenchTable(string Database, string Name, bool Typed = false, int? Indexed = null, bool Wide = true)
 {
     private const int WideAttributes = 16;
 
@@ -42,7 +43,7 @@ internal sealed record BenchTable(string Database, string Name, bool Typed = fal
         return json.Append("]}").ToString();
     }
 
-    private string[] Extras => Indexed is null ? [] : [.. Enumerable.Range(0, WideAttributes - Attributes.Length + 1).Select(i => $"x{i}")];
+    private string[] Extras => Indexed is null || !Wide ? [] : [.. Enumerable.Range(0, WideAttributes - Attributes.Length + 1).Select(i => $"x{i}")];
 
     private string Attribute((string Name, string Type) attribute, int place) =>
         $$"""{"name":"{{attribute.Name}}","type":"{{attribute.Type}}"{{(place > 0 && place <= (Indexed ?? 0) ? ",\"indexed\":true" : "")}}}""";

@@ -9,25 +9,34 @@ namespace Harper.Bench.Load;
 internal sealed record LoadResult(TimeSpan Elapsed, double ClientCpuSeconds, Percentiles Answers);
 
 /// <summary>Sends prepared requests over several connections, one thread each, as fast as they are answered.</summary>
-internal static class LoadRun
+internal sealed class LoadRun(Func<LoadClient> connect, int connections) : IDisposable
 {
+    private readonly List<LoadClient> _clients = [.. Enumerable.Range(0, connections).Select(_ => connect())];
+
     public static LoadResult Run(IPEndPoint server, IReadOnlyList<byte[]> requests, int connections)
     {
+        using var run = new LoadRun(LoadClient.OverHttp(server, requests), connections);
+        return run.Send(requests.Count);
+    }
+
+    public void Dispose() => _clients.ForEach(client => client.Connection.Dispose());
+
+    public LoadResult Send(int requests)
+    {
         var next = -1;
-        var latencies = new List<double>[connections];
+        var latencies = new List<double>[_clients.Count];
         Exception? failed = null;
         var cpu = ProcessUsage.Of(Environment.ProcessId).CpuSeconds;
         var watch = Stopwatch.StartNew();
-        var threads = Enumerable.Range(0, connections).Select(mine => new Thread(() =>
+        var threads = _clients.Select((client, mine) => new Thread(() =>
         {
             try
             {
-                latencies[mine] = new List<double>(requests.Count / connections + 1);
-                using var connection = new RawConnection(server);
-                for (int i; (i = Interlocked.Increment(ref next)) < requests.Count && failed is null;)
+                latencies[mine] = new List<double>(requests / _clients.Count + 1);
+                for (int i; (i = Interlocked.Increment(ref next)) < requests && failed is null;)
                 {
                     var started = Stopwatch.GetTimestamp();
-                    connection.Send(requests[i]);
+                    client.Send(i);
                     latencies[mine].Add(Stopwatch.GetElapsedTime(started).TotalMilliseconds);
                 }
             }

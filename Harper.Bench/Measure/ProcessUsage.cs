@@ -11,11 +11,29 @@ internal readonly record struct ProcessUsage(double CpuSeconds, long ResidentByt
 
     public static ProcessUsage Of(int process)
     {
-        var stat = File.ReadAllText($"/proc/{process}/stat");
-        var fields = stat[(stat.LastIndexOf(')') + 2)..].Split(' ');
+        var fields = Fields($"/proc/{process}");
         var ticks = Number(fields[11]) + Number(fields[12]);
         var resident = File.ReadLines($"/proc/{process}/status").First(line => line.StartsWith("VmRSS:", StringComparison.Ordinal));
         return new ProcessUsage(ticks / TicksPerSecond, Number(resident.Split(' ', StringSplitOptions.RemoveEmptyEntries)[1]) * 1024);
+    }
+
+    /// <summary>CPU seconds of a process and of its children, those that have ended included.</summary>
+    public static double CpuSecondsWithChildren(int process)
+    {
+        var ticks = Fields($"/proc/{process}")[11..15].Sum(Number);
+        foreach (var other in Directory.EnumerateDirectories("/proc").Where(folder => char.IsAsciiDigit(Path.GetFileName(folder)[0])))
+        {
+            try
+            {
+                if (Fields(other) is var fields && Number(fields[1]) == process) ticks += fields[11..13].Sum(Number);
+            }
+            catch (IOException)
+            {
+                // The process has just ended.
+            }
+        }
+
+        return ticks / TicksPerSecond;
     }
 
     /// <summary>CPU seconds that the whole machine was busy.</summary>
@@ -23,6 +41,13 @@ internal readonly record struct ProcessUsage(double CpuSeconds, long ResidentByt
     {
         var fields = File.ReadLines("/proc/stat").First().Split(' ', StringSplitOptions.RemoveEmptyEntries).Skip(1).Take(8).Select(Number).ToArray();
         return (fields.Sum() - fields[3] - fields[4]) / TicksPerSecond;
+    }
+
+    /// <summary>The fields of a process's state that follow its name.</summary>
+    private static string[] Fields(string folder)
+    {
+        var stat = File.ReadAllText(Path.Combine(folder, "stat"));
+        return stat[(stat.LastIndexOf(')') + 2)..].Split(' ');
     }
 
     private static long Number(string text) => long.Parse(text, CultureInfo.InvariantCulture);

@@ -24,6 +24,7 @@ internal static class BenchmarkReport
             Bars("cpu", "CPU of both nodes together", "microseconds per record, logarithmic", summary.Cpu);
         }
 
+        RivalsPart.Write(text, summary);
         RestPart.Write(text, summary);
         LatencyPart.Write(text, summary, plots);
         GrowthPart.Write(text, summary, plots);

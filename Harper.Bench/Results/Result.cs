@@ -34,6 +34,8 @@ internal sealed record Result(string Run, string Kind, string Row, string System
 
     public RestFigures? Rest { get; init; }
 
+    public RivalFigures? Rival { get; init; }
+
     public Movement? Movement { get; init; }
 
     public double? Ceiling { get; init; }
@@ -54,6 +56,10 @@ internal sealed record LoadLatency(double Share, double Most, Percentiles Acknow
 /// <param name="HalfLoad">Answers at half of that rate; null: not measured.</param>
 internal sealed record RestFigures(double PerSecond, double CpuMicroseconds, Percentiles Answers, Percentiles? HalfLoad);
 
+/// <summary>A load that other databases get too.</summary>
+/// <param name="CpuMicroseconds">CPU of both nodes per record.</param>
+internal sealed record RivalFigures(double PerSecond, double CpuMicroseconds, double CpuOfLoad, Percentiles Answers);
+
 /// <summary>The kinds of lines in <c>results.jsonl</c>.</summary>
 internal static class Kinds
 {
@@ -63,6 +69,7 @@ internal static class Kinds
     public const string Growth = "growth";
     public const string Latency = "latency";
     public const string Rest = "rest";
+    public const string Rival = "rival";
     public const string Gate = "gate";
 
     /// <summary>A row that the <c>gate</c> command measured. It compares two builds, so the main table does not show it.</summary>

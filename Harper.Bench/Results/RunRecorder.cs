@@ -57,6 +57,14 @@ internal sealed class RunRecorder(string docs, ResultLog log, string run, int st
         double Seconds() => Math.Round(Stopwatch.GetElapsedTime(started).TotalSeconds, 1);
     }
 
+    /// <summary>Measures the limit that the machine sets for a row.</summary>
+    public void Limit(string row, Func<double> measure) => Step($"limit of {row}", Kinds.Ceiling, row, null, 0, TimeSpan.FromMinutes(2), () => { }, add =>
+    {
+        var most = measure();
+        add(new Result("", "", row, "", 0) { Ceiling = Math.Round(most) });
+        return most.ToString("n0", CultureInfo.InvariantCulture);
+    });
+
     /// <summary>Passes over a step that the resumed run has done already.</summary>
     public void Skip(string title)
     {

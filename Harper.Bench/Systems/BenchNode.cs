@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using Harper.Bench.Measure;
@@ -62,14 +61,9 @@ internal sealed class BenchNode(SystemUnderTest system, string name, string addr
         return watch.Elapsed;
     }
 
-    /// <summary>Ends the process with SIGTERM, and with SIGKILL if it is still there after 30 s.</summary>
     public void Stop()
     {
-        if (_process is not { HasExited: false } process) return;
-        using (var terminate = Process.Start("kill", ["-TERM", process.Id.ToString(CultureInfo.InvariantCulture)])) terminate.WaitForExit();
-        if (!process.WaitForExit(TimeSpan.FromSeconds(30))) process.Kill();
-        process.WaitForExit();
-        RunningNodes.Remove(process);
+        if (_process is { } process) RunningNodes.Stop(process, "TERM");
     }
 
     public void Dispose()

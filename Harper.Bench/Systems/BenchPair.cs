@@ -50,9 +50,9 @@ internal sealed class BenchPair : IDisposable
     public BenchClient ClientB { get; }
 
     /// <summary>A fresh table that both nodes know.</summary>
-    public BenchTable MakeTable(bool typed = false, int? indexed = null)
+    public BenchTable MakeTable(bool typed = false, int? indexed = null, bool wide = true)
     {
-        var table = new BenchTable("bench", $"t{++_tables}", typed, indexed);
+        var table = new BenchTable("bench", $"t{++_tables}", typed, indexed, wide);
         ClientA.Run(table.Create);
         Wait.Until($"table {table.Name} is known to both nodes", Deadline, () => ClientB.Try(table.Describe(exact: false)).Status == 200);
         return table;

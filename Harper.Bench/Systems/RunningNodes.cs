@@ -17,7 +17,15 @@ internal static class RunningNodes
         Running[process.Id] = process;
     }
 
-    public static void Remove(Process process) => Running.TryRemove(process.Id, out _);
+    /// <summary>Ends a process with a signal, and with SIGKILL if it is still there after 30 s.</summary>
+    public static void Stop(Process process, string signal)
+    {
+        if (process.HasExited) return;
+        Measure.Tool.Run("kill", $"-{signal}", $"{process.Id}");
+        if (!process.WaitForExit(TimeSpan.FromSeconds(30))) process.Kill();
+        process.WaitForExit();
+        Running.TryRemove(process.Id, out _);
+    }
 
     public static void KillAll()
     {

@@ -1,0 +1,39 @@
+using System.Text;
+using Harper.Bench.Results;
+using Harper.Bench.Rivals;
+
+namespace Harper.Bench.Report;
+
+/// <summary>Writes the table that sets this system beside other replicated databases.</summary>
+internal static class RivalsPart
+{
+    private static readonly string[] Others = ["original", "Galera", "PostgreSQL"];
+
+    public static void Write(StringBuilder text, Summary summary)
+    {
+        if (summary.All.All(result => result.Rival is null)) return;
+        text.Append("""
+
+            ## Beside other databases
+
+            Replicated records, or reads, per second, after a warm-up; in brackets the microseconds of CPU that both nodes and the load took for each. All tables are
+            typed. The first node of each pair syncs before it answers; PostgreSQL's second node, fed by logical replication, does not wait for its disk. SQL servers
+            get single rows as prepared statements, through drivers that take more CPU than the load's plain HTTP. Harper gets `insert` and `search_by_id`.
+
+            | Work | Original | MariaDB Galera | PostgreSQL | This system | Factor to the fastest other | Limit of the machine | Share of it |
+            |---|---|---|---|---|---|---|---|
+
+            """);
+        foreach (var row in RivalRow.All)
+        {
+            double? Of(string system, Func<RivalFigures, double> figure) =>
+                Summary.Median(summary.Last(Kinds.Rival, row.Name, system).Select(result => result.Rival).OfType<RivalFigures>().Select(figure));
+            double? Rate(string system) => Of(system, figures => figures.PerSecond);
+            string Cell(string system) => $"{N(Rate(system))} ({N(Of(system, figures => figures.CpuMicroseconds))} + {N(Of(system, figures => figures.CpuOfLoad))})";
+            var (ours, limit) = (Rate("ours"), summary.Ceiling("rivals-" + row.Name));
+            text.Append($"| {row.Title} | {string.Join(" | ", Others.Select(Cell))} | {Cell("ours")} | {N(ours / Others.Max(Rate))} | {N(limit)} ({row.LimitTitle}) | {ours / limit:p0} |\n");
+        }
+
+        static string N(double? value) => MainTable.Number(value, "");
+    }
+}

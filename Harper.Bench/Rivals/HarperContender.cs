@@ -1,0 +1,31 @@
+using Harper.Bench.Load;
+using Harper.Bench.Rows;
+using Harper.Bench.Systems;
+
+namespace Harper.Bench.Rivals;
+
+/// <summary>A pair of this system or of the original, loaded over the operations API.</summary>
+internal sealed class HarperContender(BenchPair pair) : IContender
+{
+    /// <summary>All attributes of a record but its key.</summary>
+    private const int Attributes = 5;
+
+    public double CpuSeconds => pair.A.Usage.CpuSeconds + pair.B.Usage.CpuSeconds;
+
+    public IContenderTable MakeTable(bool indexed) => new Table(pair, pair.MakeTable(typed: true, indexed ? Attributes : null, wide: false));
+
+    public void Dispose() => pair.Dispose();
+
+    private sealed class Table(BenchPair pair, BenchTable table) : IContenderTable
+    {
+        public Func<LoadClient> Inserts(int records, int batch) =>
+            LoadClient.OverHttp(pair.A.Operations, ThroughputRun.Requests(table, 0, records, batch, BenchRecords.SequentialKey));
+
+        public Func<LoadClient> Reads(IReadOnlyList<string> keys) =>
+            LoadClient.OverHttp(pair.A.Operations, [.. keys.Select(key => RawConnection.Request(table.Read([key])))]);
+
+        public void WaitFor(string key) => pair.WaitForLast(table, key);
+
+        public void Verify(int records) => pair.Verify(table, records);
+    }
+}

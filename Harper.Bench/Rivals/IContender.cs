@@ -1,0 +1,30 @@
+using Harper.Bench.Load;
+
+namespace Harper.Bench.Rivals;
+
+/// <summary>A running pair of nodes of any database. The first node takes the load, and the second replicates it.</summary>
+internal interface IContender : IDisposable
+{
+    /// <summary>CPU time that the processes of both nodes have used.</summary>
+    double CpuSeconds { get; }
+
+    /// <summary>Makes an empty table on both nodes.</summary>
+    /// <param name="indexed">Whether every attribute has an index, or none.</param>
+    IContenderTable MakeTable(bool indexed);
+}
+
+/// <summary>A table of a contender, for the records of <see cref="BenchRecords"/>.</summary>
+internal interface IContenderTable
+{
+    /// <summary>Prepares inserts of consecutive records, and returns how to open a connection that sends them.</summary>
+    Func<LoadClient> Inserts(int records, int batch);
+
+    /// <summary>The same for reads of whole records by these keys.</summary>
+    Func<LoadClient> Reads(IReadOnlyList<string> keys);
+
+    /// <summary>Returns when the second node has this record.</summary>
+    void WaitFor(string key);
+
+    /// <summary>Fails unless both nodes hold exactly this many records.</summary>
+    void Verify(int records);
+}

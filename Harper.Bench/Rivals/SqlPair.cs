@@ -1,0 +1,103 @@
+using System.Data.Common;
+using System.Diagnostics;
+using Harper.Bench.Measure;
+using Harper.Bench.Systems;
+
+namespace Harper.Bench.Rivals;
+
+/// <summary>Two SQL servers on loopback addresses, with their processes and a folder that goes with them.</summary>
+/// <param name="stopSignal">The signal on which a server stops in order without waiting for its clients.</param>
+internal abstract class SqlPair(string parent, string stopSignal) : IContender
+{
+    protected static readonly string[] Addresses = ["127.0.0.51", "127.0.0.52"];
+    protected static readonly TimeSpan Deadline = TimeSpan.FromMinutes(2);
+
+    private readonly Stack<Process> _servers = new();
+    private readonly DbConnection?[] _connections = new DbConnection?[2];
+    private int _tables;
+
+    public double CpuSeconds => _servers.Sum(server => ProcessUsage.CpuSecondsWithChildren(server.Id));
+
+    protected string Folder { get; } = Directory.CreateDirectory(Path.Combine(parent, "run-" + Guid.NewGuid().ToString("N")[..8])).FullName;
+
+    /// <summary>Runs a statement and returns its first value; null: it has none.</summary>
+    public static object? Ask(DbConnection connection, string statement)
+    {
+        using var command = connection.CreateCommand();
+        command.CommandText = statement;
+        return command.ExecuteScalar();
+    }
+
+    public object? Ask(int node, string statement) => Ask(_connections[node] ??= Open(node), statement);
+
+    public abstract DbConnection Open(int node);
+
+    /// <summary>How a statement names its parameter at this place, counted from 0.</summary>
+    public abstract string Parameter(int place);
+
+    public SqlPair Start()
+    {
+        try
+        {
+            SetUp();
+            return this;
+        }
+        catch
+        {
+            Dispose();
+            throw;
+        }
+    }
+
+    public IContenderTable MakeTable(bool indexed)
+    {
+        var name = $"t{++_tables}";
+        Define(name, [.. SqlTable.Definition(name, indexed)]);
+        return new SqlTable(this, name);
+    }
+
+    public void Dispose()
+    {
+        StopServers();
+        Directory.Delete(Folder, recursive: true);
+    }
+
+    protected abstract void SetUp();
+
+    /// <summary>Makes a table on both nodes, and returns when its rows would replicate.</summary>
+    protected abstract void Define(string table, IReadOnlyList<string> statements);
+
+    protected string DataOf(int node) => Path.Combine(Folder, $"{node}");
+
+    /// <summary>Starts a server and returns when it answers a statement.</summary>
+    protected void Serve(int node, IEnumerable<string> command, string probe)
+    {
+        var log = DataOf(node) + ".log";
+        var server = Process.Start(new ProcessStartInfo("/bin/sh", ["-c", "exec \"$@\" >>\"$0\" 2>&1 </dev/null", log, .. command]) { WorkingDirectory = Folder })!;
+        _servers.Push(server);
+        RunningNodes.Add(server);
+        Wait.Until($"the server on {Addresses[node]} answers", Deadline, () =>
+            server.HasExited ? throw new BenchFailure($"a server stopped while starting: {string.Join(' ', File.ReadLines(log).TakeLast(3))}") : Answers(node, probe), pauseMs: 100);
+    }
+
+    protected bool Answers(int node, string statement)
+    {
+        try
+        {
+            using var connection = Open(node);
+            Ask(connection, statement);
+            return true;
+        }
+        catch (DbException)
+        {
+            return false;
+        }
+    }
+
+    protected void StopServers()
+    {
+        foreach (var connection in _connections) connection?.Dispose();
+        Array.Clear(_connections);
+        while (_servers.TryPop(out var server)) RunningNodes.Stop(server, stopSignal);
+    }
+}
