@@ -16,6 +16,16 @@ internal sealed unsafe class RocksBatch(RocksStore store, IntPtr[] families) : I
 
     public long Bytes { get; private set; }
 
+    /// <summary>The length of the batch in the write-ahead log.</summary>
+    public long LoggedBytes
+    {
+        get
+        {
+            Native.Instance.rocksdb_writebatch_data(Handle, out var length);
+            return (long)length;
+        }
+    }
+
     public void Put(Family family, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
         fixed (byte* keyBytes = key, valueBytes = value)

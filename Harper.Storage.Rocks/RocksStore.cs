@@ -25,6 +25,7 @@ public sealed unsafe class RocksStore : IOrderedStore
     private readonly WriteOptions _synced = Hinted(sync: true);
     private readonly WriteOptions _unsynced = Hinted(sync: false);
     private readonly RocksUsers _users = new();
+    private readonly LogPadding _padding;
     private WrittenMark _mark;
     private int _damaged;
     private RocksBatch? _spare;
@@ -34,6 +35,7 @@ public sealed unsafe class RocksStore : IOrderedStore
         (_open, _opened, Folder, TornEnd) = (open, open(), folder, tornEnd);
         _families = FamiliesOf(_opened);
         _mark = WrittenMark.Open(folder, Last);
+        _padding = new LogPadding(folder);
     }
 
     public event Action<StoreException>? Damaged;
@@ -136,9 +138,13 @@ public sealed unsafe class RocksStore : IOrderedStore
         _users.Enter();
         try
         {
-            if (!sync) ((RocksBatch)batch).MarkUnsynced();
-            Native.Instance.rocksdb_write(Database.Handle, (sync ? _synced : _unsynced).Handle, ((RocksBatch)batch).Handle);
-            _mark.Set(Last, sync);
+            // A power loss could leave zeros in the place of a write that was not synced, and RocksDB would read on behind them.
+            var durable = sync || _padding.IsAhead;
+            var rocks = (RocksBatch)batch;
+            if (!durable) rocks.MarkUnsynced();
+            Native.Instance.rocksdb_write(Database.Handle, (durable ? _synced : _unsynced).Handle, rocks.Handle);
+            _mark.Set(Last, durable);
+            _padding.Wrote(rocks.LoggedBytes, sync);
         }
         catch (RocksDbException exception)
         {
@@ -207,6 +213,7 @@ public sealed unsafe class RocksStore : IOrderedStore
         _users.Enter();
         try
         {
+            using var paused = _padding.Pause();
             using var checkpoint = Database.Checkpoint();
             checkpoint.Save(folder);
         }
