@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Harper.Actors.Dispatch;
 using Harper.Core.Commit;
 using Harper.Core.Transactions;
 
@@ -12,6 +13,8 @@ namespace Harper.Actors.Commit;
 /// </summary>
 internal sealed class CommitQueue(CommitSettings settings, LocalWriteGate? gate = null)
 {
+    private const int SmallBytes = 16 << 10;
+
     private static readonly CommitResult.Rejected Overloaded =
         new(CommitRejection.Overloaded, "The database has more writes waiting than it can take. Try again in a moment.");
 
@@ -25,6 +28,7 @@ internal sealed class CommitQueue(CommitSettings settings, LocalWriteGate? gate 
     private long _refused;
     private CommitResult.Rejected? _closed;
     private Action? _wake;
+    private Action? _writeHere;
 
     public long WaitingLocalBytes => Interlocked.Read(ref _localBytes);
 
@@ -62,22 +66,25 @@ internal sealed class CommitQueue(CommitSettings settings, LocalWriteGate? gate 
         {
             Interlocked.Decrement(ref _entering);
         }
-        Wake();
+        // The writer's thread takes large transactions, so that the memory for them is used by one thread only.
+        Wake(here: CallersThread.IsCurrent && request is CommitRequest.Local { Bytes: <= SmallBytes });
         return pending.Task;
     }
 
     /// <summary>Sets how the writer is woken, and wakes it at once for requests that wait already.</summary>
-    public void Attach(Action wake)
+    /// <param name="writeHere">Does the idle writer's work on a <see cref="CallersThread"/> instead of waking it, which saves two changes of thread.</param>
+    public void Attach(Action wake, Action? writeHere = null)
     {
+        Volatile.Write(ref _writeHere, writeHere ?? wake);
         Volatile.Write(ref _wake, wake);
         Volatile.Write(ref _awake, 1);
         wake();
-        if (gate is not null) gate.Released += Wake;
+        if (gate is not null) gate.Released += () => Wake(here: false);
     }
 
-    private void Wake()
+    private void Wake(bool here)
     {
-        if (Interlocked.Exchange(ref _awake, 1) == 0) Volatile.Read(ref _wake)?.Invoke();
+        if (Interlocked.Exchange(ref _awake, 1) == 0) Volatile.Read(ref here ? ref _writeHere : ref _wake)?.Invoke();
     }
 
     /// <summary>

@@ -27,6 +27,8 @@ internal sealed class EngineGuard(IDatabaseEngine engine) : IDatabaseEngine
 
     public ReplicationPositions Positions => engine.Positions;
 
+    public EngineStatistics Counts => engine.Counts;
+
     public EngineStatistics Statistics
     {
         get

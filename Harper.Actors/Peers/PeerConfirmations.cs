@@ -16,6 +16,10 @@ public sealed class PeerConfirmations(IClusterMembers members, TimeSpan deadline
 {
     private readonly ConcurrentDictionary<(DatabaseName Database, NodeName Peer), double> _confirmed = new();
     private readonly ConcurrentDictionary<Waiter, DatabaseName> _waiting = new();
+    private long _awaitedUntil;
+
+    /// <summary>Whether a write asked for confirmations within the last second.</summary>
+    internal bool AreAwaited => Environment.TickCount64 < Volatile.Read(ref _awaitedUntil);
 
     /// <summary>Takes a confirmation: the peer has stored durably everything up to this position of this node's log.</summary>
     public void Report(DatabaseName database, NodeName peer, double position)
@@ -29,6 +33,7 @@ public sealed class PeerConfirmations(IClusterMembers members, TimeSpan deadline
     public void Check(DatabaseName database, ConfirmationWish wish)
     {
         if (wish.Nodes == 0) return;
+        Volatile.Write(ref _awaitedUntil, Environment.TickCount64 + 1000);
         var there = members.Of(database)?.Length ?? 0;
         if (wish.Nodes > there)
             throw OperationError.Bad($"Cannot confirm replication to more nodes ({wish.Nodes}) than replicate database '{database}' ({there})");

@@ -14,7 +14,7 @@ namespace Harper.Actors.Subscriptions;
 /// <summary>What a <see cref="SubscriptionActor"/> works with.</summary>
 internal sealed record SubscriptionParts(
     NodeName Self, IDatabaseHandle Database, IPeerSocket Socket, OutgoingChanges Changes, CreditGate Credit, OriginalListening Listening,
-    SubscriptionProgress Progress, ConnectionSettings Settings);
+    SubscriptionProgress Progress, ConnectionSettings Settings, PeerConfirmations? Confirmations = null);
 
 /// <summary>
 /// ⑤ Answers one subscription request: runs the stream from the log, or from a copy first, to the socket. While a copy is sent it keeps the log from being
@@ -65,7 +65,7 @@ internal sealed class SubscriptionActor : DescribedActor
             _parts.Progress.CopyBegins(total);
         }
 
-        var pump = new SubscriptionPump(_parts.Self, _parts.Database, _work, _parts.Changes, _parts.Settings, () => _parts.Progress.IsSettled);
+        var pump = new SubscriptionPump(_parts.Self, _parts.Database, _work, _parts.Changes, _parts.Settings, () => _parts.Progress.IsSettled) { Confirmations = _parts.Confirmations };
         Func<ValueTask>? listens = _work.Kind != PeerKind.Original4 ? null
             : () => _parts.Listening.ReachAsync(_parts.Socket, _work.Copy is null && _work.Plan.Starts.ContainsKey(_parts.Self) ? _work.Plan.After : 0, _parts.Settings.ProgressDeadlineOfOriginals, _cancelled.Token);
         var stream = SubscriptionStream.Create(

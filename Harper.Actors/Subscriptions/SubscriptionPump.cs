@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Harper.Actors.Databases;
+using Harper.Actors.Dispatch;
 using Harper.Actors.Peers;
 using Harper.Actors.TransactionLog;
 using Harper.Core.Identity;
@@ -53,6 +54,7 @@ internal sealed class SubscriptionPump
     private double _after;
     private double _stated;
     private bool _unstated;
+    private bool _gathers;
 
     /// <param name="settled">Whether the peer has confirmed everything that was sent to it.</param>
     public SubscriptionPump(NodeName self, IDatabaseHandle database, SubscriptionWork work, OutgoingChanges changes, ConnectionSettings settings, Func<bool>? settled = null)
@@ -72,10 +74,14 @@ internal sealed class SubscriptionPump
         _unstated = work.Kind == PeerKind.Ours && work.Copy is null;
     }
 
+    /// <summary>Says whether clients wait for the peer's confirmations. Their writes are sent without a pause.</summary>
+    public PeerConfirmations? Confirmations { get; init; }
+
     /// <summary>Returns when there is something to read, or a position to tell the peer.</summary>
     public async Task ReadyAsync(CancellationToken cancellation)
     {
         if (_place is not null || _then is not null) return;
+        if (_gathers) await Beat.NextAsync().ConfigureAwait(false);
         var more = _database.WaitForLogAsync(_after, _ear, cancellation);
         // Tell the position at once when a backlog ends, so that the receiver knows that it has caught up.
         var endsBacklog = _stretches > 1;
@@ -154,7 +160,7 @@ internal sealed class SubscriptionPump
         }
 
         _place = chunk.Place;
-        var hasBlobs = _database.Engine.Statistics.HasBlobs;
+        var hasBlobs = _database.Engine.Counts.HasBlobs;
         if (hasBlobs)
             foreach (var (change, stamp) in chunk.Changes) _blobs.Add(BlobValue.Files(change.Value) ?? [], stamp);
         return WithContents(() => WriteRows(chunk, hasBlobs), () => EndChunk(plan, chunk));
@@ -247,7 +253,7 @@ internal sealed class SubscriptionPump
                 if (!_work.Plan.Wants(transaction.Stamp.Origin)) _changes.Contested.Taken(transaction);
         }
 
-        if (_database.Engine.Statistics.HasBlobs)
+        if (_database.Engine.Counts.HasBlobs)
             foreach (var transaction in selected.Send)
                 foreach (var change in transaction.Changes)
                     if (change.Held is HeldKind.WithBlobs or HeldKind.Blobs) _blobs.Add(BlobValue.Files(change.Change.Value) ?? [], transaction.Stamp);
@@ -284,6 +290,7 @@ internal sealed class SubscriptionPump
         }
 
         _changes.Flush(_messages);
+        _gathers = isOurs && Confirmations is not { AreAwaited: true } && SendingPace.Gathers(selected.Send.Length, records, drained, _settled());
         var waited = (_unstated && stretch.Transactions.IsEmpty) || (_ear.EndedByTime && drained && selected.Skipped && selected.Send.IsEmpty);
         _after = selected.Passed;
         if (selected.Skipped || (isOurs && selected.Send.Length > 0)) _unstated = true;

@@ -44,6 +44,8 @@ public sealed class DatabaseEngine : IDatabaseEngine
 
     public ReplicationPositions Positions => _positions;
 
+    public EngineStatistics Counts => _statistics;
+
     public EngineStatistics Statistics => _statistics with
     {
         Bytes = Enum.GetValues<Family>().Sum(_state.Store.ApproximateBytes),

@@ -23,6 +23,9 @@ public interface IDatabaseEngine : IDisposable
 
     EngineStatistics Statistics { get; }
 
+    /// <summary><see cref="Statistics"/> without the sizes for which the store must be asked: cheap enough for every message.</summary>
+    EngineStatistics Counts => Statistics;
+
     /// <summary>
     /// Commits a group of requests with one batch. Each request sees the changes of those before it. The batch is synced once, unless durability is async. Only
     /// then are the catalogue and the positions published and the results returned, one per request. Throws only when the store fails.

@@ -208,7 +208,7 @@ internal sealed partial class HarperHost : IAsyncDisposable
         // A peer upgrades its connection at once; a caller that takes longer is not a peer.
         HttpListenerOptions Peers(string key, ListenAddress address) => new(key, address)
         {
-            MaxConnections = MaxPeerSockets, HeadersTimeout = UpgradeDeadline, KeepAliveTimeout = UpgradeDeadline,
+            MaxConnections = MaxPeerSockets, HeadersTimeout = UpgradeDeadline, KeepAliveTimeout = UpgradeDeadline, OwnThreads = 0,
         };
 
         HttpListenerOptions Rest(string key, ListenAddress address) => new(key, address)

@@ -1,11 +1,11 @@
 using System.Net;
 using Harper.Host.Configuration;
+using Harper.Host.Http.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
-using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
@@ -29,6 +29,9 @@ internal sealed record HttpListenerOptions(string Key, ListenAddress? Address)
     public long? MaxBodyBytes { get; init; }
 
     public long MaxConnections { get; init; } = 10_000;
+
+    /// <summary>How many connections have a thread each. With more threads than this for each core, the pool is faster.</summary>
+    public int OwnThreads { get; init; } = Math.Min(4 * Environment.ProcessorCount, 64);
 
     /// <summary>Half of all connections, so that a single address cannot take all of them.</summary>
     public long MaxConnectionsPerAddress => Math.Max(1, MaxConnections / 2);
@@ -65,9 +68,7 @@ internal sealed class HttpListener : IAsyncDisposable
             kestrel.ListenUnixSocket(path, listen => listen.Protocols = HttpProtocols.Http1);
         }
 
-        // A request is handled on the pool thread that read it, and its answer is sent from the thread that made it, which saves two changes of thread per
-        // request. This is safe because nothing here blocks a thread: long work is awaited, and as many pool threads read sockets as have work.
-        var transport = new SocketTransportFactory(Options.Create(new SocketTransportOptions { UnsafePreferInlineScheduling = true }), loggers);
+        var transport = new ClientSockets(options.OwnThreads, loggers.CreateLogger("Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets"));
         var server = new KestrelServer(Options.Create(kestrel), transport, loggers);
         try
         {

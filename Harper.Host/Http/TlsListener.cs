@@ -5,6 +5,7 @@ using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Harper.Actors.Certificates;
 using Harper.Actors.Peers;
+using Harper.Host.Http.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging;
@@ -68,7 +69,7 @@ internal sealed partial class TlsListener(TlsListenerOptions options, ILogger<Tl
         await using (stream.ConfigureAwait(false))
         {
             // Writes go out as whole TLS records, and a silent connection holds no buffer.
-            connection.Transport = new Duplex(
+            connection.Transport = new DuplexPipe(
                 PipeReader.Create(stream, new StreamPipeReaderOptions(bufferSize: RecordBytes, useZeroByteReads: true)),
                 PipeWriter.Create(stream, new StreamPipeWriterOptions(minimumBufferSize: RecordBytes)));
             connection.Features.Set<ITlsConnectionFeature>(new TlsFeature(shown?.Leaf));
@@ -161,13 +162,6 @@ internal sealed partial class TlsListener(TlsListenerOptions options, ILogger<Tl
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "No secure connection ({Use}) with {Address}: {Reason}{More}")]
     private partial void LogRefused(string use, IPAddress address, string reason, string more);
-
-    private sealed class Duplex(PipeReader input, PipeWriter output) : IDuplexPipe
-    {
-        public PipeReader Input => input;
-
-        public PipeWriter Output => output;
-    }
 
     private sealed class TlsFeature(X509Certificate2? certificate) : ITlsConnectionFeature
     {

@@ -207,7 +207,7 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
     private void Start(SubscriptionWork work)
     {
         _changes.BeginStream();
-        var parts = new SubscriptionParts(_services.Self, _database!, _connection.Socket, _changes, _credit, _listening, _progress, _services.Settings);
+        var parts = new SubscriptionParts(_services.Self, _database!, _connection.Socket, _changes, _credit, _listening, _progress, _services.Settings, _services.Confirmations);
         _subscription = Context.ActorOf(SubscriptionActor.Props(parts, work), $"subscription-{++_subscriptions}");
         Context.WatchWith(_subscription, new SubscriptionStopped(_subscription));
     }
@@ -276,7 +276,7 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
     }
 
     private SessionMoment? Moment() =>
-        _database is null ? null : new SessionMoment(_services.Clock.NowMs, _database.Engine.Positions, _database.Engine.Catalog) { LogBytes = _database.Engine.Statistics.LogBytes };
+        _database is null ? null : new SessionMoment(_services.Clock.NowMs, _database.Engine.Positions, _database.Engine.Catalog) { LogBytes = _database.Engine.Counts.LogBytes };
 
     private ConnectionStatus Status()
     {

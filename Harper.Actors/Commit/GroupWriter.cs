@@ -1,0 +1,131 @@
+using System.Diagnostics;
+using Akka.Event;
+using Harper.Actors.Databases;
+using Harper.Actors.Node;
+using Harper.Actors.TransactionLog;
+using Harper.Core.Commit;
+using Harper.Core.Positions;
+using Harper.Core.Storage;
+
+namespace Harper.Actors.Commit;
+
+/// <summary>What a writer has committed, and how long its last and its longest group took.</summary>
+internal readonly record struct GroupCounts(long Groups, long Transactions, long Records, TimeSpan Last, TimeSpan Longest);
+
+/// <summary>
+/// ③ Commits the waiting requests of a database in groups: one batch, one sync, then it adds the entries to the log's tail and answers. Threads take turns in
+/// it. <see cref="CommitActor"/> owns it.
+/// </summary>
+internal sealed class GroupWriter(IDatabaseEngine engine, CommitQueue queue, LogTail tail, DatabaseHandle handle, NodeServices services, ILoggingAdapter log)
+{
+    public static readonly CommitResult.Rejected Stopping = new(CommitRejection.Stopping, "The database is stopping.");
+
+    private readonly Lock _turn = new();
+    private readonly List<PendingCommit> _group = [];
+    private readonly List<CommitRequest> _requests = [];
+    private GroupCounts _counts;
+
+    /// <summary>Waits for the group that is being written, so that a writer that hangs does not look idle.</summary>
+    public GroupCounts Counts
+    {
+        get { lock (_turn) return _counts; }
+    }
+
+    /// <summary>Refuses all waiting and all later requests. When this returns, no thread writes any more.</summary>
+    public void End(CommitResult.Rejected reason)
+    {
+        using var turn = _turn.EnterScope();
+        queue.Close(reason);
+        queue.RejectAll(reason);
+    }
+
+    /// <summary>Commits one group, and answers its requests in any case.</summary>
+    /// <returns>Null; a <see cref="StoreException"/> if the store may recover; or a <see cref="StoreLostException"/>.</returns>
+    public Exception? Write()
+    {
+        using var turn = _turn.EnterScope();
+        queue.Take(_group);
+        if (handle.Refusal.Reason is { } reason) Refuse(pending => handle.Refusal.Refuses(pending.Request), reason);
+        if (_group.Count == 0) return null;
+        foreach (var pending in _group) _requests.Add(pending.Request);
+        var started = Stopwatch.GetTimestamp();
+        var missed = PeerMarks.MissesOwn(engine.Positions, services.Self);
+        try
+        {
+            var outcome = engine.Commit(_requests, services.Clock.NowMs);
+            System.Diagnostics.Debug.Assert(outcome.Results.Length == _group.Count, "One result per request.");
+            if (!missed && PeerMarks.MissesOwn(engine.Positions, services.Self)) handle.LocalWrites?.Hold(services.Clock.NowMs, "own writes that a peer has are fetched back");
+            tail.Append(outcome.Logged);
+            for (var i = 0; i < _requests.Count; i++)
+                if (_requests[i] is CommitRequest.TrimLog trim && outcome.Results[i] is CommitResult.Maintained { Count: > 0 }) tail.DropBefore(Math.BitIncrement(trim.UpTo));
+            if (outcome.SchemaChanged) handle.RaiseSchemaChanged();
+            for (var i = 0; i < _group.Count; i++) _group[i].TrySetResult(outcome.Results[i]);
+            Count(Stopwatch.GetElapsedTime(started));
+            return null;
+        }
+        catch (StoreException failure) when (engine.Recovers)
+        {
+            Break(failure);
+            return failure;
+        }
+        catch (Exception failure)
+        {
+            return Lost(failure);
+        }
+        finally
+        {
+            queue.Release(_group);
+            _group.Clear();
+            _requests.Clear();
+        }
+    }
+
+    private void Refuse(Predicate<PendingCommit> which, string reason)
+    {
+        var refused = _group.FindAll(which);
+        if (refused.Count == 0) return;
+        _group.RemoveAll(which);
+        queue.Release(refused);
+        var rejected = new CommitResult.Rejected(CommitRejection.NoRoom, $"Database '{engine.Name}' takes no writes: {reason}");
+        foreach (var pending in refused) pending.TrySetResult(rejected);
+    }
+
+    /// <summary>Refuses the group and all later writes; the database can still be read.</summary>
+    private void Break(StoreException failure)
+    {
+        log.Error(failure, "Database [{0}] takes no writes: a commit group of {1} requests could not be written", engine.Name, _group.Count);
+        handle.Refusal.Failure = failure.Message.TrimEnd('.');
+        var rejected = new CommitResult.Rejected(
+            CommitRejection.NoRoom, $"Database '{engine.Name}' takes no writes: {failure.Message.TrimEnd('.')}. It is not known yet whether this one is kept; reads go on.");
+        foreach (var pending in _group) pending.TrySetResult(rejected);
+    }
+
+    /// <summary>Returns true when the store that failed takes writes again.</summary>
+    public bool TryRecover()
+    {
+        using var turn = _turn.EnterScope();
+        if (!engine.TryRecover()) return false;
+        handle.Refusal.Failure = null;
+        tail.BeginAt(engine.Positions.Head);
+        log.Warning("Database [{0}] takes writes again", engine.Name);
+        handle.RaiseWritesAgain();
+        return true;
+    }
+
+    private void Count(TimeSpan elapsed)
+    {
+        var records = _counts.Records;
+        foreach (var pending in _group) records += pending.Records;
+        _counts = new GroupCounts(_counts.Groups + 1, _counts.Transactions + _group.Count, records, elapsed, elapsed > _counts.Longest ? elapsed : _counts.Longest);
+    }
+
+    private StoreLostException Lost(Exception failure)
+    {
+        var lost = new StoreLostException(engine.Name, failure.Message, failure);
+        var rejected = new CommitResult.Rejected(CommitRejection.StoreFailed, lost.Message);
+        log.Error(failure, "Database [{0}]: a commit group of {1} requests failed, the store is lost", engine.Name, _group.Count);
+        End(rejected);
+        foreach (var pending in _group) pending.TrySetResult(rejected);
+        return lost;
+    }
+}
