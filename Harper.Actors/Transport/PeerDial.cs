@@ -24,7 +24,7 @@ public sealed record PeerDial(
     /// </summary>
     public bool ShowsCertificate { get; init; } = true;
 
-    /// <summary>As the original does: a node whose name starts with 127.0 dials from that address.</summary>
+    /// <summary>A node that is named after a loopback address dials from it, as the original does for 127.0.x.x.</summary>
     public static IPAddress? LocalAddressOf(string nodeName) =>
-        nodeName.StartsWith("127.0", StringComparison.Ordinal) && IPAddress.TryParse(nodeName, out var address) ? address : null;
+        nodeName.StartsWith("127.", StringComparison.Ordinal) && IPAddress.TryParse(nodeName, out var address) ? address : null;
 }
