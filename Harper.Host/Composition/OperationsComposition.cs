@@ -8,6 +8,7 @@ using Harper.Actors.Operations.Information;
 using Harper.Actors.Operations.Permissions;
 using Harper.Actors.Operations.Schema;
 using Harper.Actors.Operations.Search;
+using Harper.Actors.Operations.Sql;
 using Harper.Actors.Operations.Ssh;
 using Harper.Actors.Operations.Users;
 using Harper.Actors.Users;
@@ -19,6 +20,7 @@ using Harper.Host.BulkLoad;
 using Harper.Host.Configuration;
 using Harper.Host.Schema;
 using Harper.Host.Security;
+using Harper.Host.Sql;
 using Microsoft.Extensions.Logging;
 
 namespace Harper.Host.Composition;
@@ -41,14 +43,19 @@ internal static class OperationsComposition
         OperationCatalog? composed = null;
         var parts = new UserParts(users, new UserChanges(), tokens, sessions, name => composed!.Has(name));
         resumable = new ResumableJobs(node.Running.Jobs, Path.Combine(RootFolder.KeysOf(config), "jobs"));
-        var exported = new OperationCatalog([new SearchOperations(databases, settings with { ReadDeadline = LongestExport })]);
-        var transfers = new TransferParts(resumable, new S3ObjectStore(), new ExportWriter(), name => exported.Has(name) ? exported.Find(name) : composed!.Find(name));
+        var computed = new ComputedExpressions();
+        var data = new DataAccess(databases, settings, writes, computed);
+        var sql = new SqlSettings(settings, Path.Combine(config.RootPath, "scratch"), new PlaneShapes(), TimeProvider.System);
+        var exporting = settings with { ReadDeadline = LongestExport };
+        var exported = new OperationCatalog([new SearchOperations(databases, exporting), new SqlOperation(new DataAccess(databases, exporting, computed: computed), sql)]);
+        var transfers = new TransferParts(resumable, new S3ObjectStore(), new ExportWriter(), exported.Find);
         var catalog = composed = new OperationCatalog(
         [
             .. DataFamilies.Create(databases, writes, settings),
             .. NodeFamilies.Create(databases, writes, node.Running.Jobs, parts, configuration, new CsvHelperReader(),
                 new OutboundPolicy(config.LoadNetworks, ConfigCatalogue.LoadNetworks.Path), config.RootPath, RootFolder.KeysOf(config), config.Logging.File ? config.Logging.Path : null,
                 writer => node.Cluster.WriteStatus(databases, writer), transfers, PartsOfNode.Of(config, node)),
+            new SqlOperation(data, sql),
             new RegistrationOperations(Version.Text),
             new FormerOperations(databases),
             new SshKeyOperations(new KeyFolder(RootFolder.SshOf(config), "*.key"), RootFolder.SshOf(config)),
@@ -60,7 +67,7 @@ internal static class OperationsComposition
         var dispatcher = new OperationDispatcher(
             catalog, new RolePermissions(databases, users), node.Cluster.Forwarding, settings, loggers.CreateLogger<OperationDispatcher>());
         node.Cluster.Attach(dispatcher);
-        return (dispatcher, new DataAccess(databases, settings, writes, new ComputedExpressions()));
+        return (dispatcher, data);
     }
 
     public static OperationSettings SettingsOf(OperationsApiConfig config, CommitSettings commit, MemoryPlan memory) => new()

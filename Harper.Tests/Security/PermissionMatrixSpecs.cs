@@ -26,6 +26,7 @@ public sealed class PermissionMatrixSpecs : IAsyncLifetime
         ["search_by_id"] = """{"database":"dev","table":"dog","ids":[1],"get_attributes":["*"]}""",
         ["search_by_value"] = """{"database":"dev","table":"dog","attribute":"id","value":"*","get_attributes":["name"]}""",
         ["search_by_conditions"] = """{"database":"dev","table":"dog","conditions":[{"attribute":"secret","comparator":"equals","value":"x"}]}""",
+        ["sql"] = """{"sql":"SELECT name FROM dev.dog WHERE secret = 'x'"}""",
         ["insert"] = """{"database":"dev","table":"dog","records":[{"id":1,"name":"again"}]}""",
         ["update"] = """{"database":"dev","table":"dog","records":[{"id":1,"name":"Penny"}]}""",
         ["upsert"] = """{"database":"dev","table":"dog","records":[{"id":1,"name":"Penny"}]}""",

@@ -33,7 +33,7 @@ public sealed class DataOperations(TableWrites writes) : IOperationFamily
         _ => Grants.Insert | Grants.Update,
     };
 
-    private static OperationAnswer Answer(WriteMode mode, WriteOutcome outcome) => new(200, json =>
+    internal static OperationAnswer Answer(WriteMode mode, WriteOutcome outcome) => new(200, json =>
     {
         json.WriteStartObject();
         WriteAnswer.WriteProperties(json, mode, outcome.Writes, outcome.Result, 0, outcome.Writes.Count);

@@ -1,0 +1,59 @@
+using Harper.Actors.Data;
+using Harper.Core.Identity;
+using Harper.Core.Memory;
+using Harper.Core.Permissions;
+using Harper.Core.Reading;
+using Harper.Core.Search;
+using Harper.Core.Sql;
+
+namespace Harper.Actors.Operations.Sql;
+
+/// <summary>Owns what one run of a statement uses: its session, its deadline, its memory and its scratch file.</summary>
+internal sealed class SqlHost(DataSession session, SqlSettings settings) : ISqlHost, IDisposable
+{
+    private readonly Dictionary<(DatabaseName, TableName), TableAccess> _tables = [];
+    private readonly ScratchFile _scratch = new(settings.ScratchFolder);
+    private ReadSlices _slices = session.Slices(CancellationToken.None);
+    private CancellationToken _cancellation;
+
+    public IQueryScope Scope => session;
+
+    public IShapes Shapes => settings.Shapes;
+
+    public DateTimeOffset Now { get; } = settings.Time.GetUtcNow();
+
+    public long StepBytes => settings.StepBytes;
+
+    public MemoryLease Memory { get; } = new(settings.Operations.Memory);
+
+    /// <summary>Starts the deadline of the reading. An answer is written under another token than the one that it was planned under.</summary>
+    public void Begin(CancellationToken cancellation) => (_slices, _cancellation) = (session.Slices(cancellation), cancellation);
+
+    public double NextRandom() => Random.Shared.NextDouble();
+
+    public async IAsyncEnumerable<VisibleRecord> SearchAsync(DatabaseName database, TableName table, SearchQuery query)
+    {
+        using var records = session.Search(Open(database, table), query, _cancellation);
+        while (await records.MoveNextAsync().ConfigureAwait(false)) yield return records.Current;
+    }
+
+    public VisibleRecord WithTexts(DatabaseName database, TableName table, in VisibleRecord record) => session.TextsOf(Open(database, table))?.WithTexts(record) ?? record;
+
+    public void CheckDeadline() => _slices.CheckDeadline();
+
+    public ValueTask PauseIfDueAsync() => _slices.IsDue() ? _slices.PauseAsync() : ValueTask.CompletedTask;
+
+    public long WriteScratch(ReadOnlySpan<byte> bytes) => _scratch.Append(bytes);
+
+    public void ReadScratch(long offset, Span<byte> into) => _scratch.Read(offset, into);
+
+    public void Dispose()
+    {
+        _scratch.Dispose();
+        Memory.Dispose();
+        session.Dispose();
+    }
+
+    private TableAccess Open(DatabaseName database, TableName table) =>
+        _tables.TryGetValue((database, table), out var open) ? open : _tables[(database, table)] = session.Table(database, table, Grants.Read);
+}

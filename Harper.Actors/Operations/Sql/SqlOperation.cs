@@ -1,0 +1,92 @@
+using Harper.Actors.Data;
+using Harper.Actors.Operations.Data;
+using Harper.Core.Commit;
+using Harper.Core.Operations;
+using Harper.Core.Operations.Writes;
+using Harper.Core.Permissions;
+using Harper.Core.Sql;
+using Harper.Core.Transactions;
+
+namespace Harper.Actors.Operations.Sql;
+
+/// <param name="ScratchFolder">Where rows wait that do not fit into memory.</param>
+public sealed record SqlSettings(OperationSettings Operations, string ScratchFolder, IShapes Shapes, TimeProvider Time)
+{
+    /// <summary>See <see cref="ISqlHost.StepBytes"/>.</summary>
+    public long StepBytes { get; init; } = Math.Min(16L << 20, Operations.Memory.Limit / 8);
+}
+
+/// <summary><c>sql</c> (R-SQL-01, R-SQL-02). A statement reads and writes through a <see cref="DataSession"/>, which asks the role for each table and attribute.</summary>
+public sealed class SqlOperation(DataAccess data, SqlSettings settings) : IOperationFamily
+{
+    private const int LongestPauseMilliseconds = 100;
+
+    public IEnumerable<OperationEntry> Entries => [new("sql", OperationAccess.User, RunAsync) { Demand = _ => AccessDemand.Nothing }];
+
+    private async ValueTask<OperationAnswer> RunAsync(OperationCall call, CancellationToken cancellation)
+    {
+        var statement = SqlStatement.Parse(call.Fields, settings.Operations.Memory);
+        if (statement.IsExplained || statement.Target is not { } target) return Read(statement, call.Caller);
+        if (call.Origin == CallOrigin.Job) throw OperationError.Bad("Only a SELECT can be exported");
+        DatabaseLookup.RefuseSystem(target.Database);
+        // Otherwise a role with the operations of read_only could write.
+        var operation = target.Mode.ToString().ToLowerInvariant();
+        if (call.Caller is { SuperUser: false, Role.Operations: { } listed } && !listed.Contains(operation))
+            throw OperationError.Forbidden($"Operation '{operation}' is not in the 'operations' list of this role");
+        var check = new FieldCheck(call.Fields);
+        var confirmation = ConfirmationWish.Parse(check, call.Fields);
+        check.Throw();
+
+        var began = settings.Time.GetTimestamp();
+        for (var pause = 2; ; pause = Math.Min(2 * pause, LongestPauseMilliseconds))
+        {
+            try
+            {
+                return DataOperations.Answer(target.Mode, await WriteAsync(statement, target, call.Caller, confirmation, cancellation).ConfigureAwait(false));
+            }
+            catch (OperationError error) when (error.Status == 412)
+            {
+                // Another write changed what the statement had read. Nothing was written, so the statement runs again.
+                if (settings.Time.GetElapsedTime(began) > settings.Operations.ReadDeadline)
+                    throw new OperationError(409, "Other writes kept changing the records that the statement read, and nothing was written: change fewer records at once");
+                await Task.Delay(Random.Shared.Next(pause), cancellation).ConfigureAwait(false);
+            }
+        }
+    }
+
+    /// <summary>Finds the mistakes in the statement before the first byte is written.</summary>
+    private OperationAnswer Read(SqlStatement statement, Caller caller)
+    {
+        var host = new SqlHost(data.Open(caller), settings);
+        try
+        {
+            var write = statement.Read(host);
+            return OperationAnswer.Streamed(async (json, cancellation) =>
+            {
+                using var closing = host;
+                host.Begin(cancellation);
+                await write(json, () => RecordOutput.FlushIfFullAsync(json, cancellation)).ConfigureAwait(false);
+            });
+        }
+        catch
+        {
+            host.Dispose();
+            throw;
+        }
+    }
+
+    private async Task<WriteOutcome> WriteAsync(SqlStatement statement, SqlTarget target, Caller caller, ConfirmationWish confirmation, CancellationToken cancellation)
+    {
+        var session = data.Open(caller);
+        using var host = new SqlHost(session, settings);
+        host.Begin(cancellation);
+        var table = session.Table(target.Database, target.Table, DataOperations.Needed(target.Mode), target.Attributes);
+        await foreach (var write in statement.Writes(host).ConfigureAwait(false))
+        {
+            if (target.Mode == WriteMode.Delete) session.Delete(table, write.Key!.Value, write.Condition);
+            else session.Write(table, target.Mode, write.Key, write.Record, write.Condition);
+        }
+        return (await session.CommitAsync(confirmation, cancellation).ConfigureAwait(false)).GetValueOrDefault(target.Database)
+            ?? new WriteOutcome(new WriteList(0, 0), new CommitResult.Written(default, [], []));
+    }
+}

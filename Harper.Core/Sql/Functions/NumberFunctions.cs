@@ -1,0 +1,45 @@
+using System.Numerics;
+using static Harper.Core.Sql.SqlValue;
+
+namespace Harper.Core.Sql.Functions;
+
+/// <summary>Arithmetic. Numbers are float64, but sums, differences, products and remainders of big integers keep all digits.</summary>
+internal static class NumberFunctions
+{
+    public static IEnumerable<SqlFunction> All =>
+    [
+        new("+", 2, 2, (values, run) => values[0] is string || values[1] is string ? TextFunctions.Join("", values, run) : Add(values[0], values[1])),
+        new("-", 2, 2, (values, _) => Exact(values[0], values[1], (a, b) => a - b, (a, b) => a - b)),
+        new("*", 2, 2, (values, _) => Multiply(values[0], values[1])),
+        new("/", 2, 2, (values, _) => Of(Number(values[0]) / Number(values[1]))),
+        new("% MOD", 2, 2, (values, _) => Number(values[1]) == 0 ? null : Exact(values[0], values[1], (a, b) => a % b, (a, b) => a % b)),
+        new("POWER POW", 2, 2, (values, _) => Number(values[0]) is { } number && Number(values[1]) is { } power ? Of(Math.Pow(number, power)) : null),
+        new("ABS", 1, 1, (values, _) => Multiply(values[0], Number(values[0]) < 0 ? -1d : 1d)),
+        new("ROUND", 1, 2, (values, _) => Round(values[0], values is [_, var digits] ? digits : 0d)),
+        new("RANDOM", 0, 1, (values, run) => values is [var below] ? Of(Math.Floor(run.Host.NextRandom() * (Number(below) ?? double.NaN))) : run.Host.NextRandom()),
+        OfOne("CEIL CEILING", Math.Ceiling), OfOne("FLOOR", Math.Floor), OfOne("SQRT", Math.Sqrt), OfOne("EXP", Math.Exp), OfOne("LN LOG", Math.Log), OfOne("LOG10", Math.Log10),
+    ];
+
+    public static object? Add(object? one, object? other) => Exact(one, other, (a, b) => a + b, (a, b) => a + b);
+
+    public static object? Multiply(object? one, object? other) => Exact(one, other, (a, b) => a * b, (a, b) => a * b);
+
+    /// <summary>Halves are rounded up, as in the original.</summary>
+    public static object? Round(object? value, object? digits)
+    {
+        if (Number(value) is not { } number || Number(digits) is not { } places) return null;
+        var scale = Math.Pow(10, Math.Min(300, Math.Abs(Math.Truncate(places))));
+        return places < 0 ? Of(Math.Floor(number / scale + 0.5) * scale) : Math.Abs(number * scale) < 1e15 ? Of(Math.Floor(number * scale + 0.5) / scale) : Numeric(value);
+    }
+
+    private static SqlFunction OfOne(string names, Func<double, double> apply) => new(names, 1, 1, (values, _) => Number(values[0]) is { } number ? Of(apply(number)) : null);
+
+    private static object? Exact(object? one, object? other, Func<double, double, double> rough, Func<BigInteger, BigInteger, BigInteger> exact) => (Numeric(one), Numeric(other)) switch
+    {
+        (double a, double b) => Of(rough(a, b)),
+        (null, _) or (_, null) => null,
+        var (a, b) => WholeOf(a) is { } left && WholeOf(b) is { } right ? Whole(exact(left, right)) : Of(rough(Number(a)!.Value, Number(b)!.Value)),
+    };
+
+    private static BigInteger? WholeOf(object? value) => value is double number && double.IsInteger(number) ? new BigInteger(number) : value as BigInteger?;
+}

@@ -1,0 +1,18 @@
+namespace Harper.Core.Sql.Functions;
+
+/// <summary>A function or operator over single values.</summary>
+/// <param name="Names">Its names, separated by blanks.</param>
+/// <param name="Apply">Throws a FormatException for an argument that the statement got wrong. A value of a record that does not fit gives null.</param>
+/// <param name="TakesNull">False: the result is null if any argument is.</param>
+internal sealed record SqlFunction(string Names, int Least, int Most, Func<object?[], SqlRun, object?> Apply, bool TakesNull = false)
+{
+    public const int Many = 1000;
+
+    private static readonly Dictionary<string, SqlFunction> ByName =
+        ((SqlFunction[])[.. Operators.All, .. NumberFunctions.All, .. TextFunctions.All, .. DateFunctions.All, .. GeoFunctions.All])
+        .SelectMany(function => function.Names.Split(' ').Select(name => KeyValuePair.Create(name, function))).ToDictionary(StringComparer.Ordinal);
+
+    public string Arity => Least != Most ? $"{Least} to {Most} arguments" : Least == 1 ? "1 argument" : $"{Least} arguments";
+
+    public static SqlFunction? Find(string name) => ByName.GetValueOrDefault(name);
+}

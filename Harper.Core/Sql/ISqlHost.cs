@@ -1,0 +1,42 @@
+using Harper.Core.Identity;
+using Harper.Core.Memory;
+using Harper.Core.Reading;
+using Harper.Core.Search;
+
+namespace Harper.Core.Sql;
+
+/// <summary>All that one run of a statement needs from outside: records, time, chance, memory and a file.</summary>
+public interface ISqlHost
+{
+    /// <summary>The tables and attributes that the caller may read.</summary>
+    IQueryScope Scope { get; }
+
+    IShapes Shapes { get; }
+
+    /// <summary>When the statement began.</summary>
+    DateTimeOffset Now { get; }
+
+    /// <summary>The memory that one sort, join or grouping fills before it goes on in the scratch file.</summary>
+    long StepBytes { get; }
+
+    MemoryLease Memory { get; }
+
+    double NextRandom();
+
+    /// <summary>Each record is valid until the next one is asked for.</summary>
+    IAsyncEnumerable<VisibleRecord> SearchAsync(DatabaseName database, TableName table, SearchQuery query);
+
+    /// <summary>The record with the long texts that are stored beside it.</summary>
+    VisibleRecord WithTexts(DatabaseName database, TableName table, in VisibleRecord record);
+
+    /// <summary>Throws if the statement has taken too long or its client has gone.</summary>
+    void CheckDeadline();
+
+    /// <summary>Called for each row. Now and then it checks the deadline and yields the thread.</summary>
+    ValueTask PauseIfDueAsync();
+
+    /// <summary>Appends to the scratch file, and returns where the bytes lie.</summary>
+    long WriteScratch(ReadOnlySpan<byte> bytes);
+
+    void ReadScratch(long offset, Span<byte> into);
+}

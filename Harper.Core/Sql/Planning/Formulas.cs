@@ -1,0 +1,145 @@
+using System.Buffers;
+using Harper.Core.Schema;
+using Harper.Core.Sql.Functions;
+using Harper.Core.Sql.Syntax;
+
+namespace Harper.Core.Sql.Planning;
+
+/// <summary>Turns bound expressions into formulas. Logic has three values: null is neither true nor false.</summary>
+/// <param name="aggregate">Returns the slot for an aggregate's result; null: aggregates cannot stand here.</param>
+internal sealed class Formulas(SqlRun run, Func<Call, int>? aggregate = null)
+{
+    public static bool IsConstant(Expression expression) => expression switch
+    {
+        Call call => !IsRandom(call) && !Aggregates.Is(call) && Array.TrueForAll(call.Arguments, IsConstant),
+        _ => expression is Literal,
+    };
+
+    public static bool IsRandom(Expression expression) => expression is Call { Name: "RANDOM" };
+
+    public static object?[] Evaluate(Formula[] formulas, object?[] row)
+    {
+        var values = new object?[formulas.Length];
+        for (var index = 0; index < values.Length; index++) values[index] = formulas[index](row);
+        return values;
+    }
+
+    public static bool Holds(Formula? condition, object?[] row) => condition is null || SqlValue.Truth(condition(row)) == true;
+
+    /// <summary>The value of a constant, in the declared type of the column that it is compared with, as in every search.</summary>
+    public object? Constant(Expression constant, Expression compared)
+    {
+        var value = constant is Literal literal ? literal.Value : Of(constant)([]);
+        if (compared is not Field { Type: { } type }) return value;
+        run.Make(SqlValue.Size(value));
+        var converted = new ArrayBufferWriter<byte>();
+        return TypedValue.TryConvert(SqlCodec.Encode(value), type, converted) ? SqlCodec.Decode(converted.WrittenSpan) : value;
+    }
+
+    /// <summary>Null: there is no condition.</summary>
+    public Formula? All(List<Expression> conditions) => conditions.Count == 0 ? null : Junction(Of(conditions), decisive: false);
+
+    public Formula[] Of(IEnumerable<Expression> expressions) => [.. expressions.Select(Of)];
+
+    public Formula Of(Expression expression) => expression switch
+    {
+        Literal literal => Always(literal.Value),
+        Field field => Slot(field.Slot),
+        _ => OfCall((Call)expression),
+    };
+
+    private static Formula Always(object? value) => _ => value;
+
+    public static Formula Slot(int slot) => row => row[slot];
+
+    private Formula OfCall(Call call)
+    {
+        if (Aggregates.Is(call))
+            return Slot(aggregate?.Invoke(call) ?? throw run.Text.Invalid(call.At, $"{call.Name} can stand in SELECT, HAVING and ORDER BY, and not within another aggregate"));
+        if (call.Distinct) throw run.Text.Invalid(call.At, "DISTINCT belongs into an aggregate of one value");
+        return (call.Name, call.Arguments) switch
+        {
+            ("AND" or "OR", var parts) => Junction(Of(parts), decisive: call.Name == "OR"),
+            ("=" or "<>" or "<" or "<=" or ">" or ">=", [var left, var right]) => Comparison(Operators.Comparison(call.Name), Operand(left, right), Operand(right, left)),
+            ("BETWEEN", [var value, var low, var high]) => Function(call, [Of(value), Operand(low, value), Operand(high, value)]),
+            ("IN", [var value, .. var items]) => In(value, items),
+            ("CASE", _) or ("IF" or "IIF", [_, _, _]) => Choice(Of(call.Arguments)),
+            ("IF" or "IIF", _) => throw run.Text.Invalid(call.At, $"{call.Name} takes 3 arguments"),
+            _ => Function(call, Of(call.Arguments)),
+        };
+    }
+
+    private Formula Operand(Expression operand, Expression other) => other is Field && IsConstant(operand) ? Always(Constant(operand, other)) : Of(operand);
+
+    private Formula Comparison(Func<object?, object?, bool?> compare, Formula left, Formula right) => row =>
+    {
+        var value = left(row);
+        if (value is not (double or string { Length: < 1000 })) run.Host.CheckDeadline();
+        return SqlValue.Of(compare(value, right(row)));
+    };
+
+    /// <param name="decisive">The truth of one part that settles the whole.</param>
+    private static Formula Junction(Formula[] parts, bool decisive) => row =>
+    {
+        bool? whole = !decisive;
+        foreach (var part in parts)
+        {
+            var truth = SqlValue.Truth(part(row));
+            if (truth == decisive) return SqlValue.Of(decisive);
+            if (truth is null) whole = null;
+        }
+        return SqlValue.Of(whole);
+    };
+
+    private static Formula Choice(Formula[] parts) => row =>
+    {
+        for (var index = 0; index < parts.Length - 1; index += 2)
+            if (Holds(parts[index], row)) return parts[index + 1](row);
+        return parts[^1](row);
+    };
+
+    private Formula In(Expression sought, Expression[] items)
+    {
+        var value = Of(sought);
+        var constants = new HashSet<object?>(SqlOrder.Equality);
+        foreach (var item in items.Where(IsConstant))
+        {
+            run.Host.CheckDeadline();
+            constants.Add(Constant(item, sought));
+        }
+        var others = Of(items.Where(item => !IsConstant(item)));
+        var equal = Operators.Comparison("=");
+        bool? otherwise = constants.Contains(null) ? null : false;
+        return row =>
+        {
+            run.Host.CheckDeadline();
+            if (value(row) is not { } known) return items.Length == 0 ? SqlValue.Of(false) : null;
+            var found = constants.Contains(known) | otherwise;
+            for (var index = 0; index < others.Length && found != true; index++) found |= equal(known, others[index](row));
+            return SqlValue.Of(found);
+        };
+    }
+
+    private Formula Function(Call call, Formula[] arguments)
+    {
+        var function = SqlFunction.Find(call.Name)
+            ?? throw run.Text.Invalid(call.At, Aggregates.Has(call.Name) ? $"{call.Name} takes 1 argument" : $"there is no function {call.Name}");
+        if (arguments.Length < function.Least || arguments.Length > function.Most) throw run.Text.Invalid(call.At, $"{call.Name} takes {function.Arity}");
+        return row =>
+        {
+            var values = Evaluate(arguments, row);
+            if (!function.TakesNull && Array.IndexOf(values, null) >= 0) return null;
+            run.Host.CheckDeadline();
+            try
+            {
+                var result = function.Apply(values, run);
+                run.Make(SqlValue.Size(result));
+                return result;
+            }
+            catch (FormatException error)
+            {
+                throw run.Text.Invalid(call.At, $"{call.Name}: {error.Message}");
+            }
+        };
+    }
+}

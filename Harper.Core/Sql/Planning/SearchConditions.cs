@@ -1,0 +1,59 @@
+using Harper.Core.Schema;
+using Harper.Core.Search;
+using Harper.Core.Sql.Syntax;
+
+namespace Harper.Core.Sql.Planning;
+
+/// <summary>
+/// Translates the conditions on one table for the <see cref="SearchPlanner"/>. A search also finds lists by their elements, so it may find more than SQL wants,
+/// but never less: every record is checked again. Null stands for a condition that a search cannot narrow.
+/// </summary>
+internal sealed class SearchConditions(TableDefinition table, Formulas formulas)
+{
+    /// <summary>A search compares each record with every branch, so with more branches reading the whole table is quicker.</summary>
+    private const int MaxKeys = 1000, MaxBranches = 100;
+
+    private const int MaxTextChars = 4096;
+
+    /// <summary>Equalities come first, because the planner takes the first of the ranges.</summary>
+    public SearchCondition? All(IEnumerable<Expression> conditions) =>
+        conditions.OrderBy(condition => condition is not Call { Name: "=" }).Select(Of).OfType<SearchCondition>().Take(MaxBranches).ToList() is { Count: > 0 } parts
+            ? SearchCondition.All(parts) : null;
+
+    public static SearchCondition? Compare(TableDefinition table, Field field, Comparator comparator, object? value)
+    {
+        var isNumber = SqlOrder.IsNumber(value);
+        if (!(isNumber || value is bool or string { Length: <= MaxTextChars }) || table.Find(field.Name) is not { Type: not "Blob" } attribute) return null;
+        var isByKey = comparator == Comparator.Equals && attribute is { IsPrimaryKey: true, Type: not ("BigInt" or "Date") } && value is double;
+        var operand = SearchOperand.Of(SqlCodec.Encode(value), type: null).Alone();
+        // A range finds a number also where it is stored as a date or a big integer.
+        return comparator == Comparator.Equals && isNumber && !isByKey
+            ? new SearchCondition.Comparison([field.Name], Comparator.Between, operand, operand) { IsKey = attribute.IsPrimaryKey }
+            : new SearchCondition.Comparison([field.Name], comparator, operand) { IsKey = attribute.IsPrimaryKey };
+    }
+
+    private SearchCondition? Of(Expression condition) => condition is not Call call ? null : (call.Name, call.Arguments) switch
+    {
+        ("AND", var parts) => All(parts),
+        ("OR", { Length: <= MaxBranches } parts) => Any(Array.ConvertAll(parts, Of)),
+        ("IN", [Field field, .. var items]) when items.Length <= (field.Name == table.PrimaryKey ? MaxKeys : MaxBranches) =>
+            Any(Array.ConvertAll(items, item => Compare(field, "=", item))),
+        ("BETWEEN", [Field field, var low, var high]) => All([new Call(call.At, ">=", [field, low]), new Call(call.At, "<=", [field, high])]),
+        ("=" or "<" or "<=" or ">" or ">=", [Field field, var value]) => Compare(field, call.Name, value),
+        ("=" or "<" or "<=", [var value, Field field]) => Compare(field, call.Name.Replace('<', '>'), value),
+        (">" or ">=", [var value, Field field]) => Compare(field, call.Name.Replace('>', '<'), value),
+        _ => null,
+    };
+
+    private static SearchCondition? Any(SearchCondition?[] branches) => branches is [var only] ? only
+        : branches.Length == 0 || Array.IndexOf(branches, null) >= 0 ? null : new SearchCondition.Or([.. branches.OfType<SearchCondition>()]);
+
+    private SearchCondition? Compare(Field field, string sign, Expression value)
+    {
+        var comparator = sign switch
+        {
+            "<" => Comparator.LessThan, "<=" => Comparator.LessThanEqual, ">" => Comparator.GreaterThan, ">=" => Comparator.GreaterThanEqual, _ => Comparator.Equals,
+        };
+        return Formulas.IsConstant(value) ? Compare(table, field, comparator, formulas.Constant(value, field)) : null;
+    }
+}

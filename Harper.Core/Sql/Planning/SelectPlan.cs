@@ -1,0 +1,34 @@
+using Harper.Core.Schema;
+using Harper.Core.Search;
+using Harper.Core.Sql.Functions;
+using Harper.Core.Sql.Syntax;
+
+namespace Harper.Core.Sql.Planning;
+
+/// <summary>Computes a value from a row.</summary>
+internal delegate object? Formula(object?[] row);
+
+/// <summary>How a SELECT is answered, in the order of its steps.</summary>
+/// <param name="Width">The slots of a row: one for each attribute that is read, and one for each aggregate.</param>
+/// <param name="Filter">The conditions that can only be checked after all joins.</param>
+/// <param name="Values">The columns of the answer, and after them the values to sort by.</param>
+/// <param name="Sort">Empty: the rows come in the wanted order.</param>
+internal sealed record SelectPlan(
+    TablePlan[] Tables, Formula? Filter, GroupPlan? Groups, string[] Names, Formula[] Values, bool Distinct, Direction[] Sort, long Offset, long? Limit, int Width);
+
+/// <summary>A table of a statement, and the attributes that are read from it.</summary>
+internal sealed record BoundTable(TableSource Source, TableDefinition Definition)
+{
+    public Dictionary<string, int> Slots { get; } = new(StringComparer.Ordinal);
+}
+
+/// <summary>How a table is read, and joined to those before it.</summary>
+/// <param name="Query">Finds all records that pass <paramref name="Filter"/>, and perhaps others.</param>
+/// <param name="On">The whole condition of the join.</param>
+/// <param name="LeftKey">With <paramref name="RightKey"/>: the values that the condition wants to be equal.</param>
+/// <param name="Lookup">The key or indexed attribute by which each row's partners are searched; null: the table is read once.</param>
+internal sealed record TablePlan(BoundTable Table, SearchQuery Query, Formula? Filter, Formula? On, Formula[] LeftKey, Formula[] RightKey, (Field Field, Formula Value)? Lookup);
+
+internal sealed record GroupPlan(Formula[] Key, AggregatePlan[] Aggregates, Formula? Having);
+
+internal sealed record AggregatePlan(int Slot, Formula Value, Func<Aggregate> Begin);

@@ -1,0 +1,47 @@
+using Harper.Core.Sql.Planning;
+
+namespace Harper.Core.Sql.Running;
+
+/// <summary>Runs a plan. Each step pulls rows from the one before it, so a statement reads no more than its answer needs.</summary>
+internal static class SelectRows
+{
+    public static IAsyncEnumerable<object?[]> Of(SelectPlan plan, SqlRun run)
+    {
+        var rows = plan.Tables is [var first, ..] ? new TableRows(first, plan.Width, run).ReadAsync(first.Query) : AsyncEnumerable.Repeat(new object?[plan.Width], 1);
+        foreach (var table in plan.Tables.Skip(1)) rows = new JoinedRows(table, plan.Width, run).To(rows);
+        if (plan.Filter is not null) rows = rows.Where(row => Formulas.Holds(plan.Filter, row));
+        if (plan.Groups is { } groups) rows = new GroupedRows(groups, plan.Width, run).OfAsync(rows).Where(row => Formulas.Holds(groups.Having, row));
+        rows = rows.Select(row => Project(plan.Values, row, run));
+        if (plan.Distinct) rows = new GroupedRows(new GroupPlan([.. plan.Names.Select((_, column) => Formulas.Slot(column))], [], null), plan.Values.Length, run).OfAsync(rows);
+        if (plan.Sort.Length > 0) rows = SortAsync(rows, plan, run);
+        return plan is { Limit: null, Offset: 0 } ? rows : PageAsync(rows, plan.Offset, plan.Limit ?? long.MaxValue);
+    }
+
+    public static object?[] Project(Formula[] values, object?[] row, SqlRun run)
+    {
+        var projected = Formulas.Evaluate(values, row);
+        foreach (var value in projected) run.Make(SqlValue.Size(value));
+        return projected;
+    }
+
+    private static async IAsyncEnumerable<object?[]> SortAsync(IAsyncEnumerable<object?[]> rows, SelectPlan plan, SqlRun run)
+    {
+        var sorter = new RowSorter(plan.Sort, plan.Offset + plan.Limit, run);
+        await foreach (var row in rows.ConfigureAwait(false)) sorter.Add(row);
+        foreach (var row in sorter.InOrder())
+        {
+            await run.NextRowAsync().ConfigureAwait(false);
+            yield return row;
+        }
+    }
+
+    private static async IAsyncEnumerable<object?[]> PageAsync(IAsyncEnumerable<object?[]> rows, long skip, long take)
+    {
+        await foreach (var row in rows.ConfigureAwait(false))
+        {
+            if (skip-- > 0) continue;
+            yield return row;
+            if (--take == 0) yield break;
+        }
+    }
+}

@@ -1,0 +1,71 @@
+using System.Collections.Immutable;
+using Harper.Core.Keys;
+using Harper.Core.Sql.Planning;
+using Harper.Core.Sql.Syntax;
+using Harper.Core.Transactions;
+using Harper.Core.Values;
+
+namespace Harper.Core.Sql.Running;
+
+/// <summary>Works out the records that a statement writes.</summary>
+internal static class WriteRows
+{
+    /// <summary>What a condition with its tag takes until the commit.</summary>
+    private const int ConditionBytes = 200;
+
+    public static async IAsyncEnumerable<SqlWrite> InsertsAsync(InsertStatement insert, SelectPlan? query, SqlRun run)
+    {
+        if (query is not null && query.Names.Length != insert.Columns.Count)
+            throw run.Text.Invalid(insert.Query!.Items[0].Value.At, $"expected {insert.Columns.Count} values, one for each column, but found {query.Names.Length}");
+        var (binder, formulas) = (new ColumnBinder([], run), new Formulas(run));
+        var rows = query is not null ? SelectRows.Of(query, run)
+            : insert.Rows.Select(row => SelectRows.Project(formulas.Of(row.Select(value => value is Literal ? value : binder.Bind(value))), [], run)).ToAsyncEnumerable();
+        await foreach (var row in rows.ConfigureAwait(false))
+        {
+            await run.NextRowAsync().ConfigureAwait(false);
+            yield return new SqlWrite(null, RecordOf(insert, row, run), null);
+        }
+    }
+
+    public static async IAsyncEnumerable<SqlWrite> ChangesAsync(ChangeStatement change, SelectPlan plan, SqlRun run)
+    {
+        var table = plan.Tables[0].Table.Definition;
+        ImmutableArray<string> read = [.. plan.Tables[0].Table.Slots.Keys.Where(name => name != table.PrimaryKey)];
+        // A computed attribute may depend on any other.
+        var seen = read.Any(name => table.Find(name) is null) ? default(ImmutableArray<string>?) : read;
+        var setKey = change.Columns.IndexOf(table.PrimaryKey);
+        var rows = new TableRows(plan.Tables[0], plan.Width, run);
+        await foreach (var row in rows.ReadAsync(plan.Tables[0].Query).ConfigureAwait(false))
+        {
+            if (!Formulas.Holds(plan.Filter, row)) continue;
+            var key = new RecordKey(rows.Record.Key.Bytes.ToArray());
+            var values = SelectRows.Project(plan.Values, row, run);
+            if (setKey >= 0 && !Names(values[setKey], key, table.KeyType))
+                throw run.Text.Invalid(change.Values[setKey].At, $"the primary key {table.PrimaryKey} cannot be changed: insert a new record and delete the old one");
+            run.Hold(ConditionBytes);
+            yield return new SqlWrite(
+                new KeyName(key), values.Length == 0 ? default : RecordOf(change, values, run),
+                read.IsEmpty ? null : new WriteCondition { Match = [RecordTag.Of(rows.Record.Record, seen)], Seen = seen });
+        }
+    }
+
+    private static bool Names(object? value, RecordKey key, string? type)
+    {
+        try
+        {
+            return KeyName.Of(SqlCodec.Encode(value), type).Names(key, type);
+        }
+        catch (KeyFormatException)
+        {
+            return false;
+        }
+    }
+
+    private static ReadOnlyMemory<byte> RecordOf(WriteStatement statement, object?[] values, SqlRun run)
+    {
+        var record = new SqlObject();
+        foreach (var (index, column) in statement.Columns.Index())
+            record[column] = SqlCodec.HasBlob(values[index]) ? throw run.Text.Invalid(statement.Table.At, $"a blob cannot be copied into {column}: write it by REST") : values[index];
+        return SqlCodec.ToJson(record, exact: true);
+    }
+}

@@ -1,0 +1,46 @@
+using Harper.Core.Operations;
+using Harper.Core.Sql.Syntax;
+
+namespace Harper.Core.Sql;
+
+/// <summary>One run of a statement: its host, the memory that its steps hold, and the patterns that it has compiled.</summary>
+internal sealed class SqlRun(ISqlHost host, SqlText text, long heldBytes)
+{
+    /// <summary>Each function can multiply the size of a text, so a short statement could fill any memory with one row.</summary>
+    private const long MaxRowBytes = 256L << 20;
+
+    private const int MaxPatternChars = 4096;
+    private const int MaxPatterns = 256;
+
+    private readonly Dictionary<(string Language, string Pattern), object> _compiled = [];
+    private long _held = heldBytes;
+    private long _made;
+
+    public ISqlHost Host => host;
+
+    public SqlText Text => text;
+
+    /// <summary>Counts memory that a step keeps over many rows. A negative number gives it back.</summary>
+    public void Hold(long bytes) => host.Memory.Need(_held += bytes);
+
+    /// <summary>Counts memory for values that are computed for the current row.</summary>
+    public void Make(long bytes)
+    {
+        if ((_made += bytes) > MaxRowBytes) throw new OperationError(413, $"The statement computes more than {MaxRowBytes >> 20} MiB of values for one row: select less");
+        host.Memory.Need(_held + _made);
+    }
+
+    public ValueTask NextRowAsync()
+    {
+        _made = 0;
+        return host.PauseIfDueAsync();
+    }
+
+    public T Compiled<T>(string language, string pattern, Func<string, string, T> compile) where T : class
+    {
+        if (_compiled.TryGetValue((language, pattern), out var known)) return (T)known;
+        if (pattern.Length > MaxPatternChars) throw new FormatException($"a pattern has at most {MaxPatternChars} characters");
+        if (_compiled.Count == MaxPatterns) _compiled.Clear();
+        return (T)(_compiled[(language, pattern)] = compile(language, pattern));
+    }
+}

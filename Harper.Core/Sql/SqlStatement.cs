@@ -1,0 +1,106 @@
+using System.Buffers;
+using System.Text.Json;
+using Harper.Core.Identity;
+using Harper.Core.Json;
+using Harper.Core.Memory;
+using Harper.Core.Operations;
+using Harper.Core.Sql.Planning;
+using Harper.Core.Sql.Running;
+using Harper.Core.Sql.Syntax;
+using Harper.Core.Transactions;
+using Harper.Core.Values;
+
+namespace Harper.Core.Sql;
+
+/// <summary>The table that a statement writes, and the attributes that it sets.</summary>
+public sealed record SqlTarget(DatabaseName Database, TableName Table, WriteMode Mode, IReadOnlyList<string> Attributes);
+
+/// <summary>A parsed statement with its parameters: the way into SQL. Each run binds it to the tables as they are then.</summary>
+public sealed class SqlStatement
+{
+    private const int MaxBytes = 4 << 20;
+
+    /// <summary>About what the tree of a statement takes for each byte of its text.</summary>
+    private const int CostOfByte = 40;
+
+    private readonly SqlText _text;
+    private readonly Statement _statement;
+    private readonly long _bytes;
+
+    private SqlStatement(string text, object? parameters, long bytes)
+    {
+        (_text, _bytes) = (new SqlText(text), bytes);
+        var tokens = new SqlTokens(_text);
+        IsExplained = tokens.Take("EXPLAIN");
+        _statement = new StatementParser(tokens, parameters).Parse();
+    }
+
+    public bool IsExplained { get; }
+
+    /// <summary>Null: the statement is a SELECT.</summary>
+    public SqlTarget? Target => _statement is not WriteStatement write ? null : new SqlTarget(
+        write.Table.Database, write.Table.Table, write is InsertStatement ? WriteMode.Insert : write.Columns.Count > 0 ? WriteMode.Update : WriteMode.Delete, write.Columns);
+
+    public static SqlStatement Parse(OperationFields fields, MemoryBudget memory)
+    {
+        var (sql, parameters) = (fields.Raw("sql") ?? default, fields.IsNull("parameters") ? default : fields.Raw("parameters") ?? default);
+        var length = (long)sql.Length + parameters.Length;
+        if (length > MaxBytes) throw new OperationError(413, $"A statement with its parameters has at most {MaxBytes >> 20} MiB: send many or large records with insert");
+        if (!sql.IsEmpty && !fields.IsNull("sql") && sql.Span[0] != '"') throw OperationError.Bad("'sql' must be a string");
+        if (fields.Text("sql") is not { Length: > 0 } text) throw OperationError.Bad("The 'sql' parameter is missing from the request body");
+        if (parameters.Span is [not ((byte)'[' or (byte)'{'), ..]) throw OperationError.Bad("'parameters' must be a list for ? and $1, or an object for :name");
+        using var lease = new MemoryLease(memory);
+        lease.Need(length * CostOfByte);
+        try
+        {
+            return new SqlStatement(text, parameters.IsEmpty ? null : SqlCodec.FromJson(parameters.Span), length * CostOfByte);
+        }
+        catch (JsonException error)
+        {
+            throw OperationError.Bad($"'parameters' cannot be read: {error.Message}");
+        }
+    }
+
+    /// <summary>
+    /// Binds a SELECT or an EXPLAIN, and returns what runs it: it writes the rows as a JSON array, and calls its second argument after each row. No record is
+    /// read before that.
+    /// </summary>
+    public Func<Utf8JsonWriter, Func<ValueTask>, ValueTask> Read(ISqlHost host)
+    {
+        var run = new SqlRun(host, _text, _bytes);
+        var plan = PlanOf(run);
+        var (names, rows) = IsExplained ? (PlanSteps.Columns, PlanSteps.Of(plan, Target).ToAsyncEnumerable()) : (plan!.Names, SelectRows.Of(plan, run));
+        return (json, written) => WriteAsync(names, rows, json, written);
+    }
+
+    /// <summary>The writes that an INSERT, an UPDATE or a DELETE comes to.</summary>
+    public IAsyncEnumerable<SqlWrite> Writes(ISqlHost host)
+    {
+        var run = new SqlRun(host, _text, _bytes);
+        return _statement is InsertStatement insert ? WriteRows.InsertsAsync(insert, PlanOf(run), run) : WriteRows.ChangesAsync((ChangeStatement)_statement, PlanOf(run)!, run);
+    }
+
+    /// <summary>How the statement reads; null: it reads nothing.</summary>
+    private SelectPlan? PlanOf(SqlRun run) => _statement switch
+    {
+        SelectStatement select => new SelectPlanner(select, run).Plan(),
+        InsertStatement { Query: { } query } => new SelectPlanner(query, run).Plan(),
+        ChangeStatement change => new SelectPlanner(new SelectStatement(change.Values.ConvertAll(value => new SelectItem(value, "")), [change.Table], change.Where), run).PlanChange(),
+        _ => null,
+    };
+
+    private static async ValueTask WriteAsync(string[] names, IAsyncEnumerable<object?[]> rows, Utf8JsonWriter json, Func<ValueTask> written)
+    {
+        var shape = new Shape([.. names]);
+        var values = new ArrayBufferWriter<byte>();
+        json.WriteStartArray();
+        await foreach (var row in rows.ConfigureAwait(false))
+        {
+            values.ResetWrittenCount();
+            for (var index = 0; index < names.Length; index++) SqlCodec.Encode(row[index], new ValueWriter(values));
+            JsonRecordWriter.Write(new EncodedRecord(shape, values.WrittenMemory), json);
+            await written().ConfigureAwait(false);
+        }
+        json.WriteEndArray();
+    }
+}

@@ -1,0 +1,87 @@
+using System.Globalization;
+using System.Numerics;
+using System.Text;
+using Harper.Core.Json;
+
+namespace Harper.Core.Sql;
+
+internal sealed class SqlObject() : OrderedDictionary<string, object?>(StringComparer.Ordinal);
+
+internal sealed record SqlDate(double Milliseconds);
+
+/// <summary>Binary data or a blob, which SQL only compares and hands on.</summary>
+internal sealed record SqlOpaque(byte[] Encoded);
+
+/// <summary>
+/// Conversions between the values of SQL. A value is null, a bool, a double, a BigInteger, a string, an array of values, a <see cref="SqlObject"/>, a
+/// <see cref="SqlDate"/> or a <see cref="SqlOpaque"/>. What cannot be converted becomes null.
+/// </summary>
+internal static class SqlValue
+{
+    private const int MaxDigits = 300;
+
+    private static readonly object True = true;
+    private static readonly object False = false;
+
+    /// <summary>A truth as a value, without a new box for each row.</summary>
+    public static object? Of(bool? truth) => truth switch { true => True, false => False, null => null };
+
+    /// <summary>Null for the results of such as a division by zero. Adding zero turns minus zero into zero.</summary>
+    public static object? Of(double? number) => number is { } known && double.IsFinite(known) ? known + 0d : null;
+
+    public static object? Whole(BigInteger whole) => Math.Abs((double)whole) is >= JsonNumber.FirstInexact and < 1e300 ? whole : Of((double)whole);
+
+    public static bool? Truth(object? value) => value switch
+    {
+        null => null,
+        bool truth => truth,
+        double number => number != 0,
+        string text => text.Length > 0,
+        _ => true,
+    };
+
+    /// <summary>A double, or a BigInteger where a double would lose digits.</summary>
+    public static object? Numeric(object? value) => value switch
+    {
+        double or BigInteger => value,
+        SqlDate date => date.Milliseconds,
+        bool truth => truth ? 1d : 0d,
+        string { Length: > 15 and <= MaxDigits } text when BigInteger.TryParse(text, NumberStyles.Integer, CultureInfo.InvariantCulture, out var whole) => Whole(whole),
+        string text when double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var number) => Of(number),
+        _ => null,
+    };
+
+    public static double? Number(object? value) => Numeric(value) switch { double number => number, BigInteger whole => (double)whole, _ => null };
+
+    /// <summary>The text that JSON shows, without the quotes around a single value.</summary>
+    public static string? Text(object? value) => value switch
+    {
+        null => null,
+        string text => text,
+        double number when double.IsFinite(number) => Digits(number),
+        _ => Encoding.UTF8.GetString(SqlCodec.ToJson(value).Span).Trim('"'),
+    };
+
+    /// <summary>Roughly the memory that a value takes.</summary>
+    public static long Size(object? value)
+    {
+        if (value is not object?[] list)
+            return value switch
+            {
+                null => 8,
+                string text => 32 + 2L * text.Length,
+                SqlObject members => 160 + members.Sum(member => 24 + Size(member.Key) + Size(member.Value)),
+                SqlOpaque opaque => 56L + opaque.Encoded.Length,
+                _ => 32,
+            };
+        var size = 32L;
+        foreach (var item in list) size += Size(item);
+        return size;
+    }
+
+    private static string Digits(double number)
+    {
+        Span<byte> digits = stackalloc byte[JsonNumber.MaxChars];
+        return Encoding.UTF8.GetString(digits[..JsonNumber.Write(digits, number)]);
+    }
+}

@@ -1,0 +1,51 @@
+namespace Harper.Core.Sql.Syntax;
+
+/// <param name="At">The offset in the statement, for errors.</param>
+internal abstract record Expression(int At)
+{
+    public virtual int Depth => 1;
+
+    /// <summary>This expression and all within it.</summary>
+    public IEnumerable<Expression> Parts()
+    {
+        var open = new Stack<Expression>([this]);
+        while (open.TryPop(out var part))
+        {
+            yield return part;
+            foreach (var argument in (part as Call)?.Arguments ?? []) open.Push(argument);
+        }
+    }
+
+    /// <summary>Whether two bound expressions say the same, wherever they stand.</summary>
+    public bool IsSameAs(Expression other) => (this, other) switch
+    {
+        (Literal one, Literal another) => SqlOrder.Compare(one.Value, another.Value) == 0,
+        (Field one, Field another) => one.Slot == another.Slot,
+        (Call one, Call another) => one.Name == another.Name && one.Distinct == another.Distinct && one.Arguments.Length == another.Arguments.Length
+            && one.Arguments.Zip(another.Arguments).All(pair => pair.First.IsSameAs(pair.Second)),
+        _ => false,
+    };
+}
+
+/// <summary>A value that stands in the statement or came as a parameter.</summary>
+internal sealed record Literal(int At, object? Value) : Expression(At);
+
+/// <summary>A column as it was written.</summary>
+/// <param name="Table">Nothing, an alias or a table, or a database and a table.</param>
+/// <param name="Name">Null: the asterisk.</param>
+internal sealed record Column(int At, string[] Table, string? Name) : Expression(At)
+{
+    public override string ToString() => string.Join('.', Table.Append(Name ?? "*"));
+}
+
+/// <summary>A column that is bound to an attribute.</summary>
+/// <param name="Table">The number of its table in the statement.</param>
+/// <param name="Slot">The place of its value in a row.</param>
+/// <param name="Type">The declared type; null: none.</param>
+internal sealed record Field(int At, int Table, int Slot, string Name, string? Type) : Expression(At);
+
+/// <summary>A function or an operator, with its name in capitals.</summary>
+internal sealed record Call(int At, string Name, Expression[] Arguments, bool Distinct = false) : Expression(At)
+{
+    public override int Depth { get; } = 1 + (Arguments.Length == 0 ? 0 : Arguments.Max(argument => argument.Depth));
+}

@@ -1,0 +1,42 @@
+using Harper.Core.Identity;
+
+namespace Harper.Core.Sql.Syntax;
+
+internal abstract record Statement;
+
+internal sealed record SelectStatement(List<SelectItem> Items, List<TableSource> From, Expression? Where) : Statement
+{
+    public bool Distinct { get; init; }
+
+    public List<Expression> GroupBy { get; init; } = [];
+
+    public Expression? Having { get; init; }
+
+    public List<OrderTerm> OrderBy { get; init; } = [];
+
+    public long? Limit { get; init; }
+
+    public long Offset { get; init; }
+}
+
+/// <param name="Columns">The attributes that are written.</param>
+internal abstract record WriteStatement(TableSource Table, List<string> Columns) : Statement;
+
+/// <param name="Query">Gives the rows in place of <paramref name="Rows"/>.</param>
+internal sealed record InsertStatement(TableSource Table, List<string> Columns, List<List<Expression>> Rows, SelectStatement? Query) : WriteStatement(Table, Columns);
+
+/// <summary>An UPDATE, or without columns a DELETE.</summary>
+internal sealed record ChangeStatement(TableSource Table, List<string> Columns, List<Expression> Values, Expression? Where) : WriteStatement(Table, Columns);
+
+/// <param name="Name">Its name in the answer.</param>
+internal sealed record SelectItem(Expression Value, string Name);
+
+/// <summary>The sides of a join whose rows are kept when they have no partner.</summary>
+[Flags]
+internal enum JoinKind : byte { Inner = 0, Left = 1, Right = 2, Full = Left | Right }
+
+internal sealed record TableSource(int At, DatabaseName Database, TableName Table, string? Alias = null, JoinKind Join = JoinKind.Inner, Expression? On = null);
+
+internal sealed record OrderTerm(Expression Value, Direction Direction);
+
+internal readonly record struct Direction(bool Descending, bool NullsLast);
