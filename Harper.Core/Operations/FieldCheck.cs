@@ -1,3 +1,5 @@
+using System.Globalization;
+
 namespace Harper.Core.Operations;
 
 /// <summary>
@@ -75,7 +77,7 @@ public sealed class FieldCheck(OperationFields fields)
 
     /// <summary>A number, also when it came as text.</summary>
     private double? Number(string name) =>
-        Fields.Number(name) ?? (double.TryParse(Fields.Text(name), out var number) ? number : null);
+        Fields.Number(name) ?? (double.TryParse(Fields.Text(name), CultureInfo.InvariantCulture, out var number) ? number : null);
 
     private void CheckName(string label, string name)
     {

@@ -46,7 +46,7 @@ internal sealed class LogWriter : IDisposable
         {
             while (reader.TryRead(out var entry)) WriteOne(entry.At, entry.Line);
             var dropped = Interlocked.Exchange(ref _dropped, 0);
-            if (dropped > 0) WriteOne(DateTime.UtcNow, $"{DateTime.UtcNow:yyyy-MM-ddTHH:mm:ss.fffZ} [main/0] [warn] [log]: {dropped} lines were dropped, they came faster than they could be written");
+            if (dropped > 0) WriteOne(DateTime.UtcNow, $"{DateTime.UtcNow:s}.000Z [main/0] [warn] [log]: {dropped} lines were dropped, they came faster than they could be written");
             Quietly(() =>
             {
                 _file?.Flush();

@@ -59,7 +59,7 @@ internal sealed class SystemInformation(IDatabaseDirectory databases, string roo
         {
             var averages = File.ReadAllText("/proc/loadavg").Split(' ');
             json.WriteStartArray("avg_load");
-            foreach (var average in averages.Take(3)) json.WriteNumberValue(double.Parse(average));
+            foreach (var average in averages.Take(3)) json.WriteNumberValue(double.Parse(average, CultureInfo.InvariantCulture));
             json.WriteEndArray();
         }
 

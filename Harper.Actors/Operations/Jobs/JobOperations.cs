@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json;
 using Harper.Actors.Databases;
 using Harper.Core.Identity;
@@ -41,7 +42,7 @@ public sealed class JobOperations(IDatabaseDirectory databases) : IOperationFami
     {
         var text = check.Required(name);
         if (text.Length == 0) return 0;
-        if (DateTimeOffset.TryParse(text, out var date)) return date.ToUnixTimeMilliseconds();
+        if (DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, out var date)) return date.ToUnixTimeMilliseconds();
         check.Problem($"'{name}' must be a valid date");
         return 0;
     }
@@ -97,7 +98,7 @@ public sealed class JobOperations(IDatabaseDirectory databases) : IOperationFami
     private static void WriteConverted(Utf8JsonWriter writer, in EncodedRecord job, string name)
     {
         if (Time(job, name) is { } time)
-            writer.WriteString($"{name}_converted", DateTimeOffset.FromUnixTimeMilliseconds((long)time).ToString("yyyy-MM-ddTHH:mm:ss.fffZ"));
+            writer.WriteString($"{name}_converted", DateTimeOffset.FromUnixTimeMilliseconds((long)time).ToString("yyyy-MM-ddTHH:mm:ss.fffZ", CultureInfo.InvariantCulture));
     }
 
     private static double? Time(in EncodedRecord job, string name)
