@@ -2,16 +2,20 @@
 FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build
 WORKDIR /source
 COPY . .
-RUN dotnet publish Harper.Host -c Release -r linux-x64 --self-contained false -p:PublishReadyToRun=true -o /app
+RUN dotnet publish Harper.Host -c Release --use-current-runtime --self-contained false -p:PublishReadyToRun=true -p:RunAnalyzers=false -o /app
 
 FROM mcr.microsoft.com/dotnet/aspnet:10.0
-RUN apt-get update && apt-get install -y --no-install-recommends curl && rm -rf /var/lib/apt/lists/* \
-    && useradd --system --uid 1900 --create-home harper && mkdir -p /var/lib/harper && chown harper /var/lib/harper
+# Applications that are deployed from repositories or registries need: --build-arg PACKAGES="git openssh-client npm"
+ARG PACKAGES=
+RUN apt-get update && apt-get install -y --no-install-recommends curl $PACKAGES && rm -rf /var/lib/apt/lists/* \
+    && groupadd --gid 1900 harper && useradd --uid 1900 --gid 1900 --home-dir /var/lib/harper --no-create-home harper \
+    && install -d -o harper -g harper -m 700 /var/lib/harper && ln -s /app/harper /usr/local/bin/harper
 WORKDIR /app
 COPY --from=build /app .
-USER harper
-ENV ROOTPATH=/var/lib/harper
+# The user is a number, so that Kubernetes can tell that it is not root. It writes only to the volume and to /tmp.
+USER 1900:1900
+ENV ROOTPATH=/var/lib/harper HARPER_DEFAULT_CONFIG='{"logging": {"stdStreams": true}}'
 VOLUME /var/lib/harper
 EXPOSE 9925 9926 9933
 HEALTHCHECK --interval=5s --timeout=3s --start-period=10s CMD curl -fsS http://localhost:9925/health || exit 1
-ENTRYPOINT ["dotnet", "harper.dll"]
+ENTRYPOINT ["harper"]

@@ -7,9 +7,13 @@ x-node: &node
   build: .
   image: harper-dotnet
   restart: unless-stopped
-  stop_grace_period: 10s
+  stop_grace_period: 60s
+  read_only: true
+  tmpfs: [/tmp]
+  cap_drop: [ALL]
+  security_opt: ["no-new-privileges:true"]
   healthcheck:
-    test: ["CMD", "curl", "-fsS", "http://localhost:9925/health"]
+    test: ["CMD", "curl", "-fsS", "http://localhost:9925/ready"]
     interval: 5s
     timeout: 3s
     retries: 12

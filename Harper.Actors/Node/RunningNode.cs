@@ -39,6 +39,14 @@ public sealed class RunningNode
         return new RunningNode(services, root, system);
     }
 
+    /// <summary>Whether the root of the tree takes a message, which it cannot when the threads of the actors hang.</summary>
+    public async Task<bool> AnswersWithinAsync(TimeSpan deadline)
+    {
+        var answer = _root.Ask<ActorIdentity>(new Identify(null), deadline);
+        await ((Task)answer).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return answer is { IsCompletedSuccessfully: true, Result.Subject: not null };
+    }
+
     /// <summary>
     /// Stops the tree in order, without losing an accepted write; completes when the stores are closed. False when that took longer than the deadline.
     /// </summary>

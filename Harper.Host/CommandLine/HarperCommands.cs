@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Harper.Host.CommandLine.Completion;
 using Harper.Host.Configuration;
 using Harper.Host.Demo;
 using Spectre.Console;
@@ -27,13 +28,15 @@ internal static class HarperCommands
         return root.Parse(args).InvokeAsync();
     }
 
-    private static RootCommand Create(Func<string?> hint)
+    internal static RootCommand Create(Func<string?> hint)
     {
         var root = new RootCommand("Harper, a distributed document database. Without a command a node is run in the foreground.")
         {
             Run(), Stop(), Config(), Operation(hint), Actors(), Status(), Verify(), Resync(), Repair(), Backup(), Restore(), Certificates(), RenewCerts(), Version(), Demo(),
         };
         root.SetAction((_, _) => RunCommand.RunAsync([], Console.Out, Console.Error));
+        root.Add(CompletionCommands.Script());
+        root.Add(CompletionCommands.Complete());
         return root;
     }
 

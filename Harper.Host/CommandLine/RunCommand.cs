@@ -30,12 +30,15 @@ internal static class RunCommand
         // Closing the terminal sends SIGHUP, and Ctrl-\ sends SIGQUIT. Without these handlers both would end the process at once.
         using var hangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, OnSignal);
         using var quit = PosixSignalRegistration.Create(PosixSignal.SIGQUIT, OnSignal);
+        using var service = ServiceManager.Of(Environment.GetEnvironmentVariable, errors);
         try
         {
             var host = await HarperHost.StartAsync(HarperConfigLoader.OfThisProcess(flags), output, errors, starting.Token).ConfigureAwait(false);
             await using (host.ConfigureAwait(false))
             {
+                service?.Serves(host.AnswersWithinAsync);
                 var ended = await Task.WhenAny(stop.Task, host.Lost).ConfigureAwait(false);
+                service?.Ends(startsAgain: false);
                 if (ended == stop.Task) return 0;
                 await errors.WriteLineAsync($"harper: the node cannot go on: {await host.Lost.ConfigureAwait(false)}").ConfigureAwait(false);
                 return HostStartException.StoreFailed;

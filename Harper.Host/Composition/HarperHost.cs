@@ -33,6 +33,7 @@ internal sealed partial class HarperHost : IAsyncDisposable
 
     private readonly Stack<Func<ValueTask>> _undo = new();
     private readonly List<HttpListener> _listeners = [];
+    private volatile NodeComposition? _started;
     private readonly LateHandler _operations = new();
     private readonly LateHandler _rest = new();
     private readonly LateHandler _replication = new();
@@ -42,6 +43,9 @@ internal sealed partial class HarperHost : IAsyncDisposable
     private HarperHost(HarperConfig config) => Config = config;
 
     public HarperConfig Config { get; }
+
+    /// <summary>Cancelled when the node begins to stop.</summary>
+    public CancellationToken Stopping => _stopping.Token;
 
     /// <summary>Runs operations; null until the node serves.</summary>
     public OperationDispatcher? Operations { get; private set; }
@@ -60,7 +64,7 @@ internal sealed partial class HarperHost : IAsyncDisposable
     /// <exception cref="HostStartException">The node cannot start, for a reason that its operator can fix.</exception>
     public static async Task<HarperHost> StartAsync(HarperConfigLoader loader, TextWriter output, TextWriter errors, CancellationToken cancellation)
     {
-        NativeHeap.Configure();
+        if (loader.Embedding is null) NativeHeap.Configure();
 
         // Loading the store's library takes as long as everything else, so it runs in parallel.
         var stores = Task.Run(WarmUp.LoadStores, CancellationToken.None);
@@ -83,6 +87,8 @@ internal sealed partial class HarperHost : IAsyncDisposable
             throw;
         }
     }
+
+    public Task<bool> AnswersWithinAsync(TimeSpan deadline) => _started!.Running.AnswersWithinAsync(deadline);
 
     /// <summary>Stops the parts in reverse order. No acknowledged write is lost.</summary>
     public async ValueTask DisposeAsync()
@@ -112,7 +118,7 @@ internal sealed partial class HarperHost : IAsyncDisposable
 
         var lines = new LogWriter(Config.Logging, output);
         Undo(lines.Dispose);
-        var loggers = HarperLoggerProvider.CreateFactory(lines, Config.Logging.Level, TimeProvider.System);
+        var loggers = HarperLoggerProvider.CreateFactory(lines, Config.Logging.Level, TimeProvider.System, loader.Embedding?.Log);
         Undo(loggers.Dispose);
         var log = loggers.CreateLogger<HarperHost>();
         foreach (var warning in report.Warnings) LogConfigurationWarning(log, warning);
@@ -140,7 +146,7 @@ internal sealed partial class HarperHost : IAsyncDisposable
         LogPhase(log, "databases open");
 
         var users = new UserStore(node.Running.Databases, verifier, node.Running.Services.Clock);
-        await users.EnsureAsync(username, password, hashing).ConfigureAwait(false);
+        await users.EnsureAsync(username, password, hashing, mayStayEmpty: loader.Embedding is not null && username is null).ConfigureAwait(false);
         var access = Config.Authentication;
         var tokens = new JwtTokens(keys, access.OperationTokenLife, access.RefreshTokenLife, TimeProvider.System);
         var sessions = new SessionStore(node.Running.Databases, access.EnableSessions, access.SessionLife, node.Running.Services.Clock);
@@ -158,8 +164,12 @@ internal sealed partial class HarperHost : IAsyncDisposable
         Serve(node, operations, authentication, security, loggers);
         LogPhase(log, "serving");
         if (Leader.Of(loader, Config, []) is { } leader) await JoinAsync(leader, loader, operations, security.Membership, hashing is null ? null : users, username!, log, output, cancellation).ConfigureAwait(false);
-        Undo(QuietTrim.Start().Dispose);
-        root.WritePid();
+        if (loader.Embedding is null)
+        {
+            Undo(QuietTrim.Start().Dispose);
+            root.WritePid();
+        }
+        _started = node;
         log.Log(LogLevel.Information, LogSeverity.Notify, "Node {Name} (Harper {Version}) is running: {Addresses}", Config.NodeName, Version.Text, Addresses());
         if (!Config.Logging.StdStreams) await GreetAsync(report.Warnings.Concat(schemas.Problems), output).ConfigureAwait(false);
         Undo(() => log.Log(LogLevel.Information, LogSeverity.Notify, "Stopping"));
@@ -239,6 +249,7 @@ internal sealed partial class HarperHost : IAsyncDisposable
             request => OpenApi.Describe(Resources!.All, Config.Http.UrlFor(request.Host.Host)), loggers.CreateLogger<OperationsEndpoint>())
         {
             Stopping = _stopping.Token,
+            Awaited = new Readiness(() => _started is null ? "the end of its start" : Readiness.BacklogOf(node.Running.Databases, node.Cluster.Board), TimeProvider.System).Awaited,
         }.HandleAsync);
     }
 

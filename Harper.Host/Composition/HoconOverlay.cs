@@ -10,6 +10,9 @@ namespace Harper.Host.Composition;
 /// </summary>
 internal static class HoconOverlay
 {
+    /// <summary>An embedded node has another folder than its program. An assembly inside a single-file program has none.</summary>
+    private static string Folder => Path.GetDirectoryName(typeof(HoconOverlay).Assembly.Location) ?? AppContext.BaseDirectory;
+
     /// <summary>Reads Akka's own defaults, because the first use of the parser is slow. Runs while the operator's file is read.</summary>
     public static void Prepare() => ConfigurationFactory.Default();
 
@@ -24,7 +27,7 @@ internal static class HoconOverlay
             harper.log.retention = {{config.Logging.AuditRetention.TotalSeconds.ToString(CultureInfo.InvariantCulture)}}s
             harper.log.max-bytes = {{config.Logging.AuditMaxBytes}}B
             """);
-        return overlay.WithFallback(ConfigurationFactory.ParseString(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "harper.hocon"))));
+        return overlay.WithFallback(ConfigurationFactory.ParseString(File.ReadAllText(Path.Combine(Folder, "harper.hocon"))));
     }
 
     private static string NameOf(Type type) => $"{type.FullName}, {type.Assembly.GetName().Name}";

@@ -7,6 +7,9 @@ namespace Harper.Host.Configuration;
 /// <summary>Checks rules between keys, which no single value can break. Each rule is one small method that adds everything it finds.</summary>
 internal static class ConfigRules
 {
+    public const string NoReplicationPort =
+        "replication.port and replication.securePort are null: no other node can connect to this one; set replication.securePort: 9933 to take part in a cluster";
+
     private static readonly ImmutableArray<(ConfigKey Plain, ConfigKey Secure)> PortPairs =
     [
         (ConfigCatalogue.HttpPort, ConfigCatalogue.HttpSecurePort), (ConfigCatalogue.OperationsPort, ConfigCatalogue.OperationsSecurePort),
@@ -78,7 +81,7 @@ internal static class ConfigRules
     {
         if (values.IsGiven(ConfigCatalogue.ReplicationSecurePort) && values.Given<ListenAddress>(ConfigCatalogue.ReplicationPort) is null
             && values.Given<ListenAddress>(ConfigCatalogue.ReplicationSecurePort) is null)
-            warnings.Add("replication.port and replication.securePort are null: no other node can connect to this one; set replication.securePort: 9933 to take part in a cluster");
+            warnings.Add(NoReplicationPort);
     }
 
     private static void DurabilityIsClear(ConfigValues values, List<string> errors)

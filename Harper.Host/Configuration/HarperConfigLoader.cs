@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Harper.Core.Configuration;
 using Harper.Host.Composition;
+using Harper.Host.Embedding;
 
 namespace Harper.Host.Configuration;
 
@@ -13,6 +14,9 @@ internal sealed class HarperConfigLoader(IReadOnlyDictionary<string, string> env
     public const string SetVariable = "HARPER_SET_CONFIG";
     public const string ConfigVariable = "HARPER_CONFIG";
     public const string DefaultVariable = "HARPER_DEFAULT_CONFIG";
+
+    /// <summary>The program that gives the settings instead of an operator; null: none. The file does not keep them, so that what leaves the code is gone.</summary>
+    public EmbeddingProgram? Embedding { get; init; }
 
     public static HarperConfigLoader OfThisProcess(IReadOnlyList<string> arguments)
     {
@@ -53,6 +57,7 @@ internal sealed class HarperConfigLoader(IReadOnlyDictionary<string, string> env
         var config = HarperConfigBuilder.Build(values, paths, place.FilePath, errors, warnings);
         ConfigRules.ListenersDiffer(config, errors);
         ConfigRules.RoutesLeadSomewhere(config, values, warnings);
+        if (Embedding is not null) warnings.Remove(ConfigRules.NoReplicationPort);
         Leader.Of(this, config, errors);
         warnings.AddRange(Leader.Unheard(this));
         return new ConfigReport(errors.Count == 0 ? config : null, values.Entries, [.. errors.Distinct()], [.. warnings.Distinct()]);
@@ -71,7 +76,7 @@ internal sealed class HarperConfigLoader(IReadOnlyDictionary<string, string> env
         var after = exists ? before : ConfigNode.Put(null, ConfigCatalogue.RootPath.Parts, new ConfigNode.Scalar(config.RootPath, Quoted: true));
         after = WithoutDroppedSettings(config.RootPath, after, layers.Set);
         after = Written(after, layers.Config);
-        if (!exists) after = Written(Written(after, layers.Environment), layers.CommandLine);
+        if (!exists && Embedding is null) after = Written(Written(after, layers.Environment), layers.CommandLine);
         after = Written(after, layers.Set);
         ForcedSettings.Write(config.RootPath, layers.Set);
         var whole = OriginalsNeeds.Added(after, layers.Default.Root, config.RootPath);

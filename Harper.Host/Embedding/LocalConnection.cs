@@ -3,6 +3,7 @@ using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
+using System.Threading.Channels;
 using Harper.Actors.Operations;
 using Harper.Actors.Resources;
 using Harper.Client;
@@ -19,6 +20,8 @@ namespace Harper.Host.Embedding;
 internal sealed class LocalConnection(OperationDispatcher dispatcher, Caller caller, string? spoolFolder = null, CancellationToken stopping = default)
     : IHarperConnection
 {
+    private const int WaitingEvents = 16;
+
     private static readonly PipeOptions Buffered = new(pauseWriterThreshold: 256 * 1024, resumeWriterThreshold: 128 * 1024, useSynchronizationContext: false);
 
     public async Task<Stream> RunAsync(ReadOnlyMemory<byte> operation, bool isRepeatable, CancellationToken cancellation)
@@ -27,7 +30,7 @@ internal sealed class LocalConnection(OperationDispatcher dispatcher, Caller cal
         if (answer.File is not null) throw new HarperException(406, "The answer of this operation is a file: ask for it on the operations port");
         if (answer.Stream is null) return Whole(answer);
         var pipe = new Pipe(Buffered);
-        _ = FillAsync(pipe.Writer, answer, cancellation);
+        _ = Task.Run(() => FillAsync(pipe.Writer, answer, cancellation), CancellationToken.None);
         return pipe.Reader.AsStream();
     }
 
@@ -35,31 +38,44 @@ internal sealed class LocalConnection(OperationDispatcher dispatcher, Caller cal
     {
         var answer = await AnswerAsync(search, cancellation).ConfigureAwait(false);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation, stopping);
-        var events = (answer.Events ?? throw new HarperException(406, "Only searches have events"))(after, ended.Token).GetAsyncEnumerator(ended.Token);
-        await using (events.ConfigureAwait(false))
-            while (await NextAsync(events).ConfigureAwait(false) is { } happened) yield return happened;
+        var events = (answer.Events ?? throw new HarperException(406, "Only searches have events"))(after, ended.Token);
+        var waiting = Channel.CreateBounded<RawEvent>(WaitingEvents);
+        var filling = Task.Run(() => FillAsync(waiting.Writer, events, ended.Token), CancellationToken.None);
+        try
+        {
+            await foreach (var happened in waiting.Reader.ReadAllAsync(cancellation).ConfigureAwait(false)) yield return happened;
+        }
+        finally
+        {
+            await ended.CancelAsync().ConfigureAwait(false);
+            await filling.ConfigureAwait(false);
+        }
     }
 
     private async Task<OperationAnswer> AnswerAsync(ReadOnlyMemory<byte> operation, CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
+        if (stopping.IsCancellationRequested) throw new HarperException(503, "The node stops");
         var answer = await dispatcher.RunAsync(operation, caller, CallOrigin.Http, cancellation).ConfigureAwait(false);
         return answer.Status < 400 ? answer : throw HarperException.Of(answer.Status, Encoding.UTF8.GetString(Whole(answer).ToArray()));
     }
 
-    private async ValueTask<RawEvent?> NextAsync(IAsyncEnumerator<ResourceEvent> events)
+    /// <summary>Runs beside the subscriber, so that one who pauses holds neither a thread of the node nor, when the node stops, a view.</summary>
+    private async Task FillAsync(ChannelWriter<RawEvent> waiting, IAsyncEnumerable<ResourceEvent> events, CancellationToken ended)
     {
         try
         {
-            stopping.ThrowIfCancellationRequested();
-            if (!await events.MoveNextAsync().ConfigureAwait(false)) return null;
-            var json = new ArrayBufferWriter<byte>();
-            if (events.Current.Write is { } write) EventStreams.Write(write, null, RestType.Json, json);
-            return new RawEvent(events.Current.Id, json.WrittenMemory);
+            await foreach (var happened in events.ConfigureAwait(false))
+            {
+                var json = new ArrayBufferWriter<byte>();
+                if (happened.Write is { } write) EventStreams.Write(write, null, RestType.Json, json);
+                await waiting.WriteAsync(new RawEvent(happened.Id, json.WrittenMemory), ended).ConfigureAwait(false);
+            }
+            waiting.Complete();
         }
-        catch (Exception failure) when (ForClient(failure) is { } told)
+        catch (Exception failure)
         {
-            throw told;
+            waiting.Complete(ForClient(failure) ?? failure);
         }
     }
 

@@ -24,6 +24,9 @@ internal sealed partial class OperationsEndpoint(
 
     private readonly NodeStatus _status = new(databases);
 
+    /// <summary>What the node waits for before it is ready; null: nothing.</summary>
+    public Func<string?> Awaited { get; init; } = () => null;
+
     /// <summary>Ends the subscriptions.</summary>
     public CancellationToken Stopping { get; init; }
 
@@ -35,6 +38,7 @@ internal sealed partial class OperationsEndpoint(
         {
             if (request.Path.Value is "/" or "") await RootAsync(context, started).ConfigureAwait(false);
             else if (request.Path.Value == "/health" && IsRead(request)) await HealthAsync(context, started).ConfigureAwait(false);
+            else if (request.Path.Value == "/ready" && IsRead(request)) await ReadyAsync(context, started).ConfigureAwait(false);
             else if (request.Path.StartsWithSegments("/admin", out var rest) && HttpMethods.IsGet(request.Method))
                 await AdminAsync(context, rest, started).ConfigureAwait(false);
             else if (request.Path.Value == "/api/openapi/rest" && IsRead(request)) await DescribeAsync(context, started).ConfigureAwait(false);
@@ -67,6 +71,9 @@ internal sealed partial class OperationsEndpoint(
                     context.RequestAborted).ConfigureAwait(false);
         }
     }
+
+    private Task ReadyAsync(HttpContext context, long started) =>
+        Awaited() is { } awaited ? TextAsync(context, 503, $"HarperDB is running, and waits for {awaited}.", started) : HealthAsync(context, started);
 
     /// <summary>Tells load balancers whether to send requests here. An operator who says that they should not is obeyed, although the node serves all that come.</summary>
     private Task HealthAsync(HttpContext context, long started) => _status.IsAvailable

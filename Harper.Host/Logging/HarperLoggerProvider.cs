@@ -3,10 +3,11 @@ using Microsoft.Extensions.Logging;
 namespace Harper.Host.Logging;
 
 /// <summary>Writes log entries as lines of Harper's form: <c>time [thread] [level] [tag]: message</c>.</summary>
-internal sealed class HarperLoggerProvider(LogWriter writer, LogLevel level, TimeProvider time) : ILoggerProvider
+/// <param name="also">Gets each entry too, without its secrets.</param>
+internal sealed class HarperLoggerProvider(LogWriter writer, LogLevel level, TimeProvider time, ILogger? also = null) : ILoggerProvider
 {
-    public static ILoggerFactory CreateFactory(LogWriter writer, string level, TimeProvider time) =>
-        new LoggerFactory([new HarperLoggerProvider(writer, LogSeverity.FromName(level), time)], new LoggerFilterOptions { MinLevel = LogLevel.Trace });
+    public static ILoggerFactory CreateFactory(LogWriter writer, string level, TimeProvider time, ILogger? also = null) =>
+        new LoggerFactory([new HarperLoggerProvider(writer, LogSeverity.FromName(level), time, also)], new LoggerFilterOptions { MinLevel = LogLevel.Trace });
 
     public ILogger CreateLogger(string categoryName) => new Tagged(this, categoryName[(categoryName.LastIndexOf('.') + 1)..], IsForeign(categoryName));
 
@@ -31,12 +32,16 @@ internal sealed class HarperLoggerProvider(LogWriter writer, LogLevel level, Tim
             var now = provider.Time.GetUtcNow().UtcDateTime;
             var text = formatter(state, exception);
             if (exception is not null) text = $"{text}: {exception}";
-            var line = $"{now:yyyy-MM-ddTHH:mm:ss.fffZ} [main/{Environment.CurrentManagedThreadId}] [{LogSeverity.NameOf(level, eventId)}] [{tag}]: {LogRedaction.Redact(text)}";
+            text = LogRedaction.Redact(text);
+            provider.Also?.Log(level, "{Source}: {Text}", tag, text);
+            var line = $"{now:s}.{now:fff}Z [main/{Environment.CurrentManagedThreadId}] [{LogSeverity.NameOf(level, eventId)}] [{tag}]: {text}";
             provider.Writer.Write(now, line);
         }
     }
 
     private LogWriter Writer { get; } = writer;
+
+    private ILogger? Also { get; } = also;
 
     private LogLevel Level { get; } = level;
 

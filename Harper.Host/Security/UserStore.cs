@@ -26,7 +26,8 @@ internal sealed class UserStore(IDatabaseDirectory databases, PasswordVerifier v
     /// <summary>Creates the tables and the two standard roles if they are missing and, on a first start, the first administrator (R-USR-08).</summary>
     /// <exception cref="HostStartException">There is no user yet, and no administrator is given.</exception>
     /// <param name="hashing">The hash of the password, if it is already being computed.</param>
-    public async Task EnsureAsync(string? username, string? password, Task<string>? hashing = null)
+    /// <param name="mayStayEmpty">The node needs no user, because the program that it runs in can add some.</param>
+    public async Task EnsureAsync(string? username, string? password, Task<string>? hashing = null, bool mayStayEmpty = false)
     {
         if (Database.Engine.Catalog.Find(Users) is null || Database.Engine.Catalog.Find(Roles) is null)
             Check(await Database.CommitAsync(new CommitRequest.Schema([
@@ -34,7 +35,7 @@ internal sealed class UserStore(IDatabaseDirectory databases, PasswordVerifier v
             ])).ConfigureAwait(false));
         if (FindRole(UserRole.SuperUserId) is null) await SaveAsync(Role(UserRole.SuperUserId, """{"super_user": true}""")).ConfigureAwait(false);
         if (FindRole(UserRole.ClusterUserId) is null) await SaveAsync(Role(UserRole.ClusterUserId, """{"cluster_user": true}""")).ConfigureAwait(false);
-        if (List().Count > 0) return;
+        if (mayStayEmpty || List().Count > 0) return;
         if (username is null || password is null)
             throw new HostStartException(
                 "this node has no users yet: set HDB_ADMIN_USERNAME and HDB_ADMIN_PASSWORD for the first start, they become its first administrator",

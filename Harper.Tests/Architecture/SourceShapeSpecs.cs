@@ -12,6 +12,7 @@ public sealed partial class SourceShapeSpecs
     {
         ["Harper.Core"] = [],
         ["Harper.Client"] = ["Microsoft.Extensions.Diagnostics.HealthChecks"],
+        ["Harper.Embedded"] = ["Harper.Client", "Harper.Host"],
         ["Harper.Storage.Rocks"] = ["Harper.Core", "RocksDB"],
         ["Harper.Actors"] = ["Harper.Core", "Akka.Cluster", "Akka.Streams", "Hyperion"],
     };

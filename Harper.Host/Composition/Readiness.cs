@@ -1,0 +1,45 @@
+using Harper.Actors.Databases;
+using Harper.Actors.Peers;
+
+namespace Harper.Host.Composition;
+
+/// <summary>
+/// Says whether a node has caught up since its start, for <c>GET /ready</c>. Once it has, it stays ready: otherwise one burst of writes could take all nodes
+/// out of a load balancer at once.
+/// </summary>
+internal sealed class Readiness(Func<string?> backlog, TimeProvider time)
+{
+    /// <summary>A node whose peers write without pause is never quite level with them.</summary>
+    private const double LevelWithinMs = 1000;
+
+    /// <summary>A node learns of peers and databases step by step, and seems level between two steps.</summary>
+    private static readonly TimeSpan Settling = TimeSpan.FromSeconds(1);
+
+    private readonly Lock _lock = new();
+    private long? _levelSince;
+    private bool _isReady;
+
+    /// <summary>What the node waits for; null: it is ready.</summary>
+    public string? Awaited()
+    {
+        lock (_lock)
+        {
+            if (_isReady) return null;
+            var awaited = backlog();
+            _levelSince = awaited is null ? _levelSince ?? time.GetTimestamp() : null;
+            _isReady = _levelSince is { } since && time.GetElapsedTime(since) >= Settling;
+            return _isReady ? null : awaited ?? "a second look at its peers";
+        }
+    }
+
+    /// <summary>Names no database and no peer, because anybody may ask.</summary>
+    public static string? BacklogOf(IDatabaseDirectory databases, PeerBoard peers) =>
+        databases.All.Any(database => database.Engine.Positions is { Copy: not null } or { Rest: not null }) ? "the copy of a database"
+        : peers.All.Any(peer => peer.Plan.Dialled.Any(link => IsBehind(peer.Databases.GetValueOrDefault(link.Database.Value)))) ? "changes of its peers"
+        : null;
+
+    /// <summary>A peer that is down is not waited for, or a cluster whose nodes start one by one would never start.</summary>
+    private static bool IsBehind(DatabaseConnectionStatus? link) => link is { Connected: true }
+        ? link.Receiving is { Copying: true } or { LagMs: > LevelWithinMs }
+        : link?.LastError is null;
+}

@@ -1,0 +1,141 @@
+using System.IO.Compression;
+using System.Reflection.PortableExecutable;
+using System.Text.RegularExpressions;
+using System.Xml.Linq;
+using Harper.Tests.Cluster;
+using Harper.Tests.Support;
+using Xunit;
+
+namespace Harper.Tests.Installing;
+
+/// <summary>The packages of this build, and the tool installed from them, outside the repository.</summary>
+public sealed class Packages : IAsyncLifetime
+{
+    internal TemporaryFolder Folder { get; } = new();
+
+    public string Feed => Folder.Below("packages");
+
+    public async ValueTask InitializeAsync() => await Shell.RunAsync(Folder.Path, $"""
+        dotnet pack '{Repository.Root}/harper.sln' -c {Shell.Configuration} --no-build -o packages -p:PublishDir="$PWD/publish/"
+        dotnet tool install harper --source packages --tool-path tools
+        """);
+
+    public ValueTask DisposeAsync()
+    {
+        Folder.Dispose();
+        return ValueTask.CompletedTask;
+    }
+}
+
+/// <summary>Each package does its main job where a user has installed it. The long run also builds them from a clone.</summary>
+[Collection(ProcessCollection.Name)]
+public sealed partial class PackageSpecs(Packages packages) : IClassFixture<Packages>
+{
+    public static TheoryData<string> Sources => LongRun.IsOn ? ["package", "clone"] : ["package"];
+
+    [Theory]
+    [InlineData("harper", "")]
+    [InlineData("Harper.Client", "Microsoft.Extensions.Diagnostics.HealthChecks")]
+    [InlineData("Harper.Embedded", "Harper.Client")]
+    public void A_package_should_describe_itself_and_depend_on_little(string id, string dependencies)
+    {
+        using var package = ZipFile.OpenRead(Path.Combine(packages.Feed, $"{id}.{Harper.Host.Version.Text}.nupkg"));
+        var facts = XDocument.Load(package.GetEntry(id + ".nuspec")!.Open()).Descendants().ToLookup(element => element.Name.LocalName);
+        Assert.Equal("Apache-2.0", facts["license"].Single().Value);
+        Assert.Contains("Harper", facts["description"].Single().Value);
+        Assert.All([facts["readme"].Single().Value, "LICENSE", "NOTICE"], file => Assert.NotNull(package.GetEntry(file)));
+        Assert.Equal(dependencies, string.Join(' ', facts["dependency"].Select(dependency => dependency.Attribute("id")!.Value)));
+        foreach (var assembly in package.Entries.Where(entry => entry.Name.StartsWith("harper.", StringComparison.OrdinalIgnoreCase) && Path.GetExtension(entry.Name) == ".dll"))
+        {
+            using var bytes = new BinaryReader(assembly.Open());
+            using var image = new PEReader(new MemoryStream(bytes.ReadBytes((int)assembly.Length)));
+            var hasSymbols = image.ReadDebugDirectory().Any(entry => entry.Type == DebugDirectoryEntryType.EmbeddedPortablePdb);
+            Assert.True(hasSymbols || package.GetEntry(Path.ChangeExtension(assembly.FullName, "pdb")) is not null, assembly.FullName);
+        }
+        Assert.Equal(id != "Harper.Client", package.Entries.Any(entry => entry.FullName.Contains("/licenses/Akka/", StringComparison.Ordinal)));
+    }
+
+    [Theory, MemberData(nameof(Sources))]
+    public async Task The_tool_should_run_the_demonstration(string source)
+    {
+        var folder = source == "clone" ? await CloneAsync() : packages.Folder.Path;
+        if (source == "clone") await Shell.RunAsync(folder, "dotnet pack -o packages; dotnet tool install harper --source packages --tool-path tools", minutes: 30);
+        Assert.Contains("Every check held", await Shell.RunAsync(folder, "tools/harper demo --exit"));
+    }
+
+    /// <summary>A reader waits where the script tries again, until a command prints the lines of the page.</summary>
+    [Fact]
+    public async Task The_first_page_of_the_manual_should_be_a_true_transcript()
+    {
+        var page = File.ReadAllText(Path.Combine(Repository.Root, "docs", "getting-started.md")).Replace("127.0.0.", "127.17.3.", StringComparison.Ordinal);
+        var steps = Step().Matches(page);
+        Assert.True(steps.Count > 8);
+        await Shell.RunAsync(packages.Folder.Below("first"), """
+            PATH=$PWD/../tools:$PATH
+            plain() { sed -E "s#$PWD#/home/you#g; s/Harper [0-9][^)]*//; /^(\.\.\.)?$/d"; }
+            step() {
+              local end=$((SECONDS + 90)) seen=$(mktemp -p .)
+              eval "$1" > "$seen" 2>&1 || true
+              while grep -vxFf <(plain < "$seen") <(plain <<< "$2") > missing; do
+                [ $SECONDS -lt $end ] || { echo "$1 printed"; cat "$seen"; echo "without"; cat missing; exit 1; }
+                sleep 0.1
+                [[ $1 == *'&' ]] || eval "$1" > "$seen" 2>&1 || true
+              done
+            }
+
+            """ + string.Join('\n', steps.Select(step => $"step {Quoted(step.Groups["command"].Value)} {Quoted(step.Groups["output"].Value)}")));
+
+        static string Quoted(string text) => $"'{text.Replace("'", @"'\''", StringComparison.Ordinal)}'";
+    }
+
+    [Theory, MemberData(nameof(Sources))]
+    public async Task A_program_should_embed_nodes_beside_its_own_libraries_and_culture(string source)
+    {
+        var output = await RunProgramAsync(source, "Harper.Embedded", File.ReadAllText(Path.Combine(Repository.Root, "Harper.Tests", "Installing", "EmbeddingProgram.txt")),
+            """<PackageReference Include="YamlDotNet" Version="13.7.1" />""");
+        Assert.Contains("The program has YamlDotNet 13", output);
+        Assert.Contains("The second node has Item { Id = Idle, Price = 1,5 }", output);
+    }
+
+    [Theory, MemberData(nameof(Sources))]
+    public async Task A_program_should_reach_a_node_with_the_client_alone(string source)
+    {
+        await using var node = await SecuredNode.StartAsync("127.17.3.9");
+        var example = File.ReadAllText(Path.Combine(Repository.Root, "docs", "dotnet.md")).Split("```csharp")[1].Split("```")[0];
+        var program = example.Replace("127.0.0.2", "127.17.3.9", StringComparison.Ordinal).Replace("args[0]", $"\"{SecuredNode.Password}\"", StringComparison.Ordinal);
+        Assert.Contains("Dog { Id = rex, Name = Rex, Age = 4 }", await RunProgramAsync(source, "Harper.Client", program));
+    }
+
+    /// <summary>The program has a cache of its own, because the user's would keep an earlier build with the same version.</summary>
+    private async Task<string> RunProgramAsync(string source, string library, string program, string references = "")
+    {
+        using var folder = new TemporaryFolder();
+        references += source == "clone"
+            ? $"""<ProjectReference Include="{await CloneAsync()}/{library}/{library}.csproj" />"""
+            : $"""<PackageReference Include="{library}" Version="{Harper.Host.Version.Text}" />""";
+        File.WriteAllText(folder.Below("Program.cs"), program);
+        File.WriteAllText(folder.Below("program.csproj"), $"""
+            <Project Sdk="Microsoft.NET.Sdk">
+              <PropertyGroup>
+                <OutputType>Exe</OutputType>
+                <TargetFramework>net10.0</TargetFramework>
+                <ImplicitUsings>enable</ImplicitUsings>
+                <NuGetAudit>false</NuGetAudit>
+                <RestorePackagesPath>{packages.Folder.Below("cache")}</RestorePackagesPath>
+                <RestoreAdditionalProjectSources>{packages.Feed}</RestoreAdditionalProjectSources>
+              </PropertyGroup>
+              <ItemGroup>{references}</ItemGroup>
+            </Project>
+            """);
+        return await Shell.RunAsync(folder.Path, "dotnet publish -warnaserror -p:RunAnalyzers=false -o out; dotnet out/program.dll", minutes: LongRun.Scale(5, 30));
+    }
+
+    private async Task<string> CloneAsync()
+    {
+        await Shell.RunAsync(packages.Folder.Path, $"[ -d clone ] || git clone --depth 1 'file://{Repository.Root}' clone");
+        return packages.Folder.Below("clone");
+    }
+
+    [GeneratedRegex(@"^\$ (?<command>(.*\\\n)*.*)\n(?<output>((?!\$ |```).*\n)*)", RegexOptions.Multiline)]
+    private static partial Regex Step();
+}

@@ -1,0 +1,100 @@
+using System.Net.Sockets;
+using System.Text;
+using Harper.Host.Composition;
+using Harper.Tests.Cluster;
+using Harper.Tests.Support;
+using Xunit;
+
+namespace Harper.Tests.Installing;
+
+/// <summary>What systemd, dpkg and Kubernetes expect of a node. A socket of the spec stands for systemd's.</summary>
+[Collection(ProcessCollection.Name)]
+public sealed class ServiceSpecs : IDisposable
+{
+    private const string Fed = "WATCHDOG=1";
+
+    private readonly TemporaryFolder _folder = new();
+    private readonly Socket _manager = new(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
+
+    public ServiceSpecs() => _manager.Bind(new UnixDomainSocketEndPoint(_folder.Below("notify")));
+
+    public void Dispose()
+    {
+        _manager.Dispose();
+        _folder.Dispose();
+    }
+
+    [Fact]
+    public async Task A_node_should_report_its_states_and_reload_only_a_good_configuration()
+    {
+        await using var node = new HostProcess("127.17.5.2", ("NOTIFY_SOCKET", _folder.Below("notify")), ("WATCHDOG_USEC", "4000000"));
+        node.Start();
+        Assert.Equal("READY=1", await NextAsync(ignored: Fed));
+        await node.CallAsync(new { operation = "set_configuration", http_port = 9927 });
+        Assert.Equal(Fed, await NextAsync());
+
+
+        node.Terminate();
+        Assert.Equal("STOPPING=1", await NextAsync(ignored: Fed));
+        Assert.Equal(0, await node.EndAsync());
+    }
+
+    [Fact]
+    public async Task The_watchdog_should_not_be_fed_while_the_actors_do_not_answer()
+    {
+        var looks = 0;
+        using var service = ServiceManager.Of(name => name == "NOTIFY_SOCKET" ? _folder.Below("notify") : "200000", TextWriter.Null)!;
+        service.Serves(_ => Task.FromResult(Interlocked.Increment(ref looks) < 0));
+        await Wait.UntilAsync(() => looks > 0, "the first look");
+        while (_manager.Available > 0) await NextAsync();
+        var before = looks;
+        await Wait.UntilAsync(() => looks > before + 2, "more looks");
+        Assert.Equal(0, _manager.Available);
+    }
+
+    [Fact]
+    public void A_node_should_become_ready_when_it_has_stayed_level_and_then_stay_ready()
+    {
+        var time = new HandMovedTime();
+        string? backlog = null;
+        var readiness = new Readiness(() => backlog, time);
+        foreach (var (seen, isReady) in new[] { (null, false), ("a copy", false), (null, false), (null, true), ("a copy", true) })
+        {
+            backlog = seen;
+            Assert.Equal(isReady, readiness.Awaited() is null);
+            time.Move(TimeSpan.FromSeconds(1));
+        }
+    }
+
+    [Theory]
+    [InlineData("first", "false", "none")]
+    [InlineData("first", "true", "wss://second:9933")]
+    [InlineData("third", "true", "wss://first:9933")]
+    public async Task A_pod_should_found_a_cluster_only_when_there_is_none(string pod, string secondExists, string leader) =>
+        Assert.Equal(leader + "\n", await Shell.RunAsync(_folder.Path, $$"""
+            echo {{secondExists}} > getent; chmod +x getent
+            PATH=$PWD:$PATH NODE_HOSTNAME={{pod}} FIRST_NODE=first SECOND_NODE=second HDB_ADMIN_USERNAME=admin HDB_ADMIN_PASSWORD=secret \
+              sh '{{Repository.Root}}/deploy/kubernetes/start.sh' sh -c 'echo ${HDB_LEADER_URL:-none}'
+            """));
+
+    /// <summary>The long run packs the program as a release does, compiled ahead and with its runtime.</summary>
+    [Fact]
+    public async Task The_Debian_package_should_hold_a_program_that_runs_and_a_private_file_for_the_password()
+    {
+        var output = await Shell.RunAsync(_folder.Path, $"""
+            DPKG_DEB_COMPRESSOR_TYPE=none '{Repository.Root}/deploy/debian/build.sh' . {(LongRun.IsOn ? "" : $"'{Shell.Built}'")}
+            dpkg-deb --extract *.deb root
+            test -s root/lib/systemd/system/harper.service
+            echo $(dpkg-deb --field *.deb Version) $(root/usr/bin/harper version) $(stat -c %a root/etc/default/harper)
+            """, minutes: LongRun.Scale(5, 30));
+        Assert.EndsWith($"{Harper.Host.Version.Text.Replace('-', '~')} {Harper.Host.Version.Text} 600\n", output);
+    }
+
+    private async Task<string> NextAsync(string? ignored = null)
+    {
+        using var deadline = new CancellationTokenSource(Wait.Deadline);
+        var bytes = new byte[256];
+        while (true)
+            if (Encoding.UTF8.GetString(bytes, 0, await _manager.ReceiveAsync(bytes, deadline.Token)) is var state && state != ignored) return state;
+    }
+}

@@ -1,0 +1,19 @@
+# kubectl create secret generic harper-admin --from-literal=username=admin --from-literal=password=...
+# kubectl apply -k deploy/kubernetes
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+resources:
+  - nodes.yaml
+  - services.yaml
+images:
+  - name: harper-dotnet
+    newName: harper-dotnet # the image of the Dockerfile, in your registry
+    newTag: 0.1.0
+configMapGenerator:
+  - name: harper-start
+    files: [start.sh]
+  # Any key of the configuration, as a variable. A change restarts the nodes one by one.
+  - name: harper-settings
+    literals:
+      - LOGGING_LEVEL=warn
+      - REPLICATION_ENABLEROOTCAS=false

@@ -1,0 +1,110 @@
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: harper
+spec:
+  serviceName: harper-nodes
+  replicas: 3
+  minReadySeconds: 5
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: harper
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/name: harper
+    spec:
+      automountServiceAccountToken: false
+      # A service named http or replication would become the variable HTTP_PORT or REPLICATION_PORT.
+      enableServiceLinks: false
+      terminationGracePeriodSeconds: 60
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 1900
+        runAsGroup: 1900
+        fsGroup: 1900
+        # Otherwise each start would open the private keys to the group.
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: {type: RuntimeDefault}
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels:
+              app.kubernetes.io/name: harper
+      containers:
+        - name: harper
+          image: harper-dotnet
+          command: [sh, /etc/harper/start.sh, harper, run]
+          envFrom:
+            - configMapRef: {name: harper-settings}
+          env:
+            - name: POD
+              valueFrom:
+                fieldRef: {fieldPath: metadata.name}
+            - {name: NODE_HOSTNAME, value: $(POD).harper-nodes}
+            - {name: FIRST_NODE, value: harper-0.harper-nodes}
+            - {name: SECOND_NODE, value: harper-1.harper-nodes}
+            - name: HDB_ADMIN_USERNAME
+              valueFrom:
+                secretKeyRef: {name: harper-admin, key: username}
+            - name: HDB_ADMIN_PASSWORD
+              valueFrom:
+                secretKeyRef: {name: harper-admin, key: password}
+          ports:
+            - {name: operations, containerPort: 9925}
+            - {name: rest, containerPort: 9926}
+            - {name: replication, containerPort: 9933}
+          # These two do not ask /health, which fails on purpose when an operator has set the node to Unavailable.
+          startupProbe:
+            httpGet: {path: /, port: operations}
+            periodSeconds: 2
+            failureThreshold: 450
+          livenessProbe:
+            httpGet: {path: /, port: operations}
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            httpGet: {path: /ready, port: operations}
+            periodSeconds: 3
+            timeoutSeconds: 3
+          lifecycle:
+            # The node serves until the service has stopped sending it requests, and its last writes have left for its peers.
+            preStop:
+              exec:
+                command: [sleep, "10"]
+          resources:
+            requests: {cpu: 250m, memory: 1Gi}
+            limits: {memory: 1Gi}
+          securityContext:
+            readOnlyRootFilesystem: true
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop: [ALL]
+          volumeMounts:
+            - {name: data, mountPath: /var/lib/harper}
+            - {name: tmp, mountPath: /tmp}
+            - {name: start, mountPath: /etc/harper}
+      volumes:
+        - name: tmp
+          emptyDir: {}
+        - name: start
+          configMap: {name: harper-start}
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests: {storage: 10Gi}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: harper
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: harper
