@@ -23,7 +23,7 @@ public interface IDatabaseEngine : IDisposable
 
     EngineStatistics Statistics { get; }
 
-    /// <summary><see cref="Statistics"/> without the sizes for which the store must be asked: cheap enough for every message.</summary>
+    /// <summary><see cref="Statistics"/> without the sizes for which the store must be asked: cheap enough for every message. Each commit makes a new object.</summary>
     EngineStatistics Counts => Statistics;
 
     /// <summary>

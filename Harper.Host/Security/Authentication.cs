@@ -16,12 +16,14 @@ namespace Harper.Host.Security;
 /// 401. For passwords and tokens they have the original's texts, which do not say whether a user exists.
 /// </summary>
 internal sealed class Authentication(
-    IUserStore users, ITokenIssuer tokens, ISessions sessions, AuthenticationConfig config, ILogger<Authentication> log) : IPeerCredentials
+    UserStore users, ITokenIssuer tokens, ISessions sessions, AuthenticationConfig config, ILogger<Authentication> log) : IPeerCredentials
 {
     private const int MaxHeaderChars = 16 * 1024;
 
     /// <summary>The caller who is super_user without a name: on the domain socket, and from this machine if the operator allows it.</summary>
     public static readonly Caller Local = new(null, SuperUser: true);
+
+    private readonly RecentLogIns _recent = new(config.CacheTtl);
 
     /// <summary>Identifies an HTTP caller.</summary>
     /// <param name="remote">Null for the domain socket, whose callers are super_user.</param>
@@ -37,7 +39,7 @@ internal sealed class Authentication(
     /// <summary>Identifies an HTTP caller; gives <see cref="Caller.Nobody"/> if the caller shows no credentials.</summary>
     public ValueTask<Caller> IdentifyAsync(string? authorization, IPAddress? remote, CancellationToken cancellation, string? session = null, string? certified = null)
     {
-        if (!string.IsNullOrEmpty(authorization)) return FromHeaderAsync(authorization, cancellation);
+        if (!string.IsNullOrEmpty(authorization)) return _recent.Find(authorization, users.Version) is { } known ? new ValueTask<Caller>(known) : FromHeaderAsync(authorization, cancellation);
         if (session is not null && FromSession(session) is { } caller) return new ValueTask<Caller>(caller);
         if (certified is not null) return new ValueTask<Caller>(FromCertificate(certified));
         if (remote is null || config.AuthorizeLocal && IsLoopback(remote)) return new ValueTask<Caller>(Local);
@@ -76,12 +78,15 @@ internal sealed class Authentication(
         if (!header.StartsWith("Basic ", StringComparison.OrdinalIgnoreCase)) throw new OperationError(401, "Must login");
         var (username, password) = ReadBasic(header.AsSpan("Basic ".Length).Trim());
 
+        var version = users.Version;
         var account = users.Find(username);
         // The password is checked first, because only the owner of an account may learn that it is inactive.
         if (!await users.VerifyAsync(account, password, cancellation).ConfigureAwait(false)) throw Refused(username, "Login failed");
         if (!account!.Active) throw Refused(username, "Cannot complete request: User is inactive");
+        var caller = CallerOf(account);
         if (config.LogSuccessful) log.Log(LogLevel.Information, LogSeverity.Notify, "User {Username} logged in", username);
-        return CallerOf(account);
+        else _recent.Add(header, version, caller);
+        return caller;
     }
 
     /// <summary>A token is valid while its user exists, is active, and has the password for which the token was issued.</summary>

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Security.Claims;
 using Harper.Actors.Users;
 using Harper.Core.Operations;
@@ -13,9 +14,13 @@ namespace Harper.Host.Security;
 internal sealed class JwtTokens(TokenKeys keys, TimeSpan operationLife, TimeSpan refreshLife, TimeProvider time) : ITokenIssuer
 {
     private const int MaxTokenChars = 8192;
+    private const int MaxRemembered = 1024;
     private const string Credential = "cred";
 
     private readonly JsonWebTokenHandler _handler = new() { SetDefaultTimesOnTokenCreation = false, MaximumTokenSizeInBytes = MaxTokenChars };
+
+    /// <summary>Tokens whose signature was checked, which costs more than the rest of a small request.</summary>
+    private readonly ConcurrentDictionary<string, (object Keys, DateTime Expires, TokenClaims Claims)> _checked = new();
 
     public string Issue(UserAccount account, UserRole? role, TokenUse use, TimeSpan? life = null, string? forRole = null)
     {
@@ -39,6 +44,7 @@ internal sealed class JwtTokens(TokenKeys keys, TimeSpan operationLife, TimeSpan
     public async ValueTask<TokenClaims> ReadAsync(string token)
     {
         if (token.Length is 0 or > MaxTokenChars || keys.Find() is not { } pair) throw Invalid();
+        if (_checked.TryGetValue(token, out var known) && known.Keys == pair && known.Expires > time.GetUtcNow().UtcDateTime) return known.Claims;
         var result = await _handler.ValidateTokenAsync(token, new TokenValidationParameters
         {
             ValidAlgorithms = [SecurityAlgorithms.RsaSha256],
@@ -55,9 +61,12 @@ internal sealed class JwtTokens(TokenKeys keys, TimeSpan operationLife, TimeSpan
         if (result.Exception is SecurityTokenExpiredException) throw new OperationError(401, "token expired");
         if (!result.IsValid) throw Invalid();
         var claims = result.ClaimsIdentity;
-        return Text(claims, "username") is { } username && UseOf(Text(claims, "sub") ?? Text(claims, ClaimTypes.NameIdentifier)) is { } use
+        var read = Text(claims, "username") is { } username && UseOf(Text(claims, "sub") ?? Text(claims, ClaimTypes.NameIdentifier)) is { } use
             ? new TokenClaims(username, use, Text(claims, Credential), Text(claims, "role") ?? Text(claims, ClaimTypes.Role))
             : throw Invalid();
+        if (_checked.Count >= MaxRemembered) _checked.Clear();
+        _checked[token] = (pair, result.SecurityToken.ValidTo, read);
+        return read;
     }
 
     // Turns off the cache of signature providers, which would keep a key that was replaced.

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text.Json;
 using Harper.Actors.Databases;
 using Harper.Actors.Users;
@@ -13,13 +14,20 @@ using Harper.Core.Transactions;
 namespace Harper.Host.Security;
 
 /// <summary>
-/// Stores users and roles as rows of <c>system.hdb_user</c> and <c>system.hdb_role</c>. Every read goes to the database, so there is no cache that a change
-/// would have to reach (R-OPS-12).
+/// Stores users and roles as rows of <c>system.hdb_user</c> and <c>system.hdb_role</c>. It remembers the rows that it read only until the next commit to
+/// that database, so a change holds from the next request on, however it was made (R-OPS-12).
 /// </summary>
 internal sealed class UserStore(IDatabaseDirectory databases, PasswordVerifier verifier, IClock clock) : IUserStore
 {
     public static readonly TableName Users = new("hdb_user");
     public static readonly TableName Roles = new("hdb_role");
+
+    private volatile ReadRows _read = new(new object());
+
+    /// <summary>Another object after each commit that may have changed a user or a role, before that commit is answered.</summary>
+    public object Version => Database.Engine.Counts;
+
+    private ReadRows Read => (_read, Version) is var (read, version) && ReferenceEquals(read.Version, version) ? read : _read = new ReadRows(version);
 
     private IDatabaseHandle Database => databases.Find(DatabaseName.System) ?? throw new OperationError(503, "The node is starting or stopping");
 
@@ -45,19 +53,11 @@ internal sealed class UserStore(IDatabaseDirectory databases, PasswordVerifier v
         verifier.Remember(hash, password);
     }
 
-    public UserAccount? Find(string username)
-    {
-        using var view = Database.OpenView();
-        return view.Catalog.Find(Users) is { } table && view.TryRead(table, KeyCodec.FromText(username), out var record) ? UserRows.ReadUser(record) : null;
-    }
+    public UserAccount? Find(string username) => Find(Read.Accounts, Users, username, UserRows.ReadUser);
 
     public IReadOnlyList<UserAccount> List() => Scan(Users, UserRows.ReadUser);
 
-    public UserRole? FindRole(string id)
-    {
-        using var view = Database.OpenView();
-        return view.Catalog.Find(Roles) is { } table && view.TryRead(table, KeyCodec.FromText(id), out var record) ? UserRows.ReadRole(record) : null;
-    }
+    public UserRole? FindRole(string id) => Find(Read.Roles, Roles, id, UserRows.ReadRole);
 
     public IReadOnlyList<UserRole> ListRoles() => Scan(Roles, UserRows.ReadRole);
 
@@ -98,6 +98,13 @@ internal sealed class UserStore(IDatabaseDirectory databases, PasswordVerifier v
         }
     }
 
+    private T? Find<T>(ConcurrentDictionary<string, T> known, TableName name, string key, Func<VisibleRecord, T?> read) where T : class
+    {
+        if (known.TryGetValue(key, out var found)) return found;
+        using var view = Database.OpenView();
+        return view.Catalog.Find(name) is { } table && view.TryRead(table, KeyCodec.FromText(key), out var record) && read(record) is { } stored ? known[key] = stored : null;
+    }
+
     private List<T> Scan<T>(TableName name, Func<VisibleRecord, T?> read)
     {
         using var view = Database.OpenView();
@@ -125,5 +132,12 @@ internal sealed class UserStore(IDatabaseDirectory databases, PasswordVerifier v
     {
         using var json = JsonDocument.Parse(permission);
         return new UserRole(id, id, json.RootElement.Clone());
+    }
+
+    private sealed record ReadRows(object Version)
+    {
+        public ConcurrentDictionary<string, UserAccount> Accounts { get; } = new();
+
+        public ConcurrentDictionary<string, UserRole> Roles { get; } = new();
     }
 }
