@@ -1,41 +1,46 @@
 namespace Harper.Actors.Dispatch;
 
 /// <summary>
-/// A short pause that all who gather work share. It has a thread of its own, because the timers of the runtime go by a coarse clock and may be ten milliseconds
-/// late. The thread starts with the first wait, and sleeps while there is none.
+/// Short pauses for all who gather work. It has a thread of its own, because the timers of the runtime go by a coarse clock and may be ten milliseconds late.
+/// The thread starts with the first pause, and sleeps while there is none.
 /// </summary>
 internal static class Beat
 {
-    private const int Milliseconds = 2;
-
     private static readonly object Gate = new();
-    private static TaskCompletionSource? _next;
+    private static readonly PriorityQueue<TaskCompletionSource, long> Pauses = new();
 
     static Beat() => new Thread(Run) { Name = "harper.beat", IsBackground = true }.UnsafeStart();
 
-    /// <summary>Completes within two milliseconds. The waiting code goes on on the beat's thread, and must not block it.</summary>
-    public static Task NextAsync()
+    private static long NowMs => (long)System.Diagnostics.Stopwatch.GetElapsedTime(0).TotalMilliseconds;
+
+    /// <summary>The waiting code continues on the beat's thread, and must not block it.</summary>
+    public static Task PauseAsync(int milliseconds)
     {
+        var pause = new TaskCompletionSource();
         lock (Gate)
         {
-            Monitor.Pulse(Gate);
-            return (_next ??= new TaskCompletionSource()).Task;
+            Pauses.Enqueue(pause, NowMs + milliseconds);
+            if (Pauses.Peek() == pause) Monitor.Pulse(Gate);
         }
+
+        return pause.Task;
     }
 
     private static void Run()
     {
-        while (true)
-        {
-            Thread.Sleep(Milliseconds);
-            TaskCompletionSource? due;
-            lock (Gate)
-            {
-                (due, _next) = (_next, null);
-                if (due is null) Monitor.Wait(Gate);
-            }
+        while (true) NextDue().SetResult();
+    }
 
-            due?.SetResult();
+    private static TaskCompletionSource NextDue()
+    {
+        lock (Gate)
+        {
+            while (true)
+            {
+                if (!Pauses.TryPeek(out _, out var due)) Monitor.Wait(Gate);
+                else if (due - NowMs is > 0 and var left) Monitor.Wait(Gate, (int)left);
+                else return Pauses.Dequeue();
+            }
         }
     }
 }

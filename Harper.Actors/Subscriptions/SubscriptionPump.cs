@@ -54,7 +54,7 @@ internal sealed class SubscriptionPump
     private double _after;
     private double _stated;
     private bool _unstated;
-    private bool _gathers;
+    private SendingPace _pace;
 
     /// <param name="settled">Whether the peer has confirmed everything that was sent to it.</param>
     public SubscriptionPump(NodeName self, IDatabaseHandle database, SubscriptionWork work, OutgoingChanges changes, ConnectionSettings settings, Func<bool>? settled = null)
@@ -81,7 +81,7 @@ internal sealed class SubscriptionPump
     public async Task ReadyAsync(CancellationToken cancellation)
     {
         if (_place is not null || _then is not null) return;
-        if (_gathers) await Beat.NextAsync().ConfigureAwait(false);
+        if (_pace.PauseMs > 0) await Beat.PauseAsync(_pace.PauseMs).ConfigureAwait(false);
         var more = _database.WaitForLogAsync(_after, _ear, cancellation);
         // Tell the position at once when a backlog ends, so that the receiver knows that it has caught up.
         var endsBacklog = _stretches > 1;
@@ -290,7 +290,7 @@ internal sealed class SubscriptionPump
         }
 
         _changes.Flush(_messages);
-        _gathers = isOurs && Confirmations is not { AreAwaited: true } && SendingPace.Gathers(selected.Send.Length, records, drained, _settled());
+        _pace = isOurs && Confirmations is not { AreAwaited: true } ? _pace.After(selected.Send.Length, records, drained, _settled()) : default;
         var waited = (_unstated && stretch.Transactions.IsEmpty) || (_ear.EndedByTime && drained && selected.Skipped && selected.Send.IsEmpty);
         _after = selected.Passed;
         if (selected.Skipped || (isOurs && selected.Send.Length > 0)) _unstated = true;

@@ -4,14 +4,28 @@ namespace Harper.Core.Sessions;
 /// Decides when a stream gathers transactions instead of sending each as it comes. A message costs the peer a commit, a sync and a confirmation, whether it
 /// holds one small transaction or fifty.
 /// </summary>
-public static class SendingPace
+/// <param name="PauseMs">How long the stream waits before it reads on.</param>
+/// <param name="Overtaken">How many stretches in a row were sent before the peer had confirmed the one before.</param>
+public readonly record struct SendingPace(int PauseMs, int Overtaken)
 {
+    public const int LongestPauseMs = 10;
+
     /// <summary>From this many records on, a message is worth its cost.</summary>
     public const int EnoughRecords = 200;
 
-    /// <summary>Whether the stream pauses after a stretch of the log. It does while small transactions come faster than the peer confirms them.</summary>
+    /// <summary>The pause grows while transactions come faster than one in this time, and shrinks otherwise.</summary>
+    private const int PausePerTransactionMs = 2;
+
+    /// <summary>One late confirmation is chance. This many in a row mean that transactions come faster than the peer confirms them.</summary>
+    private const int Streak = 3;
+
+    /// <summary>The pace after a stretch of the log was sent.</summary>
     /// <param name="drained">The stretch reached the end of the log.</param>
     /// <param name="settled">The peer had confirmed everything before the stretch.</param>
-    public static bool Gathers(int transactions, int records, bool drained, bool settled) =>
-        drained && records < EnoughRecords && transactions > (settled ? 1 : 0);
+    public SendingPace After(int transactions, int records, bool drained, bool settled)
+    {
+        if (!drained || records >= EnoughRecords || transactions == 0) return default;
+        if (transactions > 1) return new SendingPace(Math.Min(LongestPauseMs, (transactions - 1) * PausePerTransactionMs), 0);
+        return settled ? default : Overtaken + 1 < Streak ? new SendingPace(0, Overtaken + 1) : new SendingPace(2 * PausePerTransactionMs, 0);
+    }
 }

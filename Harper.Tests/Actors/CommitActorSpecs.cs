@@ -1,4 +1,5 @@
 using Harper.Actors.Databases;
+using Harper.Actors.Dispatch;
 using Harper.Actors.Node;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
@@ -25,6 +26,25 @@ public sealed class CommitActorSpecs : HarperTestKit
         hold.Set();
         await Task.WhenAll([first, .. rest]).WaitAsync(Wait.Deadline, TestContext.Current.CancellationToken);
         Assert.Equal([1, 50], engine.Groups.TakeLast(2).Select(group => group.Count));
+    }
+
+    [Fact]
+    public async Task A_thread_that_serves_one_client_should_commit_its_own_write_when_the_writer_is_idle()
+    {
+        var (database, engine) = await OpenAsync();
+        await Wait.UntilAsync(async () =>
+        {
+            Task? written = null;
+            var client = new Thread(() =>
+            {
+                CallersThread.Mark();
+                written = database.CommitAsync(Write());
+            });
+            client.Start();
+            client.Join();
+            await written!;
+            return engine.Threads[^1] == client;
+        }, "a client's thread commits");
     }
 
     [Fact]
