@@ -13,6 +13,9 @@ public sealed unsafe class RocksStore : IOrderedStore
     /// <summary>The name of the file that a backup puts beside a database's files.</summary>
     private const string RestoredMark = "RESTORED";
 
+    /// <summary>A smaller batch has too few keys to gain from hints on where the last one was put.</summary>
+    private const int SmallBatchBytes = 4 << 10;
+
     private static readonly string[] SizeProperties = ["rocksdb.live-sst-files-size", "rocksdb.cur-size-all-mem-tables"];
 
     /// <summary>How long <see cref="TryRecover"/> waits for readers. If one takes longer, the store is opened anew at another attempt.</summary>
@@ -23,6 +26,7 @@ public sealed unsafe class RocksStore : IOrderedStore
     private ColumnFamilyHandle[] _families;
     private readonly ReadOptions _read = new();
     private readonly WriteOptions _synced = Hinted(sync: true);
+    private readonly WriteOptions _syncedSmall = new WriteOptions().SetSync(true);
     private readonly WriteOptions _unsynced = Hinted(sync: false);
     private readonly RocksUsers _users = new();
     private readonly LogPadding _padding;
@@ -142,7 +146,7 @@ public sealed unsafe class RocksStore : IOrderedStore
             var durable = sync || _padding.IsAhead;
             var rocks = (RocksBatch)batch;
             if (!durable) rocks.MarkUnsynced();
-            Native.Instance.rocksdb_write(Database.Handle, (durable ? _synced : _unsynced).Handle, rocks.Handle);
+            Native.Instance.rocksdb_write(Database.Handle, (!durable ? _unsynced : rocks.Bytes < SmallBatchBytes ? _syncedSmall : _synced).Handle, rocks.Handle);
             _mark.Set(Last, durable);
             _padding.Wrote(rocks.LoggedBytes, sync);
         }

@@ -7,6 +7,7 @@ namespace Harper.Core.Operations;
 internal static class OperationEnvelope
 {
     public const int MaxDepth = 64;
+    private const int UsualFields = 7;
     private const string NoOperation = "Request body must include an 'operation' property.";
 
     /// <summary>Old and alternative names of arguments. If a body has both names, the one on the right wins.</summary>
@@ -57,7 +58,7 @@ internal static class OperationEnvelope
                 CheckRest(body.Span[(int)reader.BytesConsumed..]);
                 return null;
             }
-            var fields = new Dictionary<string, ReadOnlyMemory<byte>>(StringComparer.Ordinal);
+            var fields = new Dictionary<string, ReadOnlyMemory<byte>>(UsualFields, StringComparer.Ordinal);
             while (true)
             {
                 if (!reader.Read()) throw CutShort();

@@ -92,6 +92,7 @@ public sealed class OperationFields
 
     private static string? ReadString(ReadOnlySpan<byte> raw)
     {
+        if (!raw.Contains((byte)'\\')) return Encoding.UTF8.GetString(raw[1..^1]);
         var reader = new Utf8JsonReader(raw);
         reader.Read();
         return reader.GetString();

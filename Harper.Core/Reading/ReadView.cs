@@ -11,8 +11,12 @@ namespace Harper.Core.Reading;
 /// <summary>Reads one snapshot of the store.</summary>
 internal sealed class ReadView(DatabaseState state, DatabaseCatalog catalog, IStoreSnapshot snapshot, EngineStatistics statistics, double now) : IReadView
 {
-    private readonly ByteBuilder _key = new(64);
-    private readonly ByteBuilder _value = new(1024);
+    private const int KeptBytes = 64 << 10;
+
+    /// <summary>The buffers of the last read on this thread. Most views read a single row, which takes less memory than new buffers would.</summary>
+    [ThreadStatic]
+    private static (ByteBuilder Key, ByteBuilder Value)? _kept;
+
     private readonly VisibleRecords _visible = new(now);
 
     public DatabaseCatalog Catalog => catalog;
@@ -27,8 +31,11 @@ internal sealed class ReadView(DatabaseState state, DatabaseCatalog catalog, ISt
 
     public Row? ReadRow(TableDefinition table, RecordKey key)
     {
-        StoreKeys.Row(_key.Clear(), table.Id, key.Span);
-        return snapshot.TryGet(Family.Rows, _key.Written, _value.Clear()) ? RowCodec.Read(_value.Written.ToArray(), Names(table)) : null;
+        var (address, value) = _kept ??= (new ByteBuilder(64), new ByteBuilder(1024));
+        StoreKeys.Row(address.Clear(), table.Id, key.Span);
+        if (!snapshot.TryGet(Family.Rows, address.Written, value.Clear())) return null;
+        if (value.Written.Length > KeptBytes) _kept = null;
+        return RowCodec.Read(value.Written.ToArray(), Names(table));
     }
 
     public IRecordCursor Scan(TableDefinition table, RecordKey? after = null, bool descending = false) =>

@@ -89,7 +89,7 @@ public sealed record SearchArguments(SearchKind Kind, DatabaseName Database, Tab
     private static ImmutableArray<string>? AttributesOf(FieldCheck check)
     {
         var name = check.Fields.Has("select") ? "select" : "get_attributes";
-        if (!check.Fields.Has(name) || check.Fields.IsNull(name)) return null;
+        if (check.Fields.Raw(name) is not { } raw || raw.Span.SequenceEqual("""["*"]"""u8) || check.Fields.IsNull(name)) return null;
         var list = check.Fields.Element(name)!.Value;
         if (list.ValueKind != JsonValueKind.Array) check.Problem($"'{name}' must be an array");
         else if (list.GetArrayLength() == 0) check.Problem($"'{name}' must contain at least 1 items");
@@ -106,6 +106,7 @@ public sealed record SearchArguments(SearchKind Kind, DatabaseName Database, Tab
     private static ImmutableArray<SortTerm> SortOf(FieldCheck check)
     {
         const int mostTerms = 16;
+        if (!check.Fields.Has("sort")) return [];
         var terms = ImmutableArray.CreateBuilder<SortTerm>();
         for (var sort = check.Fields.Element("sort"); sort is { ValueKind: JsonValueKind.Object } term && terms.Count < mostTerms;)
         {

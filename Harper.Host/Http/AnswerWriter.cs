@@ -48,7 +48,7 @@ internal static class AnswerWriter
         {
             // The server's own minimum rate would end the connection of a client that pauses.
             if (folder is not null && context.Features.Get<IHttpMinResponseDataRateFeature>() is { } least) least.MinDataRate = null;
-            await StreamAsync(context.Response.Body, answer, type, folder, cancellation).ConfigureAwait(false);
+            await StreamAsync(context.Response.Body, answer, type, folder, cancellation, context.Response).ConfigureAwait(false);
         }
         catch (Exception failure) when (!context.Response.HasStarted && failure is OperationError)
         {
@@ -84,7 +84,7 @@ internal static class AnswerWriter
         }
     }
 
-    internal static async ValueTask StreamAsync(Stream body, OperationAnswer answer, AnswerType type, string? folder, CancellationToken cancellation)
+    internal static async ValueTask StreamAsync(Stream body, OperationAnswer answer, AnswerType type, string? folder, CancellationToken cancellation, HttpResponse? response = null)
     {
         if (folder is null)
         {
@@ -94,17 +94,19 @@ internal static class AnswerWriter
         var patient = new PatientAnswer(body, folder, Patience, cancellation);
         await using (patient.ConfigureAwait(false))
         {
-            await StreamAsync(patient, answer, type, cancellation).ConfigureAwait(false);
+            await StreamAsync(patient, answer, type, cancellation, response).ConfigureAwait(false);
             await patient.FinishAsync().ConfigureAwait(false);
         }
     }
 
-    internal static async ValueTask StreamAsync(Stream body, OperationAnswer answer, AnswerType type, CancellationToken cancellation)
+    /// <param name="response">Gets the length of an answer that turns out short, which then leaves in one packet instead of two.</param>
+    internal static async ValueTask StreamAsync(Stream body, OperationAnswer answer, AnswerType type, CancellationToken cancellation, HttpResponse? response = null)
     {
         if (FormOf(type) is not { } form)
         {
             var writer = new Utf8JsonWriter(body, Json);
-            await answer.WriteToAsync(writer, cancellation).ConfigureAwait(false);
+            await (answer.Stream ?? answer.WriteToAsync)(writer, cancellation).ConfigureAwait(false);
+            if (response is not null && writer.BytesCommitted == 0) response.ContentLength = writer.BytesPending;
             await writer.DisposeAsync().ConfigureAwait(false);
             return;
         }
@@ -158,7 +160,8 @@ internal static class AnswerWriter
     /// <param name="search">How a search found its records; null: there was none.</param>
     public static void SetTiming(HttpResponse response, long started, string? search = null)
     {
-        var timing = string.Create(CultureInfo.InvariantCulture, $"db;dur={Stopwatch.GetElapsedTime(started).TotalMilliseconds:0.000}");
+        var microseconds = Stopwatch.GetElapsedTime(started).Ticks / TimeSpan.TicksPerMicrosecond;
+        var timing = string.Create(CultureInfo.InvariantCulture, stackalloc char[32], $"db;dur={microseconds / 1000}.{microseconds % 1000:D3}");
         response.Headers["server-timing"] = search is null ? timing : $"{timing}, search;desc=\"{Quotable(search)}\"";
     }
 

@@ -3,6 +3,7 @@ using Harper.Host.Configuration;
 using Harper.Host.Http.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting.Server;
+using Microsoft.AspNetCore.Hosting.Server.Abstractions;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
@@ -135,7 +136,14 @@ internal sealed class HttpListener : IAsyncDisposable
 
     private sealed class Application(RequestDelegate handle) : IHttpApplication<HttpContext>
     {
-        public HttpContext CreateContext(IFeatureCollection features) => new DefaultHttpContext(features);
+        /// <summary>All requests of a connection use one context, one after the other.</summary>
+        public HttpContext CreateContext(IFeatureCollection features)
+        {
+            var connection = (IHostContextContainer<HttpContext>)features;
+            if (connection.HostContext is not DefaultHttpContext context) return connection.HostContext = new DefaultHttpContext(features);
+            context.Initialize(features);
+            return context;
+        }
 
         public Task ProcessRequestAsync(HttpContext context) => handle(context);
 

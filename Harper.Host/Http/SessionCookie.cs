@@ -14,6 +14,7 @@ internal static class SessionCookie
 
     public static string? Read(HttpRequest request)
     {
+        if (request.Headers.Cookie.Count == 0) return null;
         var name = NameOf(request);
         var host = name[..(name.LastIndexOf(':') is var colon and > 0 ? colon : name.Length - Suffix.Length)];
         string? other = null;

@@ -20,7 +20,7 @@ internal static class AnswerTypes
     /// <summary>The supported type that the caller prefers, the first named among equals; null if there is none (RFC 9110, 12.5.1).</summary>
     public static AnswerType? Choose(StringValues accept)
     {
-        if (accept.All(string.IsNullOrWhiteSpace)) return AnswerType.Json;
+        if (accept is [] or ["*/*" or "application/json"] || accept.All(string.IsNullOrWhiteSpace)) return AnswerType.Json;
         // A header that cannot be parsed asks for nothing in particular.
         if (!MediaTypeHeaderValue.TryParseList(accept!, out var wanted)) return AnswerType.Json;
         foreach (var type in wanted.OrderByDescending(type => type.Quality ?? 1).Where(type => type.Quality is not 0))
