@@ -113,6 +113,8 @@ public sealed class ClusterFeature
 
     public IOperationForwarding Forwarding { get; }
 
+    public OtherNodes Others => new(View, Board, _calls);
+
     /// <summary>The actors for certificates, membership and peers below the node.</summary>
     public NodeChildren Children => new()
     {

@@ -36,18 +36,15 @@ public sealed class ResourceDirectory : IDisposable
         }
     }
 
-    /// <summary>Adds the resource, or replaces the one under its path.</summary>
-    public void Add(IResource resource)
+    /// <summary>Removes and adds resources in one step, so that no request finds a gap. A table answers again when its path has become free.</summary>
+    public void Replace(IEnumerable<IResource> removed, IEnumerable<IResource> added)
     {
-        _added[resource.Path] = resource;
-        Forget();
-    }
-
-    /// <summary>Removes the resource, unless another one has replaced it. A table that is exported under the path answers again.</summary>
-    public void Remove(IResource resource)
-    {
-        _added.TryRemove(new KeyValuePair<string, IResource>(resource.Path, resource));
-        Forget();
+        lock (_lock)
+        {
+            foreach (var resource in removed) _added.TryRemove(new KeyValuePair<string, IResource>(resource.Path, resource));
+            foreach (var resource in added) _added[resource.Path] = resource;
+            _paths = null;
+        }
     }
 
     /// <summary>The resource with the longest path that begins the URL's path; null: there is none.</summary>

@@ -107,7 +107,9 @@ public static class ConfigCatalogue
     public static readonly ConfigKey DatabasePath = Add(new("databases.*.path", ConfigKind.Path) { Says = "The folder of one database. In the environment: `DATABASES={\"data\": {\"path\": \"/fast/data\"}}`" });
 
     public static readonly ConfigKey LoadNetworks = Add(new("bulkLoad.allowedNetworks", Networks) { Default = "[]", Says = "Where `csv_url_load` may fetch from besides public addresses: [security.md](security.md). Not in the original" });
-    public static readonly ConfigKey ComponentsRoot = Add(new("componentsRoot", ConfigKind.Path) { Default = RootMark + "/components", Says = "The folder of the applications, whose schemas are read at start" });
+    public static readonly ConfigKey ComponentsRoot = Add(new("componentsRoot", ConfigKind.Path) { Default = RootMark + "/components", Says = "The folder of the applications: [applications.md](applications.md)" });
+    public static readonly ConfigKey DeploymentFromPeers = Add(new("deployment.fromPeers", Choice) { Default = "sandboxed", Choices = ["none", "sandboxed", "all"], Says = "Which components other nodes may deploy here. `all` includes code for .NET and `install_command`, which can do all that the node can. Not in the original" });
+    public static readonly ConfigKey RestartTimeout = Add(new("deployment.restartTimeout", Duration) { Default = "5m", SetByNodes = true, Says = "How long a rolling restart waits for a node to come back, and again for it to catch up. Not in the original" });
     public static readonly ConfigKey Tls = Add(new("tls", Anything) { Below = CertificateFiles, Says = "Certificates of your own, an object or a list of them: see above" });
 
     public static readonly ConfigKey Cloned = Add(new("cloned", Flag) { Default = "false", Says = "Written when the node has joined the one that `HDB_LEADER_URL` names; it does not join again then" });

@@ -12,8 +12,8 @@ public static class OperationSecrets
 
     private static readonly string[] Secrets = ["password", "token", "authorization", "secret", "key", "payload", "csr", "cert"];
 
-    /// <summary>Fields that are hidden as a whole, since their parts can have any names: headers and accounts.</summary>
-    private static readonly string[] Whole = ["passthrough_headers", "s3"];
+    /// <summary>Fields that are hidden as a whole, since their parts can have any names: headers, accounts and commands.</summary>
+    private static readonly string[] Whole = ["passthrough_headers", "s3", "install_command"];
 
     /// <summary>Fields that are no secrets although their names contain "key".</summary>
     private static readonly string[] Harmless = ["primary_key"];
@@ -23,6 +23,7 @@ public static class OperationSecrets
         foreach (var name in fields.All.Keys.ToArray())
         {
             if (IsSecret(name)) fields = fields.With(name, Hidden);
+            else if (name == "package") fields = fields.With(name, Components.PackageAddress.WithoutSecrets(fields.Text(name) ?? ""));
             else if (name.Contains("url", StringComparison.OrdinalIgnoreCase)) fields = fields.With(name, OutsideUrl.Shown(fields.Text(name) ?? ""));
         }
         return fields;

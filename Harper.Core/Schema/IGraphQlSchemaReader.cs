@@ -14,6 +14,9 @@ public sealed record DeclaredSchema(ImmutableArray<DeclaredTable> Tables, Immuta
 {
     /// <summary>The same problems, each with its place.</summary>
     public ImmutableArray<SchemaProblem> Places { get; init; } = [];
+
+    /// <summary>The file as a whole could not be read, so nothing is known of its tables.</summary>
+    public bool IsUnreadable { get; init; }
 }
 
 /// <summary>A part of a schema file that has no effect, or not the intended one.</summary>

@@ -22,6 +22,13 @@ public sealed record TableSpec(TableName Name, string PrimaryKey, ImmutableArray
 
     /// <summary>In a peer's announcement: see <see cref="TableDefinition.Began"/>.</summary>
     public double Began { get; init; }
+
+    /// <summary>The declaration that leaves a table as it is.</summary>
+    public static TableSpec Of(TableDefinition table) => new(table.Name, table.PrimaryKey, [])
+    {
+        SchemaDefined = table.SchemaDefined, Sealed = table.Sealed, Replicate = table.Replicate, Audit = table.Audit, ExpirationSeconds = table.ExpirationSeconds,
+        EvictionSeconds = table.EvictionSeconds, ScanIntervalSeconds = table.ScanIntervalSeconds, Exported = table.Exported, ExportPath = table.ExportPath, Derived = table.Derived,
+    };
 }
 
 /// <summary>A change of the schema. It is committed like any other change, in the same batch as the data that needs it.</summary>

@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using Harper.Host.Composition;
 using Harper.Host.Configuration;
+using Harper.Host.Restarts;
 
 namespace Harper.Host.CommandLine;
 
@@ -33,16 +34,22 @@ internal static class RunCommand
         using var service = ServiceManager.Of(Environment.GetEnvironmentVariable, errors);
         try
         {
-            var host = await HarperHost.StartAsync(HarperConfigLoader.OfThisProcess(flags), output, errors, starting.Token).ConfigureAwait(false);
-            await using (host.ConfigureAwait(false))
+            for (var isRestart = false; !stop.Task.IsCompleted; isRestart = true)
             {
-                service?.Serves(host.AnswersWithinAsync);
-                var ended = await Task.WhenAny(stop.Task, host.Lost).ConfigureAwait(false);
-                service?.Ends(startsAgain: false);
-                if (ended == stop.Task) return 0;
-                await errors.WriteLineAsync($"harper: the node cannot go on: {await host.Lost.ConfigureAwait(false)}").ConfigureAwait(false);
-                return HostStartException.StoreFailed;
+                if (isRestart) ProcessImage.Replace();
+                var host = await HarperHost.StartAsync(HarperConfigLoader.OfThisProcess(flags), output, errors, starting.Token).ConfigureAwait(false);
+                await using (host.ConfigureAwait(false))
+                {
+                    service?.Serves(host.AnswersWithinAsync);
+                    var ended = await Task.WhenAny(stop.Task, host.Lost, host.RestartAsked).ConfigureAwait(false);
+                    service?.Ends(startsAgain: ended == host.RestartAsked);
+                    if (ended == stop.Task) return 0;
+                    if (ended == host.RestartAsked) continue;
+                    await errors.WriteLineAsync($"harper: the node cannot go on: {await host.Lost.ConfigureAwait(false)}").ConfigureAwait(false);
+                    return HostStartException.StoreFailed;
+                }
             }
+            return 0;
         }
         catch (HostStartException failure)
         {

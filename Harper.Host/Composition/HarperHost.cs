@@ -39,6 +39,7 @@ internal sealed partial class HarperHost : IAsyncDisposable
     private readonly LateHandler _replication = new();
     private readonly CancellationTokenSource _stopping = new();
     private readonly TaskCompletionSource<string> _lost = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private ComponentsComposition? _components;
 
     private HarperHost(HarperConfig config) => Config = config;
 
@@ -54,7 +55,10 @@ internal sealed partial class HarperHost : IAsyncDisposable
     public DataAccess? Data { get; private set; }
 
     /// <summary>The resources that answer on the data port; null until the node serves. Applications add their own.</summary>
-    public ResourceDirectory? Resources { get; private set; }
+    public ResourceDirectory? Resources => _components?.Resources;
+
+    /// <summary>Completes when an operation has asked for a restart. The owner of the host then disposes it, and starts another one.</summary>
+    public Task RestartAsked => _components!.Restart.Asked;
 
     /// <summary>Completes with the reason when the node cannot go on.</summary>
     public Task<string> Lost => _lost.Task;
@@ -140,6 +144,7 @@ internal sealed partial class HarperHost : IAsyncDisposable
         var starting = NodeComposition.StartAsync(
             Config, root.NodeId, stores, security, credentials, loggers, reason => _lost.TrySetResult(reason), cancellation);
         _undo.Push(() => StopNodeAsync(starting, log));
+        _undo.Push(() => _components?.DisposeAsync() ?? ValueTask.CompletedTask);
         _undo.Push(() => StopListeningAsync(listening));
         await listening.ConfigureAwait(false);
         var node = await starting.ConfigureAwait(false);
@@ -154,13 +159,12 @@ internal sealed partial class HarperHost : IAsyncDisposable
         credentials.Use(authentication);
         LogPhase(log, "users read");
 
-        var (operations, data) = OperationsComposition.Create(Config, loader, node, security, users, tokens, sessions, loggers, out var resumable);
+        var (operations, data) = OperationsComposition.Create(Config, loader, node, security, users, tokens, sessions, loggers, out var resumable, out var components);
         Data = data;
-        var schemas = await OperationsComposition.ApplySchemasAsync(Config, node, loggers, cancellation).ConfigureAwait(false);
+        _components = components;
+        var problems = await components.StartAsync(cancellation).ConfigureAwait(false);
         await resumable.ResumeAsync().ConfigureAwait(false);
         Operations = operations;
-        Resources = new ResourceDirectory(node.Running.Databases);
-        Undo(Resources.Dispose);
         Serve(node, operations, authentication, security, loggers);
         LogPhase(log, "serving");
         if (Leader.Of(loader, Config, []) is { } leader) await JoinAsync(leader, loader, operations, security.Membership, hashing is null ? null : users, username!, log, output, cancellation).ConfigureAwait(false);
@@ -171,7 +175,7 @@ internal sealed partial class HarperHost : IAsyncDisposable
         }
         _started = node;
         log.Log(LogLevel.Information, LogSeverity.Notify, "Node {Name} (Harper {Version}) is running: {Addresses}", Config.NodeName, Version.Text, Addresses());
-        if (!Config.Logging.StdStreams) await GreetAsync(report.Warnings.Concat(schemas.Problems), output).ConfigureAwait(false);
+        if (!Config.Logging.StdStreams) await GreetAsync(report.Warnings.Concat(problems), output).ConfigureAwait(false);
         Undo(() => log.Log(LogLevel.Information, LogSeverity.Notify, "Stopping"));
     }
 
@@ -240,9 +244,11 @@ internal sealed partial class HarperHost : IAsyncDisposable
     {
         var replication = new ReplicationEndpoint(node.Cluster.Acceptor, node.Control, NodeComposition.SocketsOf(Config.Replication), _stopping.Token);
         _replication.Use(replication.HandleAsync);
-        _rest.Use(new RestEndpoint(
-            new RequestFront(Config.Http.Cors, authentication, security.RestClients), Resources!, Data!, RootFolder.SpoolOf(Config), Config.Http.Timeout,
-            loggers.CreateLogger<RestEndpoint>(), _stopping.Token).HandleAsync);
+        var front = new RequestFront(Config.Http.Cors, authentication, security.RestClients);
+        var rest = new RestEndpoint(
+            front, Resources!, Data!, RootFolder.SpoolOf(Config), Config.Http.Timeout,
+            loggers.CreateLogger<RestEndpoint>(), _stopping.Token);
+        _rest.Use(new StaticEndpoint(front, _components!.Running, Resources!, rest.HandleAsync).HandleAsync);
         var admin = new AdminEndpoint(node.Running.Admin, _stopping.Token);
         _operations.Use(new OperationsEndpoint(
             new RequestFront(Config.OperationsApi.Cors, authentication, security.OperationsClients), Config.Authentication, operations, admin, RootFolder.SpoolOf(Config), node.Running.Databases,

@@ -6,7 +6,6 @@ using Harper.Actors.Operations.Backup;
 using Harper.Actors.Operations.Data;
 using Harper.Actors.Operations.Information;
 using Harper.Actors.Operations.Permissions;
-using Harper.Actors.Operations.Schema;
 using Harper.Actors.Operations.Search;
 using Harper.Actors.Operations.Sql;
 using Harper.Actors.Operations.Ssh;
@@ -33,7 +32,7 @@ internal static class OperationsComposition
 
     public static (OperationDispatcher Operations, DataAccess Data) Create(
         HarperConfig config, HarperConfigLoader loader, NodeComposition node, SecurityComposition security, UserStore users, ITokenIssuer tokens,
-        ISessions sessions, ILoggerFactory loggers, out ResumableJobs resumable)
+        ISessions sessions, ILoggerFactory loggers, out ResumableJobs resumable, out ComponentsComposition components)
     {
         var databases = node.Running.Databases;
         var self = new NodeName(config.NodeName);
@@ -49,12 +48,15 @@ internal static class OperationsComposition
         var exporting = settings with { ReadDeadline = LongestExport };
         var exported = new OperationCatalog([new SearchOperations(databases, exporting), new SqlOperation(new DataAccess(databases, exporting, computed: computed), sql)]);
         var transfers = new TransferParts(resumable, new S3ObjectStore(), new ExportWriter(), exported.Find);
+        var nodeParts = PartsOfNode.Of(config, node);
+        OperationDispatcher? dispatcher = null;
+        components = new ComponentsComposition(config, loader, node, data, users, nodeParts, () => dispatcher!, loggers);
         var catalog = composed = new OperationCatalog(
         [
             .. DataFamilies.Create(databases, writes, settings),
             .. NodeFamilies.Create(databases, writes, node.Running.Jobs, parts, configuration, new CsvHelperReader(),
                 new OutboundPolicy(config.LoadNetworks, ConfigCatalogue.LoadNetworks.Path), config.RootPath, RootFolder.KeysOf(config), config.Logging.File ? config.Logging.Path : null,
-                writer => node.Cluster.WriteStatus(databases, writer), transfers, PartsOfNode.Of(config, node)),
+                writer => node.Cluster.WriteStatus(databases, writer), transfers, nodeParts),
             new SqlOperation(data, sql),
             new RegistrationOperations(Version.Text),
             new FormerOperations(databases),
@@ -63,8 +65,9 @@ internal static class OperationsComposition
             node.Cluster.CreateVerification(databases),
             new BackupOperations(databases, node.Running.Jobs, node.Running.Services.Clock, self, config.Storage.BackupPath),
             security.Certificates.CreateOperations(),
+            .. components.Families,
         ]);
-        var dispatcher = new OperationDispatcher(
+        dispatcher = new OperationDispatcher(
             catalog, new RolePermissions(databases, users), node.Cluster.Forwarding, settings, loggers.CreateLogger<OperationDispatcher>());
         node.Cluster.Attach(dispatcher);
         return (dispatcher, data);
@@ -77,10 +80,4 @@ internal static class OperationsComposition
         MaxTransactionBytes = commit.MaxTransactionBytes,
         Memory = new MemoryBudget(memory.RequestBytes),
     };
-
-    public static async Task<SchemaReport> ApplySchemasAsync(HarperConfig config, NodeComposition node, ILoggerFactory loggers, CancellationToken cancellation)
-    {
-        var schemas = new ComponentSchemas(new GraphQlSchemaReader(), node.Running.Databases, loggers.CreateLogger<ComponentSchemas>());
-        return await schemas.ApplyAllAsync(config.ComponentsRoot, cancellation).ConfigureAwait(false);
-    }
 }

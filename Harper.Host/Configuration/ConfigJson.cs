@@ -15,20 +15,22 @@ internal static class ConfigJson
         _ => new ConfigNode.Scalar(json.GetRawText()),
     };
 
-    public static JsonElement ToElement(ConfigNode node)
+    public static JsonElement ToElement(ConfigNode node) => ToElement(node, hidesSecrets: true);
+
+    public static JsonElement ToElement(ConfigNode node, bool hidesSecrets)
     {
         var buffer = new ArrayBufferWriter<byte>();
-        using (var writer = new Utf8JsonWriter(buffer)) Write(writer, node);
+        using (var writer = new Utf8JsonWriter(buffer)) Write(writer, node, hidesSecrets: hidesSecrets);
         var reader = new Utf8JsonReader(buffer.WrittenSpan);
         return JsonElement.ParseValue(ref reader);
     }
 
     /// <param name="texts">True: writes all scalars below as texts. Serial numbers need this, since YAML would read them as numbers (R-CFG-32).</param>
-    public static void Write(Utf8JsonWriter writer, ConfigNode node, bool texts = false)
+    public static void Write(Utf8JsonWriter writer, ConfigNode node, bool texts = false, bool hidesSecrets = true)
     {
         switch (node)
         {
-            case ConfigNode.Scalar scalar when SecretKeys.IsPrivateKey(scalar.Text):
+            case ConfigNode.Scalar scalar when hidesSecrets && SecretKeys.IsPrivateKey(scalar.Text):
                 writer.WriteStringValue(SecretKeys.Redacted);
                 break;
             case ConfigNode.Scalar scalar when texts || scalar.Quoted:
@@ -39,7 +41,7 @@ internal static class ConfigJson
                 break;
             case ConfigNode.List list:
                 writer.WriteStartArray();
-                foreach (var item in list.Items) Write(writer, item, texts);
+                foreach (var item in list.Items) Write(writer, item, texts, hidesSecrets);
                 writer.WriteEndArray();
                 break;
             case ConfigNode.Map map:
@@ -47,8 +49,8 @@ internal static class ConfigJson
                 foreach (var (name, value) in map.Entries)
                 {
                     writer.WritePropertyName(name);
-                    if (SecretKeys.IsSecret(name) && value is ConfigNode.Scalar { IsNull: false }) writer.WriteStringValue(SecretKeys.Redacted);
-                    else Write(writer, value, texts || name is "revokedCertificates" or "revoked_certificates");
+                    if (hidesSecrets && SecretKeys.IsSecret(name) && value is ConfigNode.Scalar { IsNull: false }) writer.WriteStringValue(SecretKeys.Redacted);
+                    else Write(writer, value, texts || name is "revokedCertificates" or "revoked_certificates", hidesSecrets);
                 }
                 writer.WriteEndObject();
                 break;

@@ -55,7 +55,7 @@ public sealed class GraphQlSchemaReader : IGraphQlSchemaReader
         : problem.Contains("Unexpected character", StringComparison.Ordinal) || problem.Contains("Invalid number", StringComparison.Ordinal) ? "; names consist of the letters A to Z, digits and _"
         : "";
 
-    private static DeclaredSchema Refused(int line, string problem) => new([], [problem]) { Places = [new SchemaProblem(line, problem)] };
+    private static DeclaredSchema Refused(int line, string problem) => new([], [problem]) { Places = [new SchemaProblem(line, problem)], IsUnreadable = true };
 
     private static int? EndlessLine(string text)
     {

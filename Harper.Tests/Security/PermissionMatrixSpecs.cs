@@ -46,6 +46,8 @@ public sealed class PermissionMatrixSpecs : IAsyncLifetime
     /// <summary>What nodes ask of each other; and what they ask for an operator's sake, who was checked where the call came in.</summary>
     private static readonly string[] ForNodes = ["add_node_back", "remove_node_back", "range_digest", "exchange_rows", "exchange_blob", "node_time", "sign_certificate", "cluster_network"];
 
+    private static readonly string[] ForDeployments = ["deploy_component", "drop_component", "component_status", "restart", "restart_service", "restart_status"];
+
     private static readonly string[] Open = ["create_authentication_tokens", "refresh_operation_token", "login", "logout"];
 
     private SecuredNode _node = null!;
@@ -98,7 +100,7 @@ public sealed class PermissionMatrixSpecs : IAsyncLifetime
                 OperationAccess.SuperUser => true,
                 OperationAccess.User => entry.Demand is not null && Calls.ContainsKey(entry.Name),
                 OperationAccess.Anyone => RoleKinds.Everybody.Contains(entry.Name),
-                OperationAccess.Node => ForNodes.Contains(entry.Name),
+                OperationAccess.Node => ForNodes.Contains(entry.Name) || ForDeployments.Contains(entry.Name),
                 _ => Open.Contains(entry.Name),
             };
             Assert.True(known, $"{entry.Name} is open to more than super_users: write down here who may call it");

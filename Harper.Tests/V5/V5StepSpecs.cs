@@ -203,7 +203,7 @@ public sealed class V5StepSpecs : ClusterSpecBase
         _ = await StartAsync();
         await using var peer = await DialAsync(new V5Node(V5));
         await peer.AskAsync(0);
-        await peer.SendAsync(new ControlFrame.OperationRequest(1, "{\"operation\":\"deploy_component\",\"project\":\"site\",\"package\":\"x\",\"replicated\":false}"u8.ToArray()));
+        await peer.SendAsync(new ControlFrame.OperationRequest(1, "{\"operation\":\"install_node_modules\",\"project\":\"site\",\"package\":\"x\",\"replicated\":false}"u8.ToArray()));
         await peer.SendAsync(new ControlFrame.OperationRequest(2, "{\"operation\":\"no_such_thing\"}"u8.ToArray()));
         await Wait.UntilAsync(() => peer.All<ControlFrame.OperationResponse>().Count() == 2, "both are answered");
         var answers = peer.All<ControlFrame.OperationResponse>().OrderBy(answer => answer.RequestId).ToList();

@@ -52,7 +52,7 @@ public sealed class PeerOperations : IPeerOperations, IPeerCallOperations
     }
 
     /// <summary>
-    /// Answers an operation that another node runs on all nodes and that this node does not have, such as those on components. If one node answers with an
+    /// Answers an operation that another node runs on all nodes and that this node does not have. If one node answers with an
     /// error, v5 fails the whole call, although it has run on the others by then. So this node answers that it did nothing.
     /// </summary>
     private static ReadOnlyMemory<byte>? NotServedHere(OperationFields fields, Caller caller, OperationCatalog catalog)

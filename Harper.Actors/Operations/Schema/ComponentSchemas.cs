@@ -20,7 +20,7 @@ public sealed partial class ComponentSchemas(IGraphQlSchemaReader reader, IDatab
     /// <summary>Does the same, and returns the problems in the files as well as logging them.</summary>
     public Task<SchemaReport> ApplyAllAsync(string componentsRoot, CancellationToken cancellation) => ApplyAsync(SchemaFiles.Of(componentsRoot), cancellation);
 
-    /// <summary>Applies the schemas of one component. The report is for the caller that deployed it.</summary>
+    /// <summary>Applies the schemas of one component.</summary>
     public Task<SchemaReport> ApplyComponentAsync(string folder, CancellationToken cancellation) => ApplyAsync(SchemaFiles.OfComponent(folder), cancellation);
 
     private async Task<SchemaReport> ApplyAsync(IEnumerable<SchemaFile> files, CancellationToken cancellation)
@@ -46,7 +46,7 @@ public sealed partial class ComponentSchemas(IGraphQlSchemaReader reader, IDatab
     }
 
     /// <summary>Null: the table exists as declared. Otherwise the reason why not.</summary>
-    private async Task<string?> EnsureAsync(DeclaredTable table)
+    public async Task<string?> EnsureAsync(DeclaredTable table)
     {
         if (table.Database.IsSystem) return DatabaseLookup.SystemIsInternal;
         try

@@ -23,7 +23,7 @@ public sealed record SchemaFile(string Path, string? Problem = null)
         }
     }
 
-    private static DeclaredSchema Unread(string problem) => new([], [problem]) { Places = [new SchemaProblem(1, problem)] };
+    private static DeclaredSchema Unread(string problem) => new([], [problem]) { Places = [new SchemaProblem(1, problem)], IsUnreadable = true };
 }
 
 /// <summary>Finds the schema files of components: <c>components/NAME/*.graphql</c>.</summary>
@@ -33,9 +33,12 @@ public static class SchemaFiles
 
     public static IEnumerable<SchemaFile> Of(string componentsRoot) => !Directory.Exists(componentsRoot) ? [] :
     [
-        .. Named(componentsRoot).Select(file => new SchemaFile(file, $"is not read: a schema lies in the folder of its component, {Path.Combine(componentsRoot, "NAME", "schema.graphql")}")),
+        .. Misplaced(componentsRoot),
         .. Directory.EnumerateDirectories(componentsRoot).Order(StringComparer.Ordinal).SelectMany(OfComponent),
     ];
+
+    public static IEnumerable<SchemaFile> Misplaced(string componentsRoot) =>
+        Named(componentsRoot).Select(file => new SchemaFile(file, $"is not read: a schema lies in the folder of its component, {Path.Combine(componentsRoot, "NAME", "schema.graphql")}"));
 
     public static IEnumerable<SchemaFile> OfComponent(string folder) =>
         Named(folder).Select(file => new SchemaFile(file, file.EndsWith(Ending, StringComparison.Ordinal) ? null : $"is not read: the names of schema files end in {Ending}"));

@@ -13,11 +13,15 @@ public sealed class NodeParts
 {
     private volatile Func<IEnumerable<PartStatus>>[] _sources = [];
     private volatile bool _isRestartRequired;
+    private volatile Func<bool>? _awaitsRestart;
 
     /// <summary>Something was changed that only holds after a restart.</summary>
-    public bool IsRestartRequired => _isRestartRequired;
+    public bool IsRestartRequired => _isRestartRequired || _awaitsRestart?.Invoke() == true;
 
     public void RequireRestart() => _isRestartRequired = true;
+
+    /// <summary>For changes that a restart of less than the whole node can bring into effect.</summary>
+    public void RequireRestartWhile(Func<bool> condition) => _awaitsRestart = condition;
 
     /// <param name="source">Called from any thread; must answer at once.</param>
     public void Add(Func<IEnumerable<PartStatus>> source)

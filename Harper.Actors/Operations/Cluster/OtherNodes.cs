@@ -1,0 +1,89 @@
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using System.Text.Json.Serialization;
+using Harper.Actors.Membership;
+using Harper.Actors.Peers;
+using Harper.Core.Identity;
+using Harper.Core.Membership;
+using Harper.Core.Sessions;
+
+namespace Harper.Actors.Cluster;
+
+/// <summary>The other members of the cluster, for work that goes from node to node: deployments and restarts.</summary>
+public sealed class OtherNodes(MembershipView view, PeerBoard board, PeerCalls calls)
+{
+    /// <summary>While clients write, a peer that keeps up is still a moment behind.</summary>
+    private const double KeepingUpMs = 1000;
+
+    /// <summary>How objects are written as operations and answers.</summary>
+    public static JsonSerializerOptions Json => field ??= new()
+    {
+        PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull, Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+    };
+
+    public NodeName Self => view.Settings.Self;
+
+    /// <summary>Completes when the members are known after a start.</summary>
+    public Task Ready => view.Ready;
+
+    public IReadOnlyList<NodeName> All => [.. view.Current.Plan.Peers.Values.Where(peer => peer.Record is not null).Select(peer => peer.Peer)];
+
+    /// <summary>Unknown until the peer has connected once.</summary>
+    public PeerKind KindOf(NodeName peer) => SocketsOf(peer).Select(socket => socket.PeerKind).FirstOrDefault(kind => kind != PeerKind.Unknown);
+
+    public bool IsOriginal(NodeName peer) => KindOf(peer) is PeerKind.Original4 or PeerKind.Original5;
+
+    /// <summary>The number of the oldest open connection, which changes when the peer was away; null: none is open.</summary>
+    public int? ConnectionWith(NodeName peer) =>
+        board.Find(peer) is { IsReachable: true } ? SocketsOf(peer).Where(socket => socket.Connected).Min(socket => (int?)socket.Number) : null;
+
+    /// <summary>Whether the directions let the records of a table come from the peer.</summary>
+    public bool Receives(NodeName peer, DatabaseName database, TableName table) =>
+        view.Current.Plan.Find(peer)?.Dialled.Any(link => link.Database == database && link.Receives.Allows(table)) == true;
+
+    /// <summary>Why this node and its peers are not in step; null: all are connected, and none is behind.</summary>
+    public string? WhyNotInStep() => !Ready.IsCompleted ? $"{Self} is starting" : (
+        from peer in view.Current.Plan.Peers.Values
+        where peer.Record is not null
+        from link in peer.Links.Values
+        let status = board.Find(peer.Peer)?.Databases.GetValueOrDefault(link.Database.Value)
+        let problem = peer.Dialled.Contains(link) && status is not { Connected: true } ? $"{Self} is not connected to {peer.Peer}"
+            : IsBehind(status?.Receiving) ? $"{Self} is behind {peer.Peer}"
+            : IsBehind(status?.Sending) ? $"{peer.Peer} is behind {Self}"
+            // An original cannot be asked whether it has dialled again.
+            : IsOriginal(peer.Peer) && !link.Sends.IsNone && status?.Sending is not { Connected: true } ? $"{peer.Peer} is not connected to {Self}" : null
+        where problem is not null
+        select $"{problem} in the database '{link.Database}'").FirstOrDefault();
+
+    /// <exception cref="PeerCallException">The peer cannot be reached, or answers with an error.</exception>
+    public Task<JsonElement> CallAsync(NodeName peer, object operation, TimeSpan deadline, CancellationToken cancellation) =>
+        view.Current.Plan.Find(peer)?.Url is { } text && PeerAddress.TryParseUrl(text, out var url, out _)
+            ? calls.CallAsync(url, null, operation as byte[] ?? JsonSerializer.SerializeToUtf8Bytes(operation, Json), deadline, cancellation)
+            : Task.FromException<JsonElement>(new PeerCallException("no address is known"));
+
+    /// <summary>Runs an operation on all at once, and returns the list <c>replicated</c> of an answer.</summary>
+    public Task<JsonObject[]> CallAllAsync(object operation, TimeSpan deadline, CancellationToken cancellation)
+    {
+        var request = JsonSerializer.SerializeToUtf8Bytes(operation, Json);
+        return Task.WhenAll(All.Select(async peer =>
+        {
+            JsonObject answer;
+            try
+            {
+                answer = JsonObject.Create(await CallAsync(peer, request, deadline, cancellation).ConfigureAwait(false))!;
+            }
+            catch (PeerCallException failure)
+            {
+                answer = new JsonObject { ["status"] = "failed", ["reason"] = failure.Message };
+            }
+            answer["node"] = peer.Value;
+            return answer;
+        }));
+    }
+
+    private static bool IsBehind(ConnectionStatus? socket) => socket is { Connected: true } and ({ Copying: true } or { LagMs: > KeepingUpMs });
+
+    private IEnumerable<ConnectionStatus> SocketsOf(NodeName peer) =>
+        board.Find(peer)?.Databases.Values.SelectMany(database => (ConnectionStatus?[])[database.Receiving, database.Sending]).OfType<ConnectionStatus>() ?? [];
+}

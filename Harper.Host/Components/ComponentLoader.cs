@@ -1,0 +1,87 @@
+using Harper.Actors.Components;
+using Harper.Actors.Resources;
+using Harper.Core.Operations;
+using Harper.Host.Components.Parts;
+
+namespace Harper.Host.Components;
+
+/// <summary>A version to load.</summary>
+/// <param name="Folder">Its own copy of the files.</param>
+/// <param name="Before">The copy of the last version that worked; null: there was none.</param>
+internal sealed record ComponentLoad(string Name, string Folder, string? Before)
+{
+    /// <summary>The files come from a peer: see <see cref="PeerTrust"/>.</summary>
+    public bool IsConfined { get; init; }
+
+    /// <summary>A folder may be empty while its author begins. An empty deployment is a mistake, and would replace what works.</summary>
+    public bool MayBeEmpty { get; init; } = true;
+
+    /// <summary>Whether another node has loaded a file, whose records come by replication. Loading them again could undo what users did since.</summary>
+    public Func<RecordFile, bool>? IsLoadedElsewhere { get; init; }
+}
+
+/// <summary>Loads a version beside the running one. The steps that are likeliest to fail come first, and those that cannot be undone last.</summary>
+/// <param name="runtimes">By the name of their part in config.yaml. None is made before a component needs it.</param>
+internal sealed class ComponentLoader(
+    IReadOnlyDictionary<string, Lazy<IApplicationRuntime>> runtimes, ComponentTables tables, ComponentRoles roles, ComponentRecords records, ResourceDirectory directory)
+{
+    private static readonly TimeSpan CodeDeadline = TimeSpan.FromSeconds(60);
+
+    /// <param name="commit">Makes the version the one that a start loads. If it throws, the load has failed.</param>
+    /// <exception cref="OperationError">The version does not work. The message names the file.</exception>
+    public async Task<LoadedComponent> LoadAsync(ComponentLoad load, Action commit, CancellationToken cancellation)
+    {
+        var manifest = new ComponentManifest(load.Folder);
+        var loaded = new LoadedComponent(manifest, ComponentTables.Read(manifest), new StaticSite(load.Name, manifest), directory);
+        if (!load.MayBeEmpty && !manifest.NamesFiles && loaded.Tables.Count == 0)
+            throw OperationError.Bad(string.Join(" ", [$"{load.Name} did not load any modules, resources, or files, is this a valid component?", .. manifest.Warnings]));
+        if (load.IsConfined && manifest.Files(ComponentManifest.DotNet).Length > 0) throw PeerTrust.Refusal("Code for .NET, which runs with all rights of the node,");
+        var files = ComponentRecords.Read(manifest);
+        var undo = tables.AsTheyAre(loaded.Tables);
+        var isAltered = false;
+        try
+        {
+            var created = await tables.CreateAsync(loaded.Tables).ConfigureAwait(false);
+            await records.CreateTablesAsync(files).ConfigureAwait(false);
+            await LoadCodeAsync(load.Name, loaded, cancellation).ConfigureAwait(false);
+            isAltered = true;
+            await tables.AlterAsync(loaded.Tables).ConfigureAwait(false);
+            var changedRoles = roles.Prepare(manifest, load.IsConfined);
+            if (files.Count > 0)
+            {
+                var before = load.Before is null ? [] : ComponentRecords.Read(new ComponentManifest(load.Before));
+                before.RemoveAll(file => created.Exists(table => table.Database == file.Database && table.Spec.Name == file.Table));
+                await records.LoadAsync(files.Where(file => load.IsLoadedElsewhere?.Invoke(file) != true), before, cancellation).ConfigureAwait(false);
+            }
+            await roles.SaveAsync(changedRoles).ConfigureAwait(false);
+            commit();
+            return loaded;
+        }
+        catch
+        {
+            await using (loaded.ConfigureAwait(false))
+                if (isAltered) await tables.DeclareAsync(undo).ConfigureAwait(false);
+            throw;
+        }
+    }
+
+    private async Task LoadCodeAsync(string name, LoadedComponent loaded, CancellationToken cancellation)
+    {
+        var manifest = loaded.Manifest;
+        using var late = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        late.CancelAfter(CodeDeadline);
+        foreach (var (part, runtime) in runtimes)
+        {
+            if (manifest.Files(part) is not [_, ..] files) continue;
+            try
+            {
+                var source = new ApplicationSource(name, manifest.Folder, [.. files.Select(file => file.Path)], manifest.ReadVariables());
+                loaded.Add(await runtime.Value.LoadAsync(source, late.Token).ConfigureAwait(false));
+            }
+            catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+            {
+                throw OperationError.Bad($"{files[0].Path}: the code has not loaded within {CodeDeadline.TotalSeconds} s");
+            }
+        }
+    }
+}

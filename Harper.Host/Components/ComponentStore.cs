@@ -1,0 +1,123 @@
+using System.Collections.Concurrent;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Harper.Core.Components;
+using Harper.Host.Components.Packages;
+using Harper.Host.Security;
+
+namespace Harper.Host.Components;
+
+/// <summary>What a node remembers of a component.</summary>
+internal sealed record ComponentState
+{
+    /// <summary>The name of the copy of the last version that worked; null: there is none.</summary>
+    public string? Copy { get; init; }
+
+    public string? Version { get; init; }
+
+    public double? ChangedAt { get; init; }
+
+    /// <summary>The <see cref="FileTree.Mark"/> of the component's folder when it held the same files as the copy.</summary>
+    public string? Mark { get; init; }
+
+    /// <summary>The folder has yet to be made like the copy. A start that finds this finishes the deployment.</summary>
+    public bool IsPublishing { get; init; }
+
+    /// <summary>A peer has written into the folder since the last deployment on this node itself.</summary>
+    public bool IsFromPeer { get; init; }
+
+    public SharedVersion? Shared { get; init; }
+
+    /// <summary>The <c>install_command</c> of the shared version.</summary>
+    public string? InstallCommand { get; init; }
+}
+
+/// <summary>
+/// The files of components. <c>components/NAME</c> is the folder that operators see and edit. What runs is a copy in <c>deployments/NAME</c>, beside the
+/// state and the archive for nodes that were away. Writing the state is the one step by which a deployment takes effect.
+/// </summary>
+internal sealed partial class ComponentStore(string componentsRoot, string deploymentsRoot)
+{
+    private const string StateFile = "state.json";
+
+    private readonly ConcurrentDictionary<string, ComponentState> _states = new(StringComparer.Ordinal);
+
+    public string Root { get; } = componentsRoot;
+
+    public IReadOnlyDictionary<string, ComponentState> States => _states;
+
+    public ComponentState this[string name] => _states.GetValueOrDefault(name) ?? new ComponentState();
+
+    /// <summary>The components that have a folder, or had one.</summary>
+    public List<string> Names() =>
+    [
+        .. ((string[])[Root, deploymentsRoot]).Where(Directory.Exists).SelectMany(Directory.EnumerateDirectories).Select(folder => Path.GetFileName(folder))
+            .Where(name => name is not (['.', ..] or FileTree.Modules)).Distinct().Order(StringComparer.Ordinal),
+    ];
+
+    public string FolderOf(string name) => Path.Combine(Root, name);
+
+    /// <summary>The copy of the last version that worked; null: there is none.</summary>
+    public string? CopyOf(string name) => this[name].Copy is { } copy && Directory.Exists(Kept(name, copy)) ? Kept(name, copy) : null;
+
+    public string NewCopy(string name) => Kept(name, Guid.NewGuid().ToString("N"));
+
+    public string ArchiveOf(string name, string version) => Kept(name, version + ".tgz");
+
+    /// <summary>Reads the state at a start, and removes what deployments that were cut off left behind.</summary>
+    public void Open(string name)
+    {
+        if (!Directory.Exists(Kept(name, ""))) return;
+        try
+        {
+            if (File.Exists(Kept(name, StateFile))) _states[name] = JsonSerializer.Deserialize(File.ReadAllBytes(Kept(name, StateFile)), StateJson.Default.ComponentState) ?? new();
+        }
+        catch (JsonException)
+        {
+            throw new IOException($"{Kept(name, StateFile)} is damaged: deploy the component again, or remove that file to load its folder as it is");
+        }
+        foreach (var copy in Directory.GetDirectories(Kept(name, "")).Where(copy => Path.GetFileName(copy) != this[name].Copy)) FileTree.Delete(copy);
+    }
+
+    /// <param name="archive">The files of the state's shared version, if that is new.</param>
+    public void Save(string name, ComponentState state, byte[]? archive = null)
+    {
+        var folder = Directory.CreateDirectory(Kept(name, ""));
+        var needed = state.Shared?.Version is { } version ? ArchiveOf(name, version) : null;
+        if (archive is not null)
+        {
+            using (var file = File.Create(Kept(name, "new.tgz")))
+            {
+                file.Write(archive);
+                file.Flush(flushToDisk: true);
+            }
+            File.Move(Kept(name, "new.tgz"), needed!, overwrite: true);
+        }
+        PrivateFiles.Write(Kept(name, StateFile), JsonSerializer.Serialize(state, StateJson.Default.ComponentState));
+        _states[name] = state;
+        foreach (var old in folder.GetFiles("*.tgz").Where(file => file.Name != Path.GetFileName(needed))) old.Delete();
+    }
+
+    /// <summary>Makes the component's folder like its copy, or removes it if the component was dropped.</summary>
+    public void Publish(string name)
+    {
+        var (folder, beside, copy) = (FolderOf(name), FolderOf($".{name}.new"), CopyOf(name));
+        FileTree.Delete(beside);
+        if (copy is not null) FileTree.Of(copy).CopyTo(beside, durably: true);
+        FileTree.Delete(folder);
+        if (copy is not null) Directory.Move(beside, folder);
+        if (copy is null && this[name].Shared is null) Forget(name);
+        else Save(name, this[name] with { IsPublishing = false, Mark = copy is null ? null : FileTree.Of(folder).Mark() });
+    }
+
+    private void Forget(string name)
+    {
+        File.Delete(Kept(name, StateFile));
+        _states.TryRemove(name, out _);
+    }
+
+    private string Kept(string name, string file) => Path.Combine(deploymentsRoot, name, file);
+
+    [JsonSerializable(typeof(ComponentState))]
+    private sealed partial class StateJson : JsonSerializerContext;
+}

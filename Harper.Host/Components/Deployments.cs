@@ -1,0 +1,228 @@
+using System.Collections.Concurrent;
+using Harper.Actors.Operations.Schema;
+using Harper.Core.Components;
+using Harper.Core.Operations;
+using Harper.Core.Schema;
+using Harper.Host.Components.Packages;
+using Harper.Host.Components.Parts;
+
+namespace Harper.Host.Components;
+
+/// <summary>Who asks for a change of a component, and for which nodes.</summary>
+/// <param name="IsShared">The change is meant for every node.</param>
+/// <param name="Given">Its place among such changes, if the node that was asked first has given it one.</param>
+internal sealed record ComponentChange(string Name, bool IsFromPeer, bool IsShared, SharedVersion? Given);
+
+/// <summary>A deployment that has taken effect.</summary>
+/// <param name="Archive">The files for the other nodes; null: the deployment was for this node alone.</param>
+internal sealed record Deployed(ComponentState State, byte[]? Archive, IReadOnlyList<string> Warnings);
+
+/// <summary>Makes all changes of this node's components, one at a time. The last version that worked runs until another one has loaded.</summary>
+internal sealed class Deployments(
+    string self, ComponentStore store, ComponentLoader loader, RunningComponents running, ComponentSchemas schemas, PeerTrust trust, TimeProvider time, ILogger log)
+{
+    private const int MaxWaiting = 32;
+
+    private readonly SemaphoreSlim _turn = new(1);
+    private readonly ConcurrentDictionary<string, string> _problems = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, bool> _edited = new(StringComparer.Ordinal);
+    private int _waiting;
+
+    /// <summary>Operations have changed files that were not loaded since.</summary>
+    public bool HasEdits => !_edited.IsEmpty;
+
+    private double Now => time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    public List<ComponentReport> Report() =>
+    [
+        .. from name in store.States.Keys.Union(_problems.Keys).Order(StringComparer.Ordinal)
+           let loaded = running.Find(name)
+           select new ComponentReport(name)
+           {
+               Version = loaded is null ? null : store[name].Version, ChangedAt = store[name].ChangedAt, Shared = store[name].Shared,
+               Problem = _problems.GetValueOrDefault(name), Warnings = loaded?.Manifest.Warnings is [_, ..] warnings ? warnings : null,
+           },
+    ];
+
+    /// <summary>Loads every component anew from its folder. One that fails does not keep the others from loading.</summary>
+    /// <returns>The failures, each with the name of its component.</returns>
+    public Task<List<string>> ReloadAsync(CancellationToken cancellation) => InTurnAsync(async () =>
+    {
+        var failures = new List<string>();
+        _problems.Clear();
+        _edited.Clear();
+        foreach (var name in store.Names())
+        {
+            if (await ProblemOfAsync(name, () => ReloadAsync(name, cancellation)).ConfigureAwait(false) is not { } problem) continue;
+            failures.Add($"{name}: {_problems[name] = problem}");
+            if (running.Find(name) is null) await ProblemOfAsync(name, () => FallBackAsync(name, cancellation)).ConfigureAwait(false);
+        }
+        return failures;
+    }, cancellation);
+
+    /// <returns>Null: this node has a later change already.</returns>
+    public Task<Deployed?> DeployAsync(
+        ComponentChange change, StagedPackage package, string? installCommand, Func<RecordFile, bool>? isLoadedElsewhere, CancellationToken cancellation) => InTurnAsync(async () =>
+    {
+        var (name, known, files) = (change.Name, store[change.Name], FileTree.Of(package.Folder));
+        if (change.Given?.IsLaterThan(known.Shared) == false) return change.Given == known.Shared ? new Deployed(known, null, []) : null;
+        var (version, archive) = (files.Version(), change.IsShared ? ComponentArchive.Pack(files) : null);
+        if (change.Given is { } given && given.Version != version) throw OperationError.Bad($"The files that came are not those of version {given.Version}");
+        var state = new ComponentState
+        {
+            Version = version, ChangedAt = Now, IsPublishing = true, IsFromPeer = change.IsFromPeer, Shared = SharedAfter(change, version),
+            InstallCommand = change.IsShared ? installCommand : known.InstallCommand,
+        };
+        try
+        {
+            var load = LoadOf(name, state) with { MayBeEmpty = false, IsLoadedElsewhere = isLoadedElsewhere };
+            await package.InstallAsync(installCommand, load.IsConfined, cancellation).ConfigureAwait(false);
+            await RunCopyAsync(load, FileTree.Of(package.Folder), state, archive, cancellation).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (change.IsFromPeer && failure is not OperationCanceledException)
+        {
+            // The other nodes run this version, so the status must show that this one does not.
+            _problems[name] = $"Version {version} was not deployed: {failure.Message}";
+            throw;
+        }
+        log.LogInformation("Component {Component}: version {Version} runs", name, version);
+        var unpublished = await PublishAsync(name).ConfigureAwait(false);
+        return new Deployed(state, archive, [.. package.Warnings, .. running.Find(name)!.Manifest.Warnings, .. unpublished is null ? [] : (string[])[unpublished]]);
+    }, cancellation);
+
+    /// <returns>Null: this node has a later change already.</returns>
+    public Task<ComponentState?> DropAsync(ComponentChange change, CancellationToken cancellation) => InTurnAsync(async () =>
+    {
+        var known = store[change.Name];
+        if (change.Given?.IsLaterThan(known.Shared) == false) return change.Given == known.Shared ? known : null;
+        await RemoveAsync(change.Name, SharedAfter(change, null)).ConfigureAwait(false);
+        return store[change.Name];
+    }, cancellation);
+
+    /// <summary>Changes files in a component's folder. They run after the next reload, because an edit often takes several calls.</summary>
+    public Task EditAsync(string name, bool isFromPeer, Action edit, CancellationToken cancellation) => InTurnAsync(() =>
+    {
+        if (store[name].IsPublishing) store.Publish(name);
+        if (isFromPeer && !store[name].IsFromPeer) store.Save(name, store[name] with { IsFromPeer = true });
+        edit();
+        return Task.FromResult(_edited[name] = true);
+    }, cancellation);
+
+    /// <summary>Runs work while no other changes the files.</summary>
+    public async Task<T> InTurnAsync<T>(Func<Task<T>> work, CancellationToken cancellation)
+    {
+        try
+        {
+            if (Interlocked.Increment(ref _waiting) > MaxWaiting) throw new OperationError(503, $"{MaxWaiting} changes of components are waiting already") { RetryAfterSeconds = 5 };
+            await _turn.WaitAsync(cancellation).ConfigureAwait(false);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _waiting);
+        }
+        try
+        {
+            return await work().ConfigureAwait(false);
+        }
+        finally
+        {
+            _turn.Release();
+        }
+    }
+
+    /// <summary>Waits for the change under way, and allows no further one.</summary>
+    public Task CloseAsync(TimeSpan deadline) => _turn.WaitAsync(deadline);
+
+    private SharedVersion? SharedAfter(ComponentChange change, string? version) =>
+        change.Given ?? (change.IsShared ? SharedVersion.After(store[change.Name].Shared, Now, self, version) : store[change.Name].Shared);
+
+    private ComponentLoad LoadOf(string name, ComponentState state) => new(name, store.NewCopy(name), store.CopyOf(name)) { IsConfined = state.IsFromPeer && trust.Confines };
+
+    private async Task ReloadAsync(string name, CancellationToken cancellation)
+    {
+        if (!store.States.ContainsKey(name)) store.Open(name);
+        if (store[name].IsPublishing) store.Publish(name);
+        var state = store[name];
+        if (!Directory.Exists(store.FolderOf(name)))
+        {
+            if (state.Copy is not null) await RemoveAsync(name, state.Shared).ConfigureAwait(false);
+            return;
+        }
+        var files = FileTree.Of(store.FolderOf(name), followsLinks: true);
+        var mark = files.Mark();
+        if (mark == state.Mark && store.CopyOf(name) is { } copy) await RunAsync(new ComponentLoad(name, copy, copy), () => { }, cancellation).ConfigureAwait(false);
+        else await RunCopyAsync(LoadOf(name, state), files, state with { Version = files.Version(), ChangedAt = files.ChangedAt, Mark = mark }, null, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>Runs the last version that worked. A folder that never worked still gives the tables that can be read from it.</summary>
+    private Task FallBackAsync(string name, CancellationToken cancellation) => store.CopyOf(name) is { } copy
+        ? RunAsync(new ComponentLoad(name, copy, copy), () => { }, cancellation)
+        : schemas.ApplyComponentAsync(store.FolderOf(name), cancellation);
+
+    private async Task RunCopyAsync(ComponentLoad load, FileTree files, ComponentState state, byte[]? archive, CancellationToken cancellation)
+    {
+        try
+        {
+            files.CopyTo(load.Folder, durably: true);
+            await RunAsync(load, () => store.Save(load.Name, state with { Copy = Path.GetFileName(load.Folder) }, archive), cancellation).ConfigureAwait(false);
+        }
+        catch when (store.CopyOf(load.Name) != load.Folder)
+        {
+            FileTree.Delete(load.Folder);
+            throw;
+        }
+    }
+
+    private async Task RunAsync(ComponentLoad load, Action commit, CancellationToken cancellation)
+    {
+        var before = load.Before == load.Folder ? [] : TablesOf(load.Name);
+        var loaded = await loader.LoadAsync(load, commit, cancellation).ConfigureAwait(false);
+        await running.SwitchAsync(load.Name, loaded, before).ConfigureAwait(false);
+        foreach (var warning in loaded.Manifest.Warnings) log.LogWarning("Component {Component}: {Warning}", load.Name, warning);
+    }
+
+    private async Task RemoveAsync(string name, SharedVersion? shared)
+    {
+        var before = TablesOf(name);
+        store.Save(name, new ComponentState { IsPublishing = true, Shared = shared, InstallCommand = store[name].InstallCommand });
+        await running.SwitchAsync(name, null, before).ConfigureAwait(false);
+        if (await PublishAsync(name).ConfigureAwait(false) is { } problem) throw new OperationError(500, problem);
+    }
+
+    /// <returns>Why the component's folder does not show the change; null: it does.</returns>
+    private async Task<string?> PublishAsync(string name)
+    {
+        _problems.TryRemove(name, out _);
+        _edited.TryRemove(name, out _);
+        return await ProblemOfAsync(name, () => Task.Run(() => store.Publish(name))).ConfigureAwait(false) is { } problem
+            ? _problems[name] = $"The change has taken effect, but {store.FolderOf(name)} does not show it: {problem}"
+            : null;
+    }
+
+    private IReadOnlyList<DeclaredTable> TablesOf(string name)
+    {
+        try
+        {
+            return running.Find(name)?.Tables ?? ComponentTables.Read(new ComponentManifest(store.CopyOf(name) ?? store.FolderOf(name)));
+        }
+        catch (Exception failure) when (failure is OperationError or IOException)
+        {
+            // Files that are missing or unreadable must not keep their component from being replaced.
+            return [];
+        }
+    }
+
+    private async Task<string?> ProblemOfAsync(string name, Func<Task> step)
+    {
+        try
+        {
+            await step().ConfigureAwait(false);
+            return null;
+        }
+        catch (Exception failure) when (failure is not OperationCanceledException)
+        {
+            log.LogWarning(failure is OperationError or IOException or UnauthorizedAccessException ? null : failure, "Component {Component}: {Problem}", name, failure.Message);
+            return failure.Message;
+        }
+    }
+}

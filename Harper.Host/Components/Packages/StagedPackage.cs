@@ -1,0 +1,73 @@
+using System.Text.Json;
+using Harper.Core.Components;
+using Harper.Core.Operations;
+using Harper.Host.Components.Parts;
+
+namespace Harper.Host.Components.Packages;
+
+/// <summary>The files of a deployment in a temporary folder, where they are fetched and completed before anything on the node changes.</summary>
+internal sealed class StagedPackage(string spoolFolder, OutsideProgram programs) : IDisposable
+{
+    private readonly string _stage = Directory.CreateDirectory(Path.Combine(spoolFolder, $"deployment-{Guid.NewGuid():N}")).FullName;
+    private string? _unpacked;
+
+    public string Folder => _unpacked ?? Path.Combine(_stage, "files");
+
+    public List<string> Warnings { get; } = [];
+
+    public void Unpack(Stream archive)
+    {
+        using (archive) _unpacked = ComponentArchive.Unpack(archive, Folder, Warnings);
+    }
+
+    public async Task FetchAsync(PackageAddress address, CancellationToken cancellation)
+    {
+        switch (address.Kind)
+        {
+            case PackageKind.Git:
+                await programs.RunAsync(_stage, "git", ["init", "--quiet", Folder], cancellation).ConfigureAwait(false);
+                await programs.RunAsync(Folder, "git", ["fetch", "--quiet", "--depth=1", "--", address.Place, address.Revision], cancellation).ConfigureAwait(false);
+                await programs.RunAsync(Folder, "git", ["checkout", "--quiet", "FETCH_HEAD"], cancellation).ConfigureAwait(false);
+                break;
+            case PackageKind.Registry:
+                await programs.RunAsync(_stage, "npm", ["pack", "--ignore-scripts", "--no-update-notifier", "--loglevel=error", "--", address.Place], cancellation).ConfigureAwait(false);
+                Unpack(File.OpenRead(Directory.GetFiles(_stage, "*.tgz").Single()));
+                break;
+            case PackageKind.Path when Directory.Exists(address.Place):
+                FileTree.Of(address.Place, followsLinks: true).CopyTo(Folder, durably: false);
+                break;
+            default:
+                Unpack(File.Exists(address.Place) ? FileTree.Open(new FileInfo(address.Place)) : throw OperationError.Bad($"This node has no folder or archive {address.Place}"));
+                break;
+        }
+    }
+
+    /// <summary>Runs the operator's command, or else installs the dependencies of package.json unless the package brought them.</summary>
+    /// <param name="isConfined">Nothing in the files may make npm run a program, which its settings and dependencies from git could.</param>
+    public async Task InstallAsync(string? command, bool isConfined, CancellationToken cancellation)
+    {
+        if (command is not null)
+        {
+            if (isConfined) throw PeerTrust.Refusal("'install_command'");
+            var (shell, flag) = OperatingSystem.IsWindows() ? ("cmd", "/c") : ("sh", "-c");
+            await programs.RunAsync(Folder, shell, [flag, command], cancellation).ConfigureAwait(false);
+        }
+        else if (LacksDependencies())
+        {
+            if (isConfined && File.Exists(Path.Combine(Folder, ".npmrc"))) throw PeerTrust.Refusal("A file .npmrc");
+            string[] arguments =
+            [
+                "install", "--prefix=.", "--omit=dev", "--legacy-peer-deps", "--ignore-scripts", "--no-bin-links", "--no-save", "--no-audit", "--no-fund", "--no-update-notifier",
+                "--loglevel=error", .. isConfined ? (string[])["--git=false", "--install-links=false"] : ["--install-links"],
+            ];
+            await programs.RunAsync(Folder, "npm", arguments, cancellation).ConfigureAwait(false);
+        }
+    }
+
+    public void Dispose() => FileTree.Delete(_stage);
+
+    /// <summary>The module of Harper itself is given to applications by the node.</summary>
+    private bool LacksDependencies() => File.Exists(Path.Combine(Folder, "package.json"))
+        && ComponentDocument.Read(Folder, "package.json").Member("dependencies") is { ValueKind: JsonValueKind.Object } needed
+        && needed.EnumerateObject().Any(module => module.Name is not ("harperdb" or "harper") && !Directory.Exists(Path.Combine(Folder, FileTree.Modules, module.Name)));
+}

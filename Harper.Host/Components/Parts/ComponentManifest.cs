@@ -1,0 +1,112 @@
+using System.Text.Json;
+using Harper.Core.Components;
+using Harper.Core.Operations;
+using Harper.Host.Components.Packages;
+using Harper.Host.Configuration;
+using Microsoft.Extensions.FileSystemGlobbing;
+
+namespace Harper.Host.Components.Parts;
+
+/// <summary>A file that a part names.</summary>
+/// <param name="Path">Relative to the component.</param>
+/// <param name="Stem">The path without the folders with which its pattern begins.</param>
+internal readonly record struct PartFile(string Path, string Stem);
+
+/// <summary>The <c>config.yaml</c> of a component: which parts it has, and which files belong to each.</summary>
+internal sealed class ComponentManifest
+{
+    public const string FileName = "config.yaml";
+    public const string Schemas = "graphqlSchema", Roles = "roles", Static = "static", Data = "dataLoader", Variables = "loadEnv", JavaScript = "jsResource", DotNet = "dotnetResource";
+
+    private const int MaxPatterns = 256;
+    private const string Usual = """{"roles": {"files": "roles.yaml"}, "jsResource": {"files": "resources.js"}, "static": {"files": "web/**"}}""";
+
+    private static readonly Dictionary<string, string[]> KnownOptions = new()
+    {
+        [Schemas] = [], [Roles] = [], [Data] = [], [JavaScript] = [], [DotNet] = [], [Variables] = ["override"],
+        [Static] = ["urlPath", "path", "root", "index", "extensions", "fallthrough", "notFound"],
+    };
+
+    private readonly JsonElement _parts;
+    private readonly Dictionary<string, PartFile[]> _files = [];
+
+    /// <exception cref="OperationError">400: the file cannot be understood.</exception>
+    public ComponentManifest(string folder)
+    {
+        Folder = folder;
+        var isWritten = File.Exists(Path.Combine(folder, FileName));
+        _parts = isWritten ? ComponentDocument.Read(folder, FileName) : JsonElement.Parse(Usual);
+        if (!isWritten && Directory.Exists(Path.Combine(folder, "routes"))) Warnings.Add("routes: routes of Fastify are not served by this node");
+        foreach (var part in _parts.Members(FileName))
+        {
+            if (part.Name is "rest" or "REST" || part.Value.ValueKind is JsonValueKind.False or JsonValueKind.Null) continue;
+            if (!KnownOptions.TryGetValue(part.Name, out var known))
+            {
+                var hint = NearestName.Find(part.Name, KnownOptions.Keys) is { } near ? $"; did you mean {near}?" : "";
+                Warnings.Add($"{FileName}: '{part.Name}' is not served by this node{hint}");
+                continue;
+            }
+            if ((_files[part.Name] = Match(part)).Length == 0 && isWritten) Warnings.Add($"{FileName}: '{part.Name}.files' matches no file");
+            foreach (var option in part.Value.EnumerateObject().Where(option => option.Name != "files" && !known.Contains(option.Name)))
+                Warnings.Add($"{FileName}: '{part.Name}.{option.Name}' is not served by this node");
+        }
+    }
+
+    public string Folder { get; }
+
+    /// <summary>What the component asks for and does not get. Each begins with its file.</summary>
+    public List<string> Warnings { get; } = [];
+
+    public bool ServesRest => Options("rest").ValueKind != JsonValueKind.False && Options("REST").ValueKind != JsonValueKind.False;
+
+    public bool NamesFiles => _files.Values.Any(files => files.Length > 0);
+
+    public JsonElement Options(string part) => _parts.Member(part);
+
+    public PartFile[] Files(string part) => _files.GetValueOrDefault(part, []);
+
+    /// <summary>The variables of the <c>loadEnv</c> files. The first file that sets one wins, or with <c>override</c> the last.</summary>
+    public Dictionary<string, string> ReadVariables()
+    {
+        var overrides = Options(Variables).Member("override").ValueKind == JsonValueKind.True;
+        var variables = new Dictionary<string, string>(StringComparer.Ordinal);
+        foreach (var (name, value) in Files(Variables).SelectMany(file => EnvFile.Parse(ComponentDocument.ReadText(Folder, file.Path))))
+            if (overrides || !variables.ContainsKey(name)) variables[name] = value;
+        return variables;
+    }
+
+    private PartFile[] Match(JsonProperty part)
+    {
+        var files = part.Value.Member("files");
+        var patterns = Patterns(files.ValueKind == JsonValueKind.Object ? files.Member("source") : files);
+        if (patterns.Length == 0) throw OperationError.Bad($"{FileName}: '{part.Name}' needs 'files' below it, with a pattern or a list of patterns");
+        var ignored = Patterns(files.Member("ignore"));
+        return [.. patterns.SelectMany(pattern => Match(pattern, ignored)).DistinctBy(file => file.Path)];
+    }
+
+    private IEnumerable<PartFile> Match(string pattern, string[] ignored)
+    {
+        if (Directory.Exists(Path.Combine(Folder, pattern))) pattern = (pattern + "/**").TrimStart('/');
+        var matcher = new Matcher(StringComparison.Ordinal).AddInclude(pattern);
+        matcher.AddExcludePatterns(ignored, pattern.Contains(FileTree.Modules, StringComparison.Ordinal) ? [] : [$"**/{FileTree.Modules}/**"]);
+        var fixedLength = pattern.Split('*')[0].LastIndexOf('/') + 1;
+        return matcher.GetResultsInFullPath(Folder).Select(path => Path.GetRelativePath(Folder, path).Replace(Path.DirectorySeparatorChar, '/'))
+            .Order(StringComparer.Ordinal).Select(path => new PartFile(path, path[fixedLength..]));
+    }
+
+    /// <summary>The patterns with their alternatives, such as <c>*.{json,yaml}</c>, spelled out.</summary>
+    private static string[] Patterns(JsonElement written)
+    {
+        var (open, patterns) = (new Stack<string>(Enumerable.Reverse(written.Texts())), new List<string>());
+        while (open.TryPop(out var pattern))
+        {
+            if (open.Count + patterns.Count > MaxPatterns || pattern.Length > MaxPatterns)
+                throw OperationError.Bad($"{FileName}: a part has {MaxPatterns} patterns of {MaxPatterns} characters at most");
+            if (pattern.IndexOf('}') is > 0 and var end && pattern.LastIndexOf('{', end) is >= 0 and var start)
+                foreach (var choice in Enumerable.Reverse(pattern[(start + 1)..end].Split(','))) open.Push(pattern[..start] + choice + pattern[(end + 1)..]);
+            else if (pattern.Contains("..", StringComparison.Ordinal)) throw OperationError.Bad($"{FileName}: the pattern '{pattern}' leads out of the component");
+            else patterns.Add(string.Join('/', pattern.Split('/', '\\').Where(name => name is not ("" or "."))));
+        }
+        return [.. patterns];
+    }
+}

@@ -1,0 +1,78 @@
+using System.Text.Json;
+using Harper.Actors.Databases;
+using Harper.Actors.Users;
+using Harper.Core.Identity;
+using Harper.Core.Operations;
+using Harper.Core.Permissions;
+
+namespace Harper.Host.Components.Parts;
+
+/// <summary>Turns the short form of <c>roles.yaml</c> into roles of this node. A right that the file does not name is not given.</summary>
+internal sealed class ComponentRoles(IUserStore users, IDatabaseDirectory databases, Func<string, bool> isOperation)
+{
+    private static readonly string[] OfAttributes = ["read", "insert", "update"];
+    private static readonly string[] OfTables = [.. OfAttributes, "delete"];
+
+    /// <summary>The roles that are new or differ, checked as <c>add_role</c> checks them.</summary>
+    public List<UserRole> Prepare(ComponentManifest manifest, bool isConfined)
+    {
+        var changed = new List<UserRole>();
+        foreach (var file in manifest.Files(ComponentManifest.Roles))
+        {
+            foreach (var written in ComponentDocument.Read(manifest.Folder, file.Path).Members(file.Path))
+            {
+                var place = $"{file.Path}: role '{written.Name}'";
+                var known = users.ListRoles().FirstOrDefault(role => role.Name == written.Name) ?? users.FindRole(written.Name);
+                var role = (known ?? new UserRole(written.Name, written.Name, default)) with { Permission = PermissionOf(written.Value, place) };
+                if (known is not null && JsonElement.DeepEquals(known.Permission, role.Permission)) continue;
+                if (known is { IsSuperUser: true }) throw OperationError.Bad($"{place} is a role of super_users, which only alter_role changes");
+                if (isConfined && (role.IsSuperUser || role.Allows.Operations is not null)) throw PeerTrust.Refusal($"{place} with 'super_user' or 'operations'");
+                Check(role, place);
+                changed.Add(role);
+            }
+        }
+        return changed;
+    }
+
+    public async Task SaveAsync(IEnumerable<UserRole> roles)
+    {
+        foreach (var role in roles) await users.SaveAsync(role).ConfigureAwait(false);
+    }
+
+    private void Check(UserRole role, string place)
+    {
+        try
+        {
+            var fields = OperationFields.ParseObject(JsonSerializer.SerializeToUtf8Bytes(new { role = role.Name, permission = role.Permission }));
+            new RolePermissionCheck(name => databases.Find(new DatabaseName(name))?.Engine.Catalog, isOperation).Check(fields, "role");
+        }
+        catch (OperationError error)
+        {
+            throw new OperationError(400, $"{place}: {error.Message}") { Details = error.Details };
+        }
+    }
+
+    private static JsonElement PermissionOf(JsonElement role, string place) => JsonSerializer.SerializeToElement(Within(role, "permission").Members(place).ToDictionary(
+        entry => entry.Name,
+        entry => entry.Value.ValueKind != JsonValueKind.Object
+            ? (object)entry.Value
+            : new { tables = Within(entry.Value, "tables").Members(place).ToDictionary(table => table.Name, table => TableOf(table.Value, place)) }));
+
+    private static Dictionary<string, object?> TableOf(JsonElement table, string place)
+    {
+        var rights = RightsOf(table, OfTables, place);
+        rights.TryAdd("attribute_permissions", !rights.Remove("attributes") ? null : table.Member("attributes").Members(place)
+            .Select(attribute => new Dictionary<string, object?>(RightsOf(attribute.Value, OfAttributes, place)) { ["attribute_name"] = attribute.Name }).ToList());
+        return rights;
+    }
+
+    private static Dictionary<string, object?> RightsOf(JsonElement written, string[] names, string place)
+    {
+        var rights = names.ToDictionary(name => name, object? (_) => false);
+        foreach (var right in written.Members(place)) rights[right.Name] = right.Value;
+        return rights;
+    }
+
+    /// <summary>The file may also use the long form of the operations, which has one more level here.</summary>
+    private static JsonElement Within(JsonElement value, string level) => value.Member(level) is { ValueKind: JsonValueKind.Object } inner ? inner : value;
+}

@@ -1,0 +1,115 @@
+using Harper.Actors.Components;
+using Harper.Actors.Data;
+using Harper.Actors.Operations;
+using Harper.Actors.Operations.Schema;
+using Harper.Actors.Operations.Status;
+using Harper.Actors.Resources;
+using Harper.Actors.Users;
+using Harper.Core.Configuration;
+using Harper.Core.Operations;
+using Harper.Host.Components;
+using Harper.Host.Components.DotNet;
+using Harper.Host.Components.Operations;
+using Harper.Host.Components.Packages;
+using Harper.Host.Components.Parts;
+using Harper.Host.Configuration;
+using Harper.Host.Embedding;
+using Harper.Host.Restarts;
+using Harper.Host.Schema;
+
+namespace Harper.Host.Composition;
+
+/// <summary>Builds what loads, deploys and restarts the components of a node.</summary>
+internal sealed class ComponentsComposition : IAsyncDisposable
+{
+    private static readonly TimeSpan StopDeadline = TimeSpan.FromSeconds(5);
+
+    private readonly CancellationTokenSource _stopping = new();
+    private readonly Dictionary<string, Lazy<IApplicationRuntime>> _runtimes;
+    private readonly ComponentStore _store;
+    private readonly Deployments _deployments;
+    private readonly RollingRestart _rolls;
+    private readonly ComponentCatchUp _catchUp;
+    private readonly ILogger _log;
+    private Task _catchingUp = Task.CompletedTask;
+
+    /// <param name="operations">Called only after the catalogue is complete.</param>
+    public ComponentsComposition(
+        HarperConfig config, HarperConfigLoader configLoader, NodeComposition node, DataAccess data, IUserStore users, NodeParts parts, Func<OperationDispatcher> operations,
+        ILoggerFactory loggers)
+    {
+        var (databases, others, time) = (node.Running.Databases, node.Cluster.Others, TimeProvider.System);
+        _runtimes = new()
+        {
+            [ComponentManifest.DotNet] = new(() => new DotNetRuntime(
+                caller => new LocalConnection(operations(), caller, RootFolder.SpoolOf(config), _stopping.Token), config.Http.Timeout, loggers)),
+        };
+
+        _log = loggers.CreateLogger<Deployments>();
+        var schemas = new ComponentSchemas(new GraphQlSchemaReader(), databases, loggers.CreateLogger<ComponentSchemas>());
+        var tables = new ComponentTables(databases, schemas);
+        var trust = new PeerTrust(config.Get<string>(ConfigCatalogue.DeploymentFromPeers)!);
+        Resources = new ResourceDirectory(databases);
+        Running = new RunningComponents(Resources, tables, _log, _stopping.Token);
+        var roles = new ComponentRoles(users, databases, name => operations().Catalog.Has(name));
+        var loader = new ComponentLoader(_runtimes, tables, roles, new ComponentRecords(data, databases), Resources);
+        _store = new ComponentStore(config.ComponentsRoot, Path.Combine(config.RootPath, "deployments"));
+        _deployments = new Deployments(config.NodeName, _store, loader, Running, schemas, trust, time, _log);
+        _catchUp = new ComponentCatchUp(_store, others, time, _log);
+        parts.Add(() => _deployments.Report().Select(ComponentStatus.Of).OfType<PartStatus>());
+        parts.RequireRestartWhile(() => _deployments.HasEdits);
+
+        Restart = new OwnRestart(configLoader, _deployments);
+        var peers = new PeerRestarts(others, config.Get<TimeSpan>(ConfigCatalogue.RestartTimeout), time);
+        _rolls = new RollingRestart(Restart, peers, others, node.Running.Jobs, Path.Combine(config.RootPath, ".restart"));
+        Families =
+        [
+            new DeployOperations(_deployments, _store, Stage, trust, others, databases, _rolls),
+            new ComponentFileOperations(_deployments, _store, trust),
+            new ComponentStatus(_deployments, others),
+            new RestartOperations(Restart, _rolls, others),
+        ];
+
+        StagedPackage Stage(TimeSpan deadline) => new(RootFolder.SpoolOf(config), new OutsideProgram(RootFolder.SshOf(config), deadline));
+    }
+
+    public ResourceDirectory Resources { get; }
+
+    public RunningComponents Running { get; }
+
+    public OwnRestart Restart { get; }
+
+    public IReadOnlyList<IOperationFamily> Families { get; }
+
+    /// <summary>Loads the components, and returns what their operator should be told.</summary>
+    public async Task<List<string>> StartAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            await _rolls.ResumeAsync().ConfigureAwait(false);
+        }
+        catch (OperationError refusal)
+        {
+            _log.LogWarning("The job that restarted this node cannot be ended: {Reason}", refusal.Message);
+        }
+        _catchingUp = _catchUp.RunAsync(_stopping.Token);
+        var told = SchemaFiles.Misplaced(_store.Root).Select(file => $"{file.Path}: {file.Problem}").ToList();
+        foreach (var warning in told) _log.LogWarning("Schema {Warning}", warning);
+        if (_store.Names().Count == 0) return told;
+        told.AddRange((await _deployments.ReloadAsync(cancellation).ConfigureAwait(false)).Select(_store.FolderOf));
+        told.AddRange(_deployments.Report().SelectMany(report => report.Warnings ?? [], (report, warning) => Path.Join(_store.FolderOf(report.Name), warning)));
+        return told;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _stopping.CancelAsync().ConfigureAwait(false);
+        await _catchingUp.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _deployments.CloseAsync(StopDeadline).ConfigureAwait(false);
+        await Running.DisposeAsync().ConfigureAwait(false);
+        foreach (var runtime in _runtimes.Values.Where(runtime => runtime.IsValueCreated).Select(runtime => runtime.Value).OfType<IAsyncDisposable>())
+            await runtime.DisposeAsync().ConfigureAwait(false);
+        Resources.Dispose();
+        _stopping.Dispose();
+    }
+}

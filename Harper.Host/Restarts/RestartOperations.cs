@@ -1,0 +1,41 @@
+using Harper.Actors.Cluster;
+using Harper.Actors.Operations;
+using Harper.Core.Operations;
+using Harper.Host.Components.Operations;
+
+namespace Harper.Host.Restarts;
+
+/// <summary><c>restart</c> and <c>restart_service</c> (R-SYS-01): of this node, of all at once, or of one after the other.</summary>
+internal sealed class RestartOperations(OwnRestart own, RollingRestart rolls, OtherNodes others) : IOperationFamily
+{
+    public IEnumerable<OperationEntry> Entries =>
+    [
+        ComponentCalls.Entry("restart", OperationAccess.Node, (call, cancellation) => RestartAsync(call, null, cancellation)),
+        ComponentCalls.Entry("restart_service", OperationAccess.Node, (call, cancellation) => RestartAsync(call, call.Fields.Text("service") ?? "", cancellation)),
+        ComponentCalls.Entry("restart_status", OperationAccess.Node, (_, _) =>
+            Task.FromResult<object>(new RestartStatus(own.Life, rolls.Leads, own.Asked.IsCompleted ? $"{others.Self} is stopping" : others.WhyNotInStep()))),
+    ];
+
+    /// <param name="service">Null for <c>restart</c>.</param>
+    private async Task<object> RestartAsync(OperationCall call, string? service, CancellationToken cancellation)
+    {
+        var kind = service switch
+        {
+            null or "harperdb" or "harper" => RestartKind.Process,
+            "http" or "http_workers" or "custom_functions" => RestartKind.Components,
+            _ => throw OperationError.Bad("Invalid service"),
+        };
+        var check = new FieldCheck(call.Fields);
+        var (isForAll, rolling) = (check.Flag("replicated") == true, check.Flag("rolling"));
+        check.Throw();
+        if (kind == RestartKind.Process) own.CheckConfiguration();
+        // The original takes a replicated restart_service for a rolling one.
+        if (call.Origin != CallOrigin.Socket && (rolling ?? (isForAll && service is not null)))
+            return new { message = $"Restarting {service ?? "one node after the other"}", jobId = await rolls.StartAsync(kind, call.Caller.User, cancellation).ConfigureAwait(false) };
+
+        var replicated = call.IsForAll() ? await others.CallAllAsync(PeerRestarts.RequestOf(kind), PeerRestarts.CallDeadline, cancellation).ConfigureAwait(false) : null;
+        if (service is not null) return new { message = $"Restarting {service}", jobId = await rolls.StartAloneAsync(kind, call.Caller.User).ConfigureAwait(false), replicated };
+        await own.RunAsync(kind, cancellation).ConfigureAwait(false);
+        return new { message = "Restarting HarperDB. This may take up to 60 seconds.", replicated };
+    }
+}
