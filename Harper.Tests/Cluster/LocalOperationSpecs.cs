@@ -251,6 +251,9 @@ public sealed class LocalOperationSpecs : IAsyncDisposable
             ["cpu", "disk", "harperdb_processes", "memory", "metrics", "network", "replication", "system", "table_size", "threads", "time"],
             information.EnumerateObject().Select(part => part.Name).Order(StringComparer.Ordinal));
         Assert.True(information.GetProperty("memory").GetProperty("rss").GetInt64() > 0);
+        Assert.InRange(information.GetProperty("memory").GetProperty("active").GetInt64(), 1, information.GetProperty("memory").GetProperty("total").GetInt64());
+        var load = information.GetProperty("cpu").GetProperty("current_load");
+        Assert.Equal(100, load.GetProperty("currentLoad").GetDouble() + load.GetProperty("currentLoadIdle").GetDouble(), precision: 3);
         Assert.NotEmpty(information.GetProperty("network").GetProperty("interfaces").EnumerateArray());
         information = await _a.CallAsync(new { operation = "system_information", attributes = new[] { "replication", "database_metrics", "nonsense" } });
         Assert.Equal(["metrics", "replication"], information.EnumerateObject().Select(part => part.Name).Order(StringComparer.Ordinal));

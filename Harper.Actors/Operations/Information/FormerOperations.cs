@@ -12,10 +12,13 @@ public sealed class FormerOperations(IDatabaseDirectory databases) : IOperationF
 
     private const string NoStreams = "This system has no streams to purge: delete_transaction_logs_before trims the log of a database";
 
+    private const string NoCatchUp = "Nodes catch up by themselves: cluster_status shows how far they are";
+
     public IEnumerable<OperationEntry> Entries =>
     [
         OperationEntry.Of("cleanup_orphan_blobs", OperationAccess.SuperUser, ParseDatabase, (_, _, _) => ValueTask.FromResult(OperationAnswer.Message(NoOrphans))),
         OperationEntry.Of("purge_stream", OperationAccess.SuperUser, ParseTable, (_, _, _) => throw OperationError.Bad(NoStreams)),
+        new("catchup", OperationAccess.SuperUser, (_, _) => throw OperationError.Bad(NoCatchUp)),
     ];
 
     private DatabaseName ParseDatabase(OperationCall call)

@@ -1,44 +1,31 @@
 using System.Globalization;
 using System.Diagnostics;
-using System.Net.NetworkInformation;
-using System.Runtime.InteropServices;
 using System.Text.Json;
 using Harper.Actors.Databases;
+using Harper.Actors.Operations.Schema;
 
 namespace Harper.Actors.Operations.Information;
 
-/// <summary>
-/// The parts of <c>system_information</c>, each written only when asked for. The figures come from the process and from Linux's <c>/proc</c>.
-/// </summary>
+/// <summary>The parts of <c>system_information</c>, each written only when asked for.</summary>
 /// <param name="replication">Writes what <c>cluster_status</c> answers (R-MON-09).</param>
 internal sealed class SystemInformation(IDatabaseDirectory databases, string rootPath, Action<Utf8JsonWriter> replication)
 {
+    private readonly MachineInformation _machine = new();
+
     public IReadOnlyDictionary<string, Action<Utf8JsonWriter>> Parts => new Dictionary<string, Action<Utf8JsonWriter>>
     {
-        ["system"] = WriteSystem,
+        ["system"] = MachineInformation.WriteSystem,
         ["time"] = WriteTime,
-        ["cpu"] = WriteCpu,
-        ["memory"] = WriteMemory,
+        ["cpu"] = _machine.WriteCpu,
+        ["memory"] = MachineInformation.WriteMemory,
         ["disk"] = WriteDisk,
-        ["network"] = WriteNetwork,
+        ["network"] = MachineInformation.WriteNetwork,
         ["harperdb_processes"] = WriteProcesses,
         ["table_size"] = WriteTableSizes,
         ["metrics"] = WriteMetrics,
         ["threads"] = WriteThreads,
         ["replication"] = replication,
     };
-
-    private static void WriteSystem(Utf8JsonWriter json)
-    {
-        json.WriteStartObject();
-        json.WriteString("platform", OperatingSystem.IsLinux() ? "linux" : RuntimeInformation.OSDescription);
-        json.WriteString("distro", RuntimeInformation.OSDescription);
-        json.WriteString("kernel", Environment.OSVersion.Version.ToString());
-        json.WriteString("arch", RuntimeInformation.OSArchitecture.ToString().ToLowerInvariant());
-        json.WriteString("hostname", Environment.MachineName);
-        json.WriteString("dotnet_version", Environment.Version.ToString());
-        json.WriteEndObject();
-    }
 
     private static void WriteTime(Utf8JsonWriter json)
     {
@@ -48,40 +35,6 @@ internal sealed class SystemInformation(IDatabaseDirectory databases, string roo
         var offset = TimeZoneInfo.Local.GetUtcOffset(DateTimeOffset.UtcNow);
         json.WriteString("timezone", string.Create(CultureInfo.InvariantCulture, $"UTC{(offset < TimeSpan.Zero ? '-' : '+')}{offset:hhmm}"));
         json.WriteString("timezoneName", TimeZoneInfo.Local.Id);
-        json.WriteEndObject();
-    }
-
-    private static void WriteCpu(Utf8JsonWriter json)
-    {
-        json.WriteStartObject();
-        json.WriteNumber("cores", Environment.ProcessorCount);
-        if (File.Exists("/proc/loadavg"))
-        {
-            var averages = File.ReadAllText("/proc/loadavg").Split(' ');
-            json.WriteStartArray("avg_load");
-            foreach (var average in averages.Take(3)) json.WriteNumberValue(double.Parse(average, CultureInfo.InvariantCulture));
-            json.WriteEndArray();
-        }
-
-        json.WriteEndObject();
-    }
-
-    private static void WriteMemory(Utf8JsonWriter json)
-    {
-        using var process = Process.GetCurrentProcess();
-        json.WriteStartObject();
-        if (File.Exists("/proc/meminfo"))
-        {
-            var lines = File.ReadLines("/proc/meminfo").Select(line => line.Split(':', StringSplitOptions.TrimEntries))
-                .ToDictionary(parts => parts[0], parts => long.Parse(parts[1].Split(' ')[0]) * 1024);
-            json.WriteNumber("total", lines["MemTotal"]);
-            json.WriteNumber("free", lines["MemFree"]);
-            json.WriteNumber("available", lines["MemAvailable"]);
-            json.WriteNumber("used", lines["MemTotal"] - lines["MemFree"]);
-        }
-
-        json.WriteNumber("rss", process.WorkingSet64);
-        json.WriteNumber("heapUsed", GC.GetTotalMemory(forceFullCollection: false));
         json.WriteEndObject();
     }
 
@@ -95,28 +48,9 @@ internal sealed class SystemInformation(IDatabaseDirectory databases, string roo
         json.WriteString("type", drive.DriveFormat);
         json.WriteNumber("size", drive.TotalSize);
         json.WriteNumber("used", drive.TotalSize - drive.TotalFreeSpace);
+        json.WriteNumber("use", 100.0 * (drive.TotalSize - drive.TotalFreeSpace) / Math.Max(1, drive.TotalSize));
         json.WriteNumber("available", drive.AvailableFreeSpace);
         json.WriteEndObject();
-        json.WriteEndArray();
-        json.WriteEndObject();
-    }
-
-    private static void WriteNetwork(Utf8JsonWriter json)
-    {
-        json.WriteStartObject();
-        json.WriteStartArray("interfaces");
-        foreach (var network in NetworkInterface.GetAllNetworkInterfaces())
-        {
-            var traffic = network.GetIPStatistics();
-            json.WriteStartObject();
-            json.WriteString("iface", network.Name);
-            json.WriteString("operstate", network.OperationalStatus == OperationalStatus.Down ? "down" : "up");
-            json.WriteBoolean("internal", network.NetworkInterfaceType == NetworkInterfaceType.Loopback);
-            json.WriteNumber("rx_bytes", traffic.BytesReceived);
-            json.WriteNumber("tx_bytes", traffic.BytesSent);
-            json.WriteEndObject();
-        }
-
         json.WriteEndArray();
         json.WriteEndObject();
     }
@@ -131,6 +65,14 @@ internal sealed class SystemInformation(IDatabaseDirectory databases, string roo
         json.WriteString("name", "harper");
         json.WriteNumber("cpu_seconds", process.TotalProcessorTime.TotalSeconds);
         json.WriteNumber("mem_rss", process.WorkingSet64);
+        json.WriteNumber("memRss", process.WorkingSet64 / 1024);
+        json.WriteNumber("memVsz", process.VirtualMemorySize64 / 1024);
+        var percent = Math.Max(1, (DateTime.Now - process.StartTime).TotalSeconds) * Environment.ProcessorCount / 100;
+        json.WriteNumber("cpu", process.TotalProcessorTime.TotalSeconds / percent);
+        json.WriteNumber("cpuu", process.UserProcessorTime.TotalSeconds / percent);
+        json.WriteNumber("cpus", process.PrivilegedProcessorTime.TotalSeconds / percent);
+        json.WriteString("user", Environment.UserName);
+        json.WriteString("command", process.ProcessName);
         json.WriteString("started", process.StartTime.ToUniversalTime());
         json.WriteEndObject();
         json.WriteEndArray();
@@ -147,6 +89,7 @@ internal sealed class SystemInformation(IDatabaseDirectory databases, string roo
                 json.WriteString("schema", database.Name.Value);
                 json.WriteString("table", table.Value);
                 json.WriteNumber("record_count", rows);
+                json.WriteNumber("table_size", TableDescription.TableBytes(database.Engine.Statistics, table));
                 json.WriteEndObject();
             }
 

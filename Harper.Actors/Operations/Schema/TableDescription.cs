@@ -87,7 +87,7 @@ internal static class TableDescription
     }
 
     /// <summary>The table's share of the bytes of all rows, by its number of rows: the store knows sizes only per family.</summary>
-    private static long TableBytes(EngineStatistics statistics, TableName table)
+    internal static long TableBytes(EngineStatistics statistics, TableName table)
     {
         var all = statistics.Rows.Values.Sum();
         return all == 0 ? 0 : (long)((double)statistics.RowBytes * statistics.Rows.GetValueOrDefault(table) / all);
