@@ -85,7 +85,8 @@ public sealed class SqlStatement
     {
         SelectStatement select => new SelectPlanner(select, run).Plan(),
         InsertStatement { Query: { } query } => new SelectPlanner(query, run).Plan(),
-        ChangeStatement change => new SelectPlanner(new SelectStatement(change.Values.ConvertAll(value => new SelectItem(value, "")), [change.Table], change.Where), run).PlanChange(),
+        ChangeStatement change => new SelectPlanner(
+            new SelectStatement(change.Values.ConvertAll(value => new SelectItem(value, "")), [change.Table], change.Where) { Limit = change.Limit }, run).PlanChange(),
         _ => null,
     };
 

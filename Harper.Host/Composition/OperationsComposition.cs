@@ -44,7 +44,7 @@ internal static class OperationsComposition
         resumable = new ResumableJobs(node.Running.Jobs, Path.Combine(RootFolder.KeysOf(config), "jobs"));
         var computed = new ComputedExpressions();
         var data = new DataAccess(databases, settings, writes, computed);
-        var sql = new SqlSettings(settings, Path.Combine(config.RootPath, "scratch"), new PlaneShapes(), TimeProvider.System);
+        var sql = new SqlSettings(settings, RootFolder.SpoolOf(config), new PlaneShapes(), TimeProvider.System);
         var exporting = settings with { ReadDeadline = LongestExport };
         var exported = new OperationCatalog([new SearchOperations(databases, exporting), new SqlOperation(new DataAccess(databases, exporting, computed: computed), sql)]);
         var transfers = new TransferParts(resumable, new S3ObjectStore(), new ExportWriter(), exported.Find);

@@ -55,6 +55,7 @@ public sealed class SqlStatementSpecs : IAsyncLifetime
     [InlineData("SELECT data.dog.id FROM dog, breed WHERE dog.breed = breed.id AND breed.name = 'Lab'", "1;3")]
     [InlineData("SELECT DISTINCT age FROM dog ORDER BY 1 DESC LIMIT 1, 5", "5;3")]
     [InlineData("SELECT id FROM dog ORDER BY weight NULLS LAST OFFSET 1 ROWS FETCH NEXT 2 ROWS ONLY", "1;3")]
+    [InlineData("SELECT id, undefined FROM dog WHERE id IN ('3', '02', '1')", "1,null;3,null")]
     [InlineData("SELECT id FROM dog WHERE age > 4", "2;3;4")]
     [InlineData("SELECT id FROM dog WHERE tags = 'a'", "")]
     [InlineData("select count(dog.id) as total from data.dog limit 0 offset 2", "4")]
@@ -111,6 +112,15 @@ public sealed class SqlStatementSpecs : IAsyncLifetime
         await _sql.RunAsync("INSERT INTO dog (id, born) SELECT cost + 10, at FROM Visit");
         Assert.Equal("12", await _sql.RunAsync("SELECT id FROM dog WHERE born = 1704067200000"));
         Assert.Equal("6", await _sql.RunAsync("SELECT MAX(twice) FROM Visit"));
+    }
+
+    [Fact]
+    public async Task A_limit_should_bound_what_is_written()
+    {
+        Assert.Equal("0 of 0 records successfully deleted", await _sql.RunAsync("DELETE FROM dog LIMIT 0"));
+        await _sql.RunAsync("DELETE FROM dog WHERE id > 1 LIMIT 2");
+        await _sql.RunAsync("UPDATE dog SET age = 0 LIMIT 1");
+        Assert.Equal("1,0;4,5", await _sql.RunAsync("SELECT id, age FROM dog"));
     }
 
     [Fact]

@@ -29,7 +29,7 @@ internal sealed class ScratchFile(string folder) : IDisposable
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            throw NoRoom("cannot be written to the node's scratch folder");
+            throw NoRoom("cannot be written to the node's folder tmp");
         }
     }
 

@@ -20,7 +20,8 @@ internal static class GeoFunctions
         OfTwo("GEOCONTAINS", (shapes, one, other) => Of(shapes.Contains(one, other))),
         OfTwo("GEOEQUAL", (shapes, one, other) => Of(shapes.AreEqual(one, other))),
         OfTwo("GEOCROSSES", (shapes, one, other) => Of(shapes.Meet(one, other))),
-        OfTwo("GEODIFFERENCE", (shapes, one, other) => shapes.Difference(one, other) is { } rest ? Feature(SqlCodec.Parsed(rest), null) : null),
+        new("GEODIFFERENCE", 2, 2, (values, run) => GeometryOf(values[0]) is { } whole && GeometryOf(values[1]) is { } removed && run.Host.Shapes.Difference(whole, removed) is { } rest
+            ? Feature(SqlCodec.Parsed(rest), (SqlCodec.Parsed(values[0]) as SqlObject)?.GetValueOrDefault("properties")) : null),
     ];
 
     private static SqlFunction OfTwo(string name, Func<IShapes, string, string, object?> apply) => new(name, 2, 2, (values, run) =>

@@ -48,11 +48,21 @@ internal sealed class ColumnBinder
         return expression switch
         {
             Call { Name: "COUNT", Arguments: [Column { Name: null, Table: [] }], Distinct: false } count => count with { Arguments = [new Literal(count.At, true)] },
-            Call call => call with { Arguments = Array.ConvertAll(call.Arguments, argument => Bind(argument, aliases, visible)) },
+            Call call => WithNumbers(call with { Arguments = Array.ConvertAll(call.Arguments, argument => Bind(argument, aliases, visible)) }),
             Column { Name: { } name } column => Resolve(column, name, aliases, TablesOf(column, visible ?? Tables.Length)),
             Column => throw _run.Text.Invalid(expression.At, "* can only be selected or counted"),
             _ => expression,
         };
+    }
+
+    /// <summary>As in the original, a text in the list of IN also stands for the number that it spells, because clients quote every key.</summary>
+    private static Call WithNumbers(Call call)
+    {
+        if (call is not { Name: "IN", Arguments: [Field { Type: null or "Any" }, .. var items] }) return call;
+        var literals = items.OfType<Literal>().ToList();
+        var listed = literals.Select(literal => literal.Value).OfType<double>().ToHashSet();
+        var spelled = literals.Where(literal => literal.Value is string { Length: < 30 } text && SqlValue.Numeric(text) is double number && SqlValue.Text(number) == text && listed.Add(number));
+        return call with { Arguments = [.. call.Arguments, .. spelled.Select(literal => literal with { Value = SqlValue.Numeric(literal.Value) })] };
     }
 
     private Expression Resolve(Column column, string name, List<SelectItem>? aliases, List<int> tables)

@@ -27,7 +27,11 @@ internal sealed record BoundTable(TableSource Source, TableDefinition Definition
 /// <param name="On">The whole condition of the join.</param>
 /// <param name="LeftKey">With <paramref name="RightKey"/>: the values that the condition wants to be equal.</param>
 /// <param name="Lookup">The key or indexed attribute by which each row's partners are searched; null: the table is read once.</param>
-internal sealed record TablePlan(BoundTable Table, SearchQuery Query, Formula? Filter, Formula? On, Formula[] LeftKey, Formula[] RightKey, (Field Field, Formula Value)? Lookup);
+internal sealed record TablePlan(BoundTable Table, SearchQuery Query, Formula? Filter, Formula? On, Formula[] LeftKey, Formula[] RightKey, (Field Field, Formula Value)? Lookup)
+{
+    /// <summary>No sort follows, so the join must not read its table in parts, which changes the order of the rows.</summary>
+    public bool KeepsOrder { get; init; }
+}
 
 internal sealed record GroupPlan(Formula[] Key, AggregatePlan[] Aggregates, Formula? Having);
 

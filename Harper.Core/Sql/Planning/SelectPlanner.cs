@@ -37,7 +37,7 @@ internal sealed class SelectPlanner(SelectStatement select, SqlRun run)
     {
         var values = _ofRows.Of(select.Items.Select(item => _binder.Bind(item.Value)));
         var (tables, filter) = JoinPlanner.Plan(_binder, select.Where is null ? null : _binder.Bind(select.Where), _ofRows);
-        return new SelectPlan(tables, filter, Groups: null, Names: [], values, Distinct: false, Sort: [], Offset: 0, Limit: null, _binder.Width);
+        return new SelectPlan(tables, filter, Groups: null, Names: [], values, Distinct: false, Sort: [], Offset: 0, select.Limit, _binder.Width);
     }
 
     private Expression? ByPlace(Expression term, List<SelectItem> items) => term is not Literal { Value: double place } ? null
@@ -90,20 +90,25 @@ internal sealed class SelectPlanner(SelectStatement select, SqlRun run)
         var path = SearchPlanner.Plan(table, query).Path;
         var isInKeyOrder = path is AccessPath.ByKey or AccessPath.KeyScan
             || (path is AccessPath.IndexScan { Range: { From: { } from, To: { } to } } && from.Span.SequenceEqual(to.Span));
-        // A join that reads its table in several parts does not keep the order of its rows.
-        if (order is [{ Value: Field { Table: 0 } field, Direction: var direction }] && table.Find(field.Name) is { } attribute && tables.Skip(1).All(joined => joined.Lookup is not null))
+        // Only a join that searches for each row keeps the order, and that pays only for a page.
+        if (order is [{ Value: Field { Table: 0 } field, Direction: var direction }] && table.Find(field.Name) is { } attribute
+            && tables.Skip(1).All(joined => joined.Lookup is not null && select.Limit is not null))
         {
-            if (attribute.IsPrimaryKey && isInKeyOrder && !direction.Descending) return [];
+            if (attribute.IsPrimaryKey && isInKeyOrder && !direction.Descending) return InOrderOf(query);
             // An index holds lists by their elements and only the beginning of long texts, so its order is trusted for numbers alone.
             var isNumeric = attribute.Type is "Int" or "Long" or "Float" or "Date" || attribute.Assigned is AssignedTime.Created or AssignedTime.Updated;
             var sorted = query with { Sort = [new SortTerm([field.Name], direction.Descending)], MissingLast = isNumeric && direction.NullsLast && select.Limit is not null };
             if ((attribute.IsPrimaryKey || isNumeric || WantsNumbers(query.Condition, field.Name)) && SearchPlanner.Plan(table, sorted).SortInMemory.IsEmpty)
-            {
-                tables[0] = tables[0] with { Query = sorted };
-                return [];
-            }
+                return InOrderOf(sorted);
         }
         return isInKeyOrder ? order : [.. order, new OrderTerm(_binder.KeyOf(0), default)];
+
+        List<OrderTerm> InOrderOf(SearchQuery first)
+        {
+            tables[0] = tables[0] with { Query = first };
+            for (var joined = 1; joined < tables.Length; joined++) tables[joined] = tables[joined] with { KeepsOrder = true };
+            return [];
+        }
     }
 
     private static bool WantsNumbers(SearchCondition? condition, string attribute) => condition is SearchCondition.And all

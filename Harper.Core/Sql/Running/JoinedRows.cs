@@ -12,13 +12,25 @@ internal sealed class JoinedRows(TablePlan plan, int width, SqlRun run)
     private readonly int[] _slots = [.. plan.Table.Slots.Values];
     private readonly JoinKind _kind = plan.Table.Source.Join;
 
+    /// <summary>What one search costs, counted in records of a scan.</summary>
+    private int CostOfSearch => 2;
+
     public IAsyncEnumerable<object?[]> To(IAsyncEnumerable<object?[]> left) => plan.Lookup is var (field, value) ? LookUpAsync(left, field, value) : HashAsync(left);
 
+    /// <summary>Searches the partners of each row, until that has cost as much as reading the whole table. The remaining rows are matched by hash.</summary>
     private async IAsyncEnumerable<object?[]> LookUpAsync(IAsyncEnumerable<object?[]> left, Field field, Formula value)
     {
-        await foreach (var row in left.ConfigureAwait(false))
+        var rows = left.GetAsyncEnumerator();
+        await using var closing = rows.ConfigureAwait(false);
+        var credit = plan.KeepsOrder ? long.MaxValue : run.Host.Scope.View(plan.Table.Source.Database).Count(plan.Table.Definition, exact: false);
+        for (; await rows.MoveNextAsync().ConfigureAwait(false); credit -= CostOfSearch)
         {
-            var isMatched = false;
+            if (credit < _right.Read)
+            {
+                await foreach (var joined in HashAsync(FromCurrentAsync(rows)).ConfigureAwait(false)) yield return joined;
+                yield break;
+            }
+            var (row, isMatched) = (rows.Current, false);
             if (value(row) is { } sought)
             {
                 var query = new SearchQuery(SearchConditions.Compare(plan.Table.Definition, field, Comparator.Equals, sought));
@@ -31,6 +43,12 @@ internal sealed class JoinedRows(TablePlan plan, int width, SqlRun run)
             }
             if (!isMatched && _kind.HasFlag(JoinKind.Left)) yield return row;
         }
+    }
+
+    private static async IAsyncEnumerable<object?[]> FromCurrentAsync(IAsyncEnumerator<object?[]> rows)
+    {
+        do yield return rows.Current;
+        while (await rows.MoveNextAsync().ConfigureAwait(false));
     }
 
     /// <summary>Holds as much of the right side as fits. If that is not all, the left rows wait in the scratch file and pass by each further part.</summary>

@@ -22,11 +22,15 @@ internal sealed class TableRows(TablePlan plan, int width, SqlRun run)
     /// <summary>The record of the last row; valid until the next one is asked for.</summary>
     public VisibleRecord Record { get; private set; }
 
+    /// <summary>How many records were read, whether they passed the filter or not.</summary>
+    public long Read { get; private set; }
+
     public async IAsyncEnumerable<object?[]> ReadAsync(SearchQuery query)
     {
         await foreach (var record in run.Host.SearchAsync(plan.Table.Source.Database, plan.Table.Source.Table, query).ConfigureAwait(false))
         {
             await run.NextRowAsync().ConfigureAwait(false);
+            Read++;
             var row = Decode(Record = record);
             if (Formulas.Holds(plan.Filter, row)) yield return row;
         }

@@ -34,10 +34,12 @@ internal static class WriteRows
         // A computed attribute may depend on any other.
         var seen = read.Any(name => table.Find(name) is null) ? default(ImmutableArray<string>?) : read;
         var setKey = change.Columns.IndexOf(table.PrimaryKey);
+        var left = plan.Limit;
         var rows = new TableRows(plan.Tables[0], plan.Width, run);
         await foreach (var row in rows.ReadAsync(plan.Tables[0].Query).ConfigureAwait(false))
         {
             if (!Formulas.Holds(plan.Filter, row)) continue;
+            if (left-- == 0) yield break;
             var key = new RecordKey(rows.Record.Key.Bytes.ToArray());
             var values = SelectRows.Project(plan.Values, row, run);
             if (setKey >= 0 && !Names(values[setKey], key, table.KeyType))

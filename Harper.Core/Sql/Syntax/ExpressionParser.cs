@@ -142,7 +142,7 @@ internal sealed class ExpressionParser(SqlTokens tokens, object? parameters)
     private Literal? Keyword()
     {
         var at = tokens.Current.At;
-        return tokens.TakeAny("NULL", "TRUE", "FALSE") is { } word ? new Literal(at, word == "NULL" ? null : word == "TRUE") : null;
+        return tokens.TakeAny("NULL", "UNDEFINED", "TRUE", "FALSE") is { } word ? new Literal(at, word is "NULL" or "UNDEFINED" ? null : word == "TRUE") : null;
     }
 
     private Expression[] Member()

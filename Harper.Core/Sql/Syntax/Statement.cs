@@ -26,7 +26,7 @@ internal abstract record WriteStatement(TableSource Table, List<string> Columns)
 internal sealed record InsertStatement(TableSource Table, List<string> Columns, List<List<Expression>> Rows, SelectStatement? Query) : WriteStatement(Table, Columns);
 
 /// <summary>An UPDATE, or without columns a DELETE.</summary>
-internal sealed record ChangeStatement(TableSource Table, List<string> Columns, List<Expression> Values, Expression? Where) : WriteStatement(Table, Columns);
+internal sealed record ChangeStatement(TableSource Table, List<string> Columns, List<Expression> Values, Expression? Where, long? Limit) : WriteStatement(Table, Columns);
 
 /// <param name="Name">Its name in the answer.</param>
 internal sealed record SelectItem(Expression Value, string Name);

@@ -46,9 +46,8 @@ internal sealed class StatementParser(SqlTokens tokens, object? parameters)
 
     private SelectStatement Paged(SelectStatement select)
     {
-        if (tokens.Take("LIMIT"))
+        if (Limit() is { } first)
         {
-            var first = _expressions.Count();
             if (tokens.Take(",")) return select with { Offset = first, Limit = _expressions.Count() };
             select = select with { Limit = first };
         }
@@ -92,13 +91,13 @@ internal sealed class StatementParser(SqlTokens tokens, object? parameters)
     }
 
     /// <summary>The original's name for a function of columns, such as <c>ROUND(weight,1)</c>; null: it has none.</summary>
-    private static string? NameOf(Expression expression) => expression switch
+    private string? NameOf(Expression expression) => expression switch
     {
         Column column => column.ToString(),
-        Literal { Value: string { Length: < 200 } text } => $"'{text}'",
+        Literal { Value: string text } when tokens.Source.Value[expression.At] is '\'' or '"' => $"'{text}'",
         Literal { Value: double number } => SqlValue.Text(number),
         Call { Name: not ("CASE" or "NOT") } call when char.IsLetter(call.Name[0]) && Array.ConvertAll(call.Arguments, NameOf) is var names && Array.IndexOf(names, null) < 0 =>
-            $"{call.Name}({string.Join(',', names)})",
+            $"{(call.Name is ['G', 'E', 'O', ..] ? tokens.Source.Value.Substring(call.At, call.Name.Length) : call.Name)}({string.Join(',', names)})",
         _ => null,
     };
 
@@ -154,7 +153,7 @@ internal sealed class StatementParser(SqlTokens tokens, object? parameters)
         tokens.Expect("SET");
         HashSet<string> seen = [];
         var set = tokens.List(() => (Column: Written(table, seen), Value: Clause("=") ?? throw tokens.Expected("'='")), MaxColumns);
-        return new ChangeStatement(table, set.ConvertAll(one => one.Column), set.ConvertAll(one => one.Value), Clause("WHERE"));
+        return new ChangeStatement(table, set.ConvertAll(one => one.Column), set.ConvertAll(one => one.Value), Clause("WHERE"), Limit());
     }
 
     private ChangeStatement Delete()
@@ -162,8 +161,10 @@ internal sealed class StatementParser(SqlTokens tokens, object? parameters)
         tokens.Expect("FROM");
         var table = Aliased();
         // "DELETE FROM dog rex" is more likely a forgotten WHERE than a wish to delete everything.
-        return new ChangeStatement(table, [], [], Clause("WHERE") ?? (table.Alias is null ? null : throw tokens.Expected("WHERE")));
+        return new ChangeStatement(table, [], [], Clause("WHERE") ?? (table.Alias is null ? null : throw tokens.Expected("WHERE")), Limit());
     }
+
+    private long? Limit() => tokens.Take("LIMIT") ? _expressions.Count() : null;
 
     private string Written(TableSource table, HashSet<string> seen)
     {
