@@ -20,6 +20,7 @@ esac; done
 
 # Installs the programs that specs need beside the SDK. If all are there, the package manager is not called.
 missing=()
+command -v "${CHROMIUM:-chromium}" >/dev/null || missing+=(chromium)
 command -v curl >/dev/null || missing+=(curl)
 command -v git >/dev/null || missing+=(git)
 command -v npm >/dev/null || missing+=(npm)
@@ -32,6 +33,7 @@ fi
 # Installs the original once, into a cache folder. Many specs put it into one cluster with this system. Without it those specs fail and say why.
 Harper.Tests/Original/install.sh >/dev/null || echo "the original could not be installed" >&2
 Harper.Tests/ObjectStore/install.sh >/dev/null || echo "the server for the specs of S3 could not be installed" >&2
+Harper.Console/run.sh >/dev/null || echo "the tools for the specs of the console could not be installed" >&2
 dotnet tool restore >/dev/null || echo "the generator of clients could not be installed" >&2
 
 dotnet build harper.sln -c Release -warnaserror || { echo "0 passed, 1 failed"; exit 1; }

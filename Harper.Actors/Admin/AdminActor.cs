@@ -46,7 +46,7 @@ internal sealed class AdminActor : DescribedActor
     private void OnSee(AdminProtocol.See message)
     {
         _questions++;
-        Context.ActorOf(TreeCollectorActor.Props(message.Path, message.Deadline, Sender));
+        Context.ActorOf(TreeCollectorActor.Props(message.Path, message.Deadline, message.Depth, Sender));
     }
 
     private void OnListen(AdminProtocol.Listen message)

@@ -7,7 +7,7 @@ internal static class AdminProtocol
 {
     /// <summary>What are the actor at this path, and those below it, doing? Answered with <see cref="TreeSeen"/>.</summary>
     /// <param name="Path">Below /user; <c>node</c> is everything.</param>
-    public sealed record See(string Path, TimeSpan Deadline);
+    public sealed record See(string Path, TimeSpan Deadline, int Depth);
 
     /// <param name="Tree">Null: there is no such actor.</param>
     public sealed record TreeSeen(ActorTree? Tree);

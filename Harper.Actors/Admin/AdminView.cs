@@ -19,10 +19,11 @@ internal sealed class AdminView(ActorSelection admin, AdminSettings settings, IR
 
     public async Task<ActorTree?> FindAsync(string path, TimeSpan deadline, CancellationToken cancellation)
     {
+        (path, var depth) = TreeDepth.Split(path);
         // Callers may send names plain, or escaped as the tree shows them.
         var elements = path.Trim('/').Split('/').Select(element => NodePaths.Escape(NodePaths.Unescape(element))).ToList();
         if (elements.Any(element => element is "" or "." or "..")) return null;
-        var seen = await AskAsync<AdminProtocol.TreeSeen>(new AdminProtocol.See(string.Join('/', elements), deadline), deadline + Margin, cancellation).ConfigureAwait(false);
+        var seen = await AskAsync<AdminProtocol.TreeSeen>(new AdminProtocol.See(string.Join('/', elements), deadline, depth), deadline + Margin, cancellation).ConfigureAwait(false);
         return seen.Tree;
     }
 

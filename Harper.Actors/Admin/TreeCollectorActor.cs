@@ -13,15 +13,17 @@ internal sealed class TreeCollectorActor : ReceiveActor, IWithTimers
 {
     private readonly string _path;
     private readonly TimeSpan _deadline;
+    private readonly int _depth;
     private readonly IActorRef _replyTo;
     private readonly HashSet<IActorRef> _pending = [];
     private readonly Dictionary<IActorRef, ActorDescription> _answers = [];
     private IActorRef? _root;
 
-    public TreeCollectorActor(string path, TimeSpan deadline, IActorRef replyTo)
+    public TreeCollectorActor(string path, TimeSpan deadline, int depth, IActorRef replyTo)
     {
         _path = path;
         _deadline = deadline;
+        _depth = depth;
         _replyTo = replyTo;
         Receive<ActorDescription>(OnDescription);
         Receive<Terminated>(message => OnGone(message.ActorRef));
@@ -30,8 +32,8 @@ internal sealed class TreeCollectorActor : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static Props Props(string path, TimeSpan deadline, IActorRef replyTo) =>
-        ActorProps.Of(() => new TreeCollectorActor(path, deadline, replyTo)).WithDeploy(Deploy.Local);
+    public static Props Props(string path, TimeSpan deadline, int depth, IActorRef replyTo) =>
+        ActorProps.Of(() => new TreeCollectorActor(path, deadline, depth, replyTo)).WithDeploy(Deploy.Local);
 
     protected override void PreStart()
     {
@@ -54,7 +56,7 @@ internal sealed class TreeCollectorActor : ReceiveActor, IWithTimers
         if (!_pending.Remove(Sender)) return;
         Context.Unwatch(Sender);
         _answers[Sender] = message;
-        foreach (var child in message.Children) Ask(child);
+        if (!IsLastLevel(Sender)) foreach (var child in message.Children) Ask(child);
         if (_pending.Count == 0) Finish();
     }
 
@@ -65,6 +67,8 @@ internal sealed class TreeCollectorActor : ReceiveActor, IWithTimers
         if (actor.Equals(_root)) _root = null;
         if (_pending.Count == 0) Finish();
     }
+
+    private bool IsLastLevel(IActorRef actor) => actor.Path.Elements.Count - _root?.Path.Elements.Count >= _depth;
 
     private void Ask(IActorRef actor)
     {
@@ -84,8 +88,9 @@ internal sealed class TreeCollectorActor : ReceiveActor, IWithTimers
         if (!_answers.TryGetValue(actor, out var answer))
             return new ActorTree(string.Join('/', actor.Path.Elements.Skip(1)), "", "did not answer", [], [], 0, 0, TimeSpan.Zero, Answered: false);
         var children = answer.Children.Where(child => _answers.ContainsKey(child) || _pending.Contains(child)).Select(Seen);
+        var figures = IsLastLevel(actor) && answer.Children.Length > 0 ? answer.Figures.Add(new("childrenLeftOut", answer.Children.Length)) : answer.Figures;
         return new ActorTree(
-            answer.Path, answer.Kind, answer.State, answer.Figures, [.. children.OrderBy(child => child.Path, StringComparer.Ordinal)],
+            answer.Path, answer.Kind, answer.State, figures, [.. children.OrderBy(child => child.Path, StringComparer.Ordinal)],
             answer.Restarts, answer.Queued, answer.Age, Answered: true);
     }
 

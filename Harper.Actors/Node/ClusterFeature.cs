@@ -5,6 +5,7 @@ using Harper.Actors.Databases;
 using Harper.Actors.Membership;
 using Harper.Actors.Node;
 using Harper.Actors.Operations;
+using Harper.Actors.Operations.Overview;
 using Harper.Actors.Operations.Verification;
 using Harper.Actors.Peers;
 using Harper.Actors.Subscriptions;
@@ -136,6 +137,8 @@ public sealed class ClusterFeature
             new RouteOperations(membership, configuration, introduction),
             ReportOf(databases),
             new NetworkOperation(View, Board, configuration, new VerificationPeers(View, Board, _calls).CallAsync),
+            new OverviewOperation(
+                View, Board, new OwnReport(View, Board, databases, ReportOf(databases), _parts.Certificates?.View, _parts.Clock), new VerificationPeers(View, Board, _calls)),
             new ResyncOperation(_acceptor),
             _parts.Clock);
     }

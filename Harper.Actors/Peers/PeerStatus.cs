@@ -27,7 +27,11 @@ public sealed record PeerStatus(NodeName Peer, PeerPlan Plan, ImmutableSortedDic
 /// <param name="Failures">Dials that failed in a row.</param>
 public sealed record DatabaseConnectionStatus(
     DatabaseName Database, ConnectionStatus? Receiving, ConnectionStatus? Sending, bool Connected, double? DisconnectedSinceMs,
-    PeerConnectionError? LastError, int Failures, CopiedTraffic Copied = default);
+    PeerConnectionError? LastError, int Failures, CopiedTraffic Copied = default)
+{
+    /// <summary>A copy runs now, in either direction.</summary>
+    internal bool IsCopying => this is { Connected: true, Receiving.Copying: true } or { Sending: { Connected: true, Copying: true } };
+}
 
 /// <summary>How many bytes the rows of copies took on the wire, including rows that came again after a copy was cut.</summary>
 public readonly record struct CopiedTraffic(long Received, long Sent);

@@ -5,6 +5,7 @@ using Harper.Actors.Data;
 using Harper.Actors.Membership;
 using Harper.Actors.Operations;
 using Harper.Actors.Resources;
+using Harper.Core.Configuration;
 using Harper.Host.Configuration;
 using Harper.Host.Http;
 using Harper.Host.Http.Rest;
@@ -256,6 +257,7 @@ internal sealed partial class HarperHost : IAsyncDisposable
         {
             Stopping = _stopping.Token,
             Awaited = new Readiness(() => _started is null ? "the end of its start" : Readiness.BacklogOf(node.Running.Databases, node.Cluster.Board), TimeProvider.System).Awaited,
+            ServesConsole = Config.Get<bool>(ConfigCatalogue.WebConsole),
         }.HandleAsync);
     }
 

@@ -36,6 +36,7 @@ internal static class DemoCommand
     {
         var credentials = $"-u {DemoNode.User}:{cluster.One.Password}";
         screen.Step("The cluster is yours until Ctrl-C");
+        screen.Say($"  The console: http://{cluster.One.Address}:9925/ (user {DemoNode.User}, password {cluster.One.Password})");
         screen.Say($"  curl -s {credentials} -H 'content-type: application/json' http://{cluster.Two.Address}:9925/ \\");
         screen.Say("    -d '{\"operation\":\"search_by_value\",\"database\":\"demo\",\"table\":\"airport\",\"attribute\":\"municipality\",\"value\":\"Z*\",\"get_attributes\":[\"ident\",\"name\",\"municipality\"]}'");
         screen.Say($"  curl -s {credentials} -H 'content-type: application/json' http://{cluster.Three.Address}:9925/ \\");

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
@@ -25,15 +26,24 @@ internal sealed class AdminEndpoint(IAdminView view, CancellationToken stopping)
             await EventsAsync(context).ConfigureAwait(false);
             return;
         }
-        if (!path.StartsWithSegments("/actors", out var actor)) throw OperationError.NotFound("There is /admin/actors, /admin/actors/{path} and /admin/events");
+        if (!path.StartsWithSegments("/actors", out var actor)) throw OperationError.NotFound("There is /admin/access, /admin/actors, /admin/actors/{path} and /admin/events");
         var name = actor.Value?.Trim('/') ?? "";
         if (name.Length == 0) name = "node";
         var other = context.Request.Query["node"].ToString();
-        var tree = (other.Length == 0
-            ? await view.FindAsync(name, Deadline, context.RequestAborted).ConfigureAwait(false)
-            : await view.FindOnAsync(new NodeName(other), name, Deadline, context.RequestAborted).ConfigureAwait(false))
-                ?? throw OperationError.NotFound($"There is no actor '{name}'; GET /admin/actors shows all of them");
+        var bounded = DepthOf(context.Request) is { } depth ? await FindAsync(other, TreeDepth.Bound(name, depth), context.RequestAborted).ConfigureAwait(false) : null;
+        // A node of an earlier version knows no depth, and is asked for everything.
+        var tree = bounded ?? await FindAsync(other, name, context.RequestAborted).ConfigureAwait(false)
+            ?? throw OperationError.NotFound($"There is no actor '{name}'; GET /admin/actors shows all of them");
         await AnswerWriter.WriteAsync(context, new OperationAnswer(200, writer => ActorTreeJson.Write(writer, tree)), started, context.RequestAborted).ConfigureAwait(false);
+    }
+
+    private Task<ActorTree?> FindAsync(string node, string path, CancellationToken cancellation) =>
+        node.Length == 0 ? view.FindAsync(path, Deadline, cancellation) : view.FindOnAsync(new NodeName(node), path, Deadline, cancellation);
+
+    private static int? DepthOf(HttpRequest request)
+    {
+        if (!request.Query.TryGetValue("depth", out var text)) return null;
+        return int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var depth) ? depth : throw OperationError.Bad("'depth' must be a whole number from 0 on");
     }
 
     private async Task EventsAsync(HttpContext context)

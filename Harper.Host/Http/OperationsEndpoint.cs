@@ -13,7 +13,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Harper.Host.Http;
 
-/// <summary>The operations port: <c>POST /</c> runs an operation. The other paths are the original's few, and <c>/admin</c>.</summary>
+/// <summary>The operations port: <c>POST /</c> runs an operation. The other paths are the original's few, the console and <c>/admin</c>.</summary>
 /// <param name="describeRest">Describes the data port in OpenAPI, for the host that a request names.</param>
 internal sealed partial class OperationsEndpoint(
     RequestFront front, AuthenticationConfig config, OperationDispatcher dispatcher, AdminEndpoint admin, string spoolFolder, IDatabaseDirectory databases,
@@ -30,12 +30,15 @@ internal sealed partial class OperationsEndpoint(
     /// <summary>Ends the subscriptions.</summary>
     public CancellationToken Stopping { get; init; }
 
+    public bool ServesConsole { get; init; }
+
     public async Task HandleAsync(HttpContext context)
     {
         if (front.Begin(context, out var started)) return;
         var request = context.Request;
         try
         {
+            if (ServesConsole && IsRead(request) && await ConsoleFiles.TryAnswerAsync(context).ConfigureAwait(false)) return;
             if (request.Path.Value is "/" or "") await RootAsync(context, started).ConfigureAwait(false);
             else if (request.Path.Value == "/health" && IsRead(request)) await HealthAsync(context, started).ConfigureAwait(false);
             else if (request.Path.Value == "/ready" && IsRead(request)) await ReadyAsync(context, started).ConfigureAwait(false);
@@ -208,6 +211,11 @@ internal sealed partial class OperationsEndpoint(
     private async Task AdminAsync(HttpContext context, PathString path, long started)
     {
         var caller = await front.CallerAsync(context).ConfigureAwait(false);
+        if (path == "/access")
+        {
+            await AnswerWriter.WriteAsync(context, AccessAnswer.Of(caller, dispatcher.Catalog, context.Request.Query), started, context.RequestAborted).ConfigureAwait(false);
+            return;
+        }
         if (!caller.SuperUser) throw OperationError.Forbidden("The view into the actors is restricted to 'super_user' roles");
         await admin.HandleAsync(context, path, started).ConfigureAwait(false);
     }

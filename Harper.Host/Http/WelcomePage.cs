@@ -3,7 +3,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace Harper.Host.Http;
 
-/// <summary>The page that a browser sees on the operations port.</summary>
+/// <summary>The page of the operations port for those who get no console: programs, and browsers where it is switched off.</summary>
 internal static class WelcomePage
 {
     private static readonly byte[] Html = Encoding.UTF8.GetBytes("""

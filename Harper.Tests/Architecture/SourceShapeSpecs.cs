@@ -45,7 +45,7 @@ public sealed partial class SourceShapeSpecs
     {
         var missing =
             from document in Directory.EnumerateFiles(Repository.Root, "*.md", SearchOption.AllDirectories)
-            where !document.Contains("/bin/") && !document.Contains("/obj/")
+            where !document.Contains("/bin/") && !document.Contains("/obj/") && !document.Contains("/node_modules/")
             from Match match in MentionedPath().Matches(File.ReadAllText(document))
             let path = match.Groups[1].Value
             where !File.Exists(Path.Combine(Repository.Root, path)) && !Directory.Exists(Path.Combine(Repository.Root, path))

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Text.Json;
 using Harper.Actors.Operations;
+using Harper.Actors.Operations.Overview;
 using Harper.Core.Membership;
 using Harper.Core.Operations;
 using Harper.Core.Time;
@@ -8,8 +9,9 @@ using Harper.Core.Time;
 namespace Harper.Actors.Cluster;
 
 /// <summary>The operations on the cluster, one row each.</summary>
-internal sealed class ClusterOperations(NodeIntroduction introduction, NodeRemoval removal, RouteOperations routes, ClusterStatusReport status, NetworkOperation network, ResyncOperation resync, IClock clock)
-    : IOperationFamily
+internal sealed class ClusterOperations(
+    NodeIntroduction introduction, NodeRemoval removal, RouteOperations routes, ClusterStatusReport status, NetworkOperation network,
+    OverviewOperation overview, ResyncOperation resync, IClock clock) : IOperationFamily
 {
     /// <summary>An introduction or a removal waits for the other node's answer.</summary>
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60);
@@ -35,7 +37,8 @@ internal sealed class ClusterOperations(NodeIntroduction introduction, NodeRemov
         new("cluster_set_routes", OperationAccess.SuperUser, (call, stop) => new(routes.SetAsync(call.Body, stop))) { Deadline = Deadline },
         new("cluster_get_routes", OperationAccess.SuperUser, (_, _) => new(routes.Get())),
         new("cluster_delete_routes", OperationAccess.SuperUser, (call, stop) => new(routes.DeleteAsync(call.Body, stop))),
-        new("cluster_status", OperationAccess.SuperUser, (_, stop) => status.AnswerAsync(stop)),
+        new("cluster_status", OperationAccess.SuperUser, (call, stop) => status.AnswerAsync(call.Fields.Text("peer"), stop)),
+        new("cluster_overview", OperationAccess.Node, overview.RunAsync),
         new("cluster_network", OperationAccess.Node, network.RunAsync) { Deadline = TimeSpan.FromSeconds(70) },
         new("resync_database", OperationAccess.SuperUser, (call, stop) => new(resync.RunAsync(call.Body, stop))),
     ];

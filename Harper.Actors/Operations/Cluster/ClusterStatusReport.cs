@@ -24,20 +24,21 @@ internal sealed class ClusterStatusReport(MembershipView view, PeerBoard board, 
 
     public PeerClocks Clocks { get; init; } = new();
 
-    public async ValueTask<OperationAnswer> AnswerAsync(CancellationToken cancellation)
+    /// <summary>Answers with the connections to all peers, or only to the one that is named.</summary>
+    public async ValueTask<OperationAnswer> AnswerAsync(string? only, CancellationToken cancellation)
     {
         await view.WaitUntilReadyAsync(StartDeadline, cancellation).ConfigureAwait(false);
         var snapshot = view.Current;
-        return new OperationAnswer(200, writer => Write(writer, snapshot));
+        return new OperationAnswer(200, writer => Write(writer, snapshot, only));
     }
 
-    public void Write(Utf8JsonWriter writer, MembershipSnapshot snapshot)
+    public void Write(Utf8JsonWriter writer, MembershipSnapshot snapshot, string? only = null)
     {
         writer.WriteStartObject();
         writer.WriteString("type", "cluster-status");
         writer.WriteStartArray("connections");
         // A removed node lists no peers (D36): its plan is empty, even if it still holds their records.
-        foreach (var peer in snapshot.Plan.Peers.Values) WriteConnection(writer, peer, board.Find(peer.Peer));
+        foreach (var peer in snapshot.Plan.Peers.Values.Where(peer => only is null || peer.Peer.Value == only)) WriteConnection(writer, peer, board.Find(peer.Peer));
         writer.WriteEndArray();
         writer.WriteString("node_name", snapshot.Settings.Self.Value);
         if (snapshot.Settings.Shard is { } shard) writer.WriteNumber("shard", shard);
@@ -89,12 +90,17 @@ internal sealed class ClusterStatusReport(MembershipView view, PeerBoard board, 
     }
 
     /// <summary>Problems that need the operator, in whole sentences: clocks that differ, and changes that are held back because of them.</summary>
-    private void WriteAlarms(Utf8JsonWriter writer, MembershipSnapshot snapshot)
+    public IEnumerable<string> ClockAlarms(MembershipSnapshot snapshot)
     {
         var clocks = Clocks.All.Where(each => each.Reading.IsWorthAWord && snapshot.Plan.Peers.ContainsKey(each.Peer))
             .Select(each => each.Reading.Describe(snapshot.Settings.Self, each.Peer, EngineSettings.Default.MaxClockAheadMs));
         var held = databases.All.SelectMany(database => HeldChanges.Of(database.Engine).Select(changes => changes.Describe(database.Name)));
-        var alarms = clocks.Concat(held).ToList();
+        return clocks.Concat(held);
+    }
+
+    private void WriteAlarms(Utf8JsonWriter writer, MembershipSnapshot snapshot)
+    {
+        var alarms = ClockAlarms(snapshot).ToList();
         if (alarms.Count == 0) return;
         writer.WriteStartArray("alarms");
         foreach (var alarm in alarms) writer.WriteStringValue(alarm);

@@ -1,10 +1,16 @@
+using System.Collections.Immutable;
 using Harper.Actors.Databases;
+using Harper.Actors.Peers;
 using Harper.Core.Identity;
+using Harper.Core.Verification;
 
 namespace Harper.Actors.Cluster;
 
 /// <summary>The part of a log that one peer has not confirmed.</summary>
-internal readonly record struct Backlog(double LagMs, long Transactions, long Bytes);
+internal readonly record struct Backlog(double LagMs, long Transactions, long Bytes)
+{
+    public Backlog With(Backlog other) => new(Math.Max(LagMs, other.LagMs), Transactions + other.Transactions, Bytes + other.Bytes);
+}
 
 /// <summary>
 /// Measures what waits here for an absent peer, from the position that the peer confirmed last. Each question reads only a bounded stretch of the log; beyond
@@ -14,6 +20,21 @@ internal sealed class OutgoingBacklog
 {
     private const int MostBytes = 2 * 1024 * 1024;
     private const int StretchBytes = 256 * 1024;
+
+    /// <summary>The lag of the worse direction, and the pending work of both; null: nothing is known.</summary>
+    /// <param name="held">Changes that are held back until their time. They have arrived, but are in no row yet.</param>
+    public Backlog? BothWays(NodeName peer, IDatabaseHandle? database, DatabaseConnectionStatus? status, ImmutableArray<HeldChanges> held, double now)
+    {
+        var incoming = status is { Connected: true, Receiving: { } receiving }
+            ? new Backlog(receiving.LagMs, receiving.PendingTransactions, receiving.PendingBytes)
+            : (Backlog?)null;
+        var outgoing = status?.Sending is { Connected: true } sending
+            ? new Backlog(sending.LagMs, sending.PendingTransactions, sending.PendingBytes)
+            : database is null ? null : Of(database, peer, status?.Sending?.LastCommitConfirmed);
+        if (incoming is null && outgoing is null) return null;
+        var both = incoming.GetValueOrDefault().With(outgoing.GetValueOrDefault());
+        return held.FirstOrDefault(changes => changes.Origin == peer) is { } early ? both.With(new Backlog(now - early.SinceMs, early.Transactions, 0)) : both;
+    }
 
     /// <summary>Null: the peer never confirmed anything, so what it lacks is unknown.</summary>
     /// <param name="heard">The last confirmation that came while the peer was connected. The stored one may be a little older.</param>

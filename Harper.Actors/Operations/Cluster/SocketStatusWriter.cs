@@ -91,30 +91,20 @@ internal sealed class SocketStatusWriter(NodeName self, OutgoingBacklog backlog,
     private bool NeedsCopy(ReplicationPositions? positions, NodeName peer) =>
         Confirmed(positions, peer) is { } confirmed && positions!.Floor.GetValueOrDefault(self) > confirmed;
 
-    /// <summary>The lag is that of the worse direction, and the pending work that of both; null: nothing is known.</summary>
     private void WriteBacklog(Utf8JsonWriter writer, NodeName peer, IDatabaseHandle? handle, DatabaseConnectionStatus? status)
     {
-        var incoming = status is { Connected: true, Receiving: { } receiving }
-            ? new Backlog(receiving.LagMs, receiving.PendingTransactions, receiving.PendingBytes)
-            : (Backlog?)null;
-        var outgoing = status?.Sending is { Connected: true } sending
-            ? new Backlog(sending.LagMs, sending.PendingTransactions, sending.PendingBytes)
-            : handle is null ? null : backlog.Of(handle, peer, status?.Sending?.LastCommitConfirmed);
-        if (incoming is null && outgoing is null)
+        if (backlog.BothWays(peer, handle, status, handle is null ? [] : HeldChanges.Of(handle.Engine), clock.NowMs) is not { } both)
         {
             writer.WriteNull("lagMs");
             writer.WriteNull("pendingTransactions");
             writer.WriteNull("pendingBytes");
             return;
         }
-        // Changes that are held back until their time have arrived, but are in no row yet.
-        var held = handle is null ? null : HeldChanges.Of(handle.Engine).FirstOrDefault(changes => changes.Origin == peer);
-        if (held is not null) incoming = new Backlog(Math.Max(incoming?.LagMs ?? 0, clock.NowMs - held.SinceMs), (incoming?.Transactions ?? 0) + held.Transactions, incoming?.Bytes ?? 0);
         // A copy brings the rows of one moment in any order. So how far behind it is cannot be said, only how much is left.
-        if (status is { Connected: true, Receiving.Copying: true } or { Sending: { Connected: true, Copying: true } }) writer.WriteNull("lagMs");
-        else writer.WriteNumber("lagMs", Math.Max(incoming?.LagMs ?? 0, outgoing?.LagMs ?? 0));
-        writer.WriteNumber("pendingTransactions", (incoming?.Transactions ?? 0) + (outgoing?.Transactions ?? 0));
-        writer.WriteNumber("pendingBytes", (incoming?.Bytes ?? 0) + (outgoing?.Bytes ?? 0));
+        if (status is { IsCopying: true }) writer.WriteNull("lagMs");
+        else writer.WriteNumber("lagMs", both.LagMs);
+        writer.WriteNumber("pendingTransactions", both.Transactions);
+        writer.WriteNumber("pendingBytes", both.Bytes);
     }
 
     /// <summary>Counts what arrived and was not applied, if there is any (rule 24, D33).</summary>

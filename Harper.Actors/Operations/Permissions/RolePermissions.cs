@@ -19,6 +19,15 @@ public sealed class RolePermissions(IDatabaseDirectory databases, IUserStore? us
     {
         var caller = call.Caller;
         if (caller is { Node: not null, User: null }) return OfPeer(entry, call);
+        if (OfName(caller, entry) is { } refusal) return refusal;
+        return entry.Access == OperationAccess.User && !caller.SuperUser ? _roles.Check(caller, entry.Demand!(call), (entry.Name, entry.Function)) : null;
+    }
+
+    /// <summary>Whether a user may call an operation at all. Work on data also needs the rights on its tables.</summary>
+    public static bool MayCall(Caller caller, OperationEntry entry) => OfName(caller, entry) is null;
+
+    private static OperationError? OfName(Caller caller, OperationEntry entry)
+    {
         if (entry.Access == OperationAccess.Open || caller.SuperUser) return null;
         if (caller.IsNobody) return new OperationError(401, "Must login");
         if (entry.Access == OperationAccess.Node) return AccessDecision.OnlySuperUsers(entry.Function).ToError();
@@ -30,7 +39,7 @@ public sealed class RolePermissions(IDatabaseDirectory databases, IUserStore? us
         return entry.Access switch
         {
             OperationAccess.Anyone => null,
-            OperationAccess.User when entry.Demand is { } demand => _roles.Check(caller, demand(call), (entry.Name, entry.Function)),
+            OperationAccess.User when entry.Demand is not null => null,
             _ => AccessDecision.OnlySuperUsers(entry.Function).ToError(),
         };
     }

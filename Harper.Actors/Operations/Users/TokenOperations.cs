@@ -23,8 +23,10 @@ public sealed class TokenOperations(IUserStore users, UserChanges changes, IToke
         var account = call.Fields.Has("username") || call.Fields.Has("password")
             ? await VerifyAsync(call, "invalid credentials", cancellation).ConfigureAwait(false)
             : OfCaller(call.Caller);
-        var refresh = tokens.Issue(account, users.FindRole(account.Role), TokenUse.Refresh, null, role);
         var operation = tokens.Issue(account, users.FindRole(account.Role), TokenUse.Operation, life, role);
+        // A new refresh token ends the user's last one and has to be stored. Without it a log-in disturbs no program, and needs no room on the disk.
+        if (call.Fields.Flag("operation_token_only")) return Answer(operation);
+        var refresh = tokens.Issue(account, users.FindRole(account.Role), TokenUse.Refresh, null, role);
         await changes.RunAsync(async () =>
         {
             // The password may have changed while the tokens were signed.
@@ -32,13 +34,7 @@ public sealed class TokenOperations(IUserStore users, UserChanges changes, IToke
             await users.SaveAsync(now with { RefreshToken = UserAccount.HashToken(refresh) }, cancellation).ConfigureAwait(false);
             return OperationAnswer.Message("");
         }, cancellation).ConfigureAwait(false);
-        return new OperationAnswer(200, writer =>
-        {
-            writer.WriteStartObject();
-            writer.WriteString("operation_token", operation);
-            writer.WriteString("refresh_token", refresh);
-            writer.WriteEndObject();
-        });
+        return Answer(operation, refresh);
     }
 
     private async ValueTask<OperationAnswer> RefreshAsync(OperationCall call, CancellationToken cancellation)
@@ -50,14 +46,16 @@ public sealed class TokenOperations(IUserStore users, UserChanges changes, IToke
         if (claims.Use != TokenUse.Refresh || claims.Role is not null) throw Invalid();
         var account = users.Find(claims.Username);
         if (account is not { Active: true } || account.Credential != claims.Credential || !account.HoldsRefreshToken(token)) throw Invalid();
-        var operation = tokens.Issue(account, users.FindRole(account.Role), TokenUse.Operation);
-        return new OperationAnswer(200, writer =>
-        {
-            writer.WriteStartObject();
-            writer.WriteString("operation_token", operation);
-            writer.WriteEndObject();
-        });
+        return Answer(tokens.Issue(account, users.FindRole(account.Role), TokenUse.Operation));
     }
+
+    private static OperationAnswer Answer(string operation, string? refresh = null) => new(200, writer =>
+    {
+        writer.WriteStartObject();
+        writer.WriteString("operation_token", operation);
+        if (refresh is not null) writer.WriteString("refresh_token", refresh);
+        writer.WriteEndObject();
+    });
 
     private async ValueTask<OperationAnswer> LoginAsync(OperationCall call, CancellationToken cancellation)
     {

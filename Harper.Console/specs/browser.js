@@ -1,0 +1,50 @@
+// A tab of the machine's chromium, used by roles and names as a person with a screen reader would.
+import assert from 'node:assert/strict';
+import { execSync } from 'node:child_process';
+import axe from 'axe-core';
+import { chromium } from 'playwright-core';
+import { admin, deadlineMs } from './nodes.js';
+
+export const desktop = { width: 1440, height: 900 }, phone = { width: 360, height: 740 };
+
+export async function openBrowser(options) {
+  const executablePath = execSync('command -v "${CHROMIUM:-chromium}"').toString().trim();
+  // The browser resolves no names, so that it reaches nothing but the nodes.
+  const browser = await chromium.launch({ executablePath, args: ['--disable-gpu', '--disable-quic', '--no-proxy-server', '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.*'] });
+  const page = await browser.newPage({ viewport: desktop, reducedMotion: 'reduce', ...options });
+  page.setDefaultTimeout(deadlineMs);
+  // Runs by hand take the bundle from the disk, so that a change of the console needs no new build of the node.
+  if (!process.env.HARPER_DLL) await page.route('**/console/*', route => route.fulfill({ path: `bundle/${route.request().url().split('/').pop()}` }));
+
+  /** Errors of scripts, and breaches of the page's content security policy, which include every request to another host. */
+  const faults = [];
+  page.on('pageerror', failure => faults.push(failure.stack));
+  page.on('console', message => message.type() === 'error' && !message.text().startsWith('Failed to load resource') && faults.push(message.text()));
+
+  const role = (kind, name, within = page) => within.getByRole(kind, { name, exact: true });
+  const tab = {
+    browser, page, faults, role,
+    press: (name, within) => role('button', name, within).click(),
+    fill: (label, text) => page.getByLabel(label, { exact: true }).fill(text),
+    see: (text, within = page) => within.getByText(text).first().waitFor(),
+    row: (table, text) => role('table', table).locator('tbody tr').filter({ hasText: text }).first(),
+    visit: title => role('navigation', 'Pages').getByRole('link', { name: title }).click(),
+
+    async signIn({ username, password } = admin) {
+      await tab.fill('User', username);
+      await tab.fill('Password', password);
+      await page.keyboard.press('Enter');
+    },
+
+    /** All rules of axe hold, and nothing is wider than the window. */
+    async audit() {
+      await page.waitForFunction(() => !document.querySelector('.loading, [aria-busy=true]'));
+      if (!(await page.evaluate(() => 'axe' in window))) await page.evaluate(axe.source);
+      const found = await page.evaluate(async () => (await window.axe.run({ resultTypes: ['violations'], preload: false })).violations
+        .flatMap(({ id, nodes }) => nodes.slice(0, 3).map(node => `${id} at ${node.target}: ${node.failureSummary}`)));
+      assert.deepEqual(found, [], `${page.url()}\n${found.join('\n')}`);
+      assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), `${page.url()} is wider than the window`);
+    },
+  };
+  return tab;
+}

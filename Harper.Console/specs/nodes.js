@@ -1,0 +1,67 @@
+// Real node processes on loopback addresses, with TLS between them.
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { generateKeyPairSync } from 'node:crypto';
+import { once } from 'node:events';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { resolve } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
+
+export const admin = { username: 'admin', password: 'Abc1234!' };
+export const deadlineMs = 60_000;
+export const folder = mkdtempSync(`${tmpdir()}/harper-`);
+export const airports = resolve('../Harper.Host/Demo/airports.csv');
+
+const program = process.env.HARPER_DLL ?? resolve('../Harper.Host/bin/Release/net10.0/harper.dll');
+const children = [];
+process.on('exit', () => {
+  killNodes();
+  rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
+});
+for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(1));
+
+/** Repeats a check until it throws nothing. */
+export async function eventually(check) {
+  for (const end = Date.now() + deadlineMs; ; await pause(50)) {
+    try {
+      return await check();
+    } catch (failure) {
+      if (Date.now() > end) throw failure;
+    }
+  }
+}
+
+export async function startNode(address, name = address, environment = {}) {
+  const [root, url] = [`${folder}/${name}`, `http://${address}:9925/`];
+  // The key that a node would make for itself is longer, and takes seconds.
+  mkdirSync(`${root}/keys`, { recursive: true });
+  writeFileSync(`${root}/keys/privateKey.pem`, generateKeyPairSync('rsa', { modulusLength: 2048 }).privateKey.export({ type: 'pkcs8', format: 'pem' }), { mode: 0o600 });
+  const env = {
+    ...process.env, ROOTPATH: root, NODE_HOSTNAME: name, HDB_ADMIN_USERNAME: admin.username, HDB_ADMIN_PASSWORD: admin.password,
+    OPERATIONSAPI_NETWORK_PORT: `${address}:9925`, HTTP_PORT: `${address}:9926`, REPLICATION_SECUREPORT: `${address}:9933`, ...environment,
+  };
+  let child;
+  const node = {
+    name, url,
+    /** Sends and returns JSON as text, which keeps all digits. */
+    async send(body) {
+      const headers = { 'content-type': 'application/json', authorization: `Basic ${btoa(`${admin.username}:${admin.password}`)}` };
+      const answer = await fetch(url, { method: 'POST', headers, body, signal: AbortSignal.timeout(deadlineMs) });
+      const text = await answer.text();
+      assert.ok(answer.ok, `${body.slice(0, 200)}: ${text}`);
+      return text;
+    },
+    call: async (operation, fields) => JSON.parse(await node.send(JSON.stringify({ operation, ...fields }))),
+    join: other => node.call('add_node', { hostname: other.name, verify_tls: false, authorization: admin }),
+    kill: async () => child.kill('SIGKILL') && once(child, 'exit'),
+    async start() {
+      children.push(child = spawn('dotnet', [program], { env, stdio: ['ignore', 'ignore', 'inherit'] }));
+      await eventually(() => node.call('user_info'));
+      return node;
+    },
+  };
+  return node.start();
+}
+
+export const killNodes = () => children.forEach(child => child.kill('SIGKILL'));

@@ -1,0 +1,48 @@
+// Takes the pictures of docs/images.
+import { setTimeout as pause } from 'node:timers/promises';
+import { openBrowser } from './browser.js';
+import { killNodes } from './nodes.js';
+import { startShowcase } from './showcase.js';
+
+const { nodes, write } = await startShowcase();
+const { browser, page, role, press, fill, see, row, visit, signIn } = await openBrowser({ deviceScaleFactor: 2 });
+
+async function shoot(name, colorScheme) {
+  await page.emulateMedia({ colorScheme });
+  await page.mouse.move(0, 0);
+  await page.evaluate(() => document.activeElement.blur());
+  await page.screenshot({ path: `../docs/images/console-${name}.png` });
+}
+
+const writing = new AbortController();
+const written = write(writing.signal);
+// The nodes warm up first, and then the charts fill.
+await pause(20_000);
+await page.goto(nodes[0].url);
+await signIn();
+await pause(60_000);
+await see('All 5 nodes are connected');
+await shoot('cluster', 'light');
+await shoot('cluster-dark', 'dark');
+writing.abort();
+await written;
+
+await visit('Actors');
+await role('combobox', 'Node').selectOption('sydney');
+await see('on sydney');
+await role('treeitem', /^aviation/).click();
+await page.keyboard.press('ArrowRight');
+await role('treeitem', /^commit/).click();
+await shoot('actors', 'dark');
+
+await visit('Data');
+for (const [attribute, value] of [['type', 'large_airport'], ['continent', 'EU']]) {
+  await role('combobox', 'Attribute').selectOption(attribute);
+  await fill('Value', value);
+  await press('Add filter');
+}
+await row('Records', 'Brussels').waitFor();
+await shoot('data', 'light');
+
+killNodes();
+await browser.close();

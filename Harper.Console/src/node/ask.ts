@@ -1,0 +1,68 @@
+// The console's only way to its node: the operations API and /admin, as any script calls them.
+import { parse, stringify } from './json';
+
+/** An operation, or a path such as `admin/actors`. */
+export type Question = string | { operation: string; [field: string]: unknown };
+
+export class Refusal extends Error {
+  constructor(readonly status: number, message: string) {
+    super(message);
+  }
+}
+
+/** The token lives as long as the tab. It is no cookie, because browsers would send a cookie to the applications on the node's other ports too. */
+const tokenKey = 'harper.token';
+const usualDeadlineMs = 130_000;
+export const signedOutEvent = 'signedout';
+
+export const hasToken = () => sessionStorage.getItem(tokenKey) !== null;
+
+export async function signIn(username: string, password: string) {
+  const answer = await ask<{ operation_token: string }>({ operation: 'create_authentication_tokens', username, password, operation_token_only: true });
+  sessionStorage.setItem(tokenKey, answer.operation_token);
+}
+
+export function signOut(reason?: string) {
+  sessionStorage.removeItem(tokenKey);
+  dispatchEvent(new CustomEvent(signedOutEvent, { detail: reason }));
+}
+
+export async function ask<T = { message: string }>(question: Question, deadlineMs = usualDeadlineMs, stop?: AbortSignal): Promise<T> {
+  const late = AbortSignal.timeout(deadlineMs);
+  try {
+    return parse(await (await send(question, stop ? AbortSignal.any([late, stop]) : late)).text()) as T;
+  } catch (failure) {
+    if (late.aborted) throw new Error(`The node did not answer within ${deadlineMs / 1000} s.`);
+    throw failure instanceof TypeError ? new Error('The node cannot be reached.') : failure;
+  }
+}
+
+/** Reads server-sent events, as many at a time as have come. The browser's EventSource cannot send a token. */
+export async function* listen<T>(path: string, stop: AbortSignal): AsyncGenerator<T[]> {
+  const reader = (await send(path, stop)).body!.pipeThrough(new TextDecoderStream()).getReader();
+  let rest = '';
+  for (let part = await reader.read(); !part.done; part = await reader.read()) {
+    const lines = (rest + part.value).split('\n');
+    rest = lines.pop()!;
+    yield lines.filter(line => line.startsWith('data:')).map(line => parse(line.slice('data:'.length)) as T);
+  }
+}
+
+async function send(question: Question, signal: AbortSignal) {
+  const token = sessionStorage.getItem(tokenKey);
+  const headers = { accept: 'application/json', 'content-type': 'application/json', ...(token && { authorization: `Bearer ${token}` }) };
+  const response = await (typeof question === 'string'
+    ? fetch(question, { headers, signal, cache: 'no-store' })
+    : fetch('./', { headers, signal, method: 'POST', body: stringify(question) }));
+  if (response.ok) return response;
+  const reason = await reasonOf(response);
+  if (response.status === 401 && token && token === sessionStorage.getItem(tokenKey)) signOut('Your session has ended. Please sign in again.');
+  throw new Refusal(response.status, reason);
+}
+
+async function reasonOf(response: Response): Promise<string> {
+  const body = await response.json().catch(() => null);
+  if (typeof body?.error !== 'string') return `The answer was ${response.status} ${response.statusText}.`;
+  const details = [...(body.unauthorized_access ?? []), ...(body.invalid_schema_items ?? [])];
+  return [body.error, ...details.map(detail => (typeof detail === 'string' ? detail : stringify(detail)))].join(' ');
+}

@@ -1,0 +1,67 @@
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { ask, type Question } from './ask';
+import { stringify } from './json';
+
+/** After a failure the last answer stays, beside the error. */
+export interface Live<T> { data?: T; error?: string; refresh(): void }
+
+/** The questions behind what is on the screen now. */
+export const openQuestions = new Set<{ question: Question }>();
+
+/** A node that answers slowly is asked less often: the pause is this many times as long as the answer took, up to a bound. */
+const restFactor = 3, longestRestMs = 15_000;
+
+/** Asks a question, and again after each pause while the tab is visible. `false` asks nothing. */
+export function useLive<T>(question: Question | false, everyMs?: number, deadlineMs?: number): Live<T> {
+  const key = stringify(question);
+  const [state, setState] = useState<{ key: string; data?: T; error?: string }>({ key });
+  const [round, setRound] = useState(0);
+
+  useLayoutEffect(() => {
+    if (!question) return;
+    const [stop, entry] = [new AbortController(), { question }];
+    let timer: number | undefined;
+    const again = () => (document.hidden ? document.addEventListener('visibilitychange', again, { once: true, signal: stop.signal }) : void once());
+    async function once() {
+      const began = performance.now();
+      const outcome = await ask<T>(entry.question, deadlineMs, stop.signal).then(data => ({ data }), (failure: Error) => ({ error: failure.message }));
+      if (stop.signal.aborted) return;
+      setState(last => ({ key, data: last.key === key ? last.data : undefined, ...outcome }));
+      const restMs = 'data' in outcome ? Math.min(longestRestMs, restFactor * (performance.now() - began)) : 0;
+      if (everyMs) timer = setTimeout(again, Math.max(everyMs, restMs));
+    }
+    openQuestions.add(entry);
+    void once();
+    return () => {
+      openQuestions.delete(entry);
+      stop.abort();
+      clearTimeout(timer);
+    };
+  }, [key, everyMs, round]);
+
+  return { ...(state.key === key && { data: state.data, error: state.error }), refresh: () => setRound(last => last + 1) };
+}
+
+/** Runs what a user asked for, one at a time, and keeps its failure to be shown. */
+export function useAction() {
+  const [state, setState] = useState<{ busy?: boolean; error?: string }>({});
+  const running = useRef(false);
+  async function run(work: () => Promise<unknown>) {
+    if (running.current) return;
+    running.current = true;
+    setState({ busy: true });
+    setState(await work().then(() => ({}), (failure: Error) => ({ error: failure.message })));
+    running.current = false;
+  }
+  return { ...state, run };
+}
+
+/** The text of a field once the typing has paused. */
+export function useSettled(text: string) {
+  const [settled, setSettled] = useState(text);
+  useEffect(() => {
+    const timer = setTimeout(() => setSettled(text), 250);
+    return () => clearTimeout(timer);
+  }, [text]);
+  return settled;
+}

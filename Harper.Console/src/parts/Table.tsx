@@ -1,0 +1,64 @@
+import { ArrowDown, ArrowUp, ChevronLeft, ChevronRight } from 'lucide-preact';
+import type { ComponentChildren } from 'preact';
+import { useState } from 'preact/hooks';
+import { count } from '../format';
+import { IconButton } from './basics';
+
+export interface Column<T> {
+  title: string;
+  cell(row: T): ComponentChildren;
+  /** `prose` wraps and takes the spare width; `buttons` hides its title from the eye. */
+  kind?: 'number' | 'prose' | 'buttons';
+  sorted?: 'ascending' | 'descending';
+  onSort?(): void;
+}
+
+interface TableProps<T> {
+  label: string;
+  rows: T[];
+  columns: Column<T>[];
+  /** Needed where a row has buttons, so that an open dialog stays with its row when the list changes. */
+  keyOf?(row: T): string;
+  empty?: ComponentChildren;
+}
+
+export const pageSize = 50;
+
+/** Draws one page of rows at a time, however many there are. */
+export function Table<T>({ label, rows, columns, keyOf, empty }: TableProps<T>) {
+  const [wanted, setFirst] = useState(0);
+  const first = wanted < rows.length ? wanted : 0;
+  const shown = rows.slice(first, first + pageSize);
+  if (rows.length === 0) return <>{empty}</>;
+  return (
+    <>
+      <div class="table" role="group" aria-label={label} tabIndex={0}>
+        <table aria-label={label}>
+          <thead>
+            <tr>
+              {columns.map(({ title, kind, sorted, onSort }) => (
+                <th key={title} scope="col" class={kind} aria-sort={sorted}>
+                  {onSort ? <button class="plain" onClick={onSort}>{title}{sorted && (sorted === 'ascending' ? <ArrowUp /> : <ArrowDown />)}</button> : <span>{title}</span>}
+                </th>
+              ))}
+            </tr>
+          </thead>
+          <tbody>
+            {shown.map((row, index) => <tr key={keyOf?.(row) ?? index}>{columns.map(column => <td key={column.title} class={column.kind}>{column.cell(row)}</td>)}</tr>)}
+          </tbody>
+        </table>
+      </div>
+      {rows.length > pageSize && <Pager first={first} shown={shown.length} total={rows.length} hasMore={first + pageSize < rows.length} onMove={setFirst} />}
+    </>
+  );
+}
+
+export function Pager({ first, shown, total, hasMore, onMove }: { first: number; shown: number; total?: number; hasMore: boolean; onMove(first: number): void }) {
+  return (
+    <div class="pager">
+      <span class="muted">{shown > 0 && `${count(first + 1)}–${count(first + shown)}${total === undefined ? '' : ` of ${count(total)}`}`}</span>
+      <IconButton Icon={ChevronLeft} label="Previous page" disabled={first === 0} onClick={() => onMove(Math.max(0, first - pageSize))} />
+      <IconButton Icon={ChevronRight} label="Next page" disabled={!hasMore} onClick={() => onMove(first + pageSize)} />
+    </div>
+  );
+}

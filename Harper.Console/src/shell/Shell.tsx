@@ -1,0 +1,82 @@
+import { LogOut, Menu, SunMoon } from 'lucide-preact';
+import type { FunctionComponent } from 'preact';
+import { useErrorBoundary, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { ClusterWatch, useCluster } from '../cluster/ClusterWatch';
+import { worst } from '../cluster/health';
+import { time } from '../format';
+import { useAccess } from '../node/access';
+import { hasToken, signOut } from '../node/ask';
+import { Badge, IconButton, Notice } from '../parts/basics';
+import { Page } from '../parts/Page';
+import { Toast } from '../parts/Toast';
+import { pagesFor } from './pages';
+import { link, useRoute } from './route';
+import { switchTheme } from './theme';
+
+export function Shell() {
+  const pages = pagesFor(useAccess());
+  const route = useRoute();
+  const page = route.page ? pages.find(({ path }) => path === route.page) : pages[0];
+  const main = useRef<HTMLElement>(null);
+
+  // A screen reader notices a new page by its title and by the focus.
+  useLayoutEffect(() => {
+    document.title = `${page?.title ?? 'No such page'} · ${location.hostname} · Harper`;
+    main.current!.focus({ preventScroll: true });
+    scrollTo(0, 0);
+  }, [page]);
+
+  return (
+    <ClusterWatch>
+      <div class="shell">
+        <Sidebar current={page?.path} onSkip={() => main.current!.focus()} />
+        <main ref={main} tabIndex={-1}>
+          <Silence />
+          {page ? <Guarded key={page.path} View={page.View} /> : <Page title="No such page" about="It does not exist, or your role does not allow it." />}
+          <Toast />
+        </main>
+      </div>
+    </ClusterWatch>
+  );
+}
+
+function Guarded({ View }: { View: FunctionComponent }) {
+  const [failure] = useErrorBoundary();
+  return failure ? <Notice tone="error">This page failed: {String(failure)}</Notice> : <View />;
+}
+
+/** The style sheet takes the colour out of everything behind this notice, so that old figures never look healthy. */
+function Silence() {
+  const { data, error } = useCluster();
+  return data && error ? <div class="silence"><Notice tone="error">{error} What you see is from {time(data.seenAt)}. Trying again…</Notice></div> : null;
+}
+
+function Sidebar({ current, onSkip }: { current?: string; onSkip(): void }) {
+  const access = useAccess();
+  const cluster = useCluster().data;
+  const problems = cluster?.problems ?? [];
+  const [open, setOpen] = useState(false);
+  return (
+    <header class="sidebar" data-open={open}>
+      <button class="skip" onClick={onSkip}>Skip to the content</button>
+      <div class="brand">
+        <img src="console/icon.svg" alt="" width={32} height={32} />
+        <div class="two-lines"><strong>Harper</strong><small>{cluster?.self.name ?? location.hostname}</small></div>
+        <button class="icon menu" aria-label="Menu" aria-expanded={open} onClick={() => setOpen(!open)}><Menu /></button>
+      </div>
+      <nav aria-label="Pages">
+        {pagesFor(access).map(({ path, title, Icon }) => Icon && (
+          <a key={path} href={link(path)} aria-current={path === current ? 'page' : undefined} onClick={() => setOpen(false)}>
+            <Icon />{title}
+            {path === 'alarms' && problems.length > 0 && <Badge tone={worst(problems)}>{problems.length}</Badge>}
+          </a>
+        ))}
+      </nav>
+      <div class="account">
+        <div class="two-lines"><strong>{access.username ?? 'This machine'}</strong><small><a href="console/notices.txt">Licences</a></small></div>
+        <IconButton Icon={SunMoon} label="Switch between light and dark" onClick={switchTheme} />
+        {hasToken() && <IconButton Icon={LogOut} label="Sign out" onClick={() => { location.hash = ''; signOut(); }} />}
+      </div>
+    </header>
+  );
+}

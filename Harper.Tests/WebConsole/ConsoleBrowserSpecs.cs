@@ -1,0 +1,35 @@
+using System.Diagnostics;
+using Harper.Tests.Cluster;
+using Harper.Tests.Support;
+using Xunit;
+
+namespace Harper.Tests.WebConsole;
+
+/// <summary>Runs the checks of Harper.Console, which are written in JavaScript because they drive a browser.</summary>
+[Collection(ProcessCollection.Name)]
+public sealed class ConsoleBrowserSpecs
+{
+    [Fact]
+    public Task The_committed_bundle_should_be_what_the_sources_give() => RunAsync("check");
+
+    [Fact]
+    public async Task An_operator_should_build_use_and_mend_a_cluster_in_the_browser() => Assert.Matches(@"pass [1-9]\d+\s", await RunAsync("test"));
+
+    private static async Task<string> RunAsync(string script)
+    {
+        var start = new ProcessStartInfo(Path.Combine(Repository.Root, "Harper.Console", "run.sh"), [script])
+        {
+            RedirectStandardOutput = true, RedirectStandardError = true,
+            Environment = { ["HARPER_DLL"] = typeof(Harper.Host.HostStartException).Assembly.Location, ["NO_COLOR"] = "1" },
+        };
+        using var process = Process.Start(start)!;
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
+        deadline.CancelAfter(TimeSpan.FromMinutes(10));
+        await using var ending = deadline.Token.Register(() => process.Kill(entireProcessTree: true));
+        // The streams end with the process, so what it said is also shown when it had to be killed.
+        var output = string.Concat(await Task.WhenAll(process.StandardOutput.ReadToEndAsync(CancellationToken.None), process.StandardError.ReadToEndAsync(CancellationToken.None)));
+        await process.WaitForExitAsync(CancellationToken.None);
+        Assert.True(process.ExitCode == 0, output);
+        return output;
+    }
+}
