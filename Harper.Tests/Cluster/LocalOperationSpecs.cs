@@ -83,7 +83,7 @@ public sealed class LocalOperationSpecs : IAsyncDisposable
         Assert.All(log, entry => Assert.Equal(("admin", "127.0.76.1"), (entry.GetProperty("user_name").GetString(), entry.GetProperty("node").GetString())));
         Assert.Equal("[1,2]", log[0].GetProperty("hash_values").GetRawText());
         Assert.Equal("Rexina", log[1].GetProperty("records")[0].GetProperty("name").GetString());
-        Assert.False(log[2].TryGetProperty("records", out _));
+        Assert.Equal("[null]", log[2].GetProperty("records").GetRawText());
         var times = log.Select(entry => entry.GetProperty("timestamp").GetDouble()).ToArray();
         Assert.Equal(times.Order(), times);
         Assert.Equal(times[1..3], await TimesAsync(_b, times[1], times[2]));
