@@ -231,6 +231,19 @@ public sealed unsafe class RocksStore : IOrderedStore
         }
     }
 
+    public StoreFigures? ReadFigures()
+    {
+        _users.Enter();
+        try
+        {
+            return RocksFigures.Of(Database, _families);
+        }
+        finally
+        {
+            _users.Leave();
+        }
+    }
+
     public bool IsRestored => File.Exists(Path.Combine(Folder, RestoredMark));
 
     public void ConfirmRestored() => File.Delete(Path.Combine(Folder, RestoredMark));

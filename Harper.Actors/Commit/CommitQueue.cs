@@ -45,9 +45,9 @@ internal sealed class CommitQueue(CommitSettings settings, LocalWriteGate? gate 
     public bool IsEmpty => (_local.IsEmpty || gate?.Held is not null) && _remote.IsEmpty;
 
     /// <summary>Completes the request when the batch that holds it is durable, or at once when it is refused.</summary>
-    public Task<CommitResult> Enqueue(CommitRequest request)
+    public Task<CommitResult> Enqueue(CommitRequest request, Metrics.TracedCommit? trace = null)
     {
-        var pending = new PendingCommit(request);
+        var pending = new PendingCommit(request) { Trace = trace };
         Interlocked.Increment(ref _entering);
         try
         {

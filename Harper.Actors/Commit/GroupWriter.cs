@@ -55,6 +55,7 @@ internal sealed class GroupWriter(IDatabaseEngine engine, CommitQueue queue, Log
             var outcome = engine.Commit(_requests, services.Clock.NowMs);
             System.Diagnostics.Debug.Assert(outcome.Results.Length == _group.Count, "One result per request.");
             if (!missed && PeerMarks.MissesOwn(engine.Positions, services.Self)) handle.LocalWrites?.Hold(services.Clock.NowMs, "own writes that a peer has are fetched back");
+            handle.Meter.Committed(_group, outcome, started);
             tail.Append(outcome.Logged);
             for (var i = 0; i < _requests.Count; i++)
                 if (_requests[i] is CommitRequest.TrimLog trim && outcome.Results[i] is CommitResult.Maintained { Count: > 0 }) tail.DropBefore(Math.BitIncrement(trim.UpTo));

@@ -11,6 +11,9 @@ internal sealed class PendingCommit(CommitRequest request) : TaskCompletionSourc
 
     public int Records { get; } = CountRecords(request);
 
+    /// <summary>Null: the request belongs to no trace.</summary>
+    public Metrics.TracedCommit? Trace { get; init; }
+
     /// <summary>How much the request counts in a group: its bytes and a small fixed amount, so that empty requests count too.</summary>
     public long Weight => Request.Bytes + 64;
 

@@ -59,7 +59,9 @@ public sealed class DataSession : IDisposable, IQueryScope
     public ValueTask<VisibleRecord?> FindAsync(TableAccess table, KeyName key, CancellationToken cancellation = default)
     {
         cancellation.ThrowIfCancellationRequested();
-        return ValueTask.FromResult<VisibleRecord?>(ViewOf(table).TryRead(DefinitionOf(table), key, out var record) ? record : null);
+        if (!ViewOf(table).TryRead(DefinitionOf(table), key, out var record)) return default;
+        table.Counts?.Read(record.Record);
+        return ValueTask.FromResult<VisibleRecord?>(record);
     }
 
     /// <summary>The records that match a query, in its order, read as the caller asks for them.</summary>
@@ -69,7 +71,7 @@ public sealed class DataSession : IDisposable, IQueryScope
         var attributes = (query.Condition?.Attributes ?? []).Concat(query.Sort.Select(term => term.Path[0])).ToList();
         if (attributes.Exists(attribute => !table.MayRead(attribute)))
             throw Hidden(table.DatabaseName, table.Definition.Name, attributes);
-        return LastSearch = new RecordStream(ViewOf(table), SearchPlanner.Plan(DefinitionOf(table), query), query, _settings, cancellation);
+        return LastSearch = new RecordStream(ViewOf(table), SearchPlanner.Plan(DefinitionOf(table), query), query, _settings, cancellation) { Counts = table.Counts };
     }
 
     /// <summary>Adds writes to the transaction; <see cref="CommitAsync"/> commits them.</summary>

@@ -43,6 +43,8 @@ public sealed class RecordStream : IDisposable
     /// <summary>How the records are found, to explain a query.</summary>
     public SearchPlan Plan => _plan;
 
+    internal Metrics.TableCounts? Counts { get; init; }
+
     /// <summary>Records looked at so far, matching or not.</summary>
     public long Looked { get; private set; }
 
@@ -78,6 +80,7 @@ public sealed class RecordStream : IDisposable
     private bool IsFound(Step step)
     {
         _ended |= step == Step.End;
+        if (step == Step.Found) Counts?.Read(_current.Record);
         return step == Step.Found;
     }
 

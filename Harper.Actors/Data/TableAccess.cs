@@ -32,4 +32,7 @@ public sealed class TableAccess
 
     public bool MayRead(string attribute) =>
         Permission.MayRead(attribute, attribute == Definition.PrimaryKey) && !SecretAttributes.IsSecret(DatabaseName, Definition.Name, attribute);
+
+    /// <summary>Null while nobody reads metrics.</summary>
+    internal Metrics.TableCounts? Counts => Database.Meter?.Of(Definition.Name);
 }

@@ -155,7 +155,10 @@ internal sealed class DatabaseActor : DescribedActor, IWithTimers
             _log.Warning("Database [{0}]: {1} entries of what it knew of its position were damaged; what they spoke of is fetched again", _name, unreadable);
         _tail = new LogTail(_tails, engine.Positions.Head);
         _handle = new DatabaseHandle(_engine, _queue, _tail, _holds, _services.Clock, _gate,
-            new WriteRefusal(_name.IsSystem ? null : _services.Databases.RoomOf(_services.Stores, _folder)), _services.Databases.RaiseWritesAgain, _folder);
+            new WriteRefusal(_name.IsSystem ? null : _services.Databases.RoomOf(_services.Stores, _folder)), _services.Databases.RaiseWritesAgain, _folder)
+        {
+            Meter = new Metrics.DatabaseMeter(_name, _services, _queue),
+        };
         var parent = Context.Parent;
         store.Damaged += damage => parent.Tell(new DatabaseProtocol.Damaged(_name, damage));
         if (engine.Positions.Head > 0) _gate?.Hold(_services.Clock.NowMs, "peers are asked whether they have own writes that are lost here");

@@ -1,10 +1,11 @@
 using Harper.Actors.Commit;
+using Harper.Actors.Metrics;
 using Harper.Actors.TransactionLog;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Reading;
-using Harper.Core.TransactionLog;
 using Harper.Core.Time;
+using Harper.Core.TransactionLog;
 
 namespace Harper.Actors.Databases;
 
@@ -19,11 +20,13 @@ internal sealed class DatabaseHandle(EngineGuard engine, CommitQueue queue, LogT
 
     public LocalWriteGate? LocalWrites => gate;
 
+    public required DatabaseMeter Meter { get; init; }
+
     public WriteRefusal Refusal => refusal;
 
     public string? RefusesWrites => refusal.Reason;
 
-    public Task<CommitResult> CommitAsync(CommitRequest request) => queue.Enqueue(request);
+    public Task<CommitResult> CommitAsync(CommitRequest request) => queue.Enqueue(request, Meter.Traces?.Begin(Name, request));
 
     public IReadView OpenView() => engine.OpenView(clock.NowMs);
 

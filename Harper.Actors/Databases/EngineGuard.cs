@@ -58,6 +58,8 @@ internal sealed class EngineGuard(IDatabaseEngine engine) : IDatabaseEngine
 
     public ImmutableArray<QuarantinedTransaction> ReadQuarantine(int max) => Reading(() => engine.ReadQuarantine(max));
 
+    public Core.Storage.StoreFigures? ReadStoreFigures() => Reading(engine.ReadStoreFigures);
+
     public void SaveTo(string folder) => Reading(() =>
     {
         engine.SaveTo(folder);

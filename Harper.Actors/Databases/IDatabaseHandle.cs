@@ -47,6 +47,9 @@ public interface IDatabaseHandle
     /// </summary>
     string? RefusesWrites => null;
 
+    /// <summary>Null: nothing is counted.</summary>
+    Metrics.DatabaseMeter? Meter => null;
+
     /// <summary>Saves the database's files as they are now, while reads and writes go on.</summary>
     SavedDatabase Save() => throw new NotSupportedException("this database has no files");
 

@@ -21,7 +21,7 @@ internal static class KeptTables
         using var view = from.OpenView(now);
         foreach (var table in view.Catalog.Tables.Values.Where(table => !(table.Replicate ?? replicates)).OrderBy(table => table.Name.Value, StringComparer.Ordinal))
         {
-            to.Commit([new CommitRequest.Schema([new SchemaEdit.EnsureTable(SpecOf(table), Declared: true)])], now);
+            to.Commit([new CommitRequest.Schema([new SchemaEdit.EnsureTable(TableSpec.Of(table) with { Attributes = table.Attributes }, Declared: true)])], now);
             using var rows = view.ScanRows(table);
             var changes = ImmutableArray.CreateBuilder<CopiedChange>();
             while (rows.MoveNext())
@@ -40,11 +40,4 @@ internal static class KeptTables
 
     private static CopiedChange Owned(CopiedChange copied) =>
         copied with { Change = copied.Change with { Value = copied.Change.Value with { Values = copied.Change.Value.Values.ToArray() } } };
-
-    private static TableSpec SpecOf(TableDefinition table) => new(table.Name, table.PrimaryKey, table.Attributes)
-    {
-        SchemaDefined = table.SchemaDefined, Sealed = table.Sealed, Replicate = table.Replicate, Audit = table.Audit,
-        ExpirationSeconds = table.ExpirationSeconds, EvictionSeconds = table.EvictionSeconds, ScanIntervalSeconds = table.ScanIntervalSeconds,
-        Exported = table.Exported, ExportPath = table.ExportPath, Derived = table.Derived,
-    };
 }

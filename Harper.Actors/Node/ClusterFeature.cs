@@ -13,6 +13,7 @@ using Harper.Actors.Transport;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
+using Harper.Core.Metrics;
 using Harper.Core.Time;
 using Microsoft.Extensions.Logging;
 
@@ -82,6 +83,7 @@ public sealed class ClusterFeature
     private readonly PeerOperations _operations = new();
     private readonly PeerAcceptor _acceptor;
     private readonly PeerClocks _clocks = new();
+    private volatile Func<IEnumerable<string>>[] _alarms = [];
     private DatabaseComparison? _comparison;
 
     public ClusterFeature(ClusterParts parts)
@@ -146,8 +148,16 @@ public sealed class ClusterFeature
     /// <summary>Writes the answer of <c>cluster_status</c> from what is known now.</summary>
     public void WriteStatus(IDatabaseDirectory databases, Utf8JsonWriter writer) => ReportOf(databases).Write(writer, View.Current);
 
+    public void AddMetrics(IDatabaseDirectory databases, MetricReading reading) => ReportOf(databases).AddTo(reading, View.Current);
+
+    /// <summary>Lets another part of the node raise alarms in <c>cluster_status</c>. Called while the node starts.</summary>
+    public void AddAlarms(Func<IEnumerable<string>> source) => _alarms = [.. _alarms, source];
+
     private ClusterStatusReport ReportOf(IDatabaseDirectory databases) =>
-        new(View, Board, databases, new SocketStatusWriter(_parts.Membership.Self, new OutgoingBacklog(), _parts.Clock), ComparisonOf(databases)) { Clocks = _clocks };
+        new(View, Board, databases, new SocketStatusWriter(_parts.Membership.Self, new OutgoingBacklog(), _parts.Clock), ComparisonOf(databases))
+        {
+            Clocks = _clocks, OtherAlarms = () => _alarms.SelectMany(source => source()),
+        };
 
     /// <summary>The operations that compare tables with the other members and merge what differs (rule 28).</summary>
     public IOperationFamily CreateVerification(IDatabaseDirectory databases) =>

@@ -64,6 +64,8 @@ internal sealed class NodeActor : DescribedActor, IWithTimers
             if (_features.Peers is { } peers) Start(peers(_services, actor), NodePaths.Peers);
         }
         if (_features.Control is { } control) Start(control(_services), NodePaths.Control);
+        if (_features.Analytics is { } analytics) Start(analytics(_services), NodePaths.Analytics);
+        if (_features.Backups is { } backups) Start(backups(_services), NodePaths.Backups);
         Start(JobsActor.Props(_services), NodePaths.Jobs);
         Start(AdminActor.Props(_services.Settings.Admin), NodePaths.Admin);
         _state = "running";
@@ -104,8 +106,8 @@ internal sealed class NodeActor : DescribedActor, IWithTimers
     private void OnLost(IActorRef child)
     {
         var why = _failures.GetValueOrDefault(child.Path.Name) ?? "it stopped";
-        // The node can hold and replicate its data without the admin view, jobs and the control plane.
-        if (child.Path.Name is NodePaths.Admin or NodePaths.Jobs or NodePaths.Control)
+        // The node can hold and replicate its data without the admin view, jobs, the control plane, analytics and backups.
+        if (child.Path.Name is NodePaths.Admin or NodePaths.Jobs or NodePaths.Control or NodePaths.Analytics or NodePaths.Backups)
             _log.Error("[{0}] failed too often and was stopped ({1}); the node goes on without it", child.Path.Name, why);
         else
             Lose(child.Equals(_databases) ? why : $"'{child.Path.Name}' failed too often: {why}");

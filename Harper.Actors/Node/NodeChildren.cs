@@ -18,4 +18,8 @@ public sealed record NodeChildren
     public Func<NodeServices, IActorRef, Props>? Peers { get; init; }
 
     public Func<NodeServices, Props>? Control { get; init; }
+
+    public Func<NodeServices, Props>? Analytics { get; init; }
+
+    public Func<NodeServices, Props>? Backups { get; init; }
 }

@@ -12,6 +12,8 @@ public static class NodePaths
     public const string Membership = "membership";
     public const string Peers = "peers";
     public const string Control = "control";
+    public const string Analytics = "analytics";
+    public const string Backups = "backups";
     public const string Jobs = "jobs";
     public const string Admin = "admin";
 

@@ -51,6 +51,8 @@ public sealed record NodeServices
     /// <summary>Takes the figures that <c>get_analytics</c> answers.</summary>
     public IAnalyticsRecorder Analytics { get; init; } = NoAnalytics.Instance;
 
+    public Metrics.NodeMeters Meters { get; init; } = new();
+
     /// <summary>All open databases; filled once the node is ready.</summary>
     public DatabaseDirectory Databases { get; } = new();
 }

@@ -284,6 +284,7 @@ internal sealed class SubscriptionPump
             var transaction = selected.Send[i];
             records += transaction.Changes.Length;
             if (isOurs) AppendBlobs(transaction);
+            if (_changes.CarriesTraces) _database.Meter?.Traces?.Announce(_database.Name, transaction.Stamp, _messages);
             var last = isStated && drained && i == selected.Send.Length - 1 && !selected.Skipped;
             _changes.Append(transaction, catalog, last && !isOurs ? selected.Passed : null, _messages);
             if (last && !isOurs) _stated = selected.Passed;

@@ -79,6 +79,11 @@ public sealed class DatabaseEngine : IDatabaseEngine
 
     public void SaveTo(string folder) => _state.Store.SaveTo(folder);
 
+    public StoreFigures? ReadStoreFigures() => _state.Store.ReadFigures();
+
+    /// <summary>Every table that the database ever had, with the dropped ones.</summary>
+    internal IEnumerable<Storage.Layout.StoredTable> StoredTables => _state.ById.Values.Select(table => table.Stored);
+
     public bool Recovers => _state.Store.Recovers;
 
     public bool TryRecover()

@@ -36,6 +36,9 @@ public interface IDatabaseEngine : IDisposable
     /// <summary>As <see cref="Storage.IOrderedStore.SaveTo"/>.</summary>
     void SaveTo(string folder) => throw new NotSupportedException("this database has no files");
 
+    /// <summary>As <see cref="Storage.IOrderedStore.ReadFigures"/>.</summary>
+    Storage.StoreFigures? ReadStoreFigures() => null;
+
     /// <summary>Whether the database can continue after its store failed to write.</summary>
     bool Recovers => false;
 

@@ -99,12 +99,21 @@ public static class ConfigCatalogue
     public static readonly ConfigKey LogFailed = Add(new("logging.auditAuthEvents.logFailed", Flag) { Default = "false", SetByNodes = true, Says = "Failed log-ins are logged" });
     public static readonly ConfigKey LogSuccessful = Add(new("logging.auditAuthEvents.logSuccessful", Flag) { Default = "false", SetByNodes = true, Says = "Log-ins are logged" });
 
+    public static readonly ConfigKey AnalyticsPeriod = Add(new("analytics.aggregatePeriod", Anything) { Default = "60", Says = "Seconds that one row of `get_analytics` sums up; -1: no analytics: [monitoring.md](monitoring.md#analytics)" });
+    public static readonly ConfigKey AnalyticsRetention = Add(new("analytics.retention", Duration) { Default = "30d", Says = "How long analytics are kept. Not in the original" });
+    public static readonly ConfigKey AnalyticsMaxSize = Add(new("analytics.maxSize", Size) { Default = "1G", Min = 1L << 20, Says = "What analytics may take on the disk; beyond it the oldest days go. Not in the original" });
+    public static readonly ConfigKey TelemetryEndpoint = Add(new("telemetry.endpoint", Text) { Says = "The OpenTelemetry collector that gets traces and metrics, such as `http://collector:4318`: [monitoring.md](monitoring.md#opentelemetry). Not in the original" });
+    public static readonly ConfigKey TraceOneIn = Add(new("telemetry.traceOneIn", Whole) { Default = "100", Says = "One in so many requests without a `traceparent` is traced; 0: none. Not in the original" });
+    public static readonly ConfigKey MetricsInterval = Add(new("telemetry.metricsInterval", Milliseconds) { Default = "30000", Max = Day, Says = "How often the collector gets metrics, at most once a second; 0: never. Not in the original" });
+
     public static readonly ConfigKey StoragePath = Add(new("storage.path", ConfigKind.Path) { Default = RootMark + "/database", Says = "The folder of the databases" });
     public static readonly ConfigKey Durability = Add(new("storage.durability", Choice) { Default = "sync", Choices = ["sync", "async"], Says = "`async` does not wait for the disk: a power cut may take the last moment's writes. Not in the original" });
     public static readonly ConfigKey WriteAsync = Add(new("storage.writeAsync", Flag) { Default = "false", Says = "true: as `storage.durability: async`" });
     public static readonly ConfigKey Engine = Add(new("storage.engine", Choice) { Default = "rocksdb", Choices = ["rocksdb", "lmdb"], Says = "RocksDB, whatever stands here" });
     public static readonly ConfigKey BackupPath = Add(new("storage.backupPath", ConfigKind.Path) { Default = RootMark + "/backup", Says = "Where backups go, and the previous configuration file before a change" });
 
+    public static readonly ConfigKey BackupSchedule = Add(new("storage.backupSchedule", Text) { Says = "When the node takes and checks a backup: a cron expression in UTC, such as `30 2 * * *` or `@daily`: [backups.md](backups.md). Not in the original" });
+    public static readonly ConfigKey BackupKeep = Add(new("storage.backupKeep", Whole) { Default = "7", Min = 1, Max = 10_000, Says = "How many scheduled backups are kept. Not in the original" });
     public static readonly ConfigKey DatabasePath = Add(new("databases.*.path", ConfigKind.Path) { Says = "The folder of one database. In the environment: `DATABASES={\"data\": {\"path\": \"/fast/data\"}}`" });
 
     public static readonly ConfigKey LoadNetworks = Add(new("bulkLoad.allowedNetworks", Networks) { Default = "[]", Says = "Where `csv_url_load` may fetch from besides public addresses: [security.md](security.md). Not in the original" });
@@ -120,7 +129,7 @@ public static class ConfigCatalogue
         .. NotYet(Flag, "operationsApi.network.http2=false", "http.http2=false", "analytics.replicate=false", "localStudio.enabled=false", "mqtt.webSocket", "mqtt.requireAuthentication"),
         .. NotYet(Whole, "http.compressionThreshold=1200", "http.requestQueueLimit=20000"), .. NotYet(Text, "http.corsAccessControlAllowHeaders"),
         .. NotYet(Port, "mqtt.network.port", "mqtt.network.securePort"),
-        .. NotYet(Anything, "mqtt.network.mtls", "analytics.aggregatePeriod=60", "replication.logging", "http.logging", "logging.external", "serialization.bigInt"),
+        .. NotYet(Anything, "mqtt.network.mtls", "replication.logging", "http.logging", "logging.external", "serialization.bigInt"),
         .. WithoutEffect(
             Flag, "replication.copyTablesToCatchUp", "operationsApi.foreground", "logging.console", "logging.colors", "logging.auditLog=true", "storage.noReadAhead", "storage.prefetchWrites",
             "storage.overlappingSync", "storage.randomAccessFields", "storage.compactOnStart", "storage.compactOnStartKeepBackup", "ignoreScripts"),

@@ -40,6 +40,9 @@ public abstract record ReceivingEffect
 
     public sealed record RunOperation(ControlFrame.OperationRequest Request) : ReceivingEffect;
 
+    /// <summary>Remember the trace until its transaction is committed, if this node traces.</summary>
+    public sealed record ContinueTrace(ControlFrame.TraceParent Trace) : ReceivingEffect;
+
     /// <summary>For the log, once.</summary>
     public sealed record Alarm(string Text) : ReceivingEffect;
 

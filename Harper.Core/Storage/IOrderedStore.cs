@@ -27,6 +27,9 @@ public interface IOrderedStore : IDisposable
     /// <summary>Roughly how many bytes a family takes.</summary>
     long ApproximateBytes(Family family);
 
+    /// <summary>Null: the store keeps no figures.</summary>
+    StoreFigures? ReadFigures() => null;
+
     /// <summary>Called when nothing was written for long, so that the store can free the memory that it holds for writes. Returns at once.</summary>
     void Rest()
     {

@@ -32,7 +32,7 @@ internal static class HarperCommands
     {
         var root = new RootCommand("Harper, a distributed document database. Without a command a node is run in the foreground.")
         {
-            Run(), Stop(), Config(), Operation(hint), Actors(), Status(), Verify(), Resync(), Repair(), Backup(), Restore(), Certificates(), RenewCerts(), Version(), Demo(),
+            Run(), Stop(), Config(), Operation(hint), Actors(), Status(), Top(), Verify(), Resync(), Repair(), Backup(), Restore(), Certificates(), RenewCerts(), Version(), Demo(),
         };
         root.SetAction((_, _) => RunCommand.RunAsync([], Console.Out, Console.Error));
         root.Add(CompletionCommands.Script());
@@ -96,6 +96,14 @@ internal static class HarperCommands
         return command;
     }
 
+    private static Command Top()
+    {
+        var target = Target();
+        var command = new Command("top", "Show what a node is busy with: requests, tables and peers, every second until Ctrl-C.") { target };
+        command.SetAction((parsed, cancellation) => TopCommand.RunAsync(parsed.GetValue(target), Console.Error, cancellation));
+        return command;
+    }
+
     private static Command Verify()
     {
         var target = Target();
@@ -150,10 +158,18 @@ internal static class HarperCommands
 
     private static Command Restore()
     {
-        var from = new Argument<string>("FROM") { Description = "The file of a backup, or - for standard input" };
+        var from = new Argument<string>("FROM") { Description = "The file of a backup, a folder of backups, or - for standard input" };
         var database = new Option<string?>("--database") { Description = "One database of it; without it, all" };
-        var command = new Command("restore", "Put the databases of a backup into the root folder of a node that does not run.") { from, database };
-        command.SetAction((parsed, cancellation) => RestoreCommand.RunAsync(parsed.GetValue(from)!, parsed.GetValue(database), Console.Out, Console.Error, cancellation));
+        var until = new Option<string?>("--until") { Description = "Bring the databases to this time, such as 2026-03-01T12:00:00Z" };
+        var check = new Option<bool>("--check") { Description = "Only read all of the backup and say whether it is whole. The node may run" };
+        var command = new Command("restore", "Put the databases of a backup into the root folder of a node that does not run.") { from, database, until, check };
+        command.Validators.Add(parsed =>
+        {
+            if (parsed.GetValue(check) && (parsed.GetResult(until) ?? parsed.GetResult(database)) is not null) parsed.AddError("--check takes neither --until nor --database.");
+        });
+        command.SetAction((parsed, cancellation) => parsed.GetValue(check)
+            ? RestoreCommand.CheckAsync(parsed.GetValue(from)!, Console.Out, Console.Error, cancellation)
+            : RestoreCommand.RunAsync(parsed.GetValue(from)!, parsed.GetValue(database), parsed.GetValue(until), Console.Out, Console.Error, cancellation));
         return command;
     }
 

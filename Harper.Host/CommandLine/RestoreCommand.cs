@@ -1,6 +1,7 @@
-using System.Formats.Tar;
+using Harper.Actors.Backups;
 using Harper.Actors.Databases;
 using Harper.Actors.Operations.Backup;
+using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Mending;
 using Harper.Core.Storage;
@@ -13,73 +14,96 @@ namespace Harper.Host.CommandLine;
 /// <summary><c>harper restore</c>: puts the databases of a backup into the root folder of a node that does not run. Existing databases are set aside.</summary>
 internal static class RestoreCommand
 {
-    public static Task<int> RunAsync(string from, string? database, TextWriter output, TextWriter errors, CancellationToken cancellation) => CommandFailure.GuardAsync(
+    /// <param name="from">A file, a folder of backups, or - for standard input.</param>
+    /// <param name="until">The time as of which the databases are wanted; null: that of the backup.</param>
+    public static Task<int> RunAsync(string from, string? database, string? until, TextWriter output, TextWriter errors, CancellationToken cancellation) =>
+        GuardAsync(errors, async (config, stores) =>
+        {
+            var folders = RepairCommand.FoldersOf(config);
+            var replay = until is null ? null : new PointInTime(BackupsOf(from, config), PointInTime.Parse(until, DateTime.UtcNow), folders, stores, output);
+            using var root = RootFolder.Take(config);
+            var found = new List<DatabaseName>();
+            try
+            {
+                if (replay is not null) await replay.PrepareAsync(database, found, cancellation).ConfigureAwait(false);
+                else await UnpackAsync(Open(from, config, output), database, folders, stores, found, cancellation).ConfigureAwait(false);
+                if (found.Count == 0) throw new CommandFailure(database is null ? "the backup holds no database" : $"the backup holds no database '{database}'");
+                foreach (var name in found) Replace(name, folders, stores, output);
+            }
+            finally
+            {
+                foreach (var name in found) stores.Remove(StoreMending.PendingOf(folders.FolderOf(name)));
+            }
+        });
+
+    /// <summary><c>--check</c>: tries the restore in a temporary folder, so the node may run meanwhile.</summary>
+    public static Task<int> CheckAsync(string from, TextWriter output, TextWriter errors, CancellationToken cancellation) => GuardAsync(errors, async (config, stores) =>
+    {
+        using var archive = Open(from, config, output);
+        var found = await BackupCheck.RunAsync(
+            archive, Path.Combine(Path.GetTempPath(), $"harper-check-{Guid.NewGuid():N}"), stores,
+            (name, store, now) => DatabaseEngine.Open(store, name, new NodeName(config.NodeName), EngineSettings.Default, now, Guid.NewGuid), cancellation).ConfigureAwait(false);
+        foreach (var (name, tables, rows) in found) await output.WriteLineAsync($"Database '{name}' is whole: {tables} tables, {rows} rows").ConfigureAwait(false);
+    });
+
+    private static Task<int> GuardAsync(TextWriter errors, Func<HarperConfig, RocksStoreFactory, Task> work) => CommandFailure.GuardAsync(
         async () =>
         {
             var config = HarperConfigLoader.OfThisProcess([]).Load().Config ?? throw new CommandFailure("the configuration cannot be read; see harper config check");
             try
             {
-                using var root = RootFolder.Take(config);
                 using var stores = new RocksStoreFactory(RocksSettings.Default);
-                var archive = from == "-" ? Console.OpenStandardInput() : File.OpenRead(from);
-                await using (archive.ConfigureAwait(false)) await RestoreAsync(archive, database, RepairCommand.FoldersOf(config), stores, output, cancellation).ConfigureAwait(false);
+                await work(config, stores).ConfigureAwait(false);
                 return 0;
             }
             catch (Exception refused) when (refused is HostStartException or StoreException or IOException or UnauthorizedAccessException or InvalidDataException)
             {
-                throw new CommandFailure(refused.Message);
+                throw new CommandFailure(refused is InvalidDataException ? $"{refused.Message.TrimEnd('.')}. Nothing was changed" : refused.Message);
             }
         },
         errors);
 
-    private static async Task RestoreAsync(Stream archive, string? only, DatabaseFolders folders, RocksStoreFactory stores, TextWriter output, CancellationToken cancellation)
+    private static Stream Open(string from, HarperConfig config, TextWriter output)
     {
-        var found = new List<DatabaseName>();
-        try
+        if (from == "-") return Console.OpenStandardInput();
+        var file = BackupsOf(from, config)[^1].Path;
+        if (file != from) output.WriteLine($"The newest backup is {file}");
+        return File.OpenRead(file);
+    }
+
+    /// <summary>A single file, or the backups of one node in a folder, oldest first.</summary>
+    private static List<BackupFile> BackupsOf(string from, HarperConfig config)
+    {
+        if (from == "-") throw new CommandFailure("--until reads a backup more than once: name a file or a folder");
+        if (!Directory.Exists(from)) return [new BackupFile(from, config.NodeName, DateTime.UnixEpoch)];
+        var nodes = BackupFile.In(from, SearchOption.AllDirectories).ToLookup(backup => backup.Node);
+        return nodes.Count == 0 ? throw new CommandFailure($"{from} holds no backup with a name such as NODE-all-20260301T023000Z.tar")
+            : nodes.Count == 1 ? [.. nodes.Single()]
+            : nodes.Contains(config.NodeName) ? [.. nodes[config.NodeName]]
+            : throw new CommandFailure($"{from} holds backups of {string.Join(", ", nodes.Select(node => node.Key))}; choose one with NODE_HOSTNAME");
+    }
+
+    private static async Task UnpackAsync(Stream archive, string? only, DatabaseFolders folders, RocksStoreFactory stores, List<DatabaseName> found, CancellationToken cancellation)
+    {
+        await using (archive.ConfigureAwait(false)) await BackupArchive.UnpackAsync(archive, PendingOf, _ => { }, cancellation).ConfigureAwait(false);
+
+        string? PendingOf(DatabaseName name)
         {
-            if (!await ExtractAsync(archive, only, folders, stores, found, cancellation).ConfigureAwait(false))
-                throw new CommandFailure("the backup is not whole: its end is missing. Nothing was changed");
-            if (found.Count == 0) throw new CommandFailure(only is null ? "the backup holds no database" : $"the backup holds no database '{only}'");
-            foreach (var name in found)
-            {
-                var folder = folders.FolderOf(name);
-                var aside = folders.AsideOf(name, (DateTime.UtcNow - DateTime.UnixEpoch).TotalMilliseconds);
-                var replaces = stores.Exists(folder);
-                StoreMending.Replace(stores, folder, aside);
-                await output.WriteLineAsync($"Database '{name}' is put back{(replaces ? $"; what was there is in {aside}" : "")}").ConfigureAwait(false);
-            }
-        }
-        finally
-        {
-            foreach (var name in found) stores.Remove(StoreMending.PendingOf(folders.FolderOf(name)));
+            if (only is not null && name.Value != only) return null;
+            var pending = StoreMending.PendingOf(folders.FolderOf(name));
+            if (found.Contains(name)) return pending;
+            stores.Remove(pending);
+            found.Add(name);
+            return pending;
         }
     }
 
-    /// <summary>Unpacks the databases; returns false if the archive ends too early.</summary>
-    private static async Task<bool> ExtractAsync(
-        Stream archive, string? only, DatabaseFolders folders, RocksStoreFactory stores, List<DatabaseName> found, CancellationToken cancellation)
+    private static void Replace(DatabaseName name, DatabaseFolders folders, RocksStoreFactory stores, TextWriter output)
     {
-        var reader = new TarReader(archive);
-        await using var closing = reader.ConfigureAwait(false);
-        while (await reader.GetNextEntryAsync(cancellationToken: cancellation).ConfigureAwait(false) is { } entry)
-        {
-            if (entry.Name == BackupArchive.End) return true;
-            // Only plain names of files are accepted: a backup may come from anywhere, and its names must not lead out of their folder.
-            if (entry.EntryType is not (TarEntryType.RegularFile or TarEntryType.V7RegularFile) || entry.Name.Split('/') is not [var place, var file] || file is "" or "." or ".."
-                || DatabaseFolders.Decode(place) is not { } name)
-                throw new CommandFailure($"'{entry.Name}' is nothing that a backup holds. Nothing was changed");
-            if (only is not null && name.Value != only) continue;
-            var pending = StoreMending.PendingOf(folders.FolderOf(name));
-            if (!found.Contains(name))
-            {
-                stores.Remove(pending);
-                Directory.CreateDirectory(pending);
-                found.Add(name);
-            }
-
-            await entry.ExtractToFileAsync(Path.Combine(pending, file), overwrite: false, cancellation).ConfigureAwait(false);
-        }
-
-        return false;
+        var folder = folders.FolderOf(name);
+        var aside = folders.AsideOf(name, (DateTime.UtcNow - DateTime.UnixEpoch).TotalMilliseconds);
+        var replaces = stores.Exists(folder);
+        StoreMending.Replace(stores, folder, aside);
+        output.WriteLine($"Database '{name}' is put back{(replaces ? $"; what was there is in {aside}" : "")}");
     }
 }

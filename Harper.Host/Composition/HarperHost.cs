@@ -6,10 +6,12 @@ using Harper.Actors.Membership;
 using Harper.Actors.Operations;
 using Harper.Actors.Resources;
 using Harper.Core.Configuration;
+using Harper.Core.Metrics;
 using Harper.Host.Configuration;
 using Harper.Host.Http;
 using Harper.Host.Http.Rest;
 using Harper.Host.Logging;
+using Harper.Host.Monitoring;
 using Harper.Host.Security;
 using Harper.Storage.Rocks;
 using Microsoft.Extensions.Logging;
@@ -249,16 +251,17 @@ internal sealed partial class HarperHost : IAsyncDisposable
         var rest = new RestEndpoint(
             front, Resources!, Data!, RootFolder.SpoolOf(Config), Config.Http.Timeout,
             loggers.CreateLogger<RestEndpoint>(), _stopping.Token);
-        _rest.Use(new StaticEndpoint(front, _components!.Running, Resources!, rest.HandleAsync).HandleAsync);
+        _rest.Use(node.Monitoring.Measure(RequestApi.Rest, new StaticEndpoint(front, _components!.Running, Resources!, rest.HandleAsync).HandleAsync));
         var admin = new AdminEndpoint(node.Running.Admin, _stopping.Token);
-        _operations.Use(new OperationsEndpoint(
+        _operations.Use(node.Monitoring.Measure(RequestApi.Operations, new OperationsEndpoint(
             new RequestFront(Config.OperationsApi.Cors, authentication, security.OperationsClients), Config.Authentication, operations, admin, RootFolder.SpoolOf(Config), node.Running.Databases,
             request => OpenApi.Describe(Resources!.All, Config.Http.UrlFor(request.Host.Host)), loggers.CreateLogger<OperationsEndpoint>())
         {
             Stopping = _stopping.Token,
             Awaited = new Readiness(() => _started is null ? "the end of its start" : Readiness.BacklogOf(node.Running.Databases, node.Cluster.Board), TimeProvider.System).Awaited,
             ServesConsole = Config.Get<bool>(ConfigCatalogue.WebConsole),
-        }.HandleAsync);
+            Metrics = new MetricsEndpoint(operations, node.Monitoring.Read),
+        }.HandleAsync));
     }
 
     /// <summary>A first start hashes the administrator's password, which is slow by design, while the databases open.</summary>

@@ -42,6 +42,8 @@ internal sealed class NodeComposition
 
     public ClusterFeature Cluster { get; }
 
+    public required MonitoringComposition Monitoring { get; init; }
+
     /// <summary>Accepts connections of the control plane; null if there is none.</summary>
     public IControlAcceptor? Control { get; }
 
@@ -53,6 +55,7 @@ internal sealed class NodeComposition
         AkkaLogBridge.Loggers = loggers;
         // Passed as configuration and not as a setup: with a setup Akka first looks for an app.config, and loads an XML reader for it.
         var system = ActorSystem.Create("harper", security.Hocon);
+        var monitoring = new MonitoringComposition(config, security.Certificates.View, loggers);
         var stores = await loadingStores.ConfigureAwait(false);
         try
         {
@@ -96,14 +99,17 @@ internal sealed class NodeComposition
                 HasPeers = (name, system) => (name.IsSystem || security.Membership.Settings.Databases.Includes(name))
                     && (security.Membership.Settings.Routes.Length > 0 || KnownPeers.Any(system, self, clock.NowMs)),
                 Others = control,
+                Meters = monitoring.Meters,
+                Analytics = monitoring.Recorder,
             };
             var running = await RunningNode.StartAsync(
-                system, services, cluster.Children with { Control = control is null ? null : control.Props }, cancellation).ConfigureAwait(false);
-            return new NodeComposition(stores, transport, system, running, cluster, control?.Acceptor);
+                system, services, monitoring.AddActors(cluster.Children, cluster) with { Control = control is null ? null : control.Props }, cancellation).ConfigureAwait(false);
+            return new NodeComposition(stores, transport, system, running, cluster, control?.Acceptor) { Monitoring = monitoring };
         }
         catch (Exception failure)
         {
             await system.Terminate().ConfigureAwait(false);
+            monitoring.Dispose();
             transport.Dispose();
             stores.Dispose();
             if (failure is NodeStartException or StoreException) throw new HostStartException(failure.Message, HostStartException.StoreFailed);
@@ -144,6 +150,7 @@ internal sealed class NodeComposition
         var drained = Stopwatch.GetElapsedTime(started);
         await CoordinatedShutdown.Get(_system).Run(CoordinatedShutdown.ClrExitReason.Instance).ConfigureAwait(false);
         log.LogDebug("Stop: node drained in {Drained}, actor system ended after {Ended}", drained, Stopwatch.GetElapsedTime(started));
+        Monitoring.Dispose();
         _transport.Dispose();
         _stores.Dispose();
     }

@@ -18,10 +18,18 @@ internal static class OpenFiles
 
     internal static string? Warning(int databases, IEnumerable<string> limits)
     {
-        var line = limits.FirstOrDefault(line => line.StartsWith("Max open files", StringComparison.Ordinal));
         var need = OfNode + databases * OfDatabase;
-        return long.TryParse(line?.Split(' ', StringSplitOptions.RemoveEmptyEntries).ElementAtOrDefault(3), NumberStyles.None, CultureInfo.InvariantCulture, out var limit) && limit < need
+        return LimitOf(limits) is { } limit && limit < need
             ? string.Create(CultureInfo.InvariantCulture, $"{databases} databases need some {need} open files, and this process may have {limit}: raise the limit (ulimit -n, or LimitNOFILE of a service), or databases will not open")
             : null;
+    }
+
+    /// <summary>Null: there is no limit, or it is unknown.</summary>
+    public static long? Limit() => File.Exists(Limits) ? LimitOf(File.ReadLines(Limits)) : null;
+
+    private static long? LimitOf(IEnumerable<string> limits)
+    {
+        var line = limits.FirstOrDefault(line => line.StartsWith("Max open files", StringComparison.Ordinal));
+        return long.TryParse(line?.Split(' ', StringSplitOptions.RemoveEmptyEntries).ElementAtOrDefault(3), NumberStyles.None, CultureInfo.InvariantCulture, out var limit) ? limit : null;
     }
 }

@@ -63,6 +63,7 @@ internal static class OperationsComposition
             new SshKeyOperations(new KeyFolder(RootFolder.SshOf(config), "*.key"), RootFolder.SshOf(config)),
             node.Cluster.CreateOperations(databases, configuration),
             node.Cluster.CreateVerification(databases),
+            node.Monitoring.CreateOperations(settings),
             new BackupOperations(databases, node.Running.Jobs, node.Running.Services.Clock, self, config.Storage.BackupPath),
             security.Certificates.CreateOperations(),
             .. components.Families,

@@ -11,6 +11,7 @@ internal static class PartsOfNode
         var parts = new NodeParts();
         parts.Add(() => Listeners(config));
         parts.Add(() => [Replication(node), Storage(node)]);
+        node.Monitoring.Watch(node, parts);
         return parts;
     }
 

@@ -19,6 +19,7 @@ internal static class ConfigRules
     public static void Check(ConfigValues values, List<string> errors, List<string> warnings)
     {
         PortPairsDiffer(values, errors);
+        MonitoringKeys.Check(values, errors, warnings);
         UrlFitsTheListener(values, errors, warnings);
         ReplicationHasAPort(values, warnings);
         DurabilityIsClear(values, errors);

@@ -8,7 +8,7 @@ namespace Harper.Host.Configuration;
 internal static class ConfigSources
 {
     /// <summary>Variables with these prefixes are surely meant for this node, so a misspelt one is worth a warning.</summary>
-    private static readonly string[] OwnPrefixes = ["REPLICATION_", "OPERATIONSAPI_", "AUTHENTICATION_", "LOGGING_", "STORAGE_", "ANALYTICS_", "HTTP_", "NODE_", "BULKLOAD_"];
+    private static readonly string[] OwnPrefixes = ["REPLICATION_", "OPERATIONSAPI_", "AUTHENTICATION_", "LOGGING_", "STORAGE_", "ANALYTICS_", "HTTP_", "NODE_", "BULKLOAD_", "TELEMETRY_"];
 
     /// <summary>Sections that a single variable may hold as JSON, as in the original.</summary>
     private static readonly string[] WholeSections = ["databases", "replication"];

@@ -7,6 +7,7 @@ using Harper.Core.Operations;
 using Harper.Host.Configuration;
 using Harper.Host.Http.ContentTypes;
 using Harper.Host.Http.Rest;
+using Harper.Host.Monitoring;
 using Harper.Host.Security;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
@@ -32,6 +33,9 @@ internal sealed partial class OperationsEndpoint(
 
     public bool ServesConsole { get; init; }
 
+    /// <summary>Null: the port has no <c>/metrics</c>.</summary>
+    public MetricsEndpoint? Metrics { get; init; }
+
     public async Task HandleAsync(HttpContext context)
     {
         if (front.Begin(context, out var started)) return;
@@ -42,6 +46,8 @@ internal sealed partial class OperationsEndpoint(
             if (request.Path.Value is "/" or "") await RootAsync(context, started).ConfigureAwait(false);
             else if (request.Path.Value == "/health" && IsRead(request)) await HealthAsync(context, started).ConfigureAwait(false);
             else if (request.Path.Value == "/ready" && IsRead(request)) await ReadyAsync(context, started).ConfigureAwait(false);
+            else if (request.Path.Value == MetricsEndpoint.Path && IsRead(request) && Metrics is { } metrics)
+                await metrics.HandleAsync(context, await front.CallerAsync(context).ConfigureAwait(false), started).ConfigureAwait(false);
             else if (request.Path.StartsWithSegments("/admin", out var rest) && HttpMethods.IsGet(request.Method))
                 await AdminAsync(context, rest, started).ConfigureAwait(false);
             else if (request.Path.Value == "/api/openapi/rest" && IsRead(request)) await DescribeAsync(context, started).ConfigureAwait(false);
@@ -118,6 +124,7 @@ internal sealed partial class OperationsEndpoint(
             return;
         }
         var fields = refusal is null ? Parse(type, body.Bytes) : ParseOfNobody(type, body.Bytes, context.Request.Headers.Authorization.Count > 0) ?? throw refusal;
+        RequestMeter.Of(context)?.Route = fields.Text("operation") is { } name && dispatcher.Catalog.Has(name) ? name : null;
         if (log.IsEnabled(LogLevel.Information)) LogRequest(caller.User, RequestLog.Shorten(fields));
         if (subscribes && fields.Text("operation") is not ("search_by_value" or "search_by_conditions"))
             throw new OperationError(406, "Only search_by_value and search_by_conditions answer with events");

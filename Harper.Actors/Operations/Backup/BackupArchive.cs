@@ -37,6 +37,41 @@ public static class BackupArchive
         }
     }
 
+    /// <param name="folderOf">Called where a database begins: the folder for its files; null: they are passed over.</param>
+    /// <param name="ended">Called where a database ends.</param>
+    /// <exception cref="InvalidDataException">The archive is cut off, or is no backup.</exception>
+    public static async Task UnpackAsync(Stream archive, Func<DatabaseName, string?> folderOf, Action<DatabaseName> ended, CancellationToken cancellation)
+    {
+        var reader = new TarReader(archive, leaveOpen: true);
+        await using var closing = reader.ConfigureAwait(false);
+        (DatabaseName? Name, string? Folder) current = default;
+        try
+        {
+            while (await reader.GetNextEntryAsync(cancellationToken: cancellation).ConfigureAwait(false) is { } entry)
+            {
+                var (name, file) = entry.Name == End ? default : PlaceOf(entry);
+                if (current.Name is { } before && before != name) ended(before);
+                if (name is null) return;
+                if (current.Name != name) current = (name, folderOf(name.Value));
+                if (current.Folder is null) continue;
+                Directory.CreateDirectory(current.Folder);
+                await entry.ExtractToFileAsync(Path.Combine(current.Folder, file), overwrite: false, cancellation).ConfigureAwait(false);
+            }
+        }
+        catch (EndOfStreamException)
+        {
+            // The archive ends within an entry, which is no different from an end between two.
+        }
+        throw new InvalidDataException("the backup is not whole: its end is missing");
+    }
+
+    /// <summary>Only plain names of files are accepted: a backup may come from anywhere, and its names must not lead out of their folder.</summary>
+    private static (DatabaseName? Name, string File) PlaceOf(TarEntry entry) =>
+        entry.EntryType is TarEntryType.RegularFile or TarEntryType.V7RegularFile
+        && entry.Name.Split('/') is [var place, not ("" or "." or "..") and var file] && DatabaseFolders.Decode(place) is { } name
+            ? (name, file)
+            : throw new InvalidDataException($"'{entry.Name}' is nothing that a backup holds");
+
     private static async Task WriteTextAsync(TarWriter archive, string name, string text, CancellationToken cancellation)
     {
         using var content = new MemoryStream(Encoding.UTF8.GetBytes(text));

@@ -11,7 +11,7 @@ namespace Harper.Actors.Operations.Backup;
 /// <param name="folder">Where <c>create_backup</c> writes (<c>storage.backupPath</c>).</param>
 public sealed class BackupOperations(IDatabaseDirectory databases, IJobs jobs, IClock clock, NodeName self, string folder) : IOperationFamily
 {
-    private const string AllDatabases = "*";
+    internal const string AllDatabases = "*";
 
     public IEnumerable<OperationEntry> Entries =>
     [
@@ -55,7 +55,7 @@ public sealed class BackupOperations(IDatabaseDirectory databases, IJobs jobs, I
     public static async Task WriteFileAsync(string file, Func<Stream, Task> write)
     {
         var part = file + ".part";
-        var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write, BufferSize = 1 << 20 };
+        var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.ReadWrite, BufferSize = 1 << 20 };
         if (!OperatingSystem.IsWindows()) options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
         try
         {

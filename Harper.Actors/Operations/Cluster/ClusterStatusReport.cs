@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Harper.Actors.Databases;
 using Harper.Actors.Membership;
+using Harper.Actors.Metrics;
 using Harper.Actors.Operations;
 using Harper.Actors.Operations.Status;
 using Harper.Actors.Operations.Verification;
@@ -8,6 +9,7 @@ using Harper.Actors.Peers;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
+using Harper.Core.Metrics;
 using Harper.Core.Verification;
 
 namespace Harper.Actors.Cluster;
@@ -23,6 +25,8 @@ internal sealed class ClusterStatusReport(MembershipView view, PeerBoard board, 
     private readonly NodeStatus _status = new(databases);
 
     public PeerClocks Clocks { get; init; } = new();
+
+    public Func<IEnumerable<string>> OtherAlarms { get; init; } = () => [];
 
     /// <summary>Answers with the connections to all peers, or only to the one that is named.</summary>
     public async ValueTask<OperationAnswer> AnswerAsync(string? only, CancellationToken cancellation)
@@ -53,6 +57,19 @@ internal sealed class ClusterStatusReport(MembershipView view, PeerBoard board, 
         WriteComparison(writer);
         WriteProblems(writer, snapshot);
         writer.WriteEndObject();
+    }
+
+    /// <summary>The same figures as metrics.</summary>
+    public void AddTo(MetricReading reading, MembershipSnapshot snapshot)
+    {
+        foreach (var peer in snapshot.Plan.Peers.Values)
+        {
+            ReplicationMetrics.AddPeer(reading, peer, board.Find(peer.Peer), databases, sockets);
+            // A slow answer must not look like a wrong clock.
+            if (Clocks.Find(peer.Peer) is { } clock) reading.Add(MetricCatalogue.ClockAhead, Math.Sign(clock.AheadMs * clock.SurelyMs) * clock.SurelyMs / 1000, peer.Peer.Value);
+        }
+        reading.Add(MetricCatalogue.Differences, comparison.Figures.Differed);
+        DatabaseMetrics.UnlessClosed(() => reading.Add(MetricCatalogue.Alarms, Alarms(snapshot).Count));
     }
 
     /// <summary>What operators said of this node (<c>set_status</c>).</summary>
@@ -98,9 +115,11 @@ internal sealed class ClusterStatusReport(MembershipView view, PeerBoard board, 
         return clocks.Concat(held);
     }
 
+    private List<string> Alarms(MembershipSnapshot snapshot) => [.. ClockAlarms(snapshot), .. OtherAlarms()];
+
     private void WriteAlarms(Utf8JsonWriter writer, MembershipSnapshot snapshot)
     {
-        var alarms = ClockAlarms(snapshot).ToList();
+        var alarms = Alarms(snapshot);
         if (alarms.Count == 0) return;
         writer.WriteStartArray("alarms");
         foreach (var alarm in alarms) writer.WriteStringValue(alarm);
@@ -128,7 +147,7 @@ internal sealed class ClusterStatusReport(MembershipView view, PeerBoard board, 
         return status.Databases.Values.Select(database => database.LastError).Where(error => error is not null).MaxBy(error => error!.TimeMs)?.Reason;
     }
 
-    private static IEnumerable<DatabaseName> DatabasesOf(PeerPlan peer, PeerStatus? status) =>
+    public static IEnumerable<DatabaseName> DatabasesOf(PeerPlan peer, PeerStatus? status) =>
         peer.Dialled.Select(link => link.Database)
             .Concat(status?.Databases.Values.Where(database => database.Sending is { Connected: true }).Select(database => database.Database) ?? [])
             .Distinct().OrderBy(name => name.Value, StringComparer.Ordinal);

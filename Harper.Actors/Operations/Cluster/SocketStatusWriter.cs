@@ -91,9 +91,12 @@ internal sealed class SocketStatusWriter(NodeName self, OutgoingBacklog backlog,
     private bool NeedsCopy(ReplicationPositions? positions, NodeName peer) =>
         Confirmed(positions, peer) is { } confirmed && positions!.Floor.GetValueOrDefault(self) > confirmed;
 
+    public Backlog? BacklogOf(NodeName peer, IDatabaseHandle? handle, DatabaseConnectionStatus? status) =>
+        backlog.BothWays(peer, handle, status, handle is null ? [] : HeldChanges.Of(handle.Engine), clock.NowMs);
+
     private void WriteBacklog(Utf8JsonWriter writer, NodeName peer, IDatabaseHandle? handle, DatabaseConnectionStatus? status)
     {
-        if (backlog.BothWays(peer, handle, status, handle is null ? [] : HeldChanges.Of(handle.Engine), clock.NowMs) is not { } both)
+        if (BacklogOf(peer, handle, status) is not { } both)
         {
             writer.WriteNull("lagMs");
             writer.WriteNull("pendingTransactions");

@@ -179,6 +179,7 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
             case ReceivingEffect.CopyEnded: _services.Coordinator.Tell(SessionProtocol.CopyEnded.Instance); break;
             case ReceivingEffect.EnsureElsewhere elsewhere: Ensure(elsewhere); break;
             case ReceivingEffect.RunOperation run: Operate(run.Request); break;
+            case ReceivingEffect.ContinueTrace told: _connection.Database.Meter?.Traces?.Announced(_connection.Database.Name, told.Trace); break;
             case ReceivingEffect.Alarm alarm:
                 _lastError = alarm.Text;
                 _log.Warning("{Database} from {Peer}: {Text}", _connection.Database.Name, _connection.Peer, alarm.Text);

@@ -84,7 +84,10 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
         _writer = new ConnectionWriter(connection.Socket);
         var capabilities = connection.First.Announcement?.Capabilities ?? [];
         _changes = new OutgoingChanges(
-            services.Self, capabilities.Contains(WireCapabilities.Batches), capabilities.Contains(WireCapabilities.Parts), held: capabilities.Contains(WireCapabilities.Held));
+            services.Self, capabilities.Contains(WireCapabilities.Batches), capabilities.Contains(WireCapabilities.Parts), held: capabilities.Contains(WireCapabilities.Held))
+        {
+            CarriesTraces = capabilities.Contains(WireCapabilities.Traces),
+        };
         _credit = new CreditGate(capabilities.Contains(WireCapabilities.Credit));
         var isReplicated = services.Replicated().Includes(name) || !connection.Sends.IsNone;
         _state = SendingState.Start(new SendingContext(

@@ -23,4 +23,5 @@ public enum ControlCommand : byte
     CopyStart = 148,
     CopyComplete = 149,
     ByteCredit = 192,
+    TraceParent = 193,
 }

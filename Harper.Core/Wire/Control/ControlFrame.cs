@@ -3,6 +3,7 @@ using Harper.Core.Identity;
 using Harper.Core.Membership;
 using Harper.Core.Keys;
 using Harper.Core.Positions;
+using Harper.Core.Records;
 
 namespace Harper.Core.Wire.Control;
 
@@ -119,6 +120,10 @@ public abstract record ControlFrame
 
     /// <summary>192, D to A, ours: how many bytes of data messages the acceptor may send on this connection in total, counted from its start.</summary>
     public sealed record ByteCredit(long UpTo) : ControlFrame;
+
+    /// <summary>193, A to D, ours: the transaction of this stamp, which follows, belongs to a trace.</summary>
+    /// <param name="Parent">A W3C <c>traceparent</c>.</param>
+    public sealed record TraceParent(Stamp Stamp, string Parent) : ControlFrame;
 
     /// <summary>A command that this version does not know. It is ignored, as originals do too, so that later versions can add commands.</summary>
     public sealed record Unknown(int Command) : ControlFrame

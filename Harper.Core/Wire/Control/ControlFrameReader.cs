@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
+using Harper.Core.Records;
 using static Harper.Core.Wire.Control.ControlFrame;
 
 namespace Harper.Core.Wire.Control;
@@ -39,6 +40,7 @@ internal static class ControlFrameReader
             ControlCommand.CopyStart => SubscriptionFrames.CopyStart(ref reader, ref left),
             ControlCommand.CopyComplete => SubscriptionFrames.CopyComplete(ref reader, ref left),
             ControlCommand.ByteCredit => new ByteCredit(Integer(ref reader, ref left, "the credit", 0)),
+            ControlCommand.TraceParent => Trace(ref reader, ref left),
             _ => new Unknown((int)command),
         };
         while (left-- > 0) reader.Skip();
@@ -174,6 +176,13 @@ internal static class ControlFrameReader
         if (reader.ArrayHeader(what) != 2) throw reader.Wrong(what);
         var byDefault = reader.Boolean(what);
         return new TableFilter(byDefault, [.. Names(ref reader, what).Select(name => new TableName(name.Value))]).Bounded;
+    }
+
+    private static TraceParent Trace(ref ControlReader reader, ref int left)
+    {
+        Require(ref reader, ref left, "the version");
+        var stamp = new Stamp(reader.Time("the version"), new NodeName(Text(ref reader, ref left, "the origin")));
+        return new TraceParent(stamp, Text(ref reader, ref left, "the trace"));
     }
 
     private static OperationRequest Operation(ref ControlReader reader, ref int left)

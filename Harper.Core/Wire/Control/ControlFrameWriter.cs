@@ -43,6 +43,12 @@ internal static class ControlFrameWriter
                 to.Message(ControlCommand.ByteCredit, 1);
                 to.Integer(credit.UpTo);
                 break;
+            case TraceParent trace:
+                to.Message(ControlCommand.TraceParent, 3);
+                to.Number(trace.Stamp.Version);
+                to.Text(trace.Stamp.Origin.Value);
+                to.Text(trace.Parent);
+                break;
             default: throw new FrameError(FrameErrorCode.NotAnnounced, $"{frame.GetType().Name} cannot be sent");
         }
     }

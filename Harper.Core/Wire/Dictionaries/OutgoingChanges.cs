@@ -153,6 +153,9 @@ public sealed class OutgoingChanges(NodeName self, bool batches, bool parts, lon
 
     public bool CarriesHeld => held && batches;
 
+    /// <summary>Both sides announced <see cref="WireCapabilities.Traces"/>.</summary>
+    public bool CarriesTraces { get; init; }
+
     /// <summary>Appends a transaction that was set aside here, for a copy (rule 24).</summary>
     public void AppendHeld(HeldTransaction transaction, ICollection<byte[]> messages)
     {

@@ -4,6 +4,7 @@ using Harper.Actors.Resources;
 using Harper.Core.Operations;
 using Harper.Core.Operations.Writes;
 using Harper.Core.Rest;
+using Harper.Host.Monitoring;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging;
@@ -68,6 +69,7 @@ internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory
             await writer.WriteTextAsync(404, "Not found\n").ConfigureAwait(false);
             return;
         }
+        RequestMeter.Of(context)?.Route = "/" + resource.Path;
         var method = context.Request.Method;
         if (!KnownMethods.Contains(method)) throw new OperationError(501, $"Method {method} is not recognized") { Kind = "ServerError" };
         writer.Allow = resource.Methods;

@@ -45,6 +45,18 @@ public sealed class BlobContentSpecs : IDisposable
     }
 
     [Fact]
+    public void Content_should_come_along_when_a_log_is_replayed()
+    {
+        using var later = new TestDatabase();
+        foreach (var request in new[] { Piece("1", 0, "ab"), Piece("1", 2, "cd", isLast: true), Row(500, "k", "1") }) later.Commit(request);
+        later.Now += 10;
+        later.Write(Delete("k"));
+
+        Harper.Core.Backups.LogReplay.Run(_database.Engine, later.Engine, later.Now - 1, TestContext.Current.CancellationToken);
+        Assert.Equal("abcd", Read("k"));
+    }
+
+    [Fact]
     public void The_same_content_should_be_the_same_value_whoever_it_came_from_and_be_kept_once()
     {
         foreach (var request in new[] { Piece("1", 0, "same", isLast: true), Row(500, "k", "1"), Piece("ff", 0, "same", isLast: true), Row(501, "l", "ff") }) _database.Commit(request);

@@ -1,0 +1,80 @@
+using Harper.Core.Commit;
+using Harper.Core.Identity;
+using Harper.Core.Schema;
+using Harper.Core.Storage.Layout;
+using Harper.Core.Transactions;
+
+namespace Harper.Core.Backups;
+
+/// <summary>
+/// Creates and drops tables while a log is replayed. The log has no entries for the schema, but the later state remembers every table that it ever had, with
+/// the times of its creation and of its drop.
+/// </summary>
+internal sealed class TableReplay
+{
+    private readonly IDatabaseEngine _database;
+    private readonly double _untilMs;
+
+    /// <summary>For each name, the table that has it at this point of the replay, and those that follow it.</summary>
+    private readonly Dictionary<TableName, Queue<StoredTable>> _lives;
+
+    public TableReplay(IDatabaseEngine database, IEnumerable<StoredTable> later, double untilMs)
+    {
+        (_database, _untilMs) = (database, untilMs);
+        _lives = later.Where(table => !(table.DroppedAt <= database.Positions.Head)).OrderBy(table => table.Definition.Id)
+            .GroupBy(table => table.Definition.Name).ToDictionary(lives => lives.Key, lives => new Queue<StoredTable>(lives));
+    }
+
+    /// <summary>Makes the tables of a transaction what they were when it was committed.</summary>
+    public void Prepare(Transaction transaction, double position)
+    {
+        foreach (var name in transaction.Changes.Select(change => change.Table).Distinct())
+            if (LifeAt(name, position) is { } table && _database.Catalog.Find(name) is null && transaction.Stamp.Version >= table.Definition.Began) Ensure(table);
+    }
+
+    /// <summary>Does what no transaction needed: empty tables, attributes without values, drops.</summary>
+    public void Finish()
+    {
+        foreach (var name in _lives.Keys)
+        {
+            if (LifeAt(name, _untilMs) is not { } table || (table.Definition.Born > _untilMs && _database.Catalog.Find(name) is null)) continue;
+            Ensure(table);
+            foreach (var dropped in table.DroppedAttributes)
+                if (dropped.Life.At <= _untilMs && _database.Catalog.Find(name)?.Find(dropped.Name) is not null)
+                    Edit(new SchemaEdit.DropAttribute(name, dropped.Name), dropped.Life.At);
+        }
+    }
+
+    /// <summary>Drops the tables of this name whose time is over, and returns the next one.</summary>
+    private StoredTable? LifeAt(TableName name, double position)
+    {
+        if (!_lives.TryGetValue(name, out var lives)) return null;
+        for (; lives.TryPeek(out var table); lives.Dequeue())
+        {
+            if (table.DroppedAt is not { } dropped || dropped > position) return table;
+            // Changes of the schema move no position, so the database may have the successor already.
+            if (_database.Catalog.Find(name)?.Born > table.Definition.Born) continue;
+            Ensure(table);
+            if (_database.Catalog.Find(name) is not null) Edit(new SchemaEdit.DropTable(name), dropped);
+        }
+        return null;
+    }
+
+    /// <summary>The table comes as from a peer first, because only so it keeps its time of creation.</summary>
+    private void Ensure(StoredTable table)
+    {
+        var definition = table.Definition;
+        var spec = TableSpec.Of(definition) with { Attributes = [.. definition.Attributes.Where(Existed)], Born = definition.Born, Began = definition.Began };
+        var isNew = _database.Catalog.Find(spec.Name) is null;
+        Edit(new SchemaEdit.EnsureTable(spec, Declared: false), _untilMs);
+        if (table.Declared && _database.Catalog.Find(spec.Name) is { } present && (isNew || present.Born == definition.Born))
+            Edit(new SchemaEdit.EnsureTable(spec, Declared: true), _untilMs);
+
+        // An attribute that a record brought has no time. It comes back with that record.
+        bool Existed(AttributeDefinition attribute) => attribute.Born > 0
+            ? attribute.Born <= _untilMs
+            : definition.SchemaDefined || attribute.IsPrimaryKey || attribute.Assigned != AssignedTime.None;
+    }
+
+    private void Edit(SchemaEdit edit, double now) => LogReplay.Commit(_database, new CommitRequest.Schema([edit]), now);
+}
