@@ -64,7 +64,7 @@ internal sealed class GroupSealing
             if (row.Changed && !row.Table.IsDropped)
                 _rows.Add(row);
         var mayHaveBlobs = group.State.Blobs.Any;
-        _rows.Sort(static (left, right) => left.Table.Id != right.Table.Id ? left.Table.Id.CompareTo(right.Table.Id) : left.Key.CompareTo(right.Key));
+        if (!RowsAreInOrder()) _rows.Sort(Compare);
         foreach (var row in _rows)
         {
             StoreKeys.Row(_key.Clear(), row.Table.Id, row.Key.Span);
@@ -85,6 +85,16 @@ internal sealed class GroupSealing
         }
 
         _rows.Clear();
+    }
+
+    private static int Compare(PendingRow left, PendingRow right) => left.Table.Id != right.Table.Id ? left.Table.Id.CompareTo(right.Table.Id) : left.Key.CompareTo(right.Key);
+
+    /// <summary>Copies and most loads come in the order of their keys, and sorting would still compare each row ten times.</summary>
+    private bool RowsAreInOrder()
+    {
+        for (var i = 1; i < _rows.Count; i++)
+            if (Compare(_rows[i - 1], _rows[i]) > 0) return false;
+        return true;
     }
 
     private void Count(PendingRow row)

@@ -98,6 +98,8 @@ public readonly record struct KeyName(RecordKey Key, RecordKey Sent = default)
     /// <summary>The other keys under which the record may be stored if it is not under <see cref="Key"/>.</summary>
     internal ImmutableArray<OtherKey> Others(string? type)
     {
+        // A key that begins with a printable byte is a text as it stands. Most keys are such, and need not be decoded.
+        if (Sent.Length == 0 && Key.Span[0] >= ' ' && OtherForms.SpellsNoNumber(Key.Span)) return [];
         var single = Key.Span[0] >= 0x08 && !OrderedKeyReader.IsCompound(Key.Span);
         var others = single ? OtherForms.Of(ValueOf(Key), type) : [];
         if (Sent.Length == 0 && others.IsEmpty) return [];

@@ -39,9 +39,11 @@ internal static class OtherForms
         }
     }
 
+    public static bool SpellsNoNumber(ReadOnlySpan<byte> text) => text.ContainsAnyExcept(OfNumbers);
+
     private static ImmutableArray<OtherForm> OfText(ReadOnlySpan<byte> text, bool isTyped)
     {
-        if (text.Length < (isTyped ? 1 : FewestDigits) || text.Length > 400 || text.ContainsAnyExcept(OfNumbers)) return [];
+        if (text.Length < (isTyped ? 1 : FewestDigits) || text.Length > 400 || SpellsNoNumber(text)) return [];
         var spelled = Encoding.UTF8.GetString(text);
         if (!double.TryParse(spelled, NumberStyles.Float, CultureInfo.InvariantCulture, out var number) || !double.IsFinite(number)) return [];
         if (Math.Abs(number) >= JsonNumber.FirstInexact)
