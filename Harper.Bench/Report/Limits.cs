@@ -19,7 +19,7 @@ internal static class Limits
         "single-1" => Lowest(summary, OneByOne),
         "single-4" => Lowest(summary, Rate("http-4")),
         RowNames.Copy or RowNames.CatchUp => Lowest(summary, Rate("store-dynamic"), Socket),
-        RowNames.Visible => Lowest(summary, OneByOne) is { } each ? (1000 / each.Value, "a request and a sync") : null,
+        RowNames.Visible => Visible(summary),
         _ => null,
     };
 
@@ -31,6 +31,14 @@ internal static class Limits
     /// <summary>The limit for requests that are sent one after the other and synced one by one: each takes the time of a request and of a sync.</summary>
     private static (double, string)? OneByOne(Summary summary) =>
         summary.Ceiling("http-1") is { } requests && summary.Ceiling("sync") is { } syncs ? (1 / (1 / requests + 1 / syncs), "HTTP and a sync alone") : null;
+
+    /// <summary>Each node answers a request and syncs, and a message goes one way between them.</summary>
+    private static (double, string)? Visible(Summary summary) => (OneByOne(summary), summary.Ceiling("websocket-echo")) switch
+    {
+        (var (each, _), { } echoes) => ((2000 / each) + (500 / echoes), "two requests, two syncs and half a WebSocket echo"),
+        (var (each, _), null) => (2000 / each, "two requests and two syncs"),
+        _ => null,
+    };
 
     private static (double Value, string Name)? Lowest(Summary summary, params Func<Summary, (double Value, string Name)?>[] limits) =>
         limits.Select(limit => limit(summary)).OfType<(double Value, string Name)>().OrderBy(limit => limit.Value).Cast<(double Value, string Name)?>().FirstOrDefault();
