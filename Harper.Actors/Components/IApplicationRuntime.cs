@@ -22,4 +22,8 @@ public interface IRunningApplication : IAsyncDisposable
 /// <param name="Folder">Its folder. The code may read files in it and nowhere else.</param>
 /// <param name="Files">The files to load, in order, relative to the folder.</param>
 /// <param name="Environment">Variables from the component's own <c>.env</c> files (<c>process.env</c>). The variables of the process are not among them.</param>
-public sealed record ApplicationSource(string Component, string Folder, IReadOnlyList<string> Files, IReadOnlyDictionary<string, string> Environment);
+public sealed record ApplicationSource(string Component, string Folder, IReadOnlyList<string> Files, IReadOnlyDictionary<string, string> Environment)
+{
+    /// <summary>The tables of the component's schemas. They exist, but get their paths only after the code has loaded.</summary>
+    public IReadOnlyList<Core.Schema.DeclaredTable> Tables { get; init; } = [];
+}

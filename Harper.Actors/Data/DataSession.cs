@@ -102,6 +102,19 @@ public sealed class DataSession : IDisposable, IQueryScope
     public void Delete(TableAccess table, KeyName key, WriteCondition? condition = null) =>
         WritesTo(table).Add(new LocalWrite(table.Definition.Name, key.Key, WriteMode.Delete, EncodedRecord.Empty) { Condition = condition }, key.Sent);
 
+    /// <summary>The newest write to the table's database, as it was encoded.</summary>
+    public LocalWrite LastWrite(TableAccess table) => WritesTo(table)[^1];
+
+    /// <inheritdoc cref="WriteList.ExpireLast"/>
+    public void ExpireLastWrite(TableAccess table, double at) => WritesTo(table).ExpireLast(at);
+
+    /// <summary>Forgets the writes that are not committed.</summary>
+    public void Discard()
+    {
+        foreach (var (writes, _) in _writes.Values) writes.Release();
+        _writes.Clear();
+    }
+
     /// <summary>Commits the writes: of each database all or none. Later reads of the session see the commit.</summary>
     /// <returns>For each database, its writes and what became of each.</returns>
     public async Task<IReadOnlyDictionary<DatabaseName, WriteOutcome>> CommitAsync(ConfirmationWish confirmation = default, CancellationToken cancellation = default)

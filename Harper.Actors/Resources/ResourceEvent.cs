@@ -5,4 +5,8 @@ namespace Harper.Actors.Resources;
 /// <summary>An event of a subscription.</summary>
 /// <param name="Id">A reader that has seen this event can resume after it, at any node; null: it cannot resume from here.</param>
 /// <param name="Write">Writes the properties of the event into an open JSON object; null: only the reader's place has moved.</param>
-public sealed record ResourceEvent(string? Id, Action<Utf8JsonWriter>? Write);
+public sealed record ResourceEvent(string? Id, Action<Utf8JsonWriter>? Write)
+{
+    /// <summary><see cref="Write"/> writes one whole JSON value instead of properties.</summary>
+    public bool IsWhole { get; init; }
+}

@@ -1,6 +1,7 @@
 using Harper.Actors.Data;
 using Harper.Actors.Operations;
 using Harper.Core.Rest;
+using Microsoft.Extensions.Primitives;
 
 namespace Harper.Actors.Resources;
 
@@ -22,6 +23,14 @@ public sealed record ResourceRequest
 
     /// <summary>A header's value; null: absent.</summary>
     public Func<string, string?> Header { get; init; } = _ => null;
+
+    public IEnumerable<KeyValuePair<string, StringValues>> Headers { get; init; } = [];
+
+    /// <summary>The client's address; null: it has none.</summary>
+    public System.Net.IPAddress? Address { get; init; }
+
+    /// <summary>Names who takes the messages that the client of a WebSocket sends, before the first event. Null: the request is no WebSocket.</summary>
+    public Action<Func<byte[], Task>>? Listen { get; init; }
 
     public RequestConditions Conditions { get; init; } = RequestConditions.None;
 }

@@ -110,8 +110,9 @@ internal static class BenchCommands
     {
         var rounds = new Option<int>("--rounds") { Description = "How often both systems are measured, in alternation", DefaultValueFactory = _ => 3 };
         var ours = new Option<bool>("--ours-only") { Description = "Leave the original out" };
-        var command = new Command("rest", "Reads, queries and writes over the data port: both systems in alternation, beside the smallest answer of the same server") { rounds, ours };
-        command.SetAction(parse => Guard(() => RestCommand.Execute(Settings(parse), parse.GetValue(rounds), parse.GetValue(ours))));
+        var scripts = new Option<bool>("--javascript") { Description = "Call a resources.js instead of tables" };
+        var command = new Command("rest", "Reads, queries and writes over the data port: both systems in alternation, beside the smallest answer of the same server") { rounds, ours, scripts };
+        command.SetAction(parse => Guard(() => RestCommand.Execute(Settings(parse), parse.GetValue(rounds), parse.GetValue(ours), parse.GetValue(scripts))));
         return command;
     }
 

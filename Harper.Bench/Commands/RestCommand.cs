@@ -7,17 +7,18 @@ namespace Harper.Bench.Commands;
 /// <summary>Measures reads, queries and writes over the data port: both systems in alternation.</summary>
 internal static class RestCommand
 {
-    public static int Execute(BenchSettings settings, int rounds, bool oursOnly)
+    public static int Execute(BenchSettings settings, int rounds, bool oursOnly, bool scripts)
     {
+        var (rows, application, limited) = scripts ? (ScriptRows.All, ScriptRows.Application, Array.Empty<RestRow>()) : (RestRow.All, RestRow.Application, RestRow.All);
         var ours = settings.Build(Console.WriteLine);
         SystemUnderTest[] systems = oursOnly || OriginalInstall.Find() is not { } original ? [ours] : [ours, original];
-        var recorder = Recording.Begin(settings, "rest", $"{rounds} rounds{settings}", systems, [], RestRow.All.Length * (1 + (rounds * systems.Length)));
-        foreach (var row in RestRow.All) recorder.Limit("rest-" + row.Name, () => RestRun.Ceiling(row, settings.Trial));
+        var recorder = Recording.Begin(settings, scripts ? "rest --javascript" : "rest", $"{rounds} rounds{settings}", systems, [], limited.Length + (rows.Length * rounds * systems.Length));
+        foreach (var row in limited) recorder.Limit("rest-" + row.Name, () => RestRun.Ceiling(row, settings.Trial));
         for (var round = 1; round <= rounds; round++)
             foreach (var system in round % 2 == 1 ? systems : [.. systems.Reverse()])
             {
-                using var holder = new PairHolder(system, settings.Folder, RestRun.Prepare, node => node.AddApplication("bench", RestRow.Application));
-                foreach (var row in RestRow.All)
+                using var holder = new PairHolder(system, settings.Folder, pair => RestRun.Prepare(pair, rows), node => node.AddApplication("bench", application));
+                foreach (var row in rows)
                     recorder.Step($"{system.Id}, round {round}: {row.Name}", Kinds.Rest, row.Name, system, round, TimeSpan.FromMinutes(3), holder.Break, add =>
                     {
                         var figures = RestRun.Run(holder.Pair, row, settings.Trial);

@@ -26,6 +26,7 @@ internal static class BenchmarkReport
 
         RivalsPart.Write(text, summary);
         RestPart.Write(text, summary);
+        ScriptPart.Write(text, summary);
         LatencyPart.Write(text, summary, plots);
         GrowthPart.Write(text, summary, plots);
         GatePart.Write(text, summary);

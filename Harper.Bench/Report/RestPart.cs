@@ -8,6 +8,9 @@ namespace Harper.Bench.Report;
 /// <summary>Writes the table on requests to the data port.</summary>
 internal static class RestPart
 {
+    public static double? Median(Summary summary, RestRow row, string system, Func<RestFigures, double?> figure) =>
+        Summary.Median(summary.Last(Kinds.Rest, row.Name, system).Select(result => result.Rest is { } rest ? figure(rest) : null).OfType<double>());
+
     public static void Write(StringBuilder text, Summary summary)
     {
         if (summary.All.All(result => result.Rest is null)) return;
@@ -15,8 +18,7 @@ internal static class RestPart
         text.Append("| Request | Original | This system | Factor | Limit | Share of it | CPU, µs: original, this | Half load p50 / p99: original | this |\n|---|---|---|---|---|---|---|---|---|\n");
         foreach (var row in RestRow.All)
         {
-            double? Of(string system, Func<RestFigures, double?> figure) =>
-                Summary.Median(summary.Last(Kinds.Rest, row.Name, system).Select(result => result.Rest is { } rest ? figure(rest) : null).OfType<double>());
+            double? Of(string system, Func<RestFigures, double?> figure) => Median(summary, row, system, figure);
             string N(double? value) => MainTable.Number(value, "");
             string Half(string system) => $"{N(Of(system, figures => figures.HalfLoad?.P50))} / {N(Of(system, figures => figures.HalfLoad?.P99))}";
             var (original, ours, limit) = (Of("original", figures => figures.PerSecond), Of("ours", figures => figures.PerSecond), summary.Ceiling("rest-" + row.Name));

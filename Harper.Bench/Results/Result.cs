@@ -54,7 +54,8 @@ internal sealed record LoadLatency(double Share, double Most, Percentiles Acknow
 /// <summary>Requests to the data port.</summary>
 /// <param name="CpuMicroseconds">CPU of both nodes per request.</param>
 /// <param name="HalfLoad">Answers at half of that rate; null: not measured.</param>
-internal sealed record RestFigures(double PerSecond, double CpuMicroseconds, Percentiles Answers, Percentiles? HalfLoad);
+/// <param name="ResidentBytes">Memory of the answering node afterwards; null: not measured.</param>
+internal sealed record RestFigures(double PerSecond, double CpuMicroseconds, Percentiles Answers, Percentiles? HalfLoad, long? ResidentBytes = null);
 
 /// <summary>A load that other databases get too.</summary>
 /// <param name="CpuMicroseconds">CPU of both nodes per record.</param>

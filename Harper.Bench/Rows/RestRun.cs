@@ -13,7 +13,7 @@ internal static class RestRun
     /// <summary>The original answers fewer requests a second, and gets fewer.</summary>
     private const int ShareOfOriginal = 4;
 
-    public static void Prepare(BenchPair pair)
+    public static void Prepare(BenchPair pair, RestRow[] rows)
     {
         var table = new BenchTable("bench", RestRow.Table, Typed: true);
         var sent = Stopwatch.GetTimestamp();
@@ -21,7 +21,7 @@ internal static class RestRun
         pair.WaitForAll(table, RestRow.Rows, BenchRecords.SequentialKey, sent);
 
         // The compilers of both systems see each kind of request before it counts.
-        foreach (var row in RestRow.All.Where(row => row.Connections == 4)) LoadRun.Run(pair.A.Rest, Requests(row, 2000), 4);
+        foreach (var row in rows.Where(row => row.Connections == 4)) LoadRun.Run(pair.A.Rest, Requests(row, 2000), 4);
     }
 
     public static RestFigures Run(BenchPair pair, RestRow row, double scale)
@@ -32,14 +32,14 @@ internal static class RestRun
         var cpu = (Cpu(pair) - before) / requests.Length * 1e6;
         var perSecond = requests.Length / load.Elapsed.TotalSeconds;
         var half = PacedRun.Run(pair.A.Rest, [.. requests.Take((int)Math.Min(requests.Length, perSecond * 2))], row.Connections, perSecond / 2);
-        return new RestFigures(perSecond, cpu, load.Answers, Percentiles.Of(half));
+        return new RestFigures(perSecond, cpu, load.Answers, Percentiles.Of(half), pair.A.Usage.ResidentBytes);
     }
 
     /// <summary>The same requests to an endpoint of the same server that does nothing.</summary>
     public static double Ceiling(RestRow row, double scale) => Ceilings.HttpCeiling.Run(row.Connections, Requests(row, Math.Max(200, (int)(row.Requests * scale))));
 
     public static string Describe(RestFigures figures) => string.Create(CultureInfo.InvariantCulture,
-        $"{figures.PerSecond:n0} per second, {figures.CpuMicroseconds:n1} us of CPU each, p99 {figures.Answers.P99:n2} ms, at half load {figures.HalfLoad?.P99:n2} ms");
+        $"{figures.PerSecond:n0} per second, {figures.CpuMicroseconds:n1} us of CPU each, p99 {figures.Answers.P99:n2} ms, at half load {figures.HalfLoad?.P99:n2} ms, {figures.ResidentBytes / 1e6:n0} MB");
 
     private static double Cpu(BenchPair pair) => pair.A.Usage.CpuSeconds + pair.B.Usage.CpuSeconds;
 

@@ -122,6 +122,13 @@ public static class ConfigCatalogue
     public static readonly ConfigKey RestartTimeout = Add(new("deployment.restartTimeout", Duration) { Default = "5m", SetByNodes = true, Says = "How long a rolling restart waits for a node to come back, and again for it to catch up. Not in the original" });
     public static readonly ConfigKey Tls = Add(new("tls", Anything) { Below = CertificateFiles, Says = "Certificates of your own, an object or a list of them: see above" });
 
+    public static readonly ConfigKey ScriptIsolates = Add(new("javascript.maxIsolates", Whole) { Default = "4", Min = 1, Max = 256, Says = "How many copies of one application's code may run at once: [javascript.md](javascript.md). Not in the original" });
+    public static readonly ConfigKey ScriptMemory = Add(new("javascript.maxMemory", Size) { Default = "256M", Min = 32 << 20, Max = 8L << 30, Says = "The memory of each copy" });
+    public static readonly ConfigKey ScriptRunTime = Add(new("javascript.maxRunTime", Milliseconds) { Default = "5s", Min = 100, Max = int.MaxValue, Says = "How long code may run without waiting" });
+    public static readonly ConfigKey ScriptTimeout = Add(new("javascript.timeout", Milliseconds) { Default = "60s", Min = 1000, Max = int.MaxValue, Says = "How long code may take to answer, with its waits" });
+    public static readonly ConfigKey ScriptHosts = Add(new("javascript.allowedHosts", Texts) { Default = "[]", Says = "The hosts that `fetch` may reach: `api.example.com`, `*.example.com` or `*`" });
+    public static readonly ConfigKey ScriptNetworks = Add(new("javascript.allowedNetworks", Networks) { Default = "[]", Says = "The networks that `fetch` may reach although they are not public" });
+
     public static readonly ConfigKey Cloned = Add(new("cloned", Flag) { Default = "false", Says = "Written when the node has joined the one that `HDB_LEADER_URL` names; it does not join again then" });
 
     private static readonly ImmutableArray<ConfigKey> Unserved =

@@ -19,7 +19,12 @@ public static class ExactValue
     /// <summary>Marks the JSON writers whose readers understand exact values. Other writers get the nearest form that JSON has.</summary>
     public static JavaScriptEncoder Encoder { get; } = JavaScriptEncoder.Create(new TextEncoderSettings(UnicodeRanges.All));
 
-    public static bool IsWanted(Utf8JsonWriter json) => ReferenceEquals(json.Options.Encoder, Encoder);
+    /// <summary>Marks the JSON writers whose readers understand blobs as exact values too.</summary>
+    public static JavaScriptEncoder EncoderWithBlobs { get; } = JavaScriptEncoder.Create(new TextEncoderSettings(UnicodeRanges.All));
+
+    public static bool IsWanted(Utf8JsonWriter json) => ReferenceEquals(json.Options.Encoder, Encoder) || AreBlobsWanted(json);
+
+    internal static bool AreBlobsWanted(Utf8JsonWriter json) => ReferenceEquals(json.Options.Encoder, EncoderWithBlobs);
 
     /// <summary>Whether the content of a JSON string, without its quotes, is an exact value.</summary>
     public static bool Is(ReadOnlySpan<byte> text) => !text.IsEmpty && text[0] == Mark;

@@ -134,7 +134,8 @@ public static class JsonRecordWriter
                 WriteRecord(ref reader, json, depth);
                 break;
             case ValueKind.Blob:
-                WriteBlob(reader.ReadRaw(), json);
+                if (ExactValue.AreBlobsWanted(json)) ExactValue.Write(reader.ReadRaw(), json);
+                else WriteBlob(reader.ReadRaw(), json);
                 break;
             case ValueKind.Map:
                 WriteMap(ref reader, json, depth);

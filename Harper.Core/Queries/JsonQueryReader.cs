@@ -21,7 +21,7 @@ public static class JsonQueryReader
         return new RecordQuery
         {
             Condition = Find(query, "conditions") is { } conditions ? Group(conditions, Text(query, "operator"), "conditions", 0) : null,
-            Select = (Find(query, "select") ?? Find(query, "get_attributes")) is { } select ? Selected(select, 0) : null,
+            Select = (Find(query, "select") ?? Find(query, "get_attributes")) is { } select ? Selected(select, query, 0) : null,
             Sort = Find(query, "sort") is { } sort ? [.. Sorts(sort)] : [],
             Limit = Whole(query, "limit"),
             Offset = Whole(query, "offset") ?? 0,
@@ -49,7 +49,10 @@ public static class JsonQueryReader
             return Group(nested, Text(item, "operator"), $"{label}.conditions", depth + 1) ?? throw OperationError.Bad($"'{label}.conditions' must contain at least 1 items");
         var path = ConditionParser.Path(Find(item, "attribute") ?? Find(item, "search_attribute")) ?? throw OperationError.Bad($"'{label}.attribute' is required");
         var value = Find(item, "value") ?? Find(item, "search_value") ?? throw OperationError.Bad($"'{label}.value' is required");
-        return new QueryCondition.Test(path, Comparators.Parse(Text(item, "comparator") ?? Text(item, "search_type")), new QueryValue.Json(value));
+        // A value that came from a URL is a text until the attribute's type says what it means.
+        QueryValue operand = Text(item, "urlType") is { } type && value.ValueKind == JsonValueKind.String
+            ? new QueryValue.Text(value.GetString()!, type.Length == 0 ? null : type) : new QueryValue.Json(value);
+        return new QueryCondition.Test(path, Comparators.Parse(Text(item, "comparator") ?? Text(item, "search_type")), operand);
     }
 
     private static IEnumerable<QuerySort> Sorts(JsonElement sort)
@@ -62,7 +65,7 @@ public static class JsonQueryReader
         return terms;
     }
 
-    private static Selection Selected(JsonElement select, int depth)
+    private static Selection Selected(JsonElement select, JsonElement owner, int depth)
     {
         if (depth > MaxDepth) throw OperationError.Bad($"'select' is nested deeper than {MaxDepth} levels");
         if (select.ValueKind == JsonValueKind.String) return new Selection([new SelectedAttribute(select.GetString()!)], select.GetString() == "*" ? SelectionForm.Object : SelectionForm.Value);
@@ -70,9 +73,9 @@ public static class JsonQueryReader
         return new Selection([.. select.EnumerateArray().Select(item => item.ValueKind switch
         {
             JsonValueKind.String => new SelectedAttribute(item.GetString()!),
-            JsonValueKind.Object when Text(item, "name") is { } name => new SelectedAttribute(name, Find(item, "select") is { } inner ? Selected(inner, depth + 1) : null),
+            JsonValueKind.Object when Text(item, "name") is { } name => new SelectedAttribute(name, Find(item, "select") is { } inner ? Selected(inner, item, depth + 1) : null),
             _ => throw OperationError.Bad("'select' has names, or objects with 'name' and 'select'"),
-        })]);
+        })], Find(owner, "selectAsArray") is { ValueKind: JsonValueKind.True } ? SelectionForm.List : SelectionForm.Object);
     }
 
     private static int? Whole(JsonElement query, string name) => Find(query, name) is not { } value || value.ValueKind == JsonValueKind.Null ? null

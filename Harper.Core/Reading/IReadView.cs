@@ -65,9 +65,10 @@ public static class ReadViewContents
     private const long MaxTextBytes = 64 << 20;
 
     /// <summary>Returns the record with its stored texts in place of their blobs, for readers of JSON.</summary>
-    public static VisibleRecord WithTexts(this IReadView view, in VisibleRecord record) => record with { Record = BlobValue.WithTexts(record.Record, view.ReadText) };
+    public static VisibleRecord WithTexts(this IReadView view, in VisibleRecord record) => record with { Record = BlobValue.WithTexts(record.Record, view.ReadContent) };
 
-    private static byte[]? ReadText(this IReadView view, string file)
+    /// <summary>The whole content of a blob; null: it is not on this node, or too long.</summary>
+    public static byte[]? ReadContent(this IReadView view, string file)
     {
         if (view.ReadBlob(file, 0) is not { Length: <= MaxTextBytes } part) return null;
         var content = new byte[part.Length];

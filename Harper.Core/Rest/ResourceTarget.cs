@@ -21,7 +21,7 @@ public readonly record struct ResourceTarget(string? Rest, string Query)
     /// <summary>Splits the path and query of a URL, for a resource's path of a known length.</summary>
     /// <param name="path">Begins with a slash; no query.</param>
     public static ResourceTarget Of(ReadOnlySpan<char> path, int resourceLength, ReadOnlySpan<char> query) => new(
-        path.Length == resourceLength + 1 ? null : path[(resourceLength + 2)..].ToString(), query.IsEmpty ? "" : query.ToString());
+        resourceLength == 0 ? path[1..].ToString() : path.Length == resourceLength + 1 ? null : path[(resourceLength + 2)..].ToString(), query.IsEmpty ? "" : query.ToString());
 
     /// <summary>Decodes percent escapes. A plus sign stays a plus sign.</summary>
     /// <exception cref="OperationError">400: an escape is not two hexadecimal digits, or the result is no UTF-8.</exception>

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Text;
 
 namespace Harper.Core.Values;
@@ -28,6 +29,20 @@ public readonly record struct BlobValue(string? Type, long? Size, ReadOnlyMemory
         blob = default;
         var reader = new ValueReader(value);
         return reader.Kind == ValueKind.Blob && TryReadContent(reader.TakeExtension(out _), out blob);
+    }
+
+    /// <summary>Writes a blob whose content is in the record.</summary>
+    public static void Write(string type, ReadOnlySpan<byte> content, IBufferWriter<byte> output)
+    {
+        var parts = new ArrayBufferWriter<byte>(content.Length + 128);
+        var writer = new ValueWriter(parts);
+        writer.Raw([0x92, Token.Map16, 0, 2]);
+        writer.Text("type"u8);
+        writer.Text(type.AsSpan());
+        writer.Text("size"u8);
+        writer.Number((long)content.Length);
+        writer.Binary(content);
+        WriteExtension(parts.WrittenSpan, output);
     }
 
     /// <summary>The files that a record refers to, also in nested values; null: there are none.</summary>
@@ -155,10 +170,15 @@ public readonly record struct BlobValue(string? Type, long? Size, ReadOnlyMemory
         writer.Number((double)size);
         writer.Raw([0]);
         writer.Text(file.AsSpan());
-        var bytes = content.EndRecord().Span;
+        WriteExtension(content.EndRecord().Span, output);
+    }
+
+    private static void WriteExtension(ReadOnlySpan<byte> bytes, IBufferWriter<byte> output)
+    {
         var head = new ValueWriter(output);
         if (bytes.Length <= byte.MaxValue) head.Raw([Token.Extension8, (byte)bytes.Length, Token.TypeBlob]);
-        else head.Raw([Token.Extension16, (byte)(bytes.Length >> 8), (byte)bytes.Length, Token.TypeBlob]);
+        else if (bytes.Length <= ushort.MaxValue) head.Raw([Token.Extension16, (byte)(bytes.Length >> 8), (byte)bytes.Length, Token.TypeBlob]);
+        else head.Raw([Token.Extension32, (byte)(bytes.Length >> 24), (byte)(bytes.Length >> 16), (byte)(bytes.Length >> 8), (byte)bytes.Length, Token.TypeBlob]);
         head.Raw(bytes);
     }
 }

@@ -75,7 +75,7 @@ internal sealed class ComponentLoader(
             if (manifest.Files(part) is not [_, ..] files) continue;
             try
             {
-                var source = new ApplicationSource(name, manifest.Folder, [.. files.Select(file => file.Path)], manifest.ReadVariables());
+                var source = new ApplicationSource(name, manifest.Folder, [.. files.Select(file => file.Path)], manifest.ReadVariables()) { Tables = loaded.Tables };
                 loaded.Add(await runtime.Value.LoadAsync(source, late.Token).ConfigureAwait(false));
             }
             catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)

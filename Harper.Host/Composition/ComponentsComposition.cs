@@ -14,6 +14,7 @@ using Harper.Host.Components.Packages;
 using Harper.Host.Components.Parts;
 using Harper.Host.Configuration;
 using Harper.Host.Embedding;
+using Harper.Host.JavaScript;
 using Harper.Host.Restarts;
 using Harper.Host.Schema;
 
@@ -41,6 +42,8 @@ internal sealed class ComponentsComposition : IAsyncDisposable
         var (databases, others, time) = (node.Running.Databases, node.Cluster.Others, TimeProvider.System);
         _runtimes = new()
         {
+            [ComponentManifest.JavaScript] = new(() => new JavaScriptRuntime(
+                new ScriptServices(config.NodeName, ScriptSettings.Of(config), data, databases, users, operations(), node.Running.Services.Analytics), loggers)),
             [ComponentManifest.DotNet] = new(() => new DotNetRuntime(
                 caller => new LocalConnection(operations(), caller, RootFolder.SpoolOf(config), _stopping.Token), config.Http.Timeout, loggers)),
         };

@@ -135,6 +135,7 @@ internal static class AttributeCheck
             "Date" => kind == ValueKind.Date ? null : "a Date",
             "ID" => kind is ValueKind.Number or ValueKind.BigInteger ? null : "a string",
             "BigInt" => double.IsNaN(whole) ? NumberTypes.Wanted(type) : null,
+            "Blob" when kind == ValueKind.Blob => null,
             "Bytes" => kind == ValueKind.Binary ? null : "binary",
             "Float" => kind is ValueKind.Number or ValueKind.BigInteger ? null : NumberTypes.Wanted(type),
             "Long" when kind == ValueKind.Number && Math.Abs(whole) <= JsonNumber.FirstInexact => null,

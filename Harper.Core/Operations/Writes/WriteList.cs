@@ -59,6 +59,9 @@ public sealed class WriteList(int maxRecords, long maxBytes, MemoryBudget? memor
         Count++;
     }
 
+    /// <summary>Sets when the record of the newest write expires, in milliseconds since 1970.</summary>
+    public void ExpireLast(double at) => _growing[_growingCount - 1] = _growing[_growingCount - 1] with { ExpiresAt = at };
+
     /// <summary>The key of a write as its client named it.</summary>
     public KeyName NameOf(int index) => new(this[index].Key, _sentKeys?.GetValueOrDefault(index) ?? default);
 

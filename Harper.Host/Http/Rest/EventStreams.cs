@@ -14,7 +14,7 @@ namespace Harper.Host.Http.Rest;
 /// <summary>Sends the events of a resource to a reader that stays connected: as server-sent events, or over a WebSocket.</summary>
 internal static class EventStreams
 {
-    private const int NotLoggedIn = 3000;
+    private const int NotLoggedIn = 3000, MaxMessageBytes = 1 << 20;
     private static readonly TimeSpan ReaderPatience = TimeSpan.FromSeconds(30);
 
     public static bool IsWebSocket(HttpRequest request) =>
@@ -39,7 +39,7 @@ internal static class EventStreams
             if (happened.Write is { } write)
             {
                 buffer.Write("data: "u8);
-                Write(write, null, RestType.Json, buffer);
+                Write(write, null, RestType.Json, buffer, happened.IsWhole);
                 buffer.Write("\n"u8);
             }
             buffer.Write("\n"u8);
@@ -48,9 +48,9 @@ internal static class EventStreams
         }
     }
 
-    /// <summary>Sends each event as a message, with its id as <c>event</c>. Messages of the reader are read and not answered.</summary>
+    /// <summary>Sends each event as a message, with its id as <c>event</c>. Messages of the reader go to whoever listens for them.</summary>
     /// <param name="subscribe">Begins the subscription. If it fails, the reader gets its error as the reason for closing the socket.</param>
-    public static async Task SendMessagesAsync(HttpContext context, RestType type, Func<ValueTask<IAsyncEnumerable<ResourceEvent>>> subscribe, CancellationToken ended)
+    public static async Task SendMessagesAsync(HttpContext context, RestType type, Func<Action<Func<byte[], Task>>, ValueTask<IAsyncEnumerable<ResourceEvent>>> subscribe, CancellationToken ended)
     {
         var headers = context.Response.Headers;
         headers.Connection = "Upgrade";
@@ -60,17 +60,20 @@ internal static class EventStreams
         var stream = await context.Features.GetRequiredFeature<IHttpUpgradeFeature>().UpgradeAsync().ConfigureAwait(false);
         using var socket = WebSocket.CreateFromStream(stream, new WebSocketCreationOptions { IsServer = true, KeepAliveInterval = TimeSpan.FromSeconds(15), KeepAliveTimeout = ReaderPatience });
         using var gone = CancellationTokenSource.CreateLinkedTokenSource(ended);
-        var reading = ReadAsync(socket, gone);
+        var listener = new TaskCompletionSource<Func<byte[], Task>?>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var reading = ReadAsync(socket, listener.Task, gone);
         try
         {
             var buffer = new ArrayBufferWriter<byte>(1024);
-            await foreach (var happened in (await subscribe().ConfigureAwait(false)).WithCancellation(gone.Token).ConfigureAwait(false))
+            await foreach (var happened in (await subscribe(listener.SetResult).ConfigureAwait(false)).WithCancellation(gone.Token).ConfigureAwait(false))
             {
+                listener.TrySetResult(null);
                 if (happened.Write is not { } write) continue;
                 buffer.ResetWrittenCount();
-                Write(write, happened.Id, type, buffer);
+                Write(write, happened.Id, type, buffer, happened.IsWhole);
                 await socket.SendAsync(buffer.WrittenMemory, type.IsExact ? WebSocketMessageType.Binary : WebSocketMessageType.Text, endOfMessage: true, gone.Token).ConfigureAwait(false);
             }
+            await CloseAsync(socket, WebSocketCloseStatus.NormalClosure, null).ConfigureAwait(false);
         }
         catch (OperationError error)
         {
@@ -84,29 +87,40 @@ internal static class EventStreams
         await reading.ConfigureAwait(false);
     }
 
-    public static void Write(Action<Utf8JsonWriter> write, string? id, RestType type, ArrayBufferWriter<byte> to)
+    public static void Write(Action<Utf8JsonWriter> write, string? id, RestType type, ArrayBufferWriter<byte> to, bool isWhole = false)
     {
         var target = type.Form is null ? to : new ArrayBufferWriter<byte>(1024);
         using (var json = new Utf8JsonWriter(target, type.Options))
         {
-            json.WriteStartObject();
+            if (!isWhole) json.WriteStartObject();
             write(json);
             if (id is not null) json.WriteString("event", id);
-            json.WriteEndObject();
+            if (!isWhole) json.WriteEndObject();
         }
         if (type.Form is { } form) AnswerStream.Convert(form(), target.WrittenSpan, to);
     }
 
-    private static async Task ReadAsync(WebSocket socket, CancellationTokenSource gone)
+    private static async Task ReadAsync(WebSocket socket, Task<Func<byte[], Task>?> listener, CancellationTokenSource gone)
     {
-        var buffer = new byte[4096];
+        var message = new ArrayBufferWriter<byte>(4096);
         try
         {
-            while ((await socket.ReceiveAsync(buffer.AsMemory(), gone.Token).ConfigureAwait(false)).MessageType != WebSocketMessageType.Close)
+            while (await socket.ReceiveAsync(message.GetMemory(4096), gone.Token).ConfigureAwait(false) is { MessageType: not WebSocketMessageType.Close } piece)
             {
+                if (await listener.WaitAsync(gone.Token).ConfigureAwait(false) is not { } take) continue;
+                message.Advance(piece.Count);
+                if (message.WrittenCount > MaxMessageBytes) throw new OperationError(413, $"A message may have {MaxMessageBytes} bytes");
+                if (!piece.EndOfMessage) continue;
+                await take(message.WrittenSpan.ToArray()).ConfigureAwait(false);
+                message.ResetWrittenCount();
             }
             await gone.CancelAsync().ConfigureAwait(false);
             await CloseAsync(socket, WebSocketCloseStatus.NormalClosure, null).ConfigureAwait(false);
+        }
+        catch (OperationError error)
+        {
+            await CloseAsync(socket, WebSocketCloseStatus.PolicyViolation, RestWriter.TextOf(error)).ConfigureAwait(false);
+            await gone.CancelAsync().ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is OperationCanceledException or WebSocketException or IOException or ObjectDisposedException)
         {

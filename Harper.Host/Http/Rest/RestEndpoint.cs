@@ -57,7 +57,7 @@ internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory
             await SendMessagesAsync(context, path, query).ConfigureAwait(false);
             return;
         }
-        if (resources.Find(path.Span) is not { } resource)
+        if (resources.Find(path.Span) is not { } resource || resource.Path.Length == 0 && path.Span is OpenApi.Path)
         {
             if (path.Span is OpenApi.Path && context.Request.Method is "GET" or "HEAD")
             {
@@ -93,6 +93,8 @@ internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory
         var answer = method is "GET" or "HEAD"
             ? await resource.RunAsync(request, context.RequestAborted).ConfigureAwait(false)
             : await WriteAsync(resource, request, context.RequestAborted).ConfigureAwait(false);
+        // The code of an application may write while it answers a GET.
+        if (session.HasWrites) await session.CommitAsync(default, context.RequestAborted).ConfigureAwait(false);
         await writer.WriteAsync(answer, request.Conditions).ConfigureAwait(false);
     }
 
@@ -103,6 +105,8 @@ internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory
         Data = session,
         Body = new RestBody(context.Request, spoolFolder),
         Header = name => context.Request.Headers.TryGetValue(name, out var value) ? value.ToString() : null,
+        Headers = context.Request.Headers,
+        Address = context.Connection.RemoteIpAddress,
         Conditions = ConditionsOf(context.Request.Headers),
     };
 
@@ -114,13 +118,13 @@ internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory
         IDisposable? watch = null;
         try
         {
-            await EventStreams.SendMessagesAsync(context, RestType.Choose(context.Request.Headers.Accept) ?? RestType.Json, async () =>
+            await EventStreams.SendMessagesAsync(context, RestType.Choose(context.Request.Headers.Accept) ?? RestType.Json, async listen =>
             {
                 var resource = resources.Find(path.Span) ?? throw new OperationError(404, $"No resource was found to handle {path}");
                 var caller = await front.IdentifyAsync(context).ConfigureAwait(false);
                 watch = front.Watch(context, caller, ended);
                 session = data.Open(caller);
-                var request = RequestOf(context, resource, session, path, query);
+                var request = RequestOf(context, resource, session, path, query) with { Listen = listen };
                 return resource.SubscribeAsync(request, request.Header("Last-Event-ID"), ended.Token);
             }, ended.Token).ConfigureAwait(false);
         }

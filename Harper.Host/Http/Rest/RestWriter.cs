@@ -75,7 +75,11 @@ internal sealed class RestWriter(HttpContext context, long started, string spool
         }
         if (tag is not null && isRead) headers.ETag = $"\"{tag}\"";
         if (answer.Modified is { } modified) headers.LastModified = RequestConditions.DateText(Math.Min(modified, (DateTime.UtcNow - DateTime.UnixEpoch).TotalMilliseconds));
-        foreach (var (name, value) in answer.Headers) headers[name] = value;
+        foreach (var (name, value) in answer.Headers)
+        {
+            if (name.Equals("Set-Cookie", StringComparison.OrdinalIgnoreCase)) headers.Append(name, value);
+            else headers[name] = value;
+        }
         if (outcome == ConditionOutcome.NotModified) return;
         if (answer.Raw is { } raw) await WriteRawAsync(raw).ConfigureAwait(false);
         else if (answer.Stream is { } stream) await StreamAsync(stream).ConfigureAwait(false);

@@ -1,0 +1,75 @@
+using System.Threading.Channels;
+using Harper.Actors.Data;
+using Harper.Actors.Resources;
+using Harper.Core.Identity;
+using Harper.Core.Operations;
+using Harper.Core.Permissions;
+using Harper.Core.Rest;
+using Harper.Host.JavaScript.Engine;
+using Microsoft.ClearScript.V8.FastProxy;
+
+namespace Harper.Host.JavaScript.Calls;
+
+/// <summary>Subscriptions of code to tables. They read the log as those of REST do, one event ahead of the code.</summary>
+internal sealed class EventCalls(ScriptServices services, ScriptValues values) : IHostCalls, IDisposable
+{
+    private const int MaxOpen = 10_000;
+
+    private readonly Dictionary<long, (ChannelReader<string> Events, CancellationTokenSource Ended)> _open = [];
+    private long _lastId;
+
+    public void AddTo(Dictionary<string, HostCall> host)
+    {
+        host["subscribe"] = (in a) => Subscribe(a);
+        host["nextEvent"] = (in a) => NextAsync(_open[a.GetInt64(0)].Events);
+        host["unsubscribe"] = (in a) => End(a.GetInt64(0));
+    }
+
+    public void Dispose()
+    {
+        foreach (var id in _open.Keys.ToList()) End(id);
+    }
+
+    /// <summary>Arguments: database, table, the user whose role applies, key and query as in a URL, whether the present records are left out.</summary>
+    private long Subscribe(in V8FastArgs a)
+    {
+        if (_open.Count >= MaxOpen) throw new OperationError(503, $"{MaxOpen} subscriptions are open already: end() those that are no longer needed");
+        var session = services.Data.Open(a.TextOrNull(2) is { } user ? services.CallerOf(user) : ScriptServices.Code);
+        var table = session.Table(new DatabaseName(a.GetString(0)), new TableName(a.GetString(1)), Grants.Read);
+        var request = new ResourceRequest { Method = "GET", Target = new ResourceTarget(a.GetString(3), a.GetString(4)), Data = session, Body = GivenBody.Empty };
+        var after = a.IsTruthy(5) ? new Core.Rest.EventId(services.Databases.Find(table.DatabaseName)!.Engine.Positions.Through).ToString() : null;
+        var (events, ended) = (Channel.CreateBounded<string>(1), new CancellationTokenSource());
+        _ = PassOnAsync(session, new TableResource(table.DatabaseName, table.Definition).SubscribeAsync(request, after, ended.Token), events, ended.Token);
+        _open[++_lastId] = (events, ended);
+        return _lastId;
+    }
+
+    private async Task PassOnAsync(DataSession session, IAsyncEnumerable<ResourceEvent> events, ChannelWriter<string> to, CancellationToken ended)
+    {
+        using var closing = session;
+        try
+        {
+            await foreach (var happened in events.ConfigureAwait(false))
+                if (happened.Write is { } write) await to.WriteAsync($"{{{values.ToScript(write)}}}", ended).ConfigureAwait(false);
+            to.Complete();
+        }
+        catch (Exception failure)
+        {
+            to.Complete(ended.IsCancellationRequested ? null : failure);
+        }
+    }
+
+    private static async Task<object?> NextAsync(ChannelReader<string> events)
+    {
+        // Each event gets a turn of its own, so that a long backlog does not count as an endless loop.
+        await Task.Yield();
+        return await events.WaitToReadAsync().ConfigureAwait(false) && events.TryRead(out var happened) ? happened : null;
+    }
+
+    private bool End(long id)
+    {
+        if (!_open.Remove(id, out var subscription)) return false;
+        using (subscription.Ended) subscription.Ended.Cancel();
+        return true;
+    }
+}

@@ -1,0 +1,73 @@
+using System.Collections.Concurrent;
+using System.Net;
+using System.Text.Json;
+using Harper.Core.Operations;
+using Harper.Core.Outside;
+using Harper.Host.JavaScript.Engine;
+
+namespace Harper.Host.JavaScript.Calls;
+
+/// <summary>Single exchanges of <c>fetch</c>. <c>fetch.js</c> follows redirects, so that each one is judged here like the first URL.</summary>
+internal sealed class FetchCalls(HttpClient client, ScriptSettings settings) : IHostCalls, IDisposable
+{
+    private const int MaxAtOnce = 1000;
+
+    private readonly ConcurrentDictionary<long, CancellationTokenSource> _running = new();
+
+    public static SocketsHttpHandler Tune(SocketsHttpHandler handler)
+    {
+        // The bound on an answer counts its unpacked bytes.
+        handler.AutomaticDecompression = DecompressionMethods.All;
+        handler.PooledConnectionLifetime = TimeSpan.FromMinutes(2);
+        handler.MaxConnectionsPerServer = 256;
+        return handler;
+    }
+
+    public void AddTo(Dictionary<string, HostCall> host)
+    {
+        host["fetch"] = (in a) => FetchAsync(a.GetInt64(0), a.GetString(1), a.GetString(2), a.GetString(3), a.IsAbsent(4) ? null : a.Bytes(4));
+        host["cancelFetch"] = (in a) => End(a.GetInt64(0));
+    }
+
+    public void Dispose()
+    {
+        foreach (var id in _running.Keys) End(id);
+    }
+
+    private bool End(long id)
+    {
+        if (!_running.TryRemove(id, out var running)) return false;
+        using (running) running.Cancel();
+        return true;
+    }
+
+    /// <summary>Returns a line of JSON with status and headers, followed by the body.</summary>
+    private async Task<object?> FetchAsync(long id, string method, string url, string headers, byte[]? body)
+    {
+        if (settings.Hosts.ProblemOf(url) is { } problem) throw Failed(url, problem);
+        if (_running.Count >= MaxAtOnce) throw Failed(url, $"{MaxAtOnce} fetches are under way already");
+        using var message = new HttpRequestMessage(new HttpMethod(method), url) { Content = body is null ? null : new ByteArrayContent(body) };
+        foreach (var header in JsonSerializer.Deserialize<string[][]>(headers)!)
+            if (!message.Headers.TryAddWithoutValidation(header[0], header[1])) message.Content?.Headers.TryAddWithoutValidation(header[0], header[1]);
+        var cancellation = (_running[id] = new CancellationTokenSource(settings.Timeout)).Token;
+        try
+        {
+            using var answer = await client.SendAsync(message, HttpCompletionOption.ResponseHeadersRead, cancellation).ConfigureAwait(false);
+            var named = answer.Headers.NonValidated.Concat(answer.Content.Headers.NonValidated).SelectMany(header => header.Value.Select(value => new[] { header.Key, value }));
+            var head = JsonSerializer.SerializeToUtf8Bytes(new { status = (int)answer.StatusCode, statusText = answer.ReasonPhrase, headers = named });
+            if (method != "HEAD") await answer.Content.LoadIntoBufferAsync(settings.MaxBodyBytes, cancellation).ConfigureAwait(false);
+            var content = await answer.Content.ReadAsByteArrayAsync(cancellation).ConfigureAwait(false);
+            return (byte[])[.. head, (byte)'\n', .. content];
+        }
+        catch (Exception failure) when (failure is HttpRequestException or IOException or InvalidDataException or OperationCanceledException)
+        {
+            throw Failed(url, failure is OperationCanceledException ? "no answer within javascript.timeout" : (failure.InnerException ?? failure).Message);
+        }
+        finally
+        {
+            End(id);
+        }
+    }
+
+    private static OperationError Failed(string url, string reason) => new(500, $"fetch failed: {OutsideUrl.Shown(url)}: {reason}") { Kind = "TypeError" };
+}

@@ -1,0 +1,199 @@
+using System.Text.Json;
+using Harper.Actors.Data;
+using Harper.Core.Identity;
+using Harper.Core.Keys;
+using Harper.Core.Operations;
+using Harper.Core.Permissions;
+using Harper.Core.Queries;
+using Harper.Core.Reading;
+using Harper.Core.Search;
+using Harper.Core.Transactions;
+using Harper.Core.Values;
+using Harper.Host.JavaScript.Engine;
+using Microsoft.ClearScript.V8.FastProxy;
+
+namespace Harper.Host.JavaScript.Calls;
+
+/// <summary>
+/// Reads and writes of code (<c>store.js</c>). The first arguments of each are the transaction's number (0: none), the database, the table, and the user whose
+/// role limits what is read.
+/// </summary>
+internal sealed class RecordCalls : IHostCalls, IDisposable
+{
+    private const int MaxSearches = 1000;
+
+    private readonly ScriptServices _services;
+    private readonly ScriptValues _values;
+    private readonly Isolate _isolate;
+    private readonly Dictionary<long, ScriptTransaction> _transactions = [];
+    private readonly Dictionary<long, ScriptSearch> _searches = [];
+
+    public RecordCalls(ScriptServices services, ScriptValues values, Isolate isolate)
+    {
+        (_services, _values, _isolate) = (services, values, isolate);
+        isolate.Ending += (id, keep) => End(id, keep);
+    }
+
+    public static OperationError SystemIsReadOnly => new(403, "Applications may read databases.system, but not write to it or name it in operations");
+
+    public void AddTo(Dictionary<string, HostCall> host)
+    {
+        host["get"] = Get;
+        host["write"] = Write;
+        host["search"] = Search;
+        host["nextRecords"] = (in a) => Next(a.GetInt64(0), a.IsTruthy(1));
+        host["closeSearch"] = (in a) => Close(a.GetInt64(0));
+        host["closeIdleSearches"] = (in _) => CloseIdle();
+        host["count"] = (in a) => CountAsync(new DatabaseName(a.GetString(0)), new TableName(a.GetString(1)));
+        host["blob"] = (in a) => Blob(a.GetString(0));
+        host["commit"] = (in a) => CommitAsync(End(a.GetInt64(0), keep: true));
+        host["abort"] = (in a) => End(a.GetInt64(0), keep: false) is not null;
+        host["refresh"] = (in a) =>
+        {
+            _transactions.GetValueOrDefault(a.GetInt64(0))?.Refresh();
+            return null;
+        };
+    }
+
+    public void Dispose()
+    {
+        foreach (var id in _searches.Keys.ToList()) Close(id);
+        foreach (var id in _transactions.Keys.ToList()) End(id, keep: false);
+    }
+
+    /// <summary>Further arguments: the key, a query with the selection, whether the URL names this record, whether the code cannot wait.</summary>
+    private object? Get(in V8FastArgs a)
+    {
+        using var held = Open(a, out var transaction, out var table);
+        var (key, select) = (KeyOf(a.GetString(4), table), a.TextOrNull(5) is { } query ? QueryOf(query).Select : null);
+        var (tagged, own, snapshot) = (a.IsTruthy(6) ? transaction.Call : null, transaction.WrittenTo(table), held.Hold());
+        return Result(a.IsTruthy(7), transaction.InTurn(async () =>
+        {
+            using var closing = snapshot;
+            if (own is null || !(await own.RecordsAsync(table).ConfigureAwait(false)).TryGetValue(key.Key, out var found))
+                found = await snapshot.Session.FindAsync(table, key).ConfigureAwait(false);
+            if (found is not { } record) return null;
+            tagged?.RecordTag = RecordTag.Of(record.Record, table.Readable);
+            return _values.ToScript(json =>
+            {
+                json.WriteStartArray();
+                new SelectionWriter(select, table.DatabaseName, table.Definition, table.Readable, snapshot.Session).Write(record, json);
+                json.WriteNumberValue(record.Version);
+                if (record.ExpiresAt is { } expires) json.WriteNumberValue(expires);
+                json.WriteEndArray();
+            });
+        }));
+    }
+
+    /// <summary>Further arguments: the mode, the key, the record, when it expires, whether the URL names this record. Returns the key if it was generated.</summary>
+    private string? Write(in V8FastArgs a)
+    {
+        using var held = Open(a, out var transaction, out var seen, Grants.None);
+        if (seen.DatabaseName.IsSystem) throw SystemIsReadOnly;
+        using var code = transaction.Hold(null);
+        var (table, mode) = (code.Session.Table(seen.DatabaseName, seen.Definition.Name, Grants.All), Enum.Parse<WriteMode>(a.GetString(4)));
+        var key = a.TextOrNull(5) is { } named ? KeyOf(named, table) : (KeyName?)null;
+        // The committer checks conditions against the record as it was before the transaction.
+        var condition = mode == WriteMode.Insert && !(key is { } known && transaction.WrittenTo(table)?.HasDeleted(known.Key) == true) ? WriteCondition.New
+            : a.IsTruthy(8) ? transaction.Call?.Request?.Conditions.OfWrite(seen.Readable) : null;
+        if (mode == WriteMode.Delete) transaction.Writes.Delete(table, key!.Value, condition);
+        else transaction.Writes.Write(table, mode, key, _values.FromScript(a.GetString(6)), condition);
+        if (!a.IsAbsent(7)) transaction.Writes.ExpireLastWrite(table, a.GetDouble(7));
+        var written = transaction.Note(table);
+        return key is null ? _values.ToScript(json => KeyCodec.WriteJson(written.Span, json)) : null;
+    }
+
+    /// <summary>Further arguments: the search's number, the query, whether the code cannot wait.</summary>
+    private object? Search(in V8FastArgs a)
+    {
+        if (_searches.Count >= MaxSearches && CloseIdle() >= MaxSearches) throw new OperationError(503, $"{MaxSearches} searches are open already: read them to their end, or give them a limit");
+        using var held = Open(a, out var transaction, out var table);
+        var query = QueryOf(a.GetString(5));
+        _searches[a.GetInt64(4)] = new ScriptSearch(transaction, held.Hold(), table, query, _values);
+        return Next(a.GetInt64(4), a.IsTruthy(6));
+    }
+
+    private object? Next(long id, bool now)
+    {
+        var search = _searches.GetValueOrDefault(id) ?? throw new OperationError(504, "The search was closed, because it was not read for longer than javascript.timeout");
+        var batch = search.NextAsync();
+        if (search.IsClosed) _searches.Remove(id);
+        return Result(now, batch);
+    }
+
+    private bool Close(long id)
+    {
+        if (!_searches.Remove(id, out var search)) return false;
+        search.Close();
+        return true;
+    }
+
+    /// <summary>Closes the searches that the code has dropped half read, since each holds a snapshot. Returns how many stay open.</summary>
+    private int CloseIdle()
+    {
+        var oldest = Environment.TickCount64 - _services.Settings.Timeout.TotalMilliseconds;
+        foreach (var (id, search) in _searches.ToList())
+            if (search.IsClosed || search.LastUsed < oldest) Close(id);
+        return _searches.Count;
+    }
+
+    /// <summary>A getter or a loop without <c>await</c> cannot take a promise, so the isolate's thread waits for it.</summary>
+    private object? Result(bool now, Task<object?> read) => now ? read.WaitAsync(_services.Settings.MaxRunTime).GetAwaiter().GetResult() : read;
+
+    private Snapshot Open(in V8FastArgs a, out ScriptTransaction transaction, out TableAccess table, Grants needed = Grants.Read)
+    {
+        var id = a.GetInt64(0);
+        transaction = id == 0 ? new ScriptTransaction(_services, null) : _transactions.GetValueOrDefault(id) ?? (_transactions[id] = new ScriptTransaction(_services, _isolate.Find(id)));
+        using var snapshot = transaction.Hold(a.TextOrNull(3));
+        if (id == 0) transaction.Refresh();
+        table = snapshot.Session.Table(new DatabaseName(a.GetString(1)), new TableName(a.GetString(2)), needed);
+        return snapshot.Hold();
+    }
+
+    private ScriptTransaction? End(long id, bool keep)
+    {
+        if (!_transactions.Remove(id, out var transaction)) return null;
+        transaction.Refresh();
+        if (!keep) transaction.Writes.Discard();
+        return transaction;
+    }
+
+    private static async Task<object?> CommitAsync(ScriptTransaction? transaction)
+    {
+        if (transaction is { Writes.HasWrites: true }) await transaction.Writes.CommitAsync().ConfigureAwait(false);
+        return null;
+    }
+
+    private Task<object?> CountAsync(DatabaseName database, TableName table) => Task.Run<object?>(() =>
+    {
+        using var session = _services.Data.Open(ScriptServices.Code);
+        return ((IQueryScope)session).View(database).Count(session.Table(database, table, Grants.Read).Definition, exact: true);
+    });
+
+    /// <summary>The content of a blob that is stored beside its record. Its name is its digest, so any database that has the name has the content.</summary>
+    private byte[] Blob(string file)
+    {
+        foreach (var database in _services.Databases.All)
+        {
+            using var view = database.OpenView();
+            if (view.ReadContent(file) is { } content) return content;
+        }
+        throw new OperationError(500, "The content of the blob is not on this node, or has more than 64 MiB");
+    }
+
+    private KeyName KeyOf(string text, TableAccess table)
+    {
+        var json = new Utf8JsonReader(_values.FromScript(text).Span);
+        json.Read();
+        try
+        {
+            return KeyName.Of(ref json, table.Definition.KeyType);
+        }
+        catch (KeyFormatException error)
+        {
+            throw OperationError.Bad(error.Message);
+        }
+    }
+
+    private RecordQuery QueryOf(string text) => JsonQueryReader.Read(JsonElement.Parse(_values.FromScript(text).Span));
+}

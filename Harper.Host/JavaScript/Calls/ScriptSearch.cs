@@ -1,0 +1,97 @@
+using System.Buffers;
+using System.Collections.Immutable;
+using System.Text.Json;
+using Harper.Actors.Data;
+using Harper.Core.Keys;
+using Harper.Core.Queries;
+using Harper.Core.Reading;
+using Harper.Core.Search;
+
+namespace Harper.Host.JavaScript.Calls;
+
+/// <summary>A search of code, read in batches so that few calls cross into the isolate. It owns its hold on the snapshot.</summary>
+internal sealed class ScriptSearch(ScriptTransaction transaction, Snapshot snapshot, TableAccess table, RecordQuery query, ScriptValues values)
+{
+    private const int BatchRecords = 256, BatchBytes = 32 * 1024;
+    private const long MaxSortBytes = 64L << 20;
+
+    private readonly OwnWrites? _own = transaction.WrittenTo(table);
+    private IAsyncEnumerator<VisibleRecord>? _records;
+    private volatile bool _closed;
+
+    public bool IsClosed => _closed;
+
+    public long LastUsed { get; private set; }
+
+    /// <summary>A JSON array of the next records, whose last element says whether more may follow.</summary>
+    public Task<object?> NextAsync()
+    {
+        LastUsed = Environment.TickCount64;
+        return transaction.InTurn(ReadAsync);
+    }
+
+    public void Close() => transaction.InTurn(CloseAsync);
+
+    private async Task<object?> ReadAsync()
+    {
+        var more = false;
+        try
+        {
+            _records ??= (await OpenAsync().ConfigureAwait(false)).GetAsyncEnumerator();
+            var writer = new SelectionWriter(query.Select, table.DatabaseName, table.Definition, table.Readable, snapshot.Session);
+            var buffer = new ArrayBufferWriter<byte>(1024);
+            using var json = new Utf8JsonWriter(buffer, ScriptValues.Options);
+            json.WriteStartArray();
+            for (var count = 1; !more && await _records.MoveNextAsync().ConfigureAwait(false); count++)
+            {
+                writer.Write(_records.Current, json);
+                more = count == BatchRecords || json.BytesCommitted + json.BytesPending >= BatchBytes;
+            }
+            json.WriteBooleanValue(more);
+            json.WriteEndArray();
+            await json.FlushAsync().ConfigureAwait(false);
+            return values.ToScript(buffer.WrittenSpan);
+        }
+        finally
+        {
+            if (!more) await CloseAsync().ConfigureAwait(false);
+        }
+    }
+
+    private async Task<object?> CloseAsync()
+    {
+        if (_closed) return null;
+        _closed = true;
+        if (_records is not null) await _records.DisposeAsync().ConfigureAwait(false);
+        snapshot.Dispose();
+        return null;
+    }
+
+    private async ValueTask<IAsyncEnumerable<VisibleRecord>> OpenAsync()
+    {
+        var search = new QueryBinding(table.DatabaseName, table.Definition, snapshot.Session).Bind(query);
+        if (_own is null) return StoredAsync(search);
+        return WithOwnAsync(search, await _own.RecordsAsync(table).ConfigureAwait(false)).Skip(search.Offset).Take(search.Limit ?? int.MaxValue);
+    }
+
+    private async IAsyncEnumerable<VisibleRecord> StoredAsync(SearchQuery search)
+    {
+        using var records = snapshot.Session.Search(table, search);
+        while (await records.MoveNextAsync().ConfigureAwait(false)) yield return records.Current;
+    }
+
+    /// <summary>The stored records that the transaction has not written, and the written ones that match.</summary>
+    private async IAsyncEnumerable<VisibleRecord> WithOwnAsync(SearchQuery search, ImmutableSortedDictionary<RecordKey, VisibleRecord?> own)
+    {
+        int? enough = search.Limit is { } limit ? (int)Math.Min((long)limit + search.Offset + own.Count, int.MaxValue) : null;
+        var written = own.Values.Where(record => record is { } present && search.Condition?.Matches(present.Record) != false).Select(record => record!.Value);
+        var found = StoredAsync(search with { Offset = 0, Limit = enough }).Where(record => !own.ContainsKey(record.Key)).Concat(written.ToAsyncEnumerable());
+        var sort = search.Sort.IsEmpty ? null : new SearchSort(search.Sort, enough, MaxSortBytes, search.MissingLast);
+        await foreach (var record in found.ConfigureAwait(false))
+        {
+            if (sort is null) yield return record;
+            else sort.Add(record);
+        }
+        foreach (var record in sort?.InOrder() ?? []) yield return record;
+    }
+}

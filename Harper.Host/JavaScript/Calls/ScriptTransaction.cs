@@ -1,0 +1,90 @@
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
+using Harper.Actors.Data;
+using Harper.Core.Identity;
+using Harper.Core.Keys;
+using Harper.Core.Permissions;
+using Harper.Core.Reading;
+using Harper.Core.Transactions;
+using Harper.Host.JavaScript.Engine;
+
+namespace Harper.Host.JavaScript.Calls;
+
+/// <summary>The reads and writes of one transaction of code. Reads see a snapshot, with the transaction's own writes laid over it.</summary>
+/// <param name="call">The request whose transaction this is, and whose endpoint commits it; null: the code has begun it.</param>
+internal sealed class ScriptTransaction(ScriptServices services, ScriptCall? call)
+{
+    private Snapshot? _ofCode, _ofUser;
+    private Task _reading = Task.CompletedTask;
+    private Dictionary<(DatabaseName, TableName), OwnWrites>? _written;
+
+    public ScriptCall? Call => call;
+
+    public DataSession Writes => field ??= call?.Request?.Data ?? services.Data.Open(ScriptServices.Code);
+
+    /// <summary>The caller disposes the snapshot.</summary>
+    /// <param name="user">The user whose role limits what is read; null: none does.</param>
+    public Snapshot Hold(string? user)
+    {
+        if (user is null) return (_ofCode ??= new Snapshot(services.Data.Open(ScriptServices.Code))).Hold();
+        if (_ofUser?.Session.Caller.User == user) return _ofUser.Hold();
+        _ofUser?.Dispose();
+        return (_ofUser = new Snapshot(services.Data.Open(services.CallerOf(user)))).Hold();
+    }
+
+    /// <summary>Runs reads one after the other, because code may begin many at once and a session serves one thread.</summary>
+    public Task<object?> InTurn(Func<Task<object?>> read)
+    {
+        var next = _reading.IsCompleted ? read() : _reading.ContinueWith(_ => read(), TaskScheduler.Default).Unwrap();
+        _reading = next;
+        return next;
+    }
+
+    /// <summary>Null: the transaction has not written to the table.</summary>
+    public OwnWrites? WrittenTo(TableAccess table) => _written?.GetValueOrDefault((table.DatabaseName, table.Definition.Name));
+
+    /// <summary>Remembers the write that was just added to <see cref="Writes"/>, and returns its key.</summary>
+    public RecordKey Note(TableAccess table)
+    {
+        var write = Writes.LastWrite(table);
+        (WrittenTo(table) ?? ((_written ??= [])[(table.DatabaseName, table.Definition.Name)] = new OwnWrites(services.Data))).Add(write);
+        return write.Key;
+    }
+
+    /// <summary>Lets further reads see what has been committed until now.</summary>
+    public void Refresh()
+    {
+        _ofCode?.Dispose();
+        _ofUser?.Dispose();
+        (_ofCode, _ofUser) = (null, null);
+    }
+}
+
+/// <summary>What a transaction has written to one table. The records are worked out only when the transaction reads the table again.</summary>
+internal sealed class OwnWrites(DataAccess data)
+{
+    private readonly ConcurrentQueue<LocalWrite> _unread = new();
+    private readonly HashSet<RecordKey> _deleted = [];
+    private ImmutableSortedDictionary<RecordKey, VisibleRecord?> _records = ImmutableSortedDictionary<RecordKey, VisibleRecord?>.Empty;
+
+    public void Add(in LocalWrite write)
+    {
+        _unread.Enqueue(write);
+        if (write.Mode == WriteMode.Delete) _deleted.Add(write.Key);
+    }
+
+    public bool HasDeleted(RecordKey key) => _deleted.Contains(key);
+
+    /// <summary>The written records by key; null for a deleted one.</summary>
+    public async ValueTask<ImmutableSortedDictionary<RecordKey, VisibleRecord?>> RecordsAsync(TableAccess table)
+    {
+        using var session = data.Open(ScriptServices.Code);
+        var whole = session.Table(table.DatabaseName, table.Definition.Name, Grants.Read);
+        for (; _unread.TryPeek(out var write); _unread.TryDequeue(out _))
+        {
+            if (!_records.TryGetValue(write.Key, out var before)) before = await session.FindAsync(whole, write.Key).ConfigureAwait(false);
+            _records = _records.SetItem(write.Key, WritePreview.After(write, before, table.Definition, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()));
+        }
+        return _records;
+    }
+}

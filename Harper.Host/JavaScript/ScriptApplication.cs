@@ -1,0 +1,50 @@
+using System.Text.Json;
+using Harper.Actors.Components;
+using Harper.Actors.Outside;
+using Harper.Actors.Resources;
+using Harper.Host.JavaScript.Calls;
+using Harper.Host.JavaScript.Engine;
+
+namespace Harper.Host.JavaScript;
+
+/// <summary>One loaded version of an application: its isolates, what their code may call, and the resources that it exports.</summary>
+internal sealed class ScriptApplication : IRunningApplication
+{
+    private readonly ScriptServices _services;
+    private readonly ScriptValues _values = new();
+    private readonly HttpClient _client;
+    private readonly IsolatePool _pool;
+
+    public ScriptApplication(ApplicationSource source, ScriptServices services, ScriptLog log)
+    {
+        _services = services;
+        _client = new HttpClient(FetchCalls.Tune(GuardedFetch.HandlerFor(services.Settings.Hosts.Addresses))) { Timeout = Timeout.InfiniteTimeSpan };
+        _pool = new IsolatePool(services.Settings, log, isolate =>
+        [
+            new NodeCalls(source, services, _values, log, isolate.Index), new FileCalls(source.Folder, services.Settings), new ByteCalls(services.Settings),
+            new FetchCalls(_client, services.Settings), new SchemaCalls(source.Tables, services, _values), new RecordCalls(services, _values, isolate), new EventCalls(services, _values),
+        ]);
+    }
+
+    public IReadOnlyList<IResource> Resources { get; private set; } = [];
+
+    public async Task StartAsync(CancellationToken cancellation)
+    {
+        var exports = JsonSerializer.Deserialize<ScriptExports>(await _pool.StartAsync(cancellation).ConfigureAwait(false), JsonSerializerOptions.Web)!;
+        Resources = [.. exports.Resources.Select(export => new ScriptResource(export, _pool, _values, _services))];
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _pool.DisposeAsync().ConfigureAwait(false);
+        _client.Dispose();
+    }
+}
+
+/// <summary>What the code has declared once it is loaded (<c>exports.js</c>).</summary>
+internal sealed record ScriptExports(ExportedResource[] Resources);
+
+/// <param name="Table">The table that the class extends; null: none.</param>
+/// <param name="Inherited">The methods that the class leaves as its table has them. They are answered without JavaScript.</param>
+/// <param name="DecidesAccess">The class may let callers in that have not logged in.</param>
+internal sealed record ExportedResource(string Path, string[] Methods, string? Database, string? Table, string[] Inherited, bool DecidesAccess);

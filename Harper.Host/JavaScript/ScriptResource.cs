@@ -1,0 +1,93 @@
+using System.Globalization;
+using System.Runtime.CompilerServices;
+using System.Text;
+using Harper.Actors.Resources;
+using Harper.Core.Identity;
+using Harper.Core.Operations;
+using Harper.Host.Http.Rest;
+using Harper.Host.JavaScript.Engine;
+
+namespace Harper.Host.JavaScript;
+
+/// <summary>An exported class under its path. Hands each request to an isolate in one call.</summary>
+internal sealed class ScriptResource(ExportedResource export, IsolatePool pool, ScriptValues values, ScriptServices services) : IResource
+{
+    /// <summary>The method under which server-sent events and WebSockets reach the code.</summary>
+    private const string Connect = "CONNECT";
+
+    private readonly ScriptAnswers _answers = new(pool, values);
+
+    public string Path => export.Path;
+
+    public IReadOnlyList<string> Methods => export.Methods;
+
+    public async ValueTask<ResourceAnswer> RunAsync(ResourceRequest request, CancellationToken cancellation)
+    {
+        if (Inherited(request.Method) is { } table) return await table.RunAsync(request, cancellation).ConfigureAwait(false);
+        DemandLogin(request);
+        var body = request.Method is "GET" or "DELETE" ? null : await ReadBodyAsync(request, cancellation).ConfigureAwait(false);
+        var call = CallOf(request.Method, request, body);
+        return _answers.Of(call, await pool.RunAsync(call).ConfigureAwait(false));
+    }
+
+    public IAsyncEnumerable<ResourceEvent> SubscribeAsync(ResourceRequest request, string? after, CancellationToken cancellation) =>
+        Inherited(Connect)?.SubscribeAsync(request, after, cancellation) ?? ConnectAsync(request, cancellation);
+
+    private async IAsyncEnumerable<ResourceEvent> ConnectAsync(ResourceRequest request, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        DemandLogin(request);
+        var call = CallOf(Connect, request, request.Listen is not null);
+        await pool.RunAsync(call).ConfigureAwait(false);
+        try
+        {
+            if (request.Data.HasWrites) await request.Data.CommitAsync(default, cancellation).ConfigureAwait(false);
+            request.Listen?.Invoke(message => pool.RunAsync(call.Then("message", message)));
+            // The reader learns at once that it is connected, however long the first event takes.
+            yield return new ResourceEvent(null, null);
+            while (await pool.WaitForAsync(call.Then("pull"), cancellation).ConfigureAwait(false) is { Body: string happened })
+                yield return new ResourceEvent(null, json => values.Write(happened, json)) { IsWhole = true };
+        }
+        finally
+        {
+            call.Isolate!.Tell("close", call.Id);
+        }
+    }
+
+    private TableResource? Inherited(string method) =>
+        export.Inherited.Contains(method) && services.Databases.Find(new DatabaseName(export.Database!)) is { } database
+        && database.Engine.Catalog.Find(new TableName(export.Table!)) is { } table
+            ? new TableResource(database.Name, table with { ExportPath = Path }) : null;
+
+    /// <summary>Refuses a stranger before its body is read and before it takes an isolate's time.</summary>
+    private void DemandLogin(ResourceRequest request)
+    {
+        if (request.Data.Caller.IsNobody && !export.DecidesAccess) throw new OperationError(401, "Must login");
+    }
+
+    private ScriptCall CallOf(string method, ResourceRequest request, object? body)
+    {
+        var (caller, target) = (request.Data.Caller, request.Target);
+        // One text crosses into the isolate much faster than many. HTTP allows no line break in any of its parts.
+        var head = new StringBuilder(256).Append(method).Append('\n').Append(target.Rest is null ? "" : "/").Append(target.Rest)
+            .Append(target.Query.Length == 0 ? "" : "?").Append(target.Query).Append('\n').Append(request.Address);
+        foreach (var (name, value) in request.Headers) head.Append('\n').Append(name).Append('\n').Append(value.ToString());
+        return new ScriptCall("request", Path, head.ToString(), caller.User, caller.SuperUser, body) { Request = request };
+    }
+
+    /// <summary>JSON as text, for the content types that hold values; otherwise the bytes.</summary>
+    private async ValueTask<object> ReadBodyAsync(ResourceRequest request, CancellationToken cancellation)
+    {
+        if (long.TryParse(request.Header("Content-Length"), CultureInfo.InvariantCulture, out var announced)) CheckLength(announced);
+        var bytes = await request.Body.ReadAsync(cancellation).ConfigureAwait(false);
+        CheckLength(bytes.Length);
+        if (bytes.IsEmpty || RecordBodies.TypeOf(request.Body.ContentType) is RecordBodyType.Csv or RecordBodyType.Unsupported
+            || request.Body.ContentType?.StartsWith("text/", StringComparison.OrdinalIgnoreCase) == true) return bytes.ToArray();
+        return values.ToScript((await request.Body.ReadJsonAsync(cancellation).ConfigureAwait(false)).Span);
+    }
+
+    private void CheckLength(long bytes)
+    {
+        if (bytes > services.Settings.MaxBodyBytes)
+            throw new OperationError(413, $"A body for JavaScript may have {services.Settings.MaxBodyBytes} bytes, an eighth of javascript.maxMemory; this one has {bytes}");
+    }
+}

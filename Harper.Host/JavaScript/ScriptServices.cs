@@ -1,0 +1,19 @@
+using Harper.Actors.Analytics;
+using Harper.Actors.Data;
+using Harper.Actors.Databases;
+using Harper.Actors.Operations;
+using Harper.Actors.Users;
+
+namespace Harper.Host.JavaScript;
+
+/// <summary>The parts of the node that code of applications uses.</summary>
+internal sealed record ScriptServices(
+    string NodeName, ScriptSettings Settings, DataAccess Data, IDatabaseDirectory Databases, IUserStore Users, OperationDispatcher Operations, IAnalyticsRecorder Analytics)
+{
+    /// <summary>The code itself, which may use every table: it decides what its callers may do.</summary>
+    public static readonly Caller Code = new(null, SuperUser: true);
+
+    /// <summary>A user with the rights that its role has now; nobody if it is unknown or inactive.</summary>
+    public Caller CallerOf(string user) =>
+        Users.Find(user) is { Active: true } account && Users.FindRole(account.Role) is { } role ? new Caller(user, role.IsSuperUser) { Role = role.Allows } : Caller.Nobody;
+}

@@ -1,0 +1,13 @@
+// What the host may call. An entry whose first argument is the number of a call ends with host.reply or host.refuse.
+const { settle, stopped, abandon } = require('harper/turns');
+const { resolve, moduleText } = require('modules');
+const { pull, message, close } = require('harper/streams');
+
+module.exports = {
+	load: require('harper/exports').load,
+	request: require('harper/requests').request,
+	place: require('harper/residency').place,
+	timer: require('web/timers').fire,
+	unhandled: (reason) => require('harper/logger').logger.error('A promise was rejected, and nothing waited for it:', reason),
+	settle, stopped, abandon, resolve, moduleText, pull, message, close,
+};

@@ -1,0 +1,105 @@
+// A table that is sourcedFrom something: it asks the source for the records that it lacks, passes writes on, and follows the source's events.
+const { HarperError } = require('harper/errors');
+const { logger } = require('harper/logger');
+const { Resource } = require('harper/resource');
+const { Table, STORE } = require('harper/table');
+const { openTransaction, transact } = require('harper/transactions');
+const { when } = require('harper/turns');
+const { encode, decode } = require('harper/values');
+const { setTimeout } = require('web/timers');
+
+const FOLLOW_AGAIN_MS = 5000;
+
+class Cache {
+	#store;
+	#source;
+	#loading = new Map();
+
+	constructor(store, source) {
+		[this.#store, this.#source] = [store, source];
+		if (this.#has('subscribe') && (source.subscribeOnThisThread?.(host.facts.isolate) ?? host.facts.isolate === 0)) this.#follow();
+	}
+
+	#has(method) {
+		const source = this.#source;
+		if (source[method] !== Resource[method]) return typeof source[method] === 'function';
+		// A source may extend the very table that caches it. What it inherits from there is not the source's.
+		return source.prototype[method] !== (source[STORE] === this.#store ? Table : Resource).prototype[method];
+	}
+
+	read(context, id, isTarget) {
+		return when(this.#store.read(context, id, { isTarget }), (entry) => {
+			if (context?.cache === this || !this.#has('get')) return entry;
+			const wishes = (isTarget && context.headers.get('cache-control')) || '';
+			if (entry && !context?.noCache && !wishes.includes('no-cache')) {
+				if (isTarget) context.responseHeaders.set('age', Math.max(0, Math.round((Date.now() - entry.version) / 1000)));
+				return entry;
+			}
+			if (context?.onlyIfCached || wishes.includes('only-if-cached')) throw new HarperError(504, 'Entry is not cached');
+			return this.#loadOnce(id, entry, context, wishes.includes('no-store')).then(async ({ text, isStored }) => {
+				openTransaction(context)?.resetReadSnapshot();
+				const stored = isStored && (await this.#store.read(context, id, { isTarget }));
+				return text && { ...(stored || { record: decode(text)[0], version: Date.now(), text }), isFromSource: true };
+			}, (error) => (entry && wishes.includes('stale-if-error') ? entry : Promise.reject(error)));
+		});
+	}
+
+	/** Requests for the same record share one question to the source. The copy has a transaction of its own, since it is right even if they fail. */
+	#loadOnce(id, before, requestContext, noCacheStore) {
+		const key = encode(id);
+		if (this.#loading.has(key)) return this.#loading.get(key);
+		const context = { cache: this, requestContext, replacingRecord: before?.record, replacingVersion: before?.version, noCacheStore };
+		const loading = transact(context, async (transaction) => {
+			const record = await this.#recordOf(await this.#source.get(id, context), id, before);
+			transaction.resetReadSnapshot();
+			// A record that was written while the source took its time is newer than the source's answer.
+			const isWanted = !context.noCacheStore && !context.isOutdated && (await this.#store.read(context, id))?.version === before?.version;
+			if (isWanted && (record || before)) await this.#store.write(transaction, record ? 'Put' : 'Delete', id, record, { expiresAt: context.expiresAt });
+			await require('web/blob').unreadBlobs(record);
+			return { text: record && encode([record]), isStored: !context.noCacheStore };
+		}).finally(() => this.#loading.delete(key));
+		this.#loading.set(key, Object.assign(loading, { context }));
+		return loading;
+	}
+
+	async #recordOf(answer, id, before) {
+		if (answer?.status > 0 && answer.headers) {
+			if (answer.status === 304) return before?.record;
+			if (answer.status >= 300) throw new HarperError(answer.status, `The source of ${this.#store.name} answers ${answer.status}`, 'ServerError');
+			answer = await (answer.json?.() ?? answer.data ?? answer.body ?? answer);
+		}
+		if (answer == null) return undefined;
+		if (typeof answer !== 'object') throw new TypeError(`The source of ${this.#store.name} must return an object, not a ${typeof answer}`);
+		return { ...(answer.toJSON?.() ?? answer), [this.#store.primaryKey]: id };
+	}
+
+	passOn(method, id, record, context) {
+		if (context?.cache === this) return undefined;
+		this.#outdate(id);
+		if (!method || !this.#has(method)) return undefined;
+		const passed = { cache: this, requestContext: context, transaction: openTransaction(context) };
+		return method === 'delete' ? this.#source.delete(id, passed) : this.#source[method](id, record, passed);
+	}
+
+	#outdate(id) {
+		const loading = this.#loading.get(encode(id));
+		if (loading) loading.context.isOutdated = true;
+	}
+
+	async #follow() {
+		try {
+			for await (const { type, value, id = value?.[this.#store.primaryKey] } of await this.#source.subscribe({ omitCurrent: true })) {
+				if (id === undefined) continue;
+				// The events of a table hold its records, not what the source's get() makes of them.
+				const mode = type === 'put' && !this.#source[STORE] ? 'Put' : 'Delete';
+				this.#outdate(id);
+				await transact({}, (transaction) => this.#store.write(transaction, mode, id, value));
+			}
+		} catch (error) {
+			logger.error(`${this.#store.name} has lost the events of its source, and subscribes again:`, error);
+			setTimeout(() => this.#follow(), FOLLOW_AGAIN_MS);
+		}
+	}
+}
+
+module.exports = { Cache };

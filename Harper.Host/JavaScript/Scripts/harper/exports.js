@@ -1,0 +1,74 @@
+// Loads the application, and tells the host which paths it answers: see ScriptExports in ScriptApplication.cs.
+const { stores } = require('harper/databases');
+const { HarperError, withPlaces } = require('harper/errors');
+const { declareRules } = require('harper/residency');
+const { Resource } = require('harper/resource');
+const { classes, resources: paths } = require('harper/paths');
+const { handlers } = require('harper/server');
+const { Table, STORE } = require('harper/table');
+const { allFinished } = require('harper/transactions');
+const { beginCall } = require('harper/turns');
+const { importFile } = require('modules');
+
+const MAX_NESTING = 8;
+const CHECKS = ['allowRead', 'allowCreate', 'allowUpdate', 'allowDelete'];
+
+/** The members of a class that take part in each method of HTTP. The first is the one that answers. */
+const MEMBERS = {
+	GET: ['get', 'search', 'toJSON', 'allowRead'],
+	POST: ['post', 'create', 'allowCreate'],
+	PUT: ['put', 'allowCreate', 'allowUpdate'],
+	PATCH: ['patch', 'allowCreate', 'allowUpdate'],
+	DELETE: ['delete', 'allowDelete'],
+	QUERY: ['search', 'query', 'allowRead'],
+	CONNECT: ['connect', 'subscribe', 'allowRead'],
+};
+
+function collect(exported, above) {
+	for (const [name, value] of Object.entries(exported)) {
+		const path = name === 'default' ? above : [...above, name];
+		if (value?.prototype instanceof Resource) paths.set(path.join('/'), value);
+		else if (value && [Object.prototype, null].includes(Object.getPrototypeOf(value)) && above.length < MAX_NESTING && value !== exported) collect(value, path);
+	}
+}
+
+function describe([path, Class]) {
+	const store = Class[STORE];
+	const Base = store ? Table : Resource;
+	// A method may be a field, which only an instance shows.
+	const instance = sample(Class);
+	const isOwn = (name) => !instance || Class[name] !== Base[name] || instance[name] !== Base.prototype[name];
+	const isPlain = store && !store.cache && !store.lifeMs && !['parsePath', 'coerceId', 'directURLMapping'].some(isOwn);
+	const methods = Object.keys(MEMBERS).filter((method) => method !== 'CONNECT' && (store || isOwn(MEMBERS[method][0])));
+	return {
+		path, database: store?.database, table: store?.name,
+		methods: [...methods, 'HEAD', 'OPTIONS'],
+		inherited: isPlain ? Object.keys(MEMBERS).filter((method) => !MEMBERS[method].some(isOwn)) : [],
+		decidesAccess: CHECKS.some(isOwn),
+	};
+}
+
+/** Returns nothing if the constructor needs a request. Then everything counts as the class's own. */
+function sample(Class) {
+	try {
+		return new Class(null, {});
+	} catch {
+		return undefined;
+	}
+}
+
+async function load(id) {
+	const call = beginCall(id, 'Loading');
+	try {
+		for (const file of host.facts.files) collect(await importFile(file), []);
+		await allFinished();
+		for (const store of stores) if ((store.cache || store.lifeMs) && store.path !== null && !classes.has(store.path)) classes.set(store.path, store.Class);
+		const resources = [...classes].map(describe);
+		if (handlers.length > 0 && !classes.has('')) resources.push({ path: '', methods: ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE', 'OPTIONS'], inherited: [], decidesAccess: true });
+		call.reply(200, 0, JSON.stringify({ resources, residency: declareRules() }));
+	} catch (error) {
+		call.refuse(new HarperError(400, withPlaces(error)));
+	}
+}
+
+module.exports = { load };

@@ -1,0 +1,69 @@
+// Shows a record as properties of an object, and finds out what the code has assigned to them.
+const { encode, decode } = require('harper/values');
+
+class RecordView {
+	#object;
+	/** The fields of the application's class, which are no attributes. */
+	#fields;
+	#saved;
+	entry;
+
+	constructor(object) {
+		this.#object = object;
+		this.#fields = Object.keys(object);
+	}
+
+	/** An attribute never hides a method, or a client could switch off allowRead by writing an attribute of that name. */
+	#isShown(name) {
+		return !(name in Object.getPrototypeOf(this.#object)) && !this.#fields.includes(name);
+	}
+
+	show(entry) {
+		for (const name in this.entry?.record) if (this.#isShown(name)) delete this.#object[name];
+		this.entry = entry;
+		this.#saved = undefined;
+		for (const name in entry?.record) if (this.#isShown(name)) this.#object[name] = entry.record[name];
+		return this;
+	}
+
+	get(name) {
+		const holder = this.#isShown(name) ? this.#object : this.entry?.record;
+		return holder && Object.hasOwn(holder, name) ? holder[name] : undefined;
+	}
+
+	set(name, value) {
+		if (this.#isShown(name)) this.#object[name] = value;
+		else this.entry = { ...this.entry, record: { ...this.entry?.record, [name]: value } };
+	}
+
+	/** Sets a value that is written already. */
+	setSaved(name, value) {
+		this.set(name, value);
+		this.#savedTexts().set(name, encode(value));
+	}
+
+	toRecord() {
+		const record = { ...this.entry?.record };
+		for (const name in record) if (this.#isShown(name) && !Object.hasOwn(this.#object, name)) delete record[name];
+		for (const name of Object.keys(this.#object)) if (this.#isShown(name)) record[name] = this.#object[name];
+		return record;
+	}
+
+	/** The attributes that have changed since the last call, also within; nothing if there are none. */
+	takeChanges() {
+		const saved = this.#savedTexts();
+		const record = this.toRecord();
+		const changes = [...new Set([...Object.keys(record), ...saved.keys()])].filter((name) => {
+			const [before, now] = [saved.get(name), encode(record[name])];
+			saved.set(name, now);
+			return before !== now;
+		});
+		return changes.length > 0 ? Object.fromEntries(changes.map((name) => [name, record[name] ?? null])) : undefined;
+	}
+
+	#savedTexts() {
+		return (this.#saved ??= new Map(Object.entries(this.entry?.text ? decode(this.entry.text)[0] : {}).map(([name, value]) => [name, encode(value)])));
+	}
+}
+
+module.exports = { RecordView };

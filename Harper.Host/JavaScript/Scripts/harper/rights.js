@@ -1,0 +1,25 @@
+// What a role allows on a table. The numbers are those of Grants.cs.
+const { ADMITTED, isSuperUser } = require('harper/resource');
+
+const [READ, INSERT, UPDATE, DELETE] = [1, 2, 4, 8];
+
+const grantsOf = (store, username) => JSON.parse(host.grants(store.database, store.name, username));
+
+/** Whether the user's role has a right on the table and on the attributes of the data. If so, the role also limits what the request's class reads and replaces. */
+function allows(instance, store, user, right, data) {
+	if (isSuperUser(user)) return true;
+	if (!user?.username) return false;
+	const { table, attributes } = grantsOf(store, user.username);
+	if (!(table & right)) return false;
+	if (attributes && Object.keys(data ?? {}).some((name) => name !== store.primaryKey && !(attributes[name] & right))) return false;
+	const admitted = instance.getContext()?.[ADMITTED];
+	if (admitted?.instance === instance) Object.assign(admitted, { reader: table & READ ? user.username : undefined, attributes });
+	return true;
+}
+
+/** A put keeps the attributes that the role may not change. */
+function keepingOthers(attributes, before, record) {
+	return { ...Object.fromEntries(Object.entries(before ?? {}).filter(([name]) => !(attributes[name] & UPDATE))), ...record };
+}
+
+module.exports = { READ, INSERT, UPDATE, DELETE, allows, keepingOthers };

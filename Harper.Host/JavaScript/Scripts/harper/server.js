@@ -1,0 +1,66 @@
+// `server`.
+const { HarperError, absent } = require('harper/errors');
+const { contextOf } = require('harper/transactions');
+const { decode } = require('harper/values');
+
+const handlers = [];
+const textOf = (value) => (value == null ? undefined : String(value));
+const userNamed = (name) => JSON.parse(host.user(String(name)) ?? 'null') ?? undefined;
+
+const server = {
+	hostname: host.facts.hostname,
+	workerIndex: host.facts.isolate,
+	workerCount: host.facts.isolates,
+	resources: require('harper/paths').resources,
+
+	get nodes() {
+		const records = require('harper/databases').databases.system.hdb_nodes.search({ select: ['name', 'url', 'shard'] });
+		return [...records].filter(({ name }) => name !== server.hostname);
+	},
+
+	get shards() {
+		const records = require('harper/databases').databases.system.hdb_nodes.search({ select: ['name', 'url', 'shard'] });
+		return Map.groupBy(records.filter(({ shard }) => shard != null), ({ shard }) => shard);
+	},
+
+	async operation(body, given, authorize) {
+		const context = contextOf(given);
+		const [status, answer] = decode(await host.operation(JSON.stringify(body), authorize ? (context.user?.username ?? '') : undefined));
+		context.transaction?.resetReadSnapshot();
+		if (status >= 400) throw new HarperError(status, String(answer.error));
+		return answer;
+	},
+
+	async authenticateUser(name, password) {
+		if (!(await host.verify(String(name), String(password ?? '')))) throw new HarperError(401, 'Login failed');
+		return userNamed(name);
+	},
+
+	async getUser(name, ...password) {
+		return password.length > 0 ? server.authenticateUser(name, password[0]) : userNamed(name);
+	},
+
+	recordAnalytics(value, metric, path, method, type) {
+		host.record(typeof value === 'boolean' ? value : Number(value), String(metric), textOf(path), textOf(method), textOf(type));
+	},
+
+	/** Adds a handler for the paths that nothing else serves. One that must run first may guard something, so it is refused and not run later. */
+	http(handler, options) {
+		if (options?.runFirst || options?.port || options?.securePort) absent('server.http with runFirst or a port')();
+		handlers.push(handler);
+	},
+
+	ws: absent('server.ws'),
+	socket: absent('server.socket'),
+	upgrade: absent('server.upgrade'),
+	contentTypes: { set: absent('contentTypes'), get: absent('contentTypes') },
+};
+
+// The node would not ask a replacement, so assigning one must fail.
+for (const name of ['getUser', 'authenticateUser']) Object.defineProperty(server, name, { writable: false });
+
+function handle(request, at = 0) {
+	return at < handlers.length ? handlers[at](request, (passed = request) => handle(passed, at + 1)) : { status: 404, headers: new Headers(), body: 'Not found\n' };
+}
+
+module.exports = { server, userNamed, handlers, handle };

@@ -1,0 +1,106 @@
+// One table as the host has it: see RecordCalls.cs. A `reader` is the name of the user whose role limits what is read.
+const { HarperError } = require('harper/errors');
+const { Results } = require('harper/results');
+const { openTransaction } = require('harper/transactions');
+const { when } = require('harper/turns');
+const { encode, decode } = require('harper/values');
+const { Blob, createBlob, unreadBlobs } = require('web/blob');
+const { setTimeout } = require('web/timers');
+
+const COMPARATORS = new Map(Object.entries({ '>': 'gt', '>=': 'ge', '<': 'lt', '<=': 'le', '=': 'eq', gte: 'ge', lte: 'le' }));
+let lastSearch = 0;
+let sweep;
+
+function conditionOf(given) {
+	if (Array.isArray(given)) return { attribute: given[0], value: given[1] };
+	if (given.conditions) return { operator: given.operator, conditions: given.conditions.map(conditionOf) };
+	return COMPARATORS.has(given.comparator) ? { ...given, comparator: COMPARATORS.get(given.comparator) } : given;
+}
+
+function queryOf({ parseError, conditions, operator, sort, limit, offset, select, selectAsArray = select?.asArray }) {
+	if (parseError) throw parseError;
+	if (sort?.target) throw new HarperError(501, 'Sorting by the distance of vectors is not available on this node');
+	const whole = (value) => (value == null || value === Infinity ? undefined : Number(value));
+	return { conditions: [conditions ?? []].flat().map(conditionOf), operator, sort, limit: whole(limit), offset: whole(offset), select: select ?? undefined, selectAsArray };
+}
+
+function closeIdleLater() {
+	sweep ??= setTimeout(() => {
+		sweep = undefined;
+		if (host.closeIdleSearches() > 0) closeIdleLater();
+	}, host.facts.timeout);
+}
+
+class Store {
+	/** Set by sourcedFrom. */
+	cache;
+	/** Set by setTTLExpiration. */
+	lifeMs;
+
+	constructor(database, name) {
+		Object.assign(this, { database, name });
+	}
+
+	watchKey(id) {
+		return `${this.name}/${id}`;
+	}
+
+	/** Returns { record, version, expiresAt, text }, or nothing. */
+	read(context, id, { reader, query, isTarget = false, now = false } = {}) {
+		const transaction = openTransaction(context);
+		transaction?.save(this.watchKey(id));
+		const selection = query?.select ? encode(queryOf(query)) : undefined;
+		return when(host.get(transaction?.id ?? 0, this.database, this.name, reader, encode(id), selection, isTarget, now), (text) => {
+			if (text === undefined) return undefined;
+			const [record, version, expiresAt] = decode(text);
+			return { record, version, expiresAt, text };
+		});
+	}
+
+	/** Returns the key. */
+	write(transaction, mode, id, record, { reader, expiresAt, isTarget = false } = {}) {
+		for (const name of this.blobs) {
+			const value = record?.[name];
+			if (value != null && !(value instanceof Blob)) record = { ...record, [name]: createBlob(value, typeof value === 'string' ? { type: 'text/plain' } : {}) };
+		}
+		return when(unreadBlobs(record), () => {
+			if (!transaction.open) throw new HarperError(500, 'The transaction has ended before this write');
+			const expires = expiresAt == null ? this.lifeMs && Date.now() + this.lifeMs : Number(expiresAt);
+			const key = id == null && mode !== 'Delete' ? undefined : encode(id);
+			const generated = host.write(transaction.id, this.database, this.name, reader, mode, key, encode(record), expires, isTarget);
+			return generated === undefined ? id : decode(generated);
+		});
+	}
+
+	/** @param dress makes what the code gets of a whole record */
+	search(context, target, reader, dress) {
+		const query = queryOf(target);
+		if (target.isCollection && typeof target.id === 'string') {
+			const { operator, conditions } = query;
+			query.conditions = [{ attribute: this.primaryKey, comparator: 'sw', value: target.id }, ...(conditions.length > 0 ? [{ operator, conditions }] : [])];
+			query.operator = 'and';
+		}
+		const text = encode(query);
+		const { database, name } = this;
+		return Results.of(function* batches(now) {
+			const id = ++lastSearch;
+			const transaction = openTransaction(context);
+			let more = true;
+			const take = (batch) => {
+				const records = decode(batch);
+				more = records.pop();
+				if (more) closeIdleLater();
+				return dress && !query.select ? records.map(dress) : records;
+			};
+			transaction?.save();
+			try {
+				yield when(host.search(transaction?.id ?? 0, database, name, reader, id, text, now), take);
+				while (more) yield when(host.nextRecords(id, now), take);
+			} finally {
+				if (more) host.closeSearch(id);
+			}
+		});
+	}
+}
+
+module.exports = { Store };

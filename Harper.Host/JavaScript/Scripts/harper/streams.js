@@ -1,0 +1,97 @@
+// Answers that go on after their reply: long lists, and the events of a connection. The host pulls the next piece when its client has the last.
+const { HarperError } = require('harper/errors');
+const { logger } = require('harper/logger');
+const { beginCall, inContext } = require('harper/turns');
+const { encode } = require('harper/values');
+const { setTimeout, clearTimeout } = require('web/timers');
+
+const PIECE_CHARS = 64 * 1024;
+/** On the context of a connection: the queues that end with it. */
+const CONNECTION = Symbol('connection');
+const streams = new Map();
+
+async function elements(iterator) {
+	let text = '';
+	while (text.length < PIECE_CHARS) {
+		const { done, value } = await iterator.next();
+		if (done) return { text, done };
+		text += (text && ',') + encode(value);
+	}
+	return { text };
+}
+
+async function firstElements(id, iterable, context) {
+	const stream = { context, iterator: iterable[Symbol.asyncIterator]() };
+	streams.set(id, stream);
+	const first = await elements(stream.iterator);
+	if (first.done) streams.delete(id);
+	// The host never asks for the rest if it answers HEAD, or if the commit fails.
+	else stream.unread = setTimeout(close, host.facts.timeout, id);
+	return first;
+}
+
+/** Returns the queue of the client's messages, if it can send some. */
+function openConnection(id, context, hasMessages) {
+	const incoming = hasMessages ? new (require('harper/event-queue').EventQueue)() : undefined;
+	context[CONNECTION] = incoming ? [incoming] : [];
+	streams.set(id, { context, incoming, earlyBytes: 0 });
+	return incoming;
+}
+
+function eventsOf(id, events) {
+	if (!events?.[Symbol.asyncIterator]) throw new HarperError(404, 'There are no events here: connect and subscribe must return an async iterable');
+	streams.get(id).iterator = events[Symbol.asyncIterator]();
+	return { status: 200, form: 0 };
+}
+
+async function serve(id, number, action) {
+	const stream = streams.get(number);
+	const call = beginCall(id, `The stream of /${stream?.context.handlerPath}`, stream?.context);
+	try {
+		if (!stream) throw new HarperError(504, 'The answer was not read in time');
+		call.reply(200, 0, await action(stream));
+	} catch (error) {
+		logger.error(`${call.work.name}:`, error);
+		call.refuse(error instanceof HarperError ? error : new HarperError(500, String(error)));
+	}
+}
+
+const pull = (id, number) => serve(id, number, async (stream) => {
+	clearTimeout(stream.unread);
+	if (!stream.context[CONNECTION]) return (await elements(stream.iterator)).text || undefined;
+	const { done, value } = await new Promise((resolve, reject) => {
+		stream.stopWaiting = () => resolve({ done: true });
+		Promise.resolve(stream.iterator.next()).then(resolve, reject);
+	});
+	return done ? undefined : encode(value);
+});
+
+const message = (id, number, bytes) => serve(id, number, (stream) => {
+	const { incoming } = stream;
+	// Early messages are kept for code that begins to read late, but most code never reads any.
+	if (!incoming.hasReader && (stream.earlyBytes += bytes.length + 64) > PIECE_CHARS) throw new HarperError(400, 'This resource reads no messages');
+	incoming.send(parsed(host.fromUtf8(bytes)));
+	// The host reads the next message only after this reply, so a client cannot fill the isolate.
+	return incoming.hasReader ? incoming.drained() : undefined;
+});
+
+function parsed(text) {
+	try {
+		return JSON.parse(text);
+	} catch {
+		return text;
+	}
+}
+
+function close(number) {
+	const stream = streams.get(number);
+	if (!streams.delete(number)) return;
+	clearTimeout(stream.unread);
+	stream.stopWaiting?.();
+	inContext(stream.context, () => {
+		for (const queue of stream.context[CONNECTION] ?? []) Promise.try(() => queue.end());
+		Promise.try(() => stream.iterator?.return?.());
+	});
+}
+
+module.exports = { CONNECTION, firstElements, openConnection, eventsOf, pull, message, close };

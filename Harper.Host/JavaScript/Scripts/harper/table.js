@@ -1,0 +1,258 @@
+// The base of the classes in `tables`. In the old calling form an instance is its record; in the new one its methods take a target and return plain records.
+const { HarperError, absent } = require('harper/errors');
+const { RecordView } = require('harper/record-view');
+const { Resource, LOAD, ADMITTED, isNewForm, missingMethod } = require('harper/resource');
+const { READ, INSERT, UPDATE, DELETE, allows, keepingOthers } = require('harper/rights');
+const { targetOf, queryTarget } = require('harper/target');
+const { contextOf, openTransaction, writing } = require('harper/transactions');
+const { when } = require('harper/turns');
+const { decode } = require('harper/values');
+const { setImmediate } = require('web/timers');
+
+/** On the class of a table: its Store. */
+const STORE = Symbol('store');
+
+class Table extends Resource {
+	#store = this.constructor[STORE];
+	#shown;
+	#target;
+	#isLoaded = false;
+	#hasAskedSource = false;
+	#savedBy;
+
+	get #view() {
+		return (this.#shown ??= new RecordView(this));
+	}
+
+	/** What was decided when the request was let in, if this is the class that its URL names. */
+	get #admitted() {
+		const admitted = this.getContext()?.[ADMITTED];
+		return admitted?.instance.constructor === this.constructor ? admitted : undefined;
+	}
+
+	/** @param method the method that is about to be called; none: the request is about to be let in */
+	[LOAD](method, target) {
+		this.#target = target;
+		const isInherited = method && this[method] === Table.prototype[method];
+		if (isNewForm(this) || target.isCollection || target.id == null || (isInherited && method !== 'get')) return undefined;
+		const asksSource = method === 'get' && this.#store.cache && !this.#hasAskedSource;
+		this.#hasAskedSource ||= asksSource;
+		return when(this.#isLoaded && !asksSource ? undefined : this.#load(asksSource), () => {
+			if (method === 'post' && !isInherited) this.update();
+		});
+	}
+
+	#load(asksSource) {
+		this.#isLoaded = true;
+		return when(this.#read(this.getId(), asksSource), (entry) => void this.#view.show(entry));
+	}
+
+	#read(id, asksSource, reader, query) {
+		const [store, context] = [this.#store, this.getContext()];
+		const isTarget = this.#admitted?.target.id === id && context.method === 'GET';
+		if (!asksSource || !store.cache) return store.read(context, id, { reader, query, isTarget });
+		return when(store.cache.read(context, id, isTarget), (entry) => (entry && (reader || query?.select) ? this.#read(id, false, reader, query) : entry));
+	}
+
+	/** The target of a method that takes no data. */
+	#aim(given) {
+		if (given !== undefined) return targetOf(given);
+		return this.#target ?? targetOf(this.getId());
+	}
+
+	/** The target and the data, from either calling form. */
+	#aimWith(first, second) {
+		const [target, data] = isNewForm(this) && second !== undefined ? [targetOf(first), second] : [this.#aim(), first];
+		const record = typeof data?.toJSON === 'function' ? data.toJSON() : data;
+		if (typeof record !== 'object' || record === null || Array.isArray(record)) throw new HarperError(400, 'A record must be an object');
+		if (target.property) throw new HarperError(400, `Write the record, not its attribute ${target.property}`);
+		return [target, record];
+	}
+
+	get(given) {
+		if (typeof given === 'string' && !isNewForm(this)) return this.getProperty(given);
+		const target = this.#aim(given);
+		if (target.isCollection || (target.id == null && target.conditions)) return this.search(target);
+		if (target.id == null) return target === this.#admitted?.target ? this.#describe() : undefined;
+		const { reader, attributes } = this.#admitted ?? {};
+		const query = target.property ? { select: target.property } : target;
+		const isOwn = !isNewForm(this) && this.#isLoaded && target.id === this.getId();
+		if (isOwn && !query.select && !attributes) return this.doesExist() ? this : undefined;
+		return when(this.#read(target.id, !isOwn, reader, query), (entry) => {
+			if (this.#admitted) this.#admitted.record = entry?.record;
+			return entry && !query.select ? this.#store.dress(entry.record) : entry?.record;
+		});
+	}
+
+	#describe() {
+		const limited = this.#admitted.attributes;
+		const attributes = this.constructor.attributes.filter(({ name, isPrimaryKey }) => !limited || isPrimaryKey || limited[name] & READ);
+		return { records: './', name: this.#store.name, database: this.#store.database, attributes };
+	}
+
+	search(query) {
+		return this.#store.search(this.getContext(), queryTarget(query), this.#admitted?.reader, this.#store.dress);
+	}
+
+	put(first, second) {
+		const [target, record] = this.#aimWith(first, second);
+		const limited = this.#admitted?.attributes;
+		const id = this.#keyOf(target, record);
+		const whole = limited && id != null ? when(this.#read(id), (entry) => keepingOthers(limited, entry?.record, record)) : record;
+		return this.#write('put', 'Put', id, whole, () => undefined);
+	}
+
+	patch(first, second) {
+		const [target, changes] = this.#aimWith(first, second);
+		const id = this.#keyOf(target, changes);
+		if (id == null) throw new HarperError(400, `patch needs the ${this.#store.primaryKey} of its record`);
+		return this.#write('patch', 'Upsert', id, changes, () => undefined);
+	}
+
+	#keyOf(target, record) {
+		// A PUT was let in for the record that its URL names, not for one that its body names.
+		if (target === this.#admitted?.target && (target.isCollection || target.id == null) && this.getContext().method !== 'POST')
+			throw new HarperError(400, `${this.getContext().method} writes one record: name its key in the path`);
+		return target.id ?? record[this.#store.primaryKey];
+	}
+
+	create(first, second) {
+		const [target, record] = this.#aimWith(first, second);
+		const id = (target.isCollection ? undefined : target.id) ?? record[this.#store.primaryKey];
+		const checked = when(id == null ? undefined : this.#read(id), (existing) => {
+			if (existing) throw new HarperError(409, 'Record already exists');
+			return record;
+		});
+		return this.#write('put', 'Insert', id, checked, (key) => this.#instanceOf(key));
+	}
+
+	#instanceOf(id) {
+		const instance = new this.#store.Class(id, this.getContext());
+		return when(instance.#load(), () => instance);
+	}
+
+	post(first, second) {
+		const [target] = this.#aimWith(first, second);
+		if (!target.isCollection) throw missingMethod(this.constructor, 'post');
+		return when(this.create(first, second), (created) => {
+			const id = created?.[this.#store.primaryKey];
+			if (target === this.#admitted?.target) this.getContext().newLocation = id;
+			return id;
+		});
+	}
+
+	delete(given) {
+		const target = this.#aim(given);
+		if (!target.isCollection) return this.#write('delete', 'Delete', target.id, undefined, () => true);
+		// An object in place of a key is mostly a mistake, which must not empty the table.
+		if (!target.conditions && target !== this.#admitted?.target) throw new HarperError(400, 'delete needs a key or conditions; { conditions: [] } means all records');
+		return writing(this.getContext(), async () => {
+			for await (const id of this.#store.search(this.getContext(), { ...target, select: '$id' }, this.#admitted?.reader)) await this.#write('delete', 'Delete', id, undefined, () => true);
+			return true;
+		});
+	}
+
+	/** Removes a cached copy without telling the source. */
+	invalidate(given) {
+		if (!this.#store.cache) throw new HarperError(400, `${this.#store.name} has no source from which an invalidated record could come back`);
+		return this.#write(undefined, 'Delete', this.#aim(given).id, undefined, () => undefined);
+	}
+
+	/** @param method what a source is asked to do as well */
+	#write(method, mode, id, content, result, shows = true) {
+		const [store, context, admitted] = [this.#store, this.getContext(), this.#admitted];
+		const options = { reader: admitted?.reader, expiresAt: context?.expiresAt, isTarget: admitted?.target.id === id && context?.method !== 'GET' };
+		return writing(context, (transaction) => when(content, (record) => {
+			if (shows) transaction.save(store.watchKey(id));
+			return when(store.write(transaction, mode, id, record, options), (key) =>
+				when(store.cache?.passOn(method, key, record, context), () =>
+					when(shows && this.#isLoaded && key === this.getId() ? this.#load() : undefined, () => result(key))));
+		}));
+	}
+
+	/** Returns the record as an object whose changes are written with the transaction. */
+	update(first, second) {
+		if (isNewForm(this)) return when(this.#instanceOf(this.#aim(first).id), (instance) => instance.update(second));
+		if (this.getId() == null) throw new HarperError(400, `update needs the ${this.#store.primaryKey} of its record`);
+		const view = this.#view;
+		for (const [name, value] of Object.entries(first ?? {})) view.set(name, value);
+		if (this.#savedBy?.open) return this;
+		const watch = (transaction) => (this.#savedBy = transaction).watch(this.#store.watchKey(this.getId()), () => this.save());
+		const open = openTransaction(this.getContext());
+		if (open) watch(open);
+		else writing(this.getContext(), (own) => new Promise((resolve) => setImmediate(resolve, watch(own))));
+		return this;
+	}
+
+	save() {
+		const changes = this.#view.takeChanges();
+		return changes && this.#write('patch', 'Upsert', this.getId(), changes, () => undefined, false);
+	}
+
+	/** Additions of all requests and nodes count, whatever each of them has read. */
+	addTo(name, amount) {
+		if (this.getId() == null) throw new HarperError(400, `addTo needs the ${this.#store.primaryKey} of its record`);
+		if (this.#savedBy?.open) this.save();
+		this.#view.setSaved(name, Number(this.#view.get(name) ?? 0) + Number(amount));
+		return this.#write('patch', 'Upsert', this.getId(), { [name]: { __op__: 'add', value: Number(amount) } }, () => undefined, false);
+	}
+
+	subtractFrom(name, amount) { return this.addTo(name, -amount); }
+	set(name, value) { this.#view.set(name, value); }
+	getProperty(name) { return this.#store.derived.some((derived) => derived.name === name) ? this[name] : this.#view.get(name); }
+	getRecord() { return this.#view.entry?.record; }
+	doesExist() { return this.#view.entry !== undefined; }
+	getUpdatedTime() { return this.#view.entry?.version; }
+	getExpiresAt() { return this.#view.entry?.expiresAt; }
+	wasLoadedFromSource() { return this.#view.entry?.isFromSource === true; }
+	ensureLoaded() { return this.#load(true); }
+
+	toJSON() {
+		const [record, limited] = [this.#view.toRecord(), this.#admitted?.attributes];
+		if (limited) for (const name in this.getRecord()) if (name !== this.#store.primaryKey && !(limited[name] & READ)) delete record[name];
+		return record;
+	}
+
+	subscribe(given) {
+		const target = { ...this.#aim(), ...(given === undefined ? {} : targetOf(given)) };
+		return require('harper/subscriptions').subscribe(this.#store, target, this.#admitted?.reader);
+	}
+
+	publish() { absent('publish')(); }
+
+	allowRead(user) { return allows(this, this.#store, user, READ); }
+	allowCreate(user, data) { return allows(this, this.#store, user, INSERT, data); }
+	allowUpdate(user, data) { return allows(this, this.#store, user, UPDATE, data); }
+	allowDelete(user) { return allows(this, this.#store, user, DELETE); }
+
+	static async update(target, changes, given) {
+		if (changes?.transaction?.getContext || changes?.getContext) [changes, given] = [undefined, changes];
+		const context = contextOf(given);
+		const change = () => when(new this(null, context).#instanceOf(targetOf(target).id), (instance) => instance.update(changes));
+		return changes ? writing(context, change) : change();
+	}
+
+	static coerceId(text) {
+		const { database, name, keyType } = this[STORE];
+		return keyType === 'ID' || keyType === 'String' ? text : decode(host.parseKey(database, name, text));
+	}
+
+	static async getRecordCount() {
+		return { recordCount: await host.count(this.databaseName, this.tableName) };
+	}
+
+	static sourcedFrom(source, options) {
+		if (options?.expiration) this.setTTLExpiration(options);
+		this[STORE].cache = new (require('harper/cache').Cache)(this[STORE], source);
+		return this;
+	}
+
+	static get isCaching() { return this[STORE].cache !== undefined; }
+	static setTTLExpiration(seconds) { this[STORE].lifeMs = (seconds.expiration ?? seconds) * 1000 || undefined; }
+	static setResidency(rule) { require('harper/residency').setRule(this[STORE], rule, false); }
+	static setResidencyById(rule) { require('harper/residency').setRule(this[STORE], rule, true); }
+	static operation(body, context) { return require('harper/server').server.operation({ database: this.databaseName, table: this.tableName, ...body }, context); }
+	static setComputedAttribute = absent('setComputedAttribute');
+}
+
+module.exports = { Table, STORE };

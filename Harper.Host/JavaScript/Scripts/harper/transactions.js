@@ -1,0 +1,154 @@
+// Transactions. That of a request has the number of its call, and the host commits it with the reply; all others have negative numbers.
+const { HarperError } = require('harper/errors');
+const { currentContext, currentScope, inContext, when } = require('harper/turns');
+
+let lastId = 0;
+const unfinished = new Set();
+
+class Transaction {
+	#context;
+	#pending = [];
+	#watched;
+	open = true;
+	failed = false;
+
+	constructor(context, id = --lastId) {
+		this.id = id;
+		this.#context = context;
+		context.transaction = this;
+	}
+
+	getContext() {
+		return this.#context;
+	}
+
+	/** A write that has to wait belongs to the transaction even if the code does not await it, and its failure fails the transaction unless the code looks at it. */
+	include(result, isMethod = false) {
+		if (!(result instanceof Promise)) return result;
+		const seen = Observed.resolve(result);
+		this.#pending.push({ isMethod, ended: Promise.prototype.then.call(seen, () => undefined, (error) => ({ seen, error })) });
+		return seen;
+	}
+
+	/** Remembers how to write what the code assigns to a record. */
+	watch(key, save) {
+		this.#watched ??= new Map();
+		this.#watched.set(key, [...(this.#watched.get(key) ?? []), save]);
+	}
+
+	/** Writes what was assigned to one record, or to all. */
+	save(key) {
+		if (this.#watched) for (const save of key ? (this.#watched.get(key) ?? []) : [...this.#watched.values()].flat()) save();
+	}
+
+	/** Commits what was written until now. The transaction goes on. */
+	commit() {
+		this.save();
+		// The method that commits is pending itself, so only single writes are waited for.
+		return Promise.resolve(this.include(when(this.#complete(this.#pending.filter(({ isMethod }) => !isMethod)), () => {
+			const id = this.id;
+			this.id = --lastId;
+			return when(host.commit(id), () => this.resetReadSnapshot());
+		})));
+	}
+
+	/** Forgets what was written until now. */
+	abort() {
+		this.#watched = undefined;
+		host.abort(this.id);
+	}
+
+	resetReadSnapshot() {
+		if (this.open) host.refresh(this.id);
+	}
+
+	/** Ends the transaction well. Calls `then` in the step in which it closes, or after its commit. */
+	finish(then) {
+		if (this.failed) throw rolledBack();
+		this.save();
+		if (this.#pending.length > 0) return this.#complete(this.#pending).then(() => this.finish(then));
+		this.open = false;
+		return this.id < 0 ? when(host.commit(this.id), then) : then();
+	}
+
+	fail() {
+		this.open = false;
+		this.failed = true;
+		this.abort();
+	}
+
+	#complete(pending) {
+		if (pending.length === 0) return undefined;
+		const taken = new Set(pending);
+		this.#pending = this.#pending.filter((one) => !taken.has(one));
+		return Promise.all(pending.map(({ ended }) => ended)).then((failures) => {
+			for (const failure of failures) if (failure && !failure.seen.isObserved) throw failure.error;
+		});
+	}
+}
+
+/** A promise that knows whether anybody has waited for it. */
+class Observed extends Promise {
+	static [Symbol.species] = Promise;
+
+	then(...reactions) {
+		this.isObserved = true;
+		return super.then(...reactions);
+	}
+}
+
+const rolledBack = () => new HarperError(500, 'The transaction has failed and was rolled back: use transaction(callback) to write outside of it');
+
+/** The context that a call names by an instance, a transaction or an object of options; otherwise that of the running request. */
+function contextOf(given) {
+	const context = given?.getContext?.() ?? given;
+	if (context?.transaction) return context;
+	const current = currentContext();
+	return context ? { user: current?.user, ...context, transaction: current?.transaction } : (current ?? {});
+}
+
+function openTransaction(context) {
+	if (context?.transaction?.open) return context.transaction;
+	const current = currentContext()?.transaction;
+	return current?.open ? current : undefined;
+}
+
+function transact(context, action) {
+	const outer = currentContext()?.transaction;
+	const own = new Transaction(context);
+	const { promise, resolve, reject } = Promise.withResolvers();
+	const ended = Promise.withResolvers();
+	const end = (settle, value) => {
+		forget?.();
+		unfinished.delete(ended.promise);
+		ended.resolve();
+		outer?.resetReadSnapshot();
+		settle(value);
+	};
+	const fail = (error) => {
+		own.fail();
+		end(reject, error);
+	};
+	const forget = currentScope()?.work?.ifStopped(fail);
+	unfinished.add(ended.promise);
+	Promise.try(() => inContext(context, () => when(action(own), (result) => own.finish(() => end(resolve, result))))).catch(fail);
+	return promise;
+}
+
+/** Runs a write in the transaction that is open, or else in one of its own. */
+function writing(context, action, isMethod) {
+	const open = openTransaction(context);
+	if (open) return open.include(action(open), isMethod);
+	if (context?.transaction?.failed) throw rolledBack();
+	return transact({ user: context?.user }, action);
+}
+
+function transaction(given, action) {
+	if (typeof given === 'function') return transact({ user: currentContext()?.user }, given);
+	const context = given?.getContext?.() ?? given ?? {};
+	return context.transaction?.open ? inContext(context, () => action(context.transaction)) : transact(context, action);
+}
+transaction.commit = (given) => contextOf(given).transaction.commit();
+transaction.abort = (given) => contextOf(given).transaction.abort();
+
+module.exports = { Transaction, transaction, transact, writing, contextOf, openTransaction, allFinished: () => Promise.all(unfinished) };

@@ -1,0 +1,45 @@
+// fetch: see FetchCalls.cs.
+const { Request, Response } = require('web/messages');
+const { URL } = require('web/url');
+
+const MAX_REDIRECTS = 20;
+const LINE_END = 10;
+let lastId = 0;
+
+async function exchange(method, url, headers, body, signal) {
+	signal?.throwIfAborted();
+	const id = ++lastId;
+	const cancel = () => host.cancelFetch(id);
+	signal?.addEventListener('abort', cancel);
+	try {
+		const answer = await host.fetch(id, method, url.href, JSON.stringify([...headers]), body);
+		const end = answer.indexOf(LINE_END);
+		return new Response(answer.subarray(end + 1), JSON.parse(host.fromUtf8(answer.subarray(0, end))));
+	} catch (error) {
+		throw signal?.aborted ? signal.reason : error;
+	} finally {
+		signal?.removeEventListener('abort', cancel);
+	}
+}
+
+async function fetch(input, options) {
+	const request = new Request(input, options);
+	const { headers, redirect, signal } = request;
+	const drop = (...names) => names.forEach((name) => headers.delete(name));
+	let [url, method, body] = [new URL(request.url), request.method, request.body && (await request.bytes())];
+	drop('host', 'content-length', 'transfer-encoding', 'connection', 'upgrade');
+	for (const [name, value] of [['accept', '*/*'], ['user-agent', 'harper']]) if (!headers.has(name)) headers.set(name, value);
+	for (let hops = 0; hops <= MAX_REDIRECTS; hops++) {
+		const response = await exchange(method, url, headers, body, signal);
+		const location = [301, 302, 303, 307, 308].includes(response.status) && response.headers.get('location');
+		if (!location || redirect === 'manual') return Object.assign(response, { url: url.href, redirected: hops > 0 });
+		if (redirect === 'error') break;
+		const next = new URL(location, url);
+		if (next.origin !== url.origin) drop('authorization', 'cookie', 'proxy-authorization');
+		if (response.status === 303 ? method !== 'HEAD' : response.status < 303 && method === 'POST') [method, body] = ['GET', null];
+		url = next;
+	}
+	throw new TypeError(`fetch failed: ${url.origin} redirects more often than is allowed`);
+}
+
+module.exports = { fetch };

@@ -1,0 +1,7 @@
+rest: true
+loadEnv:
+  files: shop.env
+graphqlSchema:
+  files: schema.graphql
+jsResource:
+  files: resources.js

@@ -1,0 +1,3 @@
+import { twice } from 'plain';
+
+export default (n) => twice(twice(n));

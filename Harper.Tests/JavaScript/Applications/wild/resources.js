@@ -1,0 +1,28 @@
+const kept = [];
+const { promise: released, resolve: release } = Promise.withResolvers();
+let waiting = 0;
+
+const deeds = {
+	loop() { for (;;); },
+	async lateLoop() {
+		await new Promise((resolve) => setTimeout(resolve, 1));
+		for (;;) await null;
+	},
+	pattern: () => /^(a+)+\1$/.test(`${'a'.repeat(60)}b`),
+	recursion: () => deeds.recursion() + 1,
+	grow(list = []) { for (;;) list.push(new Array(100_000).fill(1.5)); },
+	leak: () => deeds.grow(kept),
+	bytes: () => new Uint8Array(2 ** 31).length,
+	never: () => new Promise(() => {}),
+	wait: () => (waiting++, released),
+	waiting: () => waiting,
+	release: () => release('released') ?? true,
+	isolate: () => server.workerIndex,
+};
+
+export class Wild extends Resource {
+	get() {
+		tables.Trace.put({ id: this.getId() });
+		return deeds[this.getId()]();
+	}
+}
