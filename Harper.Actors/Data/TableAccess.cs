@@ -30,6 +30,14 @@ public sealed class TableAccess
         ? null
         : [.. Definition.Attributes.Where(attribute => MayRead(attribute.Name)).Select(attribute => attribute.Name)];
 
+    /// <summary>The table for writes that are stored as they come, like those of peers. Only the key and the assigned times keep their types.</summary>
+    public TableAccess WithoutChecks() => new(Database, Definition with
+    {
+        Sealed = false,
+        Attributes = [.. Definition.Attributes.Select(attribute =>
+            attribute.IsPrimaryKey || attribute.Assigned != AssignedTime.None ? attribute : attribute with { Type = null, Elements = null, Nullable = true })],
+    }, Permission);
+
     public bool MayRead(string attribute) =>
         Permission.MayRead(attribute, attribute == Definition.PrimaryKey) && !SecretAttributes.IsSecret(DatabaseName, Definition.Name, attribute);
 

@@ -29,6 +29,7 @@ public sealed class ScriptSpecs(Shop shop) : IClassFixture<Shop>
     [InlineData("const sale = await Sale.update('u', { n: 1 }); sale.addTo('n', 2); sale.round = 'u'; await transaction.commit(this); return Sale.get({ id: 'u', select: ['n', 'round'] })", """{"n":3,"round":"u"}""")]
     [InlineData("return (await Promise.all([1, 2, 3].map(() => Quote.get('shared')))).map(({ n }) => asked - n)", "[0,0,0]")]
     [InlineData("return [(await Quote.get('brief')).n - (await Quote.get('brief')).n, await Quote.get('none')]", "[-1,null]")]
+    [InlineData("return [(await Quote.get('unfit')).n, (await Quote.get('unfit')).wasLoadedFromSource()]", """["many",false]""")]
     [InlineData("const { n } = await Quote.get('old'); await Quote.invalidate('old'); await transaction.commit(this); return (await Quote.get('old')).n - n", "1")]
     [InlineData("return (await server.operation({ operation: 'describe_table', table: 'Maker' })).name", "\"Maker\"")]
     [InlineData("return (await fetch('http://127.12.1.1:9926/go?to=/Guestbook')).json()", "\"open\"")]
@@ -160,6 +161,9 @@ public sealed class ScriptSpecs(Shop shop) : IClassFixture<Shop>
         await Node.SendAsync("PUT", "/Old/tea", """{"name":"Chai"}""", Clerk);
         Assert.Equal("""["Chai",3,"clerk"]""", await Node.ReadAsync("/New/tea?select([name,cost,owner])"));
         Assert.Equal("[]", await Node.ReadAsync("/Mine/?name=Chai|cost=3"));
+        Assert.Equal("[]", (await Node.DoAsync("QUERY", "/Mine/", """{"operator":"or","conditions":[{"attribute":"name","value":"Chai"}]}""")).Text);
+        await Node.DoAsync("DELETE", "/Mine/?name=Chai");
+        Assert.Equal("3", await Node.ReadAsync("/Product/tea.cost"));
     }
 
     [Fact]

@@ -85,7 +85,7 @@ internal sealed class RecordCalls : IHostCalls, IDisposable
         }));
     }
 
-    /// <summary>Further arguments: the mode, the key, the record, when it expires, whether the URL names this record. Returns the key if it was generated.</summary>
+    /// <summary>Further arguments: the mode, the key, the record, when it expires, whether the URL names this record, whether it is unchecked. Returns a generated key.</summary>
     private string? Write(in V8FastArgs a)
     {
         using var held = Open(a, out var transaction, out var seen, Grants.None);
@@ -97,7 +97,7 @@ internal sealed class RecordCalls : IHostCalls, IDisposable
         var condition = mode == WriteMode.Insert && !(key is { } known && transaction.WrittenTo(table)?.HasDeleted(known.Key) == true) ? WriteCondition.New
             : a.IsTruthy(8) ? transaction.Call?.Request?.Conditions.OfWrite(seen.Readable) : null;
         if (mode == WriteMode.Delete) transaction.Writes.Delete(table, key!.Value, condition);
-        else transaction.Writes.Write(table, mode, key, _values.FromScript(a.GetString(6)), condition);
+        else transaction.Writes.Write(a.IsTruthy(9) ? table.WithoutChecks() : table, mode, key, _values.FromScript(a.GetString(6)), condition);
         if (!a.IsAbsent(7)) transaction.Writes.ExpireLastWrite(table, a.GetDouble(7));
         var written = transaction.Note(table);
         return key is null ? _values.ToScript(json => KeyCodec.WriteJson(written.Span, json)) : null;

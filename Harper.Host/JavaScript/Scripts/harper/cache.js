@@ -13,6 +13,7 @@ const FOLLOW_AGAIN_MS = 5000;
 class Cache {
 	#store;
 	#source;
+	#hasWarned = false;
 	#loading = new Map();
 
 	constructor(store, source) {
@@ -54,12 +55,24 @@ class Cache {
 			transaction.resetReadSnapshot();
 			// A record that was written while the source took its time is newer than the source's answer.
 			const isWanted = !context.noCacheStore && !context.isOutdated && (await this.#store.read(context, id))?.version === before?.version;
-			if (isWanted && (record || before)) await this.#store.write(transaction, record ? 'Put' : 'Delete', id, record, { expiresAt: context.expiresAt });
+			if (isWanted && (record || before)) await this.#keep(transaction, id, record, context.expiresAt);
 			await require('web/blob').unreadBlobs(record);
 			return { text: record && encode([record]), isStored: !context.noCacheStore };
 		}).finally(() => this.#loading.delete(key));
 		this.#loading.set(key, Object.assign(loading, { context }));
 		return loading;
+	}
+
+	/** The original does not check what a source returns, and applications rely on that. So a record that breaks the schema is kept too. */
+	async #keep(transaction, id, record, expiresAt) {
+		try {
+			await this.#store.write(transaction, record ? 'Put' : 'Delete', id, record, { expiresAt });
+		} catch (error) {
+			if (!record || error.statusCode !== 400) throw error;
+			await this.#store.write(transaction, 'Put', id, record, { expiresAt, unchecked: true });
+			if (!this.#hasWarned) logger.warn(`The source of ${this.#store.name} returns records that do not fit its schema: ${error.message}`);
+			this.#hasWarned = true;
+		}
 	}
 
 	async #recordOf(answer, id, before) {
@@ -91,9 +104,9 @@ class Cache {
 			for await (const { type, value, id = value?.[this.#store.primaryKey] } of await this.#source.subscribe({ omitCurrent: true })) {
 				if (id === undefined) continue;
 				// The events of a table hold its records, not what the source's get() makes of them.
-				const mode = type === 'put' && !this.#source[STORE] ? 'Put' : 'Delete';
+				const record = type === 'put' && !this.#source[STORE] ? value : undefined;
 				this.#outdate(id);
-				await transact({}, (transaction) => this.#store.write(transaction, mode, id, value));
+				await transact({}, (transaction) => this.#keep(transaction, id, record));
 			}
 		} catch (error) {
 			logger.error(`${this.#store.name} has lost the events of its source, and subscribes again:`, error);

@@ -19,7 +19,7 @@ const MEMBERS = {
 	POST: ['post', 'create', 'allowCreate'],
 	PUT: ['put', 'allowCreate', 'allowUpdate'],
 	PATCH: ['patch', 'allowCreate', 'allowUpdate'],
-	DELETE: ['delete', 'allowDelete'],
+	DELETE: ['delete', 'search', 'allowDelete'],
 	QUERY: ['search', 'query', 'allowRead'],
 	CONNECT: ['connect', 'subscribe', 'allowRead'],
 };

@@ -1,6 +1,6 @@
 // The base of all resources. A static method makes an instance for its target, and calls the method of the same name in the class's calling form.
 const { HarperError } = require('harper/errors');
-const { RequestTarget, targetOf, queryTarget, isKey } = require('harper/target');
+const { RequestTarget, targetOf, clientQuery, queryTarget, isKey } = require('harper/target');
 const { contextOf, writing } = require('harper/transactions');
 const { inContext, when } = require('harper/turns');
 
@@ -41,7 +41,7 @@ class Resource {
 
 	static get(target, context) { return Promise.resolve(call(this, 'get', targetOf(target ?? (arguments.length ? target : {})), contextOf(context))); }
 	static search(query, context) { return call(this, 'search', queryTarget(query), contextOf(context)); }
-	static query(target, query, context) { return call(this, 'search', target, contextOf(context), undefined, queryTarget(query)); }
+	static query(target, query, context) { return call(this, 'search', target, contextOf(context), undefined, clientQuery(query)); }
 	static subscribe(target, context) { return Promise.resolve(call(this, 'subscribe', targetOf(target ?? {}), contextOf(context))); }
 	static connect(target, incoming, context) { return call(this, 'connect', targetOf(target), contextOf(context), [incoming]); }
 	static delete(target, context) { return change(this, 'delete', target, context); }

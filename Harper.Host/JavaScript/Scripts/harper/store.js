@@ -58,7 +58,7 @@ class Store {
 	}
 
 	/** Returns the key. */
-	write(transaction, mode, id, record, { reader, expiresAt, isTarget = false } = {}) {
+	write(transaction, mode, id, record, { reader, expiresAt, isTarget = false, unchecked = false } = {}) {
 		for (const name of this.blobs) {
 			const value = record?.[name];
 			if (value != null && !(value instanceof Blob)) record = { ...record, [name]: createBlob(value, typeof value === 'string' ? { type: 'text/plain' } : {}) };
@@ -67,7 +67,7 @@ class Store {
 			if (!transaction.open) throw new HarperError(500, 'The transaction has ended before this write');
 			const expires = expiresAt == null ? this.lifeMs && Date.now() + this.lifeMs : Number(expiresAt);
 			const key = id == null && mode !== 'Delete' ? undefined : encode(id);
-			const generated = host.write(transaction.id, this.database, this.name, reader, mode, key, encode(record), expires, isTarget);
+			const generated = host.write(transaction.id, this.database, this.name, reader, mode, key, encode(record), expires, isTarget, unchecked);
 			return generated === undefined ? id : decode(generated);
 		});
 	}

@@ -147,7 +147,9 @@ class Table extends Resource {
 		// An object in place of a key is mostly a mistake, which must not empty the table.
 		if (!target.conditions && target !== this.#admitted?.target) throw new HarperError(400, 'delete needs a key or conditions; { conditions: [] } means all records');
 		return writing(this.getContext(), async () => {
-			for await (const id of this.#store.search(this.getContext(), { ...target, select: '$id' }, this.#admitted?.reader)) await this.#write('delete', 'Delete', id, undefined, () => true);
+			// A class that narrows its searches narrows what is deleted too.
+			const found = await this.search(targetOf({ ...target, select: undefined }));
+			for await (const record of found) await this.#write('delete', 'Delete', record[this.#store.primaryKey], undefined, () => true);
 			return true;
 		});
 	}

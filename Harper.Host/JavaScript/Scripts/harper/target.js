@@ -68,4 +68,10 @@ function queryTarget(given) {
 	return targetOf(given ?? {});
 }
 
-module.exports = { RequestTarget, targetOf, queryTarget, isKey };
+/** The body of a QUERY. Its conditions become one group, so that a client's "or" cannot get around a condition that the code adds. */
+function clientQuery(body) {
+	const { conditions, operator, select, sort, limit, offset } = queryTarget(body);
+	return targetOf({ conditions: operator && conditions?.length > 0 ? [{ operator, conditions }] : (conditions ?? []), select, sort, limit, offset });
+}
+
+module.exports = { RequestTarget, targetOf, clientQuery, queryTarget, isKey };

@@ -80,6 +80,7 @@ Quote.sourcedFrom({
 		const n = ++asked;
 		await sleep(1);
 		if (id === 'brief') context.expiresAt = Date.now() - 1;
+		if (id === 'unfit') return { n: 'many' };
 		if (id === 'broken') throw Object.assign(new Error('no quote'), { statusCode: 502 });
 		return id === 'none' ? null : { n };
 	},

@@ -13,7 +13,6 @@ const deeds = {
 	grow(list = []) { for (;;) list.push(new Array(100_000).fill(1.5)); },
 	leak: () => deeds.grow(kept),
 	bytes: () => new Uint8Array(2 ** 31).length,
-	never: () => new Promise(() => {}),
 	wait: () => (waiting++, released),
 	waiting: () => waiting,
 	release: () => release('released') ?? true,
