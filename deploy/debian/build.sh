@@ -25,7 +25,8 @@ else
 fi
 cd "$repository"
 find "$program" \( -name '*-musl.so' -o -name '*-jemalloc.so' -o -name libcoreclrtraceptprovider.so \) -delete
-find "$program" -type f ! -name harper ! -name createdump -exec chmod 644 {} +
+find "$program" -type f -exec chmod 644 {} +
+find "$program" -type f \( -name harper -o -name createdump \) -exec chmod 755 {} +
 ln -s ../lib/harper/harper "$tree/usr/bin/harper"
 version=$("$program/harper" version | tr - '~')
 
