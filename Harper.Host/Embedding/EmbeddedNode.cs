@@ -16,10 +16,10 @@ internal sealed class EmbeddedNode : IHarperConnection, IAsyncDisposable
     private volatile LocalConnection _connection;
     private volatile string? _loss;
 
-    private EmbeddedNode(HarperHost host)
+    private EmbeddedNode(HarperHost host, HarperConfigLoader loader)
     {
         _connection = ConnectionTo(host);
-        _life = LiveAsync(host);
+        _life = LiveAsync(host, loader);
     }
 
     private LocalConnection Connection
@@ -36,7 +36,7 @@ internal sealed class EmbeddedNode : IHarperConnection, IAsyncDisposable
         var loader = LoaderOf(rootPath, settings, log);
         try
         {
-            return new EmbeddedNode(await HarperHost.StartAsync(loader, TextWriter.Null, TextWriter.Null, cancellation).ConfigureAwait(false));
+            return new EmbeddedNode(await StartHostAsync(loader, cancellation).ConfigureAwait(false), loader);
         }
         catch (HostStartException failure)
         {
@@ -56,11 +56,29 @@ internal sealed class EmbeddedNode : IHarperConnection, IAsyncDisposable
         return new ValueTask(_life);
     }
 
-    private async Task LiveAsync(HarperHost host)
+    private async Task LiveAsync(HarperHost host, HarperConfigLoader loader)
     {
-        await using (host.ConfigureAwait(false))
-            if (await Task.WhenAny(_disposed.Task, host.Lost).ConfigureAwait(false) == host.Lost) _loss = await host.Lost.ConfigureAwait(false);
+        while (true)
+        {
+            await using (host.ConfigureAwait(false))
+                if (await Task.WhenAny(_disposed.Task, host.Lost, host.RestartAsked).ConfigureAwait(false) == host.Lost) _loss = await host.Lost.ConfigureAwait(false);
+            if (_disposed.Task.IsCompleted || _loss is not null) return;
+            try
+            {
+                host = await StartHostAsync(loader, CancellationToken.None).ConfigureAwait(false);
+                _connection = ConnectionTo(host);
+            }
+            catch (Exception failure)
+            {
+                _loss = failure.Message;
+                loader.Embedding!.Log?.LogCritical(failure, "The node did not start again");
+                return;
+            }
+        }
     }
+
+    private static Task<HarperHost> StartHostAsync(HarperConfigLoader loader, CancellationToken cancellation) =>
+        HarperHost.StartAsync(loader, TextWriter.Null, TextWriter.Null, cancellation);
 
     private static LocalConnection ConnectionTo(HarperHost host) => new(host.Operations!, Owner, RootFolder.SpoolOf(host.Config), host.Stopping);
 

@@ -32,6 +32,36 @@ public sealed class EmbeddedNodeSpecs : IDisposable
         Assert.Equal(HarperException.NoAnswer, (await Assert.ThrowsAsync<HarperException>(() => remote.Table<Dog>().GetAsync("rex"))).Status);
     }
 
+    [Fact]
+    public async Task A_restart_should_leave_the_program_its_client_and_a_subscriber_who_pauses()
+    {
+        await using var node = await HarperNode.StartAsync(Serving("127.17.2.6"));
+        var dogs = await node.Client.EnsureTableAsync<Dog>();
+        await dogs.InsertAsync(Enumerable.Range(100, 100).Select(index => new Dog($"{index}")));
+        await using var changes = dogs.SubscribeAsync().GetAsyncEnumerator();
+        await changes.ExpectAsync("Put 100");
+        var before = await LifeAsync();
+        await node.Client.RunAsync(new { operation = "restart" });
+        await Wait.UntilAsync(async () => await LifeAsync() is { } life && life != before, "the node has restarted");
+
+        while ((await changes.NextAsync()).Kind is var kind && kind != ChangeKind.Reset) Assert.Equal(ChangeKind.Put, kind);
+        await changes.ExpectAsync([.. Enumerable.Range(100, 100).Select(index => $"Put {index}"), "Loaded"]);
+        await dogs.DeleteAsync("100");
+        await changes.ExpectAsync("Delete 100");
+
+        async Task<string?> LifeAsync()
+        {
+            try
+            {
+                return (await node.Client.RunAsync(new { operation = "restart_status" })).GetProperty("life").GetString();
+            }
+            catch (HarperException failure) when (failure.IsTransient)
+            {
+                return null;
+            }
+        }
+    }
+
     [Theory]
     [InlineData("loging.level", "info", "LOGGING_LEVEL")]
     [InlineData("logging.level", "loud", "trace, debug")]

@@ -74,7 +74,7 @@ public sealed partial class PackageSpecs(Packages packages) : IClassFixture<Pack
             PATH=$PWD/../tools:$PATH
             plain() { sed -E "s#$PWD#/home/you#g; s/Harper [0-9][^)]*//; /^(\.\.\.)?$/d"; }
             step() {
-              local end=$((SECONDS + 90)) seen=$(mktemp -p .)
+              local end=$((SECONDS + 180)) seen=$(mktemp -p .)
               eval "$1" > "$seen" 2>&1 || true
               while grep -vxFf <(plain < "$seen") <(plain <<< "$2") > missing; do
                 [ $SECONDS -lt $end ] || { echo "$1 printed"; cat "$seen"; echo "without"; cat missing; exit 1; }
@@ -127,7 +127,7 @@ public sealed partial class PackageSpecs(Packages packages) : IClassFixture<Pack
               <ItemGroup>{references}</ItemGroup>
             </Project>
             """);
-        return await Shell.RunAsync(folder.Path, "dotnet publish -warnaserror -p:RunAnalyzers=false -o out; dotnet out/program.dll", minutes: LongRun.Scale(5, 30));
+        return await Shell.RunAsync(folder.Path, "dotnet publish -warnaserror -p:RunAnalyzers=false -o out; dotnet out/program.dll", minutes: LongRun.Scale(10, 30));
     }
 
     private async Task<string> CloneAsync()

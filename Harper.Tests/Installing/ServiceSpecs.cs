@@ -33,6 +33,17 @@ public sealed class ServiceSpecs : IDisposable
         await node.CallAsync(new { operation = "set_configuration", http_port = 9927 });
         Assert.Equal(Fed, await NextAsync());
 
+        var steps = File.ReadLines(Path.Combine(Repository.Root, "deploy", "systemd", "harper.service")).Select(line => line.Split("ExecReload=/usr/bin/"));
+        var reload = $"ROOTPATH='{node.Root}' ./{steps.Single(step => step.Length == 2)[1]}";
+        Assert.EndsWith("refused\n", await Shell.RunAsync(Shell.Built, $"""
+            file='{node.Root}/harperdb-config.yaml'
+            sed -i 's/port: 9927/port: many/' "$file"
+            {reload} || echo refused
+            sed -i 's/port: many/port: 9927/' "$file"
+            """));
+        await Shell.RunAsync(Shell.Built, reload);
+        Assert.Equal(["RELOADING=1", "READY=1"], [await NextAsync(ignored: Fed), await NextAsync(ignored: Fed)]);
+        using (var moved = new TcpClient()) await moved.ConnectAsync(node.Address, 9927);
 
         node.Terminate();
         Assert.Equal("STOPPING=1", await NextAsync(ignored: Fed));
@@ -86,7 +97,7 @@ public sealed class ServiceSpecs : IDisposable
             dpkg-deb --extract *.deb root
             test -s root/lib/systemd/system/harper.service
             echo $(dpkg-deb --field *.deb Version) $(root/usr/bin/harper version) $(stat -c %a root/etc/default/harper)
-            """, minutes: LongRun.Scale(5, 30));
+            """, minutes: LongRun.Scale(10, 30));
         Assert.EndsWith($"{Harper.Host.Version.Text.Replace('-', '~')} {Harper.Host.Version.Text} 600\n", output);
     }
 

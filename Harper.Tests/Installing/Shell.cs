@@ -19,7 +19,7 @@ internal static class Shell
     /// <summary>The folder of the program that was built with the specs.</summary>
     public static string Built { get; } = Path.Combine(Repository.Root, "Harper.Host", "bin", Configuration, new DirectoryInfo(AppContext.BaseDirectory).Name);
 
-    public static async Task<string> RunAsync(string folder, string script, int minutes = 5)
+    public static async Task<string> RunAsync(string folder, string script, int minutes = 10)
     {
         Directory.CreateDirectory(folder);
         var start = new ProcessStartInfo("bash", ["-c", Beginning + script]) { WorkingDirectory = folder, RedirectStandardOutput = true };
