@@ -28,6 +28,7 @@ public sealed class CompletionSpecs
         await using var node = await SecuredNode.StartAsync(new Uri(Target).Host);
         foreach (var table in new[] { "dog", "do $(it)" })
             await node.DoAsync($$"""{"operation": "create_table", "database": "pets", "table": "{{table}}", "primary_key": "id"}""");
+        Assert.Equal("describe_table", await CompleteAsync("harper describe_t"));
         Assert.Equal("pets", await CompleteAsync("harper backup --database p"));
         Assert.Equal("table=dog", await CompleteAsync("harper describe_table database=pets table=d"));
     }
