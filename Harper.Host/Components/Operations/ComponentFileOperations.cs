@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using System.Text.Json.Nodes;
 using Harper.Actors.Operations;
@@ -139,5 +140,5 @@ internal sealed class ComponentFileOperations(Deployments deployments, Component
 
     private static Encoding LettersOf(string encoding) => encoding switch { "utf8" => Encoding.UTF8, "utf16le" or "ucs2" => Encoding.Unicode, _ => Encoding.Latin1 };
 
-    private static string TextOf(DateTime time) => time.ToString("yyyy-MM-ddTHH:mm:ss.fffZ");
+    private static string TextOf(DateTime time) => time.ToString("yyyy-MM-ddTHH:mm:ss.fffZ", CultureInfo.InvariantCulture);
 }

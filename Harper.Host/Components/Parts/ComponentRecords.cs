@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json;
 using Harper.Actors.Data;
 using Harper.Actors.Databases;
@@ -105,5 +106,5 @@ internal sealed class ComponentRecords(DataAccess data, IDatabaseDirectory datab
         JsonElement.DeepEquals(written, stored) || written.ToString() == stored.ToString() || (DateOf(written) is { } date && date == DateOf(stored));
 
     private static DateTimeOffset? DateOf(JsonElement value) =>
-        DateTimeOffset.TryParse(value.Text(), null, System.Globalization.DateTimeStyles.AssumeUniversal, out var date) ? date : null;
+        DateTimeOffset.TryParse(value.Text(), CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var date) ? date : null;
 }
