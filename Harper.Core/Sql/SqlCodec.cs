@@ -4,7 +4,6 @@ using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using Harper.Core.Json;
-using Harper.Core.Operations;
 using Harper.Core.Values;
 
 namespace Harper.Core.Sql;
@@ -64,7 +63,7 @@ internal static class SqlCodec
 
     public static void Encode(object? value, ValueWriter writer, int depth = 0)
     {
-        if (depth > ValueReader.MaxDepth) throw OperationError.Bad($"A value may be nested at most {ValueReader.MaxDepth} deep");
+        if (depth > ValueReader.MaxDepth) throw SqlValue.TooDeep();
         switch (value)
         {
             case null: writer.Null(); break;

@@ -2,6 +2,8 @@ using System.Globalization;
 using System.Numerics;
 using System.Text;
 using Harper.Core.Json;
+using Harper.Core.Operations;
+using Harper.Core.Values;
 
 namespace Harper.Core.Sql;
 
@@ -62,22 +64,19 @@ internal static class SqlValue
         _ => Encoding.UTF8.GetString(SqlCodec.ToJson(value).Span).Trim('"'),
     };
 
-    /// <summary>Roughly the memory that a value takes.</summary>
-    public static long Size(object? value)
+    /// <summary>Roughly the memory that a value or a row takes. Every computed value is measured, so this also stops values that would overflow the stack.</summary>
+    public static long Size(object? value, int depth = -1)
     {
-        if (value is not object?[] list)
-            return value switch
-            {
-                null => 8,
-                string text => 32 + 2L * text.Length,
-                SqlObject members => 160 + members.Sum(member => 24 + Size(member.Key) + Size(member.Value)),
-                SqlOpaque opaque => 56L + opaque.Encoded.Length,
-                _ => 32,
-            };
-        var size = 32L;
-        foreach (var item in list) size += Size(item);
+        if (depth > ValueReader.MaxDepth) throw TooDeep();
+        var size = value switch { null => 8, string text => 32 + 2L * text.Length, SqlOpaque opaque => 56L + opaque.Encoded.Length, SqlObject => 160, _ => 32 };
+        if (value is object?[] list)
+            foreach (var item in list) size += Size(item, depth + 1);
+        if (value is SqlObject members)
+            foreach (var (name, member) in members) size += 24 + Size(name) + Size(member, depth + 1);
         return size;
     }
+
+    public static OperationError TooDeep() => OperationError.Bad($"A value may be nested at most {ValueReader.MaxDepth} deep");
 
     private static string Digits(double number)
     {

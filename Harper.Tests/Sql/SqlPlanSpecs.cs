@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Harper.Actors.Operations;
 using Harper.Core.Memory;
+using Harper.Tests.Support;
 using Xunit;
 
 namespace Harper.Tests.Sql;
@@ -101,7 +102,7 @@ public sealed class SqlPlanSpecs
     public async Task More_rows_than_memory_should_be_sorted_and_grouped_and_leave_nothing_behind()
     {
         var memory = new MemoryBudget(6 << 20);
-        using var sql = await NumbersAsync(new OperationSettings { Memory = memory });
+        using var sql = await NumbersAsync(new OperationSettings { Memory = memory, ReadDeadline = Wait.Deadline });
         Assert.Equal("0,1", await sql.RunAsync("SELECT a.id * 300 + b.id AS k, COUNT(*) FROM n a, n b GROUP BY k ORDER BY k DESC OFFSET 89999"));
         Assert.Equal(413, (await sql.CallAsync("SELECT ARRAY(a.id) FROM n a, n b, n c")).Status);
         Assert.Equal(0, memory.Used);

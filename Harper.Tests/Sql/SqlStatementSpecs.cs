@@ -99,6 +99,8 @@ public sealed class SqlStatementSpecs : IAsyncLifetime
         Assert.Equal("2,1,2", await _sql.RunAsync("SELECT $2, $1, $2", "[1,2]"));
         await _sql.RunAsync("INSERT INTO dog (id, o) VALUES (:id, :o)", """{"id":12345678901234567891,"o":{"a":[1,{"b":null}]}}""");
         Assert.Equal("{'a':[1,{'b':null}]}", await _sql.RunAsync("SELECT o FROM dog WHERE id = 12345678901234567891"));
+        var repeated = await _sql.CallAsync($"SELECT {string.Join(',', Enumerable.Repeat("1 IN ($1)", 200))}", $"[[{string.Join(',', Enumerable.Range(0, 1000))}]]");
+        Assert.Contains("at most 100000 values", repeated.Error, StringComparison.Ordinal);
         Assert.Equal("'parameters' has 2 values, but the statement takes 1", (await _sql.CallAsync("SELECT ?", "[1,2]")).Error);
     }
 

@@ -44,6 +44,7 @@ internal sealed class ColumnBinder
     /// <param name="visible">How many tables the expression may name; null: all.</param>
     public Expression Bind(Expression expression, List<SelectItem>? aliases = null, int? visible = null)
     {
+        _run.Host.CheckDeadline();
         if (++_parts > MaxParts) throw _run.Text.Invalid(expression.At, $"a statement has at most {MaxParts} columns, values and operators");
         return expression switch
         {

@@ -68,6 +68,7 @@ internal sealed class SelectPlanner(SelectStatement select, SqlRun run)
 
     private void CheckGrouped(Expression value, List<Expression> keys)
     {
+        run.Host.CheckDeadline();
         if (keys.Exists(value.IsSameAs)) return;
         if (value is Call call && !Aggregates.Is(call)) Array.ForEach(call.Arguments, argument => CheckGrouped(argument, keys));
         // A group by the primary key has one value for every attribute of that table.

@@ -19,7 +19,7 @@ internal abstract record Expression(int At)
     /// <summary>Whether two bound expressions say the same, wherever they stand.</summary>
     public bool IsSameAs(Expression other) => (this, other) switch
     {
-        (Literal one, Literal another) => SqlOrder.Compare(one.Value, another.Value) == 0,
+        (Literal one, Literal another) => ReferenceEquals(one.Value, another.Value) || SqlOrder.Compare(one.Value, another.Value) == 0,
         (Field one, Field another) => one.Slot == another.Slot,
         (Call one, Call another) => one.Name == another.Name && one.Distinct == another.Distinct && one.Arguments.Length == another.Arguments.Length
             && one.Arguments.Zip(another.Arguments).All(pair => pair.First.IsSameAs(pair.Second)),

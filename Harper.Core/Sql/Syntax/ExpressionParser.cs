@@ -9,6 +9,10 @@ internal sealed class ExpressionParser(SqlTokens tokens, object? parameters)
     /// <summary>Parsing and evaluation are recursive, and an overflow of the stack would end the process.</summary>
     private const int MaxDepth = 100;
 
+    /// <summary>A short statement can name one long list many times.</summary>
+    private const int MaxListed = 100_000;
+
+    private int _listed;
     private int _depth;
     private int _questionMarks;
 
@@ -74,7 +78,9 @@ internal sealed class ExpressionParser(SqlTokens tokens, object? parameters)
             case "IN":
                 tokens.Expect("(");
                 var items = Until(")");
-                return Make(at, "IN", [left, .. items is [Literal { Value: object?[] list }] ? list.Select(item => (Expression)new Literal(at, item)) : items]);
+                if (items is not [Literal { Value: object?[] list }]) return Make(at, "IN", [left, .. items]);
+                if ((_listed += list.Length) > MaxListed) throw tokens.Source.Invalid(at, $"the lists of IN may take at most {MaxListed} values from parameters");
+                return Make(at, "IN", [left, .. list.Select(item => new Literal(at, item))]);
             case "LIKE":
                 var pattern = Sum();
                 return tokens.Take("ESCAPE") ? Make(at, "LIKE", left, pattern, Sum()) : Make(at, "LIKE", left, pattern);
