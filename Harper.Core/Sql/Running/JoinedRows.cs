@@ -13,7 +13,7 @@ internal sealed class JoinedRows(TablePlan plan, int width, SqlRun run)
     private readonly JoinKind _kind = plan.Table.Source.Join;
 
     /// <summary>What one search costs, counted in records of a scan.</summary>
-    private int CostOfSearch => 2;
+    private const int CostOfSearch = 2;
 
     public IAsyncEnumerable<object?[]> To(IAsyncEnumerable<object?[]> left) => plan.Lookup is var (field, value) ? LookUpAsync(left, field, value) : HashAsync(left);
 
