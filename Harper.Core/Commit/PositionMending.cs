@@ -29,7 +29,7 @@ internal static class PositionMending
                 MetaKind.Through when state.Origins.Name(id) == state.Self => OwnThrough(state, positions),
 
                 // No peer ever states an empty incarnation, so this peer's database is copied.
-                MetaKind.PeerIncarnation => positions with { PeerIncarnations = positions.PeerIncarnations.SetItem(state.Origins.Name(id), Guid.Empty) },
+                MetaKind.PeerIncarnation => positions with { PeerIncarnations = positions.PeerIncarnations.SetItem(state.Origins.Name(id), Incarnations.Void) },
 
                 // It is no longer known which tables a filter kept out. An empty filter makes all tables look new (rule 20).
                 MetaKind.Taken => positions with { Taken = positions.Taken.SetItem(state.Origins.Name(id), TableFilter.None) },

@@ -21,11 +21,11 @@ public static class PeerMarks
 
     /// <summary>The peer has changes of this node that were lost here, and this node has not copied from the peer since.</summary>
     public static bool HasLostOf(ReplicationPositions positions, NodeName peer) =>
-        positions.PeerIncarnations.TryGetValue(peer, out var incarnation) && incarnation == Guid.Empty;
+        positions.PeerIncarnations.TryGetValue(peer, out var incarnation) && incarnation == Incarnations.Void;
 
     /// <summary>Peers have changes of this node that are not here.</summary>
     public static bool MissesOwn(ReplicationPositions positions, NodeName self) =>
-        RecoversOwn(positions, self) || positions.PeerIncarnations.ContainsValue(Guid.Empty);
+        RecoversOwn(positions, self) || positions.PeerIncarnations.ContainsValue(Incarnations.Void);
 
     /// <summary>Changes of this node were lost here and are not back yet. Until a copy is complete, the floor stays above the newest that is here.</summary>
     public static bool RecoversOwn(ReplicationPositions positions, NodeName self) =>

@@ -39,7 +39,7 @@ public static class SetBack
     /// Makes the incarnations of all known peers void. Peers may have written more since, so this node copies from one of them before it serves this database.
     /// </summary>
     private static ImmutableDictionary<NodeName, Guid> Void(ReplicationPositions positions) =>
-        positions.PeerIncarnations.SetItems(positions.PeerIncarnations.Keys.Select(peer => KeyValuePair.Create(peer, Guid.Empty)));
+        positions.PeerIncarnations.SetItems(positions.PeerIncarnations.Keys.Select(peer => KeyValuePair.Create(peer, Incarnations.Void)));
 
     /// <summary>
     /// Whether a copy from this peer brings back what is missing. A peer that was empty when it first connected has only what it got from this node.
@@ -51,7 +51,7 @@ public static class SetBack
     /// <summary>A copy from one of ours has ended. From the other peers this node now takes what follows that copy.</summary>
     public static ReplicationPositions Healed(ReplicationPositions positions) => positions.SetBackAt is null ? positions : positions with
     {
-        SetBackAt = null, PeerIncarnations = positions.PeerIncarnations.RemoveRange(positions.PeerIncarnations.Where(peer => peer.Value == Guid.Empty).Select(peer => peer.Key)),
+        SetBackAt = null, PeerIncarnations = positions.PeerIncarnations.RemoveRange(positions.PeerIncarnations.Where(peer => peer.Value == Incarnations.Void).Select(peer => peer.Key)),
     };
 
     /// <summary>

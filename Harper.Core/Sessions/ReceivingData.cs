@@ -155,7 +155,7 @@ internal static class ReceivingData
                 Covers = Both(resumed.Covers, state.Passing.Of(vector.Keys)), Parts = OriginParts.None,
             }
             : new CopyCursor(
-                state.Context.Peer, state.Theirs?.Incarnation ?? Guid.Empty, vector, start?.StartTime ?? 0, null, default, 0, 0, moment.Positions.HasHistory)
+                state.Context.Peer, state.Theirs?.Incarnation ?? Incarnations.OfOriginal, vector, start?.StartTime ?? 0, null, default, 0, 0, moment.Positions.HasHistory)
             {
                 // A copy that begins anew brings the tables that were asked for, even when more are wanted by now.
                 Filter = state.Context.Filter.And(state.Copy?.Filter ?? TableFilter.All), Since = state.Since,

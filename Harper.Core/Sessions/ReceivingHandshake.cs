@@ -69,7 +69,7 @@ internal static class ReceivingHandshake
             var first = new PositionUpdate.PeerIncarnation(context.Peer, theirs.Incarnation);
             step.Apply(new CommitRequest.Positions([first]), null);
         }
-        else if (known != theirs.Incarnation && known != Guid.Empty)
+        else if (known != theirs.Incarnation && known != Incarnations.Void)
         {
             step.Alarm($"the database of {context.Peer} was made anew or set back: it is merged again");
         }

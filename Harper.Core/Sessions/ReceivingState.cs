@@ -226,7 +226,7 @@ public sealed record ReceivingState
     /// The peer is one of ours and does not have this database, so nothing is asked for. A copy of nothing would only keep this node from serving others. The
     /// peer closes the socket when the database appears there, and this node dials again.
     /// </summary>
-    public bool IsAbsentThere => Theirs is { } theirs && theirs.Incarnation == Guid.Empty;
+    public bool IsAbsentThere => Theirs is { } theirs && theirs.Incarnation == Incarnations.Absent;
 
     /// <summary>A write that is made at the peer now would come here at once.</summary>
     public bool IsFlowing => Phase == ReceivingPhase.Streaming && CatchUpTo is null;
@@ -254,7 +254,7 @@ public sealed record ReceivingState
                 break;
             case ReceivingEvent.FilterChanged filter: ReceivingTurns.OnFilter(step, filter.Filter); break;
             case ReceivingEvent.ResyncAsked: ReceivingTurns.Resync(step); break;
-            case ReceivingEvent.Tick: ReceivingTurns.OnTick(step); break;
+            case ReceivingEvent.Tick: ReceivingDeadlines.OnTick(step); break;
         }
 
         return step.Done();

@@ -10,7 +10,7 @@ using Harper.Core.Wire.Control;
 
 namespace Harper.Core.Sessions;
 
-/// <summary>Decides when a receiving session asks, waits, asks again and gives up.</summary>
+/// <summary>Decides when a receiving session asks, waits and asks again.</summary>
 internal static class ReceivingTurns
 {
     private const int MaxRepeats = 5;
@@ -28,7 +28,7 @@ internal static class ReceivingTurns
     /// Changes of this node that are lost here are fetched back from v5 by a copy, which brings the changes of all origins. From its log v5 would send them
     /// from the very beginning.
     /// </summary>
-    private static bool RecoversFromV5(ReceivingSteps step) =>
+    public static bool RecoversFromV5(ReceivingSteps step) =>
         step.State.Kind == PeerKind.Original5 && (PeerMarks.RecoversOwn(step.Moment.Positions, step.Context.Self) || PeerMarks.HasLostOf(step.Moment.Positions, step.Context.Peer));
 
     public static void OnTurn(ReceivingSteps step, bool copy)
@@ -131,91 +131,6 @@ internal static class ReceivingTurns
 
         step.State = state with { Repeats = state.Repeats + 1 };
         Request(step, state.CopyTurn && (state.Phase != ReceivingPhase.Streaming));
-    }
-
-    public static void OnTick(ReceivingSteps step)
-    {
-        RelayedOrigins.OnTick(step);
-        V5Origins.OnTick(step);
-        V5Positions.OnTick(step);
-        CoveredOrigins.OnTick(step);
-        var (state, now, deadlines) = (step.State, step.Moment.Now, step.Context.Deadlines);
-        var idle = now - state.ProgressAt;
-        if (state.Phase == ReceivingPhase.Naming)
-        {
-            if (idle > deadlines.Name) step.Close(SessionClose.Resume("no NODE_NAME"));
-            return;
-        }
-
-        ReceivingData.FollowRest(step);
-        ReceivingBlobs.OnTick(step);
-        state = step.State;
-
-        // v5 says how long it may take to set a subscription up, and promises to say when it has done so.
-        if (state is { Phase: ReceivingPhase.Requested, CopyTurn: false, AwaitedSetup.IsEmpty: false }
-            && idle > (state.V5?.SubscriptionSetupBudgetMs ?? 0) + deadlines.Progress)
-        {
-            step.Close(SessionClose.Resume("the request was not acknowledged"));
-            return;
-        }
-
-        // Nodes that copy from each other in a circle would wait for ever, so this session lets another one try.
-        if (state is { Phase: ReceivingPhase.Requested, CopyTurn: true } && idle > deadlines.CopyAnswer)
-        {
-            step.Send(new ControlFrame.SubscriptionRequest([]));
-            step.State = state with { Phase = ReceivingPhase.Waiting, ProgressAt = now, Origins = [] };
-            step.Add(ReceivingEffect.PassTurn.Instance);
-            return;
-        }
-
-        // A session that let others try is asked again when another copy ends. There may be no other copy, so it also asks by itself.
-        if (state.Phase == ReceivingPhase.Waiting && idle > deadlines.CopyAnswer)
-        {
-            step.State = state with { ProgressAt = now };
-            AskTurn(step);
-            return;
-        }
-
-        // 4.7 says nothing when an empty copy ends.
-        if (state is { Phase: ReceivingPhase.Copying, Kind: PeerKind.Original4, CopyEnding: false, Pending: 0, Copy.Rows: 0 } && idle > deadlines.SilentCopy)
-        {
-            ReceivingData.EndCopy(step, null);
-            return;
-        }
-
-        // The session that the peer dialled, or a stream to another peer, found out that changes of this node are lost here.
-        if (state is { Phase: ReceivingPhase.Streaming, IsOurs: true, Pending: 0 } && PeerMarks.HasLostOf(step.Moment.Positions, step.Context.Peer))
-        {
-            AskForCopy(step);
-            return;
-        }
-
-        if (state is { Phase: ReceivingPhase.Streaming, Pending: 0 } && RecoversFromV5(step))
-        {
-            AskForCopy(step);
-            return;
-        }
-
-        // The session that began this copy is gone, and its last chunk was written only after this session got its turn. So this session asks for a turn again.
-        if (state is { Phase: ReceivingPhase.Streaming, Pending: 0, HasCopied: false } && step.Moment.Positions.Copy is not null)
-        {
-            OnYield(step);
-            return;
-        }
-
-        if (state is { Phase: ReceivingPhase.Streaming, Pending: 0 } && now - state.OwnWritesAskedAt > deadlines.OwnWritesOfOriginals)
-            step.State = state = state with { OwnWritesAskedAt = null };
-
-        // 4.7 does not say when it has sent all changes of this node.
-        if (state is { Phase: ReceivingPhase.Streaming, Kind: PeerKind.Original4, Pending: 0 } && idle > deadlines.OwnWritesOfOriginals
-            && PeerMarks.RecoversOwn(step.Moment.Positions, step.Context.Self))
-            step.Apply(new CommitRequest.OwnWritesBack(), null);
-
-        var pending = state.Pending > 0 || (state.Phase == ReceivingPhase.Copying && !state.CopyEnding);
-        var deadline = state.IsOurs ? deadlines.Progress : deadlines.ProgressOfOriginals;
-        if (state.Phase == ReceivingPhase.Copying) deadline = Math.Min(deadline, deadlines.Copy);
-        if (pending && idle > deadline)
-            step.Close(SessionClose.Resume("no progress although work is pending"));
     }
 
     /// <summary>Asks for what is not durable here. Positions may be behind what is being committed: a change that comes twice is a duplicate.</summary>

@@ -134,7 +134,7 @@ public static class RequestPlanner
     /// not go on when its source was made anew, or when more tables are wanted than before.
     /// </summary>
     public static CopyCursor? ResumableFrom(CopyCursor? cursor, NodeName peer, Guid incarnation, TableFilter filter) =>
-        cursor is null || cursor.IsPartial || !cursor.Filter.Includes(filter) || cursor.SourceIncarnation == Guid.Empty || incarnation == Guid.Empty ? null
+        cursor is null || cursor.IsPartial || !cursor.Filter.Includes(filter) || cursor.SourceIncarnation == Incarnations.OfOriginal || incarnation == Incarnations.Absent ? null
         : cursor.Source == peer && cursor.SourceIncarnation != incarnation ? null
         : cursor;
 

@@ -50,7 +50,7 @@ internal static class SendingFrames
         {
             Phase = SendingPhase.Idle,
             Named = name.Node,
-            Incarnation = step.Moment?.Positions.Incarnation ?? Guid.Empty,
+            Incarnation = step.Moment?.Positions.Incarnation ?? Incarnations.Absent,
             Theirs = theirs,
             Kind = theirs is not null ? PeerKind.Ours : name.V5 is not null ? PeerKind.Original5 : PeerKind.Original4,
             Confirmed = step.Moment?.Positions.Confirmed.TryGetValue(name.Node, out var confirmed) == true ? confirmed : null,
@@ -66,7 +66,7 @@ internal static class SendingFrames
                 ? new PeerAnnouncement(
                     WireCapabilities.All, context.NodeId, known.Positions.Incarnation, known.Positions.Head,
                     PeerMarks.Of(known.Positions, name.Node))
-                : new PeerAnnouncement(WireCapabilities.All, context.NodeId, Guid.Empty, 0)));
+                : new PeerAnnouncement(WireCapabilities.All, context.NodeId, Incarnations.Absent, 0)));
         if (context.Database.IsSystem) step.Add(new SendingEffect.AnnounceDatabases(null));
 
         // The writer must check this before the peer copies from here. After that the peer has newer changes of this node, and no longer says that there were

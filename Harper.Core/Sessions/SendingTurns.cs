@@ -355,7 +355,7 @@ internal static class SendingTurns
     private static bool IsBusy(SendingSteps step) =>
         step.Moment is { } moment && (moment.Positions.Copy is not null || PeerMarks.RecoversOwn(moment.Positions, step.Context.Self)
             || (moment.Positions.Since is not null && AsksForCopy(step.State))
-            || (moment.Positions.SetBackAt is not null && moment.Positions.PeerIncarnations.ContainsValue(Guid.Empty)));
+            || (moment.Positions.SetBackAt is not null && moment.Positions.PeerIncarnations.ContainsValue(Incarnations.Void)));
 
     /// <summary>
     /// Whether the log is enough for an original that asks for everything. It is when all that is not in the log came from that original. A copy would bring

@@ -162,7 +162,7 @@ internal static class CopyResolution
         foreach (var (origin, version) in cursor.Vector) positions = Raise(group, Covering(group, positions, cursor, origin, version), origin, version);
 
         // An original states the position of its own log, and nothing about other origins.
-        var isOriginal = cursor.SourceIncarnation == Guid.Empty;
+        var isOriginal = cursor.SourceIncarnation == Incarnations.OfOriginal;
         if (isOriginal) positions = Covering(group, positions, cursor, cursor.Source, Math.Max(cursor.StartPosition, positions.Through.GetValueOrDefault(cursor.Source)));
         if (isOriginal && cursor.StartPosition > 0) positions = Raise(group, positions, cursor.Source, cursor.StartPosition);
         if (!isOriginal && !(isBehind && PeerMarks.HasLostOf(positions, cursor.Source))) positions = positions with { PeerIncarnations = positions.PeerIncarnations.SetItem(cursor.Source, cursor.SourceIncarnation) };

@@ -56,7 +56,7 @@ internal static class CopySweep
     /// <summary>
     /// Whether the copy shows which rows are gone. A copy of an original has no vector, and one of new rows or new tables tells nothing about older rows.
     /// </summary>
-    private static bool Covers(CopyCursor cursor) => cursor.SourceIncarnation != Guid.Empty && cursor.Since is null && !cursor.IsPartial;
+    private static bool Covers(CopyCursor cursor) => cursor.SourceIncarnation != Incarnations.OfOriginal && cursor.Since is null && !cursor.IsPartial;
 
     private static (TableName Table, RecordKey Key)? Place(CopyCursor? copy) => copy is { Table: { } table } ? (table, copy.After) : null;
 

@@ -80,7 +80,7 @@ internal static class PositionResolution
         }
 
         // With an empty incarnation the next session with the peer begins with a copy.
-        if (request.At is { } peer && !PeerMarks.HasLostOf(positions, peer)) positions = positions with { PeerIncarnations = positions.PeerIncarnations.SetItem(peer, Guid.Empty) };
+        if (request.At is { } peer && !PeerMarks.HasLostOf(positions, peer)) positions = positions with { PeerIncarnations = positions.PeerIncarnations.SetItem(peer, Incarnations.Void) };
         var changed = !ReferenceEquals(positions, group.Positions);
         group.Positions = positions;
         return new CommitResult.Applied(changed);
@@ -144,7 +144,7 @@ internal static class PositionResolution
                 Parts = positions.Parts.Remove(doubted.Peer),
                 Seen = positions.Seen.Remove(doubted.Peer),
                 Floor = positions.Floor.SetItem(doubted.Peer, Math.Min(doubted.UpTo, positions.Floor.GetValueOrDefault(doubted.Peer, doubted.UpTo))),
-                PeerIncarnations = positions.PeerIncarnations.SetItem(doubted.Peer, Guid.Empty),
+                PeerIncarnations = positions.PeerIncarnations.SetItem(doubted.Peer, Incarnations.Void),
             },
             PositionUpdate.DropCursor drop => positions with { Cursors = positions.Cursors.Remove(drop.Issuer) },
             PositionUpdate.CaughtUp caught => positions.Rest is { } rest && rest.Source == caught.Source && rest.Head <= caught.Head
