@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
 using Harper.Actors.Node;
@@ -7,7 +6,6 @@ using Harper.Actors.Databases;
 using Harper.Actors.Describe;
 using Harper.Actors.Subscriptions;
 using Harper.Actors.Transport;
-using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
 using Harper.Core.Sessions;
@@ -48,49 +46,25 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
     private readonly ConnectionServices _services;
     private readonly ReceivingConnection _connection;
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly CancellationTokenSource _ended = new();
-    private readonly ConnectionWriter _writer;
+    private readonly ConnectionShell _shell;
+    private readonly AnnouncedDatabases _announced;
     private readonly InboundGate _gate;
     private readonly ByteCreditMeter _credit;
     private readonly List<ReceivingEffect.Apply> _toApply = [];
     private ReceivingState _state;
     private IActorRef _apply = ActorRefs.Nobody;
     private string? _lastError;
-    private readonly WithheldAnnouncements _withheld = new();
-
-    /// <summary>
-    /// Databases that are being made because the peer announced them. They count before they exist, so that a burst of announcements cannot pass the limit.
-    /// </summary>
-    private readonly HashSet<DatabaseName> _making = [];
-    private bool _toldTooMany, _toldNotKept;
-    private bool _closing;
-    private Task? _closed;
 
     public static Props Props(ConnectionServices services, ReceivingConnection connection) =>
         ActorProps.Of(() => new ReceivingConnectionActor(services, connection)).WithDeploy(Deploy.Local);
-
-    private sealed record TickDue : INotInfluenceReceiveTimeout
-    {
-        public static readonly TickDue Instance = new();
-    }
-
-    private sealed record StatusDue : INotInfluenceReceiveTimeout
-    {
-        public static readonly StatusDue Instance = new();
-    }
-
-    private sealed record OperationAnswered(ControlFrame.OperationResponse Response) : INoSerializationVerificationNeeded;
-
-    private sealed record ElsewhereMade(DatabaseName Database);
-
-    private sealed record ElsewhereFailed(DatabaseName Database, Exception Error);
 
     public ReceivingConnectionActor(ConnectionServices services, ReceivingConnection connection)
     {
         _services = services;
         _connection = connection;
         var settings = services.Settings;
-        _writer = new ConnectionWriter(connection.Socket);
+        _shell = new ConnectionShell(services, connection.Peer, connection.Socket);
+        _announced = new AnnouncedDatabases(services, connection.Peer, Self, Context.Parent, _log);
         _gate = new InboundGate(settings.InboundBytes, services.Budget);
         _credit = new ByteCreditMeter(settings.InboundBytes);
         _state = ReceivingState.Start(new ReceivingContext(
@@ -109,20 +83,12 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
         Receive<ReceivingEvent>(On);
         Receive<ConnectionProtocol.Close>(OnClose);
         Receive<ConnectionProtocol.Resync>(_ => On(ReceivingEvent.ResyncAsked.Instance));
-        Receive<ConnectionProtocol.PlanMoved>(_ =>
-        {
-            foreach (var again in _withheld.Take()) Ensure(again);
-        });
+        Receive<ConnectionProtocol.PlanMoved>(_ => _announced.EnsureWithheld());
         Receive<ConnectionProtocol.FilterChanged>(changed => On(new ReceivingEvent.FilterChanged(changed.Filter)));
-        Receive<OperationAnswered>(answered => Send(answered.Response));
-        Receive<ElsewhereMade>(made => _making.Remove(made.Database));
-        Receive<ElsewhereFailed>(failed =>
-        {
-            _making.Remove(failed.Database);
-            _log.Warning(failed.Error, "Could not make {Database} as {Peer} announces it", failed.Database, connection.Peer);
-        });
-        Receive<TickDue>(_ => On(ReceivingEvent.Tick.Instance));
-        Receive<StatusDue>(_ => Tell());
+        Receive<ConnectionShell.OperationAnswered>(answered => Send(answered.Response));
+        Receive<AnnouncedDatabases.Made>(_announced.OnMade);
+        Receive<ConnectionShell.TickDue>(_ => On(ReceivingEvent.Tick.Instance));
+        Receive<ConnectionShell.StatusDue>(_ => Tell());
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -138,21 +104,18 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
 
     protected override void PreStart()
     {
-        _connection.Socket.Identified();
+        _shell.Start(_connection.Database.Name, receives: true, Timers);
         _apply = Context.ActorOf(
             ApplyActor.Props(_connection.Database, _services.Settings.InFlightTransactions, _services.Settings.InboundBytes), "apply");
-        _services.Coordinator.Tell(new SessionProtocol.Join(_connection.Database.Name, _connection.Peer, Receives: true));
-        Timers.StartPeriodicTimer("tick", TickDue.Instance, _services.Settings.TickInterval);
-        Timers.StartPeriodicTimer("status", StatusDue.Instance, _services.Settings.StatusInterval);
         var changes = new IncomingChanges(FrameLimits.Default) { WholeBytes = _services.Settings.WholeBytes };
-        _ = new ConnectionReader(_connection.Socket, changes, _gate, Self).RunAsync(_ended.Token);
+        _ = new ConnectionReader(_connection.Socket, changes, _gate, Self).RunAsync(_shell.Ended);
         WriterBarrier.PassAsync(_connection.Database).PipeTo(Self, success: () => ReceivingEvent.Opened.Instance);
     }
 
     protected override void PostStop()
     {
         _gate.Close();
-        _ = ConnectionClosing.FinishAsync(_closed, _connection.Socket, _ended);
+        _ = _shell.FinishAsync();
     }
 
     private void On(ReceivingEvent happened)
@@ -177,8 +140,8 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
             case ReceivingEffect.AskTurn ask: _services.Coordinator.Tell(new SessionProtocol.AskTurn(ask.Copy)); break;
             case ReceivingEffect.PassTurn: _services.Coordinator.Tell(SessionProtocol.PassTurn.Instance); break;
             case ReceivingEffect.CopyEnded: _services.Coordinator.Tell(SessionProtocol.CopyEnded.Instance); break;
-            case ReceivingEffect.EnsureElsewhere elsewhere: Ensure(elsewhere); break;
-            case ReceivingEffect.RunOperation run: Operate(run.Request); break;
+            case ReceivingEffect.EnsureElsewhere elsewhere: _announced.Ensure(elsewhere); break;
+            case ReceivingEffect.RunOperation run: _shell.Operate(run.Request, Self); break;
             case ReceivingEffect.ContinueTrace told: _connection.Database.Meter?.Traces?.Announced(_connection.Database.Name, told.Trace); break;
             case ReceivingEffect.Alarm alarm:
                 _lastError = alarm.Text;
@@ -219,48 +182,7 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
 
     private void Send(ControlFrame frame)
     {
-        if (!_writer.Send(frame)) End(ConnectionEndKind.Resume, PeerClose.Transient, "the peer does not read");
-    }
-
-    private void Operate(ControlFrame.OperationRequest request) =>
-        _services.Operations.RunAsync(_connection.Peer, request, _ended.Token).PipeTo(
-            Self, success: response => new OperationAnswered(response),
-            failure: error => new OperationAnswered(new ControlFrame.OperationResponse(request.RequestId, "{}"u8.ToArray(), error.Message)));
-
-    /// <summary>On the connection for <c>system</c>: makes a database here, or its tables, that the peer has announced and that may flow from it.</summary>
-    private void Ensure(ReceivingEffect.EnsureElsewhere elsewhere)
-    {
-        if (!_services.Replicated().Includes(elsewhere.Database)) return;
-        if (!elsewhere.Tables.IsDefaultOrEmpty) Context.Parent.Tell(new ConnectionProtocol.Announced(elsewhere.Database));
-        var known = _services.Databases.Find(elsewhere.Database);
-        var most = _services.Settings.AnnouncedDatabases;
-        // A database that opens at this moment is in one list or in both, and counts once.
-        if (known is null && !_making.Contains(elsewhere.Database) && _services.Databases.All.Select(database => database.Name).Union(_making).Count() >= most)
-        {
-            if (!_toldTooMany) _log.Error("{Peer} announces more databases than the {Most} that are made on announcement; make {Database} here with create_database if it is wanted", _connection.Peer, most, elsewhere.Database);
-            _toldTooMany = true;
-            return;
-        }
-
-        var local = known is null ? new LocalDatabase(elsewhere.Database, []) : LocalDatabase.Of(known.Engine.Catalog);
-        var filter = _services.Receives(_connection.Peer, local);
-        if (!_withheld.Keep(elsewhere.Database, elsewhere.Tables.Where(table => !filter.Allows(table.Table))) && !_toldNotKept)
-        {
-            _toldNotKept = true;
-            _log.Warning("{Peer} announces more tables that may not be taken than are remembered; should some of {Database} be wanted later, restart this node then", _connection.Peer, elsewhere.Database);
-        }
-
-        var edits = SchemaAnnouncement.Edits(known?.Engine.Catalog, elsewhere.Database, elsewhere.Tables.Where(table => filter.Allows(table.Table)));
-        if (edits.IsEmpty) return;
-        _making.Add(elsewhere.Database);
-        EnsureAsync(elsewhere.Database, edits).PipeTo(
-            Self, success: () => new ElsewhereMade(elsewhere.Database), failure: error => new ElsewhereFailed(elsewhere.Database, error.GetBaseException()));
-    }
-
-    private async Task EnsureAsync(DatabaseName name, ImmutableArray<Harper.Core.Schema.SchemaEdit> edits)
-    {
-        var (database, _) = await _services.Databases.CreateAsync(name).ConfigureAwait(false);
-        await database.CommitAsync(new CommitRequest.Schema(edits)).ConfigureAwait(false);
+        if (!_shell.Writer.Send(frame)) End(ConnectionEndKind.Resume, PeerClose.Transient, "the peer does not read");
     }
 
     private void OnSocketEnded(PeerClose close)
@@ -273,18 +195,17 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
 
     private void OnClose(ConnectionProtocol.Close close)
     {
-        if (close.ForGood) _writer.Send(ControlFrame.Disconnect.Instance);
+        if (close.ForGood) _shell.Writer.Send(ControlFrame.Disconnect.Instance);
         End(ConnectionEndKind.Asked, close.Code, close.Reason);
     }
 
     private void End(ConnectionEndKind kind, int code, string reason)
     {
-        if (_closing) return;
-        _closing = true;
+        if (_shell.IsClosing) return;
         FlushApply();
         _lastError = reason;
         _state = _state with { Phase = ReceivingPhase.Ended };
-        _closed = ConnectionClosing.RunAsync(_writer, _connection.Socket, new PeerClose(code, Admission.Cut(reason)));
+        _shell.Close(code, reason);
         Context.Parent.Tell(new ConnectionProtocol.Ended(
             Status() with { Connected = false, State = "closed" }, new ConnectionEnd(kind, code, reason, _state.MadeProgress)));
         Context.Stop(Self);

@@ -33,8 +33,7 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
     private readonly SendingConnection _connection;
     private IDatabaseHandle? _database;
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly CancellationTokenSource _ended = new();
-    private readonly ConnectionWriter _writer;
+    private readonly ConnectionShell _shell;
     private readonly SubscriptionProgress _progress = new();
     private readonly BackPressureMeter _pressure = new();
     private readonly OutgoingChanges _changes;
@@ -49,29 +48,15 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
     private bool _stopping;
     private int _subscriptions;
     private double _inStepAt;
-    private bool _closing;
-    private Task? _closed;
     private string? _lastError;
 
     public static Props Props(ConnectionServices services, SendingConnection connection) =>
         ActorProps.Of(() => new SendingConnectionActor(services, connection)).WithDeploy(Deploy.Local);
 
-    private sealed record TickDue : INotInfluenceReceiveTimeout
-    {
-        public static readonly TickDue Instance = new();
-    }
-
-    private sealed record StatusDue : INotInfluenceReceiveTimeout
-    {
-        public static readonly StatusDue Instance = new();
-    }
-
     private sealed record WriterPassed
     {
         public static readonly WriterPassed Instance = new();
     }
-
-    private sealed record OperationAnswered(ControlFrame.OperationResponse Response) : INoSerializationVerificationNeeded;
 
     private sealed record SubscriptionStopped(IActorRef Subscription);
 
@@ -81,7 +66,7 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
         _connection = connection;
         var name = connection.First.Database;
         _database = services.Databases.Find(name);
-        _writer = new ConnectionWriter(connection.Socket);
+        _shell = new ConnectionShell(services, connection.Peer, connection.Socket);
         var capabilities = connection.First.Announcement?.Capabilities ?? [];
         _changes = new OutgoingChanges(
             services.Self, capabilities.Contains(WireCapabilities.Batches), capabilities.Contains(WireCapabilities.Parts), held: capabilities.Contains(WireCapabilities.Held))
@@ -108,9 +93,9 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
         Receive<ConnectionProtocol.FilterChanged>(changed => On(new SendingEvent.FilterChanged(changed.Filter)));
         Receive<ConnectionProtocol.DatabaseOpened>(opened => On(new SendingEvent.DatabaseOpened(opened.Database)));
         Receive<ConnectionProtocol.CopyTo>(_ => On(SendingEvent.CopyAsked.Instance));
-        Receive<OperationAnswered>(answered => Send(answered.Response));
-        Receive<TickDue>(_ => On(SendingEvent.Tick.Instance));
-        Receive<StatusDue>(_ =>
+        Receive<ConnectionShell.OperationAnswered>(answered => Send(answered.Response));
+        Receive<ConnectionShell.TickDue>(_ => On(SendingEvent.Tick.Instance));
+        Receive<ConnectionShell.StatusDue>(_ =>
         {
             TellRenamed();
             Tell();
@@ -130,24 +115,21 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
 
     protected override void PreStart()
     {
-        _connection.Socket.Identified();
-        _services.Coordinator.Tell(new SessionProtocol.Join(_connection.First.Database, _connection.Peer, Receives: false));
-        Timers.StartPeriodicTimer("tick", TickDue.Instance, _services.Settings.TickInterval);
-        Timers.StartPeriodicTimer("status", StatusDue.Instance, _services.Settings.StatusInterval);
+        _shell.Start(_connection.First.Database, receives: false, Timers);
         if (_database is null) Begin();
         else WriterBarrier.PassAsync(_database).PipeTo(Self, success: () => WriterPassed.Instance);
     }
 
     private void Begin()
     {
-        if (_closing) return;
+        if (_shell.IsClosing) return;
         On(new SendingEvent.FrameReceived(_connection.First));
-        _ = new ConnectionReader(_connection.Socket, null, null, Self).RunAsync(_ended.Token);
+        _ = new ConnectionReader(_connection.Socket, null, null, Self).RunAsync(_shell.Ended);
     }
 
     protected override void PostStop()
     {
-        _ = ConnectionClosing.FinishAsync(_closed, _connection.Socket, _ended);
+        _ = _shell.FinishAsync();
     }
 
     private void On(SendingEvent happened)
@@ -193,7 +175,7 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
             case SendingEffect.Credit credit: _credit.Grant(credit.UpTo); break;
             case SendingEffect.Commit commit: _ = _database?.CommitAsync(commit.Request); break;
             case SendingEffect.Claim claim: Judge(claim); break;
-            case SendingEffect.RunOperation run: Operate(run.Request); break;
+            case SendingEffect.RunOperation run: _shell.Operate(run.Request, Self); break;
             case SendingEffect.Note note:
                 if (note.IsAlarm) _log.Warning("{Database} to {Peer}: {Text}", _connection.First.Database, _connection.Peer, note.Text);
                 else _log.Info("{Database} to {Peer}: {Text}", _connection.First.Database, _connection.Peer, note.Text);
@@ -235,7 +217,7 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
         var positions = _database!.Engine.Positions;
         var known = positions.Through.Keys.Concat(positions.Floor.Keys).Concat(positions.Cursors.Keys).Distinct();
         _changes.Offer(map.Agreed, positions, _database.Engine.Catalog);
-        if (!_writer.Send(_changes.OriginMap(known, map.Subscribed))) End(ConnectionEndKind.Resume, PeerClose.Transient, "the peer does not read");
+        if (!_shell.Writer.Send(_changes.OriginMap(known, map.Subscribed))) End(ConnectionEndKind.Resume, PeerClose.Transient, "the peer does not read");
     }
 
     /// <summary>Announces on <c>system</c> the tables that may flow to the peer, of all databases or of one. The peer makes those that it lacks.</summary>
@@ -252,28 +234,22 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
 
     private void Send(ControlFrame frame)
     {
-        if (!_writer.Send(frame)) End(ConnectionEndKind.Resume, PeerClose.Transient, "the peer does not read");
+        if (!_shell.Writer.Send(frame)) End(ConnectionEndKind.Resume, PeerClose.Transient, "the peer does not read");
     }
-
-    private void Operate(ControlFrame.OperationRequest request) =>
-        _services.Operations.RunAsync(_connection.Peer, request, _ended.Token).PipeTo(
-            Self, success: response => new OperationAnswered(response),
-            failure: error => new OperationAnswered(new ControlFrame.OperationResponse(request.RequestId, "{}"u8.ToArray(), error.Message)));
 
     private void OnClose(ConnectionProtocol.Close close)
     {
-        if (close.ForGood) _writer.Send(ControlFrame.Disconnect.Instance);
+        if (close.ForGood) _shell.Writer.Send(ControlFrame.Disconnect.Instance);
         End(ConnectionEndKind.Asked, close.Code, close.Reason);
     }
 
     private void End(ConnectionEndKind kind, int code, string reason)
     {
-        if (_closing) return;
-        _closing = true;
+        if (_shell.IsClosing) return;
         _lastError = reason;
         var madeProgress = _state.Confirmed is not null;
         _state = _state with { Phase = SendingPhase.Ended };
-        _closed = ConnectionClosing.RunAsync(_writer, _connection.Socket, new PeerClose(code, Admission.Cut(reason)));
+        _shell.Close(code, reason);
         Context.Parent.Tell(new ConnectionProtocol.Ended(Status() with { Connected = false }, new ConnectionEnd(kind, code, reason, madeProgress)));
         Context.Stop(Self);
     }

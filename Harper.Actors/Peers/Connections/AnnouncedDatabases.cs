@@ -1,0 +1,73 @@
+using System.Collections.Immutable;
+using Akka.Actor;
+using Akka.Event;
+using Harper.Core.Commit;
+using Harper.Core.Identity;
+using Harper.Core.Membership;
+using Harper.Core.Schema;
+using Harper.Core.Sessions;
+
+namespace Harper.Actors.Peers;
+
+/// <summary>Makes the databases and tables that a peer announces on its connection for <c>system</c>, as far as they may flow from that peer.</summary>
+/// <param name="connection">The actor that owns this object. It is told <see cref="Made"/>, and hands that to <see cref="OnMade"/>.</param>
+internal sealed class AnnouncedDatabases(ConnectionServices services, NodeName peer, IActorRef connection, IActorRef peerActor, ILoggingAdapter log)
+{
+    private readonly WithheldAnnouncements _withheld = new();
+
+    /// <summary>Databases that are being made. They count before they exist, so that a burst of announcements cannot pass the limit.</summary>
+    private readonly HashSet<DatabaseName> _making = [];
+    private bool _toldTooMany, _toldNotKept;
+
+    /// <param name="Error">Null: the database and its tables are there.</param>
+    public sealed record Made(DatabaseName Database, Exception? Error);
+
+    public void Ensure(ReceivingEffect.EnsureElsewhere announced)
+    {
+        var (name, tables) = (announced.Database, announced.Tables);
+        if (!services.Replicated().Includes(name)) return;
+        if (!tables.IsDefaultOrEmpty) peerActor.Tell(new ConnectionProtocol.Announced(name), connection);
+        var catalog = services.Databases.Find(name)?.Engine.Catalog;
+        if (catalog is null && IsOneTooMany(name)) return;
+
+        var filter = services.Receives(peer, catalog is null ? new LocalDatabase(name, []) : LocalDatabase.Of(catalog));
+        if (!_withheld.Keep(name, tables.Where(table => !filter.Allows(table.Table))) && !_toldNotKept)
+        {
+            _toldNotKept = true;
+            log.Warning("{Peer} announces more tables that may not be taken than are remembered; should some of {Database} be wanted later, restart this node then", peer, name);
+        }
+
+        var edits = SchemaAnnouncement.Edits(catalog, name, tables.Where(table => filter.Allows(table.Table)));
+        if (edits.IsEmpty) return;
+        _making.Add(name);
+        MakeAsync(name, edits).PipeTo(connection, success: () => new Made(name, null), failure: error => new Made(name, error.GetBaseException()));
+    }
+
+    /// <summary>Looks again at the tables that might not flow when they were announced.</summary>
+    public void EnsureWithheld()
+    {
+        foreach (var announced in _withheld.Take()) Ensure(announced);
+    }
+
+    public void OnMade(Made made)
+    {
+        _making.Remove(made.Database);
+        if (made.Error is { } error) log.Warning(error, "Could not make {Database} as {Peer} announces it", made.Database, peer);
+    }
+
+    private bool IsOneTooMany(DatabaseName name)
+    {
+        var most = services.Settings.AnnouncedDatabases;
+        // A database that opens at this moment is in one list or in both, and counts once.
+        if (_making.Contains(name) || services.Databases.All.Select(database => database.Name).Union(_making).Count() < most) return false;
+        if (!_toldTooMany) log.Error("{Peer} announces more databases than the {Most} that are made on announcement; make {Database} here with create_database if it is wanted", peer, most, name);
+        _toldTooMany = true;
+        return true;
+    }
+
+    private async Task MakeAsync(DatabaseName name, ImmutableArray<SchemaEdit> edits)
+    {
+        var (database, _) = await services.Databases.CreateAsync(name).ConfigureAwait(false);
+        await database.CommitAsync(new CommitRequest.Schema(edits)).ConfigureAwait(false);
+    }
+}
