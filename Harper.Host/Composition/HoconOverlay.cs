@@ -6,7 +6,8 @@ using Harper.Host.Logging;
 namespace Harper.Host.Composition;
 
 /// <summary>
-/// Writes values of the operator's configuration file over harper.hocon. Only these settings stand in both files; every other one stands in one of the two.
+/// Writes values of the operator's configuration file over harper.hocon. The settings of connections get theirs later, in
+/// <see cref="NodeComposition.ConnectionsOf"/>.
 /// </summary>
 internal static class HoconOverlay
 {

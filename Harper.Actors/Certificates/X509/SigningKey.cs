@@ -16,8 +16,6 @@ internal sealed class SigningKey : IDisposable
         Generator = rsa is not null ? X509SignatureGenerator.CreateForRSA(rsa, RSASignaturePadding.Pkcs1) : X509SignatureGenerator.CreateForECDsa(ecdsa!);
     }
 
-    public bool IsRsa => _rsa is not null;
-
     public X509SignatureGenerator Generator { get; }
 
     public string Fingerprint => Convert.ToHexString(SHA256.HashData(Generator.PublicKey.ExportSubjectPublicKeyInfo()));
