@@ -60,7 +60,7 @@ internal static class OperationsComposition
             new SqlOperation(data, sql),
             new RegistrationOperations(Version.Text),
             new FormerOperations(databases),
-            new SshKeyOperations(new KeyFolder(RootFolder.SshOf(config), "*.key"), RootFolder.SshOf(config)),
+            new SshKeyOperations(new KeyFolder(RootFolder.SshOf(config), "*.key"), RootFolder.SshOf(config), SshKeys.Generate),
             node.Cluster.CreateOperations(databases, configuration),
             node.Cluster.CreateVerification(databases),
             node.Monitoring.CreateOperations(settings),

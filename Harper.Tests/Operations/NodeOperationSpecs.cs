@@ -96,6 +96,21 @@ public sealed class NodeOperationSpecs(SharedNode shared) : IClassFixture<Shared
     }
 
     [Fact]
+    public async Task A_key_that_the_node_generates_should_be_told_by_its_public_half_alone()
+    {
+        var add = new JsonObject { ["operation"] = "add_ssh_key", ["name"] = "made", ["generate"] = true, ["host"] = "made.example.org", ["hostname"] = "example.org" };
+        var answer = await _node.DoAsync(add.ToJsonString());
+        var kept = await _node.DoAsync("""{"operation":"get_ssh_key","name":"made"}""");
+        await _node.DoAsync("""{"operation":"delete_ssh_key","name":"made"}""");
+        Assert.StartsWith("ssh-ed25519 AAAAC3NzaC1lZDI1NTE5", (string?)answer["public_key"], StringComparison.Ordinal);
+        Assert.Equal((string?)kept["public_key"], (string?)answer["public_key"]);
+        Assert.DoesNotContain("PRIVATE", answer.ToJsonString(), StringComparison.Ordinal);
+
+        add["key"] = Key;
+        Assert.Equal((400, "Give either 'key' or 'generate', not both"), await ErrorAsync(add));
+    }
+
+    [Fact]
     public async Task Tools_should_find_the_tables_of_the_data_port_from_this_one()
     {
         using var client = new HttpClient();

@@ -11,7 +11,8 @@ namespace Harper.Actors.Operations.Ssh;
 /// </summary>
 /// <param name="files">The files of that folder.</param>
 /// <param name="folder">Its full path, for the configuration of ssh.</param>
-public sealed class SshKeyOperations(IKeyFiles files, string folder) : IOperationFamily
+/// <param name="generate">Makes a private key in the form of OpenSSH.</param>
+public sealed class SshKeyOperations(IKeyFiles files, string folder, Func<string> generate) : IOperationFamily
 {
     private const string Config = "config", KnownHosts = "known_hosts", Ending = ".key";
 
@@ -50,10 +51,13 @@ public sealed class SshKeyOperations(IKeyFiles files, string folder) : IOperatio
         return key;
     }
 
-    private static (SshHost Host, string Text, string? Known) Parse(OperationCall call)
+    private static (SshHost Host, string? Text, string? Known) Parse(OperationCall call)
     {
         var check = new FieldCheck(call.Fields);
-        var (name, key) = (Name(check), Key(check));
+        var (isGenerated, isGiven) = (call.Fields.Flag("generate"), call.Fields.Has("key"));
+        // A node that has generated a key may forward it beside its operator's wish.
+        if (isGenerated && isGiven && call.Caller.Node is null) check.Problem("Give either 'key' or 'generate', not both");
+        var (name, key) = (Name(check), isGenerated && !isGiven ? null : Key(check));
         var host = new SshHost(name, Host(check, "host"), Host(check, "hostname"));
         check.Throw();
         return (host, key, call.Fields.Text("known_hosts"));
@@ -89,19 +93,27 @@ public sealed class SshKeyOperations(IKeyFiles files, string folder) : IOperatio
         return host;
     }
 
-    private ValueTask<OperationAnswer> Add((SshHost Host, string Text, string? Known) key)
+    private ValueTask<OperationAnswer> Add((SshHost Host, string? Text, string? Known) key)
     {
+        var text = key.Text ?? generate();
         lock (_changing)
         {
             if (Has(key.Host.Key)) throw OperationError.Bad("Key already exists. Use update_ssh_key or delete_ssh_key and then add_ssh_key");
-            files.Write(key.Host.Key + Ending, key.Text);
+            files.Write(key.Host.Key + Ending, text);
             files.Write(Config, SshHosts.Add(files.Read(Config) ?? "", key.Host, Path.Combine(folder, key.Host.Key + Ending)));
             var known = files.Read(KnownHosts) ?? "";
             if (known.Length > 0 && known[^1] != '\n') known += "\n";
             files.Write(KnownHosts, known + (key.Known is { Length: > 0 } more ? more.Trim() + "\n" : ""));
         }
 
-        return Message($"Added ssh key: {key.Host.Key}{(IsKnown(key.Host.HostName) ? "" : $". No key of {key.Host.HostName} is known: give its lines of 'ssh-keyscan {key.Host.HostName}' to set_ssh_known_hosts")}");
+        var message = $"Added ssh key: {key.Host.Key}{(IsKnown(key.Host.HostName) ? "" : $". No key of {key.Host.HostName} is known: give its lines of 'ssh-keyscan {key.Host.HostName}' to set_ssh_known_hosts")}";
+        return Answer(writer =>
+        {
+            writer.WriteStartObject();
+            writer.WriteString("message", message);
+            if (key.Text is null) writer.WriteString("public_key", SshPrivateKey.PublicHalf(text));
+            writer.WriteEndObject();
+        });
     }
 
     private ValueTask<OperationAnswer> Update(string name, string text)
