@@ -1,5 +1,6 @@
 using Harper.Actors.Databases;
 using Harper.Core.Commit;
+using Harper.Core.Schema;
 using Harper.Core.Transactions;
 
 namespace Harper.Actors.Commit;
@@ -27,8 +28,9 @@ internal sealed class WriteRefusal(DiskRoom? room)
     public bool Refuses(CommitRequest request) => _failure is not null || (room?.Refusal is not null && request switch
     {
         CommitRequest.Local local => local.Writes.Any(write => write.Mode != WriteMode.Delete),
+        CommitRequest.Schema schema => schema.Edits.Any(edit => edit is not SchemaEdit.DropTable),
         CommitRequest.CopyChunk chunk => chunk.Changes.Length > 0,
-        CommitRequest.Remote or CommitRequest.MergeRows or CommitRequest.Schema or CommitRequest.Quarantine or CommitRequest.Held or CommitRequest.HeldBlob or CommitRequest.LooseBlob => true,
+        CommitRequest.Remote or CommitRequest.MergeRows or CommitRequest.Quarantine or CommitRequest.Held or CommitRequest.HeldBlob or CommitRequest.LooseBlob => true,
         _ => false,
     });
 }

@@ -33,7 +33,7 @@ public sealed class FullDiskSpecs : IAsyncDisposable
     {
         if (!OperatingSystem.IsLinux() || Run("mount", "-t", "tmpfs", "-o", "size=100m", "tmpfs", _disk) != 0) Assert.Skip("mounting a disk needs privileges");
         _node = await new HostProcess("127.0.54.1", ("ROOTPATH", Path.Combine(_disk, "root"))).StartAndWaitAsync();
-        await _node.CallAsync(new { operation = "create_table", table = Table, primary_key = "id" });
+        foreach (var table in (string[])[Table, "old"]) await _node.CallAsync(new { operation = "create_table", table, primary_key = "id" });
         for (var id = 0; id < 20; id++) await _node.CallAsync(Insert(id));
         var ballast = Path.Combine(_disk, "ballast");
         // Writes while the disk fills up: one of them meets its end within the store.
@@ -53,6 +53,11 @@ public sealed class FullDiskSpecs : IAsyncDisposable
         Assert.Equal(written, await CountAsync());
         Assert.Contains("takes no writes", await _node.Client.GetStringAsync(new Uri($"http://{_node.Address}:9925/health"), TestContext.Current.CancellationToken), StringComparison.Ordinal);
         Assert.Equal("data", (await _node.CallAsync(new { operation = "cluster_status" })).GetProperty("refused_writes")[0].GetProperty("database").GetString());
+
+        // With a little room the store can write. It takes what frees more, and nothing else.
+        using (var shorter = File.OpenWrite(ballast)) shorter.SetLength(shorter.Length - (4 << 20));
+        await Wait.UntilAsync(async () => (await _node.RunAsync(new { operation = "drop_table", table = "old" })).Status == 200, "a table is dropped");
+        Assert.Equal(507, (await _node.RunAsync(new { operation = "create_table", table = "new", primary_key = "id" })).Status);
 
         File.Delete(ballast);
         await Wait.UntilAsync(async () => (await _node.RunAsync(Insert(written))).Status == 200, "writes are taken again");
