@@ -161,6 +161,13 @@ public sealed class DataSession : IDisposable, IQueryScope
     internal TableDefinition DefinitionOf(TableAccess table) => ViewOf(table).Catalog.Find(table.Definition.Name)
         ?? throw OperationError.NotFound($"Table '{table.DatabaseName}.{table.Definition.Name}' does not exist");
 
+    /// <summary>Gives the running search its whole time again. For a caller that has waited for something else, such as a slow subscriber.</summary>
+    internal void RenewDeadline()
+    {
+        _ticks?.RenewDeadline();
+        LastSearch?.RenewDeadline();
+    }
+
     internal ReadSlices Slices(CancellationToken cancellation) => new(_settings, cancellation);
 
     /// <summary>The view to read long texts from, which are stored beside their records; null: the database has none.</summary>

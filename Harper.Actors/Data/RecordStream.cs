@@ -59,6 +59,8 @@ public sealed class RecordStream : IDisposable
         return step == Step.Pause ? GoOnAsync() : ValueTask.FromResult(IsFound(step));
     }
 
+    internal void RenewDeadline() => _slices.RenewDeadline();
+
     public void Dispose()
     {
         _sorted?.Dispose();

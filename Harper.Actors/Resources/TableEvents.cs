@@ -29,6 +29,9 @@ internal sealed class TableEvents(DataSession reader, TableAccess access, Record
     private readonly RecordQuery _query = query;
     private readonly RecordKey? _key = onlyKey;
 
+    /// <summary>How the keys of the reader's records begin, as a text and as it is stored; null: in any way.</summary>
+    private readonly (string Text, RecordKey Stored)? _prefix;
+
     /// <summary>
     /// Keys of the records that the reader was sent and that still match. Null: there are too many to remember, or the reader resumed and had some before.
     /// </summary>
@@ -40,6 +43,7 @@ internal sealed class TableEvents(DataSession reader, TableAccess access, Record
     public TableEvents(ResourceRequest request, TableAccess access, string? after)
         : this(request.Data, access, UrlQueryParser.Parse(request.Target.Query), request.Target.IsCollection ? null : PathKey.Parse(request.Target.Id!, access.Definition).Key, after)
     {
+        if (request.Target is { IsCollection: true, Id: { } prefix }) _prefix = (prefix, KeyCodec.FromText(prefix));
     }
 
     /// <summary>The condition of a search operation. Unlike that of a query it reads no other tables, so it is bound only once.</summary>
@@ -63,6 +67,8 @@ internal sealed class TableEvents(DataSession reader, TableAccess access, Record
         var told = Environment.TickCount64;
         while (true)
         {
+            if (database.Engine.Catalog.Find(access.Definition.Name)?.Id != access.Definition.Id)
+                throw OperationError.NotFound($"Table '{access.DatabaseName}.{access.Definition.Name}' was dropped");
             var positions = database.Engine.Positions;
             if (!ReferenceEquals(checkedAt?.Floor, positions.Floor) && seen?.IsWithin(positions) == false)
             {
@@ -108,10 +114,11 @@ internal sealed class TableEvents(DataSession reader, TableAccess access, Record
                 for (var index = 0; index < transaction.Changes.Length; index++)
                 {
                     var change = transaction.Changes[index];
-                    if (!change.IsApplied || change.Change.Table != access.Definition.Name || _key is { } only && change.Change.Key != only || seen.Has(transaction.Stamp, index)) continue;
+                    if (!change.IsApplied || !Concerns(change.Change) || seen.Has(transaction.Stamp, index)) continue;
                     seen = seen.Within(transaction.Stamp, index);
                     if (EventOf(data, transaction, change.Change, seen) is not { } happened) continue;
                     yield return new ResourceEvent(seen.ToString(), happened);
+                    data.RenewDeadline();
                     told = Environment.TickCount64;
                 }
                 if (!seen.Has(transaction.Stamp, int.MaxValue)) seen = seen.After(transaction.Stamp);
@@ -148,6 +155,9 @@ internal sealed class TableEvents(DataSession reader, TableAccess access, Record
         return true;
     }
 
+    private bool Concerns(in Change change) =>
+        change.Table == access.Definition.Name && (_key is not { } only || change.Key == only) && (_prefix is not { } prefix || change.Key.Span.StartsWith(prefix.Stored.Span));
+
     private void Forget()
     {
         _firstView?.Dispose();
@@ -170,10 +180,11 @@ internal sealed class TableEvents(DataSession reader, TableAccess access, Record
         }
         else
         {
-            using var records = session.Search(access, search with { Limit = null, Offset = 0, Sort = [] }, cancellation);
+            using var records = session.Search(access, TableReading.Below(_prefix?.Text, access, search) with { Limit = null, Offset = 0, Sort = [] }, cancellation);
             while (await records.MoveNextAsync().ConfigureAwait(false))
             {
                 if (last is not null) yield return last;
+                session.RenewDeadline();
                 last = Present(session, records.Current);
             }
         }

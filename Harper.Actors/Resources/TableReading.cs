@@ -1,9 +1,14 @@
+using System.Buffers;
+using System.Buffers.Text;
+using System.Security.Cryptography;
+using System.Text.Json;
 using Harper.Actors.Data;
 using Harper.Core.Keys;
 using Harper.Core.Operations;
 using Harper.Core.Reading;
 using Harper.Core.Queries;
 using Harper.Core.Rest;
+using Harper.Core.Search;
 using Harper.Core.Values;
 
 namespace Harper.Actors.Resources;
@@ -20,22 +25,23 @@ internal static class TableReading
         if (await request.Data.FindAsync(access, PathKey.Parse(name.Id, access.Definition), cancellation).ConfigureAwait(false) is not { } found)
             return ResourceAnswer.Missing;
         var record = request.Data.TextsOf(access)?.WithTexts(found) ?? found;
-        var answer = new ResourceAnswer(200) { Tag = RecordTag.Of(record.Record, access.Readable), Modified = record.Version, ContentType = name.ContentType };
+        // The tag is that of the record as it is stored, because the writer compares it with that.
+        var answer = new ResourceAnswer(200) { Tag = RecordTag.Of(found.Record, access.Readable), Modified = record.Version, ContentType = name.ContentType };
         if (name.Property is { } property)
         {
             // The status depends on whether the record has a value, so this is found out before anything is written.
-            using var nowhere = new System.Text.Json.Utf8JsonWriter(Stream.Null);
+            using var nowhere = new Utf8JsonWriter(Stream.Null);
             return SelectionWriter.TryWriteOne(record, property, access.DatabaseName, access.Definition, request.Data, nowhere)
-                ? answer with { Value = json => SelectionWriter.TryWriteOne(record, property, access.DatabaseName, access.Definition, request.Data, json) }
+                ? With(answer, json => SelectionWriter.TryWriteOne(record, property, access.DatabaseName, access.Definition, request.Data, json), IsDerived(access, property))
                 : ResourceAnswer.Missing;
         }
         var writer = new SelectionWriter(select, access.DatabaseName, access.Definition, access.Readable, request.Data);
-        return answer with { Value = json => writer.Write(record, json) };
+        return With(answer, json => writer.Write(record, json), select?.Attributes.Any(selected => IsDerived(access, selected.Name)) == true);
     }
 
     public static ResourceAnswer Collection(ResourceRequest request, TableAccess access, RecordQuery query)
     {
-        var search = Below(request, access, new QueryBinding(access.DatabaseName, access.Definition, request.Data).Bind(query));
+        var search = Below(request.Target.Id, access, new QueryBinding(access.DatabaseName, access.Definition, request.Data).Bind(query));
         var writer = new SelectionWriter(query.Select, access.DatabaseName, access.Definition, access.Readable, request.Data);
         return ResourceAnswer.Streamed(async (json, stopped) =>
         {
@@ -57,20 +63,43 @@ internal static class TableReading
         var query = UrlQueryParser.Parse(request.Target.Query);
         // A commit closes the views of its session, so the search reads through a session of its own.
         using var reading = request.Data.Beside();
-        var search = Below(request, access, new QueryBinding(access.DatabaseName, access.Definition, reading).Bind(query));
+        var search = Below(request.Target.Id, access, new QueryBinding(access.DatabaseName, access.Definition, reading).Bind(query));
         using var records = reading.Search(access, search, cancellation);
-        for (var count = 1; await records.MoveNextAsync().ConfigureAwait(false); count++)
+        var committed = 0L;
+        try
         {
-            request.Data.Delete(access, new RecordKey(records.Current.Key.Bytes.ToArray()));
-            if (count % DeletedAtOnce == 0) await request.Data.CommitAsync(default, cancellation).ConfigureAwait(false);
+            for (var count = 1L; await records.MoveNextAsync().ConfigureAwait(false); count++)
+            {
+                request.Data.Delete(access, new RecordKey(records.Current.Key.Bytes.ToArray()));
+                if (count % DeletedAtOnce != 0) continue;
+                await request.Data.CommitAsync(default, cancellation).ConfigureAwait(false);
+                committed = count;
+                reading.RenewDeadline();
+            }
+        }
+        catch (OperationError error) when (committed > 0)
+        {
+            throw new OperationError(error.Status, $"{committed} records are deleted; send the request again for the others. {error.Message}");
         }
     }
 
     /// <summary>A URL with a part of a key and a slash at its end means all records whose keys begin with that part.</summary>
-    private static Core.Search.SearchQuery Below(ResourceRequest request, TableAccess access, Core.Search.SearchQuery search)
+    public static SearchQuery Below(string? prefix, TableAccess access, SearchQuery search)
     {
-        if (request.Target.Id is not { } prefix) return search;
-        var begins = new Core.Search.SearchCondition.Comparison([access.Definition.PrimaryKey], Core.Search.Comparator.StartsWith, Core.Search.SearchOperand.Of(prefix));
-        return search with { Condition = search.Condition is { } other ? new Core.Search.SearchCondition.And([begins, other]) : begins };
+        if (prefix is null) return search;
+        var begins = new SearchCondition.Comparison([access.Definition.PrimaryKey], Comparator.StartsWith, SearchOperand.Of(prefix));
+        return search with { Condition = search.Condition is { } other ? new SearchCondition.And([begins, other]) : begins };
+    }
+
+    private static bool IsDerived(TableAccess access, string attribute) => attribute == "$updatedtime" || access.Definition.Derived.Find(attribute) is not null;
+
+    /// <param name="isDerived">The value can change while the record stays the same. Its tag then also names the value, and the record's date says nothing.</param>
+    private static ResourceAnswer With(ResourceAnswer answer, Action<Utf8JsonWriter> value, bool isDerived)
+    {
+        if (!isDerived) return answer with { Value = value };
+        var written = new ArrayBufferWriter<byte>(1024);
+        using (var json = new Utf8JsonWriter(written)) value(json);
+        var digest = Base64Url.EncodeToString(SHA256.HashData(written.WrittenSpan).AsSpan(0, 12));
+        return answer with { Value = value, Tag = $"{answer.Tag}{RequestConditions.FormMark}{digest}", Modified = null };
     }
 }

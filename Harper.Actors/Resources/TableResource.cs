@@ -68,7 +68,7 @@ public sealed class TableResource(DatabaseName database, TableDefinition table) 
             throw new OperationError(400, $"{request.Method} writes one record: name its key, as in /{Path}/KEY");
         var access = request.Data.Table(Database, Table.Name, Grants.Update);
         var condition = request.Conditions.OfWrite(access.Readable);
-        if (!access.Permission.Granted.HasFlag(Grants.Insert)) condition ??= WriteCondition.Known;
+        if (!access.Permission.Granted.HasFlag(Grants.Insert)) condition = condition is null ? WriteCondition.Known : condition with { MayCreate = false };
         var body = await request.Body.ReadJsonAsync(cancellation).ConfigureAwait(false);
         request.Data.Write(access, mode, KeyOf(request, access), body, condition, request.Body.IsTextOnly);
         return ResourceAnswer.Done;
@@ -78,6 +78,7 @@ public sealed class TableResource(DatabaseName database, TableDefinition table) 
     {
         if (request.Target.Rest is not "") throw NotImplemented(request.Method);
         var access = request.Data.Table(Database, Table.Name, Grants.Insert);
+        CheckCollection(request);
         var body = await request.Body.ReadJsonAsync(cancellation).ConfigureAwait(false);
         var key = request.Data.Write(access, WriteMode.Insert, null, body, WriteCondition.New, request.Body.IsTextOnly);
         return ResourceAnswer.Json(json => KeyCodec.WriteJson(key.Span, json), 201) with { Headers = [("Location", Locate(key))] };
@@ -87,6 +88,7 @@ public sealed class TableResource(DatabaseName database, TableDefinition table) 
     {
         if (request.Target.IsDescription) throw new OperationError(400, $"DELETE /{Path}/ deletes all records, and DELETE /{Path}/KEY one; the table itself is dropped with the operation drop_table");
         var access = request.Data.Table(Database, Table.Name, Grants.Delete);
+        CheckCollection(request);
         if (request.Target.IsCollection) await TableReading.DeleteAsync(request, access, cancellation).ConfigureAwait(false);
         else request.Data.Delete(access, KeyOf(request, access), request.Conditions.OfWrite(access.Readable));
         return ResourceAnswer.Json(json => json.WriteBooleanValue(true));
@@ -126,6 +128,13 @@ public sealed class TableResource(DatabaseName database, TableDefinition table) 
             json.WriteEndArray();
             json.WriteEndObject();
         });
+    }
+
+    /// <summary>Conditions refer to what the URL names (RFC 9110, 13.1). A collection always exists, and has no tag.</summary>
+    private void CheckCollection(ResourceRequest request)
+    {
+        if (request.Target.IsCollection && request.Conditions.OfRead(null, null) != ConditionOutcome.GoOn)
+            throw new OperationError(412, $"The collection exists and has no tag, so the conditions of the request do not hold: send them to /{Path}/KEY");
     }
 
     private static KeyName KeyOf(ResourceRequest request, TableAccess access) => PathKey.Parse(request.Target.Id!, access.Definition);

@@ -30,20 +30,15 @@ public sealed record RequestConditions(ImmutableArray<string>? Match, ImmutableA
             ? None
             : new RequestConditions(Tags(match, strong: true), Tags(noneMatch, strong: false), Date(modifiedSince), Date(unmodifiedSince));
 
-    /// <summary>Checks the conditions for a request that reads.</summary>
-    /// <param name="tag">The tag of the answer that would be sent, without quotes; null: there is no record.</param>
-    /// <param name="modified">When the record last changed, in milliseconds since 1970.</param>
-    public ConditionOutcome OfRead(string? tag, double modified)
+    /// <summary>Checks the conditions against a record or a collection that exists.</summary>
+    /// <param name="tag">The tag of the answer that would be sent, without quotes. Null: it has none, so only <c>*</c> matches.</param>
+    /// <param name="modified">When it last changed, in milliseconds since 1970. Null: that is unknown, so dates are ignored.</param>
+    public ConditionOutcome OfRead(string? tag, double? modified)
     {
         if (this == None) return ConditionOutcome.GoOn;
-        if (Match is { } match)
-        {
-            if (tag is null || !match.IsEmpty && !match.Contains(tag)) return ConditionOutcome.Failed;
-        }
-        else if (UnmodifiedSince is { } unmodified && (tag is null || Second(modified) > unmodified)) return ConditionOutcome.Failed;
-        if (tag is null) return ConditionOutcome.GoOn;
-        if (NoneMatch is { } none) return none.IsEmpty || none.Contains(tag) ? ConditionOutcome.NotModified : ConditionOutcome.GoOn;
-        return ModifiedSince is { } since && Second(modified) <= since ? ConditionOutcome.NotModified : ConditionOutcome.GoOn;
+        if (Match is { } match ? !Names(match, tag) : Second(modified) > UnmodifiedSince) return ConditionOutcome.Failed;
+        var isKnown = NoneMatch is { } none ? Names(none, tag) : Second(modified) <= ModifiedSince;
+        return isKnown ? ConditionOutcome.NotModified : ConditionOutcome.GoOn;
     }
 
     /// <summary>Returns the condition for a request that writes; null: it writes in any case.</summary>
@@ -62,7 +57,9 @@ public sealed record RequestConditions(ImmutableArray<string>? Match, ImmutableA
     /// <summary>Writes a time in the form of HTTP headers.</summary>
     public static string DateText(double milliseconds) => DateTime.UnixEpoch.AddSeconds(Math.Floor(milliseconds / 1000)).ToString("r", CultureInfo.InvariantCulture);
 
-    private static double Second(double milliseconds) => Math.Floor(milliseconds / 1000) * 1000;
+    private static double? Second(double? milliseconds) => milliseconds is { } time ? Math.Floor(time / 1000) * 1000 : null;
+
+    private static bool Names(ImmutableArray<string> tags, string? tag) => tags.IsEmpty || tag is not null && tags.Contains(tag);
 
     private static ImmutableArray<string>? Plain(ImmutableArray<string>? tags) =>
         tags is not { } given ? null : [.. given.Select(tag => tag.IndexOf(FormMark, StringComparison.Ordinal) is var mark and >= 0 ? tag[..mark] : tag)];

@@ -12,8 +12,11 @@ public sealed record WriteCondition
     /// <summary>There must be no record yet: the client creates one.</summary>
     public static readonly WriteCondition New = new() { NoneMatch = [], Refusal = UnmetCondition.Exists };
 
-    /// <summary>There must be a record: the caller may change records but not create them.</summary>
-    public static readonly WriteCondition Known = new() { Match = [], Refusal = UnmetCondition.Forbidden };
+    /// <summary>There must be a record, and nothing else is asked.</summary>
+    public static readonly WriteCondition Known = new() { MayCreate = false };
+
+    /// <summary>False: the caller's role may change records but not create them, whatever the other parts of the condition say.</summary>
+    public bool MayCreate { get; init; } = true;
 
     /// <summary>The record must have one of these tags (<see cref="RecordTag"/>). Empty: there must be a record, with any tag. Null: not checked.</summary>
     public ImmutableArray<string>? Match { get; init; }
@@ -48,7 +51,4 @@ public enum UnmetCondition : byte
 
     /// <summary>The record that was to be created exists: 409.</summary>
     Exists,
-
-    /// <summary>The caller's role does not allow creating the record: 403.</summary>
-    Forbidden,
 }

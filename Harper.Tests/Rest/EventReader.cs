@@ -13,11 +13,11 @@ internal sealed class EventReader : IAsyncDisposable
 
     public string? Place { get; private set; }
 
-    public static async Task<EventReader> OpenAsync(RestNode node, string path, string? after, int expected = 200)
+    public static async Task<EventReader> OpenAsync(RestNode node, string path, string? after, int expected = 200, string user = "admin")
     {
         var reader = new EventReader { Place = after };
         using var request = new HttpRequestMessage(HttpMethod.Get, new Uri($"http://{node.Process.Address}:9926{path}"));
-        request.Headers.Authorization = NodeProcess.Basic("admin", "Abc1234!");
+        request.Headers.Authorization = NodeProcess.Basic(user, "Abc1234!");
         request.Headers.Accept.ParseAdd("text/event-stream");
         if (after is not null) request.Headers.Add("Last-Event-ID", after);
         reader._answer = await reader._client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, TestContext.Current.CancellationToken);
@@ -29,9 +29,9 @@ internal sealed class EventReader : IAsyncDisposable
     public async Task<JsonNode> NextAsync()
     {
         string? data = null, id = null;
+        using var patience = new CancellationTokenSource(Wait.Deadline);
         while (true)
         {
-            using var patience = new CancellationTokenSource(Wait.Deadline);
             var line = await _lines.ReadLineAsync(patience.Token) ?? throw new EndOfStreamException("The events ended.");
             if (line.StartsWith("id: ", StringComparison.Ordinal)) id = line[4..];
             else if (line.StartsWith("data: ", StringComparison.Ordinal)) data = line[6..];

@@ -15,7 +15,7 @@ public sealed partial class RestDocumentSpecs
     {
         var page = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs", "rest.md"), TestContext.Current.CancellationToken);
         await using var node = await RestNode.StartAsync("127.0.50.21", Schema().Match(page).Groups[1].Value);
-        var lines = string.Concat(Shell().Matches(page).Select(block => block.Groups[1].Value)).Replace("localhost:9926", "127.0.50.21:9926", StringComparison.Ordinal);
+        var lines = string.Concat(Shell().Matches(page).Select(block => block.Groups[1].Value)).Replace("localhost:", "127.0.50.21:", StringComparison.Ordinal);
         var start = new ProcessStartInfo("bash") { RedirectStandardOutput = true, RedirectStandardError = true };
         start.ArgumentList.Add("-c");
         start.ArgumentList.Add(Regex.Replace(lines, "(?m)^curl", "echo; curl -sS"));
@@ -27,9 +27,10 @@ public sealed partial class RestDocumentSpecs
         [
             "Rex #4", "[{\"name\":\"Bella\"}]", "[{\"name\":\"Rex\",\"breed\":{\"name\":\"Labrador\"}}]", "[\"1\"]", "\"id\",\"name\"\n\"1\",\"Rex\"", "\"detail\":\"nothing is not a defined attribute\"",
             "the conditions of the request name", "\"type\":\"put\"", "\"openapi\":\"3.1.0\"",
+            "[\"lab\",\"Labrador\"]", "404 Not Found", "\"type\":\"delete\"",
         ];
         Assert.All(expected, text => Assert.Contains(text, output, StringComparison.Ordinal));
-        Assert.Equal("\"Max\"", (await node.SendAsync("GET", "/Dog/1.name")).Text);
+        Assert.Equal("[\"Max\"]", await node.ReadAsync("/Dog/?select(name)"));
         Assert.DoesNotContain("SyntaxViolation", output, StringComparison.Ordinal);
         Assert.DoesNotContain("curl: (3)", await errors, StringComparison.Ordinal);
     }

@@ -54,7 +54,8 @@ public sealed class RestTranscriptSpecs
             // Tags differ in every run; that there is one is compared.
             if (recorded["etag"] is { } tag && answer.Header("ETag") is { } own)
             {
-                tags[tag.GetValue<string>()] = own;
+                // The original has one tag for all forms of a record, and its conditional requests ask for the plain one.
+                tags[tag.GetValue<string>()] = own.Split(':')[0].TrimEnd('"') + '"';
                 recorded["etag"] = own;
             }
             var id = TranscriptReplay.Id(entry);

@@ -75,6 +75,10 @@ public sealed class SubscriptionSpecs
         // What the log does not have is told.
         await using var stranger = await EventReader.OpenAsync(node, "/Dog/", "nonsense", expected: 400);
         await SocketAsync(node);
+
+        // A node that stops ends its streams in order, and that is no failure.
+        await node.Process.StopAsync();
+        await Assert.ThrowsAsync<EndOfStreamException>(record.NextAsync);
     }
 
     private static async Task SocketAsync(RestNode node)

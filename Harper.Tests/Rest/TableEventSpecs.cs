@@ -43,6 +43,22 @@ public sealed class TableEventSpecs : IDisposable
     }
 
     [Fact]
+    public async Task The_time_that_a_subscriber_takes_to_read_should_not_count_against_the_deadline_of_its_search()
+    {
+        await _node.DoAsync("""{"operation":"create_table","table":"dog","primary_key":"id"}""");
+        await _node.DoAsync(JsonSerializer.Serialize(new { operation = "insert", table = "dog", records = Enumerable.Range(0, 100).Select(id => new { id }) }));
+        var table = _node.Databases.Find(DatabaseName.Data)!.Engine.Catalog.Find(new TableName("dog"))!;
+        var settings = new OperationSettings { ReadDeadline = TimeSpan.FromSeconds(1) };
+        using var session = new DataAccess(_node.Databases, settings).Open(OperationNode.Admin);
+        var request = new ResourceRequest { Method = "GET", Target = new ResourceTarget("", ""), Data = session, Body = GivenBody.Empty };
+        var cancellation = TestContext.Current.CancellationToken;
+        await using var events = new TableResource(DatabaseName.Data, table).SubscribeAsync(request, null, cancellation).GetAsyncEnumerator(cancellation);
+        Assert.Equal("0 put", await NextAsync(events));
+        await Task.Delay(settings.ReadDeadline, cancellation);
+        for (var id = 1; id < 100; id++) Assert.Equal($"{id} put", await NextAsync(events));
+    }
+
+    [Fact]
     public void A_row_whose_base_is_still_to_come_should_not_count_as_seen()
     {
         var seen = new EventId(ImmutableDictionary<NodeName, double>.Empty.Add(Other, 10));

@@ -92,11 +92,11 @@ internal static class LocalResolution
     {
         VisibleRecord seen = default;
         var exists = row.Current is { } current && new VisibleRecords(group.Now).TrySee(table, row.Key, current, out seen);
+        if (!exists && !condition.MayCreate) return new(CommitRejection.MayNotCreate, "The record does not exist, and the role of this user may not create it");
         if (condition.Holds(exists ? seen.Record : null, seen.Version)) return null;
         return condition.Refusal switch
         {
             UnmetCondition.Exists => new(CommitRejection.RecordExists, "Record already exists"),
-            UnmetCondition.Forbidden => new(CommitRejection.MayNotCreate, "The record does not exist, and the role of this user may not create it"),
             _ => new(CommitRejection.ConditionFailed, exists
                 ? "The record is not, or no longer, the one that the conditions of the request name: read it again"
                 : "There is no record for which the conditions of the request could hold"),

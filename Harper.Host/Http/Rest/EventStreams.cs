@@ -27,7 +27,22 @@ internal static class EventStreams
     /// </summary>
     public static async Task SendEventsAsync(HttpContext context, IAsyncEnumerable<ResourceEvent> events, CancellationToken ended)
     {
-        var response = context.Response;
+        try
+        {
+            await SendBlocksAsync(context.Response, events, ended).ConfigureAwait(false);
+        }
+        catch (OperationError error) when (context.Response.HasStarted)
+        {
+            await context.Response.WriteAsync($"event: error\ndata: \"{JsonEncodedText.Encode(RestWriter.TextOf(error), RestType.Json.Options.Encoder)}\"\n\n", context.RequestAborted).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (ended.IsCancellationRequested)
+        {
+            // The node stops, or the reader's log-in no longer holds. The reader learns which when it subscribes again.
+        }
+    }
+
+    private static async Task SendBlocksAsync(HttpResponse response, IAsyncEnumerable<ResourceEvent> events, CancellationToken ended)
+    {
         response.ContentType = RestType.Events.Name;
         response.Headers.CacheControl = "no-store";
         response.Headers["X-Accel-Buffering"] = "no";
@@ -81,7 +96,7 @@ internal static class EventStreams
         }
         catch (Exception failure) when (failure is OperationCanceledException or WebSocketException or IOException)
         {
-            if (ended.IsCancellationRequested) await CloseAsync(socket, WebSocketCloseStatus.EndpointUnavailable, "The node stops").ConfigureAwait(false);
+            if (ended.IsCancellationRequested) await CloseAsync(socket, WebSocketCloseStatus.EndpointUnavailable, "The node stops, or the log-in no longer holds").ConfigureAwait(false);
         }
         await gone.CancelAsync().ConfigureAwait(false);
         await reading.ConfigureAwait(false);

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
+using Harper.Core.BulkLoad;
 using Harper.Core.Operations;
 using Harper.Host.BulkLoad;
 using Harper.Host.Http.ContentTypes;
@@ -10,11 +11,13 @@ using Microsoft.AspNetCore.WebUtilities;
 namespace Harper.Host.Http.Rest;
 
 /// <summary>How a record is written in a body.</summary>
-internal enum RecordBodyType { Json, Cbor, MessagePack, Form, Csv, Unsupported }
+internal enum RecordBodyType { Json, Cbor, MessagePack, Form, Csv, Ndjson, Unsupported }
 
 /// <summary>Finds out the type of a body, and reads records from the types that hold only texts.</summary>
 internal static class RecordBodies
 {
+    private const int HeaderSample = 4096;
+
     private static readonly JsonWriterOptions Plain = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     public static RecordBodyType TypeOf(string? contentType) => BodyTypes.Of(contentType) switch
@@ -24,6 +27,7 @@ internal static class RecordBodies
         BodyType.MessagePack => RecordBodyType.MessagePack,
         _ when Is(contentType, "application/x-www-form-urlencoded") => RecordBodyType.Form,
         _ when Is(contentType, "text/csv") => RecordBodyType.Csv,
+        _ when Is(contentType, "application/x-ndjson") || Is(contentType, "application/ndjson") || Is(contentType, "application/jsonl") => RecordBodyType.Ndjson,
         _ => RecordBodyType.Unsupported,
     };
 
@@ -49,8 +53,13 @@ internal static class RecordBodies
     /// <summary>Reads a record from a header and one row. An empty cell means that the record does not have the attribute.</summary>
     public static ReadOnlyMemory<byte> FromCsv(ReadOnlyMemory<byte> body)
     {
-        var rows = new CsvHelperReader().Read(new StringReader(TextOf(body))).Take(3).ToList();
+        var (csv, text) = (new CsvHelperReader(), TextOf(body));
+        var header = text.AsSpan(0, Math.Min(text.Length, HeaderSample)).TrimStart().ToString().Split('\r', '\n')[0];
+        var rows = csv.Read(new StringReader(text), new CsvLayout { Separator = csv.ProposeSeparator(header) ?? ',' }).Take(3).Select(row => row.Cells).ToList();
         if (rows.Count != 2) throw OperationError.Bad("A record in CSV is a header and one row; load several with csv_data_load");
+        if (rows[1].Skip(rows[0].Length).Any(cell => cell.Length > 0))
+            throw OperationError.Bad($"The row has {rows[1].Length} cells and the header {rows[0].Length}: put a value that holds the separator into quotes");
+        if (rows[0].CountBy(name => name).FirstOrDefault(name => name is { Key.Length: > 0, Value: > 1 }).Key is { } twice) throw OperationError.Bad($"The header has '{twice}' twice");
         return Write(json =>
         {
             json.WriteStartObject();
@@ -59,6 +68,10 @@ internal static class RecordBodies
             json.WriteEndObject();
         });
     }
+
+    public static ReadOnlyMemory<byte> FromNdjson(ReadOnlyMemory<byte> body) => body.Span.Trim(" \t\r\n"u8).Contains((byte)'\n')
+        ? throw OperationError.Bad("A record in NDJSON is one line; write several with the operation upsert")
+        : JsonBody.Check(body);
 
     private static bool Is(string? contentType, string type) => contentType is not null && contentType.AsSpan().Trim().StartsWith(type, StringComparison.OrdinalIgnoreCase);
 

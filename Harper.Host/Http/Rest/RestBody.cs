@@ -35,8 +35,9 @@ internal sealed class RestBody(HttpRequest request, string spoolFolder) : IResou
             RecordBodyType.MessagePack => MessagePackBody.ToJson(bytes, exact: true),
             RecordBodyType.Form => RecordBodies.FromForm(bytes),
             RecordBodyType.Csv => RecordBodies.FromCsv(bytes),
+            RecordBodyType.Ndjson => RecordBodies.FromNdjson(bytes),
             RecordBodyType.Json => JsonBody.Check(bytes),
-            _ => throw new OperationError(415, $"Unsupported Media Type: {ContentType}. Send application/json, application/cbor, application/x-msgpack, text/csv or application/x-www-form-urlencoded"),
+            _ => throw new OperationError(415, $"Unsupported Media Type: {ContentType}. Send application/json, application/cbor, application/x-msgpack, application/x-ndjson, text/csv or application/x-www-form-urlencoded"),
         };
     }
 }

@@ -1,6 +1,7 @@
 using Harper.Actors.Data;
 using Harper.Actors.Operations;
 using Harper.Actors.Resources;
+using Harper.Core.Memory;
 using Harper.Core.Operations;
 using Harper.Core.Operations.Writes;
 using Harper.Core.Rest;
@@ -40,10 +41,16 @@ internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory
         {
             // The caller has gone and can get no answer.
         }
+        catch (IdleReaderException idle)
+        {
+            LogCutOff(context.Request.Path.Value ?? "", idle.Message);
+            context.Abort();
+        }
         catch (Exception failure)
         {
             LogFailed(failure, context.Request.Method, context.Request.Path.Value ?? "");
             if (context.Response.HasStarted) context.Abort();
+            else if (failure is OutOfMemoryException) await writer.WriteAsync(MemoryBudget.Short()).ConfigureAwait(false);
             else if (failure is OperationCanceledException) await writer.WriteAsync(new OperationError(504, "The request did not finish in time")).ConfigureAwait(false);
             else await writer.WriteAsync(new OperationError(500, "There was an error processing your request. Check logs and try again.") { Kind = "ServerError" }).ConfigureAwait(false);
         }
@@ -178,6 +185,9 @@ internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory
 
     [LoggerMessage(Level = LogLevel.Debug, Message = "{Method} {Path} refused with {Status}: {Reason}")]
     private partial void LogRefused(string method, string path, int status, string reason);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "The answer for {Path} is not whole: {Reason}")]
+    private partial void LogCutOff(string path, string reason);
 
     [LoggerMessage(Level = LogLevel.Error, Message = "{Method} {Path} failed")]
     private partial void LogFailed(Exception failure, string method, string path);

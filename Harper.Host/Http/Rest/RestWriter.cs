@@ -62,9 +62,9 @@ internal sealed class RestWriter(HttpContext context, long started, string spool
         if (answer.ContentType is { } named) _type = RestType.Of(named);
         var isRead = context.Request.Method is "GET" or "HEAD";
         var tag = answer.Tag is { } plain ? plain + _type.Ending : null;
-        var outcome = isRead && answer.Status is 200 or 404 ? conditions.OfRead(tag, answer.Modified ?? 0) : ConditionOutcome.GoOn;
         // Conditions hold for existing records only: a missing one is still answered with 404.
-        if (outcome == ConditionOutcome.Failed && answer.Status == 200) throw new OperationError(412, "The record is not the one that the conditions of the request name");
+        var outcome = isRead && answer.Status == 200 ? conditions.OfRead(tag, answer.Modified) : ConditionOutcome.GoOn;
+        if (outcome == ConditionOutcome.Failed) throw new OperationError(412, "The record is not the one that the conditions of the request name");
         Prepare(outcome == ConditionOutcome.NotModified ? 304 : answer.Status);
         var headers = context.Response.Headers;
         if (isRead)
