@@ -1,8 +1,13 @@
 using System.Text;
+using Harper.Actors.Data;
+using Harper.Actors.Operations;
+using Harper.Actors.Operations.Data;
+using Harper.Actors.Resources;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Records;
+using Harper.Core.Rest;
 using Harper.Core.Transactions;
 using Harper.Core.Values;
 using Harper.Tests.Support;
@@ -41,15 +46,59 @@ public sealed class BlobComparisonSpecs : ClusterSpecBase
         Assert.Equal("equal", verdict.GetProperty("state").GetString());
     }
 
+    [Fact]
+    public async Task A_repair_should_fetch_the_contents_that_a_peer_has_and_count_the_others()
+    {
+        var (a, b) = (await StartAsync(new ClusterNodeOptions("127.18.2.1")), await StartAsync(new ClusterNodeOptions("127.18.2.2")));
+        await b.CallAsync(new { operation = "add_node", url = a.Url, authorization = Credentials });
+        await a.InsertAsync("dog", 1, "dog");
+        await Wait.UntilAsync(() => b.Has("dog", 1) && a.Connected.Contains(b.Name) && b.Connected.Contains(a.Name), "both are connected");
+        await PutAsync(a, 100, "came to one alone");
+        await PutAsync(b, 100, null);
+        await PutAsync(b, 200, null);
+
+        var answer = await b.CallAsync(new { operation = "repair_blob_data", database = "data" });
+        Assert.Equal((1, 1), (answer.GetProperty("repaired").GetInt32(), answer.GetProperty("failed").GetInt32()));
+        Assert.Equal("came to one alone", await PictureAsync(b, 100));
+    }
+
+    [Fact]
+    public async Task A_copy_should_bring_the_content_of_a_row_that_is_here_without_it()
+    {
+        var node = await StartAsync(new ClusterNodeOptions("127.18.2.3"));
+        await node.InsertAsync("dog", 1, "dog");
+        await PutAsync(node, 100, null);
+        await PutAsync(node, 100, "at last", isCopied: true);
+        Assert.Equal("at last", await PictureAsync(node, 100));
+    }
+
+    [Fact]
+    public async Task The_tag_of_a_record_with_a_text_beside_it_should_hold_for_a_write()
+    {
+        var node = await StartAsync(new ClusterNodeOptions("127.18.2.4"));
+        await node.InsertAsync("dog", 1, "dog");
+        await PutAsync(node, 100, Long);
+        var (settings, cancellation) = (new OperationSettings(), TestContext.Current.CancellationToken);
+        var dogs = new TableResource(DatabaseName.Data, node.Databases.Find(DatabaseName.Data)!.Engine.Catalog.Find(new TableName("dog"))!);
+        using var session = new DataAccess(node.Databases, settings, new TableWrites(node.Databases, new NodeName(node.Name), settings)).Open(OperationNode.Admin);
+        var request = new ResourceRequest { Method = "GET", Target = new ResourceTarget("100", ""), Data = session, Body = GivenBody.Empty };
+        var tag = (await dogs.RunAsync(request, cancellation)).Tag!;
+
+        await dogs.RunAsync(request with { Method = "DELETE", Conditions = RequestConditions.None with { Match = [tag] } }, cancellation);
+        await session.CommitAsync(cancellation: cancellation);
+        Assert.False(node.Has("dog", 100));
+    }
+
     /// <summary>Behind the back of the log.</summary>
     /// <param name="content">Null: it never came.</param>
-    private static async Task PutAsync(ClusterNode node, int id, string? content)
+    private static async Task PutAsync(ClusterNode node, int id, string? content, bool isCopied = false)
     {
         var database = node.Databases.Find(DatabaseName.Data)!;
-        if (content is not null) await database.CommitAsync(new CommitRequest.LooseBlob(Gone, new BlobPiece("1f", 0, true, null, Encoding.ASCII.GetBytes(content))) { IsCompared = true });
+        if (content is not null) await database.CommitAsync(new CommitRequest.LooseBlob(Gone, new BlobPiece("1f", 0, true, null, Encoding.ASCII.GetBytes(content))) { IsCompared = !isCopied });
         byte[] blob = [0x93, 0xDE, 0, 1, 0xA4, .. "type"u8, 0xAA, .. "text/plain"u8, 0, 0xA2, .. "1f"u8];
         var change = new Change(new TableName("dog"), KeyCodec.FromNumber(id), ChangeKind.Put, Records.Record(("id", id), ("pic", (byte[])[0xC7, (byte)blob.Length, 0x0B, .. blob])));
-        await database.CommitAsync(new CommitRequest.MergeRows([new CopiedChange(change, new Stamp(1_700_000_000_000 + id, Gone))], Gone));
+        var row = new CopiedChange(change, new Stamp(1_700_000_000_000 + id, Gone));
+        await database.CommitAsync(isCopied ? new CommitRequest.BlobRows([row], Gone) : new CommitRequest.MergeRows([row], Gone));
     }
 
     private static async Task<string?> PictureAsync(ClusterNode node, int id)

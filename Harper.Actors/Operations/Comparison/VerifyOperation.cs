@@ -17,6 +17,8 @@ public sealed class VerifyOperation(IDatabaseDirectory databases, DatabaseCompar
     [
         OperationEntry.Of("verify_database", OperationAccess.SuperUser, Parse, RunAsync)
             with { Aliases = ["verify"], Deadline = TimeSpan.FromMinutes(30) },
+        OperationEntry.Of("repair_blob_data", OperationAccess.SuperUser, Parse, (only, _, cancellation) => BlobRepair.RunAsync([.. Chosen(only)], comparison, cancellation))
+            with { Deadline = TimeSpan.FromMinutes(30) },
     ];
 
     private static DatabaseName? Parse(OperationCall call)
@@ -29,12 +31,11 @@ public sealed class VerifyOperation(IDatabaseDirectory databases, DatabaseCompar
 
     private async ValueTask<OperationAnswer> RunAsync(DatabaseName? only, OperationCall call, CancellationToken cancellation)
     {
-        IEnumerable<IDatabaseHandle> chosen = only is { } name
-            ? [databases.Require(name, 404)]
-            : comparison.All;
-        var verdicts = await comparison.RunAsync(chosen, inStep: false, cancellation).ConfigureAwait(false);
+        var verdicts = await comparison.RunAsync(Chosen(only), inStep: false, cancellation).ConfigureAwait(false);
         return new OperationAnswer(200, writer => Write(writer, verdicts));
     }
+
+    private IEnumerable<IDatabaseHandle> Chosen(DatabaseName? only) => only is { } name ? [databases.Require(name, 404)] : comparison.All;
 
     private static void Write(Utf8JsonWriter writer, ImmutableArray<(DatabaseName Database, TableName Table, TableVerdict Verdict)> verdicts)
     {

@@ -29,7 +29,8 @@ internal static class CopyResolution
     {
         var rows = ImmutableArray.CreateBuilder<CopiedChange>(request.Changes.Length);
         foreach (ref readonly var copied in request.Changes.AsSpan()) rows.Add(copied with { Change = group.State.Blobs.Adopt(group, request.Via, copied.Change) });
-        return new CommitResult.Applied(MergeAll(group, rows.MoveToImmutable(), request.Via) > 0);
+        var completed = rows.Count(copied => Complete(group, copied));
+        return new CommitResult.Applied(completed + MergeAll(group, rows.MoveToImmutable(), request.Via) > 0);
     }
 
     /// <summary>

@@ -1,0 +1,49 @@
+using Harper.Actors.Databases;
+using Harper.Core.Values;
+
+namespace Harper.Actors.Operations.Verification;
+
+/// <summary><c>repair_blob_data</c>: finds records whose blobs came without their content, and lets a comparison fetch it from peers that have it.</summary>
+internal static class BlobRepair
+{
+    public static async ValueTask<OperationAnswer> RunAsync(IReadOnlyList<IDatabaseHandle> databases, DatabaseComparison comparison, CancellationToken cancellation)
+    {
+        var (repaired, failed) = (0L, 0L);
+        foreach (var database in databases)
+        {
+            var before = await Task.Run(() => Lacking(database, cancellation), cancellation).ConfigureAwait(false);
+            if (before == 0) continue;
+            await comparison.RunAsync([database], inStep: false, cancellation).ConfigureAwait(false);
+            var after = await Task.Run(() => Lacking(database, cancellation), cancellation).ConfigureAwait(false);
+            (repaired, failed) = (repaired + Math.Max(0, before - after), failed + after);
+        }
+
+        return new OperationAnswer(200, writer =>
+        {
+            writer.WriteStartObject();
+            writer.WriteString("message", failed == 0
+                ? "Every blob has its content"
+                : $"Records whose blobs still lack content: {failed}. If an original has it, resync_database with 'from' fetches it; otherwise write them again");
+            writer.WriteNumber("repaired", repaired);
+            writer.WriteNumber("failed", failed);
+            writer.WriteEndObject();
+        });
+    }
+
+    private static long Lacking(IDatabaseHandle database, CancellationToken cancellation)
+    {
+        using var view = database.OpenView();
+        var count = 0L;
+        foreach (var table in view.Catalog.Tables.Values)
+        {
+            using var records = view.Scan(table);
+            while (records.MoveNext())
+            {
+                cancellation.ThrowIfCancellationRequested();
+                if (BlobValue.LacksContent(records.Current.Record)) count++;
+            }
+        }
+
+        return count;
+    }
+}
