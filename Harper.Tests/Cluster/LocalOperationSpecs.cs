@@ -88,6 +88,11 @@ public sealed class LocalOperationSpecs : IAsyncDisposable
         Assert.Equal(times.Order(), times);
         Assert.Equal(times[1..3], await TimesAsync(_b, times[1], times[2]));
         Assert.Equal(times[..1], await TimesAsync(_b, limit: 1));
+        foreach (var (type, value) in ((string, object)[])[("username", "nobody"), ("hash_value", 2)])
+        {
+            var search = new { operation = "read_audit_log", database = "data", table = "dog", search_type = type, search_values = new[] { value } };
+            Assert.Equal((await _b.CallAsync(search)).GetRawText(), (await _b.CallAsync(search with { operation = "read_transaction_log" })).GetRawText());
+        }
         Assert.Equal(400, (await _b.RunAsync(new { operation = "read_transaction_log" })).Status);
         Assert.Equal(404, (await _b.RunAsync(new { operation = "read_transaction_log", table = "none" })).Status);
 

@@ -28,6 +28,21 @@ public sealed class ConfigurationStoreSpecs : IDisposable
     }
 
     [Fact]
+    public void The_old_file_should_be_kept_in_the_configured_folder_for_backups()
+    {
+        var folder = _environment["STORAGE_BACKUPPATH"] = Path.Combine(_root, "elsewhere");
+        var kept = Set("""{"logging_level": "debug"}""").BackupFile;
+        Assert.Equal(kept, Assert.Single(Directory.GetFiles(folder)));
+    }
+
+    [Fact]
+    public void Rotation_that_is_switched_off_should_have_no_size_no_interval_and_no_retention()
+    {
+        Set("""{"logging_rotation_enabled": false, "logging_rotation_interval": "1h", "logging_rotation_maxSize": "1M"}""");
+        Assert.True(Loader().Load().Config!.Logging is { RotationBytes: long.MaxValue, RotationInterval: null, RotationRetention: null });
+    }
+
+    [Fact]
     public void A_value_that_would_stop_the_next_start_should_be_refused_and_nothing_written()
     {
         var before = File.ReadAllText(FilePath);

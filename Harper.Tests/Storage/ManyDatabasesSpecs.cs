@@ -23,7 +23,7 @@ public sealed class ManyDatabasesSpecs : IDisposable
     [Fact]
     public void Writes_to_some_of_many_databases_should_not_make_files()
     {
-        for (var i = 0; i < LongRun.Scale(60, 150); i++)
+        for (var i = 0; i < LongRun.Scale(60, 1000); i++)
         {
             var database = new TestDatabase(_factory.Open(_folder.Below($"database{i}")));
             database.Write(Insert("first", ("x", i)));
@@ -31,7 +31,7 @@ public sealed class ManyDatabasesSpecs : IDisposable
         }
 
         var before = Files();
-        for (var i = 0; i < 200; i++) _databases[i % 10].Write(Insert($"k{i}", ("text", new string('x', 300))));
+        for (var i = 0; i < 200; i++) _databases[i % 20].Write(Insert($"k{i}", ("text", new string('x', 300))));
         Assert.Equal(before, Files());
 
         // One that rests gives its share back, and holds all that it held.
