@@ -23,6 +23,8 @@ internal static class ReceivingData
 
         step.State = step.State with { LastReceivedAt = now, ProgressAt = now, LastWasRecord = true, Drained = false, Repeats = 0 };
         if (!step.State.IsOurs) transactions = OriginalNames.Here(transactions);
+        if (step.State.Kind == PeerKind.Original5 && transactions.Count(transaction => transaction.Changes.Any(change => change.Kind == ReceivedKind.Ignored)) is > 0 and var unknown)
+            step.State = step.State with { Unknown = step.State.Unknown + unknown };
         var share = transactions.IsEmpty ? 0 : bytes / transactions.Length;
         var rest = bytes - share * transactions.Length;
         var claimed = step.State.PendingBytes;
@@ -38,6 +40,7 @@ internal static class ReceivingData
                 continue;
             }
 
+            RemadeTables.OnChanges(step, transaction);
             if (IsCopied(step.State, transaction))
             {
                 rows.Add(transaction);

@@ -12,6 +12,8 @@ internal static class ReceivingFrames
     public static void On(ReceivingSteps step, ControlFrame frame)
     {
         step.State = step.State with { LastReceivedAt = step.Moment.Now };
+        // 5.3 puts a map of its own where ours describe the source of a copy.
+        if (frame.IsOfLaterProtocol || (frame is ControlFrame.CopyStart { Source: not null } && !step.State.IsOurs)) step.State = step.State with { Unknown = step.State.Unknown + 1 };
         switch (frame)
         {
             case ControlFrame.PeerName name: ReceivingHandshake.OnName(step, name); break;
@@ -28,7 +30,6 @@ internal static class ReceivingFrames
                 OriginalClock.OnAnswer(step, answer);
                 V5OwnWrites.OnAnswer(step, answer);
                 break;
-            case ControlFrame.Unknown unknown when !unknown.IsSilence: step.State = step.State with { Unknown = step.State.Unknown + 1 }; break;
             case ControlFrame.Disconnect:
                 step.Close(new SessionClose(ConnectionEndKind.ForGood, 1000, "the peer said DISCONNECT"));
                 break;
@@ -49,6 +50,7 @@ internal static class ReceivingFrames
         }
 
         if (!step.State.IsOurs && !schema.Tables.IsDefaultOrEmpty) step.State = step.State with { TheirTables = step.State.TheirTables.Union(schema.Tables.Select(table => table.Table)) };
+        RemadeTables.OnTables(step, schema.Tables);
         Ensure(step, schema.Tables);
 
         // 4.7 was seen to send nothing of what was written before the request, when the socket was opened before the database existed. On the next socket it
@@ -60,7 +62,9 @@ internal static class ReceivingFrames
     private static void OnTable(ReceivingSteps step, ControlFrame.TableFixedStructure table)
     {
         if (table.Attributes.IsDefault) return;
-        Ensure(step, [new AnnouncedTable(table.Table, table.SchemaDefined, step.State.IsOurs ? table.Attributes : OriginalNames.Here(table.Attributes))]);
+        var announced = new AnnouncedTable(table.Table, table.SchemaDefined, step.State.IsOurs ? table.Attributes : OriginalNames.Here(table.Attributes));
+        RemadeTables.OnId(step, announced, table.TableId);
+        Ensure(step, [announced]);
     }
 
     /// <summary>Makes the tables and attributes that are missing here. The edits go through the same queue as the rows that need them.</summary>

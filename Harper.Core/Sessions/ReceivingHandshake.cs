@@ -45,6 +45,7 @@ internal static class ReceivingHandshake
             WasEmpty = theirs is null && name.Tables.IsDefaultOrEmpty,
             TheirTables = theirs is not null || name.Tables.IsDefault ? [] : [.. name.Tables.Select(table => table.Table)],
         };
+        if (theirs is null && !name.Tables.IsDefault) RemadeTables.OnTables(step, OriginalNames.Here(name.Tables));
         step.State = step.State with { HandshakeLeft = 0 };
         if (step.State.IsAbsentThere) return;
         if (theirs is not null) Compare(step, theirs);

@@ -173,6 +173,9 @@ public sealed record ReceivingState
     /// <summary>All tables that an original said the database has, whether they pass or not. A request for a copy names those that it is not for.</summary>
     public ImmutableHashSet<TableName> TheirTables { get; init; } = [];
 
+    /// <summary>What an original said last of each table, from which <see cref="RemadeTables"/> tells that it made one again.</summary>
+    internal ImmutableDictionary<TableName, TableOfOriginal> TablesSeen { get; init; } = ImmutableDictionary<TableName, TableOfOriginal>.Empty;
+
     /// <summary>
     /// A copy from an original was finished on this socket. The original may state no position for long, so this node then asks for its log and not for another
     /// copy.
@@ -188,7 +191,7 @@ public sealed record ReceivingState
     /// <summary>When v5 was last asked for its time because nothing had come for long (<see cref="V5Positions.OnTick"/>).</summary>
     public double QuietAskedAt { get; init; }
 
-    /// <summary>How many control messages came that this version does not know.</summary>
+    /// <summary>How many messages came with a command, an element or a type of change that this version does not know.</summary>
     public long Unknown { get; init; }
 
     /// <summary>How often in a row the request was repeated because of an unknown name (rule 19).</summary>

@@ -59,7 +59,7 @@ public static class SchemaAnnouncement
     }
 
     /// <summary>Originals do not say which attributes the node fills with times, so these are known by their names.</summary>
-    private static AssignedTime AssignedTo(AnnouncedAttribute attribute, bool isStated) =>
+    internal static AssignedTime AssignedTo(AnnouncedAttribute attribute, bool isStated) =>
         isStated ? Enum.IsDefined((AssignedTime)attribute.Assigned) ? (AssignedTime)attribute.Assigned : AssignedTime.None
         : attribute.Name switch
         {
@@ -68,7 +68,7 @@ public static class SchemaAnnouncement
             _ => AssignedTime.None,
         };
 
-    private static TableSpec Spec(AnnouncedTable table)
+    internal static TableSpec Spec(AnnouncedTable table)
     {
         var key = "id";
         foreach (var attribute in table.Attributes)

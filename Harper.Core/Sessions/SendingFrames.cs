@@ -11,6 +11,7 @@ internal static class SendingFrames
 {
     public static void On(SendingSteps step, ControlFrame frame)
     {
+        if (frame.IsOfLaterProtocol) step.State = step.State with { Unknown = step.State.Unknown + 1 };
         switch (frame)
         {
             case ControlFrame.PeerName name: OnName(step, name); break;
@@ -22,7 +23,6 @@ internal static class SendingFrames
             case ControlFrame.GetRecord get:
                 step.Send(new ControlFrame.GetRecordResponse(get.RequestId, Error: "This node serves no single records"));
                 break;
-            case ControlFrame.Unknown unknown when !unknown.IsSilence: step.State = step.State with { Unknown = step.State.Unknown + 1 }; break;
             case ControlFrame.Disconnect:
                 step.Close(new SessionClose(ConnectionEndKind.ForGood, 1000, "the peer said DISCONNECT"));
                 break;

@@ -23,6 +23,35 @@ public sealed class SocketOperationSpecs(MixedPair pair) : IClassFixture<MixedPa
         Assert.Equal(-1, await MixedCluster.CountAsync(other, "data", table));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_table_that_was_dropped_everywhere_should_come_back_when_an_original_makes_it_again(bool fromOriginal)
+    {
+        var (caller, other) = pair.Direction(fromOriginal);
+        var table = await pair.CreateTableAsync(caller, fromOriginal ? "again1" : "again2");
+        await MixedPair.WriteAsync(caller, "insert", table, [new() { ["id"] = "old", ["name"] = "Rex" }]);
+        await pair.Cluster.UntilAsync("the row has crossed", async () => await MixedCluster.CountAsync(other, "data", table) == 1);
+        await caller.CallAsync(new { operation = "drop_table", database = "data", table, replicated = true });
+
+        await pair.Original.CallAsync(new { operation = "create_table", database = "data", table, primary_key = "id" });
+        await MixedPair.WriteAsync(pair.Original, "insert", table, [new() { ["id"] = "new" }]);
+        await pair.Cluster.UntilAsync("the table is back", async () => await MixedCluster.CountAsync(pair.Ours, "data", table) > 0);
+        Assert.Equal("new", Assert.Single(await MixedPair.ReadAsync(pair.Ours, table))["id"]);
+    }
+
+    [Fact]
+    public async Task A_table_that_was_dropped_here_alone_should_stay_away_and_rows_for_it_be_named()
+    {
+        var table = await pair.CreateTableAsync(pair.Original, "away");
+        await pair.Ours.CallAsync(new { operation = "drop_table", database = "data", table });
+        await MixedPair.WriteAsync(pair.Original, "insert", table, [new() { ["id"] = 1, ["name"] = "Rex" }]);
+        await pair.Cluster.UntilAsync("the log says so", async () =>
+            (await pair.Ours.CallAsync(new { operation = "read_log" })).GetRawText().Contains("writes to away, which was dropped here", StringComparison.Ordinal));
+        Assert.Equal(-1, await MixedCluster.CountAsync(pair.Ours, "data", table));
+        Assert.DoesNotContain("unknownMessages", (await pair.Ours.CallAsync(new { operation = "cluster_status" })).GetRawText(), StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task An_operation_that_is_not_taken_from_nodes_should_be_refused_with_the_reason_and_the_socket_live_on()
     {

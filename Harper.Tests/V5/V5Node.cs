@@ -13,7 +13,7 @@ internal sealed record V5Row(double Version, NodeName Origin, JsonObject? Value)
 
 /// <summary>
 /// A node of v5 that is played, with what 5.2.4 was read to do: one log per origin, merged by time; whoever is neither named nor excluded comes from the beginning of its log; a request from before what the
-/// log keeps is answered with a copy, asked for or not; positions are versions. One database, <c>data</c>.
+/// log keeps is answered with a copy, asked for or not; positions are versions.
 /// </summary>
 internal sealed class V5Node(string name)
 {
@@ -28,6 +28,12 @@ internal sealed class V5Node(string name)
     private double _last;
 
     public NodeName Name { get; } = new(name);
+
+    /// <summary>The one database in which it has tables.</summary>
+    public DatabaseName Database { get; init; } = DatabaseName.Data;
+
+    /// <summary>As 5.3: it sends no copy to a peer that does not promise <c>safeCopyAudit</c>.</summary>
+    public bool CopiesOnlyToSafePeers { get; init; }
 
     public static double Now => (DateTime.UtcNow - DateTime.UnixEpoch).TotalMilliseconds;
 
@@ -47,7 +53,7 @@ internal sealed class V5Node(string name)
 
     public V5Table Table(string table)
     {
-        lock (_lock) return _tables.TryGetValue(table, out var known) ? known : _tables[table] = new V5Table(_tables.Count + 1, table);
+        lock (_lock) return _tables.TryGetValue(table, out var known) ? known : _tables[table] = new V5Table(_tables.Count + 1, table) { PrimaryKey = Database.IsSystem ? "name" : "id" };
     }
 
     public IReadOnlyList<V5Table> Tables

@@ -88,16 +88,24 @@ public sealed class V5RecoverySpecs : ClusterSpecBase
 
     /// <summary>A later version may say more than is known here: that is passed over, and told.</summary>
     [Fact]
-    public async Task Messages_of_a_later_protocol_should_be_passed_over_and_counted()
+    public async Task A_node_of_5_3_should_give_its_copy_and_what_it_adds_be_passed_over_and_counted()
     {
-        var peer = new V5Node(V5).Listen(Network);
-        var node = await StartAsync(V5);
-        await Wait.UntilAsync(() => node.Connected.Contains(V5), "it is connected");
-        await peer.Sockets.Keys.Single().SendAsync([0x92, 0xCC, 150, 0x01]);
+        var peer = new V5Node(V5) { CopiesOnlyToSafePeers = true }.Listen(Network);
         peer.Put("dog", 1, new JsonObject { ["id"] = 1 });
-        await Wait.UntilAsync(() => node.Has("dog", 1), "the socket goes on");
+        var node = await StartAsync(V5);
+        await Wait.UntilAsync(() => node.Has("dog", 1) && node.Connected.Contains(V5), "the copy is here");
+
+        // A command, one more element of a position and of a schema, and two types of changes.
+        var socket = peer.Sockets.Keys.Single();
+        await socket.SendAsync([0x92, 0xCC, 150, 0x01]);
+        await socket.SendAsync([0x93, 0xCC, 143, 0x01, 0x80]);
+        await socket.SendAsync([0x95, 0xCC, 145, 0x90, 0xA4, .. "data"u8, 0xC0, 0x90]);
+        foreach (var type in (uint[])[12, 13]) peer.Log(new V5Change(peer.Tick(), peer.Name, peer.Table("dog"), V5Node.KeyOf(1), type, null));
+        peer.Put("dog", 2, new JsonObject { ["id"] = 2 });
+        await Wait.UntilAsync(() => node.Has("dog", 2), "the socket goes on");
+        Assert.True(node.Has("dog", 1));
         await Wait.UntilAsync(
-            async () => (await node.CallAsync(new { operation = "cluster_status" })).GetRawText().Contains("\"unknownMessages\":1", StringComparison.Ordinal), "the status says so");
+            async () => (await node.CallAsync(new { operation = "cluster_status" })).GetRawText().Contains("\"unknownMessages\":5", StringComparison.Ordinal), "the status says so");
     }
 
     private static object Status(double received) =>

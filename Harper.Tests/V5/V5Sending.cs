@@ -17,6 +17,7 @@ internal sealed class V5Sending(V5Node node, IPeerSocket socket)
     private readonly Dictionary<int, int> _announced = [];
     private readonly HashSet<NodeName> _sentOrigins = [];
     private CancellationTokenSource _stream = new();
+    private bool _isSafe;
     private Task _streaming = Task.CompletedTask;
 
     /// <summary>4.7 sends no exclusions: then only the log of the last origin that is named is read.</summary>
@@ -29,7 +30,7 @@ internal sealed class V5Sending(V5Node node, IPeerSocket socket)
     /// <summary>What was confirmed on it last.</summary>
     public double Confirmed { get; private set; }
 
-    private ImmutableArray<AnnouncedTable> Announced => Database == DatabaseName.Data ? [.. node.Tables.Select(table => table.Announced)] : [];
+    private ImmutableArray<AnnouncedTable> Announced => Database == node.Database ? [.. node.Tables.Select(table => table.Announced)] : [];
 
     public ValueTask SendAsync(ControlFrame frame) => SendAsync(ControlFrameCodec.Encode(frame));
 
@@ -74,7 +75,7 @@ internal sealed class V5Sending(V5Node node, IPeerSocket socket)
         switch (frame)
         {
             case ControlFrame.PeerName name:
-                Database = name.Database;
+                (Database, _isSafe) = (name.Database, name.V5 is { SafeCopyAudit: true });
                 await SendAsync(new ControlFrame.PeerName(node.Name, name.Database, Announced, new V5Capabilities(true, 150_000)));
                 break;
             case ControlFrame.SubscriptionRequest request:
@@ -118,7 +119,7 @@ internal sealed class V5Sending(V5Node node, IPeerSocket socket)
             }
 
             await SendAsync(new ControlFrame.DbSchema(Announced, Database, request.SetupRequestId));
-            if (Database != DatabaseName.Data) return;
+            if (Database != node.Database) return;
             var start = request.Entries.Min(entry => entry.StartTime);
             var named = request.Entries[^1].Name;
             _only = request.ExcludedNodes.IsDefault ? named : null;
@@ -128,6 +129,7 @@ internal sealed class V5Sending(V5Node node, IPeerSocket socket)
                 start = 0;
             }
 
+            if (start == 0 && node.CopiesOnlyToSafePeers && !_isSafe) return;
             if (start == 0) start = await CopyAsync(cancellation);
             await StreamAsync(named, start, cancellation);
         }

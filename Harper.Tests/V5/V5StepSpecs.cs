@@ -109,7 +109,7 @@ public sealed class V5StepSpecs : ClusterSpecBase
         await node.InsertAsync("dog", 3, "own");
         for (var round = 0; round < 10; round++)
         {
-            await Wait.UntilAsync(() => node.Connected.Contains(V5), "it is connected");
+            await Wait.UntilAsync(() => node.Connected.Contains(V5) && !peer.Sockets.IsEmpty, "it is connected");
             var sockets = peer.Sockets.Keys.ToList();
             Assert.Single(sockets);
 
@@ -117,9 +117,9 @@ public sealed class V5StepSpecs : ClusterSpecBase
             await node.WriteNodeRecordAsync($$"""{"name":"127.0.0.{{100 + round}}","url":"ws://127.0.0.{{100 + round}}:9933","replicates":true}""");
             peer.Put("dog", 10 + round, new JsonObject { ["id"] = 10 + round, ["name"] = "new" });
             await Wait.UntilAsync(() => node.Has("dog", 10 + round), "it streams");
-            if (round % 2 == 0) await sockets[0].CutAsync();
-            else await node.CallAsync(new { operation = "remove_node", hostname = $"127.0.0.{100 + round}" });
-            if (round % 2 == 0) await Wait.UntilAsync(() => !peer.Sockets.ContainsKey(sockets[0]), "the socket is gone");
+            if (round % 2 == 1) await node.CallAsync(new { operation = "remove_node", hostname = $"127.0.0.{100 + round}" });
+            await sockets[0].CutAsync();
+            await Wait.UntilAsync(() => !peer.Sockets.ContainsKey(sockets[0]), "the socket is gone");
         }
 
         await using var third = await StartAsync(new ClusterNodeOptions(Other) { Network = Network, Databases = ["data"] }.With(Here));
@@ -127,7 +127,7 @@ public sealed class V5StepSpecs : ClusterSpecBase
         await Wait.UntilAsync(() => node.Has("dog", 99), "a third node comes directly");
         Assert.Equal((1, 0), (peer.Copies, peer.Forced));
         var requests = peer.All<ControlFrame.SubscriptionRequest>().Where(request => !request.Entries.IsEmpty).ToList();
-        Assert.True(requests.Count >= 6);
+        Assert.True(requests.Count >= 10);
         Assert.All(requests, request =>
         {
             Assert.Equal(peer.Name, request.Entries.Single().Name);
@@ -147,6 +147,40 @@ public sealed class V5StepSpecs : ClusterSpecBase
         await Wait.UntilAsync(() => node.Has("dog", 140) && Text(node, 20).Contains("patched20", StringComparison.Ordinal), "the log is here");
         for (var id = 1; id <= 140; id++) Assert.Equal(peer.Row("dog", id)!.ToJsonString(), Text(node, id));
         Assert.Equal(0, node.Databases.Find(DatabaseName.Data)!.Engine.Statistics.QuarantinedTransactions);
+    }
+
+    [Fact]
+    public async Task Node_records_with_ids_of_two_bytes_should_make_members()
+    {
+        var peer = new V5Node(V5) { Database = DatabaseName.System }.Listen(Network);
+        for (var shape = 0; shape < 32; shape++) peer.Table("hdb_nodes").Write(new JsonObject { [$"former{shape}"] = true });
+        void Add(string name) => peer.Put("hdb_nodes", name, new JsonObject { ["name"] = name, ["url"] = $"ws://{name}:9933", ["replicates"] = true });
+        Add(V5);
+        Add(Other);
+        var node = await StartAsync(new ClusterNodeOptions(Here) { Network = Network }.With(V5));
+        await Wait.UntilAsync(() => node.Members.Contains(Other), "the copy names a member");
+        Add("127.0.0.11");
+        await Wait.UntilAsync(() => node.Members.Contains("127.0.0.11"), "the log names another");
+        Assert.Equal(0, node.Databases.Find(DatabaseName.System)!.Engine.Statistics.QuarantinedTransactions);
+    }
+
+    /// <summary>After six closes v5 waits 30 s before each dial.</summary>
+    [Fact]
+    public async Task One_socket_should_be_served_when_its_database_appears_and_after_a_copy_to_here()
+    {
+        var (node, peer) = (await StartAsync(), new V5Node(V5));
+        await using var socket = await DialAsync(peer);
+        await socket.AskAsync(0);
+        await Wait.UntilAsync(() => socket.All<ControlFrame.PeerName>().Any(), "it is answered");
+        await node.InsertAsync("dog", 1, "first");
+        await Wait.UntilAsync(() => peer.Row("dog", 1) is not null, "the first row comes");
+
+        new V5Node(Other).Listen(Network).Put("dog", 2, new JsonObject { ["id"] = 2 });
+        await node.WriteNodeRecordAsync($$"""{"name":"{{Other}}","url":"ws://{{Other}}:9933","replicates":true}""");
+        await Wait.UntilAsync(() => node.Has("dog", 2), "another node was copied from");
+        await node.InsertAsync("dog", 3, "later");
+        await Wait.UntilAsync(() => peer.Row("dog", 2) is not null && peer.Row("dog", 3) is not null, "the copied row and the later one come", seen: () => $"{peer.Row("dog", 2)} {peer.Row("dog", 3)}");
+        Assert.False(socket.Ended.IsCompleted);
     }
 
     [Fact]

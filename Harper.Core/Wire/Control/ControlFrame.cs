@@ -17,6 +17,12 @@ public abstract record ControlFrame
     {
     }
 
+    /// <summary>The message had more elements than this version reads.</summary>
+    internal bool HasMore { get; init; }
+
+    /// <summary>The message, or a part of it, belongs to a later protocol. Sessions pass over that and count it.</summary>
+    internal bool IsOfLaterProtocol => HasMore || this is Unknown { IsSilence: false };
+
     /// <summary>129, D to A: asks for changes. An empty list of entries stops sending; a new request replaces the old one.</summary>
     /// <param name="ExcludedNodes">v5 and ours: the acceptor sends the changes of every origin except these. Default (not the same as empty): the rule of 4.7,
     /// by which only the origins named in the entries are sent.</param>

@@ -43,7 +43,12 @@ internal static class ControlFrameReader
             ControlCommand.TraceParent => Trace(ref reader, ref left),
             _ => new Unknown((int)command),
         };
-        while (left-- > 0) reader.Skip();
+        while (left > 0)
+        {
+            if (!TakeElement(ref reader, ref left)) continue;
+            reader.Skip();
+            if (!frame.IsOfLaterProtocol) frame = frame with { HasMore = true };
+        }
         if (!reader.AtEnd) throw FrameError.Malformed("bytes follow a control message");
         return frame;
     }

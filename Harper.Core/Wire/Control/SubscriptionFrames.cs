@@ -48,7 +48,7 @@ internal static class SubscriptionFrames
 
         // 5.3 has something else in this place.
         reader.Skip();
-        return new CopyStart(startTime, order);
+        return new CopyStart(startTime, order) { HasMore = true };
     }
 
     public static void Write(ControlWriter to, SubscriptionRequest frame)
