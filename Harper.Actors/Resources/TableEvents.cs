@@ -196,6 +196,7 @@ internal sealed class TableEvents(DataSession reader, TableAccess access, Record
     {
         // The event is written after the search has moved on, and its cursor uses the memory of the record again.
         record = record with { Key = new RecordKey(record.Key.Bytes.ToArray()), Record = record.Record with { Values = record.Record.Values.ToArray() } };
+        record = session.TextsOf(access)?.WithTexts(record) ?? record;
         Know(record.Key);
         return new ResourceEvent(null, Put(session, record.Key, record, record.Version, record.Version));
     }

@@ -120,6 +120,19 @@ public sealed class RestRequestSpecs(RestRequestSpecs.SharedNode shared) : IClas
     }
 
     [Fact]
+    public async Task A_subscriber_should_first_get_each_record_with_its_own_key_and_values()
+    {
+        string[] names = ["Al", "Barnaby", "Cleo"];
+        foreach (var name in names) await _node.DoAsync("PUT", $"/Cat/{name}", $$"""{"name":"{{name}}","age":9}""");
+        await using var events = await EventReader.OpenAsync(_node, "/Cat/?age=9", null);
+        foreach (var name in names)
+        {
+            var happened = await events.NextAsync();
+            Assert.Equal((name, name), ((string)happened["id"]!, (string)happened["value"]!["name"]!));
+        }
+    }
+
+    [Fact]
     public async Task A_subscriber_should_be_told_that_its_table_is_gone()
     {
         await using var events = await EventReader.OpenAsync(_node, "/Going/", null);
