@@ -15,6 +15,7 @@ internal static class OperationCommand
             async () =>
             {
                 var (body, json, url) = Read(operation, arguments);
+                CurrentFolder.AddTo(body);
                 using var client = NodeClient.Connect(CommandTarget.Take(operation, body, target ?? url, Environment.GetEnvironmentVariable));
                 var answer = await client.RunAsync(body, cancellation).ConfigureAwait(false);
                 await output.WriteLineAsync(json ? JsonSerializer.Serialize(answer, Indented) : ToYaml(answer)).ConfigureAwait(false);

@@ -1,0 +1,27 @@
+using System.Text.Json;
+using Harper.Core.Operations;
+using Harper.Host.Components.Packages;
+
+namespace Harper.Host.CommandLine;
+
+/// <summary><c>harper deploy</c> without a package sends the folder in which it is called.</summary>
+internal static class CurrentFolder
+{
+    public static void AddTo(Dictionary<string, JsonElement> body)
+    {
+        if (body["operation"].ToString() is not ("deploy" or "deploy_component")) return;
+        body["operation"] = JsonSerializer.SerializeToElement("deploy_component");
+        if (body.ContainsKey("package") || body.ContainsKey("payload")) return;
+        var folder = Environment.CurrentDirectory;
+        var withModules = body.Remove("skip_node_modules", out var skips) && skips.ValueKind == JsonValueKind.False;
+        body.TryAdd("project", JsonSerializer.SerializeToElement(Path.GetFileName(folder)));
+        try
+        {
+            body["payload"] = JsonSerializer.SerializeToElement(ComponentArchive.Pack(FileTree.Of(folder, followsLinks: true, withModules)));
+        }
+        catch (Exception failure) when (failure is OperationError or IOException or UnauthorizedAccessException)
+        {
+            throw new CommandFailure($"{folder} cannot be packed: {failure.Message}");
+        }
+    }
+}

@@ -1,0 +1,103 @@
+using System.Text.RegularExpressions;
+using Harper.Tests.Cluster;
+using Harper.Tests.Support;
+
+namespace Harper.Tests.Components;
+
+/// <summary>The application of docs/applications.md as it stands there, the template, and resources in C#.</summary>
+[Collection(ProcessCollection.Name)]
+public sealed partial class ApplicationSpecs(OneNode fixture) : IClassFixture<OneNode>
+{
+    private const string Probe = """
+        using Harper.Client;
+        using Microsoft.Extensions.DependencyInjection;
+        [Resource] public class Broken { public int Get() => throw new InvalidOperationException("secret"); }
+        public record Cat(string Id, int Lives);
+        public record Word(string Text);
+        public class Setup : IApplicationSetup
+        {
+            public void Configure(IServiceCollection services, ApplicationInfo application) => services.AddSingleton(new Word(application.Variables["WORD"]));
+        }
+        [Resource("my/cats")] public class Cats(ITable<Cat> cats)
+        {
+            public IQuery<Cat> Get(int least, DayOfWeek? day = DayOfWeek.Monday) => cats.Where(cat => cat.Lives >= least);
+            public async ValueTask<Cat?> GetAsync(string id, CancellationToken cancellation) => await cats.GetAsync(id, cancellation);
+            public Task PutAsync(string id, Cat cat) => cats.UpsertAsync(cat with { Id = id });
+        }
+        [Resource(AllowAnonymous = true, AsSuperUser = true)] public class Open(ITable<Cat> cats, Word word, ResourceCall call)
+        {
+            public async Task<string> Get() { call.Status = 202; return $"{word.Text} {call.User ?? "nobody"} {await cats.CountAsync()}"; }
+            public WeakReference? Delete() { AppContext.SetData("probe", new WeakReference(GetType().Assembly)); return null; }
+            public async Task<string> Post()
+            {
+                await ((Func<Task>)AppContext.GetData("probe")!)();
+                return await Get();
+            }
+        }
+        """;
+
+    private static readonly string Page = File.ReadAllText(Path.Combine(Repository.Root, "docs", "applications.md"));
+
+    private readonly ComponentNode _node = fixture.Node;
+
+    [Theory]
+    [InlineData("js")]
+    [InlineData("csharp")]
+    public async Task The_application_of_the_page_should_answer_as_the_page_says(string language)
+    {
+        static string Block(string kind) => Page.Split($"```{kind}\n")[1].Split("```")[0];
+        var code = language == "js" ? new Application { ["resources.js"] = Block("js") } : Application.InCSharp(Block("csharp")).With("config.yaml", Block("yaml"));
+        Assert.Null((await _node.DoAsync(code.With("schema.graphql", Block("graphql")).Deployment("kennel")))["warnings"]);
+
+        var rows = Exchange().Matches(Page).Select(row => row.Groups).ToList();
+        Assert.NotEmpty(rows);
+        foreach (var row in rows) Assert.Equal(row[4].Value, await _node.AskAsync(row[2].Value, row[1].Value, row[3].Success ? row[3].Value : null));
+    }
+
+    [Fact]
+    public async Task The_template_should_run()
+    {
+        await _node.DoAsync(new { operation = "add_component", project = "notes" });
+        Assert.StartsWith("COMPLETE", await _node.JobAsync(new { operation = "restart_service", service = "http_workers" }));
+        await _node.AskAsync("/Note/", "POST", """{"topic":"work","text":"call"}""");
+        Assert.Equal("""200 ["call"]""", await _node.AskAsync("/Topic/work"));
+    }
+
+    [Fact]
+    public async Task A_class_should_get_its_arguments_and_rights_finish_its_requests_and_leave_memory_when_it_is_replaced()
+    {
+        var app = Application.InCSharp(Probe).With("config.yaml", "dotnetResource: {files: bin/*.dll}\nloadEnv: {files: [.env.local, .env]}\nroles: {files: roles.yaml}")
+            .With(".env", "WORD=one").With("roles.yaml", "guest: {super_user: false}").With("s.graphql", "type Cat @table { id: ID @primaryKey lives: Int }");
+        await _node.DoAsync(app.Deployment("probe"));
+        await _node.DoAsync(new { operation = "add_user", role = "guest", username = "guest", password = SecuredNode.Password, active = true });
+        foreach (var (method, path, body, user, answer) in ((string, string, string?, string?, string)[])
+        [
+            ("PUT", "/my/cats/tom", """{"id":"x","lives":9}""", "admin", "204"), ("PUT", "/my/cats/tom", """{"lives":"many"}""", "admin", "400"), ("PUT", "/my/cats/tom", null, "admin", "400"),
+            ("GET", "/my/cats/tom", null, "admin", """200 {"id":"tom","lives":9}"""), ("GET", "/my/cats/?least=9", null, "admin", """200 [{"id":"tom","lives":9}]"""),
+            ("GET", "/my/cats/felix", null, "admin", "404"), ("GET", "/my/cats/", null, "admin", "400"), ("GET", "/my/cats/?least=1&day=never", null, "admin", "400"),
+            ("DELETE", "/my/cats/tom", null, "admin", "405"), ("GET", "/my/cats/tom", null, null, "401"), ("GET", "/my/cats/tom", null, "guest", "403"),
+            ("GET", "/Open", null, null, "202 \"one nobody 1\""), ("GET", "/Broken", null, "admin", "500 \"Error: secret (Kennel.cs:3)\""),
+            ("GET", "/Broken", null, "guest", "500 \"Error: The application failed"), ("DELETE", "/Open", null, null, "404"),
+        ])
+            Assert.StartsWith(answer, await _node.AskAsync(path, method, body, user));
+
+        var library = (WeakReference)AppContext.GetData("probe")!;
+        AppContext.SetData("probe", new Func<Task>(() => _node.DoAsync(app.With(".env.local", "WORD=two").Deployment("probe"))));
+        Assert.Equal("202 \"one admin 1\"", await _node.AskAsync("/Open", "POST"));
+        await _node.RefusesAsync(app.With(".env", "").Deployment("probe"), 400, "(Kennel.cs:8)");
+        await _node.RefusesAsync(Application.InCSharp("[Harper.Client.Resource] public class A(Uri uri) { public Uri Get() => uri; }").Deployment("probe"), 400, "System.Uri");
+        Assert.Equal("202 \"two admin 1\"", await _node.AskAsync("/Open"));
+        await Wait.UntilAsync(async () =>
+        {
+            await Wait.PassAsync(TimeSpan.FromMilliseconds(300));
+            // The serializer forgets old types only while it meets new ones.
+            await _node.DoAsync(app.Deployment("probe"));
+            await _node.AskAsync("/my/cats/tom");
+            GC.Collect();
+            return !library.IsAlive;
+        }, "the first version is unloaded");
+    }
+
+    [GeneratedRegex(@"^\| `([A-Z]+) (/\S+)` \| (?:`(.+?)` )?\| `(.+)` \|$", RegexOptions.Multiline)]
+    private static partial Regex Exchange();
+}

@@ -1,0 +1,91 @@
+using Harper.Tests.Cluster;
+using Harper.Tests.Support;
+
+namespace Harper.Tests.Components;
+
+/// <summary>Proves R-MGT-01, R-MGT-02 and R-MGT-06 between nodes of this system.</summary>
+[Collection(ProcessCollection.Name)]
+public sealed class ClusterDeploymentSpecs : IAsyncLifetime
+{
+    private static readonly object Roll = new { operation = "restart", rolling = true };
+
+    private readonly ComponentNode _a = new("127.11.2.1"), _b = new("127.11.2.2"), _c = new("127.11.2.3", "--DEPLOYMENT_FROMPEERS=all");
+
+    private ComponentNode[] All => [_a, _b, _c];
+
+    public async ValueTask InitializeAsync()
+    {
+        await Task.WhenAll(All.Select(node => node.StartAsync()));
+        await _b.JoinAsync(_a);
+        await _c.JoinAsync(_a);
+        foreach (var node in All) await node.UntilInStepAsync(2);
+    }
+
+    public async ValueTask DisposeAsync() => await Task.WhenAll(All.Select(node => node.DisposeAsync().AsTask()));
+
+    [Fact]
+    public async Task Every_node_should_end_with_the_last_deployment_that_it_may_take()
+    {
+        await Task.WhenAll(All.Select(node => node.DoAsync(Application.Saying("site", node.Address).Deployment("site", replicated: true))));
+        Assert.True((bool)(await _a.StatusAsync("site"))["in_step"]!);
+        await _a.DoAsync(Application.Saying("gone", "x").Deployment("gone", replicated: true));
+        await PeersAreConfinedAsync();
+
+        await _c.StopAsync();
+        var next = Application.Saying("site", "two").With("config.yaml", "static: {files: web}\ndataLoader: {files: d.json}")
+            .With("s.graphql", "type Seed @table @export { id: ID @primaryKey }").With("d.json", """{"table":"Seed","records":[{"id":"a"},{"id":"b"}]}""");
+        Assert.Equal([null, "failed"], (await _a.DoAsync(next.Deployment("site", replicated: true)))["replicated"]!.AsArray().Select(peer => (string?)peer!["status"]));
+        await _a.DoAsync(new { operation = "drop_component", project = "gone", replicated = true });
+        await _a.AskAsync("/Seed/a", "DELETE");
+        await _b.UntilAsync("/Seed/", """200 [{"id":"b"}]""");
+        Assert.Equal(["healthy", "healthy", "unreachable"], await StatusesAsync("site"));
+
+        await _a.StopAsync();
+        await _c.StartAsync();
+        await _c.UntilAsync("/site.txt", "200 two");
+        await _c.UntilAsync("/gone.txt", "404 Not found");
+        Assert.Equal("404", await _c.AskAsync("/Seed/a"));
+    }
+
+    [Fact]
+    public async Task A_roll_should_take_one_node_at_a_time_and_allow_no_second_one()
+    {
+        var job = await _a.DoAsync(Roll);
+        foreach (var node in (ComponentNode[])[_b, _c, _a])
+        {
+            await node.Host.RestartAsked.WaitAsync(Wait.Deadline);
+            await node.StopAsync();
+            await Task.WhenAll(All.Except([node]).Select(other => other.RefusesAsync(Roll, 409, node == _a ? $"{_a.Address} cannot take part" : $"{_a.Address} leads")));
+            Assert.All(All.Except([node]), other => Assert.False(other.Host.RestartAsked.IsCompleted));
+            await node.StartAsync(node == _b ? ["--DEPLOYMENT_RESTARTTIMEOUT=1s"] : []);
+        }
+        Assert.Equal($"COMPLETE Restarted: {_b.Address}, {_c.Address}, {_a.Address}", await _a.EndOfAsync(job));
+
+        // Nobody starts the first node again this time.
+        Assert.StartsWith($"ERROR The rolling restart stopped at {_a.Address}: it has not come back", await _b.JobAsync(Roll));
+        await File.AppendAllTextAsync(_c.Host.Config.FilePath, "\nbroken: [\n");
+        Assert.Contains("would not start again", await _a.TryAsync(new { operation = "restart", replicated = true }));
+        Assert.Equal([true, true, false], All.Select(node => node.Host.RestartAsked.IsCompleted));
+    }
+
+    private async Task PeersAreConfinedAsync()
+    {
+        var library = Application.InCSharp("[Harper.Client.Resource] public class Code { public int Get() => 7; }");
+        foreach (var deployment in (object[])
+        [
+            new Application { ["roles.yaml"] = "boss: {super_user: true}" }.Deployment("mighty", replicated: true),
+            new { operation = "deploy_component", project = "mighty", payload = Application.Saying("mighty", "x").Pack(), install_command = "true", replicated = true },
+            library.Deployment("mighty", replicated: true),
+        ])
+        {
+            Assert.Contains("deployment.fromPeers: all", (string?)(await _a.DoAsync(deployment))["replicated"]![0]!["reason"]);
+            Assert.Equal(["healthy", "error", "healthy"], await StatusesAsync("mighty"));
+        }
+        foreach (var (file, payload) in library)
+            await _a.DoAsync(new { operation = "set_component_file", project = "mighty", file, payload, encoding = payload is string ? "utf8" : "base64", replicated = true });
+        Assert.Matches($"^ERROR .* stopped at {_b.Address}: .*fromPeers", await _a.JobAsync(new { operation = "restart_service", service = "http", replicated = true }));
+        Assert.Equal(["200 7", "404 Not found", "200 7"], await Task.WhenAll(All.Select(node => node.AskAsync("/Code"))));
+    }
+
+    private async Task<IEnumerable<string?>> StatusesAsync(string component) => (await _a.StatusAsync(component))["nodes"]!.AsArray().Select(node => (string?)node!["status"]);
+}

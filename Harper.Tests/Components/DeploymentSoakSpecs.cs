@@ -1,0 +1,106 @@
+using Harper.Tests.Cluster;
+using Harper.Tests.Interop;
+using Harper.Tests.Support;
+
+namespace Harper.Tests.Components;
+
+/// <summary>Proves R-SYS-01 on processes: deployments and rolling restarts under a client, and with an original.</summary>
+[Collection(ProcessCollection.Name)]
+public sealed class DeploymentSoakSpecs
+{
+    [Fact]
+    public async Task A_client_that_tries_one_other_node_should_never_fail()
+    {
+        await using var cluster = new MixedCluster("127.11.3");
+        var nodes = Enumerable.Range(1, LongRun.Scale(2, 3)).Select(last => new NodeAt(cluster.Ours(last).Address)).ToArray();
+        await cluster.StartAsync();
+        foreach (var node in nodes[1..]) await node.JoinAsync(nodes[0]);
+        foreach (var node in nodes) await node.UntilInStepAsync(nodes.Length - 1);
+        await nodes[0].DoAsync(Version(0).Deployment("soak", replicated: true));
+
+        var (rolls, deployed, written, retried, isRolling) = (LongRun.Scale(1, 50), 0, 0, 0, false);
+        var operating = OperateAsync();
+        for (; !operating.IsCompleted; written++)
+        {
+            await RequestAsync($"/Visit/{written}", "PUT", "{}");
+            await RequestAsync("/Version", "GET", null);
+            var down = await DownAsync(nodes);
+            // One look takes time, in which one node may come back and the next may go.
+            Assert.True(down.Length <= 1 || (await DownAsync(down)).Length <= 1, "two nodes are down");
+            await Wait.PassAsync(TimeSpan.FromMilliseconds(20));
+        }
+        await operating;
+        foreach (var node in cluster.Nodes) await cluster.UntilCountsAsync(node, "Visit", written);
+        Assert.All(cluster.Nodes, node => Assert.True(node.IsRunning && node.Output.Split("is running").Length == rolls + 2, node.Output));
+        TestContext.Current.TestOutputHelper!.WriteLine($"{deployed} deployments, {rolls} rolls, {2 * written} requests, {retried} tried again");
+
+        async Task OperateAsync()
+        {
+            for (var roll = 0; roll < rolls; roll++)
+            {
+                for (var each = 0; each < 4; each++)
+                {
+                    await nodes[deployed % nodes.Length].DoAsync(Version(++deployed).Deployment("soak", replicated: true));
+                    foreach (var node in nodes) Assert.Equal($"200 [{deployed}]", await node.AskAsync("/Version"));
+                }
+                isRolling = true;
+                var ended = await nodes[roll % nodes.Length].JobAsync(new { operation = "restart", rolling = true });
+                Assert.True(ended.StartsWith("COMPLETE", StringComparison.Ordinal), ended);
+                isRolling = false;
+                TestContext.Current.TestOutputHelper!.WriteLine($"Roll {roll + 1}: {2 * written} requests");
+            }
+        }
+
+        async Task RequestAsync(string path, string method, string? body)
+        {
+            var wasRolling = isRolling;
+            if (await nodes[written % nodes.Length].AskAsync(path, method, body) is not ['2', ..] and var first)
+            {
+                Assert.True(wasRolling || isRolling, $"{path} during a deployment: {first}");
+                Assert.StartsWith("20", await nodes[(written + 1) % nodes.Length].AskAsync(path, method, body));
+                retried++;
+            }
+        }
+
+        static async Task<NodeAt[]> DownAsync(NodeAt[] asked) => [.. (await Task.WhenAll(asked.Select(async node =>
+        {
+            // A starting node holds requests instead of refusing them, which must not keep the client from the others.
+            var answer = node.AskAsync("/none");
+            await Wait.PassAsync(TimeSpan.FromMilliseconds(100), answer);
+            return answer.IsCompleted && await answer == "down" ? node : null;
+        }))).OfType<NodeAt>()];
+    }
+
+    [Fact]
+    public async Task Deployments_should_cross_between_an_original_and_this_system()
+    {
+        await using var cluster = new MixedCluster("127.11.4");
+        using var folder = new TemporaryFolder();
+        var (original, ours) = (new NodeAt(cluster.Original(1).Address), new NodeAt(cluster.Ours(2).Address));
+        await cluster.StartAsync();
+        await original.JoinAsync(ours);
+        await ours.UntilInStepAsync(1);
+
+        Assert.Equal($"COMPLETE Restarted: {original.Address}", await ours.JobAsync(Version(1).Deployment("mixed", replicated: true, restart: "rolling")));
+        Assert.Equal(("200 [1]", "200 [1]"), (await original.AskAsync("/Version"), await ours.AskAsync("/Version")));
+        Assert.True((bool)(await ours.StatusAsync("mixed"))["in_step"]!);
+
+        await original.DoAsync(Version(2).Deployment("mixed", replicated: true));
+        Assert.Equal("200 [2]", await ours.AskAsync("/Version"));
+        await original.DoAsync(new { operation = "drop_component", project = "mixed", replicated = true });
+        Assert.Equal("404 Not found", await ours.AskAsync("/Version"));
+        // This one comes without its files, as all deployments of v5 do.
+        var answer = await original.DoAsync(new { operation = "deploy_component", project = "mixed", package = Version(3).WriteTo(folder.Path), replicated = true });
+        Assert.True(await ours.AskAsync("/Version") == "200 [3]", answer.ToJsonString());
+    }
+
+    private static Application Version(int number) => new()
+    {
+        ["config.yaml"] = "rest: true\ngraphqlSchema: {files: schema.graphql}\njsResource: {files: resources.mjs}\n",
+        ["schema.graphql"] = "type Visit @table { id: ID @primaryKey }",
+        ["resources.mjs"] = $$"""
+            export class Version extends Resource { get() { return [{{number}}]; } }
+            export class Visit extends tables.Visit { put(data) { return super.put({ ...data, version: {{number}} }); } }
+            """,
+    };
+}
