@@ -67,10 +67,14 @@ internal sealed partial class ComponentStore(string componentsRoot, string deplo
     /// <summary>Reads the state at a start, and removes what deployments that were cut off left behind.</summary>
     public void Open(string name)
     {
-        if (!Directory.Exists(Kept(name, ""))) return;
+        if (!File.Exists(Kept(name, StateFile)))
+        {
+            FileTree.Delete(Kept(name, ""));
+            return;
+        }
         try
         {
-            if (File.Exists(Kept(name, StateFile))) _states[name] = JsonSerializer.Deserialize(File.ReadAllBytes(Kept(name, StateFile)), StateJson.Default.ComponentState) ?? new();
+            _states[name] = JsonSerializer.Deserialize(File.ReadAllBytes(Kept(name, StateFile)), StateJson.Default.ComponentState) ?? new();
         }
         catch (JsonException)
         {
@@ -101,11 +105,14 @@ internal sealed partial class ComponentStore(string componentsRoot, string deplo
     /// <summary>Makes the component's folder like its copy, or removes it if the component was dropped.</summary>
     public void Publish(string name)
     {
-        var (folder, beside, copy) = (FolderOf(name), FolderOf($".{name}.new"), CopyOf(name));
-        FileTree.Delete(beside);
-        if (copy is not null) FileTree.Of(copy).CopyTo(beside, durably: true);
-        FileTree.Delete(folder);
-        if (copy is not null) Directory.Move(beside, folder);
+        var (folder, copy) = (FolderOf(name), CopyOf(name));
+        if (copy is null || new FileInfo(folder).LinkTarget is not null) FileTree.Delete(folder);
+        if (copy is not null)
+        {
+            // The folder may be its author's repository, whose history no deployment brings back.
+            foreach (var old in Directory.CreateDirectory(folder).GetFileSystemInfos().Where(entry => entry.Name != ".git")) FileTree.Delete(old.FullName);
+            FileTree.Of(copy).CopyTo(folder, durably: true);
+        }
         if (copy is null && this[name].Shared is null) Forget(name);
         else Save(name, this[name] with { IsPublishing = false, Mark = copy is null ? null : FileTree.Of(folder).Mark() });
     }

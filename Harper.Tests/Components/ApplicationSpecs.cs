@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using Harper.Tests.Cluster;
 using Harper.Tests.Support;
+using Xunit;
 
 namespace Harper.Tests.Components;
 

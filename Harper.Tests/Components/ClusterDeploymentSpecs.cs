@@ -1,5 +1,6 @@
 using Harper.Tests.Cluster;
 using Harper.Tests.Support;
+using Xunit;
 
 namespace Harper.Tests.Components;
 

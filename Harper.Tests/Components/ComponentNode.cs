@@ -1,6 +1,7 @@
 using Harper.Host.Composition;
 using Harper.Host.Configuration;
 using Harper.Tests.Support;
+using Xunit;
 
 namespace Harper.Tests.Components;
 

@@ -1,5 +1,6 @@
 using Harper.Core.Components;
 using Harper.Core.Operations;
+using Xunit;
 
 namespace Harper.Tests.Components;
 

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Harper.Tests.Cluster;
+using Xunit;
 
 namespace Harper.Tests.Components;
 

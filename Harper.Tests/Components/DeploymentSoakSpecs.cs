@@ -1,6 +1,7 @@
 using Harper.Tests.Cluster;
 using Harper.Tests.Interop;
 using Harper.Tests.Support;
+using Xunit;
 
 namespace Harper.Tests.Components;
 

@@ -5,6 +5,7 @@ using System.Text.Json.Nodes;
 using Harper.Tests.Cluster;
 using Harper.Tests.Interop;
 using Harper.Tests.Support;
+using Xunit;
 
 namespace Harper.Tests.Components;
 
@@ -176,10 +177,12 @@ public sealed class DeploymentSpecs(OneNode fixture) : IClassFixture<OneNode>
         var packed = (string)(await _node.DoAsync(new { operation = "deploy_component", package = folder }))["version"]!;
         await File.WriteAllBytesAsync(folder + ".tgz", Convert.FromBase64String((string)(await _node.DoAsync(new { operation = "package_component", project = "source" }))["payload"]!));
 
+        var history = Directory.CreateDirectory(_node.Folder.Below("hdb/components/source/.git")).FullName;
         await _node.DoAsync(new { operation = "deploy_component", package = $"git+file://{folder}#v1", install_command = "printf ', built' >> web/source.txt" });
         await _node.RefusesAsync(new { operation = "deploy_component", package = $"git+file://{folder}#v2" }, 400, "git fetch ended with");
         await _node.RefusesAsync(new { operation = "deploy_component", package = folder, install_command = "sleep 60", install_timeout = 50 }, 504, "install_timeout");
         Assert.Equal("200 tagged, built", await _node.AskAsync("/source.txt"));
+        Assert.True(Directory.Exists(history));
         Assert.Equal(packed, (string?)(await _node.DoAsync(new { operation = "deploy_component", package = $"file:{folder}.tgz" }))["version"]);
 
         using var client = new HttpClient { DefaultRequestHeaders = { Authorization = NodeProcess.Basic("admin", SecuredNode.Password) } };

@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Harper.Tests.Support;
+using Xunit;
 
 namespace Harper.Tests.Components;
 

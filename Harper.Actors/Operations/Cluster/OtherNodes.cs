@@ -34,9 +34,9 @@ public sealed class OtherNodes(MembershipView view, PeerBoard board, PeerCalls c
 
     public bool IsOriginal(NodeName peer) => KindOf(peer) is PeerKind.Original4 or PeerKind.Original5;
 
-    /// <summary>The number of the oldest open connection, which changes when the peer was away; null: none is open.</summary>
-    public int? ConnectionWith(NodeName peer) =>
-        board.Find(peer) is { IsReachable: true } ? SocketsOf(peer).Where(socket => socket.Connected).Min(socket => (int?)socket.Number) : null;
+    /// <summary>The number of an open connection, which changes when the peer was away; null: none is open.</summary>
+    public int? ConnectionWith(NodeName peer) => board.Find(peer)?.Databases.Values
+        .Min(database => database.Connected ? database.Receiving?.Number : database.Sending is { Connected: true } sending ? sending.Number : null);
 
     /// <summary>Whether the directions let the records of a table come from the peer.</summary>
     public bool Receives(NodeName peer, DatabaseName database, TableName table) =>
