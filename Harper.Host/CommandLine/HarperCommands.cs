@@ -72,7 +72,7 @@ internal static class HarperCommands
         var name = new Argument<string>("operation") { Description = "For example describe_all" };
         var values = new Argument<string[]>("key=value") { Arity = ArgumentArity.ZeroOrMore, Description = "Arguments; JSON values are understood. json=true answers JSON instead of YAML" };
         var target = Target();
-        var command = new Command("operation", "Run an operation on a node: harper describe_table table=dog") { name, values, target };
+        var command = new Command("operation", "Run an operation on a node: harper describe_table table=dog. harper deploy sends the current folder as a component") { name, values, target };
         command.SetAction((parsed, cancellation) => OperationCommand.RunAsync(
             parsed.GetRequiredValue(name), parsed.GetValue(values) ?? [], parsed.GetValue(target), hint(), Console.Out, Console.Error, cancellation));
         return command;
