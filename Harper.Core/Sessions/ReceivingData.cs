@@ -118,7 +118,7 @@ internal static class ReceivingData
         var isSource = rest?.Source == step.Context.Peer;
         step.State = state with { CatchUpTo = isSource && state.Phase is ReceivingPhase.Requested or ReceivingPhase.Streaming ? rest!.Head : null };
         if (rest is null || state.Phase != ReceivingPhase.Streaming || state.SaidCaughtUp == rest.Head) return;
-        if (isSource ? !(state.Confirmed >= rest.Head) : !rest.IsReachedBy(step.Moment.Positions.Through, step.Context.Self)) return;
+        if (isSource ? (state.Confirmed ?? 0) < rest.Head : !rest.IsReachedBy(step.Moment.Positions.Through, step.Context.Self)) return;
         step.State = step.State with { SaidCaughtUp = rest.Head };
         step.Apply(new CommitRequest.Positions(ImmutableArray.Create<PositionUpdate>(new PositionUpdate.CaughtUp(rest.Source, rest.Head))), null);
     }

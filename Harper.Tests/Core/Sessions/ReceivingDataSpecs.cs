@@ -173,6 +173,15 @@ public sealed class ReceivingDataSpecs
     }
 
     [Fact]
+    public void Rule_23_the_copy_of_a_database_that_was_never_written_should_lack_nothing()
+    {
+        var drive = Copying().Frame(new ControlFrame.CopyComplete(0));
+        drive.Positions = drive.Positions with { HasHistory = true, Rest = drive.Commits<CommitRequest.CopyComplete>().Single().Rest };
+        drive.Applied(2, confirmed: 0, copyCompleted: true);
+        Assert.Equal(new PositionUpdate.CaughtUp(Peer, 0), drive.Commits<CommitRequest.Positions>().Single().Updates.Single());
+    }
+
+    [Fact]
     public void Rule_23_what_a_copy_still_lacks_may_come_from_others_when_its_source_is_gone()
     {
         var rest = new CopyRest(Third, Now + 100, Vector((Peer, 50), (Third, 60), (Self, 70)));
