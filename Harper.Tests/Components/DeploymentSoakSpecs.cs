@@ -77,9 +77,12 @@ public sealed class DeploymentSoakSpecs
     {
         await using var cluster = new MixedCluster("127.11.4");
         using var folder = new TemporaryFolder();
-        var (original, ours) = (new NodeAt(cluster.Original(1).Address), new NodeAt(cluster.Ours(2).Address));
+        var secured = cluster.Original(1, [], ("REPLICATION_SECUREPORT", $"{cluster.At(1)}:9933"), ("REPLICATION_PORT", "null"), ("REPLICATION_URL", $"wss://{cluster.At(1)}:9933"));
+        var (original, ours) = (new NodeAt(secured.Address), new NodeAt(cluster.Ours(2, [], ("REPLICATION_PORT", "")).Address));
+        // Making a key takes the original long.
+        new Application { ["keys/privateKey.pem"] = SecureNode.NewKey() }.WriteTo(secured.Root);
         await cluster.StartAsync();
-        await original.JoinAsync(ours);
+        await ours.DoAsync(new { operation = "add_node", hostname = original.Address, verify_tls = false, authorization = new { username = "admin", password = SecuredNode.Password } });
         await ours.UntilInStepAsync(1);
 
         Assert.Equal($"COMPLETE Restarted: {original.Address}", await ours.JobAsync(Version(1).Deployment("mixed", replicated: true, restart: "rolling")));
