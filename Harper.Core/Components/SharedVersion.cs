@@ -16,5 +16,5 @@ public sealed record SharedVersion(double Time, string Origin, string? Version)
     /// <summary>Whether a node that missed this deployment still gets it. What its own operator has put there since then stays.</summary>
     /// <param name="there">Null: the node has never had the component.</param>
     public bool IsOwedTo(ComponentReport? there) =>
-        there is null || (IsLaterThan(there.Shared) && !(there.Version != there.Shared?.Version && there.ChangedAt > Time));
+        there is null || (IsLaterThan(there.Shared) && !(there.Version is not null && there.Version != there.Shared?.Version && there.ChangedAt > Time));
 }

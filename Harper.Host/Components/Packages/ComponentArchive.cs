@@ -1,5 +1,6 @@
 using System.Formats.Tar;
 using System.IO.Compression;
+using System.IO.Pipelines;
 using Harper.Core.Operations;
 
 namespace Harper.Host.Components.Packages;
@@ -39,7 +40,8 @@ internal static class ComponentArchive
         Directory.CreateDirectory(folder);
         try
         {
-            using var tar = new TarReader(isZipped ? new GZipStream(archive, CompressionMode.Decompress) : archive);
+            // In a stream that can seek, the reader takes a cut between two files for the end.
+            using var tar = new TarReader(isZipped ? new GZipStream(archive, CompressionMode.Decompress) : PipeReader.Create(archive).AsStream());
             long count = 0, bytes = 0;
             while (tar.GetNextEntry() is { } entry)
             {
