@@ -116,7 +116,7 @@ public sealed class ClusterFeature
 
     public IOperationForwarding Forwarding { get; }
 
-    public OtherNodes Others => new(View, Board, _calls);
+    public OtherNodes Others => new(View, Board, _calls, _parts.Clock);
 
     /// <summary>The actors for certificates, membership and peers below the node.</summary>
     public NodeChildren Children => new()

@@ -7,14 +7,18 @@ using Harper.Actors.Peers;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
 using Harper.Core.Sessions;
+using Harper.Core.Time;
 
 namespace Harper.Actors.Cluster;
 
 /// <summary>The other members of the cluster, for work that goes from node to node: deployments and restarts.</summary>
-public sealed class OtherNodes(MembershipView view, PeerBoard board, PeerCalls calls)
+public sealed class OtherNodes(MembershipView view, PeerBoard board, PeerCalls calls, IClock clock)
 {
     /// <summary>While clients write, a peer that keeps up is still a moment behind.</summary>
     private const double KeepingUpMs = 1000;
+
+    /// <summary>An original may leave its last transactions unconfirmed until the next write. After so long a silence nothing more will come of it.</summary>
+    private const double SilentMs = 15_000;
 
     /// <summary>How objects are written as operations and answers.</summary>
     public static JsonSerializerOptions Json => field ??= new()
@@ -50,7 +54,7 @@ public sealed class OtherNodes(MembershipView view, PeerBoard board, PeerCalls c
         let status = board.Find(peer.Peer)?.Databases.GetValueOrDefault(link.Database.Value)
         let problem = peer.Dialled.Contains(link) && status is not { Connected: true } ? $"{Self} is not connected to {peer.Peer}"
             : IsBehind(status?.Receiving) ? $"{Self} is behind {peer.Peer}"
-            : IsBehind(status?.Sending) ? $"{peer.Peer} is behind {Self}"
+            : IsBehind(status?.Sending) && !IsSilentOriginal(status?.Sending) ? $"{peer.Peer} is behind {Self}"
             // An original cannot be asked whether it has dialled again.
             : IsOriginal(peer.Peer) && !link.Sends.IsNone && status?.Sending is not { Connected: true } ? $"{peer.Peer} is not connected to {Self}" : null
         where problem is not null
@@ -83,6 +87,9 @@ public sealed class OtherNodes(MembershipView view, PeerBoard board, PeerCalls c
     }
 
     private static bool IsBehind(ConnectionStatus? socket) => socket is { Connected: true } and ({ Copying: true } or { LagMs: > KeepingUpMs });
+
+    private bool IsSilentOriginal(ConnectionStatus? sending) =>
+        sending is { PeerKind: not PeerKind.Ours, Copying: false, SendingPosition: null, LagMs: > SilentMs } && clock.NowMs - (sending.LastProgressAt ?? 0) > SilentMs;
 
     private IEnumerable<ConnectionStatus> SocketsOf(NodeName peer) =>
         board.Find(peer)?.Databases.Values.SelectMany(database => (ConnectionStatus?[])[database.Receiving, database.Sending]).OfType<ConnectionStatus>() ?? [];
