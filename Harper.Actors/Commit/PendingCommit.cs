@@ -32,6 +32,8 @@ internal sealed class PendingCommit(CommitRequest request) : TaskCompletionSourc
         CommitRequest.Quarantine quarantine => quarantine.Transaction.Changes.Length,
         CommitRequest.Evict evict => evict.MaxRows,
         CommitRequest.DeleteHere delete => delete.Rows.Length,
+        CommitRequest.FillValues fill => fill.Rows.Length,
+        CommitRequest.ReleaseValues release => release.Rows.Length,
         _ => 1,
     };
 }

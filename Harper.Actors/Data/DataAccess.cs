@@ -1,6 +1,11 @@
 using Harper.Actors.Databases;
 using Harper.Actors.Operations;
 using Harper.Actors.Operations.Data;
+using Harper.Actors.Residency;
+using Harper.Core.Commit;
+using Harper.Core.Identity;
+using Harper.Core.Operations;
+using Harper.Core.Operations.Writes;
 using Harper.Core.Search;
 
 namespace Harper.Actors.Data;
@@ -11,9 +16,51 @@ namespace Harper.Actors.Data;
 /// </summary>
 /// <param name="writes">The node's only instance, because it hands out the generated keys. Null: sessions only read.</param>
 /// <param name="computed">Calculates computed attributes; null: they have no values.</param>
-public sealed class DataAccess(IDatabaseDirectory databases, OperationSettings settings, TableWrites? writes = null, IComputedValues? computed = null)
+/// <param name="spread">Fetches records that other nodes hold; null: the node has no cluster, and no spread tables.</param>
+public sealed class DataAccess(
+    IDatabaseDirectory databases, OperationSettings settings, TableWrites? writes = null, IComputedValues? computed = null, SpreadTables? spread = null)
 {
     private readonly RoleChecks _roles = new(databases);
 
-    public DataSession Open(Caller caller) => new(databases, settings, writes, _roles, computed, caller);
+    internal TableWrites Writes => writes ?? throw new InvalidOperationException("This session only reads.");
+
+    internal SpreadTables Spread => spread ?? throw OperationError.Bad("This node is part of no cluster, so records cannot lie on other nodes");
+
+    public DataSession Open(Caller caller) => new(this, databases, settings, _roles, computed, caller);
+
+    /// <summary>The same access under other limits, such as the longer deadline of a job.</summary>
+    public DataAccess With(OperationSettings other) => new(databases, other, writes, computed, spread);
+
+    /// <summary>Lets a function say where the records of a table lie, until the result is disposed. Of several for one table, the newest counts.</summary>
+    public Task<IDisposable> SetResidencyAsync(DatabaseName database, TableName table, ResidencyFunction function) => Spread.SetFunctionAsync(database, table, function);
+
+    /// <summary>Commits the writes of an operation or a session as one transaction.</summary>
+    internal Task<CommitResult.Written> CommitAsync(Caller caller, IDatabaseHandle database, WriteList list, ConfirmationWish wish, CancellationToken cancellation) =>
+        database.Engine.Catalog.HasSpreadTables || wish.Holders is { IsEverywhere: false }
+            ? CommitSpreadAsync(caller, database, list, wish, cancellation)
+            : Writes.CommitAsync(database, list, caller.User, wish, cancellation);
+
+    private async Task<CommitResult.Written> CommitSpreadAsync(Caller caller, IDatabaseHandle database, WriteList list, ConfirmationWish wish, CancellationToken cancellation)
+    {
+        try
+        {
+            if (wish.Holders is { } holders)
+            {
+                if (!caller.SuperUser) throw OperationError.Forbidden("Only a super_user may say with 'replicateTo' where records lie");
+                DatabaseLookup.RefuseSystem(database.Name);
+                if (!holders.IsEverywhere && wish.Nodes > holders.Others)
+                    throw OperationError.Bad($"Cannot confirm replication to more nodes ({wish.Nodes}) than 'replicateTo' asks for ({holders.Others})");
+                list.Holders = Spread.PlacementOf(holders);
+            }
+
+            list.Lent = await SpreadWrites.BorrowAsync(Spread, database, list, cancellation).ConfigureAwait(false);
+        }
+        catch
+        {
+            list.Release();
+            throw;
+        }
+
+        return await Writes.CommitAsync(database, list, caller.User, wish, cancellation).ConfigureAwait(false);
+    }
 }

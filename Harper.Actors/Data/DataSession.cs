@@ -1,6 +1,7 @@
 using Harper.Actors.Databases;
 using Harper.Actors.Operations;
 using Harper.Actors.Operations.Data;
+using Harper.Actors.Residency;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
@@ -23,24 +24,27 @@ public sealed class DataSession : IDisposable, IQueryScope
 {
     private readonly IDatabaseDirectory _databases;
     private readonly OperationSettings _settings;
-    private readonly TableWrites? _tableWrites;
+    private readonly DataAccess _access;
     private readonly RoleChecks _roles;
     private readonly IComputedValues? _computed;
     private ReadSlices? _ticks;
     private readonly Dictionary<DatabaseName, IReadView> _views = [];
     private readonly Dictionary<DatabaseName, (WriteList Writes, IDatabaseHandle Database)> _writes = [];
 
-    internal DataSession(IDatabaseDirectory databases, OperationSettings settings, TableWrites? writes, RoleChecks roles, IComputedValues? computed, Caller caller)
+    internal DataSession(DataAccess access, IDatabaseDirectory databases, OperationSettings settings, RoleChecks roles, IComputedValues? computed, Caller caller)
     {
         _databases = databases;
         _settings = settings;
-        _tableWrites = writes;
+        _access = access;
         _roles = roles;
         _computed = computed;
         Caller = caller;
     }
 
     public Caller Caller { get; }
+
+    /// <summary>Records that other nodes hold are left out instead of fetched (R-SHD-07). Set before the first read.</summary>
+    public bool ReadsOnlyHere { get; set; }
 
     /// <summary>The newest search of the session; null: none was made.</summary>
     public RecordStream? LastSearch { get; private set; }
@@ -59,10 +63,16 @@ public sealed class DataSession : IDisposable, IQueryScope
     public ValueTask<VisibleRecord?> FindAsync(TableAccess table, KeyName key, CancellationToken cancellation = default)
     {
         cancellation.ThrowIfCancellationRequested();
-        if (!ViewOf(table).TryRead(DefinitionOf(table), key, out var record)) return default;
+        var view = ViewOf(table);
+        if (view is SpreadView spread) return table.CountedAsync(spread.FindAsync(DefinitionOf(table), key, cancellation));
+        if (!view.TryRead(DefinitionOf(table), key, out var record)) return default;
         table.Counts?.Read(record.Record);
         return ValueTask.FromResult<VisibleRecord?>(record);
     }
+
+    /// <summary>The records of a spread table under these keys, fetched in batches; null: the table is not spread.</summary>
+    internal SpreadCursor? FindSpread(TableAccess table, List<KeyName> keys) =>
+        ViewOf(table) is SpreadView view && DefinitionOf(table) is { Residency: not null } definition ? view.Over(definition, keys) : null;
 
     /// <summary>The records that match a query, in its order, read as the caller asks for them.</summary>
     /// <exception cref="OperationError">403: the query uses attributes that the caller may not read. The answer would reveal their values.</exception>
@@ -123,7 +133,7 @@ public sealed class DataSession : IDisposable, IQueryScope
         foreach (var (name, (writes, database)) in _writes.ToList())
         {
             _writes.Remove(name);
-            var written = await _tableWrites!.CommitAsync(database, writes, Caller.User, confirmation, cancellation).ConfigureAwait(false);
+            var written = await _access.CommitAsync(Caller, database, writes, confirmation, cancellation).ConfigureAwait(false);
             outcomes[name] = new WriteOutcome(writes, written);
         }
         CloseViews();
@@ -133,9 +143,9 @@ public sealed class DataSession : IDisposable, IQueryScope
     public void Dispose() => CloseViews();
 
     /// <summary>Another session of the same caller. It keeps its own view of the data while this session commits.</summary>
-    public DataSession Beside() => new(_databases, _settings, _tableWrites, _roles, _computed, Caller);
+    public DataSession Beside() => new(_access, _databases, _settings, _roles, _computed, Caller) { ReadsOnlyHere = ReadsOnlyHere };
 
-    private TableWrites Writer => _tableWrites ?? throw new InvalidOperationException("This session only reads.");
+    private TableWrites Writer => _access.Writes;
 
     public bool HasWrites => _writes.Count > 0;
 
@@ -203,8 +213,9 @@ public sealed class DataSession : IDisposable, IQueryScope
 
     private IReadView ViewOf(IDatabaseHandle database)
     {
-        if (!_views.TryGetValue(database.Name, out var view)) _views[database.Name] = view = database.OpenView();
-        return view;
+        if (_views.TryGetValue(database.Name, out var view)) return view;
+        _views[database.Name] = view = database.OpenView();
+        return view.Catalog.HasSpreadTables ? _views[database.Name] = new SpreadView(view, database, ReadsOnlyHere ? null : _access.Spread) : view;
     }
 
     private void CloseViews()

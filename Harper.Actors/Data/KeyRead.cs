@@ -14,11 +14,13 @@ internal sealed class KeyRead(DataSession session, TableAccess table, List<KeyNa
         var slices = session.Slices(cancellation);
         var texts = session.TextsOf(table);
         var selection = select(session.DefinitionOf(table));
+        using var spread = session.FindSpread(table, keys);
         json.WriteStartArray();
         foreach (var key in keys)
         {
             if (slices.IsDue()) await slices.PauseAsync().ConfigureAwait(false);
-            if (await session.FindAsync(table, key, cancellation).ConfigureAwait(false) is not { } record) continue;
+            var finding = spread is null ? session.FindAsync(table, key, cancellation) : table.CountedAsync(spread.NextAsync(cancellation));
+            if (await finding.ConfigureAwait(false) is not { } record) continue;
             RecordOutput.Write(record, texts, selection, json);
             await RecordOutput.FlushIfFullAsync(json, cancellation).ConfigureAwait(false);
         }

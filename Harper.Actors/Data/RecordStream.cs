@@ -1,4 +1,5 @@
 using Harper.Actors.Operations;
+using Harper.Actors.Residency;
 using Harper.Core.Memory;
 using Harper.Core.Reading;
 using Harper.Core.Search;
@@ -16,6 +17,8 @@ public sealed class RecordStream : IDisposable
     private readonly SearchPlan _plan;
     private readonly IRecordCursor _cursor;
     private readonly ReadSlices _slices;
+    private readonly SpreadView? _spread;
+    private readonly CancellationToken _cancellation;
     private readonly SearchSort? _sort;
     private readonly MemoryLease? _lease;
     private IEnumerator<VisibleRecord>? _sorted;
@@ -26,7 +29,7 @@ public sealed class RecordStream : IDisposable
 
     internal RecordStream(IReadView view, SearchPlan plan, SearchQuery query, OperationSettings settings, CancellationToken cancellation)
     {
-        _plan = plan;
+        (_plan, _spread, _cancellation) = (plan, view as SpreadView, cancellation);
         _slices = new ReadSlices(settings, cancellation);
         _skip = query.Offset;
         _left = query.Limit ?? int.MaxValue;
@@ -74,6 +77,7 @@ public sealed class RecordStream : IDisposable
         while (step == Step.Pause)
         {
             await _slices.PauseAsync().ConfigureAwait(false);
+            if (_spread is not null) await _spread.RefillAsync(_cancellation).ConfigureAwait(false);
             step = Next();
         }
         return IsFound(step);
@@ -129,7 +133,7 @@ public sealed class RecordStream : IDisposable
     {
         while (true)
         {
-            if (_slices.IsDue()) return Step.Pause;
+            if (_slices.IsDue() || _spread?.Dry is not null) return Step.Pause;
             if (!_cursor.MoveNext()) return Step.End;
             Looked++;
             if (_plan.Filter is not { } filter || filter.Matches(_cursor.Current.Record)) return Step.Found;

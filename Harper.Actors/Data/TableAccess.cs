@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Harper.Actors.Databases;
 using Harper.Core.Identity;
 using Harper.Core.Permissions;
+using Harper.Core.Reading;
 using Harper.Core.Schema;
 using Harper.Core.Search;
 
@@ -37,6 +38,14 @@ public sealed class TableAccess
         Attributes = [.. Definition.Attributes.Select(attribute =>
             attribute.IsPrimaryKey || attribute.Assigned != AssignedTime.None ? attribute : attribute with { Type = null, Elements = null, Nullable = true })],
     }, Permission);
+
+    /// <summary>Counts a record as read once it has been fetched.</summary>
+    internal async ValueTask<VisibleRecord?> CountedAsync(ValueTask<VisibleRecord?> fetching)
+    {
+        if (await fetching.ConfigureAwait(false) is not { } record) return null;
+        Counts?.Read(record.Record);
+        return record;
+    }
 
     public bool MayRead(string attribute) =>
         Permission.MayRead(attribute, attribute == Definition.PrimaryKey) && !SecretAttributes.IsSecret(DatabaseName, Definition.Name, attribute);

@@ -21,9 +21,18 @@ public sealed class TableWrites(IDatabaseDirectory databases, NodeName self, Ope
     /// <summary>Writes the records of a JSON array, or deletes the records whose keys it lists, as one transaction.</summary>
     public async Task<WriteOutcome> WriteAsync(WriteArguments arguments, string? user, CancellationToken cancellation = default)
     {
+        var (writes, database) = Encode(arguments);
+        return new WriteOutcome(writes, await CommitAsync(database, writes, user, arguments.Confirmation, cancellation).ConfigureAwait(false));
+    }
+
+    /// <summary>Access for operations that are put together without the node's own.</summary>
+    internal DataAccess Alone() => new(databases, settings, this);
+
+    internal (WriteList Writes, IDatabaseHandle Database) Encode(WriteArguments arguments)
+    {
         var (writes, database) = Begin(arguments.Database, MissingStatus(arguments.Mode));
         Add(arguments, database, writes);
-        return new WriteOutcome(writes, await CommitAsync(database, writes, user, arguments.Confirmation, cancellation).ConfigureAwait(false));
+        return (writes, database);
     }
 
     public (WriteList Writes, IDatabaseHandle Database) Begin(DatabaseName name, int missing) =>

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Text.Json;
 using Harper.Actors.Certificates;
 using Harper.Actors.Configuration;
@@ -8,12 +9,14 @@ using Harper.Actors.Operations;
 using Harper.Actors.Operations.Overview;
 using Harper.Actors.Operations.Verification;
 using Harper.Actors.Peers;
+using Harper.Actors.Residency;
 using Harper.Actors.Subscriptions;
 using Harper.Actors.Transport;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
 using Harper.Core.Metrics;
+using Harper.Core.Operations;
 using Harper.Core.Time;
 using Microsoft.Extensions.Logging;
 
@@ -48,6 +51,8 @@ public sealed record ClusterParts
     /// and one whose clock was wrong after six.
     /// </summary>
     public TimeSpan ClockInterval { get; init; } = TimeSpan.FromSeconds(5);
+
+    public ResidencySettings Residency { get; init; } = new();
 
     public PeerSocketSettings Sockets { get; init; } = new();
 
@@ -92,6 +97,8 @@ public sealed class ClusterFeature
         View = parts.View ?? new MembershipView(parts.Membership);
         _calls = new PeerCalls(parts.Transport, parts.Membership.Self, parts.Sockets);
         Confirmations = new PeerConfirmations(View, parts.ConfirmationDeadline);
+        Spread = new SpreadTables(View, parts.Clock, parts.Residency, DialAsync);
+        AddAlarms(() => Spread.All.SelectMany(ResidencyReport.AlarmsOf));
         Forwarding = new OperationForwarding(View, _calls);
         if (parts.Retained is { } retained)
         {
@@ -100,7 +107,7 @@ public sealed class ClusterFeature
                 foreach (var removed in snapshot.Records.Removed) retained.Forget(removed);
             };
         }
-        _acceptor = new PeerAcceptor(View, parts.Credentials, _operations, parts.Loggers.CreateLogger<PeerAcceptor>(), parts.Certificates?.Tls.Live);
+        _acceptor = new PeerAcceptor(View, parts.Credentials, _operations, parts.Loggers.CreateLogger<PeerAcceptor>(), parts.Certificates?.Tls.Live, Spread);
         parts.Certificates?.UseSigners(new CertificateSigners(View, Board, _calls).SignAsync);
     }
 
@@ -111,6 +118,8 @@ public sealed class ClusterFeature
 
     /// <summary>Lets writes wait until other nodes have confirmed them.</summary>
     public PeerConfirmations Confirmations { get; }
+
+    public SpreadTables Spread { get; }
 
     public IPeerAcceptor Acceptor => _acceptor;
 
@@ -132,7 +141,7 @@ public sealed class ClusterFeature
         var introduction = new NodeIntroduction(
             membership, _calls, _parts.Certificates is { } certificates ? new IntroductionCertificates(certificates.Client) : null, _parts.Retained,
             _parts.Loggers.CreateLogger<NodeIntroduction>());
-        var removal = new NodeRemoval(membership, _calls, Board, _parts.Loggers.CreateLogger<NodeRemoval>());
+        var removal = new NodeRemoval(membership, _calls, Board, Spread, _parts.Loggers.CreateLogger<NodeRemoval>());
         return new ClusterOperations(
             introduction,
             removal,
@@ -142,6 +151,7 @@ public sealed class ClusterFeature
             new OverviewOperation(
                 View, Board, new OwnReport(View, Board, databases, ReportOf(databases), _parts.Certificates?.View, _parts.Clock), new VerificationPeers(View, Board, _calls)),
             new ResyncOperation(_acceptor),
+            new ResidencyOperations(databases, Spread),
             _parts.Clock);
     }
 
@@ -172,6 +182,11 @@ public sealed class ClusterFeature
     /// <summary>Called when the operations are ready: from then on this node runs those that other nodes send.</summary>
     public void Attach(OperationDispatcher dispatcher) => _operations.Attach(dispatcher);
 
+    private ImmutableArray<KeyValuePair<string, string>> HeadersFor(NodeName peer) => _parts.Retained?.Find(peer) is { } header ? [new("Authorization", header)] : [];
+
+    private Task<IPeerSocket> DialAsync(NodeName peer) => View.Current.Plan.Find(peer) is { Url: { } url, NotDialled: null }
+        ? _calls.DialAsync(peer, new Uri(url), HeadersFor(peer)) : throw new OperationError(502, "it has no address that may be dialled");
+
     private PeersServices PeersServicesFor(IDatabaseDirectory databases) => new()
     {
         View = View,
@@ -188,12 +203,14 @@ public sealed class ClusterFeature
         {
             Look = _parts.ClockInterval, AgainMs = _parts.ClockInterval.TotalMilliseconds * 60, AgainWhenOffMs = _parts.ClockInterval.TotalMilliseconds * 6,
         }),
-        HeadersFor = peer => _parts.Retained?.Find(peer) is { } header ? [new("Authorization", header)] : [],
+        Residency = ResidencyActor.Props(Spread.Over(databases)),
+        HeadersFor = HeadersFor,
         Coordinator = SessionCoordinatorActor.Props(databases, Members, _parts.FailOver),
         Connections = coordinator => _parts.Actors(new ConnectionServices
         {
             Self = View.Settings.Self,
             Confirmations = Confirmations,
+            Spread = Spread,
             NodeId = _parts.NodeId,
             Databases = databases,
             Operations = _operations,

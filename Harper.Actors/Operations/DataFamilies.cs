@@ -1,3 +1,4 @@
+using Harper.Actors.Data;
 using Harper.Actors.Databases;
 using Harper.Actors.Operations.Data;
 using Harper.Actors.Operations.Schema;
@@ -11,11 +12,14 @@ public static class DataFamilies
 {
     /// <param name="writes">The node's only instance, because it hands out the generated keys.</param>
     public static IReadOnlyList<IOperationFamily> Create(IDatabaseDirectory databases, TableWrites writes, OperationSettings settings) =>
+        Create(databases, new DataAccess(databases, settings, writes));
+
+    public static IReadOnlyList<IOperationFamily> Create(IDatabaseDirectory databases, DataAccess data) =>
     [
         new SchemaOperations(databases),
-        new DataOperations(writes),
-        new TransactionOperation(writes),
-        new SearchOperations(databases, settings),
+        new DataOperations(data),
+        new TransactionOperation(data),
+        new SearchOperations(data),
         new VerificationOperations(databases),
         new ExchangeOperations(databases),
     ];

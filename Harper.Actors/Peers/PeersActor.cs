@@ -3,6 +3,7 @@ using Akka.Event;
 using Harper.Actors.Describe;
 using Harper.Actors.Membership;
 using Harper.Actors.Node;
+using Harper.Actors.Residency;
 using Harper.Actors.Subscriptions;
 using Harper.Actors.Transport;
 using Harper.Core.Commit;
@@ -39,6 +40,7 @@ public sealed class PeersActor : DescribedActor
         _connections = services.Connections(_coordinator);
         if (services.Comparison is { } comparison) Context.ActorOf(comparison, ComparisonActor.ActorName);
         if (services.Clocks is { } clocks) Context.ActorOf(clocks, ClocksActor.ActorName);
+        if (services.Residency is { } residency) Context.ActorOf(residency, ResidencyActor.ActorName);
         Context.ActorOf(OwnWritesActor.Props(services), OwnWritesActor.ActorName);
         Receive<PlanMoved>(_ => Follow(services.View.Current.Plan));
         Receive<PeerProtocol.SocketAccepted>(OnAccepted);

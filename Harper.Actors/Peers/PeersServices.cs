@@ -31,6 +31,9 @@ public sealed record PeersServices
     /// <summary>Makes the ClocksActor, a child of PeersActor. Null: clocks are not compared.</summary>
     public Props? Clocks { get; init; }
 
+    /// <summary>Makes the ResidencyActor, a child of PeersActor. Null: the records of spread tables stay where they are.</summary>
+    public Props? Residency { get; init; }
+
     /// <summary>Says how the actors of connections are made, given the coordinator.</summary>
     public required Func<IActorRef, PeerConnections> Connections { get; init; }
 

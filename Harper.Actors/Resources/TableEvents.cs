@@ -7,6 +7,7 @@ using Harper.Core.Positions;
 using Harper.Core.Queries;
 using Harper.Core.Reading;
 using Harper.Core.Records;
+using Harper.Core.Residency;
 using Harper.Core.Rest;
 using Harper.Core.Search;
 using Harper.Core.TransactionLog;
@@ -236,8 +237,8 @@ internal sealed class TableEvents(DataSession reader, TableAccess access, Record
         var view = ((IQueryScope)session).View(access.DatabaseName);
         var isThere = view.TryRead(access.Definition, change.Key, out VisibleRecord present);
         if (isThere && view.ReadRow(access.Definition, change.Key) is { } row && seen.HasAllOf(row)) return view.WithTexts(present);
-        if (change.Kind == ChangeKind.Put) return new VisibleRecord(change.Key, change.Value, 0, null);
-        return isThere ? present with { Record = RecordBuilder.Overlay(present.Record, WithoutAdds(change.Value), new ShapeCache()) } : null;
+        if (change.Kind == ChangeKind.Put) return new VisibleRecord(change.Key, Placement.Hide(change.Value), 0, null);
+        return isThere ? present with { Record = RecordBuilder.Overlay(present.Record, WithoutAdds(Placement.Hide(change.Value)), new ShapeCache()) } : null;
     }
 
     private bool IsDeletedLater(DataSession session, RecordKey key, EventId seen) =>

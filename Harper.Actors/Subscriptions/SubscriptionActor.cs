@@ -1,9 +1,10 @@
 using Akka.Actor;
 using Akka.Streams;
-using Harper.Actors.Node;
 using Harper.Actors.Databases;
 using Harper.Actors.Describe;
+using Harper.Actors.Node;
 using Harper.Actors.Peers;
+using Harper.Actors.Residency;
 using Harper.Actors.Transport;
 using Harper.Core.Identity;
 using Harper.Core.Sessions;
@@ -14,7 +15,7 @@ namespace Harper.Actors.Subscriptions;
 /// <summary>What a <see cref="SubscriptionActor"/> works with.</summary>
 internal sealed record SubscriptionParts(
     NodeName Self, IDatabaseHandle Database, IPeerSocket Socket, OutgoingChanges Changes, CreditGate Credit, OriginalListening Listening,
-    SubscriptionProgress Progress, ConnectionSettings Settings, PeerConfirmations? Confirmations = null);
+    SubscriptionProgress Progress, ConnectionSettings Settings, PeerConfirmations? Confirmations = null, (SpreadTables Tables, NodeName Peer)? Spread = null);
 
 /// <summary>
 /// ⑤ Answers one subscription request: runs the stream from the log, or from a copy first, to the socket. While a copy is sent it keeps the log from being
@@ -65,7 +66,10 @@ internal sealed class SubscriptionActor : DescribedActor
             _parts.Progress.CopyBegins(total);
         }
 
-        var pump = new SubscriptionPump(_parts.Self, _parts.Database, _work, _parts.Changes, _parts.Settings, () => _parts.Progress.IsSettled) { Confirmations = _parts.Confirmations };
+        var pump = new SubscriptionPump(_parts.Self, _parts.Database, _work, _parts.Changes, _parts.Settings, () => _parts.Progress.IsSettled)
+        {
+            Confirmations = _parts.Confirmations, Spread = _parts.Spread,
+        };
         Func<ValueTask>? listens = _work.Kind != PeerKind.Original4 ? null
             : () => _parts.Listening.ReachAsync(_parts.Socket, _work.Copy is null && _work.Plan.Starts.ContainsKey(_parts.Self) ? _work.Plan.After : 0, _parts.Settings.ProgressDeadlineOfOriginals, _cancelled.Token);
         var stream = SubscriptionStream.Create(

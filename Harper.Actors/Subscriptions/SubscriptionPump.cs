@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Harper.Actors.Databases;
 using Harper.Actors.Dispatch;
 using Harper.Actors.Peers;
+using Harper.Actors.Residency;
 using Harper.Actors.TransactionLog;
 using Harper.Core.Identity;
 using Harper.Core.Reading;
@@ -48,6 +49,7 @@ internal sealed class SubscriptionPump
     /// <summary>Reads what has to wait until the blobs' contents are sent; null when no contents are being sent.</summary>
     private Func<SubscriptionBatch>? _then;
     private CopyPlace? _place;
+    private CopyChunkRead? _fetched;
     private bool _copyBegun;
     private ReadOnlyMemory<byte>? _held = ReadOnlyMemory<byte>.Empty;
     private int _stretches;
@@ -77,9 +79,16 @@ internal sealed class SubscriptionPump
     /// <summary>Says whether clients wait for the peer's confirmations. Their writes are sent without a pause.</summary>
     public PeerConfirmations? Confirmations { get; init; }
 
+    /// <summary>Where the values of partial rows come from, and for which peer; null: rows are copied as they are.</summary>
+    public (SpreadTables Tables, NodeName Peer)? Spread { get; init; }
+
+    private bool NeedsWholeRows => Spread is var (tables, peer) && tables.NeedsWholeRows(_database, peer, _work.Copy!.Filter);
+
     /// <summary>Returns when there is something to read, or a position to tell the peer.</summary>
     public async Task ReadyAsync(CancellationToken cancellation)
     {
+        // Waiting for other nodes must not take one of the few threads that all streams share.
+        if (_place is not null && _then is null && NeedsWholeRows) _fetched ??= await Task.Run(FetchChunk, cancellation).ConfigureAwait(false);
         if (_place is not null || _then is not null) return;
         if (_pace.PauseMs > 0) await Beat.PauseAsync(_pace.PauseMs).ConfigureAwait(false);
         var more = _database.WaitForLogAsync(_after, _ear, cancellation);
@@ -156,7 +165,7 @@ internal sealed class SubscriptionPump
                 return new SubscriptionBatch([.. _messages], null, 0, 0, null, 0, 0, false);
             }
 
-            chunk = CopyWalk.Next(view, place, plan.Filter, isOurs, _settings.CopyChunkRows, _settings.CopyChunkBytes, plan.Since, _work.Kind == PeerKind.Original5);
+            (chunk, _fetched) = (_fetched ?? (NeedsWholeRows ? FetchChunk() : ChunkOf(view)), null);
         }
 
         _place = chunk.Place;
@@ -164,6 +173,15 @@ internal sealed class SubscriptionPump
         if (hasBlobs)
             foreach (var (change, stamp) in chunk.Changes) _blobs.Add(BlobValue.Files(change.Value) ?? [], stamp);
         return WithContents(() => WriteRows(chunk, hasBlobs), () => EndChunk(plan, chunk));
+    }
+
+    private CopyChunkRead ChunkOf(IReadView view) => CopyWalk.Next(
+        view, _place!, _work.Copy!.Filter, _work.Kind == PeerKind.Ours, _settings.CopyChunkRows, _settings.CopyChunkBytes, _work.Copy.Since, _work.Kind == PeerKind.Original5);
+
+    private CopyChunkRead FetchChunk()
+    {
+        using var view = new SpreadView(_database.OpenView(), _database, Spread!.Value.Tables);
+        return ChunkOf(view);
     }
 
     private SubscriptionBatch WriteRows(CopyChunkRead chunk, bool hasBlobs)

@@ -47,6 +47,9 @@ internal sealed class CommitGroup(DatabaseState state, CommitScratch scratch, do
 
     public bool SchemaChanged { get; set; }
 
+    /// <summary>Other nodes will give up values because this one has them, so the group is synced even where the operator asked for less.</summary>
+    public bool MustSync { get; set; }
+
     /// <summary>True when the group removes data of a table or an attribute. No reader may then combine the old catalogue with the new store.</summary>
     public bool Removes { get; set; }
 

@@ -4,6 +4,7 @@ using Harper.Core.Keys;
 using Harper.Core.Membership;
 using Harper.Core.Positions;
 using Harper.Core.Records;
+using Harper.Core.Residency;
 using Harper.Core.Schema;
 using Harper.Core.TransactionLog;
 using Harper.Core.Transactions;
@@ -21,6 +22,12 @@ public abstract record CommitRequest
     {
         /// <summary>For writes whose key was converted to the declared type: the key as it was sent, by the index of the write.</summary>
         public IReadOnlyDictionary<int, RecordKey>? SentKeys { get; init; }
+
+        /// <summary>Where the written records shall lie; null: where their tables say.</summary>
+        public Placement? Holders { get; init; }
+
+        /// <summary>Values from other nodes that are needed to judge the writes. They are filled in first.</summary>
+        public FillValues? Lent { get; init; }
     }
 
     /// <summary>A transaction that arrived in a peer's stream.</summary>
@@ -152,6 +159,16 @@ public abstract record CommitRequest
 
     /// <summary>Releases quarantined transactions whose time has come, in version order (rule 24).</summary>
     public sealed record ReleaseQuarantine : CommitRequest;
+
+    /// <summary>Takes the values out of rows that their holders have vouched for, each only if it still has that fingerprint (rule 31).</summary>
+    public sealed record ReleaseValues(TableName Table, ImmutableArray<(RecordKey Key, ulong Fingerprint)> Rows) : CommitRequest;
+
+    /// <summary>Gives partial rows the values that other nodes have lent (rule 29).</summary>
+    /// <param name="PartialSums"><see cref="EngineStatistics.PartialSums"/> from before the rows were asked for.</param>
+    public sealed record FillValues(ImmutableArray<LentRow> Rows, long PartialSums) : CommitRequest;
+
+    /// <summary>Puts everything that was committed before on the disk, also where commits are not synced.</summary>
+    public sealed record Sync : CommitRequest;
 }
 
 /// <summary>One change of a copied row, with its own stamp. The base comes first, then its patches in ascending order (rule 22).</summary>

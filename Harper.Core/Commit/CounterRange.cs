@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Harper.Core.Records;
+using Harper.Core.Residency;
 using Harper.Core.Schema;
 using Harper.Core.Transactions;
 using Harper.Core.Values;
@@ -27,7 +28,7 @@ internal static class CounterRange
         {
             if (!Counter.TryReadAdd(reader.Value, out var amount) || table.Find(reader.Name)?.Type is not { } type || NumberTypes.RangeOf(type) is not { } range) continue;
             visible ??= Counter.Visible(row);
-            if (!RecordReader.TryFind(visible.Value, reader.Name, out var sum)) continue;
+            if (!RecordReader.TryFind(visible.Value, reader.Name, out var sum) || PartialRow.IsElsewhere(sum)) continue;
             var number = new ValueReader(sum).ReadNumber();
             if (amount < 0 ? number < range.Least : number > range.Most)
                 return new(CommitRejection.InvalidValue, $"Property {reader.Name} would be {number:0} and must be {NumberTypes.Wanted(type)}");

@@ -119,7 +119,10 @@ public sealed class DatabaseEngine : IDatabaseEngine
     {
         (_scratch, _sealing) = (new CommitScratch(), new GroupSealing());
         GC.Collect();
-        var state = new DatabaseState(_state.Name, _state.Self, _state.Store, _state.Settings, _state.NewGuid) { Commits = _state.Commits, Records = _state.Records };
+        var state = new DatabaseState(_state.Name, _state.Self, _state.Store, _state.Settings, _state.NewGuid)
+        {
+            Commits = _state.Commits, Records = _state.Records, MergedChanges = _state.MergedChanges, PartialSums = _state.PartialSums,
+        };
         DatabaseLoading.Load(state);
         lock (_changing)
         {
@@ -213,7 +216,7 @@ public sealed class DatabaseEngine : IDatabaseEngine
     private void WriteAndPublish(CommitGroup group, CommitStep step, ReplicationPositions positions, bool sync)
     {
         // A group of duplicates changes nothing and needs no sync.
-        if (group.Batch.Bytes > 0) _state.Store.Write(group.Batch, sync && _state.Settings.Sync);
+        if (group.Batch.Bytes > 0 || group.MustSync) _state.Store.Write(group.Batch, group.MustSync || (sync && _state.Settings.Sync));
         step.IsDurable = true;
         _state.Positions = positions;
         _state.Commits++;
@@ -230,6 +233,8 @@ public sealed class DatabaseEngine : IDatabaseEngine
         {
             UnreadablePositions = _state.UnreadablePositions,
             HasBlobs = _state.Blobs.Any,
+            MergedChanges = _state.MergedChanges,
+            PartialSums = _state.PartialSums,
         };
     }
 }

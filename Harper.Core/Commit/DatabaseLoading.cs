@@ -64,8 +64,8 @@ internal static class DatabaseLoading
         {
             case MetaKind.Format:
                 var format = parser.Byte();
-                if (format == MetaKeys.Format) break;
-                throw new StoreException(StoreFault.UnknownFormat, $"database '{state.Name}' was written in format {format}; this program reads format {MetaKeys.Format}");
+                if (format is MetaKeys.Format or MetaKeys.SpreadFormat) break;
+                throw new StoreException(StoreFault.UnknownFormat, $"database '{state.Name}' was written in format {format}; this program reads format {MetaKeys.Format} and {MetaKeys.SpreadFormat}");
             case MetaKind.Table:
                 state.ById[first] = new TableState(TableCodec.Read(first, value), state.Origins);
                 state.LastTableId = Math.Max(state.LastTableId, first);

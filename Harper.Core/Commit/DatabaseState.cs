@@ -62,6 +62,12 @@ internal sealed class DatabaseState(DatabaseName name, NodeName self, IOrderedSt
 
     public long Records { get; set; }
 
+    /// <inheritdoc cref="EngineStatistics.MergedChanges"/>
+    public long MergedChanges { get; set; }
+
+    /// <inheritdoc cref="EngineStatistics.PartialSums"/>
+    public long PartialSums { get; set; }
+
     public DatabaseCatalog Catalog() => new(Name, Tables.ToFrozenDictionary(pair => pair.Key, pair => pair.Value.Definition))
     {
         Dropped = Dropped.ToFrozenDictionary(pair => pair.Key, pair => pair.Value.Definition),

@@ -43,6 +43,7 @@ internal sealed class GroupSealing
             if (table.IsDropped) group.State.Blobs.DropTable(table.Id);
         group.State.Blobs.Seal(group);
         foreach (var table in group.ChangedTables) WriteTable(group.Batch, table);
+        if (group.SchemaChanged && group.ChangedTables.Any(table => table.Definition.Residency is not null)) WriteFormat(group.Batch, MetaKeys.SpreadFormat);
         var positions = group.Positions with { Head = group.Head };
         PositionsStore.Write(group.Batch, group.State.Positions, positions, group.State.Origins);
         WriteCounts(group);
@@ -51,11 +52,11 @@ internal sealed class GroupSealing
         return positions;
     }
 
-    public static void WriteFormat(IStoreBatch batch)
+    public static void WriteFormat(IStoreBatch batch, byte format = MetaKeys.Format)
     {
         var key = new ByteBuilder(16);
         MetaKeys.Write(key, MetaKind.Format);
-        MetaKeys.Put(batch, key.Written, new ByteBuilder(16).Byte(MetaKeys.Format));
+        MetaKeys.Put(batch, key.Written, new ByteBuilder(16).Byte(format));
     }
 
     private void WriteRows(CommitGroup group)

@@ -87,6 +87,12 @@ public sealed record EngineStatistics(
 
     /// <summary>True when rows may refer to blobs whose content is stored here.</summary>
     public bool HasBlobs { get; init; }
+
+    /// <summary>How many changes came by copies and comparisons since the start. The log does not show them.</summary>
+    public long MergedChanges { get; init; }
+
+    /// <summary>How often counters of partial rows were settled since the start.</summary>
+    public long PartialSums { get; init; }
 }
 
 public sealed record QuarantinedTransaction(

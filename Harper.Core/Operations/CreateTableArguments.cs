@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Text.Json;
 using Harper.Core.Identity;
+using Harper.Core.Residency;
 using Harper.Core.Schema;
 using static Harper.Core.Json.JsonMembers;
 
@@ -26,6 +27,7 @@ public sealed record CreateTableArguments(DatabaseName Database, TableSpec Table
             ExpirationSeconds = check.Seconds("expiration"),
             Audit = check.Flag("audit") ?? true,
             Replicate = check.Flag("replicate"),
+            Residency = ResidencyRule.Read(fields) is { } rule ? new TableResidency(rule) : null,
         };
         check.Throw();
         return new CreateTableArguments(new DatabaseName(database), spec);

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Harper.Core.Commit;
 using Harper.Core.Keys;
 using Harper.Core.Records;
+using Harper.Core.Residency;
 using Harper.Core.Schema;
 using Harper.Core.Values;
 
@@ -109,7 +110,11 @@ public readonly record struct HeldStretch(ImmutableArray<HeldTransaction> Transa
 
 /// <summary>A range of index values in ordered-binary form.</summary>
 public readonly record struct IndexRange(
-    ReadOnlyMemory<byte>? From = null, bool FromInclusive = true, ReadOnlyMemory<byte>? To = null, bool ToInclusive = true);
+    ReadOnlyMemory<byte>? From = null, bool FromInclusive = true, ReadOnlyMemory<byte>? To = null, bool ToInclusive = true)
+{
+    /// <summary>A scan goes on after this place; null: it begins with the range.</summary>
+    public IndexPlace? After { get; init; }
+}
 
 /// <summary>A record as readers see it. Its memory is valid until the cursor that gave it moves, or the view is disposed.</summary>
 /// <param name="Version">The row's version, milliseconds since 1970.</param>

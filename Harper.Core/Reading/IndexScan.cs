@@ -41,7 +41,7 @@ internal sealed class IndexScan : IRecordCursor
             var key = IndexKeys.Split(_cursor.Key, _value);
             if (IsBeyond(_value.Written)) return false;
             var mayBeCut = _value.Length == IndexKeys.MaxValueBytes;
-            if (!mayBeCut && !IsInRange(_value.Written)) continue;
+            if (!mayBeCut && !IsIn(_range, _value.Written)) continue;
             if (!_view.TryRead(_table, new RecordKey(key.ToArray()), out _current)) continue;
             if (IsTheEntryOf(_current.Record, mayBeCut)) return true;
         }
@@ -66,6 +66,16 @@ internal sealed class IndexScan : IRecordCursor
     private void Position()
     {
         var start = new ByteBuilder(64).Bytes(_prefix);
+        if (_range.After is { } after)
+        {
+            IndexKeys.Escape(start, after.Value.Span);
+            start.UInt16(0).Bytes(after.Key.Span);
+            if (_descending) _cursor.SeekForPrevious(start.Written);
+            else _cursor.Seek(start.Written);
+            _started = _cursor.Valid && _cursor.Key.SequenceEqual(start.Written);
+            return;
+        }
+
         if (!_descending)
         {
             if (_range.From is { } from) IndexKeys.Escape(start, IndexKeys.Cut(from.Span));
@@ -85,17 +95,17 @@ internal sealed class IndexScan : IRecordCursor
         ? _range.From is { } from && value.SequenceCompareTo(IndexKeys.Cut(from.Span)) < 0
         : _range.To is { } to && value.SequenceCompareTo(to.Span) > 0;
 
-    private bool IsInRange(ReadOnlySpan<byte> value)
+    private static bool IsIn(in IndexRange range, ReadOnlySpan<byte> value)
     {
-        if (_range.From is { } from)
+        if (range.From is { } from)
         {
             var order = value.SequenceCompareTo(from.Span);
-            if (order < 0 || (order == 0 && !_range.FromInclusive)) return false;
+            if (order < 0 || (order == 0 && !range.FromInclusive)) return false;
         }
 
-        if (_range.To is not { } to) return true;
+        if (range.To is not { } to) return true;
         var orderTo = value.SequenceCompareTo(to.Span);
-        return orderTo < 0 || (orderTo == 0 && _range.ToInclusive);
+        return orderTo < 0 || (orderTo == 0 && range.ToInclusive);
     }
 
     /// <summary>Whether the scan returns the record at this entry, and not at that of another element.</summary>
@@ -103,18 +113,26 @@ internal sealed class IndexScan : IRecordCursor
     {
         if (!RecordReader.TryFind(record, _attribute.Name, out var value)) return false;
         if (!mayBeCut && new ValueReader(value).Kind != ValueKind.Array) return true;
-        IndexKeys.Collect(value, _elements, _found);
-        ReadOnlySpan<byte> first = default;
+        return TryFirst(value, _range, _descending, _elements, _found, out var first) && first.SequenceEqual(_value.Written);
+    }
+
+    /// <summary>Finds the first entry of a value that a scan of the range meets, as far as the index holds it.</summary>
+    internal static bool TryFirst(
+        ReadOnlySpan<byte> value, scoped in IndexRange range, bool descending, ByteBuilder elements, List<(int Start, int Length)> found, out ReadOnlySpan<byte> first)
+    {
+        IndexKeys.Collect(value, elements, found);
+        first = default;
         var any = false;
-        foreach (var (start, length) in _found)
+        foreach (var (start, length) in found)
         {
-            var element = _elements.Slice(start, length);
-            if (!IsInRange(element)) continue;
-            if (any && (element.SequenceCompareTo(first) < 0) == _descending) continue;
+            var element = elements.Slice(start, length);
+            if (!IsIn(range, element)) continue;
+            if (any && (element.SequenceCompareTo(first) < 0) == descending) continue;
             first = element;
             any = true;
         }
 
-        return any && IndexKeys.Cut(first).SequenceEqual(_value.Written);
+        first = IndexKeys.Cut(first);
+        return any;
     }
 }

@@ -1,6 +1,7 @@
 using System.Buffers;
 using Harper.Core.Keys;
 using Harper.Core.Records;
+using Harper.Core.Residency;
 using Harper.Core.Schema;
 using Harper.Core.Values;
 
@@ -9,7 +10,7 @@ namespace Harper.Core.Reading;
 /// <summary>
 /// Turns rows into records as readers see them. Deleted and expired rows are left out, counters are added up, and the primary key is among the attributes.
 /// </summary>
-internal sealed class VisibleRecords(double now)
+public sealed class VisibleRecords(double now)
 {
     private readonly ShapeCache _shapes = new(64);
     private Shape? _lastShape;
@@ -19,7 +20,7 @@ internal sealed class VisibleRecords(double now)
     {
         record = default;
         if (!row.IsSeen(now)) return false;
-        var value = Counter.Visible(row);
+        var value = Placement.Hide(Counter.Visible(row), _shapes);
         record = new VisibleRecord(key, HasKey(table, value.Shape) ? value : WithKey(table, key, value), row.Latest.Version, row.ExpiresAt);
         return true;
     }

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Collections.Immutable;
 using System.Numerics;
+using Harper.Core.Residency;
 using Harper.Core.Values;
 
 namespace Harper.Core.Records;
@@ -129,6 +130,9 @@ public static class Counter
 
     internal static byte[] Sum(ReadOnlySpan<byte> value, IEnumerable<double> amounts)
     {
+        // The holders of the value add the same amounts to it (rule 29).
+        if (PartialRow.IsElsewhere(value)) return value.ToArray();
+
         var sum = 0d;
         BigInteger? exact = 0;
         if (!value.IsEmpty)

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Harper.Core.Identity;
+using Harper.Core.Residency;
 
 namespace Harper.Core.Schema;
 
@@ -17,6 +18,8 @@ public sealed record TableSpec(TableName Name, string PrimaryKey, ImmutableArray
     public string? ExportPath { get; init; }
     public DerivedAttributes Derived { get; init; } = DerivedAttributes.None;
 
+    public TableResidency? Residency { get; init; }
+
     /// <summary>In a peer's announcement: when the table was created. For tables that are created here, the committer sets the time.</summary>
     public double Born { get; init; }
 
@@ -28,6 +31,7 @@ public sealed record TableSpec(TableName Name, string PrimaryKey, ImmutableArray
     {
         SchemaDefined = table.SchemaDefined, Sealed = table.Sealed, Replicate = table.Replicate, Audit = table.Audit, ExpirationSeconds = table.ExpirationSeconds,
         EvictionSeconds = table.EvictionSeconds, ScanIntervalSeconds = table.ScanIntervalSeconds, Exported = table.Exported, ExportPath = table.ExportPath, Derived = table.Derived,
+        Residency = table.Residency,
     };
 }
 
@@ -57,4 +61,8 @@ public abstract record SchemaEdit
     public sealed record CreateAttribute(TableName Table, string Attribute, string? Type = null) : SchemaEdit;
 
     public sealed record DropAttribute(TableName Table, string Attribute) : SchemaEdit;
+
+    /// <summary>Makes the table a spread one.</summary>
+    /// <param name="Rule">Its new rule; null: it keeps the one that it has, if any.</param>
+    public sealed record Spread(TableName Table, ResidencyRule? Rule) : SchemaEdit;
 }

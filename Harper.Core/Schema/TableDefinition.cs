@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Harper.Core.Identity;
+using Harper.Core.Residency;
 
 namespace Harper.Core.Schema;
 
@@ -61,6 +62,9 @@ public sealed record TableDefinition
 
     /// <summary>Whether rows were deleted on this node only (R-NRP-10). Then rows that only peers have do not count as missing here.</summary>
     public bool IsThinned { get; init; }
+
+    /// <summary>Where the records lie; null: every row is whole on every node.</summary>
+    public TableResidency? Residency { get; init; }
 
     /// <summary>Assigned when the table was created here. A table that is dropped and created again gets another one.</summary>
     public required Guid Incarnation { get; init; }

@@ -36,12 +36,13 @@ public static class CopyWalk
         var changes = ImmutableArray.CreateBuilder<CopiedChange>(Math.Min(maxRows, 1024));
         var after = isNext ? null : place.After;
         var (rows, bytes) = (0, 0L);
+        var original = toOurs ? null : new VisibleRecords(view.Now);
         using var cursor = view.ScanRows(table, after);
         while (cursor.MoveNext())
         {
             var row = cursor.Row;
             rows++;
-            if (row.Latest.Version > since && (row.ExpiresAt is not { } expires || expires > view.Now || !row.Exists)) bytes += Add(view, table, cursor.Key, row, toOurs, merged, changes);
+            if (row.Latest.Version > since && (row.ExpiresAt is not { } expires || expires > view.Now || !row.Exists)) bytes += Add(view, table, cursor.Key, row, original, merged, changes);
             if (rows < maxRows && bytes < maxBytes) continue;
             return new CopyChunkRead(changes.DrainToImmutable(), new CopyPlace(table.Name, Owned(cursor.Key)), rows, bytes);
         }
@@ -50,12 +51,13 @@ public static class CopyWalk
         return new CopyChunkRead(changes.DrainToImmutable(), next is null ? null : new CopyPlace(next.Name, null), rows, bytes);
     }
 
+    /// <param name="original">How the readers of an original see rows; null: the copy goes to one of ours.</param>
     private static long Add(
-        IReadView view, TableDefinition table, RecordKey key, Row row, bool toOurs, bool merged, ImmutableArray<CopiedChange>.Builder changes)
+        IReadView view, TableDefinition table, RecordKey key, Row row, VisibleRecords? original, bool merged, ImmutableArray<CopiedChange>.Builder changes)
     {
         var owned = Owned(key);
         var bytes = 0L;
-        foreach (var change in toOurs ? RowChanges.Of(table.Name, owned, row) : RowForOriginal.Of(table, owned, row, view.TryRead(table, key, out var visible) ? visible : null, merged || view.Catalog.Database.IsSystem))
+        foreach (var change in original is null ? RowChanges.Of(table.Name, owned, row) : RowForOriginal.Of(table, owned, row, original.TrySee(table, key, row, out var visible) ? visible : null, merged || view.Catalog.Database.IsSystem))
         {
             changes.Add(Owned(change));
             bytes += key.Length + change.Change.Value.Values.Length;

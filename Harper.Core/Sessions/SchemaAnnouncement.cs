@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
+using Harper.Core.Residency;
 using Harper.Core.Schema;
 using Harper.Core.Wire.Control;
 using Harper.Core.Wire.Records;
@@ -27,7 +28,8 @@ public static class SchemaAnnouncement
         foreach (var table in announced)
         {
             if (LocalTables.IsLocal(database, table.Table)) continue;
-            if (catalog?.Find(table.Table) is { } known && (known.SchemaDefined || HasAll(known, table)) && !(table.Options?.Born > known.Born)) continue;
+            if (catalog?.Find(table.Table) is { } known && (known.SchemaDefined || HasAll(known, table)) && !(table.Options?.Born > known.Born)
+                && ResidencyOf(table.Options)?.Supersedes(known.Residency) != true) continue;
             edits.Add(new SchemaEdit.EnsureTable(Spec(table), Declared: false));
         }
 
@@ -48,8 +50,13 @@ public static class SchemaAnnouncement
                 table.ScanIntervalSeconds, table.Exported)
             {
                 Born = table.Born, Began = table.Began, ExportPath = table.ExportPath, Derived = table.Derived.ToText(),
+                Residency = table.Residency?.Rule.Json,
+                ResidencyChanged = table.Residency?.Changed ?? 0,
             }
             : null);
+
+    private static TableResidency? ResidencyOf(AnnouncedOptions? options) =>
+        options?.Residency is { } rule ? new TableResidency(ResidencyRule.Parse(rule), options.ResidencyChanged) : null;
 
     private static bool HasAll(TableDefinition known, AnnouncedTable table)
     {
@@ -87,6 +94,7 @@ public static class SchemaAnnouncement
                 EvictionSeconds = options.EvictionSeconds, ScanIntervalSeconds = options.ScanIntervalSeconds, Exported = options.Exported,
                 Born = options.Born, Began = options.Began,
                 ExportPath = options.ExportPath, Derived = DerivedAttributes.Parse(options.Derived),
+                Residency = ResidencyOf(options),
             };
     }
 }

@@ -38,6 +38,9 @@ public abstract record SendingEffect
     /// <summary>Hand to the writer, and answer with <see cref="SendingEvent.ClaimJudged"/>.</summary>
     public sealed record Claim(CommitRequest.OwnWritesAhead Request, string Reason) : SendingEffect;
 
+    /// <summary>Answer with one record, if the filter lets its table pass.</summary>
+    public sealed record ServeRecord(ControlFrame.GetRecord Request, Membership.TableFilter Filter) : SendingEffect;
+
     public sealed record RunOperation(ControlFrame.OperationRequest Request) : SendingEffect;
 
     /// <summary>For the log, once. <paramref name="IsAlarm"/>: something is wrong. Otherwise the text is only worth knowing.</summary>

@@ -20,9 +20,7 @@ internal static class SendingFrames
             case ControlFrame.CommittedUpdate committed: OnConfirmed(step, committed.Position); break;
             case ControlFrame.ByteCredit credit: step.Add(new SendingEffect.Credit(credit.UpTo)); break;
             case ControlFrame.OperationRequest operation: step.Add(new SendingEffect.RunOperation(operation)); break;
-            case ControlFrame.GetRecord get:
-                step.Send(new ControlFrame.GetRecordResponse(get.RequestId, Error: "This node serves no single records"));
-                break;
+            case ControlFrame.GetRecord get: step.Add(new SendingEffect.ServeRecord(get, step.Context.Filter)); break;
             case ControlFrame.Disconnect:
                 step.Close(new SessionClose(ConnectionEndKind.ForGood, 1000, "the peer said DISCONNECT"));
                 break;

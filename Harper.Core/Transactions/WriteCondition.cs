@@ -33,10 +33,13 @@ public sealed record WriteCondition
     /// <summary>What the caller is told when the condition does not hold.</summary>
     public UnmetCondition Refusal { get; init; }
 
+    /// <summary>The values of the record are needed to judge the condition.</summary>
+    public bool ComparesTags => Match is { IsEmpty: false } || NoneMatch is { IsEmpty: false };
+
     /// <param name="record">Null when there is no record.</param>
     public bool Holds(EncodedRecord? record, double version)
     {
-        var tag = record is { } present && (Match is { IsEmpty: false } || NoneMatch is { IsEmpty: false }) ? RecordTag.Of(present, Seen) : null;
+        var tag = record is { } present && ComparesTags ? RecordTag.Of(present, Seen) : null;
         if (Match is { } match && (record is null || !match.IsEmpty && !match.Contains(tag!))) return false;
         if (Match is null && UnmodifiedSince is { } since && (record is null || version > since)) return false;
         return NoneMatch is not { } none || record is null || !none.IsEmpty && !none.Contains(tag!);

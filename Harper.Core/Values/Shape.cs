@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
+using Harper.Core.Residency;
 using Harper.Core.Wire.Records;
 
 namespace Harper.Core.Values;
@@ -29,11 +30,15 @@ public sealed class Shape : IEquatable<Shape>
         var hash = new HashCode();
         foreach (var name in names) hash.Add(name, StringComparer.Ordinal);
         _hash = hash.ToHashCode();
+        NamesHolders = names.Contains(Placement.Attribute);
     }
 
     public ImmutableArray<string> Names { get; }
 
     public int Count => Names.Length;
+
+    /// <summary>The hidden attribute of a <see cref="Placement"/> is among the names.</summary>
+    internal bool NamesHolders { get; }
 
     private Shape Renamed(Func<string, string> rename)
     {

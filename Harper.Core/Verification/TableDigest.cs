@@ -5,6 +5,7 @@ using System.Text;
 using Harper.Core.Keys;
 using Harper.Core.Reading;
 using Harper.Core.Records;
+using Harper.Core.Residency;
 using Harper.Core.Schema;
 using Harper.Core.Values;
 
@@ -53,7 +54,7 @@ public static class TableDigest
             if (upTo is { } last && rows.Key.CompareTo(last) > 0) break;
             if (++seen == maxRows) end = new RecordKey(rows.Key.Span.ToArray());
             if (!Counts(rows.Row, form, view.Now)) continue;
-            Append(buffer, rows.Key, rows.Row, form);
+            Append(buffer, rows.Key, rows.Row, form, isSpread: table.Residency is not null);
             count++;
             if (buffer.WrittenCount < 32 * 1024) continue;
             hash.AppendData(buffer.WrittenSpan);
@@ -67,7 +68,7 @@ public static class TableDigest
     private static bool Counts(Row row, DigestForm form, double now) =>
         !(row.ExpiresAt <= now) && (form == DigestForm.Full || row.Exists);
 
-    private static void Append(ArrayBufferWriter<byte> buffer, RecordKey key, Row row, DigestForm form)
+    private static void Append(ArrayBufferWriter<byte> buffer, RecordKey key, Row row, DigestForm form, bool isSpread)
     {
         AppendCounted(buffer, key.Span);
         if (form == DigestForm.Full)
@@ -79,7 +80,13 @@ public static class TableDigest
             buffer.Write([row.Exists ? (byte)1 : (byte)0]);
         }
 
-        if (row.Exists) CanonicalValue.Append(Counter.Visible(row), buffer);
+        if (isSpread && row.Alive)
+        {
+            // Only holders have the values, so the stamps of the values stand for them (rule 29).
+            BinaryPrimitives.WriteUInt64BigEndian(buffer.GetSpan(8), PartialRow.Fingerprint(row));
+            buffer.Advance(8);
+        }
+        else if (row.Exists) CanonicalValue.Append(Counter.Visible(row), buffer);
     }
 
     private static void AppendCounted(ArrayBufferWriter<byte> buffer, ReadOnlySpan<byte> bytes)

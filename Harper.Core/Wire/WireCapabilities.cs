@@ -21,9 +21,12 @@ public static class WireCapabilities
     /// <summary>Copies bring transactions that the source had set aside; copies and streams bring the content of blobs.</summary>
     public const string Held = "held-1";
 
+    /// <summary>The node knows partial rows, and answers questions about spread tables.</summary>
+    public const string Holders = "holders-1";
+
     /// <summary>A transaction that belongs to a trace is preceded by TRACE_PARENT.</summary>
     public const string Traces = "traces-1";
 
     /// <summary>Everything that this version announces.</summary>
-    public static readonly System.Collections.Immutable.ImmutableArray<string> All = [Batches, Parts, Credit, Vectors, Held, Traces];
+    public static readonly System.Collections.Immutable.ImmutableArray<string> All = [Batches, Parts, Credit, Vectors, Held, Traces, Holders];
 }

@@ -7,8 +7,10 @@ using Harper.Actors.Databases;
 using Harper.Actors.Membership;
 using Harper.Actors.Node;
 using Harper.Actors.Peers;
+using Harper.Actors.Residency;
 using Harper.Actors.Transport;
 using Harper.Core.Commit;
+using Harper.Core.Configuration;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
 using Harper.Core.Memory;
@@ -78,6 +80,12 @@ internal sealed class NodeComposition
                 Sockets = SocketsOf(config.Replication),
                 FailOver = config.Replication.FailOver,
                 Synced = config.Storage.Synced,
+                Residency = new ResidencySettings
+                {
+                    ReplicateTo = database => config.Replication.Databases?.FirstOrDefault(each => each.Name == database.Value)?.ReplicateTo ?? config.Replication.ReplicateTo ?? 0,
+                    RepairAfter = config.Get<TimeSpan>(ConfigCatalogue.RepairAfter),
+                    RepairRate = config.Get<long>(ConfigCatalogue.RepairRate),
+                },
                 CompareInterval = config.Replication.CompareInterval,
                 Connections = ConnectionsOf(ConnectionSettings.Create(system.Settings.Config), config.Replication, memory),
             });

@@ -39,21 +39,20 @@ internal static class OperationsComposition
         var settings = SettingsOf(config.OperationsApi, node.Running.Services.Settings.Commit, ProcessMemory.Plan);
         var configuration = new ConfigurationStore(loader, config, TimeProvider.System);
         var writes = new TableWrites(databases, self, settings, node.Cluster.Confirmations);
+        var data = new DataAccess(databases, settings, writes, new ComputedExpressions(), node.Cluster.Spread);
         OperationCatalog? composed = null;
         var parts = new UserParts(users, new UserChanges(), tokens, sessions, name => composed!.Has(name));
         resumable = new ResumableJobs(node.Running.Jobs, Path.Combine(RootFolder.KeysOf(config), "jobs"));
-        var computed = new ComputedExpressions();
-        var data = new DataAccess(databases, settings, writes, computed);
         var sql = new SqlSettings(settings, RootFolder.SpoolOf(config), new PlaneShapes(), TimeProvider.System);
-        var exporting = settings with { ReadDeadline = LongestExport };
-        var exported = new OperationCatalog([new SearchOperations(databases, exporting), new SqlOperation(new DataAccess(databases, exporting, computed: computed), sql)]);
+        var exporting = data.With(settings with { ReadDeadline = LongestExport });
+        var exported = new OperationCatalog([new SearchOperations(exporting), new SqlOperation(exporting, sql)]);
         var transfers = new TransferParts(resumable, new S3ObjectStore(), new ExportWriter(), exported.Find);
         var nodeParts = PartsOfNode.Of(config, node);
         OperationDispatcher? dispatcher = null;
         components = new ComponentsComposition(config, loader, node, data, users, nodeParts, () => dispatcher!, loggers);
         var catalog = composed = new OperationCatalog(
         [
-            .. DataFamilies.Create(databases, writes, settings),
+            .. DataFamilies.Create(databases, data),
             .. NodeFamilies.Create(databases, writes, node.Running.Jobs, parts, configuration, new CsvHelperReader(),
                 new OutboundPolicy(config.LoadNetworks, ConfigCatalogue.LoadNetworks.Path), config.RootPath, RootFolder.KeysOf(config), config.Logging.File ? config.Logging.Path : null,
                 writer => node.Cluster.WriteStatus(databases, writer), transfers, nodeParts),

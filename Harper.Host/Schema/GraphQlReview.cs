@@ -11,10 +11,10 @@ namespace Harper.Host.Schema;
 /// </summary>
 internal sealed class GraphQlReview(GraphQLDocument document, Action<GraphQLLocation, string> problem)
 {
-    private static readonly string[] OfTypes = ["table", "export", "sealed", "replicate", "splitSegments"];
+    private static readonly string[] OfTypes = ["table", "export", "sealed", "replicate", "residency", "splitSegments"];
     private static readonly string[] OfFields =
         ["primaryKey", "indexed", "createdTime", "updatedTime", "expiresAt", "relationship", "computed", "enumerable", "allow"];
-    private static readonly string[] OfTable = ["table", "database", "schema", "expiration", "eviction", "scanInterval", "audit", "replicate"];
+    private static readonly string[] OfTable = ["table", "database", "schema", "expiration", "eviction", "scanInterval", "audit", "replicate", "replicateTo"];
     private static readonly string[] Numbers = ["expiration", "eviction", "scanInterval"];
     private static readonly string[] Flags = ["audit", "replicate"];
 

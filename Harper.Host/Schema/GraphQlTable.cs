@@ -38,6 +38,7 @@ internal static class GraphQlTable
             Exported = GraphQlDirectives.Has(type, "export"),
             ExportPath = ExportPath(type, name, problems),
             Derived = derived,
+            Residency = GraphQlResidency.Read(type, directive, attributes, problems),
             Replicate = GraphQlDirectives.Flag(directive, "replicate")
                 ?? (GraphQlDirectives.Find(type, "replicate") is { } own ? GraphQlDirectives.Flag(own, "if") ?? true : null),
             Audit = GraphQlDirectives.Flag(directive, "audit") ?? true,

@@ -167,7 +167,7 @@ public sealed class ConfigurationSpecs : IDisposable
         Assert.Equal("known, but without effect in this version: mqtt.network.port, replication.logging", Assert.Single(warnings));
 
         warnings = Load("replication:\n  databases: [{name: dev, replicateTo: 2, sharded: true}]\n").Warnings;
-        Assert.Contains(warnings, warning => warning.EndsWith(": replicateTo of dev in replication.databases", StringComparison.Ordinal));
+        Assert.DoesNotContain(warnings, warning => warning.Contains("replicateTo", StringComparison.Ordinal));
     }
 
     [Theory]

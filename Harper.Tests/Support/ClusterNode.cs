@@ -7,14 +7,16 @@ using Akka.Configuration;
 using Harper.Actors.Certificates;
 using Harper.Actors.Cluster;
 using Harper.Actors.ControlPlane;
+using Harper.Actors.Data;
 using Harper.Actors.Databases;
 using Harper.Actors.Node;
 using Harper.Actors.Operations;
+using Harper.Actors.Operations.Data;
+using Harper.Actors.Operations.Permissions;
 using Harper.Actors.Operations.Quarantine;
 using Harper.Actors.Operations.Verification;
-using Harper.Actors.Operations.Permissions;
-using Harper.Actors.Operations.Data;
 using Harper.Actors.Peers;
+using Harper.Actors.Residency;
 using Harper.Actors.Transport;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
@@ -71,6 +73,8 @@ public sealed class ClusterNode : IAsyncDisposable
     public RunningNode Running { get; private set; } = null!;
 
     public IDatabaseDirectory Databases => Running.Databases;
+
+    public DataAccess Data { get; private set; } = null!;
 
     public PeerBoard Board => _cluster.Board;
 
@@ -194,6 +198,7 @@ public sealed class ClusterNode : IAsyncDisposable
         {
             Self = new NodeName(Name),
             Url = Url,
+            Shard = _options.Shard,
             Databases = _options.Databases is { } databases ? ReplicatedDatabases.Only(databases.Select(name => new DatabaseName(name))) : ReplicatedDatabases.All,
             Routes = _options.Configuration.Routes,
             DefaultScheme = _options.Secure is null ? "ws" : "wss",
@@ -214,6 +219,7 @@ public sealed class ClusterNode : IAsyncDisposable
             CompareInterval = _options.CompareInterval,
             ClockInterval = _options.ClockInterval,
             FailOver = _options.FailOver,
+            Residency = _options.Residency,
             Actors = _options.Connections ?? (services => new PeerConnections(
                 connection => ReceivingConnectionActor.Props(services, connection), connection => SendingConnectionActor.Props(services, connection))),
         });
@@ -233,9 +239,10 @@ public sealed class ClusterNode : IAsyncDisposable
         var children = _cluster.Children with { Control = _control is null ? null : _control.Props };
         Running = await RunningNode.StartAsync(_system, services, children, default);
         var settings = new OperationSettings();
+        Data = new DataAccess(Databases, settings, new TableWrites(Databases, services.Self, settings, _cluster.Confirmations), spread: _cluster.Spread);
         var catalog = new OperationCatalog(
         [
-            .. DataFamilies.Create(Databases, new TableWrites(Databases, services.Self, settings, _cluster.Confirmations), settings), _cluster.CreateOperations(Databases, _options.Configuration),
+            .. DataFamilies.Create(Databases, Data), _cluster.CreateOperations(Databases, _options.Configuration),
             _cluster.CreateVerification(Databases), new QuarantineOperations(Databases), .. _options.Families,
             .. Certificates is { } certificates ? [certificates.CreateOperations()] : (IOperationFamily[])[],
         ]);
@@ -295,6 +302,10 @@ public sealed record ClusterNodeOptions(string Name)
     public string[]? Databases { get; init; }
 
     internal KeptRoutes Configuration { get; init; } = new();
+
+    public ResidencySettings Residency { get; init; } = new();
+
+    public int? Shard { get; init; }
 
     public bool FailOver { get; init; } = true;
 

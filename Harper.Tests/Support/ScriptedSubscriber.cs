@@ -1,6 +1,7 @@
 using Harper.Actors.Transport;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
+using Harper.Core.Values;
 using Harper.Core.Wire;
 using Harper.Core.Wire.Control;
 using Harper.Core.Wire.Data;
@@ -20,6 +21,8 @@ internal sealed class ScriptedSubscriber(IPeerSocket socket, bool isAsked = true
     public List<ControlFrame> Frames { get; } = [];
 
     public HashSet<RecordKey> Rows { get; } = [];
+
+    public List<EncodedRecord> Values { get; } = [];
 
     public List<double> Stamps { get; } = [];
 
@@ -86,6 +89,7 @@ internal sealed class ScriptedSubscriber(IPeerSocket socket, bool isAsked = true
             foreach (var change in transaction.Changes)
             {
                 Rows.Add(change.Change.Key);
+                Values.Add(change.Change.Value);
                 Stamps.Add(change.Stamp.Version);
                 Origins.Add((change.Change.Key, change.Stamp.Origin));
             }

@@ -11,7 +11,7 @@ namespace Harper.Actors.Cluster;
 /// <summary>The operations on the cluster, one row each.</summary>
 internal sealed class ClusterOperations(
     NodeIntroduction introduction, NodeRemoval removal, RouteOperations routes, ClusterStatusReport status, NetworkOperation network,
-    OverviewOperation overview, ResyncOperation resync, IClock clock) : IOperationFamily
+    OverviewOperation overview, ResyncOperation resync, ResidencyOperations residency, IClock clock) : IOperationFamily
 {
     /// <summary>An introduction or a removal waits for the other node's answer.</summary>
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60);
@@ -41,6 +41,7 @@ internal sealed class ClusterOperations(
         new("cluster_overview", OperationAccess.Node, overview.RunAsync),
         new("cluster_network", OperationAccess.Node, network.RunAsync) { Deadline = TimeSpan.FromSeconds(70) },
         new("resync_database", OperationAccess.SuperUser, (call, stop) => new(resync.RunAsync(call.Body, stop))),
+        .. residency.Entries,
     ];
 
     /// <summary>Has the form of <c>system_information</c>, which nodes may not ask each other for.</summary>
@@ -61,7 +62,9 @@ internal sealed class ClusterOperations(
         if (!call.Body.TryGetProperty("connections", out var list) || list.ValueKind != JsonValueKind.Array) throw OperationError.Bad("'connections' is required");
         var connections = list.EnumerateArray().ToImmutableArray();
         var targets = connections.Select(introduction.Validate).Select(target => target.Name).ToImmutableHashSet();
-        foreach (var peer in removal.Peers.Where(peer => !targets.Contains(peer))) await removal.RemoveAsync(peer, stop).ConfigureAwait(false);
+        var leaving = removal.Peers.Where(peer => !targets.Contains(peer)).ToList();
+        removal.RefuseLastHolders(leaving, call.Body);
+        foreach (var peer in leaving) await removal.RemoveAsync(peer, stop).ConfigureAwait(false);
         var results = new List<(string Field, string Text)>();
         foreach (var connection in connections)
         {

@@ -3,6 +3,7 @@ using System.Text.Json;
 using Harper.Actors.Membership;
 using Harper.Actors.Operations;
 using Harper.Actors.Peers;
+using Harper.Actors.Residency;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
 using Harper.Core.Operations;
@@ -11,7 +12,7 @@ using Microsoft.Extensions.Logging;
 namespace Harper.Actors.Cluster;
 
 /// <summary><c>remove_node</c> and <c>remove_node_back</c>: a node leaves the cluster, and the deletion of its record gossips (R-CLU-15 to 17).</summary>
-internal sealed partial class NodeRemoval(MembershipClient membership, PeerCalls calls, PeerBoard board, ILogger<NodeRemoval> log)
+internal sealed partial class NodeRemoval(MembershipClient membership, PeerCalls calls, PeerBoard board, SpreadTables spread, ILogger<NodeRemoval> log)
 {
     private static readonly TimeSpan CallDeadline = TimeSpan.FromSeconds(5);
 
@@ -22,8 +23,24 @@ internal sealed partial class NodeRemoval(MembershipClient membership, PeerCalls
     public async Task<string> RemoveAsync(JsonElement body, CancellationToken cancellation)
     {
         var name = NodeValidation.RemovedName(body);
+        RefuseLastHolders([name], body);
         await RemoveAsync(name, cancellation).ConfigureAwait(false);
         return $"Successfully removed '{name}' from cluster";
+    }
+
+    /// <summary>A removed node rejoins empty (rule 25), so the records that it alone holds would be lost to the cluster.</summary>
+    public void RefuseLastHolders(IReadOnlyCollection<NodeName> leaving, JsonElement body)
+    {
+        if (leaving.Contains(membership.View.Settings.Self))
+        {
+            if (spread.All.Any(table => spread.Peers.PeersOf(table).Any()))
+                throw new OperationError(409, "This node holds a share of spread tables, and only the others know whether they can do without it: send 'remove_node' to one of them");
+        }
+        else if (!(body.TryGetProperty("force", out var force) && force.ValueKind == JsonValueKind.True) && spread.DependingOn(leaving).FirstOrDefault() is { } table)
+        {
+            throw new OperationError(409, $"Records of {table} may have their last copy on {string.Join(", ", leaving)}: give them more copies with 'set_residency' "
+                + "and wait until 'residency_status' says 'in place', or give them up with 'force': true");
+        }
     }
 
     public async Task RemoveAsync(NodeName name, CancellationToken cancellation)

@@ -54,6 +54,10 @@ public sealed class PeerCalls(IPeerTransport transport, NodeName self, PeerSocke
         }
     }
 
+    /// <summary>Opens a socket to a member for many questions. The caller closes it.</summary>
+    internal Task<IPeerSocket> DialAsync(NodeName peer, Uri url, ImmutableArray<KeyValuePair<string, string>> headers) => transport.DialAsync(
+        new PeerDial(url, PeerDial.LocalAddressOf(self.Value), headers, DialDeadline, sockets) { Peer = peer }, CancellationToken.None);
+
     private static async Task<JsonElement> ExchangeAsync(IPeerSocket socket, ReadOnlyMemory<byte> operation, bool secure, CancellationToken cancellation)
     {
         socket.Identified();

@@ -4,6 +4,7 @@ using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Operations;
+using Harper.Core.Schema;
 using Harper.Core.Values;
 using Harper.Core.Verification;
 
@@ -65,6 +66,10 @@ public sealed class ExchangeOperations(IDatabaseDirectory databases) : IOperatio
         OperationEntry.Of("exchange_blob", OperationAccess.Node, BlobArguments.Parse, BlobAsync),
     ];
 
+    /// <summary>A node that does not know that a table is spread would take the marks in partial rows for values (rule 29).</summary>
+    internal static TableDefinition Exchangeable(TableDefinition table, bool isSpreadThere) => table.Residency is null || isSpreadThere
+        ? table : throw new OperationError(409, $"'{table.Name}' is spread on only one of the two nodes: upgrade the other, or compare again when it has heard of the rule");
+
     private OperationAnswer Digest(RangeArguments arguments)
     {
         var database = databases.Require(arguments.Database, 404);
@@ -111,7 +116,7 @@ public sealed class ExchangeOperations(IDatabaseDirectory databases) : IOperatio
     private async ValueTask<OperationAnswer> ExchangeAsync(RangeArguments arguments, OperationCall call, CancellationToken cancellation)
     {
         var database = databases.Require(arguments.Database, 404);
-        var table = database.Require(arguments.Table, 404);
+        var table = Exchangeable(database.Require(arguments.Table, 404), call.Fields.Flag("spread"));
         byte[] own;
         using (var view = database.OpenView()) own = RowExchangeCodec.Write(view, table, arguments.After, arguments.UpTo, MaxBytes);
         try

@@ -43,6 +43,7 @@ internal sealed class TableComparison(IDatabaseHandle database, TableName table,
     private bool _isPartial = database.Engine.Positions.Since is not null;
 
     private string? _heldThere;
+    private bool _isSpreadThere;
 
     private const int RowsPerRange = 1000;
     private static readonly TimeSpan Settling = TimeSpan.FromMilliseconds(500);
@@ -97,6 +98,7 @@ internal sealed class TableComparison(IDatabaseHandle database, TableName table,
         var theirs = await CallAsync("table_digest", null, null, default, cancellation, form).ConfigureAwait(false);
         _heldThere = theirs.TryGetProperty("held", out var held) ? held.GetString() : null;
         using var view = database.OpenView();
+        _isSpreadThere = theirs.TryGetProperty("spread", out _);
         _isPartial |= theirs.TryGetProperty("since", out _) || theirs.TryGetProperty("thinned", out _) || view.Catalog.Find(table) is { IsThinned: true };
         return view.Catalog.Find(table) is { } definition
             && TableDigest.Of(view, definition, form).Sha256 == theirs.GetProperty("digest").GetString();
@@ -134,7 +136,7 @@ internal sealed class TableComparison(IDatabaseHandle database, TableName table,
     {
         using var view = database.OpenView();
         return view.Catalog.Find(table) is { } definition
-            ? RowExchangeCodec.Write(view, definition, range.After, range.UpTo, ExchangeOperations.MaxBytes)
+            ? RowExchangeCodec.Write(view, ExchangeOperations.Exchangeable(definition, _isSpreadThere), range.After, range.UpTo, ExchangeOperations.MaxBytes)
             : [];
     }
 
@@ -153,6 +155,7 @@ internal sealed class TableComparison(IDatabaseHandle database, TableName table,
             if (after is { } first) writer.WriteBase64String("after", first.Span);
             if (upTo is { } last) writer.WriteBase64String("up_to", last.Span);
             if (operation == "exchange_rows") writer.WriteBase64String("rows", rows.Span);
+            if (database.Engine.Catalog.Find(table)?.Residency is not null) writer.WriteBoolean("spread", true);
             if (!isAsked) writer.WriteBoolean("asked", false);
             writer.WriteEndObject();
         }

@@ -55,6 +55,7 @@ public sealed class VerificationOperations(IDatabaseDirectory databases) : IOper
         writer.WriteNumber("rows", whole.Rows);
         writer.WriteString("digest", whole.Sha256);
         if (database.Engine.Positions.Since is { } since) writer.WriteNumber("since", since);
+        if (table.Residency is not null) writer.WriteBoolean("spread", true);
         if (table.IsThinned) writer.WriteBoolean("thinned", true);
         var held = HeldChanges.Of(database.Engine).Where(changes => changes.Tables.Contains(table.Name)).Select(changes => changes.Describe(database.Name)).ToList();
         if (held.Count > 0) writer.WriteString("held", string.Join("; ", held));

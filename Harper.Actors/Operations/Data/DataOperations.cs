@@ -1,3 +1,4 @@
+using Harper.Actors.Data;
 using Harper.Core.Operations.Writes;
 using Harper.Core.Permissions;
 using Harper.Core.Transactions;
@@ -5,8 +6,12 @@ using Harper.Core.Transactions;
 namespace Harper.Actors.Operations.Data;
 
 /// <summary><c>insert</c>, <c>update</c>, <c>upsert</c> and <c>delete</c> (R-DAT-01 to 06). Each request is one transaction.</summary>
-public sealed class DataOperations(TableWrites writes) : IOperationFamily
+public sealed class DataOperations(DataAccess data) : IOperationFamily
 {
+    public DataOperations(TableWrites writes) : this(writes.Alone())
+    {
+    }
+
     public IEnumerable<OperationEntry> Entries =>
     [
         Entry("insert", WriteMode.Insert),
@@ -18,7 +23,10 @@ public sealed class DataOperations(TableWrites writes) : IOperationFamily
     private OperationEntry Entry(string name, WriteMode mode) => OperationEntry.OfRole(
         name, call => WriteArguments.Parse(call.Fields, mode), Demand,
         async (arguments, call, cancellation) =>
-            Answer(mode, await writes.WriteAsync(arguments, call.Caller.User, cancellation).ConfigureAwait(false)));
+        {
+            var (writes, database) = data.Writes.Encode(arguments);
+            return Answer(mode, new WriteOutcome(writes, await data.CommitAsync(call.Caller, database, writes, arguments.Confirmation, cancellation).ConfigureAwait(false)));
+        });
 
     internal static AccessDemand Demand(WriteArguments write) => new() { Tables = [DemandOn(write)] };
 

@@ -1,3 +1,4 @@
+using Harper.Actors.Data;
 using Harper.Core.Commit;
 using Harper.Core.Operations;
 using Harper.Core.Operations.Writes;
@@ -9,26 +10,30 @@ namespace Harper.Actors.Operations.Data;
 /// Writes to several tables of one database, all or none, on every node (R-TXN-20, R-TXN-21). All steps become one commit request. So a step that cannot be
 /// prepared leaves nothing behind, and the committed writes replicate as one transaction.
 /// </summary>
-public sealed class TransactionOperation(TableWrites tables) : IOperationFamily
+public sealed class TransactionOperation(DataAccess data) : IOperationFamily
 {
+    public TransactionOperation(TableWrites tables) : this(tables.Alone())
+    {
+    }
+
     public IEnumerable<OperationEntry> Entries =>
     [
         OperationEntry.OfRole("transaction", call => TransactionArguments.Parse(call.Fields), Demand, (arguments, call, cancellation) =>
-            RunAsync(arguments, call.Caller.User, cancellation)),
+            RunAsync(arguments, call.Caller, cancellation)),
     ];
 
     private static AccessDemand Demand(TransactionArguments arguments) =>
         new() { Tables = [.. arguments.Steps.Select(step => DataOperations.DemandOn(step.Arguments))] };
 
-    private async ValueTask<OperationAnswer> RunAsync(TransactionArguments arguments, string? user, CancellationToken cancellation)
+    private async ValueTask<OperationAnswer> RunAsync(TransactionArguments arguments, Caller caller, CancellationToken cancellation)
     {
-        var (writes, database) = tables.Begin(arguments.Database, missing: 400);
+        var (writes, database) = data.Writes.Begin(arguments.Database, missing: 400);
         var ends = new int[arguments.Steps.Length];
         for (var index = 0; index < ends.Length; index++)
         {
             try
             {
-                tables.Add(arguments.Steps[index].Arguments, database, writes);
+                data.Writes.Add(arguments.Steps[index].Arguments, database, writes);
             }
             catch (OperationError error)
             {
@@ -36,7 +41,7 @@ public sealed class TransactionOperation(TableWrites tables) : IOperationFamily
             }
             ends[index] = writes.Count;
         }
-        var result = await tables.CommitAsync(database, writes, user, arguments.Confirmation, cancellation).ConfigureAwait(false);
+        var result = await data.CommitAsync(caller, database, writes, arguments.Confirmation, cancellation).ConfigureAwait(false);
         return Answer(arguments, writes, result, ends);
     }
 

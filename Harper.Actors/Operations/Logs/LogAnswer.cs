@@ -3,6 +3,7 @@ using Harper.Actors.Data;
 using Harper.Actors.Databases;
 using Harper.Core.Json;
 using Harper.Core.Keys;
+using Harper.Core.Residency;
 using Harper.Core.TransactionLog;
 using Harper.Core.Transactions;
 
@@ -97,7 +98,7 @@ internal sealed class LogAnswer(IDatabaseHandle database, LogArguments arguments
         foreach (var change in changes)
         {
             if (change.Change.Kind == ChangeKind.Delete) json.WriteNullValue();
-            else JsonRecordWriter.Write(change.Change.Value, json);
+            else JsonRecordWriter.Write(Placement.Hide(change.Change.Value), json);
         }
 
         json.WriteEndArray();

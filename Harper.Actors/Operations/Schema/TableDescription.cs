@@ -55,6 +55,11 @@ internal static class TableDescription
         json.WriteNumber("db_size", statistics.Bytes);
         if (table.Replicate is { } replicate) json.WriteBoolean("replicate", replicate);
         if (table.ExpirationSeconds is { } expiration) json.WriteString("expiration", expiration.ToString(CultureInfo.InvariantCulture) + "s");
+        if (table.Residency is { } residency && sight.SuperUser)
+        {
+            json.WritePropertyName("residency");
+            json.WriteRawValue(residency.Rule.Json);
+        }
         if (table.Sealed) json.WriteBoolean("sealed", true);
         if (table.Replicate is null)
         {

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Harper.Actors.Data;
 using Harper.Actors.Databases;
 using Harper.Actors.Resources;
@@ -10,9 +11,11 @@ using Harper.Core.Search;
 namespace Harper.Actors.Operations.Search;
 
 /// <summary>Searches by key, by value and by conditions (R-SRC-01 to 05). Records are written as they are read.</summary>
-public sealed class SearchOperations(IDatabaseDirectory databases, OperationSettings settings) : IOperationFamily
+public sealed class SearchOperations(DataAccess data) : IOperationFamily
 {
-    private readonly DataAccess _data = new(databases, settings);
+    public SearchOperations(IDatabaseDirectory databases, OperationSettings settings) : this(new DataAccess(databases, settings))
+    {
+    }
 
     public IEnumerable<OperationEntry> Entries =>
     [
@@ -22,7 +25,7 @@ public sealed class SearchOperations(IDatabaseDirectory databases, OperationSett
     ];
 
     private OperationEntry Entry(string name, SearchKind kind) => OperationEntry.OfRole(
-        name, call => SearchArguments.Parse(call.Fields, kind), Demand, (arguments, call, _) => ValueTask.FromResult(Answer(arguments, call.Caller)));
+        name, call => SearchArguments.Parse(call.Fields, kind), Demand, (arguments, call, _) => ValueTask.FromResult(Answer(arguments, call)));
 
     /// <summary>
     /// A role must be allowed to read every attribute that the search names, also those to search or sort by: the order of an answer reveals values.
@@ -32,9 +35,10 @@ public sealed class SearchOperations(IDatabaseDirectory databases, OperationSett
         (arguments.Wanted ?? []).Concat(ConditionParser.Attributes(arguments)).Concat(arguments.Sort.Select(term => term.Path[0])));
 
     /// <summary>Finds every mistake in the request before the first byte is written.</summary>
-    private OperationAnswer Answer(SearchArguments arguments, Caller caller)
+    private OperationAnswer Answer(SearchArguments arguments, OperationCall call)
     {
-        var session = _data.Open(caller);
+        var session = data.Open(call.Caller);
+        session.ReadsOnlyHere = call.Fields.Element("replicateFrom") is { ValueKind: JsonValueKind.False };
         var access = session.Table(arguments.Database, arguments.Table, Grants.Read);
         var table = access.Definition;
         // "All attributes" means all that the role may read.

@@ -3,6 +3,7 @@ using Akka.Actor;
 using Harper.Actors.Certificates;
 using Harper.Actors.Membership;
 using Harper.Actors.Operations;
+using Harper.Actors.Residency;
 using Harper.Actors.Transport;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
@@ -19,7 +20,7 @@ namespace Harper.Actors.Peers;
 /// </summary>
 public sealed partial class PeerAcceptor(
     MembershipView view, IPeerCredentials credentials, IPeerCallOperations operations, ILogger<PeerAcceptor> log,
-    LiveCertificates? live = null) : IPeerAcceptor
+    LiveCertificates? live = null, SpreadTables? spread = null) : IPeerAcceptor
 {
     /// <summary>A socket whose peer is known but that sends nothing for this long is closed.</summary>
     private static readonly TimeSpan FirstMessageDeadline = TimeSpan.FromSeconds(60);
@@ -113,6 +114,7 @@ public sealed partial class PeerAcceptor(
     /// </summary>
     private async Task ServeAsync(IPeerSocket socket, Caller caller, CancellationToken stopping)
     {
+        SideAnswers? answers = null;
         while (true)
         {
             using var deadline = CancellationTokenSource.CreateLinkedTokenSource(stopping);
@@ -134,6 +136,10 @@ public sealed partial class PeerAcceptor(
                 case ControlFrame.OperationRequest request:
                     var response = await operations.RunAsync(caller, request, stopping).ConfigureAwait(false);
                     await socket.SendAsync(ControlFrameCodec.Encode(response), stopping).ConfigureAwait(false);
+                    break;
+                case ControlFrame.HolderRequest question when spread is not null:
+                    await (answers ??= new SideAnswers(socket, mostAtOnce: 16)).WaitForRoomAsync().ConfigureAwait(false);
+                    answers.Start(() => spread.AnswerAsync(caller, question, stopping), stopping);
                     break;
                 case ControlFrame.PeerName name:
                     await HandOnAsync(socket, caller, name).ConfigureAwait(false);

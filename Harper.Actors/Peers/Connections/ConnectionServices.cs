@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Harper.Actors.Databases;
+using Harper.Actors.Residency;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
 using Harper.Core.Time;
@@ -24,6 +25,9 @@ public sealed record ConnectionServices
 
     /// <summary>Is told what peers confirm, for writes that wait for it; null where no write waits.</summary>
     public PeerConfirmations? Confirmations { get; init; }
+
+    /// <summary>Null: no table is spread.</summary>
+    public SpreadTables? Spread { get; init; }
 
     public required InboundBudget Budget { get; init; }
 

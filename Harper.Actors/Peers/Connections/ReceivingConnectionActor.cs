@@ -76,7 +76,11 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
             FirstStartTime = connection.FirstStartTime,
         });
         Receive<ReaderProtocol.DataArrived>(data => On(new ReceivingEvent.DataReceived(data.Transactions, data.Bytes)));
-        Receive<ReaderProtocol.FrameArrived>(frame => On(new ReceivingEvent.FrameReceived(frame.Frame)));
+        Receive<ReaderProtocol.FrameArrived>(frame =>
+        {
+            if (frame.Frame is ControlFrame.PeerName name) services.Spread?.Peers.Met(connection.Peer, name);
+            On(new ReceivingEvent.FrameReceived(frame.Frame));
+        });
         Receive<ReaderProtocol.NotDecoded>(OnNotDecoded);
         Receive<ReaderProtocol.SocketEnded>(ended => OnSocketEnded(ended.Close));
         Receive<ApplyProtocol.Applied>(OnApplied);

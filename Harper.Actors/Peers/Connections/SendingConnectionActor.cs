@@ -44,6 +44,7 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
     private readonly Queue<SendingEffect> _held = new();
     private SendingState _state;
     private IActorRef? _subscription;
+    private RecordServing? _records;
     private ImmutableHashSet<string> _toldRenamed = [];
     private bool _stopping;
     private int _subscriptions;
@@ -67,6 +68,7 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
         var name = connection.First.Database;
         _database = services.Databases.Find(name);
         _shell = new ConnectionShell(services, connection.Peer, connection.Socket);
+        services.Spread?.Peers.Met(connection.Peer, connection.First);
         var capabilities = connection.First.Announcement?.Capabilities ?? [];
         _changes = new OutgoingChanges(
             services.Self, capabilities.Contains(WireCapabilities.Batches), capabilities.Contains(WireCapabilities.Parts), held: capabilities.Contains(WireCapabilities.Held))
@@ -176,6 +178,10 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
             case SendingEffect.Commit commit: _ = _database?.CommitAsync(commit.Request); break;
             case SendingEffect.Claim claim: Judge(claim); break;
             case SendingEffect.RunOperation run: _shell.Operate(run.Request, Self); break;
+            case SendingEffect.ServeRecord serve:
+                _records ??= new RecordServing(_connection.Socket, _shell.Writer, _services.Spread);
+                if (_records.Start(_database, serve, streams: _subscriptions > 0, _shell.Ended) is { } refusal) Send(refusal);
+                break;
             case SendingEffect.Note note:
                 if (note.IsAlarm) _log.Warning("{Database} to {Peer}: {Text}", _connection.First.Database, _connection.Peer, note.Text);
                 else _log.Info("{Database} to {Peer}: {Text}", _connection.First.Database, _connection.Peer, note.Text);
@@ -192,7 +198,9 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
     private void Start(SubscriptionWork work)
     {
         _changes.BeginStream();
-        var parts = new SubscriptionParts(_services.Self, _database!, _connection.Socket, _changes, _credit, _listening, _progress, _services.Settings, _services.Confirmations);
+        var parts = new SubscriptionParts(
+            _services.Self, _database!, _connection.Socket, _changes, _credit, _listening, _progress, _services.Settings, _services.Confirmations,
+            _services.Spread is { } spread ? (spread, _connection.Peer) : null);
         _subscription = Context.ActorOf(SubscriptionActor.Props(parts, work), $"subscription-{++_subscriptions}");
         Context.WatchWith(_subscription, new SubscriptionStopped(_subscription));
     }

@@ -135,6 +135,7 @@ internal static class CopyResolution
         DynamicAttributes.Add(group, table, copied.Change, ref added);
         var changed = group.Apply(group.Find(table, copied.Change.Key), copied.Change, copied.Stamp);
         group.State.Records++;
+        if (changed) group.State.MergedChanges++;
 
         // Node records are few, and every node must get them. Originals take no further copy from this node after their first, so the log has these records
         // too.

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Harper.Core.Residency;
 using Harper.Core.Schema;
 using Harper.Core.Storage.Layout;
 using Harper.Core.Transactions;
@@ -24,7 +25,9 @@ internal static class DynamicAttributes
 
     public static void Add(CommitGroup group, TableState table, in Change change, ref ImmutableArray<string>.Builder? added)
     {
-        if (change.Kind == ChangeKind.Delete || table.Definition.SchemaDefined) return;
+        if (change.Kind == ChangeKind.Delete) return;
+        if (change.Value.Shape.NamesHolders) ResidencyResolution.Spread(group, table);
+        if (table.Definition.SchemaDefined) return;
         if (table.Plan(change.Value.Shape).HasUnknown) Learn(group, table, change.Value.Shape, ref added);
     }
 
@@ -37,7 +40,7 @@ internal static class DynamicAttributes
         foreach (var name in shape.Names)
         {
             if (fresh.Count >= room) break;
-            if (table.Definition.Find(name) is null && names.Add(name)) fresh.Add(new AttributeDefinition(0, name, Indexed: true));
+            if (table.Definition.Find(name) is null && name != Placement.Attribute && names.Add(name)) fresh.Add(new AttributeDefinition(0, name, Indexed: true));
         }
 
         TableChanges.AddAttributes(group, table, fresh);

@@ -67,6 +67,9 @@ internal static class GroupResolution
         CommitRequest.Settle settle => MaintenanceResolution.Settle(group, settle),
         CommitRequest.Evict evict => MaintenanceResolution.Evict(group, evict),
         CommitRequest.DeleteHere delete => MaintenanceResolution.DeleteHere(group, delete),
+        CommitRequest.ReleaseValues release => ResidencyResolution.Release(group, release),
+        CommitRequest.Sync => ResidencyResolution.Sync(group),
+        CommitRequest.FillValues fill => ResidencyResolution.Fill(group, fill),
         CommitRequest.ReleaseQuarantine => new CommitResult.Maintained(group.Released),
         _ => throw new NotSupportedException($"no such commit request: {request.GetType().Name}"),
     };

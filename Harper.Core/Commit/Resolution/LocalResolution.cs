@@ -4,6 +4,7 @@ using System.Runtime.InteropServices;
 using Harper.Core.Keys;
 using Harper.Core.Reading;
 using Harper.Core.Records;
+using Harper.Core.Residency;
 using Harper.Core.Schema;
 using Harper.Core.TransactionLog;
 using Harper.Core.Transactions;
@@ -22,6 +23,8 @@ internal static class LocalResolution
     public static CommitResult Resolve(CommitGroup group, CommitRequest.Local request)
     {
         if (Refuse(group, request) is { } refusal) return refusal;
+        if (request.Lent is { } lent) ResidencyResolution.Fill(group, lent);
+        var holders = request.Holders?.ToRecord(group.Shapes);
         var transaction = group.BeginTransaction();
         var stamp = new Stamp(Version(group, request), group.State.Self);
         var done = ImmutableArray.CreateBuilder<bool>(request.Writes.Length);
@@ -37,6 +40,8 @@ internal static class LocalResolution
             var value = chosen == ChangeKind.Delete ? EncodedRecord.Empty : FillSlots(write, chosen, stamp.Version, row.Current);
             if (write.HasAdds) value = chosen == ChangeKind.Put ? Counter.Begin(value) : Counter.EncodeLikeBase(value, row.Current);
             if (row.Key != write.Key) value = NamedRow.WithItsKey(group, row, chosen, value);
+            if (holders is { } wish && chosen != ChangeKind.Delete && (table.Definition.Residency is not null || !request.Holders!.IsEverywhere))
+                value = RecordBuilder.Overlay(value, wish, group.Shapes);
             changes.Add(row, new Change(write.Table, row.Key, chosen, value, write.ExpiresAt, Operation(write.Mode)));
         }
 
@@ -71,6 +76,8 @@ internal static class LocalResolution
         {
             if (!group.State.Tables.ContainsKey(write.Table))
                 return new(CommitRejection.NoSuchTable, $"Table '{write.Table}' does not exist in database '{group.State.Name}'");
+            if (write.Value.Shape is { NamesHolders: true })
+                return new(CommitRejection.InvalidValue, $"The name '{Placement.Attribute}' is reserved: say with 'replicateTo' where a record shall lie");
             bytes += write.Key.Length + write.Value.Values.Length;
         }
 
@@ -93,6 +100,8 @@ internal static class LocalResolution
         VisibleRecord seen = default;
         var exists = row.Current is { } current && new VisibleRecords(group.Now).TrySee(table, row.Key, current, out seen);
         if (!exists && !condition.MayCreate) return new(CommitRejection.MayNotCreate, "The record does not exist, and the role of this user may not create it");
+        if (exists && table.Residency is not null && condition.ComparesTags && !PartialRow.IsWhole(seen.Record))
+            return new(CommitRejection.Overloaded, "The record is changing on the nodes that hold it, so the conditions of the request cannot be judged here: try again");
         if (condition.Holds(exists ? seen.Record : null, seen.Version)) return null;
         return condition.Refusal switch
         {

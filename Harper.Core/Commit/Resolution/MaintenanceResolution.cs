@@ -2,6 +2,7 @@ using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Membership;
 using Harper.Core.Records;
+using Harper.Core.Residency;
 using Harper.Core.Storage;
 using Harper.Core.Storage.Layout;
 using Harper.Core.TransactionLog;
@@ -45,6 +46,12 @@ internal static class MaintenanceResolution
     public static CommitResult DeleteHere(CommitGroup group, CommitRequest.DeleteHere request)
     {
         if (!group.State.Tables.TryGetValue(request.Table, out var table)) return new CommitResult.Maintained(0);
+        if (table.Definition.Residency is not null)
+        {
+            return new CommitResult.Rejected(CommitRejection.InvalidSchema,
+                $"Records of '{table.Name}' cannot be deleted on this node alone, because it may be their last holder: use 'delete', or give the table an expiration");
+        }
+
         var deleted = 0L;
         foreach (var (key, stamp) in request.Rows)
         {
@@ -74,6 +81,7 @@ internal static class MaintenanceResolution
             {
                 var row = group.Find(table, key);
                 if (row.Current is not { } current) continue;
+                if (table.Definition.Residency is not null && !PartialRow.IsWhole(current.Value)) group.State.PartialSums++;
                 if (current.Exists) group.Replace(row, Counter.Settle(current, request.UpTo));
                 else if (current.Latest.Version <= request.UpTo) group.Replace(row, null);
                 else continue;

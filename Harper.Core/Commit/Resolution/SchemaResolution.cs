@@ -10,8 +10,11 @@ internal static class SchemaResolution
         var changedBefore = group.SchemaChanged;
         group.SchemaChanged = false;
         foreach (var edit in request.Edits)
-            if (Apply(group, edit) is { } refusal)
-                return refusal;
+        {
+            if (Apply(group, edit) is { } refusal) return refusal;
+            ResidencyResolution.Follow(group, edit);
+        }
+
         var changed = group.SchemaChanged;
         group.SchemaChanged |= changedBefore;
         return new CommitResult.SchemaChanged(changed);
@@ -25,6 +28,7 @@ internal static class SchemaResolution
         SchemaEdit.DropTable drop => WithTable(group, drop.Table, table => TableChanges.Drop(group, table)),
         SchemaEdit.CreateAttribute create => CreateAttribute(group, create),
         SchemaEdit.DropAttribute drop => DropAttribute(group, drop),
+        SchemaEdit.Spread spread => WithTable(group, spread.Table, table => ResidencyResolution.Spread(group, table, spread.Rule)),
         _ => throw new ArgumentOutOfRangeException(nameof(edit), edit, "no such schema edit"),
     };
 

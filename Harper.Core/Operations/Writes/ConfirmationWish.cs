@@ -1,3 +1,5 @@
+using Harper.Core.Residency;
+
 namespace Harper.Core.Operations.Writes;
 
 /// <summary>How many other nodes must confirm a write before it is answered (<c>replicatedConfirmation</c>), and how long the answer waits at most.</summary>
@@ -7,11 +9,30 @@ public readonly record struct ConfirmationWish(int Nodes, TimeSpan? Timeout)
 {
     private const int MaxNodes = 10_000;
 
+    /// <summary>Which nodes shall hold the written records (<c>replicateTo</c>); null: those that their tables name.</summary>
+    public HoldersWish? Holders { get; init; }
+
+    /// <summary>Reads <c>X-Replicate-To</c> (R-SHD-04): the holders, <c>confirm=n</c>, or both with a semicolon between them.</summary>
+    public static ConfirmationWish ParseHeader(string? header)
+    {
+        if (header is null) return default;
+        return header.Split(';', StringSplitOptions.TrimEntries) switch
+        {
+            [var only] when Confirming(only) is { } nodes => new ConfirmationWish(nodes, null),
+            [var only] when HoldersWish.ParseHeader(only) is { } holders => new ConfirmationWish { Holders = holders },
+            [var first, var second] when HoldersWish.ParseHeader(first) is { } holders && Confirming(second) is { } nodes => new ConfirmationWish(nodes, null) { Holders = holders },
+            _ => throw OperationError.Bad("'X-Replicate-To' must be a number of further nodes, their names, or '*' for all; ';confirm=1' after that waits for one of them"),
+        };
+
+        static int? Confirming(string part) =>
+            part.StartsWith("confirm=", StringComparison.Ordinal) && int.TryParse(part.AsSpan(8), out var nodes) && nodes >= 0 ? nodes : null;
+    }
+
     public static ConfirmationWish Parse(FieldCheck check, OperationFields fields)
     {
         var nodes = Whole(check, fields, "replicatedConfirmation", MaxNodes);
         var timeout = Whole(check, fields, "replicatedConfirmationTimeout", int.MaxValue);
-        return new ConfirmationWish(nodes ?? 0, timeout is { } milliseconds ? TimeSpan.FromMilliseconds(milliseconds) : null);
+        return new ConfirmationWish(nodes ?? 0, timeout is { } milliseconds ? TimeSpan.FromMilliseconds(milliseconds) : null) { Holders = HoldersWish.Parse(fields) };
     }
 
     private static int? Whole(FieldCheck check, OperationFields fields, string name, int most)

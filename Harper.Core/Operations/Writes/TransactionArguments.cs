@@ -19,7 +19,6 @@ public sealed record TransactionArguments(DatabaseName Database, ImmutableArray<
         var database = check.Database();
         if (fields.Raw("operations") is not { } operations) check.Problem("'operations' is required");
         else if (operations.Span[0] != (byte)'[') check.Problem("'operations' must be an array");
-        WriteArguments.RefuseUnserved(fields);
         var confirmation = ConfirmationWish.Parse(check, fields);
         check.Throw();
         return new TransactionArguments(new DatabaseName(database), ReadSteps(fields.Raw("operations")!.Value, database)) { Confirmation = confirmation };
@@ -68,6 +67,7 @@ public sealed record TransactionArguments(DatabaseName Database, ImmutableArray<
             throw OperationError.Bad($"a transaction stays in one database, and this one is in '{database}'");
         var arguments = WriteArguments.Parse(fields, mode);
         if (arguments.Confirmation.Nodes > 0) throw OperationError.Bad("'replicatedConfirmation' belongs beside 'operations': a transaction is confirmed as a whole");
+        if (arguments.Confirmation.Holders is { IsEverywhere: false }) throw OperationError.Bad("'replicateTo' belongs beside 'operations': it holds for the whole transaction");
         return new TransactionStep(operation, arguments with { Database = new DatabaseName(database) });
     }
 }

@@ -20,7 +20,6 @@ public sealed record WriteArguments(DatabaseName Database, TableName Table, Writ
         var (name, label) = mode == WriteMode.Delete ? ("ids", "hash_values") : ("records", "records");
         if (fields.Raw(name) is not { } items) check.Problem($"'{label}' is required");
         else if (items.Span[0] != (byte)'[') check.Problem(label == name ? $"'{label}' must be an array" : $"'{label}' must be an array. '{name}' must be an array");
-        RefuseUnserved(fields);
         var confirmation = ConfirmationWish.Parse(check, fields);
         check.Throw();
         return new WriteArguments(
@@ -28,15 +27,5 @@ public sealed record WriteArguments(DatabaseName Database, TableName Table, Writ
         {
             Confirmation = confirmation,
         };
-    }
-
-    /// <summary>
-    /// Refuses <c>replicateTo</c>, which asks for copies on a part of the nodes: the flag cannot be honoured here, and must not be ignored silently.
-    /// </summary>
-    internal static void RefuseUnserved(OperationFields fields)
-    {
-        const string name = "replicateTo";
-        if (fields.Has(name) && !fields.IsNull(name) && fields.Number(name) is not 0)
-            throw OperationError.Bad($"'{name}' is not served by this node: leave it out, and the write is sent to every node");
     }
 }

@@ -4,6 +4,7 @@ using System.Runtime.InteropServices;
 using Harper.Core.Commit;
 using Harper.Core.Keys;
 using Harper.Core.Memory;
+using Harper.Core.Residency;
 using Harper.Core.Transactions;
 using Harper.Core.Wire.Data;
 
@@ -39,6 +40,12 @@ public sealed class WriteList(int maxRecords, long maxBytes, MemoryBudget? memor
 
     /// <summary>Some keys are not allowed for new records, so that only existing records may be written under them.</summary>
     public bool HasOddKeys { get; internal set; }
+
+    /// <inheritdoc cref="CommitRequest.Local.Holders"/>
+    public Placement? Holders { get; set; }
+
+    /// <inheritdoc cref="CommitRequest.Local.Lent"/>
+    public CommitRequest.FillValues? Lent { get; set; }
 
     public LocalWrite this[int index] =>
         !_writes.IsDefault ? _writes[index] : _full is null ? _growing[index]
@@ -85,7 +92,7 @@ public sealed class WriteList(int maxRecords, long maxBytes, MemoryBudget? memor
             _writes = ImmutableCollectionsMarshal.AsImmutableArray(all);
         }
 
-        return new CommitRequest.Local(_writes, user) { Bytes = Bytes, SentKeys = _sentKeys };
+        return new CommitRequest.Local(_writes, user) { Bytes = Bytes, SentKeys = _sentKeys, Holders = Holders, Lent = Lent };
     }
 
     /// <summary>Returns the transaction's memory to the budget, once the transaction was committed, refused or given up.</summary>

@@ -37,6 +37,9 @@ internal static class MetaKeys
     /// <summary>The version of the stored form. It is raised when earlier versions of the program could not understand what is written.</summary>
     public const byte Format = 1;
 
+    /// <summary>The format of a database in which a table was spread. Earlier versions would take the marks in its partial rows for values.</summary>
+    public const byte SpreadFormat = 2;
+
     public static void Write(ByteBuilder to, MetaKind kind, int first = 0, int second = 0)
     {
         to.Byte((byte)kind);

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Harper.Core.Identity;
+using Harper.Core.Residency;
 using Harper.Core.Schema;
 
 namespace Harper.Core.Storage.Layout;
@@ -50,6 +51,7 @@ internal static class TableCodec
         foreach (var attribute in definition.Attributes) Write(to, attribute);
         WriteLives(to, table);
         to.Text(definition.ExportPath).Text(definition.Derived.ToText());
+        if (definition.Residency is { } residency) to.Text(residency.Rule.Json).Double(residency.Changed).Byte(residency.IsFromSchema ? (byte)1 : (byte)0);
     }
 
     public static StoredTable Read(int id, ReadOnlySpan<byte> stored)
@@ -73,6 +75,7 @@ internal static class TableCodec
         // A table that an earlier version stored ends here.
         var exportPath = parser.Left > 0 ? parser.Text() : null;
         var derived = parser.Left > 0 ? parser.Text() : null;
+        var residency = parser.Left > 0 && parser.Text() is { } rule ? new TableResidency(ResidencyRule.Parse(rule), parser.Double(), parser.Byte() != 0) : null;
         var definition = new TableDefinition
         {
             Id = id,
@@ -86,6 +89,7 @@ internal static class TableCodec
             Derived = DerivedAttributes.Parse(derived),
             IsThinned = (flags & Thinned) != 0,
             Replicate = replicate,
+            Residency = residency,
             ExpirationSeconds = expiration,
             EvictionSeconds = eviction,
             ScanIntervalSeconds = scanInterval,

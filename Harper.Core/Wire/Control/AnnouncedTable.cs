@@ -37,4 +37,10 @@ public sealed record AnnouncedOptions(
 
     /// <summary>Relationships and computed attributes, in the form of <see cref="Schema.DerivedAttributes.ToText"/>.</summary>
     public string? Derived { get; init; }
+
+    /// <summary>The rule of a spread table, as JSON.</summary>
+    public string? Residency { get; init; }
+
+    /// <summary>When that rule was set.</summary>
+    public double ResidencyChanged { get; init; }
 }

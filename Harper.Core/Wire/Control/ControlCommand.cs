@@ -24,4 +24,6 @@ public enum ControlCommand : byte
     CopyComplete = 149,
     ByteCredit = 192,
     TraceParent = 193,
+    HolderRequest = 194,
+    HolderResponse = 195,
 }

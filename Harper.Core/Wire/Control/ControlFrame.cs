@@ -131,6 +131,12 @@ public abstract record ControlFrame
     /// <param name="Parent">A W3C <c>traceparent</c>.</param>
     public sealed record TraceParent(Stamp Stamp, string Parent) : ControlFrame;
 
+    /// <summary>194: a <see cref="Residency.HolderQuestion"/>.</summary>
+    public sealed record HolderRequest(long RequestId, ReadOnlyMemory<byte> Question) : ControlFrame;
+
+    /// <summary>195: a <see cref="Residency.HolderAnswer"/>, or why there is none.</summary>
+    public sealed record HolderResponse(long RequestId, ReadOnlyMemory<byte> Answer, string? Error = null) : ControlFrame;
+
     /// <summary>A command that this version does not know. It is ignored, as originals do too, so that later versions can add commands.</summary>
     public sealed record Unknown(int Command) : ControlFrame
     {

@@ -41,6 +41,9 @@ internal static class ControlFrameReader
             ControlCommand.CopyComplete => SubscriptionFrames.CopyComplete(ref reader, ref left),
             ControlCommand.ByteCredit => new ByteCredit(Integer(ref reader, ref left, "the credit", 0)),
             ControlCommand.TraceParent => Trace(ref reader, ref left),
+            ControlCommand.HolderRequest => new HolderRequest(Integer(ref reader, ref left, "the request id"), Bytes(ref reader, ref left, "the question")),
+            ControlCommand.HolderResponse => new HolderResponse(
+                Integer(ref reader, ref left, "the request id"), Bytes(ref reader, ref left, "the answer"), TakeElement(ref reader, ref left) ? reader.Text("the error") : null),
             _ => new Unknown((int)command),
         };
         while (left > 0)
@@ -76,6 +79,12 @@ internal static class ControlFrameReader
     {
         Require(ref reader, ref left, what);
         return reader.Text(what);
+    }
+
+    private static byte[] Bytes(ref ControlReader reader, ref int left, string what)
+    {
+        Require(ref reader, ref left, what);
+        return reader.Bytes(what).ToArray();
     }
 
     public static ReadOnlyMemory<byte> Opaque(ref ControlReader reader, ref int left) =>

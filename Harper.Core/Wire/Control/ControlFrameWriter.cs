@@ -39,6 +39,17 @@ internal static class ControlFrameWriter
             case SequenceIdUpdate update: Single(to, ControlCommand.SequenceIdUpdate, update.Position); break;
             case CommittedUpdate update: Single(to, ControlCommand.CommittedUpdate, update.Position); break;
             case CopyComplete complete: SubscriptionFrames.Write(to, complete); break;
+            case HolderRequest request:
+                to.Message(ControlCommand.HolderRequest, 2);
+                to.Integer(request.RequestId);
+                to.Bytes(request.Question.Span);
+                break;
+            case HolderResponse response:
+                to.Message(ControlCommand.HolderResponse, response.Error is null ? 2 : 3);
+                to.Integer(response.RequestId);
+                to.Bytes(response.Answer.Span);
+                if (response.Error is not null) to.Text(response.Error);
+                break;
             case ByteCredit credit:
                 to.Message(ControlCommand.ByteCredit, 1);
                 to.Integer(credit.UpTo);

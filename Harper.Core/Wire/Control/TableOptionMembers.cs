@@ -68,6 +68,8 @@ internal static class TableOptionMembers
                 case Began: options = options with { Began = reader.Time(member) }; break;
                 case "exportPath": options = options with { ExportPath = reader.Text(member) }; break;
                 case "derived": options = options with { Derived = reader.Text(member) }; break;
+                case "residency": options = options with { Residency = reader.Text(member) }; break;
+                case "residencyChanged": options = options with { ResidencyChanged = reader.Time(member) }; break;
                 default: reader.Skip(); break;
             }
         }
@@ -96,7 +98,7 @@ internal static class TableOptionMembers
     {
         to.Map(4 + (options.Replicate is null ? 0 : 1) + (options.ExpirationSeconds is null ? 0 : 1) +
             (options.EvictionSeconds is null ? 0 : 1) + (options.ScanIntervalSeconds is null ? 0 : 1) + (options.Born > 0 ? 1 : 0) + (options.Began > 0 ? 1 : 0) +
-            (options.ExportPath is null ? 0 : 1) + (options.Derived is null ? 0 : 1));
+            (options.ExportPath is null ? 0 : 1) + (options.Derived is null ? 0 : 1) + (options.Residency is null ? 0 : 2));
         to.Member("incarnation", options.Incarnation.ToString());
         to.Member("sealed", options.Sealed);
         to.Member("audit", options.Audit);
@@ -109,5 +111,8 @@ internal static class TableOptionMembers
         if (options.Began > 0) to.Member(Began, options.Began);
         if (options.ExportPath is { } path) to.Member("exportPath", path);
         if (options.Derived is { } derived) to.Member("derived", derived);
+        if (options.Residency is not { } residency) return;
+        to.Member("residency", residency);
+        to.Member("residencyChanged", options.ResidencyChanged);
     }
 }

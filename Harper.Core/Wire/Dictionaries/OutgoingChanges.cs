@@ -6,6 +6,7 @@ using Harper.Core.Identity;
 using Harper.Core.Membership;
 using Harper.Core.Positions;
 using Harper.Core.Records;
+using Harper.Core.Residency;
 using Harper.Core.Schema;
 using Harper.Core.Storage.Layout;
 using Harper.Core.TransactionLog;
@@ -196,6 +197,13 @@ public sealed class OutgoingChanges(NodeName self, bool batches, bool parts, lon
     {
         if (catalog.FindInLog(change.Table) is not { } definition) return;
         var hasValue = change.Kind != ChangeKind.Delete && !isStub && held != HeldKind.Relocate;
+        if (!batches && hasValue && change.Value.Shape.NamesHolders)
+        {
+            // An original would show the hidden attribute to its readers.
+            Entry(change with { Value = Placement.Hide(change.Value) }, isStub, held, version, origin, user, catalog, messages);
+            return;
+        }
+
         var shape = !hasValue ? Shape.Empty : batches ? change.Value.Shape : OnOriginals(change);
         var table = _dictionary.Prepare(definition, shape, messages);
         var action = held switch

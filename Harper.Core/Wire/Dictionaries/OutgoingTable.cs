@@ -55,6 +55,19 @@ public sealed class OutgoingTable(TableDefinition definition)
             Definition.SchemaDefined);
     }
 
+    /// <summary>A record with its names written out, which a peer can read without the table's description.</summary>
+    public static byte[] Inline(in EncodedRecord record) => [.. InlineHead(record.Shape.OnOriginals), .. record.Values.Span];
+
+    private static byte[] InlineHead(Shape shape)
+    {
+        var inline = new ArrayBufferWriter<byte>(64);
+        inline.Write<byte>([0xd4, 0x72, InlineToken]);
+        var names = new ControlWriter(inline);
+        names.Array(shape.Count);
+        foreach (var name in shape.Names) names.Text(name);
+        return inline.WrittenSpan.ToArray();
+    }
+
     private byte[] NewHead(Shape shape)
     {
         byte[] head;
@@ -66,12 +79,7 @@ public sealed class OutgoingTable(TableDefinition definition)
         }
         else
         {
-            var inline = new ArrayBufferWriter<byte>(64);
-            inline.Write<byte>([0xd4, 0x72, InlineToken]);
-            var names = new ControlWriter(inline);
-            names.Array(shape.Count);
-            foreach (var name in shape.Names) names.Text(name);
-            head = inline.WrittenSpan.ToArray();
+            head = InlineHead(shape);
             if (_heads.Count >= MaxRememberedHeads) return head;
         }
         _heads.Add(shape, head);

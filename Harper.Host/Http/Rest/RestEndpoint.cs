@@ -88,6 +88,7 @@ internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory
         var caller = await front.IdentifyAsync(context).ConfigureAwait(false);
         writer.ChooseType(method is "GET" or "HEAD" or "QUERY" or "POST");
         using var session = data.Open(caller);
+        session.ReadsOnlyHere = context.Request.Headers["X-Replicate-From"] == "none";
         writer.Reads = session;
         var request = RequestOf(context, resource, session, path, query);
         if (method == "GET" && writer.Type == RestType.Events)
@@ -148,19 +149,8 @@ internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory
         using var late = CancellationTokenSource.CreateLinkedTokenSource(aborted);
         late.CancelAfter(deadline);
         var answer = await resource.RunAsync(request, late.Token).ConfigureAwait(false);
-        if (request.Data.HasWrites) await request.Data.CommitAsync(ConfirmationOf(request.Header("X-Replicate-To")), late.Token).ConfigureAwait(false);
+        if (request.Data.HasWrites) await request.Data.CommitAsync(ConfirmationWish.ParseHeader(request.Header("X-Replicate-To")), late.Token).ConfigureAwait(false);
         return answer;
-    }
-
-    /// <summary>Reads <c>X-Replicate-To</c>. <c>*</c> sends a write to every node; <c>*;confirm=2</c> also waits until two other nodes have it.</summary>
-    private static ConfirmationWish ConfirmationOf(string? header)
-    {
-        if (header is null) return default;
-        var parts = header.Split(';', StringSplitOptions.TrimEntries);
-        if (parts[0] == "*" && parts.Length == 1) return default;
-        if (parts is ["*", { } confirm] && confirm.StartsWith("confirm=", StringComparison.Ordinal) && int.TryParse(confirm.AsSpan(8), out var nodes) && nodes >= 0)
-            return new ConfirmationWish(nodes, null);
-        throw OperationError.Bad($"'X-Replicate-To: {header}' is not served by this node: leave it out, and the write is sent to every node; '*;confirm=1' waits until another one has it");
     }
 
     private static RequestConditions ConditionsOf(IHeaderDictionary headers) => RequestConditions.Parse(

@@ -106,6 +106,12 @@ internal sealed class ReplicationWorld
 
     private IEnumerable<TableName> Tables => _flows is null ? [Table] : [Table, Other];
 
+    /// <summary>Null: every node holds every row.</summary>
+    public SimulatedResidency? Residency { get; private set; }
+
+    /// <summary>From now on the table is spread, under rules that change.</summary>
+    public SimulatedResidency Spread(int fewestCopies, bool settles) => Residency = new SimulatedResidency(_random, _nodes, Table, IsLinked, fewestCopies, settles);
+
     public double Time { get; private set; } = 1_764_000_000_000;
 
     public IEnumerable<string> Notes => _notes;
@@ -176,6 +182,7 @@ internal sealed class ReplicationWorld
         foreach (var link in _links.Keys.ToList()) _links[link] = !_lost || _nodes.FindIndex(node => node.Index == link.High) - _nodes.FindIndex(node => node.Index == link.Low) == 1;
         foreach (var session in _sessions.Where(session => !IsLinked(session.Receiver, session.Sender)).ToList()) session.Close("link down");
         _flows?.OpenAll();
+        Residency?.Heal();
         for (var i = 0; i < 60_000; i++)
         {
             Time += _random.Next(3);
@@ -241,12 +248,15 @@ internal sealed class ReplicationWorld
     {
         Time += _random.Next(3);
         var node = _nodes[_random.Next(_nodes.Count)];
+
+        // Values are given up only when changes have arrived, so nodes get more done between two events.
+        for (var i = Residency is null ? 0 : _random.Next(60); i > 0; i--) Move();
         switch (_random.Next(1000))
         {
             case < 120: Write(node); break;
             case < 135: Toggle(); break;
             case < 145: Kill(node); break;
-            case < 155: Trim(node); break;
+            case < 155 when Residency is not { Settles: true }: Trim(node); break;
             case < 165 when _sessions.Count > 0: _sessions[_random.Next(_sessions.Count)].Close("cut"); break;
             case < 195 when _flows is not null: _flows.Change(); break;
             case < 170 when _drops && node.Engine.Catalog.Find(Table) is null: Make(node, Table); break;
@@ -258,6 +268,7 @@ internal sealed class ReplicationWorld
     private void Move()
     {
         _flows?.Tell(_sessions);
+        Residency?.Move();
         var (receiver, sender) = (_nodes[_random.Next(_nodes.Count)], _nodes[_random.Next(_nodes.Count)]);
         if (receiver.HasCommits && _random.Next(3) == 0) receiver.CommitSome(_random.Next(1, 5));
         if (receiver == sender || !IsLinked(receiver, sender)) return;
@@ -304,6 +315,7 @@ internal sealed class ReplicationWorld
         Note($"{node.Self} is killed");
         foreach (var session in _sessions.Where(session => session.Receiver == node || session.Sender == node).ToList()) session.Close("killed");
         node.Kill(node.Unsynced == 0 ? 0 : _random.Next(node.Unsynced + 1));
+        Residency?.Killed(node);
     }
 
     private void Trim(SimulatedNode node)
@@ -323,20 +335,20 @@ internal sealed class ReplicationWorld
     private string? Differences()
     {
         var digests = _nodes.Select(Digest).ToList();
-        if (digests.All(digest => digest == digests[0])) return null;
+        if (digests.All(digest => digest == digests[0])) return Residency?.Misplaced();
         return string.Join('\n', _nodes.Select(Rows));
     }
 
     private string Digest(SimulatedNode node) => string.Join(' ', Tables.Select(table => Digest(node, table)));
 
-    private static string Digest(SimulatedNode node, TableName name)
+    private string Digest(SimulatedNode node, TableName name)
     {
         // That there is a table is told when a session begins, or by the actors.
         if (node.Engine.Catalog.Find(name) is not { } table) return "nothing";
         using var view = node.OpenView();
         using (var cursor = view.ScanRows(table))
             if (!cursor.MoveNext()) return "nothing";
-        return TableDigest.Of(view, table, DigestForm.Full).Sha256;
+        return TableDigest.Of(view, table, Residency is { Settles: true } ? DigestForm.Values : DigestForm.Full).Sha256;
     }
 
     private string Rows(SimulatedNode node) => string.Join('\n', Tables.Select(table => Rows(node, table)));

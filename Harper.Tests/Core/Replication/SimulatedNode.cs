@@ -59,6 +59,7 @@ internal sealed class SimulatedNode : IDatabaseHandle
         while (group.Count < most && _commits.TryDequeue(out var next)) group.Add(next);
         if (group.Count == 0) return;
         var outcome = Engine.Commit([.. group.Select(each => each.Request)], Now);
+        _world.Residency?.Logged(this, outcome.Logged);
         for (var i = 0; i < group.Count; i++)
         {
             if (ReplicationTrace.IsOn) ReplicationTrace.Write(_world.Time, Self, group[i].Request, outcome.Results[i]);

@@ -193,6 +193,9 @@ public sealed class ControlFrameSpecs
             ["TABLE_FIXED_STRUCTURE"] = new ControlFrame.TableFixedStructure(
                 99, new("dog"), new TableStructures([[new TypedSlot(1, 2, "n", -3)]], [new Shape(["id", "age"])]), [new("id", "ID", true)], true),
             ["TABLE_FIXED_STRUCTURE for a record"] = new ControlFrame.TableFixedStructure(9, new("dog"), TableStructures.Empty),
+            ["HOLDER_REQUEST"] = new ControlFrame.HolderRequest(1, new byte[] { 1, 2 }),
+            ["HOLDER_RESPONSE"] = new ControlFrame.HolderResponse(1, new byte[] { 3 }),
+            ["HOLDER_RESPONSE failed"] = new ControlFrame.HolderResponse(1, default, "no"),
             ["GET_RECORD"] = new ControlFrame.GetRecord(1, 2, KeyCodec.FromNumber(-12.5), new("dog")),
             ["GET_RECORD_RESPONSE"] = new ControlFrame.GetRecordResponse(1, new FetchedRecord(new byte[] { 1, 2 }, 5.5, 6, 7, 8, "admin")),
             ["GET_RECORD_RESPONSE failed"] = new ControlFrame.GetRecordResponse(1, Error: "no"),

@@ -1,0 +1,81 @@
+using System.Collections.Immutable;
+using Harper.Actors.Data;
+using Harper.Actors.Databases;
+using Harper.Core.Commit;
+using Harper.Core.Identity;
+using Harper.Core.Keys;
+using Harper.Core.Operations;
+using Harper.Core.Reading;
+using Harper.Core.Residency;
+using Harper.Core.Schema;
+
+namespace Harper.Actors.Residency;
+
+/// <summary>Answers the questions of other nodes about the rows of a spread table, from what this node has itself.</summary>
+internal static class HolderAnswers
+{
+    public static async Task<ReadOnlyMemory<byte>> AnswerAsync(SpreadTable table, HolderQuestion question, CancellationToken cancellation) => question.Topic switch
+    {
+        HolderTopic.Fingerprints => HolderAnswer.Of(await VouchAsync(table, question.Keys, cancellation).ConfigureAwait(false)),
+        HolderTopic.Rows => Lend(table, question.Keys),
+        HolderTopic.Index => HolderAnswer.Of(Walk(table, question)),
+        _ => throw OperationError.Bad("it does not know the question"),
+    };
+
+    /// <summary>Opens a view with the vector that its rows have reached. The vector may be a commit behind, but is never ahead.</summary>
+    public static IReadView OpenView(IDatabaseHandle database, out ImmutableDictionary<NodeName, double> through)
+    {
+        for (var attempt = 0; ; attempt++)
+        {
+            var before = database.Engine.Positions;
+            var view = database.OpenView();
+            through = before.CopyVector;
+            if (ReferenceEquals(before, database.Engine.Positions) || attempt == 8) return view;
+            view.Dispose();
+        }
+    }
+
+    private static async Task<ulong[]> VouchAsync(SpreadTable table, IReadOnlyList<RecordKey> keys, CancellationToken cancellation)
+    {
+        var (fingerprints, sharing) = (new ulong[keys.Count], table.Share());
+
+        // This is read before the rows: a release that is not in it has ended and shows in the view, or has yet to ask for holders of its own (rule 31).
+        var leaving = table.Leaving;
+        using (var view = table.Database.OpenView())
+        {
+            var definition = DefinitionIn(view, table);
+            for (var i = 0; i < keys.Count; i++)
+            {
+                if (leaving.Contains(keys[i]) || view.ReadRow(definition, keys[i]) is not { Exists: true } row || !PartialRow.IsWhole(row.Value)) continue;
+                var choice = await table.ChooseAsync(definition, sharing, keys[i], row, cancellation).ConfigureAwait(false);
+                if (choice?.Includes(table.Self) == true) fingerprints[i] = PartialRow.Fingerprint(row);
+            }
+        }
+
+        await table.Database.CommitOrThrowAsync<CommitResult.Maintained>(new CommitRequest.Sync()).ConfigureAwait(false);
+        RefuseWhileCopying(table);
+        return fingerprints;
+    }
+
+    private static ReadOnlyMemory<byte> Lend(SpreadTable table, IReadOnlyList<RecordKey> keys)
+    {
+        using var view = OpenView(table.Database, out var through);
+        var definition = DefinitionIn(view, table);
+        return HolderAnswer.Of(through, keys.Select(key => view.ReadRow(definition, key)));
+    }
+
+    private static IndexStretch Walk(SpreadTable table, HolderQuestion question)
+    {
+        using var view = table.Database.OpenView();
+        var quiet = table.Leaving.Count > 0 ? 0 : table.Now - table.Status.ReleasedAt;
+        return new IndexStretch(question.Walk!.Read(view, DefinitionIn(view, table), question.Limit), quiet, table.Life);
+    }
+
+    /// <summary>The rows of a copy are not synced before its end.</summary>
+    public static void RefuseWhileCopying(SpreadTable table)
+    {
+        if (table.Database.Engine.Positions.Copy is not null) throw new OperationError(503, "it is still copying the database");
+    }
+
+    private static TableDefinition DefinitionIn(IReadView view, SpreadTable table) => table.In(view.Catalog) ?? throw OperationError.NotFound("it has dropped the table");
+}

@@ -1,0 +1,102 @@
+using System.Collections.Concurrent;
+using Harper.Actors.Transport;
+using Harper.Core.Operations;
+using Harper.Core.Residency;
+using Harper.Core.Wire;
+using Harper.Core.Wire.Control;
+
+namespace Harper.Actors.Residency;
+
+/// <summary>
+/// The socket on which this node asks one peer about spread tables. It is dialled on first use and carries many questions at once, so that a read waits neither
+/// for a handshake nor behind the stream of changes. Safe for any thread.
+/// </summary>
+internal sealed class HolderLink(Func<Task<IPeerSocket>> dial)
+{
+    private const int MostQuestions = 10_000;
+
+    private readonly Lock _dialling = new();
+    private Task<Line>? _line;
+    private long _ids;
+    private int _open;
+    private volatile string? _failure;
+
+    /// <summary>Why the last question got no answer; null: it got one.</summary>
+    public string? Failure => _failure;
+
+    public async Task<ReadOnlyMemory<byte>> AskAsync(HolderQuestion question, TimeSpan patience, CancellationToken cancellation)
+    {
+        using var late = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        late.CancelAfter(patience);
+        var id = Interlocked.Increment(ref _ids);
+        Line? line = null;
+        try
+        {
+            if (Interlocked.Increment(ref _open) > MostQuestions) throw new OperationError(503, $"{MostQuestions} questions wait for it already");
+            line = await LineAsync().WaitAsync(late.Token).ConfigureAwait(false);
+            var answer = line.Waiting[id] = new TaskCompletionSource<ControlFrame.HolderResponse?>(TaskCreationOptions.RunContinuationsAsynchronously);
+            await line.Socket.SendAsync(ControlFrameCodec.Encode(new ControlFrame.HolderRequest(id, question.Write())), late.Token).ConfigureAwait(false);
+            var response = await answer.Task.WaitAsync(late.Token).ConfigureAwait(false) ?? throw Failed("the connection has ended");
+            _failure = null;
+            return response.Error is { } error ? throw new OperationError(502, error) : response.Answer;
+        }
+        catch (PeerTransportException failure)
+        {
+            throw Failed(failure.Message);
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            throw Failed("no answer in time");
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _open);
+            line?.Waiting.TryRemove(id, out _);
+        }
+    }
+
+    public void Close() => _line?.ContinueWith(
+        line => line.Result.Socket.CloseAsync(new PeerClose(PeerClose.Normal, "")), CancellationToken.None, TaskContinuationOptions.OnlyOnRanToCompletion, TaskScheduler.Default);
+
+    private OperationError Failed(string reason) => new(502, _failure = reason);
+
+    private Task<Line> LineAsync()
+    {
+        lock (_dialling)
+        {
+            var isUsable = _line is { IsCompleted: false } or { IsCompletedSuccessfully: true, Result.Socket.Ended.IsCompleted: false };
+            return isUsable ? _line! : _line = Task.Run(OpenAsync);
+        }
+    }
+
+    private async Task<Line> OpenAsync()
+    {
+        var line = new Line(await dial().ConfigureAwait(false), new());
+        line.Socket.Identified();
+        _ = ReadAsync(line);
+        return line;
+    }
+
+    private async Task ReadAsync(Line line)
+    {
+        try
+        {
+            while (await line.Socket.ReceiveAsync(CancellationToken.None).ConfigureAwait(false) is { } message)
+            {
+                if (ControlFrameCodec.Decode(message.Span, FrameLimits.Default) is ControlFrame.HolderResponse response)
+                    line.Waiting.GetValueOrDefault(response.RequestId)?.TrySetResult(response);
+            }
+        }
+        catch (Exception failure) when (failure is FrameError or PeerTransportException)
+        {
+            _failure = failure.Message;
+        }
+        finally
+        {
+            await line.Socket.DisposeAsync().ConfigureAwait(false);
+            foreach (var waiting in line.Waiting.Values) waiting.TrySetResult(null);
+        }
+    }
+
+    private sealed record Line(IPeerSocket Socket, ConcurrentDictionary<long, TaskCompletionSource<ControlFrame.HolderResponse?>> Waiting);
+}

@@ -1,0 +1,19 @@
+using Harper.Core.Identity;
+using Harper.Core.Residency;
+
+namespace Harper.Actors.Residency;
+
+/// <summary>The nodes that share a table, as this node sees them now.</summary>
+/// <param name="Obstacle">Why this node must hold every record, whatever the rule says.</param>
+internal sealed record Sharing(HolderMap Map, string? Obstacle = null);
+
+/// <summary>The other nodes, as spread tables need them. Safe for any thread.</summary>
+internal interface IHolders
+{
+    NodeName Self { get; }
+
+    Sharing SharingOf(SpreadTable table);
+
+    /// <exception cref="Core.Operations.OperationError">The node did not answer in time, or refused.</exception>
+    Task<ReadOnlyMemory<byte>> AskAsync(NodeName node, HolderQuestion question, TimeSpan patience, CancellationToken cancellation);
+}

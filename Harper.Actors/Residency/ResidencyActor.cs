@@ -1,0 +1,93 @@
+using Akka.Actor;
+using Akka.Event;
+using Harper.Actors.Describe;
+using Harper.Actors.Node;
+
+namespace Harper.Actors.Residency;
+
+/// <summary>
+/// Gives the keepers of spread tables their turns, at a bounded rate, and writes lasting alarms to the log. Parent: PeersActor. After a failure it is restarted;
+/// the keepers go on where they were, because they belong to their tables.
+/// </summary>
+internal sealed class ResidencyActor : DescribedActor, IWithTimers
+{
+    public const string ActorName = "~residency";
+
+    /// <summary>An alarm that ends sooner, as at every start, is only shown in the status.</summary>
+    private const int TicksUntilLogged = 5;
+
+    private readonly SpreadTables _tables;
+    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly CancellationTokenSource _stopping = new();
+    private Dictionary<string, int> _alarms = [];
+    private bool _isBusy, _hadTables;
+
+    public ResidencyActor(SpreadTables tables)
+    {
+        _tables = tables;
+        Receive<Tick>(_ => OnTick());
+        Receive<Rested>(_ => Work());
+        Receive<Worked>(OnWorked);
+    }
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    public static Props Props(SpreadTables tables) => ActorProps.Of(() => new ResidencyActor(tables)).WithDeploy(Deploy.Local);
+
+    protected override string DescribeState() => !_hadTables ? "no spread tables" : _alarms.Count > 0 ? "alarmed" : "keeping";
+
+    protected override void PreStart() => Timers.StartPeriodicTimer(nameof(Tick), new Tick(), _tables.Settings.Interval);
+
+    protected override void PostStop()
+    {
+        _stopping.Cancel();
+        _tables.Peers.Poll([], _stopping.Token);
+    }
+
+    private void OnTick()
+    {
+        if (!_tables.IsReady) return;
+        var tables = _tables.All.ToList();
+        if (tables.Count == 0 && !_hadTables && !_tables.Databases!.All.Any(database => _tables.Settings.ReplicateTo(database.Name) > 0)) return;
+        _hadTables = tables.Count > 0;
+        _tables.Peers.Poll(tables, _stopping.Token);
+        var alarms = tables.SelectMany(ResidencyReport.AlarmsOf).Distinct().ToDictionary(alarm => alarm, alarm => _alarms.GetValueOrDefault(alarm) + 1);
+        foreach (var (alarm, _) in alarms.Where(each => each.Value == TicksUntilLogged)) _log.Warning("{Alarm}", alarm);
+        _alarms = alarms;
+        if (!_isBusy) Work();
+    }
+
+    private void Work()
+    {
+        _isBusy = true;
+        Task.Run(RoundAsync, _stopping.Token).PipeTo(Self, success: rest => new Worked(rest, null), failure: error => new Worked(null, error));
+    }
+
+    private void OnWorked(Worked worked)
+    {
+        if (worked.Failure is { } failure) _log.Warning(failure, "Spread tables could not be looked after; trying again");
+        if (worked.Rest is { } rest) Timers.StartSingleTimer(nameof(Rested), new Rested(), rest);
+        else _isBusy = false;
+    }
+
+    /// <returns>The pause before the next round; null: until the next tick.</returns>
+    private async Task<TimeSpan?> RoundAsync()
+    {
+        await _tables.FollowSchemaAsync().ConfigureAwait(false);
+        var (hasMore, fetched) = (false, 0L);
+        foreach (var table in _tables.All)
+        {
+            var before = table.Status.Fetched;
+            hasMore |= await table.Keeper.StepAsync(_stopping.Token).ConfigureAwait(false);
+            fetched += table.Status.Fetched - before;
+        }
+
+        return hasMore || fetched > 0 ? TimeSpan.FromSeconds((double)fetched / _tables.Settings.RepairRate) : null;
+    }
+
+    private sealed record Tick : INotInfluenceReceiveTimeout;
+
+    private sealed record Rested;
+
+    private sealed record Worked(TimeSpan? Rest, Exception? Failure) : INoSerializationVerificationNeeded;
+}

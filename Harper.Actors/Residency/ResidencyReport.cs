@@ -1,0 +1,60 @@
+using System.Text.Json;
+using Harper.Core.Keys;
+using Harper.Core.Residency;
+
+namespace Harper.Actors.Residency;
+
+/// <summary>Tells operators where the records of a spread table stand, as this node knows it.</summary>
+internal static class ResidencyReport
+{
+    /// <summary>Every reason why records may lie otherwise than it was asked, in whole sentences.</summary>
+    public static IEnumerable<string> AlarmsOf(SpreadTable table) => Alarms(table.Status, table.Share()).Select(alarm => $"{table}: {alarm}");
+
+    /// <param name="held">How many records are whole here; null: they were not counted.</param>
+    public static void Write(Utf8JsonWriter json, SpreadTable table, long? held)
+    {
+        var (status, sharing, engine) = (table.Status, table.Share(), table.Database.Engine);
+        var rule = (table.Definition?.Residency?.Rule ?? ResidencyRule.Unset).Json;
+        var alarms = Alarms(status, sharing).ToList();
+        var isMoving = status.IsChecking || status.Waiting > 0 || status.Rule != rule || status.Proven?.CountsAllOf(sharing.Map) != true;
+        json.WriteStartObject();
+        json.WriteString("database", table.Database.Name.Value);
+        json.WriteString("table", table.Name.Value);
+        json.WritePropertyName("residency");
+        json.WriteRawValue(rule);
+        json.WriteString("state", status.IsRepairing(sharing.Map) && status.Missing == 0 ? "repairing" : alarms.Count > 0 ? "degraded" : isMoving ? "moving" : "in place");
+        json.WriteNumber("records", engine.Statistics.Rows.GetValueOrDefault(table.Name));
+        if (held is { } count) json.WriteNumber("held", count);
+        if (status.IsChecking) json.WriteNumber("checked", status.Checked);
+        json.WriteNumber("waiting", status.Waiting);
+        json.WriteNumber("fetched", status.Fetched);
+        json.WriteNumber("released", status.Released);
+        json.WriteNumber("missing", status.Missing);
+        json.WriteStartArray("missing_ids");
+        foreach (var key in status.SomeMissing) KeyCodec.WriteJson(key.Span, json);
+        json.WriteEndArray();
+        json.WriteStartObject("nodes");
+        foreach (var node in sharing.Map.Nodes.OrderBy(node => node.Name)) json.WriteString(node.Name.Value, node.State.ToString().ToLowerInvariant());
+        json.WriteEndObject();
+        json.WriteStartArray("alarms");
+        foreach (var alarm in alarms) json.WriteStringValue(alarm);
+        json.WriteEndArray();
+        json.WriteEndObject();
+    }
+
+    private static IEnumerable<string> Alarms(KeeperStatus status, Sharing sharing)
+    {
+        if (status.Missing > 0)
+            yield return "Some records are whole on no node that answers: bring their holders back, or put or delete them. 'residency_status' names them";
+        if (status.Halted is { } halted) yield return $"This node moves no records, because {halted}";
+        if (status.IsRepairing(sharing.Map)) yield return "Some records have fewer copies than were asked for until the repair ends; 'residency_status' shows its progress";
+        if (status.Unconfirmed > 0) yield return "The holders of some records have not confirmed them for a minute: see whether changes reach them, and whether all nodes have the same 'replicateTo'";
+        if (sharing.Obstacle is { } obstacle) yield return $"This node holds every record, because {obstacle}: let the table flow both ways between all of them";
+        foreach (var problem in status.Problems) yield return problem;
+        foreach (var node in sharing.Map.Counted.Where(node => node.Trouble is not null))
+        {
+            yield return $"The copies on {node.Name} do not count now ({node.Trouble})"
+                + (node.State == HolderState.Away ? "; other nodes take over its share after 'replication.repairAfter'" : "");
+        }
+    }
+}

@@ -1,0 +1,19 @@
+using Harper.Core.Identity;
+
+namespace Harper.Actors.Residency;
+
+/// <summary>What the configuration says about spread tables.</summary>
+public sealed record ResidencySettings
+{
+    /// <summary>The <c>replicateTo</c> of a database, for its tables without a rule; 0: every node holds every record.</summary>
+    public Func<DatabaseName, int> ReplicateTo { get; init; } = _ => 0;
+
+    /// <summary>How long a node may be away before the others take over its share.</summary>
+    public TimeSpan RepairAfter { get; init; } = TimeSpan.FromMinutes(5);
+
+    /// <summary>The most records that this node fetches in a second to keep them.</summary>
+    public long RepairRate { get; init; } = 10_000;
+
+    /// <summary>How often this node asks its peers what they share, and looks for new changes.</summary>
+    public TimeSpan Interval { get; init; } = TimeSpan.FromSeconds(1);
+}

@@ -1,0 +1,88 @@
+using System.Collections.Concurrent;
+using Harper.Core.Identity;
+using Harper.Core.Keys;
+using Harper.Core.Operations;
+using Harper.Core.Residency;
+using Harper.Core.Schema;
+
+namespace Harper.Actors.Residency;
+
+/// <summary>Fetches the values that partial rows lack (R-SHD-06). For each row it asks one node after the other, the likeliest first.</summary>
+internal sealed class RowBorrowing(SpreadTable table, TableDefinition definition)
+{
+    /// <summary>How long a reader waits for one node at first, since another may have the record too.</summary>
+    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+
+    /// <summary>How long a reader waits for one batch in all.</summary>
+    public static readonly TimeSpan Deadline = TimeSpan.FromSeconds(10);
+
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
+
+    private readonly ConcurrentDictionary<NodeName, string> _failures = new();
+
+    /// <summary>Why rows stayed partial, beginning with the original's words (R-SHD-12).</summary>
+    public OperationError Failure => new(502, _failures.IsEmpty
+        ? $"A record of {table} is whole on no node that this one knows: 'residency_status' says more"
+        : $"No connection to any other nodes are available: {string.Join(", ", _failures.OrderBy(each => each.Key).Select(each => $"{each.Key} ({each.Value})"))}");
+
+    /// <summary>Tries several times, because values may move from a node that was not asked yet to one that was. Loans that cannot be met stay open.</summary>
+    public async Task ForReaderAsync(IReadOnlyList<RowLoan> loans, CancellationToken cancellation)
+    {
+        using var late = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        late.CancelAfter(Deadline);
+        try
+        {
+            for (var sweep = 0; sweep < 3 && loans.Any(loan => loan.IsOpen); sweep++)
+            {
+                await Task.Delay(Pause * sweep, late.Token).ConfigureAwait(false);
+                await SweepAsync(loans, table.Share().Map, sweep == 0 ? Patience : Deadline, onlyPresent: false, late.Token).ConfigureAwait(false);
+                if (loans.Any(loan => loan.IsOpen)) LookHere(loans);
+            }
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            // The first sweep has noted which nodes are silent.
+        }
+    }
+
+    public async Task SweepAsync(IReadOnlyList<RowLoan> loans, HolderMap map, TimeSpan patience, bool onlyPresent, CancellationToken cancellation)
+    {
+        var silent = new HashSet<NodeName>();
+        var open = loans.Where(loan => loan.IsOpen).Select(loan => (Loan: loan, Nodes: LendersOf(loan))).ToList();
+        for (var round = 0; ; round++)
+        {
+            open.RemoveAll(each => !each.Loan.IsOpen || round >= each.Nodes.Length);
+            if (open.Count == 0) return;
+            var asked = open.GroupBy(each => each.Nodes[round], each => each.Loan).Where(group => !silent.Contains(group.Key)).ToList();
+            await Task.WhenAll(asked.Select(group => AskAsync(group.Key, group.ToDictionary(loan => loan.Key), patience, cancellation))).ConfigureAwait(false);
+            silent.UnionWith(asked.Select(group => group.Key).Where(_failures.ContainsKey));
+        }
+
+        NodeName[] LendersOf(RowLoan loan) =>
+        [
+            .. map.Rank(table.PlacementOf(definition, loan.Key, loan.Own, out var seed) ?? Placement.Everywhere, seed)
+                .Where(node => node.Name != table.Self && (!onlyPresent || node.State == HolderState.Present)).OrderBy(node => node.State).Select(node => node.Name),
+        ];
+    }
+
+    private async Task AskAsync(NodeName node, Dictionary<RecordKey, RowLoan> loans, TimeSpan patience, CancellationToken cancellation)
+    {
+        var question = table.Question(HolderTopic.Rows) with { Keys = [.. loans.Keys] };
+        var (rows, failure) = await table.AskAsync(node, question, bytes => HolderAnswer.ReadRows(bytes, question), patience, cancellation).ConfigureAwait(false);
+        if (failure is null) _failures.TryRemove(node, out _);
+        else _failures[node] = failure;
+        foreach (var lent in rows ?? []) loans[lent.Key].Take(lent);
+    }
+
+    /// <summary>Since the reader's snapshot, the record may have moved to this node, or may have been deleted and forgotten.</summary>
+    private void LookHere(IReadOnlyList<RowLoan> loans)
+    {
+        using var view = HolderAnswers.OpenView(table.Database, out var through);
+        if (table.In(view.Catalog) is null) return;
+        foreach (var loan in loans.Where(loan => loan.IsOpen))
+        {
+            if (view.ReadRow(definition, loan.Key) is { } row && row.IsSeen(view.Now)) loan.Take(new LentRow(table.Name, loan.Key, row, through));
+            else loan.Seen = null;
+        }
+    }
+}

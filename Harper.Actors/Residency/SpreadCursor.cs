@@ -1,0 +1,113 @@
+using Harper.Core.Keys;
+using Harper.Core.Operations;
+using Harper.Core.Reading;
+using Harper.Core.Records;
+using Harper.Core.Residency;
+using Harper.Core.Schema;
+
+namespace Harper.Actors.Residency;
+
+/// <summary>
+/// Walks through whole records of a spread table. It fetches in batches that grow, so that a short page costs little and a long scan few round trips. A record
+/// that cannot be fetched fails the reader only when its turn comes.
+/// </summary>
+internal sealed class SpreadCursor : IRecordCursor, IRowCursor
+{
+    private const int FirstBatch = 32;
+
+    private readonly SpreadView _view;
+    private readonly TableDefinition _table;
+    private readonly Places _next;
+    private readonly IDisposable? _source;
+    private readonly IndexWalk? _walk;
+    private readonly Queue<IndexPlace> _places = new();
+    private readonly Queue<(IndexPlace Place, RowLoan Loan)> _ready = new();
+    private (IndexPlace Place, RowLoan Loan) _at;
+    private OperationError? _failure;
+    private int _batch = FirstBatch;
+    private bool _isLast;
+
+    /// <param name="walk">The scan of an index that the places come from; null: only their keys count.</param>
+    public SpreadCursor(SpreadView view, TableDefinition table, Places next, IDisposable? source, IndexWalk? walk = null)
+    {
+        (_view, _table, _next, _source, _walk) = (view, table, next, source, walk);
+        view.Dry = this;
+    }
+
+    /// <summary>Gives about so many further places, and says whether they are the last.</summary>
+    public delegate Task<(List<IndexPlace> Places, bool AreLast)> Places(int wanted, CancellationToken cancellation);
+
+    public VisibleRecord Current { get; private set; }
+
+    public RecordKey Key => _at.Loan.Key;
+
+    public Row Row => _at.Loan.Seen!;
+
+    private bool IsDry => _ready.Count == 0 && (_places.Count > 0 || !_isLast);
+
+    public bool MoveNext()
+    {
+        while (NextRow())
+        {
+            // A node that is behind may have the record at another place of its index.
+            if (_view.See(_table, _at.Loan) is not { } record || (_walk is not null && _walk.PlaceOf(record) != _at.Place)) continue;
+            Current = record;
+            return true;
+        }
+
+        return false;
+    }
+
+    public async ValueTask<VisibleRecord?> NextAsync(CancellationToken cancellation)
+    {
+        await RefillAsync(cancellation).ConfigureAwait(false);
+        return MoveNext() ? Current : null;
+    }
+
+    bool IRowCursor.MoveNext() => NextRow();
+
+    public async Task RefillAsync(CancellationToken cancellation)
+    {
+        while (IsDry)
+        {
+            if (_places.Count == 0)
+            {
+                (var places, _isLast) = await _next(_batch, cancellation).ConfigureAwait(false);
+                places.ForEach(_places.Enqueue);
+            }
+
+            var loans = new Dictionary<RecordKey, RowLoan>();
+            for (var bytes = 0L; loans.Count < _batch && bytes < SpreadTable.BatchBytes && _places.TryDequeue(out var place);)
+            {
+                if (_view.ReadRow(_table, place.Key) is not { } row) continue;
+                loans.TryAdd(place.Key, new RowLoan(place.Key, row));
+                _ready.Enqueue((place, loans[place.Key]));
+                bytes += PartialRow.Weight(row.Value);
+            }
+
+            _failure = await _view.BorrowAsync(_table, [.. loans.Values], cancellation).ConfigureAwait(false);
+            _batch = Math.Min(_batch * 4, HolderQuestion.MaxKeys);
+        }
+
+        if (_view.Dry == this) _view.Dry = null;
+    }
+
+    public void Dispose()
+    {
+        if (_view.Dry == this) _view.Dry = null;
+        _source?.Dispose();
+    }
+
+    private bool NextRow()
+    {
+        do
+        {
+            if (IsDry) RefillAsync(CancellationToken.None).GetAwaiter().GetResult();
+            if (!_ready.TryDequeue(out _at)) return false;
+            if (_at.Loan.IsOpen) throw _failure!;
+        }
+        while (_at.Loan.Seen is null);
+        if (IsDry) _view.Dry = this;
+        return true;
+    }
+}

@@ -1,0 +1,102 @@
+using System.Collections.Immutable;
+using Harper.Actors.Databases;
+using Harper.Core.Identity;
+using Harper.Core.Keys;
+using Harper.Core.Operations;
+using Harper.Core.Reading;
+using Harper.Core.Records;
+using Harper.Core.Residency;
+using Harper.Core.Schema;
+using Harper.Core.Time;
+using Harper.Core.Values;
+
+namespace Harper.Actors.Residency;
+
+/// <summary>One spread table on this node: what its keeper, its readers and the answers to other nodes have in common. Safe for any thread.</summary>
+/// <param name="configured">For records about which neither the table nor a write says anything.</param>
+internal sealed class SpreadTable(
+    IDatabaseHandle database, TableDefinition first, IHolders holders, IClock clock, Placement configured, Func<ResidencyFunction?> function)
+{
+    /// <summary>About how many bytes of records are fetched at once.</summary>
+    public const long BatchBytes = 2 << 20;
+
+    private static readonly TimeSpan FunctionDeadline = TimeSpan.FromSeconds(10);
+
+    /// <summary>The rows whose values this node is about to give up. It vouches for none of them (rule 31).</summary>
+    public volatile IReadOnlySet<RecordKey> Leaving = ImmutableHashSet<RecordKey>.Empty;
+
+    public volatile KeeperStatus Status = new();
+
+    public TableKeeper Keeper => LazyInitializer.EnsureInitialized(ref field, () => new TableKeeper(this));
+
+    public IDatabaseHandle Database => database;
+
+    public TableName Name => first.Name;
+
+    public NodeName Self => holders.Self;
+
+    public double Now => clock.NowMs;
+
+    /// <summary>Null: the table was dropped.</summary>
+    public TableDefinition? Definition => In(database.Engine.Catalog);
+
+    public string Life => $"{database.Engine.Positions.Incarnation:N}{first.Incarnation:N}";
+
+    public ResidencyFunction? Function => function();
+
+    /// <summary>Null: not known, because the rows have not been checked since the start, a copy or a new rule.</summary>
+    public Coverage? Coverage =>
+        Status is { Missing: 0 } status && status.Rule == Definition?.Residency!.Rule.Json && status.MergedChanges == database.Engine.Statistics.MergedChanges ? status.Coverage : null;
+
+    public TableDefinition? In(DatabaseCatalog catalog) => catalog.Find(Name) is { } table && table.Incarnation == first.Incarnation ? table : null;
+
+    public Sharing Share() => holders.SharingOf(this);
+
+    public HolderQuestion Question(HolderTopic topic) => new(topic, database.Name, Name);
+
+    /// <summary>Asks a node, which may be this one. Without an answer, it says why there is none.</summary>
+    public async Task<(T? Answer, string? Failure)> AskAsync<T>(
+        NodeName node, HolderQuestion question, Func<ReadOnlyMemory<byte>, T> read, TimeSpan patience, CancellationToken cancellation)
+        where T : class
+    {
+        try
+        {
+            var asking = node == Self ? HolderAnswers.AnswerAsync(this, question, cancellation) : holders.AskAsync(node, question, patience, cancellation);
+            return (read(await asking.ConfigureAwait(false)), null);
+        }
+        catch (Exception failure) when (failure is OperationError or InvalidDataException or ValueFormatException)
+        {
+            return (null, failure.Message);
+        }
+    }
+
+    /// <summary>The placement that can be told without an application: that of a write, else the table's, else the configured one. Null: none can.</summary>
+    public Placement? PlacementOf(TableDefinition table, RecordKey key, Row row, out ulong seed)
+    {
+        seed = StableHash.Of(key.Span);
+        if (PartialRow.IsPinned(row)) return Placement.Everywhere;
+        if (Placement.WishedBy(row.Value) is { } wished) return wished;
+        var rule = table.Residency!.Rule;
+        return !rule.IsOfApplication && rule.TryPlace(key, Counter.Visible(row), out var placement, out seed) ? placement ?? configured : null;
+    }
+
+    /// <summary>The holders of a record; null: the values or the function that decide it are not here.</summary>
+    public async ValueTask<HolderChoice?> ChooseAsync(TableDefinition table, Sharing sharing, RecordKey key, Row row, CancellationToken cancellation)
+    {
+        if (sharing.Obstacle is not null) return new HolderChoice(sharing.Map.Counted);
+        if (PlacementOf(table, key, row, out var seed) is { } placement) return sharing.Map.Choose(placement, seed);
+        if (!table.Residency!.Rule.IsOfApplication || Function is not { } rule || !(rule.ByKey || PartialRow.IsWhole(row.Value))) return null;
+        new VisibleRecords(0).TrySee(table, key, row, out var record);
+        try
+        {
+            var placed = await rule.Place(record, cancellation).AsTask().WaitAsync(FunctionDeadline, cancellation).ConfigureAwait(false);
+            return sharing.Map.Choose(placed ?? Placement.Everywhere, seed);
+        }
+        catch (Exception failure) when (failure is not (OperationCanceledException or TimeoutException))
+        {
+            return new HolderChoice(sharing.Map.Counted, $"The application's rule failed for some records, so they stay on every node: {failure.Message}");
+        }
+    }
+
+    public override string ToString() => $"{database.Name}.{Name}";
+}

@@ -1,0 +1,147 @@
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
+using Harper.Actors.Data;
+using Harper.Actors.Databases;
+using Harper.Actors.Describe;
+using Harper.Actors.Membership;
+using Harper.Actors.Operations;
+using Harper.Actors.Transport;
+using Harper.Core.Commit;
+using Harper.Core.Identity;
+using Harper.Core.Membership;
+using Harper.Core.Operations;
+using Harper.Core.Residency;
+using Harper.Core.Schema;
+using Harper.Core.Sessions;
+using Harper.Core.Time;
+using Harper.Core.Wire.Control;
+
+namespace Harper.Actors.Residency;
+
+/// <summary>The spread tables of a node, for its readers, its peers and its operators. Safe for any thread.</summary>
+public sealed class SpreadTables
+{
+    private readonly MembershipView _view;
+    private readonly IClock _clock;
+    private readonly ConcurrentDictionary<(IDatabaseHandle Database, Guid Table), SpreadTable> _tables = new();
+    private readonly ConcurrentDictionary<(DatabaseName Database, TableName Table), ImmutableList<ResidencyFunction>> _functions = new();
+
+    internal SpreadTables(MembershipView view, IClock clock, ResidencySettings settings, Func<NodeName, Task<IPeerSocket>> dial)
+    {
+        (_view, _clock, Settings) = (view, clock, settings);
+        Peers = new HolderPeers(view, settings, dial);
+    }
+
+    internal ResidencySettings Settings { get; }
+
+    internal HolderPeers Peers { get; }
+
+    /// <summary>Null until the node has opened them.</summary>
+    internal IDatabaseDirectory? Databases { get; private set; }
+
+    /// <summary>Until the node records are read, this node would take itself for the only holder.</summary>
+    internal bool IsReady => _view.Ready.IsCompleted;
+
+    internal IEnumerable<SpreadTable> All => (Databases?.All ?? []).Where(database => database.Engine.Catalog.HasSpreadTables).SelectMany(Of);
+
+    internal SpreadTables Over(IDatabaseDirectory databases)
+    {
+        Databases = databases;
+        return this;
+    }
+
+    internal SpreadTable Of(IDatabaseHandle database, TableDefinition table) => _tables.GetOrAdd((database, table.Incarnation), _ => new SpreadTable(
+        database, table, Peers, _clock, Placement.ReplicatedTo(Settings.ReplicateTo(database.Name)),
+        () => _functions.GetValueOrDefault((database.Name, table.Name)) is [.., var newest] ? newest : null));
+
+    /// <summary>Forgets tables that were dropped, and spreads those for which the configuration asks.</summary>
+    internal async Task FollowSchemaAsync()
+    {
+        foreach (var known in _tables)
+            if (known.Value.Definition is null || Databases!.Find(known.Key.Database.Name) != known.Key.Database) _tables.TryRemove(known);
+        foreach (var database in Databases!.All.Where(database => !database.Name.IsSystem && Settings.ReplicateTo(database.Name) > 0))
+        {
+            var edits = database.Engine.Catalog.Tables.Values.Where(table => table.Residency is null && Replicates(database.Name, table))
+                .Select(SchemaEdit (table) => new SchemaEdit.Spread(table.Name, null)).ToImmutableArray();
+
+            // A refusal leaves the records on every node, and the next round asks again.
+            if (!edits.IsEmpty) await database.CommitAsync(new CommitRequest.Schema(edits)).ConfigureAwait(false);
+        }
+    }
+
+    /// <exception cref="OperationError">400: the table stays on this node.</exception>
+    internal Task SetRuleAsync(DatabaseName name, TableName table, ResidencyRule rule)
+    {
+        DatabaseLookup.RefuseSystem(name);
+        var database = Databases!.Require(name, 404);
+        if (!Replicates(name, database.Require(table, 404))) throw OperationError.Bad($"Table '{name}.{table}' does not replicate, so its records cannot lie on other nodes");
+        return database.CommitOrThrowAsync<CommitResult.SchemaChanged>(new CommitRequest.Schema([new SchemaEdit.Spread(table, rule)]));
+    }
+
+    internal async Task<IDisposable> SetFunctionAsync(DatabaseName database, TableName table, ResidencyFunction function)
+    {
+        await SetRuleAsync(database, table, ResidencyRule.OfApplication).ConfigureAwait(false);
+        _functions.AddOrUpdate((database, table), [function], (_, earlier) => earlier.Add(function));
+        return new Registration(() => _functions.AddOrUpdate((database, table), [], (_, all) => all.Remove(function)));
+    }
+
+    /// <exception cref="OperationError">400: the wish names a node that is no member.</exception>
+    internal Placement PlacementOf(HoldersWish wish)
+    {
+        foreach (var node in wish.Named ?? [])
+        {
+            if (node != Peers.Self && _view.Current.Plan.Find(node) is null)
+                throw OperationError.Bad($"'replicateTo' names {node}, which is no node of this cluster: 'cluster_status' lists them");
+        }
+
+        return wish.For(Peers.Self);
+    }
+
+    /// <summary>The tables of which some record may have no other copy that can be reached than those on these peers.</summary>
+    internal IEnumerable<SpreadTable> DependingOn(IReadOnlyCollection<NodeName> peers) => All.Where(table =>
+        table.Share().Map.Nodes is var nodes && nodes.Any(node => peers.Contains(node.Name))
+        && table.Coverage?.IsMetBy(nodes.Where(node => node.State == HolderState.Present && !peers.Contains(node.Name)).Select(node => (node.Name, node.Life))) != true);
+
+    /// <summary>Whether a copy to the peer must bring whole rows, because the peer could not fetch the values of some table itself.</summary>
+    internal bool NeedsWholeRows(IDatabaseHandle database, NodeName peer, TableFilter copied) => database.Engine.Catalog.HasSpreadTables
+        && Of(database).Any(table => copied.Allows(table.Name) && !(Peers.IsCapable(peer) && Peers.PeersOf(table).Any(sharing => sharing.Peer == peer)));
+
+    /// <summary>Answers a peer. It learns nothing about tables that may not be sent to it.</summary>
+    internal async Task<ControlFrame> AnswerAsync(Caller caller, ControlFrame.HolderRequest request, CancellationToken cancellation)
+    {
+        try
+        {
+            var question = HolderQuestion.Read(request.Question);
+            var database = (Databases ?? throw new OperationError(503, "it is starting")).Require(question.Database, 404);
+            var (known, catalog, peer) = (_view.Current, database.Engine.Catalog, new NodeName(caller.Node ?? ""));
+            if (caller.Node is not null && known.Plan.Find(peer) is null) throw new OperationError(403, "it does not know this node as a member");
+            var sends = known.LinkWith(peer, LocalDatabase.Of(catalog)).Sends;
+            if (question.Topic == HolderTopic.Tables)
+                return new ControlFrame.HolderResponse(request.RequestId, HolderAnswer.Of(Of(database).Where(table => LocalTables.MayPass(catalog, table.Name, sends)).Select(Describe)));
+            if (catalog.Find(question.Table) is not { Residency: not null } asked || !LocalTables.MayPass(catalog, asked.Name, sends))
+                throw OperationError.NotFound("it does not share the table");
+            return new ControlFrame.HolderResponse(request.RequestId, await HolderAnswers.AnswerAsync(Of(database, asked), question, cancellation).ConfigureAwait(false));
+        }
+        catch (Exception failure)
+        {
+            // The asker owns the failure: it turns to another holder, or tells its caller why it cannot answer.
+            return new ControlFrame.HolderResponse(request.RequestId, default, failure.Message);
+        }
+    }
+
+    private SharedTable Describe(SpreadTable table)
+    {
+        HolderAnswers.RefuseWhileCopying(table);
+        return new(table.Name, Peers.MembersOf(table), table.Life, table.Status is { Missing: > 0 } or { Halted: not null } || table.Status.IsRepairing(table.Share().Map));
+    }
+
+    private IEnumerable<SpreadTable> Of(IDatabaseHandle database) =>
+        database.Engine.Catalog.Tables.Values.Where(table => table.Residency is not null).Select(table => Of(database, table));
+
+    private bool Replicates(DatabaseName database, TableDefinition table) => table.Replicate ?? _view.Settings.Databases.Includes(database);
+
+    private sealed class Registration(Action end) : IDisposable
+    {
+        public void Dispose() => end();
+    }
+}

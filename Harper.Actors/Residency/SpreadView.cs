@@ -1,0 +1,120 @@
+using Harper.Actors.Databases;
+using Harper.Core.Commit;
+using Harper.Core.Keys;
+using Harper.Core.Operations;
+using Harper.Core.Reading;
+using Harper.Core.Records;
+using Harper.Core.Residency;
+using Harper.Core.Schema;
+
+namespace Harper.Actors.Residency;
+
+/// <summary>
+/// A view in which the records of spread tables are whole. This node's snapshot says which records exist, and other nodes lend the values that it lacks. The
+/// members of <see cref="IReadView"/> wait for them on the caller's thread; <see cref="FindAsync"/> and <see cref="RefillAsync"/> wait without a thread.
+/// </summary>
+/// <param name="tables">Null: partial records are left out (R-SHD-07).</param>
+internal sealed class SpreadView(IReadView local, IDatabaseHandle database, SpreadTables? tables) : IReadView
+{
+    private readonly Dictionary<int, VisibleRecords> _visible = [];
+
+    public IReadView Local => local;
+
+    /// <summary>A cursor that has to fetch before its next move.</summary>
+    public SpreadCursor? Dry { get; set; }
+
+    public DatabaseCatalog Catalog => local.Catalog;
+
+    public double Now => local.Now;
+
+    public bool HasBlobs => local.HasBlobs;
+
+    public Task RefillAsync(CancellationToken cancellation) => Dry?.RefillAsync(cancellation) ?? Task.CompletedTask;
+
+    /// <exception cref="OperationError">502: no node that answers has the record whole.</exception>
+    public async ValueTask<VisibleRecord?> FindAsync(TableDefinition table, KeyName name, CancellationToken cancellation)
+    {
+        if (!local.TryRead(table, name, out var record)) return null;
+        return IsWhole(table, record) ? record : await FetchAsync(table, record.Key, cancellation).ConfigureAwait(false);
+    }
+
+    public bool TryRead(TableDefinition table, RecordKey key, out VisibleRecord record)
+    {
+        if (!local.TryRead(table, key, out record)) return false;
+        if (IsWhole(table, record)) return true;
+        var fetched = FetchAsync(table, key, CancellationToken.None).GetAwaiter().GetResult();
+        record = fetched.GetValueOrDefault();
+        return fetched is not null;
+    }
+
+    /// <summary>The row as this node has it, for its stamps.</summary>
+    public Row? ReadRow(TableDefinition table, RecordKey key) => local.ReadRow(table, key);
+
+    public IRecordCursor Scan(TableDefinition table, RecordKey? after = null, bool descending = false) =>
+        table.Residency is null ? local.Scan(table, after, descending) : Over(table, local.Scan(table, after, descending));
+
+    public IRowCursor ScanRows(TableDefinition table, RecordKey? after = null)
+    {
+        var rows = local.ScanRows(table, after);
+        return table.Residency is null ? rows : new SpreadCursor(this, table, Keys(() => rows.MoveNext() ? rows.Key : null), rows);
+    }
+
+    public IRecordCursor ScanIndex(TableDefinition table, AttributeDefinition attribute, IndexRange range, bool descending = false)
+    {
+        if (table.Residency is null) return local.ScanIndex(table, attribute, range, descending);
+        if (tables is null) return Over(table, local.ScanIndex(table, attribute, range, descending));
+        var walk = new IndexWalk(attribute.Name, range, descending);
+        return new SpreadCursor(this, table, new SpreadIndex(this, tables.Of(database, table), table, walk).NextAsync, null, walk);
+    }
+
+    public long Count(TableDefinition table, bool exact) => local.Count(table, exact);
+
+    public HeldStretch ReadHeld(ReadOnlyMemory<byte> after, long maxBytes) => local.ReadHeld(after, maxBytes);
+
+    public IEnumerable<BlobPiece> ReadBlobs(Stamp stamp) => local.ReadBlobs(stamp);
+
+    public BlobPart? ReadBlob(string file, long offset) => local.ReadBlob(file, offset);
+
+    public void Dispose() => local.Dispose();
+
+    /// <summary>The records that a cursor of the snapshot gives, whole.</summary>
+    public SpreadCursor Over(TableDefinition table, IRecordCursor records) => new(this, table, Keys(() => records.MoveNext() ? records.Current.Key : null), records);
+
+    /// <summary>The named records that exist, in the order of their names.</summary>
+    public SpreadCursor Over(TableDefinition table, List<KeyName> names)
+    {
+        var keys = names.Select(RecordKey? (name) => local.TryRead(table, name, out var record) ? record.Key : null).Where(key => key is not null).GetEnumerator();
+        return new SpreadCursor(this, table, Keys(() => keys.MoveNext() ? keys.Current : null), keys);
+    }
+
+    /// <returns>The error for the loans that stay open.</returns>
+    public async Task<OperationError?> BorrowAsync(TableDefinition table, List<RowLoan> loans, CancellationToken cancellation)
+    {
+        foreach (var loan in loans.Where(loan => loan.IsOpen && (tables is null || !loan.Own.IsSeen(Now)))) loan.Seen = null;
+        if (!loans.Exists(loan => loan.IsOpen)) return null;
+        var borrowing = new RowBorrowing(tables!.Of(database, table), table);
+        await borrowing.ForReaderAsync(loans, cancellation).ConfigureAwait(false);
+        return loans.Exists(loan => loan.IsOpen) ? borrowing.Failure : null;
+    }
+
+    public VisibleRecord? See(TableDefinition table, RowLoan loan)
+    {
+        if (!_visible.TryGetValue(table.Id, out var visible)) _visible[table.Id] = visible = new VisibleRecords(Now);
+        return loan.Seen is { } row && visible.TrySee(table, loan.Key, row, out var record) ? record : null;
+    }
+
+    private static bool IsWhole(TableDefinition table, in VisibleRecord record) => table.Residency is null || PartialRow.IsWhole(record.Record);
+
+    private static SpreadCursor.Places Keys(Func<RecordKey?> next) => (most, _) =>
+    {
+        var places = new List<IndexPlace>();
+        while (places.Count < most && next() is { } key) places.Add(new IndexPlace(default, new RecordKey(key.Span.ToArray())));
+        return Task.FromResult((places, places.Count < most));
+    };
+
+    private async Task<VisibleRecord?> FetchAsync(TableDefinition table, RecordKey key, CancellationToken cancellation)
+    {
+        var loan = new RowLoan(key, local.ReadRow(table, key)!);
+        return await BorrowAsync(table, [loan], cancellation).ConfigureAwait(false) is { } failure ? throw failure : See(table, loan);
+    }
+}

@@ -1,0 +1,83 @@
+using System.Buffers;
+using Harper.Core.Identity;
+using Harper.Core.Keys;
+using Harper.Core.Reading;
+using Harper.Core.Records;
+
+namespace Harper.Core.Residency;
+
+public enum HolderTopic : byte
+{
+    /// <summary>Which spread tables of a database the node shares, and with whom.</summary>
+    Tables = 1,
+
+    /// <summary>Which of these rows the node has whole and means to keep.</summary>
+    Fingerprints,
+
+    Rows,
+
+    Index,
+}
+
+/// <summary>What one node asks another about spread tables. docs/wire-protocol.md has the bytes; <see cref="HolderAnswer"/> has those of the answers.</summary>
+public sealed record HolderQuestion(HolderTopic Topic, DatabaseName Database, TableName Table)
+{
+    /// <summary>The most keys of a question, and the most places of an answer.</summary>
+    public const int MaxKeys = 1000;
+
+    public IReadOnlyList<RecordKey> Keys { get; init; } = [];
+
+    public IndexWalk? Walk { get; init; }
+
+    public int Limit { get; init; }
+
+    /// <exception cref="InvalidDataException">The bytes are no question.</exception>
+    public static HolderQuestion Read(ReadOnlyMemory<byte> bytes)
+    {
+        var from = new StoredReader(bytes);
+        var question = new HolderQuestion((HolderTopic)from.Byte(), new DatabaseName(from.Text()), new TableName(from.Text()));
+        var keys = new RecordKey[Bounded(from.Count())];
+        for (var i = 0; i < keys.Length; i++) keys[i] = new RecordKey(from.Counted());
+        if (question.Topic != HolderTopic.Index) return question with { Keys = keys };
+
+        var (attribute, descending, limit) = (from.Text(), from.Byte() != 0, Bounded(from.Number()));
+        var (low, high) = (ReadBound(ref from), ReadBound(ref from));
+        var range = new IndexRange(low.Value, low.Inclusive, high.Value, high.Inclusive) { After = from.AtEnd ? null : HolderAnswer.ReadPlace(ref from) };
+        return question with { Walk = new IndexWalk(attribute, range, descending), Limit = limit };
+    }
+
+    public ReadOnlyMemory<byte> Write()
+    {
+        var bytes = new ArrayBufferWriter<byte>();
+        var to = new StoredWriter(bytes);
+        to.Byte((byte)Topic);
+        to.Text(Database.Value);
+        to.Text(Table.Value);
+        to.Number(Keys.Count);
+        foreach (var key in Keys) to.Counted(key.Span);
+        if (Walk is not { Range: var range }) return bytes.WrittenMemory;
+
+        to.Text(Walk.Attribute);
+        to.Byte(Walk.Descending ? (byte)1 : (byte)0);
+        to.Number(Limit);
+        WriteBound(to, range.From, range.FromInclusive);
+        WriteBound(to, range.To, range.ToInclusive);
+        if (range.After is { } after) HolderAnswer.WritePlace(to, after);
+        return bytes.WrittenMemory;
+    }
+
+    private static int Bounded(int count) => count <= MaxKeys ? count : throw new InvalidDataException($"A question is about at most {MaxKeys} rows.");
+
+    private static void WriteBound(StoredWriter to, ReadOnlyMemory<byte>? bound, bool inclusive)
+    {
+        to.Number(bound is null ? 0 : inclusive ? 1 : 2);
+        if (bound is { } value) to.Counted(value.Span);
+    }
+
+    private static (ReadOnlyMemory<byte>? Value, bool Inclusive) ReadBound(ref StoredReader from)
+    {
+        var kind = from.Number();
+        if (kind == 0) return (null, true);
+        return (from.Counted(), kind == 1);
+    }
+}

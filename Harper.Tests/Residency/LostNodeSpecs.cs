@@ -1,0 +1,113 @@
+using System.Diagnostics;
+using System.Text.Json;
+using Harper.Tests.Cluster;
+using Harper.Tests.Rest;
+using Harper.Tests.Support;
+using Xunit;
+
+namespace Harper.Tests.Residency;
+
+/// <summary>Proves R-CFG-40, R-SHD-02, 04, 06, 07 and 13 with four processes over TLS. The soak has a million rows, or as many as <c>HARPER_ROWS</c> says.</summary>
+[Collection(ProcessCollection.Name)]
+public sealed class LostNodeSpecs : IAsyncDisposable
+{
+    private const string Schema = """
+        type Dog @table @export { id: Int @primaryKey, name: String @indexed, text: String, visits: Int }
+        type Owner @table @export @residency(by: "region", copies: 2, places: [{value: "north", nodes: ["127.13.1.2"]}]) {
+          id: Int @primaryKey, region: String, age: Int, dogId: Int @indexed, dog: Dog @relationship(from: dogId)
+        }
+        """;
+
+    private static readonly int Rows = int.TryParse(Environment.GetEnvironmentVariable("HARPER_ROWS"), out var rows) ? rows : LongRun.Scale(4000, 1_000_000);
+
+    private readonly List<RestNode> _nodes =
+    [
+        .. Enumerable.Range(1, 4).Select(number => new RestNode(
+            $"127.13.1.{number}", Schema, ("REPLICATION_PORT", ""), ("REPLICATION_REPLICATETO", "1"), ("REPLICATION_REPAIRAFTER", "2s"))),
+    ];
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var node in _nodes) await node.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task Four_nodes_should_share_evenly_and_lose_one_without_a_read_that_fails()
+    {
+        await Task.WhenAll(_nodes.Select(node => node.Process.StartAndWaitAsync()));
+        foreach (var node in _nodes.Skip(1))
+            await node.Process.CallAsync(new { operation = "add_node", hostname = _nodes[0].Process.Address, verify_tls = false, authorization = new { username = "admin", password = "Abc1234!" } });
+        foreach (var ids in Enumerable.Range(0, Rows).Chunk(2000))
+            await _nodes[0].Process.CallAsync(new { operation = "insert", table = "Dog", records = ids.Select(id => new { id, name = $"dog {id}", text = TextOf(id), visits = 0 }) });
+        await _nodes[0].DoAsync("PUT", "/Owner/1", """{"region":"north","age":2147483647,"dogId":5}""");
+        await UntilTwoCopiesAsync(_nodes);
+        await UseRestWithoutHoldingAsync(_nodes[0]);
+
+        var left = _nodes[..3];
+        await _nodes[3].Process.KillAsync();
+        var repaired = UntilTwoCopiesAsync(left);
+        var rounds = (await Task.WhenAll(left.Select((node, seed) => ReadAndWriteAsync(node, new Random(seed), repaired)))).Sum();
+        await repaired;
+        Console.WriteLine($"{rounds} rounds of two reads and a write meanwhile");
+
+        await Wait.UntilAsync(async () => (await left[0].DoAsync("GET", "/Dog/?visits=gt=0&select(visits)")).Json!.AsArray().Sum(visits => (int)visits!) == rounds, "every write counts once");
+        var copies = new int[Rows];
+        foreach (var node in left)
+            foreach (var id in (await node.SendAsync("GET", "/Dog/?select(id)", headers: ("X-Replicate-From", "none"))).Json!.AsArray()) copies[(int)id!]++;
+        Assert.Equal(2, copies.Min());
+    }
+
+    private static string TextOf(int id) => string.Concat(Enumerable.Repeat($"{id} ", 20));
+
+    private static async Task UseRestWithoutHoldingAsync(RestNode node)
+    {
+        await Wait.UntilAsync(async () => (await node.SendAsync("GET", "/Owner/1", headers: ("X-Replicate-From", "none"))).Status == 404, "the owner has gone north");
+        Assert.Equal("""[{"id":1,"dog":{"name":"dog 5"}}]""", await node.ReadAsync("/Owner/?dog.name=dog%205&select(id,dog{name})"));
+        Assert.Equal(400, (await node.SendAsync("PATCH", "/Owner/1", """{"age":{"__op__":"add","value":1}}""")).Status);
+        var tag = (await node.DoAsync("GET", "/Owner/1")).Header("ETag")!;
+        Assert.Equal(204, (await node.SendAsync("PATCH", "/Owner/1", """{"age":1}""", headers: ("If-Match", tag))).Status);
+        Assert.Equal(412, (await node.SendAsync("PATCH", "/Owner/1", """{"age":2}""", headers: ("If-Match", tag))).Status);
+        Assert.Equal(204, (await node.SendAsync("PUT", "/Owner/2", "{}", headers: ("X-Replicate-To", "127.13.1.3;confirm=1"))).Status);
+        Assert.Equal(400, (await node.SendAsync("PUT", "/Owner/2", "{}", headers: ("X-Replicate-To", "1;soon"))).Status);
+    }
+
+    private static async Task<int> ReadAndWriteAsync(RestNode node, Random random, Task until)
+    {
+        var rounds = 0;
+        for (; !until.IsCompleted; rounds++)
+        {
+            var id = random.Next(Rows);
+            Assert.Equal(TextOf(id), (string?)(await node.DoAsync("GET", $"/Dog/{id}")).Json!["text"]);
+            Assert.Equal($"[{id}]", await node.ReadAsync($"/Dog/?name=dog%20{id}&select(id)"));
+            await node.DoAsync("PATCH", $"/Dog/{id}", """{"visits":{"__op__":"add","value":1}}""");
+            await Wait.PassAsync(TimeSpan.FromMilliseconds(Rows < 100_000 ? 50 : 5), until);
+        }
+
+        return rounds;
+    }
+
+    /// <summary>A node keeps a record that it has just written to for a moment, so there may be a few more copies.</summary>
+    private static async Task UntilTwoCopiesAsync(List<RestNode> nodes)
+    {
+        var (watch, share) = (Stopwatch.StartNew(), 2.0 * Rows / nodes.Count);
+        List<JsonElement> tables = [];
+        await Wait.UntilAsync(
+            async () =>
+            {
+                await Wait.PassAsync(TimeSpan.FromMilliseconds(100 + Rows / 200));
+                return await IsCalmAsync(exact_count: false) && await IsCalmAsync(exact_count: true) && tables.TrueForAll(table => Math.Abs(Held(table) - share) <= share * 0.05);
+            },
+            "each node holds its share within 5 %", Wait.Seconds * 2 + Rows / 1000, () => string.Join('\n', tables));
+        Console.WriteLine($"{string.Join(", ", tables.Select(Held))} of {Rows} records are held after {watch.Elapsed.TotalSeconds:0} s");
+
+        static int Held(JsonElement table) => table.GetProperty("held").GetInt32();
+
+        async Task<bool> IsCalmAsync(bool exact_count)
+        {
+            var answers = await Task.WhenAll(nodes.Select(node => node.Process.CallAsync(new { operation = "residency_status", table = "Dog", exact_count })));
+            tables = [.. answers.SelectMany(answer => answer.GetProperty("tables").EnumerateArray())];
+            return tables.Count == nodes.Count && tables.TrueForAll(table =>
+                table.GetProperty("records").GetInt32() == Rows && table.GetProperty("alarms").GetArrayLength() == 0 && !table.TryGetProperty("checked", out _));
+        }
+    }
+}
