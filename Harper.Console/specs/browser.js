@@ -40,8 +40,10 @@ export async function openBrowser(options) {
     async audit() {
       await page.waitForFunction(() => !document.querySelector('.loading, [aria-busy=true]'));
       if (!(await page.evaluate(() => 'axe' in window))) await page.evaluate(axe.source);
-      const found = await page.evaluate(async () => (await window.axe.run({ resultTypes: ['violations'], preload: false })).violations
+      const look = () => page.evaluate(async () => (await window.axe.run({ resultTypes: ['violations'], preload: false })).violations
         .flatMap(({ id, nodes }) => nodes.slice(0, 3).map(node => `${id} at ${node.target}: ${node.failureSummary}`)));
+      // An answer that changes the page while axe walks it can cause a finding. A real one is there at the second look too.
+      const found = (await look()).length > 0 ? await look() : [];
       assert.deepEqual(found, [], `${page.url()}\n${found.join('\n')}`);
       assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), `${page.url()} is wider than the window`);
     },

@@ -1,10 +1,11 @@
 // One visit of an operator, from a single empty node to a cluster and its troubles. The steps build on each other, so the first failure ends the run.
 import assert from 'node:assert/strict';
 import { execSync } from 'node:child_process';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { after, test } from 'node:test';
 import { desktop, openBrowser, phone } from './browser.js';
 import { largeAnswers } from './large.js';
-import { admin, eventually, killNodes, startNode } from './nodes.js';
+import { admin, eventually, folder, killNodes, startNode } from './nodes.js';
 
 const [tab, one, two, three] = await Promise.all([openBrowser(), ...[1, 2, 3].map(number => startNode(`127.16.3.${number}`))]);
 const { page, role, press, fill, see, row, visit, signIn, audit } = tab;
@@ -123,6 +124,20 @@ step('records should be paged, filtered and sorted, and a script should get the 
   assert.equal(await page.locator(':focus').innerText(), 'As a script');
 });
 
+step('SQL should be explained without running, run from the keyboard, and name its mistakes', async () => {
+  await visit('SQL');
+  await fill('Statement', 'DELETE FROM shelter.visit');
+  await press('Explain');
+  await row('Answer', 'shelter.visit').waitFor();
+  await fill('Statement', 'SELECT FOO(1)');
+  await press('Run');
+  await see('line 1, column 8', role('alert'));
+  await fill('Statement', 'SELECT COUNT(*) AS visits FROM shelter.visit');
+  await keys('Control+Enter');
+  await row('Answer', /^60$/).waitFor();
+  await audit();
+});
+
 step('a node should be added step by step, and its certificate should be checked unless the operator says otherwise', async () => {
   await visit('Cluster');
   await role('link', 'Add a node').click();
@@ -130,12 +145,17 @@ step('a node should be added step by step, and its certificate should be checked
   await see(`NODE_HOSTNAME=${three.name}`);
   await press('It is running');
   await signIn();
-  await see(/certificate/, role('alert'));
+  await see(/certificate/, page.locator('form').getByRole('alert'));
   await audit();
   await role('checkbox').check();
-  await press('Add the node');
+  // A busy node asks its caller to try again.
+  await eventually(async () => {
+    await press('Add the node');
+    await page.locator('[aria-busy=true]').waitFor({ state: 'detached' });
+    assert.equal(await page.getByText(`${three.name} is a member`).count(), 1);
+  });
   await see('It has the data and follows all changes');
-  assert.equal((await read(three, 'rex')).age, 4);
+  await eventually(async () => assert.equal((await read(three, 'rex')).age, 4));
   await role('link', 'Show the cluster').click();
   await see('All 3 nodes are connected');
 });
@@ -153,6 +173,7 @@ step('the map should show what flows between two other nodes', async () => {
 
 step('the actors of another node should be walked with the keyboard', async () => {
   await role('link', 'Its actors').click();
+  await see(`actors on ${two.name}`);
   await fill('Find an actor', `peers/${one.name}`);
   await keys('Tab', 'Tab', 'ArrowDown', 'ArrowRight', 'Enter');
   await role('heading', one.name).waitFor();
@@ -175,6 +196,19 @@ step('a job should be started and followed, and events should come as they happe
   await audit();
   await visit('Copies and jobs');
   await row('Jobs', /backup.*Complete/).waitFor();
+});
+
+step('an application should be shown with the nodes that lack it, and with its files', async () => {
+  mkdirSync(`${folder}/site`);
+  writeFileSync(`${folder}/site/config.yaml`, 'rest: true\n');
+  await one.call('deploy_component', { project: 'site', payload: execSync('tar cz .', { cwd: `${folder}/site` }).toString('base64'), replicated: false });
+  await visit('Applications');
+  await see('Healthy', row('Nodes of site', one.name));
+  await see('Absent', row('Nodes of site', two.name));
+  await see('Not in step');
+  await press('Files of site');
+  await see('rest: true');
+  await press('Close');
 });
 
 step('every page should pass axe in the dark and at the width of a phone', async () => {
@@ -242,6 +276,7 @@ step('50 nodes and 1,000 databases should be drawn with a bounded number of elem
 }));
 
 step('a revoked node should raise an alarm, and should then be removed', async () => {
+  await see(/^\d+ actors on/);
   const { serial_number: serial } = (await three.call('cluster_overview', { own: true })).certificate;
   await visit('Certificates');
   await press('Revoke', row('Certificates of the nodes', serial));
@@ -250,7 +285,7 @@ step('a revoked node should raise an alarm, and should then be removed', async (
   await audit();
   await row('Certificates of the nodes', 'revoked').waitFor();
   await visit('Alarms');
-  await role('link', three.name, row('Alarms', 'It cannot be reached')).click();
+  await role('link', three.name, row('Alarms', 'All its connections are down')).click();
   await press('Remove from the cluster');
   await press('Remove');
   await closed();

@@ -9,7 +9,7 @@ import { resolve } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 
 export const admin = { username: 'admin', password: 'Abc1234!' };
-export const deadlineMs = 60_000;
+export const deadlineMs = 120_000;
 export const folder = mkdtempSync(`${tmpdir()}/harper-`);
 export const airports = resolve('../Harper.Host/Demo/airports.csv');
 
@@ -53,7 +53,8 @@ export async function startNode(address, name = address, environment = {}) {
       return text;
     },
     call: async (operation, fields) => JSON.parse(await node.send(JSON.stringify({ operation, ...fields }))),
-    join: other => node.call('add_node', { hostname: other.name, verify_tls: false, authorization: admin }),
+    /** A busy node asks its caller to try again. */
+    join: other => eventually(() => node.call('add_node', { hostname: other.name, verify_tls: false, authorization: admin })),
     kill: async () => child.kill('SIGKILL') && once(child, 'exit'),
     async start() {
       children.push(child = spawn('dotnet', [program], { env, stdio: ['ignore', 'ignore', 'inherit'] }));

@@ -5,7 +5,7 @@ import { killNodes } from './nodes.js';
 import { startShowcase } from './showcase.js';
 
 const { nodes, write } = await startShowcase();
-const { browser, page, role, press, fill, see, row, visit, signIn } = await openBrowser({ deviceScaleFactor: 2 });
+const { browser, page, role, press, fill, see, visit, signIn } = await openBrowser({ deviceScaleFactor: 2 });
 
 async function shoot(name, colorScheme) {
   await page.emulateMedia({ colorScheme });
@@ -41,8 +41,19 @@ for (const [attribute, value] of [['type', 'large_airport'], ['continent', 'EU']
   await fill('Value', value);
   await press('Add filter');
 }
-await row('Records', 'Brussels').waitFor();
+await page.locator('.records[aria-busy=false]').waitFor();
 await shoot('data', 'light');
+
+await visit('SQL');
+await fill('Statement', `SELECT country, COUNT(*) AS airports, SUM(runways) AS runways, MAX(elevation_ft) AS highest_ft
+FROM aviation.airport
+WHERE scheduled_service = true
+GROUP BY country
+ORDER BY airports DESC
+LIMIT 11`);
+await press('Run');
+await see('11 rows');
+await shoot('sql', 'light');
 
 killNodes();
 await browser.close();

@@ -23,6 +23,9 @@ internal sealed class OwnReport(MembershipView view, PeerBoard board, IDatabaseD
 
     private readonly OutgoingBacklog _backlog = new();
 
+    /// <summary>The start of the process would not do: a restart keeps the process.</summary>
+    private readonly double _started = Math.Round(clock.NowMs);
+
     public NodeReport Read()
     {
         var (now, snapshot) = (clock.NowMs, view.Current);
@@ -32,7 +35,7 @@ internal sealed class OwnReport(MembershipView view, PeerBoard board, IDatabaseD
         using var process = Process.GetCurrentProcess();
         return new NodeReport(
             Time: Math.Round(now),
-            Started: new DateTimeOffset(process.StartTime).ToUnixTimeMilliseconds(),
+            Started: _started,
             MemoryBytes: process.WorkingSet64,
             CpuSeconds: process.TotalProcessorTime.TotalSeconds,
             Databases: ofUsers.Count,

@@ -13,6 +13,7 @@ import { type Cluster, isUp, linksOf } from './overview';
 
 const steps = ['Start it', 'Introduce it', 'See it join'];
 const usualPort = '9933';
+const askAndStart = `read -rsp 'Password: ' secret && HDB_ADMIN_PASSWORD=$secret harper`;
 
 interface Target { host: string; port: string }
 
@@ -60,8 +61,8 @@ function Start({ target, secure, onChange, onDone }: { target: Target; secure: b
           <input required type="number" min={1} max={65535} value={target.port} onInput={event => onChange({ ...target, port: event.currentTarget.value })} />
         </Field>
       </div>
-      <p>Run this on its machine, with a password of your choice:</p>
-      <Code text={`export ROOTPATH=~/harper NODE_HOSTNAME=${shellWord(target.host || 'server-two')}${port}\nHDB_ADMIN_USERNAME=admin HDB_ADMIN_PASSWORD=... harper`} />
+      <p>Run this in bash on its machine. It asks for a password for the new node's first user.</p>
+      <Code text={`export ROOTPATH=~/harper NODE_HOSTNAME=${shellWord(target.host || 'server-two')}${port} HDB_ADMIN_USERNAME=admin\n${askAndStart}`} />
     </Form>
   );
 }

@@ -39,7 +39,7 @@ export function Chart({ title, unit, history, of, leastTop, write }: ChartProps)
           <path class="line" d={runs.map(line).join('')} />
         </svg>
         <div class="scale"><span>{write(top)}</span><span>{write(top / 2)}</span><span>0</span></div>
-        <div class="times"><span>{duration(spanMs)} ago</span><span>now</span></div>
+        <div class="times"><span>{Math.round(spanMs / 1000)} s ago</span><span>now</span></div>
       </div>
     </section>
   );

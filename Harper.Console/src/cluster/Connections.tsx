@@ -1,13 +1,13 @@
 // Who is connected to whom: a map while its lines can be told apart, and a matrix for any number of nodes.
 import { Server } from 'lucide-preact';
-import { useState } from 'preact/hooks';
+import { useMemo, useState } from 'preact/hooks';
 import { duration, rate } from '../format';
 import { Card, Status } from '../parts/basics';
 import { go, link as address } from '../shell/route';
 import { byGravity, conditionOfLink, conditionOfNode } from './health';
 import { type Cluster, lagOf, type Link, linksOf, type Member, sum } from './overview';
 
-const mostOnMap = 6, mostWithFigures = 10;
+const mostOnMap = 5, mostWithFigures = 10;
 
 export function Connections({ cluster }: { cluster: Cluster }) {
   const [wantsMatrix, setWantsMatrix] = useState(false);
@@ -19,7 +19,7 @@ export function Connections({ cluster }: { cluster: Cluster }) {
     </div>
   );
   return (
-    <Card title="Connections" about="Lag, and records a second" actions={fitsMap && views}>
+    <Card title="Connections" about={cluster.nodes.length > mostWithFigures ? 'Point at a cell for its lag and its records a second' : 'Lag, and records a second'} actions={fitsMap && views}>
       {fitsMap && !wantsMatrix ? <ClusterMap cluster={cluster} /> : <Matrix nodes={cluster.nodes} />}
     </Card>
   );
@@ -43,12 +43,12 @@ function ClusterMap({ cluster }: { cluster: Cluster }) {
   const between = (from: Member, to: Member) => linksOf(from).filter(link => link.peer === to.name && link.state !== 'unused');
   const edges = places.flatMap((a, index) => places.slice(index + 1).flatMap((b, skipped) => {
     const links = [...between(a.node, b.node), ...between(b.node, a.node)];
-    if (!links[0]) return [];
+    if (links.length === 0) return [];
     // Lines through the middle would all have their labels there.
-    const along = places.length > 2 && 2 * (skipped + 1) === places.length ? 0.36 : 0.5;
+    const along = places.length > 2 && 2 * (skipped + 1) === places.length ? 0.3 : 0.5;
     const style = { left: `${a.x + along * (b.x - a.x)}%`, top: `${a.y + along * (b.y - a.y)}%` };
     const ends = { x1: `${a.x}%`, y1: `${a.y}%`, x2: `${b.x}%`, y2: `${b.y}%` };
-    return { name: `${a.node.name} and ${b.node.name}`, ends, style, lagMs: lagOf(links), flow: flowOf(links[0]), ...links.map(conditionOfLink).sort(byGravity)[0]! };
+    return { name: `${a.node.name} and ${b.node.name}`, ends, style, lagMs: lagOf(links), flow: links.map(flowOf).find(flow => flow !== undefined), ...links.map(conditionOfLink).sort(byGravity)[0]! };
   }));
   return (
     <div class="map">
@@ -79,28 +79,32 @@ function ClusterMap({ cluster }: { cluster: Cluster }) {
 function Matrix({ nodes }: { nodes: Member[] }) {
   const [pointed, setPointed] = useState<[string, string]>();
   const roomy = nodes.length <= mostWithFigures;
-  const links = new Map(nodes.map(node => [node.name, new Map(linksOf(node).map(link => [link.peer, link]))]));
+  const links = useMemo(() => new Map(nodes.map(node => [node.name, new Map(linksOf(node).map(link => [link.peer, link]))])), [nodes]);
   const shown = pointed && links.get(pointed[0])?.get(pointed[1]);
+  // A pointer that moves must not draw thousands of cells again.
+  const cells = useMemo(() => (
+    <div class="matrix" role="img" aria-label="The connections of each node with each other one" data-roomy={roomy} style={{ '--nodes': nodes.length }}
+      onPointerLeave={() => setPointed(undefined)}>
+      {roomy && <div><span />{nodes.map(node => <span>{node.name}</span>)}</div>}
+      {nodes.map(node => (
+        <div key={node.name} onClick={() => go('cluster', { node: node.name })}>
+          {roomy && <span>{node.name}</span>}
+          {nodes.map(peer => {
+            const link = links.get(node.name)!.get(peer.name);
+            const condition = link && conditionOfLink(link);
+            return (
+              <i class={condition?.tone} onPointerEnter={() => setPointed([node.name, peer.name])}>
+                {roomy && condition && <><b>{condition.tone === 'good' ? duration(link.lag_ms) : condition.text}</b>{rate(flowOf(link))}</>}
+              </i>
+            );
+          })}
+        </div>
+      ))}
+    </div>
+  ), [nodes]);
   return (
     <>
-      <div class="matrix" role="img" aria-label="The connections of each node with each other one" data-roomy={roomy} style={{ '--nodes': nodes.length }}
-        onPointerLeave={() => setPointed(undefined)}>
-        {roomy && <div><span />{nodes.map(node => <span>{node.name}</span>)}</div>}
-        {nodes.map(node => (
-          <div key={node.name} onClick={() => go('cluster', { node: node.name })}>
-            {roomy && <span>{node.name}</span>}
-            {nodes.map(peer => {
-              const link = links.get(node.name)!.get(peer.name);
-              const condition = link && conditionOfLink(link);
-              return (
-                <i class={condition?.tone} onPointerEnter={() => setPointed([node.name, peer.name])}>
-                  {roomy && condition && <><b>{condition.tone === 'good' ? duration(link.lag_ms) : condition.text}</b>{rate(flowOf(link))}</>}
-                </i>
-              );
-            })}
-          </div>
-        ))}
-      </div>
+      {cells}
       <p class="legend">
         {shown ? `${pointed.join(' with ')}: ${conditionOfLink(shown).text}, ${duration(shown.lag_ms)}, ${rate(flowOf(shown))}` : <>
           <span>Each row is what one node sees</span>

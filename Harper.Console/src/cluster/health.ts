@@ -41,14 +41,17 @@ export function problemsOf(nodes: Member[]): Problem[] {
 
 function ofSilent({ name: node, original, error }: Member, links: Link[]): Problem[] {
   if (links.length === 0) return [];
-  if (links.every(link => link.state === 'down')) return [{ node, tone: 'error', kind: 'unreachable', text: `It cannot be reached${because(links)}` }];
+  if (links.every(link => link.state === 'down')) return [{ node, tone: 'error', kind: 'unreachable', text: `All its connections are down${because(links)}` }];
   return original ? [] : [{ node, tone: 'warning', kind: 'report', text: `Its state is not known: ${error}` }];
 }
 
 function* ofReport(node: string, report: Report, away: Set<string>): Generator<Problem> {
   for (const { level, kind, text } of report.alarms) yield { node, tone: level, kind, text };
   const links = report.links.filter(link => !away.has(link.peer));
-  const [down, partial] = [links.filter(link => link.state === 'down'), links.filter(link => link.state === 'partial')];
+  const down = links.filter(link => link.state === 'down');
+  // While a database is copied from one peer, its connections with the others wait. That is no fault.
+  const copying = report.copies.filter(copy => copy.state !== 'interrupted').length;
+  const partial = links.filter(link => link.state === 'partial' && link.databases - link.connected > copying);
   const slow = links.filter(link => link.state === 'connected' && (link.lag_ms ?? 0) >= slowMs);
   if (down.length > 0) yield { node, tone: 'error', kind: 'connection', text: `No connection with ${peers(down)}${because(down)}` };
   if (partial.length > 0) yield { node, tone: 'warning', kind: 'connection', text: `Some databases are not connected with ${peers(partial)}${because(partial)}` };

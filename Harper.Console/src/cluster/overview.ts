@@ -40,8 +40,8 @@ export function advance(last: Cluster | undefined, overview: Overview, now: numb
   const before = new Map(last?.nodes.map(node => [node.name, node.report]));
   const nodes = overview.nodes.map(node => ({ ...node, report: node.report && withRates(node.report, before.get(node.name)) })).sort((a, b) => byName(a.name, b.name));
   const links = nodes.flatMap(linksOf);
-  // What a node without a report receives is known from those who send it.
-  const silent = new Set(nodes.filter(node => !node.report).map(node => node.name));
+  // What a node without rates of its own receives is known from those who send it.
+  const silent = new Set(nodes.filter(node => !node.report?.rates).map(node => node.name));
   const replicated = sum(links.flatMap(link => [link.rates?.received, silent.has(link.peer) ? link.rates?.sent : undefined]));
   const history = [...(last?.history ?? []).filter(({ at }) => now - at <= historyMs), { at: now, replicated, lagMs: lagOf(links) }];
   return { self: nodes.find(node => node.name === overview.node_name)!, nodes, problems: problemsOf(nodes), history, seenAt: now };

@@ -1,5 +1,6 @@
 import { Plus, Trash2 } from 'lucide-preact';
 import { useId, useState } from 'preact/hooks';
+import { moment } from '../format';
 import { type Access, mayWrite } from '../node/access';
 import { ask } from '../node/ask';
 import { asText, own, parse, type Row, stringify, type Value } from '../node/json';
@@ -26,6 +27,7 @@ function draftsOf({ table, record, others }: EditorProps): Draft[] {
   const declared = table.attributes.filter(attribute => !isAssigned(attribute)).map(({ attribute }) => attribute);
   return inOrder(table, [...Object.keys(record ?? {}), ...declared]).map(name => {
     const [value, attribute] = [own(record, name), attributeOf(table, name)];
+    if (isAssigned(attribute) && typeof value === 'number') return { name, isJson: false, text: moment(value) };
     const example = value ?? others.map(row => own(row, name)).find(other => other != null);
     const isJson = example == null ? !!attribute.type && attribute.type !== 'Date' && !holdsText(attribute) : typeof example !== 'string';
     return { name, isJson, text: value == null ? '' : isJson ? stringify(value, 2) : asText(value) };

@@ -63,7 +63,8 @@ function Browser({ table, access, onChange }: { table: Description; access: Acce
           <div class="records" aria-busy={!found.data}>
             <Table key={search.offset} label="Records" rows={rows} columns={names.slice(0, mostColumns).map(column)}
               empty={<Empty Icon={SearchX} title={search.conditions.length > 0 ? 'No record matches' : 'No records'} />} />
-            <Pager first={search.offset} shown={rows.length} hasMore={length > pageSize} onMove={offset => setSearch({ ...search, offset })} />
+            <Pager first={search.offset} shown={rows.length} total={search.conditions.length > 0 ? undefined : Math.max(table.record_count, search.offset + length)}
+              hasMore={length > pageSize} onMove={offset => setSearch({ ...search, offset })} />
           </div>
         )}</Answer>
       </>}

@@ -12,7 +12,7 @@ export class Refusal extends Error {
 
 /** The token lives as long as the tab. It is no cookie, because browsers would send a cookie to the applications on the node's other ports too. */
 const tokenKey = 'harper.token';
-const usualDeadlineMs = 130_000;
+const usualDeadlineMs = 130_000, mostCharacters = 32_000_000;
 export const signedOutEvent = 'signedout';
 
 export const hasToken = () => sessionStorage.getItem(tokenKey) !== null;
@@ -30,7 +30,12 @@ export function signOut(reason?: string) {
 export async function ask<T = { message: string }>(question: Question, deadlineMs = usualDeadlineMs, stop?: AbortSignal): Promise<T> {
   const late = AbortSignal.timeout(deadlineMs);
   try {
-    return parse(await (await send(question, stop ? AbortSignal.any([late, stop]) : late)).text()) as T;
+    let text = '';
+    for await (const part of partsOf(await send(question, stop ? AbortSignal.any([late, stop]) : late))) {
+      text += part;
+      if (text.length > mostCharacters) throw new Error(`The answer is larger than ${mostCharacters / 1e6} MB. Ask for less, with a filter or a LIMIT.`);
+    }
+    return parse(text) as T;
   } catch (failure) {
     if (late.aborted) throw new Error(`The node did not answer within ${deadlineMs / 1000} s.`);
     throw failure instanceof TypeError ? new Error('The node cannot be reached.') : failure;
@@ -39,12 +44,20 @@ export async function ask<T = { message: string }>(question: Question, deadlineM
 
 /** Reads server-sent events, as many at a time as have come. The browser's EventSource cannot send a token. */
 export async function* listen<T>(path: string, stop: AbortSignal): AsyncGenerator<T[]> {
-  const reader = (await send(path, stop)).body!.pipeThrough(new TextDecoderStream()).getReader();
   let rest = '';
-  for (let part = await reader.read(); !part.done; part = await reader.read()) {
-    const lines = (rest + part.value).split('\n');
+  for await (const part of partsOf(await send(path, stop))) {
+    const lines = (rest + part).split('\n');
     rest = lines.pop()!;
     yield lines.filter(line => line.startsWith('data:')).map(line => parse(line.slice('data:'.length)) as T);
+  }
+}
+
+async function* partsOf(response: Response) {
+  const reader = response.body!.pipeThrough(new TextDecoderStream()).getReader();
+  try {
+    for (let part = await reader.read(); !part.done; part = await reader.read()) yield part.value;
+  } finally {
+    await reader.cancel();
   }
 }
 

@@ -3,7 +3,7 @@ export type Value = null | boolean | number | bigint | string | Value[] | Row;
 export type Row = { [attribute: string]: Value };
 
 export function parse(text: string): Value {
-  return JSON.parse(text, /\d{16}|\d[eE]/.test(text) ? exactly : undefined);
+  return JSON.parse(text, /(?<![.\w])(\d{16}|[\d.]+[eE]\+?\d{3})/.test(text) ? exactly : undefined);
 }
 
 function exactly(_: string, value: unknown, context?: { source: string }) {

@@ -8,9 +8,6 @@ export interface Live<T> { data?: T; error?: string; refresh(): void }
 /** The questions behind what is on the screen now. */
 export const openQuestions = new Set<{ question: Question }>();
 
-/** A node that answers slowly is asked less often: the pause is this many times as long as the answer took, up to a bound. */
-const restFactor = 3, longestRestMs = 15_000;
-
 /** Asks a question, and again after each pause while the tab is visible. `false` asks nothing. */
 export function useLive<T>(question: Question | false, everyMs?: number, deadlineMs?: number): Live<T> {
   const key = stringify(question);
@@ -27,7 +24,8 @@ export function useLive<T>(question: Question | false, everyMs?: number, deadlin
       const outcome = await ask<T>(entry.question, deadlineMs, stop.signal).then(data => ({ data }), (failure: Error) => ({ error: failure.message }));
       if (stop.signal.aborted) return;
       setState(last => ({ key, data: last.key === key ? last.data : undefined, ...outcome }));
-      const restMs = 'data' in outcome ? Math.min(longestRestMs, restFactor * (performance.now() - began)) : 0;
+      // A node that answers slowly rests as long as it worked.
+      const restMs = 'data' in outcome ? performance.now() - began : 0;
       if (everyMs) timer = setTimeout(again, Math.max(everyMs, restMs));
     }
     openQuestions.add(entry);

@@ -19,8 +19,8 @@ interface Actor {
 const top = 'node', mostActorsAtOnce = 2000, actorsPerSocketPair = 4;
 
 /** Each question asks every actor that it covers. So a large node is asked level by level. */
-function depthFor(root: string, report?: Report) {
-  const actors = report ? report.tables + (report.databases + 1) * (report.links.length + 1) * actorsPerSocketPair : Infinity;
+function depthFor(root: string, report: Report) {
+  const actors = report.tables + (report.databases + 1) * (report.links.length + 1) * actorsPerSocketPair;
   return actors <= mostActorsAtOnce ? undefined : root === top ? '2' : '1';
 }
 
@@ -32,7 +32,7 @@ const leftOut = (actor: Actor) => Number(actor.figures?.childrenLeftOut ?? 0);
 export function Actors() {
   const { data: cluster, error } = useCluster();
   const { node = cluster?.self.name ?? '', root = top } = useRoute().parameters;
-  const depth = depthFor(root, cluster?.nodes.find(({ name }) => name === node)?.report);
+  const depth = cluster && depthFor(root, cluster.nodes.find(({ name }) => name === node)?.report ?? cluster.self.report!);
   const query = new URLSearchParams({ ...(node !== cluster?.self.name && { node }), ...(depth && { depth }) });
   // Dots in an address would lead out of /admin/actors.
   const path = root.split('/').filter(name => !/^\.*$/.test(name)).map(encodeURIComponent).join('/');
@@ -70,10 +70,11 @@ function Explorer({ root, all, onOpen }: { root: Actor; all: Actor[]; onOpen(pat
             {leftOut(actor) > 0 && <Badge>{count(leftOut(actor))} below</Badge>}
             {!!actor.queued && <Badge tone="busy">{count(actor.queued)} queued</Badge>}
             {!!actor.restarts && <Badge tone="warning">{plural(actor.restarts, 'restart')}</Badge>}
-            <span class="cut muted state">{actor.answered ? actor.state : <Badge tone="error">did not answer</Badge>}</span>
+            <span class="cut state">{actor.answered ? actor.state : <Badge tone="error">did not answer</Badge>}</span>
+            <code class="cut muted">{actor.kind}</code>
           </>} />
       </div>
-      <Card title={decodeURIComponent(chosen.name)} about={decodeURIComponent(chosen.path)}>
+      <Card title={decodeURIComponent(chosen.name)} about={`/user/${decodeURIComponent(chosen.path)}`}>
         <div class="scrolls" role="group" aria-label="Figures" tabIndex={0}>
           <Facts of={[
             ['Kind', chosen.kind], ['State', chosen.state ?? 'did not answer'], ['Restarts', chosen.restarts], ['Messages queued', chosen.queued],

@@ -1,5 +1,5 @@
 import { Plus, RefreshCw, ShieldOff } from 'lucide-preact';
-import { useState } from 'preact/hooks';
+import { useRef, useState } from 'preact/hooks';
 import { useCluster } from '../cluster/ClusterWatch';
 import { endsSoonMs } from '../cluster/health';
 import type { Cluster, Member } from '../cluster/overview';
@@ -87,7 +87,7 @@ function OfNodes({ cluster }: { cluster: Cluster }) {
             {node.revoked_certificates.map(serial => <div><code><s>{serial}</s></code> <Badge tone="error">revoked</Badge></div>)}
           </>,
         },
-        { title: 'Signed by', kind: 'prose', cell: node => commonName(node.report?.certificate?.issuer) },
+        { title: 'Signed by', kind: 'prose', cell: node => (node.report ? commonName(node.report.certificate?.issuer) : <small>Not known: {node.error}</small>) },
         { title: 'Ends', cell: node => <Ends at={node.report?.certificate?.valid_to} /> },
         { title: 'Actions', kind: 'buttons', cell: node => node !== cluster.self && <Revoke node={node} /> },
       ]} />
@@ -96,12 +96,15 @@ function OfNodes({ cluster }: { cluster: Cluster }) {
 }
 
 function Revoke({ node }: { node: Member }) {
+  // The number is still needed when its node has stopped answering.
+  const serial = useRef('');
+  serial.current = node.report?.certificate?.serial_number ?? serial.current;
   return (
     <Command label="Revoke" title={`Revoke a certificate of ${node.name}?`} submit="Revoke it" danger
       action={field => ask({ operation: 'update_node', hostname: node.name, revoked_certificates: [field('serial')] })}>
       <p>All nodes close the connections that use it. {node.name} stays out until it has a new certificate.</p>
       <Field label="Serial number" hint="The node reported this number itself. If you distrust it, compare the number with your own records.">
-        <input name="serial" class="mono" required pattern="[\da-fA-F:]+" defaultValue={node.report?.certificate?.serial_number} />
+        <input name="serial" class="mono" required pattern="[\da-fA-F:]+" defaultValue={serial.current} />
       </Field>
     </Command>
   );
