@@ -200,14 +200,16 @@ step('a job should be started and followed, and events should come as they happe
 
 step('an application should be shown with the nodes that lack it, and with its files', async () => {
   mkdirSync(`${folder}/site`);
-  writeFileSync(`${folder}/site/config.yaml`, 'rest: true\n');
+  writeFileSync(`${folder}/site/config.yaml`, 'static:\n  files: index.html\n');
+  writeFileSync(`${folder}/site/index.html`, '<h1>Shelter</h1>');
   await one.call('deploy_component', { project: 'site', payload: execSync('tar cz .', { cwd: `${folder}/site` }).toString('base64'), replicated: false });
   await visit('Applications');
   await see('Healthy', row('Nodes of site', one.name));
   await see('Absent', row('Nodes of site', two.name));
   await see('Not in step');
   await press('Files of site');
-  await see('rest: true');
+  await role('combobox', 'File').selectOption('index.html');
+  await see('<h1>Shelter</h1>');
   await press('Close');
 });
 
