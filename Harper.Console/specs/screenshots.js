@@ -23,7 +23,6 @@ await signIn();
 await pause(60_000);
 await see('All 5 nodes are connected');
 await shoot('cluster', 'light');
-await shoot('cluster-dark', 'dark');
 writing.abort();
 await written;
 
@@ -43,17 +42,6 @@ for (const [attribute, value] of [['type', 'large_airport'], ['continent', 'EU']
 }
 await page.locator('.records[aria-busy=false]').waitFor();
 await shoot('data', 'light');
-
-await visit('SQL');
-await fill('Statement', `SELECT country, COUNT(*) AS airports, SUM(runways) AS runways, MAX(elevation_ft) AS highest_ft
-FROM aviation.airport
-WHERE scheduled_service = true
-GROUP BY country
-ORDER BY airports DESC
-LIMIT 11`);
-await press('Run');
-await see('11 rows');
-await shoot('sql', 'light');
 
 killNodes();
 await browser.close();
