@@ -53,7 +53,7 @@ public sealed class DatabaseDirectory : IDatabaseDirectory
     public string? WhyClosed(DatabaseName name) => Volatile.Read(ref _closed).GetValueOrDefault(name);
 
     /// <summary>Databases that exist here and are not open.</summary>
-    internal IEnumerable<DatabaseName> Closed => Volatile.Read(ref _closed).Keys;
+    public IEnumerable<DatabaseName> Closed => Volatile.Read(ref _closed).Keys;
 
     /// <summary>Notes why a database that exists here is not open.</summary>
     internal void Close(DatabaseName name, string reason) => ImmutableInterlocked.AddOrUpdate(ref _closed, name, reason, (_, _) => reason);

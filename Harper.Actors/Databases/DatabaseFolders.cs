@@ -18,7 +18,7 @@ public sealed record DatabaseFolders(string Root, ImmutableDictionary<DatabaseNa
 
     public static DatabaseFolders Below(string root) => new(root, ImmutableDictionary<DatabaseName, string>.Empty);
 
-    public string FolderOf(DatabaseName name) => Paths.TryGetValue(name, out var path) ? path : Path.Combine(Root, Encode(name));
+    public string FolderOf(DatabaseName name) => Paths.TryGetValue(name, out var path) ? Path.TrimEndingDirectorySeparator(path) : Path.Combine(Root, Encode(name));
 
     /// <summary>The folders in which databases lie.</summary>
     public IEnumerable<string> Parents => Paths.Values.Select(path => Path.GetDirectoryName(path.TrimEnd('/'))!).Append(Root).Distinct();

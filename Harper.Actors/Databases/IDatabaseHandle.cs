@@ -67,6 +67,9 @@ public interface IDatabaseDirectory
     /// <summary>Why a database that this node has cannot be used now; null: it can, or there is none.</summary>
     string? WhyClosed(DatabaseName name) => null;
 
+    /// <summary>The databases that this node has and cannot use now.</summary>
+    IEnumerable<DatabaseName> Closed => [];
+
     /// <summary>Opens a new, empty database; returns the existing one and false when there is one.</summary>
     Task<(IDatabaseHandle Database, bool Created)> CreateAsync(DatabaseName name);
 

@@ -28,6 +28,8 @@ internal static class RestoreCommand
                 if (replay is not null) await replay.PrepareAsync(database, found, cancellation).ConfigureAwait(false);
                 else await UnpackAsync(Open(from, config, output), database, folders, stores, found, cancellation).ConfigureAwait(false);
                 if (found.Count == 0) throw new CommandFailure(database is null ? "the backup holds no database" : $"the backup holds no database '{database}'");
+                // A backup that does not open must not replace any database.
+                foreach (var name in found) stores.Open(StoreMending.PendingOf(folders.FolderOf(name))).Dispose();
                 foreach (var name in found) Replace(name, folders, stores, output);
             }
             finally

@@ -53,9 +53,9 @@ internal sealed class RequestFront(CorsConfig cors, Authentication authenticatio
                 var now = await IdentifyAsync(context).ConfigureAwait(false);
                 if (now.User == caller.User && now.SuperUser == caller.SuperUser && now.Role.IsSameAs(caller.Role)) return;
             }
-            catch (Exception failure) when (failure is OperationError or ObjectDisposedException or InvalidOperationException)
+            catch (Exception)
             {
-                // The reader may not subscribe any more.
+                // The reader may not subscribe any more, or has gone. An exception that left this timer would end the process.
             }
             try
             {

@@ -32,7 +32,8 @@ internal static class SessionCookie
                     && (cookie[host.Length] == ':' || host.Length == end - Suffix.Length)) other = cookie[(end + 1)..].ToString();
             }
         }
-        return other;
+        // A page may borrow a session for its own port only. Otherwise an application's page could run operations as an administrator who visits it.
+        return HostOf(request) == request.Host.Value ? other : null;
     }
 
     /// <param name="session">The session; empty to remove the cookie.</param>

@@ -55,7 +55,10 @@ public static class BackupArchive
                 if (current.Name != name) current = (name, folderOf(name.Value));
                 if (current.Folder is null) continue;
                 Directory.CreateDirectory(current.Folder);
-                await entry.ExtractToFileAsync(Path.Combine(current.Folder, file), overwrite: false, cancellation).ConfigureAwait(false);
+                var path = Path.Combine(current.Folder, file);
+                await entry.ExtractToFileAsync(path, overwrite: false, cancellation).ConfigureAwait(false);
+                using var extracted = File.OpenHandle(path, FileMode.Open, FileAccess.Write);
+                RandomAccess.FlushToDisk(extracted);
             }
         }
         catch (EndOfStreamException)

@@ -29,6 +29,8 @@ public sealed class BackupOperations(IDatabaseDirectory databases, IJobs jobs, I
             if (call.Fields.Has(part)) throw OperationError.Bad($"'{part}' is not possible: a backup holds whole databases");
         var name = call.Fields.Text("database") ?? call.Fields.Text("schema") ?? otherwise;
         if (name != AllDatabases && databases.Find(new DatabaseName(name)) is null) throw OperationError.NotFound($"database '{name}' does not exist");
+        if (name == AllDatabases && databases.Closed.ToList() is [var closed, ..])
+            throw new OperationError(503, $"A backup of all databases would lack '{closed}', so save the others by name. {databases.WhyClosed(closed)}");
         return name;
     }
 

@@ -39,6 +39,14 @@ internal static class ComponentCalls
     public static string? Optional(this FieldCheck check, string name) => check.Fields.Has(name) && !check.Fields.IsNull(name) ? check.Required(name) : null;
 
     /// <exception cref="OperationError">400: the name is not that of something within the component.</exception>
-    public static string PathOf(this ComponentStore store, string project, string file) =>
-        ComponentArchive.Below(store.FolderOf(project), file.TrimStart('/')) is { } path && path != store.FolderOf(project) ? path : throw OperationError.Bad("Invalid file path");
+    public static string PathOf(this ComponentStore store, string project, string file)
+    {
+        var folder = store.FolderOf(project);
+        if (ComponentArchive.Below(folder, file.TrimStart('/')) is not { } path || path == folder) throw OperationError.Bad("Invalid file path");
+
+        // A link may lead out of the component, and git runs the commands that its folder names.
+        for (var part = path; part.Length > folder.Length; part = Path.GetDirectoryName(part)!)
+            if (Path.GetFileName(part) == ".git" || new FileInfo(part).LinkTarget is not null) throw OperationError.Bad("Invalid file path: it leads through a link or into .git");
+        return path;
+    }
 }
