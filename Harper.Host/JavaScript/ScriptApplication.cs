@@ -2,6 +2,7 @@ using System.Text.Json;
 using Harper.Actors.Components;
 using Harper.Actors.Outside;
 using Harper.Actors.Resources;
+using Harper.Core.Identity;
 using Harper.Host.JavaScript.Calls;
 using Harper.Host.JavaScript.Engine;
 
@@ -14,6 +15,7 @@ internal sealed class ScriptApplication : IRunningApplication
     private readonly ScriptValues _values = new();
     private readonly HttpClient _client;
     private readonly IsolatePool _pool;
+    private readonly List<IDisposable> _rules = [];
 
     public ScriptApplication(ApplicationSource source, ScriptServices services, ScriptLog log)
     {
@@ -32,17 +34,20 @@ internal sealed class ScriptApplication : IRunningApplication
     {
         var exports = JsonSerializer.Deserialize<ScriptExports>(await _pool.StartAsync(cancellation).ConfigureAwait(false), JsonSerializerOptions.Web)!;
         Resources = [.. exports.Resources.Select(export => new ScriptResource(export, _pool, _values, _services))];
+        foreach (var rule in exports.Residency)
+            _rules.Add(await _services.Data.SetResidencyAsync(new DatabaseName(rule.Database), new TableName(rule.Table), rule.In(_pool, _values)).ConfigureAwait(false));
     }
 
     public async ValueTask DisposeAsync()
     {
+        foreach (var rule in _rules) rule.Dispose();
         await _pool.DisposeAsync().ConfigureAwait(false);
         _client.Dispose();
     }
 }
 
 /// <summary>What the code has declared once it is loaded (<c>exports.js</c>).</summary>
-internal sealed record ScriptExports(ExportedResource[] Resources);
+internal sealed record ScriptExports(ExportedResource[] Resources, ScriptResidency[] Residency);
 
 /// <param name="Table">The table that the class extends; null: none.</param>
 /// <param name="Inherited">The methods that the class leaves as its table has them. They are answered without JavaScript.</param>

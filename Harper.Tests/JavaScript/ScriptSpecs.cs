@@ -197,6 +197,14 @@ public sealed class ScriptSpecs(Shop shop) : IClassFixture<Shop>
     }
 
     [Fact]
+    public async Task A_rule_of_residency_should_be_asked_about_each_record()
+    {
+        await Node.DoAsync("PUT", "/Parcel/p", """{"zone":6}""");
+        await Wait.UntilAsync(
+            async () => (await Node.Process.CallAsync(new { operation = "residency_status" })).GetRawText().Contains("Shard 7 is not defined", StringComparison.Ordinal), "the rule's shard is named");
+    }
+
+    [Fact]
     public async Task Connect_should_get_the_messages_of_its_socket()
     {
         using var socket = new ClientWebSocket();

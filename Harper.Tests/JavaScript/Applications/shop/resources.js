@@ -90,4 +90,6 @@ Label.sourcedFrom(class extends Maker {
 	get() { return { text: `by ${this.name}` }; }
 });
 
+tables.Parcel.setResidency(({ zone }) => zone + 1);
+
 server.http((request, next) => (request.pathname === '/go' ? Response.redirect(new URL(request.url, 'http://node').searchParams.get('to')) : next(request)));
