@@ -15,5 +15,5 @@ internal sealed record ScriptServices(
 
     /// <summary>A user with the rights that its role has now; nobody if it is unknown or inactive.</summary>
     public Caller CallerOf(string user) =>
-        Users.Find(user) is { Active: true } account && Users.FindRole(account.Role) is { } role ? new Caller(user, role.IsSuperUser) { Role = role.Allows } : Caller.Nobody;
+        user.Length > 0 && Users.Find(user) is { Active: true } account && Users.FindRole(account.Role) is { } role ? new Caller(user, role.IsSuperUser) { Role = role.Allows } : Caller.Nobody;
 }

@@ -32,7 +32,7 @@ public sealed class Shop : IAsyncLifetime
     internal RestNode Node { get; private set; } = null!;
 
     public async ValueTask InitializeAsync() => Node = await ScriptNode.StartAsync(
-        Address, "shop", ("JAVASCRIPT_MAXISOLATES", "1"), ("JAVASCRIPT_MAXRUNTIME", "50s"), ("JAVASCRIPT_ALLOWEDNETWORKS", $"[\"{Address}\"]"));
+        Address, "shop", ("JAVASCRIPT_MAXISOLATES", "1"), ("JAVASCRIPT_MAXMEMORY", "64M"), ("JAVASCRIPT_MAXRUNTIME", "50s"), ("JAVASCRIPT_ALLOWEDNETWORKS", $"[\"{Address}\"]"));
 
     public ValueTask DisposeAsync() => Node.DisposeAsync();
 }

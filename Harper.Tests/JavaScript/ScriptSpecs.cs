@@ -30,6 +30,7 @@ public sealed class ScriptSpecs(Shop shop) : IClassFixture<Shop>
     [InlineData("return (await Promise.all([1, 2, 3].map(() => Quote.get('shared')))).map(({ n }) => asked - n)", "[0,0,0]")]
     [InlineData("return [(await Quote.get('brief')).n - (await Quote.get('brief')).n, await Quote.get('none')]", "[-1,null]")]
     [InlineData("return [(await Quote.get('unfit')).n, (await Quote.get('unfit')).wasLoadedFromSource()]", """["many",false]""")]
+    [InlineData("const sale = await Sale.update('a', { n: 1 }); transaction.abort(this); sale.update().round = 'a'; return Sale.get('a')", """{"id":"a","round":"a"}""")]
     [InlineData("const { n } = await Quote.get('old'); await Quote.invalidate('old'); await transaction.commit(this); return (await Quote.get('old')).n - n", "1")]
     [InlineData("return (await server.operation({ operation: 'describe_table', table: 'Maker' })).name", "\"Maker\"")]
     [InlineData("return (await fetch('http://127.12.1.1:9926/go?to=/Guestbook')).json()", "\"open\"")]
@@ -45,6 +46,8 @@ public sealed class ScriptSpecs(Shop shop) : IClassFixture<Shop>
     [InlineData("return server.getUser('admin', undefined)", 401, "Login failed")]
     [InlineData("Sale.put({ id: 'unawaited', n: 'many' })", 400, "must be an integer")]
     [InlineData("Maker.create({ id: 'acme' })", 409, "already exists")]
+    [InlineData("Maker.delete([])", 400, "conditions")]
+    [InlineData("const body = new Uint8Array(33 << 20); return fetch('http://127.12.1.1:9926/Guestbook', { method: 'POST', body })", 500, "hold more than half")]
     [InlineData("Maker.delete(undefined)", 400, "A key is")]
     [InlineData("Maker.delete({ id: undefined })", 400, "conditions")]
     [InlineData("return Quote.get('broken')", 502, "no quote")]
@@ -117,6 +120,16 @@ public sealed class ScriptSpecs(Shop shop) : IClassFixture<Shop>
         }
     }
 
+    [Theory]
+    [InlineData("Sale.put({ round: 'early' }); await transaction.commit(this)")]
+    [InlineData("await transaction.commit(this); Sale.put({ round: 'early' })")]
+    public async Task A_wish_for_confirmation_should_hold_before_and_after_an_early_commit(string code)
+    {
+        // This node has no peer that could confirm.
+        Assert.Equal(400, (await Node.SendAsync("POST", "/Run", code, contentType: "text/plain", headers: ("X-Replicate-To", "*;confirm=1"))).Status);
+        Assert.Equal("[]", await Node.ReadAsync("/Sale/?round=early"));
+    }
+
     [Fact]
     public async Task A_long_answer_should_arrive_whole()
     {
@@ -141,6 +154,12 @@ public sealed class ScriptSpecs(Shop shop) : IClassFixture<Shop>
     [InlineData("POST", "/Guestbook", """{"polite":true}""", 200)]
     [InlineData("POST", "/Guestbook", """{"polite":false}""", 401)]
     [InlineData("DELETE", "/Guestbook", null, 401)]
+    [InlineData("GET", "/Catalogue/?name=maker&select(name)", null, 200)]
+    [InlineData("GET", "/Catalogue/?select(name,maker)", null, 401)]
+    [InlineData("GET", "/Catalogue/?maker.name=Acme", null, 401)]
+    [InlineData("GET", "/Catalogue/r.maker", null, 401)]
+    [InlineData("QUERY", "/Catalogue/", """{"sort":{"attribute":["maker","name"]}}""", 401)]
+    [InlineData("QUERY", "/Catalogue/r", "{}", 400)]
     [InlineData("GET", "/nothing", null, 404)]
     public async Task A_stranger_should_get_in_only_where_the_class_says_so(string method, string path, string? body, int status) =>
         Assert.Equal(status, (await Node.SendAsync(method, path, body, auth: null)).Status);

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Net;
 using System.Text.Json;
 using Harper.Core.Operations;
@@ -12,7 +11,9 @@ internal sealed class FetchCalls(HttpClient client, ScriptSettings settings) : I
 {
     private const int MaxAtOnce = 1000;
 
-    private readonly ConcurrentDictionary<long, CancellationTokenSource> _running = new();
+    private readonly Dictionary<long, Exchange> _running = [];
+    private readonly Lock _lock = new();
+    private long _heldBytes;
 
     public static SocketsHttpHandler Tune(SocketsHttpHandler handler)
     {
@@ -26,19 +27,32 @@ internal sealed class FetchCalls(HttpClient client, ScriptSettings settings) : I
     public void AddTo(Dictionary<string, HostCall> host)
     {
         host["fetch"] = (in a) => FetchAsync(a.GetInt64(0), a.GetString(1), a.GetString(2), a.GetString(3), a.IsAbsent(4) ? null : a.Bytes(4));
-        host["cancelFetch"] = (in a) => End(a.GetInt64(0));
+        host["endFetch"] = (in a) => End(a.GetInt64(0));
     }
 
     public void Dispose()
     {
-        foreach (var id in _running.Keys) End(id);
+        foreach (var id in _running.Keys.ToList()) End(id);
     }
 
     private bool End(long id)
     {
-        if (!_running.TryRemove(id, out var running)) return false;
+        if (!_running.Remove(id, out var running)) return false;
         using (running) running.Cancel();
+        lock (_lock) _heldBytes -= running.Bytes;
         return true;
+    }
+
+    /// <summary>Bodies lie outside the isolate until its code takes them, so they have a bound of their own.</summary>
+    private void Hold(Exchange exchange, int bytes)
+    {
+        lock (_lock)
+        {
+            if (exchange.IsCancellationRequested) throw new OperationCanceledException();
+            if (_heldBytes + bytes > settings.MaxMemory / 2) throw new IOException("the fetches under way hold more than half of javascript.maxMemory together");
+            _heldBytes += bytes;
+            exchange.Bytes += bytes;
+        }
     }
 
     /// <summary>Returns a line of JSON with status and headers, followed by the body.</summary>
@@ -49,25 +63,35 @@ internal sealed class FetchCalls(HttpClient client, ScriptSettings settings) : I
         using var message = new HttpRequestMessage(new HttpMethod(method), url) { Content = body is null ? null : new ByteArrayContent(body) };
         foreach (var header in JsonSerializer.Deserialize<string[][]>(headers)!)
             if (!message.Headers.TryAddWithoutValidation(header[0], header[1])) message.Content?.Headers.TryAddWithoutValidation(header[0], header[1]);
-        var cancellation = (_running[id] = new CancellationTokenSource(settings.Timeout)).Token;
+        var exchange = _running[id] = new Exchange(settings.Timeout);
+        var cancellation = exchange.Token;
         try
         {
+            Hold(exchange, body?.Length ?? 0);
             using var answer = await client.SendAsync(message, HttpCompletionOption.ResponseHeadersRead, cancellation).ConfigureAwait(false);
             var named = answer.Headers.NonValidated.Concat(answer.Content.Headers.NonValidated).SelectMany(header => header.Value.Select(value => new[] { header.Key, value }));
             var head = JsonSerializer.SerializeToUtf8Bytes(new { status = (int)answer.StatusCode, statusText = answer.ReasonPhrase, headers = named });
-            if (method != "HEAD") await answer.Content.LoadIntoBufferAsync(settings.MaxBodyBytes, cancellation).ConfigureAwait(false);
-            var content = await answer.Content.ReadAsByteArrayAsync(cancellation).ConfigureAwait(false);
-            return (byte[])[.. head, (byte)'\n', .. content];
+            using var whole = new MemoryStream();
+            whole.Write([.. head, (byte)'\n']);
+            var (content, piece) = (await answer.Content.ReadAsStreamAsync(cancellation).ConfigureAwait(false), new byte[16 * 1024]);
+            while (await content.ReadAsync(piece, cancellation).ConfigureAwait(false) is var read and > 0)
+            {
+                if (whole.Length + read > settings.MaxBodyBytes) throw new IOException($"the answer has more than {settings.MaxBodyBytes} bytes, an eighth of javascript.maxMemory");
+                Hold(exchange, read);
+                whole.Write(piece, 0, read);
+            }
+            return whole.ToArray();
         }
         catch (Exception failure) when (failure is HttpRequestException or IOException or InvalidDataException or OperationCanceledException)
         {
             throw Failed(url, failure is OperationCanceledException ? "no answer within javascript.timeout" : (failure.InnerException ?? failure).Message);
         }
-        finally
-        {
-            End(id);
-        }
     }
 
     private static OperationError Failed(string url, string reason) => new(500, $"fetch failed: {OutsideUrl.Shown(url)}: {reason}") { Kind = "TypeError" };
+
+    private sealed class Exchange(TimeSpan timeout) : CancellationTokenSource(timeout)
+    {
+        public long Bytes { get; set; }
+    }
 }

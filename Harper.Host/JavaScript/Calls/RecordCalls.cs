@@ -3,6 +3,7 @@ using Harper.Actors.Data;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Operations;
+using Harper.Core.Operations.Writes;
 using Harper.Core.Permissions;
 using Harper.Core.Queries;
 using Harper.Core.Reading;
@@ -46,8 +47,8 @@ internal sealed class RecordCalls : IHostCalls, IDisposable
         host["closeIdleSearches"] = (in _) => CloseIdle();
         host["count"] = (in a) => CountAsync(new DatabaseName(a.GetString(0)), new TableName(a.GetString(1)));
         host["blob"] = (in a) => Blob(a.GetString(0));
-        host["commit"] = (in a) => CommitAsync(End(a.GetInt64(0), keep: true));
-        host["abort"] = (in a) => End(a.GetInt64(0), keep: false) is not null;
+        host["commit"] = (in a) => CommitAsync(EndAndGoOn(a.GetInt64(0), keep: true, a.IsAbsent(1) ? null : a.GetInt64(1)), a.TextOrNull(2));
+        host["abort"] = (in a) => EndAndGoOn(a.GetInt64(0), keep: false, a.IsTruthy(1) ? a.GetInt64(0) : null) is not null;
         host["refresh"] = (in a) =>
         {
             _transactions.GetValueOrDefault(a.GetInt64(0))?.Refresh();
@@ -158,9 +159,18 @@ internal sealed class RecordCalls : IHostCalls, IDisposable
         return transaction;
     }
 
-    private static async Task<object?> CommitAsync(ScriptTransaction? transaction)
+    /// <param name="next">The number under which the same work goes on; null: it is over.</param>
+    private ScriptTransaction? EndAndGoOn(long id, bool keep, long? next)
     {
-        if (transaction is { Writes.HasWrites: true }) await transaction.Writes.CommitAsync().ConfigureAwait(false);
+        var ended = End(id, keep);
+        if (next < 0) _transactions[next.Value] = new ScriptTransaction(_services, null, ended?.Request ?? _isolate.Find(id)?.Request);
+        return ended;
+    }
+
+    /// <param name="replicateTo">The request's header of that name.</param>
+    private static async Task<object?> CommitAsync(ScriptTransaction? transaction, string? replicateTo)
+    {
+        if (transaction is { Writes.HasWrites: true }) await transaction.Writes.CommitAsync(ConfirmationWish.ParseHeader(replicateTo)).ConfigureAwait(false);
         return null;
     }
 

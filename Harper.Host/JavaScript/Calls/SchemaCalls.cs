@@ -44,6 +44,6 @@ internal sealed class SchemaCalls(IReadOnlyList<DeclaredTable> declared, ScriptS
         keyType = table.KeyType,
         path = table.Exported ? table.ExportPath ?? table.Name.Value : null,
         attributes = table.Attributes.Select(attribute => new { name = attribute.Name, type = attribute.Type, indexed = attribute.Indexed, isPrimaryKey = attribute.IsPrimaryKey }),
-        derived = table.Derived.Items.Select(attribute => new { name = attribute.Name, type = attribute.Type }),
+        derived = table.Derived.Items.Select(attribute => new { name = attribute.Name, type = attribute.Type, database = attribute.Relationship?.Database.Value, table = attribute.Relationship?.Table.Value }),
     });
 }

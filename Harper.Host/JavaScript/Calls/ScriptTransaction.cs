@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Harper.Actors.Data;
+using Harper.Actors.Resources;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Permissions;
@@ -12,7 +13,8 @@ namespace Harper.Host.JavaScript.Calls;
 
 /// <summary>The reads and writes of one transaction of code. Reads see a snapshot, with the transaction's own writes laid over it.</summary>
 /// <param name="call">The request whose transaction this is, and whose endpoint commits it; null: the code has begun it.</param>
-internal sealed class ScriptTransaction(ScriptServices services, ScriptCall? call)
+/// <param name="continued">The request that goes on in this transaction after an early commit.</param>
+internal sealed class ScriptTransaction(ScriptServices services, ScriptCall? call, ResourceRequest? continued = null)
 {
     private Snapshot? _ofCode, _ofUser;
     private Task _reading = Task.CompletedTask;
@@ -20,7 +22,10 @@ internal sealed class ScriptTransaction(ScriptServices services, ScriptCall? cal
 
     public ScriptCall? Call => call;
 
-    public DataSession Writes => field ??= call?.Request?.Data ?? services.Data.Open(ScriptServices.Code);
+    public DataSession Writes => field ??= call?.Request?.Data ?? continued?.Data.Beside() ?? services.Data.Open(ScriptServices.Code);
+
+    /// <summary>The request in whose user's name the writes are committed.</summary>
+    public ResourceRequest? Request => call?.Request ?? continued;
 
     /// <summary>The caller disposes the snapshot.</summary>
     /// <param name="user">The user whose role limits what is read; null: none does.</param>

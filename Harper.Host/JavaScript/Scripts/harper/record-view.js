@@ -23,7 +23,12 @@ class RecordView {
 		this.entry = entry;
 		this.#saved = undefined;
 		for (const name in entry?.record) if (this.#isShown(name)) this.#object[name] = entry.record[name];
-		return this;
+	}
+
+	/** Shows a record, and forgets all that was assigned. */
+	reset(entry) {
+		for (const name of Object.keys(this.#object)) if (this.#isShown(name)) delete this.#object[name];
+		this.show(entry);
 	}
 
 	get(name) {

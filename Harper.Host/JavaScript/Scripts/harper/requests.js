@@ -5,6 +5,7 @@ const { HarperError } = require('harper/errors');
 const { Resource, LOAD, ADMITTED, isNewForm, missingMethod } = require('harper/resource');
 const { classes } = require('harper/paths');
 const { stores, define } = require('harper/databases');
+const { reachesForbidden } = require('harper/rights');
 const { handle } = require('harper/server');
 const { CONNECTION, close, openConnection, eventsOf } = require('harper/streams');
 const { Table, STORE } = require('harper/table');
@@ -16,6 +17,8 @@ const { Buffer } = require('node/buffer');
 
 const CHECKS = { GET: 'allowRead', QUERY: 'allowRead', CONNECT: 'allowRead', POST: 'allowCreate', PUT: 'allowUpdate', PATCH: 'allowUpdate', DELETE: 'allowDelete' };
 let isFirst = true;
+
+const refusal = ({ user }) => (user ? new HarperError(403, 'Unauthorized access to resource') : new HarperError(401, 'Must login'));
 
 function dataOf(body, context) {
 	if (typeof body === 'string') return decode(body);
@@ -46,7 +49,7 @@ function admit(instance, target, data, context, isSuperUser) {
 		const check = exists ? usual : 'allowCreate';
 		const values = check === 'allowRead' || check === 'allowDelete' ? [target, context] : [data, isNewForm(instance) ? target : context];
 		return when(instance[check](context.user, ...values), (allowed) => {
-			if (!allowed) throw context.user ? new HarperError(403, 'Unauthorized access to resource') : new HarperError(401, 'Must login');
+			if (!allowed) throw refusal(context);
 		});
 	}));
 }
@@ -56,10 +59,16 @@ function run(Class, url, data, context, isSuperUser) {
 	const method = context.method.toLowerCase();
 	if (!CHECKS[context.method]) throw missingMethod(Class, method);
 	const target = parseTarget(Class, url, context);
+	// The class would be asked about one record, and then answer with all.
+	if (method === 'query' && Class[STORE] && target.id !== null) throw new HarperError(400, `QUERY searches the table: send it to /${context.handlerPath}/`);
+	const leavesRole = !isSuperUser && Class[STORE] && reachesForbidden(Class[STORE], context, target, method === 'query' ? data : undefined);
 	const instance = new Class(target.id, context);
 	context[ADMITTED] = { target, instance };
-	return when(admit(instance, target, data, context, isSuperUser), () =>
-		method === 'get' || method === 'delete' ? Class[method](target, context) : Class[method](target, data, context));
+	return when(admit(instance, target, data, context, isSuperUser), () => {
+		// A class opens its own table, not those that it is related to. With a reader, the host holds the query to the role.
+		if (leavesRole && !context[ADMITTED].reader) throw refusal(context);
+		return method === 'get' || method === 'delete' ? Class[method](target, context) : Class[method](target, data, context);
+	});
 }
 
 /** @param body JSON as a text, bytes or null; for a connection, whether its client can send messages */

@@ -22,4 +22,24 @@ function keepingOthers(attributes, before, record) {
 	return { ...Object.fromEntries(Object.entries(before ?? {}).filter(([name]) => !(attributes[name] & UPDATE))), ...record };
 }
 
-module.exports = { READ, INSERT, UPDATE, DELETE, allows, keepingOthers };
+/** Every text of a query that may name an attribute, wherever it stands. */
+function namesIn(part) {
+	if (typeof part === 'string') return part.split('.');
+	return Object.entries(part ?? {}).flatMap(([key, inner]) => (key === 'value' ? [] : namesIn(inner)));
+}
+
+/** Whether a client's query follows relationships into a table that its role may not read whole. */
+function reachesForbidden(store, context, { select, conditions, sort, property }, body) {
+	if (store.derived.length === 0) return false;
+	const names = new Set(namesIn([select, conditions, sort, property, body]));
+	const seen = new Set();
+	const reaches = ({ derived }) => derived.some(({ name, database, table }) => {
+		if (!table || !names.has(name) || seen.has(`${database}/${table}`)) return false;
+		seen.add(`${database}/${table}`);
+		const grants = grantsOf({ database, name: table }, context.user?.username ?? '');
+		return !(grants.table & READ) || grants.attributes !== null || reaches(JSON.parse(host.table(database, table) ?? '{"derived":[]}'));
+	});
+	return reaches(store);
+}
+
+module.exports = { READ, INSERT, UPDATE, DELETE, allows, reachesForbidden, keepingOthers };

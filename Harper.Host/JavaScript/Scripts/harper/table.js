@@ -179,7 +179,8 @@ class Table extends Resource {
 		const view = this.#view;
 		for (const [name, value] of Object.entries(first ?? {})) view.set(name, value);
 		if (this.#savedBy?.open) return this;
-		const watch = (transaction) => (this.#savedBy = transaction).watch(this.#store.watchKey(this.getId()), () => this.save());
+		const reset = () => view.reset(this.#store.read(this.getContext(), this.getId(), { now: true }));
+		const watch = (transaction) => (this.#savedBy = transaction).watch(this.#store.watchKey(this.getId()), { save: () => this.save(), reset });
 		const open = openTransaction(this.getContext());
 		if (open) watch(open);
 		else writing(this.getContext(), (own) => new Promise((resolve) => setImmediate(resolve, watch(own))));

@@ -55,7 +55,7 @@ function targetOf(given) {
 	const target = given instanceof RequestTarget ? given : new RequestTarget();
 	if (target === given) return target;
 	if (isKey(given)) target.id = given;
-	else if (Array.isArray(given)) target.conditions = given;
+	else if (Array.isArray(given)) target.conditions = given.length > 0 ? given : undefined;
 	else if (given.attribute) target.conditions = [given];
 	else for (const name of Object.keys(given)) if (name === 'sort' || !(name in RequestTarget.prototype)) target[name] = given[name];
 	if (target.id == null && !isKey(given)) target.isCollection = true;

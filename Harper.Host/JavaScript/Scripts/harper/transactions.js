@@ -7,6 +7,7 @@ const unfinished = new Set();
 
 class Transaction {
 	#context;
+	#isOfRequest;
 	#pending = [];
 	#watched;
 	open = true;
@@ -14,8 +15,13 @@ class Transaction {
 
 	constructor(context, id = --lastId) {
 		this.id = id;
+		this.#isOfRequest = id > 0;
 		this.#context = context;
 		context.transaction = this;
+	}
+
+	get #replicateTo() {
+		return this.#isOfRequest ? this.#context.headers.get('x-replicate-to') : null;
 	}
 
 	getContext() {
@@ -30,15 +36,15 @@ class Transaction {
 		return seen;
 	}
 
-	/** Remembers how to write what the code assigns to a record. */
-	watch(key, save) {
+	/** Remembers how to write what the code assigns to a record, and how to take it back: { save, reset }. */
+	watch(key, watcher) {
 		this.#watched ??= new Map();
-		this.#watched.set(key, [...(this.#watched.get(key) ?? []), save]);
+		this.#watched.set(key, [...(this.#watched.get(key) ?? []), watcher]);
 	}
 
 	/** Writes what was assigned to one record, or to all. */
 	save(key) {
-		if (this.#watched) for (const save of key ? (this.#watched.get(key) ?? []) : [...this.#watched.values()].flat()) save();
+		if (this.#watched) for (const { save } of key ? (this.#watched.get(key) ?? []) : [...this.#watched.values()].flat()) save();
 	}
 
 	/** Commits what was written until now. The transaction goes on. */
@@ -48,14 +54,18 @@ class Transaction {
 		return Promise.resolve(this.include(when(this.#complete(this.#pending.filter(({ isMethod }) => !isMethod)), () => {
 			const id = this.id;
 			this.id = --lastId;
-			return when(host.commit(id), () => this.resetReadSnapshot());
+			return when(host.commit(id, this.id, this.#replicateTo), () => this.resetReadSnapshot());
 		})));
 	}
 
 	/** Forgets what was written until now. */
 	abort() {
+		const watched = this.#watched;
 		this.#watched = undefined;
-		host.abort(this.id);
+		host.abort(this.id, this.open);
+		if (!this.open || !watched) return;
+		for (const { reset } of [...watched.values()].flat()) reset();
+		this.#watched = watched;
 	}
 
 	resetReadSnapshot() {
@@ -68,7 +78,7 @@ class Transaction {
 		this.save();
 		if (this.#pending.length > 0) return this.#complete(this.#pending).then(() => this.finish(then));
 		this.open = false;
-		return this.id < 0 ? when(host.commit(this.id), then) : then();
+		return this.id < 0 ? when(host.commit(this.id, null, this.#replicateTo), then) : then();
 	}
 
 	fail() {

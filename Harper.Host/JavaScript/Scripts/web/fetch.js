@@ -9,16 +9,17 @@ let lastId = 0;
 async function exchange(method, url, headers, body, signal) {
 	signal?.throwIfAborted();
 	const id = ++lastId;
-	const cancel = () => host.cancelFetch(id);
-	signal?.addEventListener('abort', cancel);
+	const end = () => host.endFetch(id);
+	signal?.addEventListener('abort', end);
 	try {
 		const answer = await host.fetch(id, method, url.href, JSON.stringify([...headers]), body);
-		const end = answer.indexOf(LINE_END);
-		return new Response(answer.subarray(end + 1), JSON.parse(host.fromUtf8(answer.subarray(0, end))));
+		const head = answer.indexOf(LINE_END);
+		return new Response(answer.subarray(head + 1), JSON.parse(host.fromUtf8(answer.subarray(0, head))));
 	} catch (error) {
 		throw signal?.aborted ? signal.reason : error;
 	} finally {
-		signal?.removeEventListener('abort', cancel);
+		end();
+		signal?.removeEventListener('abort', end);
 	}
 }
 

@@ -47,6 +47,10 @@ export class Mine extends Product {
 	}
 }
 
+export class Catalogue extends Product {
+	allowRead() { return true; }
+}
+
 export class Static extends Resource {
 	static get() { return 'static'; }
 }
