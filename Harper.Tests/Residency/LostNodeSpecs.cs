@@ -7,7 +7,7 @@ using Xunit;
 
 namespace Harper.Tests.Residency;
 
-/// <summary>Proves R-CFG-40, R-SHD-02, 04, 06, 07 and 13 with four processes over TLS. The soak has a million rows, or as many as <c>HARPER_ROWS</c> says.</summary>
+/// <summary>Proves R-CFG-40, R-SHD-02, 04, 06, 07 and 13 with four processes. The soak has a million rows, or as many as <c>HARPER_ROWS</c> says.</summary>
 [Collection(ProcessCollection.Name)]
 public sealed class LostNodeSpecs : IAsyncDisposable
 {
@@ -23,7 +23,7 @@ public sealed class LostNodeSpecs : IAsyncDisposable
     private readonly List<RestNode> _nodes =
     [
         .. Enumerable.Range(1, 4).Select(number => new RestNode(
-            $"127.13.1.{number}", Schema, ("REPLICATION_PORT", ""), ("REPLICATION_REPLICATETO", "1"), ("REPLICATION_REPAIRAFTER", "2s"))),
+            $"127.13.1.{number}", Schema, ("REPLICATION_REPLICATETO", "1"), ("REPLICATION_REPAIRAFTER", "2s"))),
     ];
 
     public async ValueTask DisposeAsync()
@@ -36,7 +36,7 @@ public sealed class LostNodeSpecs : IAsyncDisposable
     {
         await Task.WhenAll(_nodes.Select(node => node.Process.StartAndWaitAsync()));
         foreach (var node in _nodes.Skip(1))
-            await node.Process.CallAsync(new { operation = "add_node", hostname = _nodes[0].Process.Address, verify_tls = false, authorization = new { username = "admin", password = "Abc1234!" } });
+            await node.Process.CallAsync(new { operation = "add_node", url = $"ws://{_nodes[0].Process.Address}:9933", authorization = new { username = "admin", password = "Abc1234!" } });
         foreach (var ids in Enumerable.Range(0, Rows).Chunk(2000))
             await _nodes[0].Process.CallAsync(new { operation = "insert", table = "Dog", records = ids.Select(id => new { id, name = $"dog {id}", text = TextOf(id), visits = 0 }) });
         await _nodes[0].DoAsync("PUT", "/Owner/1", """{"region":"north","age":2147483647,"dogId":5}""");

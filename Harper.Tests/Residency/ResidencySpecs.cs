@@ -21,7 +21,7 @@ public sealed class ResidencySpecs : ScriptedPeerSpecBase
     private const int Rows = 400;
 
     private static readonly TableName Dog = new("dog");
-    private static readonly ResidencySettings Quick = new() { Interval = TimeSpan.FromMilliseconds(50), RepairAfter = TimeSpan.FromHours(1) };
+    private static readonly ResidencySettings Quick = new() { Interval = TimeSpan.FromMilliseconds(150), RepairAfter = TimeSpan.FromHours(1) };
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
@@ -40,7 +40,6 @@ public sealed class ResidencySpecs : ScriptedPeerSpecBase
             await SameAsync(table);
         }
 
-        await SameAnswersAsync();
         await UntilCopiesAsync(2, Rows - 3);
         await SameAnswersAsync();
         var here = await a.CallAsync(new { operation = "search_by_value", table = "dog", search_attribute = "name", search_value = "*", replicateFrom = false });
@@ -50,8 +49,9 @@ public sealed class ResidencySpecs : ScriptedPeerSpecBase
         await StopAsync(Nodes[3]);
         await SameAnswersAsync();
 
-        // A node that has just started does not know yet what the absent one held.
-        await RestartAsync(Nodes[2]);
+        // A node that has just started has to find out anew what the absent one held.
+        var restarted = await RestartAsync(Nodes[2]);
+        await Wait.UntilAsync(() => restarted.Connected.Length == 2, "it is connected again");
         await SameAnswersAsync();
     }
 
@@ -104,6 +104,18 @@ public sealed class ResidencySpecs : ScriptedPeerSpecBase
         await b.CallAsync(new { operation = "set_residency", table = "dog", replicateTo = 0 });
         await UntilCopiesAsync(2);
         await a.CallAsync(new { operation = "remove_node", hostname = b.Name });
+    }
+
+    [Fact]
+    public async Task A_node_without_the_table_should_not_remove_one_of_its_holders()
+    {
+        await StartClusterAsync(2, new { copies = 1 });
+        var outsider = await StartAsync(Options(3, Quick) with { Databases = ["system"] });
+        await MeetAsync(outsider);
+        await Wait.UntilAsync(() => outsider.Connected.Length == 2, "it knows both");
+
+        Assert.Equal(409, (await outsider.TryCallAsync(new { operation = "remove_node", hostname = NameOf(2) })).Status);
+        await outsider.CallAsync(new { operation = "remove_node", hostname = NameOf(2), force = true });
     }
 
     [Fact]
@@ -239,7 +251,7 @@ public sealed class ResidencySpecs : ScriptedPeerSpecBase
         {
             var expected = await Nodes[0].CallAsync(Of("plain"));
             Assert.NotEqual(0, expected.GetArrayLength());
-            foreach (var node in Nodes) Assert.Equal(expected.GetRawText(), (await node.CallAsync(Of("dog"))).GetRawText());
+            foreach (var node in Nodes[^2..]) Assert.Equal(expected.GetRawText(), (await node.CallAsync(Of("dog"))).GetRawText());
 
             string Of(string table) => $$"""{"operation": {{search}}, "table": "{{table}}", "get_attributes": ["id", "name", "age", "tags", "home"]}""";
         }

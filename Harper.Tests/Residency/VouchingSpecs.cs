@@ -83,6 +83,19 @@ public sealed class VouchingSpecs : IHolders, IClock
         Assert.Empty(ResidencyReport.AlarmsOf(_table));
     }
 
+    [Fact]
+    public void An_expired_record_should_keep_its_values_while_a_renewal_may_be_on_its_way()
+    {
+        Write(WriteMode.Put, expiresAt: _node.Now - 10);
+        Commit(new CommitRequest.Settle(_node.Now - 20));
+        Commit(new CommitRequest.Evict(Dog, 10));
+        Assert.True(Read().Exists);
+
+        Commit(new CommitRequest.Settle(_node.Now - 10));
+        Commit(new CommitRequest.Evict(Dog, 10));
+        Assert.False(Read().Exists);
+    }
+
     Sharing IHolders.SharingOf(SpreadTable table) => new(new HolderMap([new HolderNode(Self, null, HolderState.Present), new HolderNode(new NodeName("other"), null, _other)]));
 
     Task<ReadOnlyMemory<byte>> IHolders.AskAsync(NodeName node, HolderQuestion question, TimeSpan patience, CancellationToken cancellation) => _answer.Task;
@@ -91,7 +104,8 @@ public sealed class VouchingSpecs : IHolders, IClock
 
     private void Commit(CommitRequest request) => _node.Engine.Commit([request], _node.Now);
 
-    private void Write(WriteMode mode) => Commit(new CommitRequest.Local([new LocalWrite(Dog, Key, mode, new EncodedRecord(new Shape(["age"]), new byte[] { 7 }))], null));
+    private void Write(WriteMode mode, double? expiresAt = null) =>
+        Commit(new CommitRequest.Local([new LocalWrite(Dog, Key, mode, new EncodedRecord(new Shape(["age"]), new byte[] { 7 }), ExpiresAt: expiresAt)], null));
 
     private Row Read()
     {

@@ -63,7 +63,7 @@ internal sealed class ClusterOperations(
         var connections = list.EnumerateArray().ToImmutableArray();
         var targets = connections.Select(introduction.Validate).Select(target => target.Name).ToImmutableHashSet();
         var leaving = removal.Peers.Where(peer => !targets.Contains(peer)).ToList();
-        removal.RefuseLastHolders(leaving, call.Body);
+        await removal.RefuseLastHoldersAsync(leaving, call.Body, stop).ConfigureAwait(false);
         foreach (var peer in leaving) await removal.RemoveAsync(peer, stop).ConfigureAwait(false);
         var results = new List<(string Field, string Text)>();
         foreach (var connection in connections)

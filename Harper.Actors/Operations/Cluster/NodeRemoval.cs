@@ -23,23 +23,56 @@ internal sealed partial class NodeRemoval(MembershipClient membership, PeerCalls
     public async Task<string> RemoveAsync(JsonElement body, CancellationToken cancellation)
     {
         var name = NodeValidation.RemovedName(body);
-        RefuseLastHolders([name], body);
+        await RefuseLastHoldersAsync([name], body, cancellation).ConfigureAwait(false);
         await RemoveAsync(name, cancellation).ConfigureAwait(false);
         return $"Successfully removed '{name}' from cluster";
     }
 
     /// <summary>A removed node rejoins empty (rule 25), so the records that it alone holds would be lost to the cluster.</summary>
-    public void RefuseLastHolders(IReadOnlyCollection<NodeName> leaving, JsonElement body)
+    public async Task RefuseLastHoldersAsync(IReadOnlyCollection<NodeName> leaving, JsonElement body, CancellationToken cancellation)
     {
         if (leaving.Contains(membership.View.Settings.Self))
         {
             if (spread.All.Any(table => spread.Peers.PeersOf(table).Any()))
                 throw new OperationError(409, "This node holds a share of spread tables, and only the others know whether they can do without it: send 'remove_node' to one of them");
+            return;
         }
-        else if (!(body.TryGetProperty("force", out var force) && force.ValueKind == JsonValueKind.True) && spread.DependingOn(leaving).FirstOrDefault() is { } table)
+
+        if (leaving.Count == 0 || (body.TryGetProperty("force", out var force) && force.ValueKind == JsonValueKind.True)) return;
+        if (spread.DependingOn(leaving).FirstOrDefault() is { } depending)
         {
-            throw new OperationError(409, $"Records of {table} may have their last copy on {string.Join(", ", leaving)}: give them more copies with 'set_residency' "
+            throw new OperationError(409, $"Records of {depending} may have their last copy on {string.Join(", ", leaving)}: give them more copies with 'set_residency' "
                 + "and wait until 'residency_status' says 'in place', or give them up with 'force': true");
+        }
+
+        var judged = spread.All.SelectMany(table => spread.Peers.PeersOf(table).Select(peer => (table.ToString(), peer.Peer))).ToHashSet();
+        var asked = board.All.Where(peer => peer.IsReachable && peer.Plan.Url is not null && spread.Peers.IsCapable(peer.Peer));
+        foreach (var share in (await Task.WhenAll(asked.Select(peer => SharesKnownToAsync(peer, cancellation))).ConfigureAwait(false)).SelectMany(shares => shares))
+        {
+            if (!leaving.Contains(share.Holder) || judged.Contains(share)) continue;
+            throw new OperationError(409, $"{share.Holder} holds a share of {share.Table}, and this node cannot tell whether it is needed: send 'remove_node' to a node "
+                + "that shares the table, or add 'force': true");
+        }
+    }
+
+    /// <summary>The holders of each table that a peer shares with other nodes. A peer that does not answer names none, so that broken nodes can be removed.</summary>
+    private async Task<List<(string Table, NodeName Holder)>> SharesKnownToAsync(PeerStatus peer, CancellationToken cancellation)
+    {
+        try
+        {
+            var status = await calls.CallAsync(new Uri(peer.Plan.Url!), null, """{"operation":"residency_status"}"""u8.ToArray(), CallDeadline, cancellation).ConfigureAwait(false);
+            return
+            [
+                .. from table in status.GetProperty("tables").EnumerateArray()
+                   let nodes = table.GetProperty("nodes")
+                   where nodes.GetPropertyCount() > 1
+                   from node in nodes.EnumerateObject()
+                   select ($"{table.GetProperty("database")}.{table.GetProperty("table")}", new NodeName(node.Name)),
+            ];
+        }
+        catch (PeerCallException)
+        {
+            return [];
         }
     }
 

@@ -29,7 +29,10 @@ internal static class MaintenanceResolution
         if (!group.State.Tables.TryGetValue(request.Table, out var table)) return new CommitResult.Maintained(0);
         var grace = (table.Definition.EvictionSeconds ?? 0) * 1000;
         var evicted = 0L;
-        foreach (var key in Due(group, table, StoreKeys.ExpiryAttribute, group.Now - grace, request.MaxRows))
+
+        // A node without the values may have renewed a record before it expired, and this node may be its last holder.
+        var upTo = table.Definition.Residency is null ? group.Now - grace : Math.Min(group.Now - grace, group.State.SettledTo);
+        foreach (var key in Due(group, table, StoreKeys.ExpiryAttribute, upTo, request.MaxRows))
         {
             var row = group.Find(table, key);
             if (row.Current is not { Exists: true } current || !(current.ExpiresAt + grace <= group.Now)) continue;
@@ -72,6 +75,7 @@ internal static class MaintenanceResolution
     /// <summary>Removes tombstones and folds counters that every member has confirmed (rules 4, 25).</summary>
     public static CommitResult Settle(CommitGroup group, CommitRequest.Settle request)
     {
+        group.State.SettledTo = Math.Max(group.State.SettledTo, request.UpTo);
         var settled = 0L;
         foreach (var table in group.State.Tables.Values)
         {
