@@ -18,12 +18,13 @@ public sealed class LostNodeSpecs : IAsyncDisposable
         }
         """;
 
+    private static readonly string Routes = JsonSerializer.Serialize(Enumerable.Range(1, 4).Select(number => $"ws://127.13.1.{number}:9933"));
     private static readonly int Rows = int.TryParse(Environment.GetEnvironmentVariable("HARPER_ROWS"), out var rows) ? rows : LongRun.Scale(4000, 1_000_000);
 
     private readonly List<RestNode> _nodes =
     [
         .. Enumerable.Range(1, 4).Select(number => new RestNode(
-            $"127.13.1.{number}", Schema, ("REPLICATION_REPLICATETO", "1"), ("REPLICATION_REPAIRAFTER", "2s"))),
+            $"127.13.1.{number}", Schema, ("REPLICATION_ROUTES", Routes), ("REPLICATION_REPLICATETO", "1"), ("REPLICATION_REPAIRAFTER", "2s"))),
     ];
 
     public async ValueTask DisposeAsync()
@@ -35,8 +36,6 @@ public sealed class LostNodeSpecs : IAsyncDisposable
     public async Task Four_nodes_should_share_evenly_and_lose_one_without_a_read_that_fails()
     {
         await Task.WhenAll(_nodes.Select(node => node.Process.StartAndWaitAsync()));
-        foreach (var node in _nodes.Skip(1))
-            await node.Process.CallAsync(new { operation = "add_node", url = $"ws://{_nodes[0].Process.Address}:9933", authorization = new { username = "admin", password = "Abc1234!" } });
         foreach (var ids in Enumerable.Range(0, Rows).Chunk(2000))
             await _nodes[0].Process.CallAsync(new { operation = "insert", table = "Dog", records = ids.Select(id => new { id, name = $"dog {id}", text = TextOf(id), visits = 0 }) });
         await _nodes[0].DoAsync("PUT", "/Owner/1", """{"region":"north","age":2147483647,"dogId":5}""");

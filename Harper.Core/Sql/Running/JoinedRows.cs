@@ -12,8 +12,8 @@ internal sealed class JoinedRows(TablePlan plan, int width, SqlRun run)
     private readonly int[] _slots = [.. plan.Table.Slots.Values];
     private readonly JoinKind _kind = plan.Table.Source.Join;
 
-    /// <summary>What one search costs, counted in records of a scan.</summary>
-    private const int CostOfSearch = 2;
+    /// <summary>What one search costs, counted in records of a scan. In a spread table it asks other nodes.</summary>
+    private int CostOfSearch => plan.Table.Definition.Residency is null ? 2 : 200;
 
     public IAsyncEnumerable<object?[]> To(IAsyncEnumerable<object?[]> left) => plan.Lookup is var (field, value) ? LookUpAsync(left, field, value) : HashAsync(left);
 
