@@ -27,9 +27,9 @@ internal static class ConsoleFiles
         var (request, response) = (context.Request, context.Response);
         switch (request.Path.Value)
         {
-            case "/" or "":
+            case "/" or "" when request.Headers.Accept.ToString().Contains("text/html", StringComparison.OrdinalIgnoreCase):
                 response.Headers.Append(HeaderNames.Vary, HeaderNames.Accept);
-                return request.Headers.Accept.ToString().Contains("text/html", StringComparison.OrdinalIgnoreCase) && await TrySendAsync(context, Page).ConfigureAwait(false);
+                return await TrySendAsync(context, Page).ConfigureAwait(false);
             case "/console" or "/console/" or "/" + Page:
                 // A relative address also holds behind a proxy that adds a prefix.
                 response.Redirect(request.Path.Value == "/console" ? "./" : "../");
