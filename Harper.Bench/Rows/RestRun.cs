@@ -20,8 +20,8 @@ internal static class RestRun
         LoadRun.Run(pair.A.Operations, ThroughputRun.Requests(table, 0, RestRow.Rows, 1000, BenchRecords.SequentialKey), 1);
         pair.WaitForAll(table, RestRow.Rows, BenchRecords.SequentialKey, sent);
 
-        // The compilers of both systems see each kind of request before it counts.
-        foreach (var row in rows.Where(row => row.Connections == 4)) LoadRun.Run(pair.A.Rest, Requests(row, 2000), 4);
+        // The compilers of both systems see each kind of request before it counts. Ours compiles a method again after 4,096 calls.
+        foreach (var row in rows.Where(row => row.Connections == 4)) LoadRun.Run(pair.A.Rest, Requests(row, pair.System.IsOriginal ? 2000 : 6000), 4);
     }
 
     public static RestFigures Run(BenchPair pair, RestRow row, double scale)
