@@ -12,7 +12,23 @@ internal static class MissedRows
 {
     private const int StretchBytes = 4 << 20;
 
-    public static void TakeUp(CommitGroup group, TableState table)
+    /// <summary>
+    /// Several nodes may create a dropped table again before they hear of each other. The new table then begins with the first of them, or rows that were
+    /// written there would pass for rows of the dropped one.
+    /// </summary>
+    /// <param name="began">When a peer's table of this name began.</param>
+    public static void BeginEarlier(CommitGroup group, TableState table, double began)
+    {
+        var before = table.Definition.Began;
+        if (!(began < before)) return;
+        var dropped = group.State.ById.Values.Where(other => other.IsDropped && other.Name == table.Name).MaxBy(other => other.Id);
+        if (dropped?.Stored.Life.EndsWith(began, group.State.Settings.MaxClockAheadMs) != true) return;
+        TableChanges.Become(group, table, table.Stored with { Definition = table.Definition with { Began = began } });
+        TakeUp(group, table, before);
+    }
+
+    /// <param name="below">Changes from this version on were applied already.</param>
+    public static void TakeUp(CommitGroup group, TableState table, double below = double.PositiveInfinity)
     {
         var log = new LogScan(group.State);
 
@@ -20,17 +36,17 @@ internal static class MissedRows
         for (var after = Math.BitDecrement(table.Definition.Began); ;)
         {
             var stretch = log.Read(after, group.State.Positions.Head, StretchBytes);
-            foreach (var transaction in stretch.Transactions) TakeUp(group, table, transaction);
+            foreach (var transaction in stretch.Transactions) TakeUp(group, table, transaction, below);
             if (stretch.Transactions.IsEmpty) break;
             after = stretch.ReadThrough;
         }
 
-        foreach (var transaction in group.Logged) TakeUp(group, table, transaction);
+        foreach (var transaction in group.Logged) TakeUp(group, table, transaction, below);
     }
 
-    private static void TakeUp(CommitGroup group, TableState table, LoggedTransaction transaction)
+    private static void TakeUp(CommitGroup group, TableState table, LoggedTransaction transaction, double below)
     {
-        if (transaction.Stamp.Version < table.Definition.Began) return;
+        if (transaction.Stamp.Version < table.Definition.Began || transaction.Stamp.Version >= below) return;
         ImmutableArray<string>.Builder? added = null;
         foreach (var logged in transaction.Changes)
         {

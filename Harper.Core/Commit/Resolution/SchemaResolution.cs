@@ -81,12 +81,19 @@ internal static class SchemaResolution
         if (!group.State.Tables.TryGetValue(spec.Name, out var table))
         {
             if (!group.State.Dropped.TryGetValue(spec.Name, out var dropped)) TableChanges.Create(group, spec, declared: false);
-            else if (dropped.Stored.Life.EndsWith(spec.Born, group.State.Settings.MaxClockAheadMs)) MissedRows.TakeUp(group, TableChanges.Create(group, spec, declared: false));
+            else if (dropped.Stored.Life.EndsWith(spec.Born, group.State.Settings.MaxClockAheadMs))
+            {
+                table = TableChanges.Create(group, spec, declared: false);
+                MissedRows.TakeUp(group, table);
+                MissedRows.BeginEarlier(group, table, spec.Began);
+            }
+
             return null;
         }
 
         // Keeps the newest time of creation, because peers that hear of the table from this node need it.
         if (spec.Born > table.Definition.Born) TableChanges.Become(group, table, table.Stored with { Definition = table.Definition with { Born = spec.Born } });
+        MissedRows.BeginEarlier(group, table, spec.Began);
         if (table.Stored.Declared) return null;
         foreach (var attribute in spec.Attributes)
             if (table.Definition.Find(attribute.Name) is { } present && attribute.Born > present.Born)

@@ -130,6 +130,25 @@ public sealed class SchemaSpecs : IDisposable
     }
 
     [Fact]
+    public void A_table_that_two_nodes_made_again_at_once_should_begin_with_the_first()
+    {
+        var (peer, old) = (new NodeName("peer"), _database.Table.Born);
+        _database.Now += 1000;
+        Edit(new SchemaEdit.DropTable(TestDatabase.Dogs));
+        var theirs = _database.Now + 10;
+        _database.Now += 20;
+        Edit(new SchemaEdit.CreateTable(Spec("dogs")));
+        _database.Engine.Commit([Remote(peer, theirs - 5, 0, Put("stale", ("x", 0))), Remote(peer, theirs + 1, theirs - 5, Put("b", ("y", 2)))], _database.Now);
+
+        Edit(new SchemaEdit.EnsureTable(Spec("dogs") with { Born = old, Began = old }, Declared: false));
+        Assert.Null(_database.Read("b"));
+        Edit(new SchemaEdit.EnsureTable(Spec("dogs") with { Born = theirs, Began = theirs }, Declared: false));
+        _database.Commit(Remote(peer, theirs + 2, theirs + 1, Patch("b", ("z", 3))));
+        Assert.Equal("id=b y=2 z=3", _database.Read("b"));
+        Assert.Null(_database.Read("stale"));
+    }
+
+    [Fact]
     public void A_write_and_a_drop_in_one_group_should_leave_nothing_of_the_table()
     {
         _database.Engine.Commit(
