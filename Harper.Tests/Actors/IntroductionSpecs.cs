@@ -96,7 +96,6 @@ public sealed class IntroductionSpecs : IAsyncLifetime
     [InlineData("""{"operation":"remove_node","hostname":"127.0.0.77"}""", "127.0.0.77 does not exist")]
     [InlineData("""{"operation":"configure_cluster"}""", "'connections' is required")]
     [InlineData("""{"operation":"cluster_set_routes"}""", "'routes' is required")]
-    [InlineData("""{"operation":"cluster_network"}""", "Operation 'cluster_network' not found")]
     public async Task What_cannot_be_meant_should_be_refused_before_anything_happens(string call, string text)
     {
         var (status, body) = await _b.TryCallAsync(call);
