@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Builds everything with warnings as errors and runs every spec. Installs what it needs on a bare Debian machine with the .NET SDK.
 #
-#   ./test.sh            the whole run, below 15 minutes on 2 cores
+#   ./test.sh            the whole run
 #   ./test.sh --long     the soaks too (a million histories, 100 kills, ...): hours
 #   ./test.sh -- ARGS    ARGS go to the test runner, for example -- --filter-class '*RowMergeSpecs'
 #
