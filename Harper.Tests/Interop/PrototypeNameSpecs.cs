@@ -31,7 +31,8 @@ public sealed class PrototypeNameSpecs(MixedPair pair) : IClassFixture<MixedPair
         }
 
         await pair.Cluster.UntilAsync("status names them", async () => (await pair.Ours.CallAsync(new { operation = "cluster_status" })).GetProperty("connections")[0]
-            .GetProperty("database_sockets").EnumerateArray().Any(socket => socket.TryGetProperty("renamedAttributes", out var names) && names.GetArrayLength() == PrototypeNames.All.Count()));
+            .GetProperty("database_sockets").EnumerateArray().Any(socket => socket.TryGetProperty("renamedAttributes", out var names)
+                && names.EnumerateArray().Count(name => name.GetString()!.StartsWith("named.", StringComparison.Ordinal)) == PrototypeNames.All.Count()));
         await pair.Ours.CallAsync(new { operation = "resync_database", database = "data", to = pair.Original.Address });
         await UntilFlowsAsync(table, "after the copy");
     }
