@@ -9,6 +9,8 @@
 set -uo pipefail
 cd "$(dirname "$0")"
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 MSBUILDDISABLENODEREUSE=1
+# These two settings make short-lived .NET processes cheaper, and a run consists of such.
+export DOTNET_TieredPGO=0 DOTNET_EnableWriteXorExecute=0
 
 long=0
 while [ $# -gt 0 ]; do case $1 in
@@ -25,18 +27,23 @@ command -v curl >/dev/null || missing+=(curl)
 command -v git >/dev/null || missing+=(git)
 command -v npm >/dev/null || missing+=(npm)
 command -v openssl >/dev/null || missing+=(openssl)
-if [ ${#missing[@]} -gt 0 ]; then
-  command -v apt-get >/dev/null || { echo "please install: ${missing[*]}" >&2; exit 1; }
-  (apt-get update -qq && apt-get install -y -qq --no-install-recommends "${missing[@]}") >/dev/null || { echo "could not install ${missing[*]}" >&2; exit 1; }
-fi
+install() {
+  if [ ${#missing[@]} -gt 0 ]; then
+    command -v apt-get >/dev/null || { echo "please install: ${missing[*]}" >&2; return 1; }
+    (apt-get update -qq && apt-get install -y -qq --no-install-recommends "${missing[@]}") >/dev/null || { echo "could not install ${missing[*]}" >&2; return 1; }
+  fi
+  # The original is installed once, into a cache folder. Many specs put it into one cluster with this system. Without it those specs fail and say why.
+  Harper.Tests/Original/install.sh >/dev/null || echo "the original could not be installed" >&2
+  Harper.Tests/ObjectStore/install.sh >/dev/null || echo "the server for the specs of S3 could not be installed" >&2
+  Harper.Console/run.sh >/dev/null || echo "the tools for the specs of the console could not be installed" >&2
+}
+install & installing=$!
 
-# Installs the original once, into a cache folder. Many specs put it into one cluster with this system. Without it those specs fail and say why.
-Harper.Tests/Original/install.sh >/dev/null || echo "the original could not be installed" >&2
-Harper.Tests/ObjectStore/install.sh >/dev/null || echo "the server for the specs of S3 could not be installed" >&2
-Harper.Console/run.sh >/dev/null || echo "the tools for the specs of the console could not be installed" >&2
 dotnet tool restore >/dev/null || echo "the generator of clients could not be installed" >&2
-
-dotnet build harper.sln -c Release -warnaserror || { echo "0 passed, 1 failed"; exit 1; }
+# Compiling ahead pays for a whole run only.
+[ $# = 0 ] && ahead=true || ahead=false
+dotnet build harper.sln -c Release -warnaserror -p:CompileAhead=$ahead; built=$?
+wait $installing && [ $built = 0 ] || { echo "0 passed, 1 failed"; exit 1; }
 
 log=$(mktemp)
 trap 'rm -f "$log"' EXIT
@@ -61,6 +68,8 @@ if [ "$failed" -gt 0 ] && [ "$failed" -le 3 ] && [ ${#names[@]} -gt 0 ] && [ $# 
   passed=$((total - failed)); skipped=$((missed + skipped))
   echo "failed the first time: ${first[*]}"
 fi
+# The reasons stand at the end once more, where a shortened log still has them.
+grep -A 6 '^failed Harper' "$log" | cut -c 1-300 | head -n 80
 [ ${#names[@]} = 0 ] || echo "failed: ${names[*]}"
 # A run has failed, whatever it counted, when the runner failed or when no spec ran.
 [ "$code" = 0 ] && [ "$passed" != 0 ] || [ "$failed" != 0 ] || failed=1

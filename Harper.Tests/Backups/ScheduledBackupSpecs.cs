@@ -3,14 +3,12 @@ using Harper.Actors.Backups;
 using Harper.Core.Backups;
 using Harper.Host.CommandLine;
 using Harper.Host.Configuration;
-using Harper.Tests.Cluster;
 using Harper.Tests.Support;
 using Xunit;
 
 namespace Harper.Tests.Backups;
 
 /// <summary>Backups that a node takes by itself, and the way back to a time between two of them.</summary>
-[Collection(ProcessCollection.Name)]
 public sealed class ScheduledBackupSpecs
 {
     private static readonly DateTime Noon = new(2026, 3, 1, 12, 0, 0, DateTimeKind.Utc);

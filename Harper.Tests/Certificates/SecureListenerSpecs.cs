@@ -3,14 +3,12 @@ using System.Net.Http.Json;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using Harper.Host.CommandLine;
-using Harper.Tests.Cluster;
 using Harper.Tests.Support;
 using Xunit;
 
 namespace Harper.Tests.Certificates;
 
 /// <summary>The operations API and REST over TLS, and the command line about certificates (R-CFG-26, 28, 29, R-OPS-08, R-CLI-02).</summary>
-[Collection(ProcessCollection.Name)]
 public sealed class SecureListenerSpecs
 {
     [Fact]

@@ -1,7 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Harper.Host.CommandLine;
-using Harper.Tests.Cluster;
 using Harper.Tests.Interop;
 using Harper.Tests.Support;
 using Xunit;
@@ -12,7 +11,6 @@ namespace Harper.Tests.Certificates;
 /// Processes as an operator starts them, with no replication port configured: secured by default, and a cluster by one call (R-CFG-16, R-P2P-05, R-SEC-11, 12, R-XGN-05, 06),
 /// beside an original as well: we are signed by it, it is signed by us (R-XGN-03, 04, R-GOS-09).
 /// </summary>
-[Collection(ProcessCollection.Name)]
 public sealed class SecureProcessSpecs : IAsyncDisposable
 {
     private const string Secret = "Only-Once-7f3a!";

@@ -4,7 +4,6 @@ using Xunit;
 namespace Harper.Tests.Cluster;
 
 /// <summary>Backups of nodes that are being written to, and where they are put back.</summary>
-[Collection(ProcessCollection.Name)]
 public sealed class BackupSpecs : IAsyncDisposable
 {
     private const string Table = "dog";

@@ -10,7 +10,6 @@ namespace Harper.Tests.Cluster;
 /// Proves for the control plane between whole nodes, over real Kestrel listeners: it knows the peers that the data plane knows, it shows other nodes' actors,
 /// and when a member is gone nothing stops.
 /// </summary>
-[Collection(ProcessCollection.Name)]
 public sealed class ControlPlaneSpecs : ClusterSpecBase
 {
     private static readonly TimeSpan Deadline = Wait.Deadline;

@@ -17,8 +17,9 @@ internal sealed class CopyCluster : IAsyncDisposable
     private readonly HttpClient _client = new() { Timeout = TimeSpan.FromSeconds(120) };
     private readonly string _filler;
 
-    public CopyCluster(string prefix, int nodes)
+    public CopyCluster(int nodes)
     {
+        var prefix = Loopback.TakePrefix();
         string[] addresses = [.. Enumerable.Range(2, nodes).Select(i => $"{prefix}.{i}")];
         Nodes = [.. addresses.Select((address, i) => new DemoNode($"n{i}", address, _folder, "Abc1234!", new Dictionary<string, string>
         {

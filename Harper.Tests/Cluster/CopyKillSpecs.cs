@@ -11,7 +11,6 @@ namespace Harper.Tests.Cluster;
 /// Proves R-SYN-09: a copy whose source or receiver is killed goes on where it stopped, and next to nothing travels twice. A few kills in every run, many over
 /// two gigabytes with <c>--long</c>.
 /// </summary>
-[Collection(ProcessCollection.Name)]
 public sealed class CopyKillSpecs
 {
     private static readonly int Rows = 20_000;
@@ -23,7 +22,7 @@ public sealed class CopyKillSpecs
     [Fact]
     public async Task A_copy_should_survive_kills_of_either_side_without_sending_much_again()
     {
-        await using var cluster = new CopyCluster("127.0.62", 2);
+        await using var cluster = new CopyCluster(nodes: 2);
         var (source, receiver) = (cluster.Nodes[0], cluster.Nodes[1]);
         await cluster.StartAsync(source);
         await CreateTableAsync(source);

@@ -10,7 +10,6 @@ namespace Harper.Tests.Cluster;
 /// Proves R-SYN-01, 02, 03, 15, R-P2P-16 and 18 with processes: a joiner copies from one node while clients write to it and to the others, answers all the while, and takes the
 /// rest as streams; a node that was away for a whole load catches up. Memory is flat throughout. A million rows and two gigabytes with <c>--long</c>.
 /// </summary>
-[Collection(ProcessCollection.Name)]
 public sealed class CopyLoadSpecs
 {
     private const double MaxMemory = 400;
@@ -19,7 +18,7 @@ public sealed class CopyLoadSpecs
     public async Task A_joiner_should_copy_from_one_node_while_all_take_writes_and_answer()
     {
         var rows = LongRun.Scale(20_000, 1_000_000);
-        await using var cluster = new CopyCluster("127.0.63", 3);
+        await using var cluster = new CopyCluster(nodes: 3);
         var (a, b, joiner) = (cluster.Nodes[0], cluster.Nodes[1], cluster.Nodes[2]);
         await cluster.StartAsync(a, b);
         await CreateTableAsync(a);
@@ -59,7 +58,7 @@ public sealed class CopyLoadSpecs
     public async Task A_node_that_was_away_for_a_whole_load_should_catch_up_with_flat_memory()
     {
         var (rows, bytes) = (LongRun.Scale(400, 20_000), 100_000);
-        await using var cluster = new CopyCluster("127.0.64", 2);
+        await using var cluster = new CopyCluster(nodes: 2);
         var (a, away) = (cluster.Nodes[0], cluster.Nodes[1]);
         await cluster.StartAsync(a, away);
         await CreateTableAsync(a);

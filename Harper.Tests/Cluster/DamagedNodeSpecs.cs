@@ -4,7 +4,6 @@ using Xunit;
 namespace Harper.Tests.Cluster;
 
 /// <summary>Nodes whose files were damaged while they were down: with a peer they hold everything again, alone they do not start before somebody has decided.</summary>
-[Collection(ProcessCollection.Name)]
 public sealed class DamagedNodeSpecs : IAsyncDisposable
 {
     private const string Table = "dog";

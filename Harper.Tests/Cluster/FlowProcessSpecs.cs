@@ -4,7 +4,6 @@ using Xunit;
 namespace Harper.Tests.Cluster;
 
 /// <summary>Proves R-FLO-01..08, 11, R-CFG-10, 22, 33, R-SEL-02 between processes that read the example of the documentation from their files.</summary>
-[Collection(ProcessCollection.Name)]
 public sealed class FlowProcessSpecs : IAsyncDisposable
 {
     private const string Local = "127.0.51.1", Two = "127.0.51.2", Three = "127.0.51.3";

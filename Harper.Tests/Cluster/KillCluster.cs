@@ -16,8 +16,9 @@ internal sealed class KillCluster : IAsyncDisposable
     private CancellationTokenSource _stop = new();
     private int _batch;
 
-    public KillCluster(string prefix)
+    public KillCluster()
     {
+        var prefix = Loopback.TakePrefix();
         string[] addresses = [.. Enumerable.Range(2, 3).Select(i => $"{prefix}.{i}")];
         Nodes = [.. addresses.Select((address, i) => new DemoNode($"n{i}", address, _folder, "Abc1234!", new Dictionary<string, string>
         {

@@ -8,7 +8,6 @@ namespace Harper.Tests.Cluster;
 /// Invariants 1 to 5 under SIGKILL: a random node is killed while clients write to all three, started again, and in the end every acknowledged row is on every
 /// node and all digests are equal. A few rounds in every run, a hundred with <c>--long</c>.
 /// </summary>
-[Collection(ProcessCollection.Name)]
 public sealed class KillRoundsSpecs
 {
     private static readonly int Rounds = LongRun.Scale(3, 100);
@@ -16,7 +15,7 @@ public sealed class KillRoundsSpecs
     [Fact]
     public async Task Every_acknowledged_row_should_be_on_every_node_after_each_kill_under_load()
     {
-        await using var cluster = new KillCluster("127.0.61");
+        await using var cluster = new KillCluster();
         await cluster.StartAsync();
         var random = new Random(20261123);
         for (var round = 0; round < Rounds; round++)

@@ -9,7 +9,6 @@ namespace Harper.Tests.Cluster;
 /// Proves R-TXN-04 and rule 27 with processes: the largest transactions that are accepted reach the other node, by the stream and by a copy, and what is too large is refused at
 /// once with 413.
 /// </summary>
-[Collection(ProcessCollection.Name)]
 public sealed class LargeTransactionSpecs
 {
     private static readonly int ValueMegabytes = LongRun.Scale(16, 63);
@@ -17,7 +16,7 @@ public sealed class LargeTransactionSpecs
     [Fact]
     public async Task Large_transactions_and_values_should_arrive_or_be_refused_at_once()
     {
-        await using var cluster = new CopyCluster("127.0.66", 3);
+        await using var cluster = new CopyCluster(nodes: 3);
         var (a, b, late) = (cluster.Nodes[0], cluster.Nodes[1], cluster.Nodes[2]);
         await cluster.StartAsync(a, b);
         await CreateTableAsync(a);

@@ -11,7 +11,6 @@ namespace Harper.Tests.Cluster;
 /// Proves R-NRP-04, 10, 11, 13, R-BLK-02, 03, R-BLK-08 (deleting by age), R-TXN-06, 07, R-JOB-04, R-LOG-02, R-MGT-04, R-SYS-02, R-MON-09, R-IP-05 and R-CFG-44 with two processes: what is a node's own stays on it, and what is asked
 /// of all reaches all.
 /// </summary>
-[Collection(ProcessCollection.Name)]
 public sealed class LocalOperationSpecs : IAsyncDisposable
 {
     private static readonly string[] All = ["*"];

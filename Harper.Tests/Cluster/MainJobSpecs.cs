@@ -5,7 +5,6 @@ using Xunit;
 namespace Harper.Tests.Cluster;
 
 /// <summary>The main job as a user runs it: R-P2P-01, 03, 04, 06, 09, R-GOS-01 to 03, R-SYN-04, R-TXN-05, 13, 14 with three processes.</summary>
-[Collection(ProcessCollection.Name)]
 public sealed class MainJobSpecs
 {
     [Fact]

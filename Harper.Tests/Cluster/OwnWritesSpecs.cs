@@ -7,7 +7,6 @@ using Xunit;
 namespace Harper.Tests.Cluster;
 
 /// <summary>Proves rule 16 and R-SYN-13 with processes: a node whose disk was set back gets its own writes from its peers before it takes new ones.</summary>
-[Collection(ProcessCollection.Name)]
 public sealed class OwnWritesSpecs : IAsyncDisposable
 {
     private const string Table = "dog";

@@ -15,8 +15,9 @@ internal sealed class RecordedCluster : IAsyncDisposable
     private readonly HashSet<string> _made = new(StringComparer.Ordinal);
     private readonly Dictionary<string, HttpClient> _clients = new(StringComparer.Ordinal);
 
-    public RecordedCluster(string prefix)
+    public RecordedCluster()
     {
+        var prefix = Loopback.TakePrefix();
         Add("a", $"{prefix}.2", route: $"{prefix}.3");
         Add("b", $"{prefix}.3", route: $"{prefix}.2");
         Add("c", $"{prefix}.4", route: null);

@@ -7,14 +7,13 @@ namespace Harper.Tests.Cluster;
 /// Proves R-OPS, R-SCH, R-DAT, R-SRC, R-JOB, R-USR, R-CLU and R-MON against the recorded cluster: every request in its order, sent to three processes. What differs is
 /// exactly what <c>Transcripts/expected-mismatches.json</c> says.
 /// </summary>
-[Collection(ProcessCollection.Name)]
 public sealed class RecordedClusterSpecs
 {
     [Fact]
     public async Task A_cluster_should_answer_as_the_recorded_one_did()
     {
         var cancellation = TestContext.Current.CancellationToken;
-        await using var cluster = new RecordedCluster($"127.0.{100 + (Environment.ProcessId % 100)}");
+        await using var cluster = new RecordedCluster();
         var replay = new TranscriptReplay(cluster.SendAsync);
         foreach (var (from, to) in cluster.Names) replay.Names[from] = to;
         await cluster.StartAsync("a", cancellation);

@@ -9,10 +9,9 @@ namespace Harper.Tests.Cluster;
 /// Proves R-SYN-04, 08, 10, 11, 12, 13, R-P2P-18 and 19 with three processes: both sides hold rows when they meet; deletes made meanwhile stay deleted; a lost disk, an
 /// old disk and a trimmed log are made whole by whoever is there; the origin of what was missed may be gone.
 /// </summary>
-[Collection(ProcessCollection.Name)]
 public sealed class RejoinSpecs
 {
-    private readonly CopyCluster _cluster = new("127.0.65", 3);
+    private readonly CopyCluster _cluster = new(nodes: 3);
 
     [Fact]
     public async Task Whoever_comes_back_should_be_made_whole_by_whoever_is_there()

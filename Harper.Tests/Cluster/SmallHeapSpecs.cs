@@ -8,7 +8,6 @@ namespace Harper.Tests.Cluster;
 /// Proves rule 27 for nodes with little memory, with processes: what a node cannot take in is refused with cause and remedy while it goes on, and a large node's transaction arrives
 /// whatever its size.
 /// </summary>
-[Collection(ProcessCollection.Name)]
 public sealed class SmallHeapSpecs
 {
     /// <summary>In hexadecimal, as the runtime reads it: 120 MB.</summary>

@@ -1,12 +1,10 @@
 using System.Text.RegularExpressions;
-using Harper.Tests.Cluster;
 using Harper.Tests.Support;
 using Xunit;
 
 namespace Harper.Tests.Components;
 
 /// <summary>The application of docs/applications.md as it stands there, the template, and resources in C#.</summary>
-[Collection(ProcessCollection.Name)]
 public sealed partial class ApplicationSpecs(OneNode fixture) : IClassFixture<OneNode>
 {
     private const string Probe = """

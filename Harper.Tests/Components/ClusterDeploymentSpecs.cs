@@ -1,11 +1,9 @@
-using Harper.Tests.Cluster;
 using Harper.Tests.Support;
 using Xunit;
 
 namespace Harper.Tests.Components;
 
 /// <summary>Proves R-MGT-01, R-MGT-02 and R-MGT-06 between nodes of this system.</summary>
-[Collection(ProcessCollection.Name)]
 public sealed class ClusterDeploymentSpecs : IAsyncLifetime
 {
     private static readonly object Roll = new { operation = "restart", rolling = true };

@@ -1,4 +1,3 @@
-using Harper.Tests.Cluster;
 using Harper.Tests.Interop;
 using Harper.Tests.Support;
 using Xunit;
@@ -6,13 +5,12 @@ using Xunit;
 namespace Harper.Tests.Components;
 
 /// <summary>Proves R-SYS-01 on processes: deployments and rolling restarts under a client, and with an original.</summary>
-[Collection(ProcessCollection.Name)]
 public sealed class DeploymentSoakSpecs
 {
     [Fact]
     public async Task A_client_that_tries_one_other_node_should_never_fail()
     {
-        await using var cluster = new MixedCluster("127.11.3");
+        await using var cluster = new MixedCluster();
         var nodes = Enumerable.Range(1, LongRun.Scale(2, 3)).Select(last => new NodeAt(cluster.Ours(last).Address)).ToArray();
         await cluster.StartAsync();
         foreach (var node in nodes[1..]) await node.JoinAsync(nodes[0]);
@@ -75,7 +73,7 @@ public sealed class DeploymentSoakSpecs
     [Fact]
     public async Task Deployments_should_cross_between_an_original_and_this_system()
     {
-        await using var cluster = new MixedCluster("127.11.4");
+        await using var cluster = new MixedCluster();
         using var folder = new TemporaryFolder();
         var secured = cluster.Original(1, [], ("REPLICATION_SECUREPORT", $"{cluster.At(1)}:9933"), ("REPLICATION_PORT", "null"), ("REPLICATION_URL", $"wss://{cluster.At(1)}:9933"));
         var (original, ours) = (new NodeAt(secured.Address), new NodeAt(cluster.Ours(2, [], ("REPLICATION_PORT", "")).Address));

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Formats.Tar;
 using System.IO.Compression;
 using System.Text.Json.Nodes;
-using Harper.Tests.Cluster;
 using Harper.Tests.Interop;
 using Harper.Tests.Support;
 using Xunit;
@@ -10,7 +9,6 @@ using Xunit;
 namespace Harper.Tests.Components;
 
 /// <summary>Proves R-CMP-02 and R-CMP-03: the parts of a component, and that a deployment is whole or nothing.</summary>
-[Collection(ProcessCollection.Name)]
 public sealed class DeploymentSpecs(OneNode fixture) : IClassFixture<OneNode>
 {
     private const string AllParts = "static: {files: web/**}\nroles: {files: roles.yaml}\ndataLoader: {files: 'data/*.{json,yaml}'}\ndotnetResource: {files: '*.dll'}\n";

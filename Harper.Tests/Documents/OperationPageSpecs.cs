@@ -1,13 +1,11 @@
 using System.Text.RegularExpressions;
 using Harper.Actors.Operations;
-using Harper.Tests.Cluster;
 using Harper.Tests.Support;
 using Xunit;
 
 namespace Harper.Tests.Documents;
 
 /// <summary>docs/operations.md names every operation for users, and its examples run as they stand.</summary>
-[Collection(ProcessCollection.Name)]
 public sealed partial class OperationPageSpecs
 {
     private static readonly string Page = File.ReadAllText(Path.Combine(Repository.Root, "docs", "operations.md"));

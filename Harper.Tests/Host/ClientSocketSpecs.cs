@@ -12,7 +12,7 @@ namespace Harper.Tests.Host;
 /// <summary>A client cannot tell whether its connection has a thread of its own or shares the pool.</summary>
 public sealed class ClientSocketSpecs
 {
-    private const string Address = "127.0.43.62";
+    private const string Address = "127.0.43.81";
     private const string Url = $"http://{Address}:9925/";
 
     private static CancellationToken Ended => TestContext.Current.CancellationToken;

@@ -1,12 +1,10 @@
 using System.Diagnostics;
-using Harper.Tests.Cluster;
 using Harper.Tests.Support;
 using Xunit;
 
 namespace Harper.Tests.Host;
 
 /// <summary>A node on a small disk of its own that fills up, or turns read-only: it is read all the time, says what is the matter, and goes on by itself.</summary>
-[Collection(ProcessCollection.Name)]
 public sealed class FullDiskSpecs : IAsyncDisposable
 {
     private const string Table = "dog";

@@ -2,17 +2,15 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
-using Harper.Tests.Cluster;
 using Harper.Tests.Support;
 using Xunit;
 
 namespace Harper.Tests.Host;
 
 /// <summary>Proves R-OPS-01..09, 12 and the carrier's part of R-USR-01 over a real node: what an HTTP client of the operations port sees.</summary>
-[Collection(ProcessCollection.Name)]
 public sealed class HttpCarrierSpecs : IAsyncLifetime
 {
-    private readonly HostProcess _node = new("127.0.40.21");
+    private readonly HostProcess _node = new("127.0.40.71");
 
     public async ValueTask InitializeAsync() => await _node.StartAndWaitAsync();
 

@@ -1,14 +1,12 @@
 using System.Net;
 using System.Text;
 using Harper.Actors.Transport;
-using Harper.Tests.Cluster;
 using Harper.Tests.Support;
 using Xunit;
 
 namespace Harper.Tests.Host;
 
 /// <summary>Proves the settings of R-OPS-08 for pages of other origins, and R-OPS-06 on all three ports: who is answered without having shown who it is.</summary>
-[Collection(ProcessCollection.Name)]
 public sealed class ListenerSettingsSpecs
 {
     private const string Named = "http://named.test";

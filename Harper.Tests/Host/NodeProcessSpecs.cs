@@ -2,14 +2,12 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
-using Harper.Tests.Cluster;
 using Harper.Tests.Support;
 using Xunit;
 
 namespace Harper.Tests.Host;
 
 /// <summary>Proves R-CFG-47, R-CFG-53, R-USR-08 and what an operator sees of a process that starts, cannot start, and stops.</summary>
-[Collection(ProcessCollection.Name)]
 public sealed class NodeProcessSpecs
 {
     [Fact]

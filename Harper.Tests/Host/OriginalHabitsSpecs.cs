@@ -1,12 +1,10 @@
 using System.Diagnostics;
-using Harper.Tests.Cluster;
 using Harper.Tests.Support;
 using Xunit;
 
 namespace Harper.Tests.Host;
 
 /// <summary>The original's command line beside a node of this system, and a node that is cloned by the original's variables.</summary>
-[Collection(ProcessCollection.Name)]
 public sealed class OriginalHabitsSpecs
 {
     [Fact]

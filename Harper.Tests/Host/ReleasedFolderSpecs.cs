@@ -2,14 +2,12 @@ using System.Formats.Tar;
 using System.IO.Compression;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Harper.Tests.Cluster;
 using Harper.Tests.Support;
 using Xunit;
 
 namespace Harper.Tests.Host;
 
 /// <summary>What released builds stored opens, and gives the answers that it gave there. Each archive holds the databases of such a node, questions, and what it answered.</summary>
-[Collection(ProcessCollection.Name)]
 public sealed class ReleasedFolderSpecs : IAsyncDisposable
 {
     private static readonly string[] Changing = ["__createdtime__", "__updatedtime__", "db_audit_size", "db_size", "last_updated_record", "table_size"];

@@ -2,7 +2,6 @@ using System.IO.Compression;
 using System.Reflection.PortableExecutable;
 using System.Text.RegularExpressions;
 using System.Xml.Linq;
-using Harper.Tests.Cluster;
 using Harper.Tests.Support;
 using Xunit;
 
@@ -28,7 +27,6 @@ public sealed class Packages : IAsyncLifetime
 }
 
 /// <summary>Each package does its main job where a user has installed it. The long run also builds them from a clone.</summary>
-[Collection(ProcessCollection.Name)]
 public sealed partial class PackageSpecs(Packages packages) : IClassFixture<Packages>
 {
     public static TheoryData<string> Sources => LongRun.IsOn ? ["package", "clone"] : ["package"];

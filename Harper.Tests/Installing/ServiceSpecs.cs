@@ -1,14 +1,12 @@
 using System.Net.Sockets;
 using System.Text;
 using Harper.Host.Composition;
-using Harper.Tests.Cluster;
 using Harper.Tests.Support;
 using Xunit;
 
 namespace Harper.Tests.Installing;
 
 /// <summary>What systemd, dpkg and Kubernetes expect of a node. A socket of the spec stands for systemd's.</summary>
-[Collection(ProcessCollection.Name)]
 public sealed class ServiceSpecs : IDisposable
 {
     private const string Fed = "WATCHDOG=1";

@@ -1,16 +1,14 @@
-using Harper.Tests.Cluster;
 using Harper.Tests.Support;
 using Xunit;
 
 namespace Harper.Tests.Interop;
 
 /// <summary>Proves R-SYN-04 and R-P2P-16: an original that is away while 64 MB are loaded (2 GB with <c>--long</c>) gets everything, and this node's memory stays flat.</summary>
-[Collection(OriginalsCollection.Name)]
 public sealed class AwaySpecs : IAsyncDisposable
 {
     private const int RowBytes = 32_000;
     private static readonly int Rows = LongRun.Scale(2_000, 64_000);
-    private readonly MixedCluster _cluster = new("127.0.86");
+    private readonly MixedCluster _cluster = new();
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 

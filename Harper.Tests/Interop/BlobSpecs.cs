@@ -3,21 +3,19 @@ using System.Text.Json;
 using Harper.Core.Identity;
 using Harper.Core.Values;
 using Harper.Storage.Rocks;
-using Harper.Tests.Cluster;
 using Harper.Tests.Support;
 using Xunit;
 
 namespace Harper.Tests.Interop;
 
 /// <summary>Proves rule 24 with blobs of a running original: a row with one is a row here, its content is kept, sent on to ours and to another original, and none lies in quarantine.</summary>
-[Collection(OriginalsCollection.Name)]
 public sealed class BlobSpecs : IAsyncDisposable
 {
     /// <summary>Three that go in pieces, and one that 4.7 writes into the record.</summary>
     private static readonly int[] Sizes = [20_000, 300_000, 2_000_000, 50];
 
     private readonly CuttableLinks _links = new();
-    private readonly MixedCluster _cluster = new("127.0.85");
+    private readonly MixedCluster _cluster = new();
 
     public async ValueTask DisposeAsync()
     {

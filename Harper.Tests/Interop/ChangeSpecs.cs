@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Harper.Tests.Cluster;
 using Harper.Tests.Support;
 using Xunit;
 
@@ -9,7 +8,6 @@ namespace Harper.Tests.Interop;
 /// Proves R-DAT-01…04, R-TXN, R-NRP-01…12 and rules 2, 3, 4, 10 between both kinds of node: every way to change a record, transactions over several tables,
 /// schema, users, and concurrent writes on both.
 /// </summary>
-[Collection(OriginalsCollection.Name)]
 public sealed class ChangeSpecs(MixedPair pair) : IClassFixture<MixedPair>
 {
     private static Task<JsonElement> ChangeAsync(NodeProcess node, string operation, string table, params object[] records) =>

@@ -1,15 +1,13 @@
-using Harper.Tests.Cluster;
 using Harper.Tests.Support;
 using Xunit;
 
 namespace Harper.Tests.Interop;
 
 /// <summary>Proves rule 22 towards an original: a copy adds to what it has, also to a row that it has patched itself since.</summary>
-[Collection(OriginalsCollection.Name)]
 public sealed class CopyOverPatchesSpecs : IAsyncDisposable
 {
     private readonly CuttableLinks _links = new();
-    private readonly MixedCluster _cluster = new("127.0.91");
+    private readonly MixedCluster _cluster = new();
 
     public async ValueTask DisposeAsync()
     {

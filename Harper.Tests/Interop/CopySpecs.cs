@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Harper.Tests.Cluster;
 using Harper.Tests.Support;
 using Xunit;
 
@@ -9,11 +8,10 @@ namespace Harper.Tests.Interop;
 /// Proves R-SYN-01, 03, 04, 08, 09, 10, 13 and rules 14, 15, 21, 22 with an original at the other end: 20,000 rows each way with writes meanwhile, kills of either in the middle of
 /// the copy, deletes that stay deleted, memory that stays flat, and catching up after a kill of either.
 /// </summary>
-[Collection(OriginalsCollection.Name)]
 public sealed class CopySpecs : IAsyncDisposable
 {
     private static readonly int Rows = LongRun.Scale(20_000, 200_000);
-    private readonly MixedCluster _cluster = new("127.0.70");
+    private readonly MixedCluster _cluster = new();
     private readonly CuttableLinks _links = new();
     private int _next;
 

@@ -3,7 +3,6 @@ using Harper.Core.Identity;
 using Harper.Core.Positions;
 using Harper.Core.Storage.Layout;
 using Harper.Storage.Rocks;
-using Harper.Tests.Cluster;
 using Harper.Tests.Support;
 using Xunit;
 
@@ -13,10 +12,9 @@ namespace Harper.Tests.Interop;
 /// Proves R-SYN-08, 12, R-P2P-19 and rules 13, 14, 15 with a running original: a position that it presents though it never had it, one of ours that a bad disk altered, one that is older than
 /// what it keeps of its log, and a database that was made again on either side.
 /// </summary>
-[Collection(OriginalsCollection.Name)]
 public sealed class DamagedCursorSpecs : IAsyncDisposable
 {
-    private readonly MixedCluster _cluster = new("127.0.84");
+    private readonly MixedCluster _cluster = new();
     private int _next = 100;
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();

@@ -1,13 +1,11 @@
-using Harper.Tests.Cluster;
 using Xunit;
 
 namespace Harper.Tests.Interop;
 
 /// <summary>Proves R-FLO-02, 05, 08, R-CLU-07 and rule 20 towards an original, which has no such gate: our side holds alone.</summary>
-[Collection(OriginalsCollection.Name)]
 public sealed class DirectionSpecs : IAsyncDisposable
 {
-    private readonly MixedCluster _cluster = new("127.0.66");
+    private readonly MixedCluster _cluster = new();
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 

@@ -1,14 +1,12 @@
-using Harper.Tests.Cluster;
 using Harper.Tests.Support;
 using Xunit;
 
 namespace Harper.Tests.Interop;
 
 /// <summary>Proves rules 14, 23 and 26 with originals: what one of them lacks is shown and given back on demand, what we lost is fetched from one, and an idle one is not copied from again.</summary>
-[Collection(OriginalsCollection.Name)]
 public sealed class HealingSpecs : IAsyncDisposable
 {
-    private readonly MixedCluster _cluster = new("127.0.77");
+    private readonly MixedCluster _cluster = new();
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
@@ -44,8 +42,8 @@ public sealed class HealingSpecs : IAsyncDisposable
 
         for (var node = 0; node < 3; node++) await MixedCluster.InsertAsync(_cluster.Nodes[node], "dog", 1_000 + node);
         foreach (var node in _cluster.Nodes) await _cluster.UntilCountsAsync(node, "dog", 153);
-        Assert.Equal(400, (await ours.RunAsync(new { operation = "resync_database", database = "data", to = "127.0.77.99" })).Status);
-        Assert.Equal(1, (await HarperCommand.RunAsync(ours.Root, "resync", "data", "--to", "127.0.77.99")).Code);
+        Assert.Equal(400, (await ours.RunAsync(new { operation = "resync_database", database = "data", to = _cluster.At(99) })).Status);
+        Assert.Equal(1, (await HarperCommand.RunAsync(ours.Root, "resync", "data", "--to", _cluster.At(99))).Code);
         Assert.Contains("give either --from NODE", (await HarperCommand.RunAsync(ours.Root, "resync", "data")).Error, StringComparison.Ordinal);
         Assert.Equal(400, (await ours.RunAsync(new { operation = "resync_database", database = "data", from = first.Address, to = first.Address })).Status);
 

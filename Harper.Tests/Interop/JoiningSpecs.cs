@@ -1,14 +1,12 @@
-using Harper.Tests.Cluster;
 using Harper.Tests.Support;
 using Xunit;
 
 namespace Harper.Tests.Interop;
 
 /// <summary>Proves R-GOS-01…05, R-CLU-01, 02, 09, R-P2P-01, 03, 06, 09, R-MON-03…07 with nodes of both kinds: every way in, every mixture of three.</summary>
-[Collection(OriginalsCollection.Name)]
 public sealed class JoiningSpecs : IAsyncDisposable
 {
-    private readonly MixedCluster _cluster = new("127.0.60");
+    private readonly MixedCluster _cluster = new();
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 

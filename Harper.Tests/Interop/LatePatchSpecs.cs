@@ -1,6 +1,5 @@
 using System.Text;
 using System.Text.Json;
-using Harper.Tests.Cluster;
 using Harper.Tests.Support;
 using Xunit;
 
@@ -10,13 +9,12 @@ namespace Harper.Tests.Interop;
 /// Rule 2 between both kinds: patches, deletes and puts that reach the other side after newer ones, because the link was cut meanwhile. Where the original itself depends on the
 /// order of arrival, what it ends with is shown beside what we do.
 /// </summary>
-[Collection(OriginalsCollection.Name)]
 public sealed class LatePatchSpecs : IAsyncDisposable
 {
     private static readonly string[] Attributes = ["id", "a", "b", "c"];
 
     private readonly CuttableLinks _links = new();
-    private readonly MixedCluster _cluster = new("127.0.81");
+    private readonly MixedCluster _cluster = new();
 
     public async ValueTask DisposeAsync()
     {

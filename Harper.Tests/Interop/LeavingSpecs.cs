@@ -1,14 +1,12 @@
-using Harper.Tests.Cluster;
 using Harper.Tests.Support;
 using Xunit;
 
 namespace Harper.Tests.Interop;
 
 /// <summary>Proves R-CLU-15, 18 and rule 25 with two of ours and an original: ours go on without it, it is out whether it hears of it or not, and it may come back.</summary>
-[Collection(OriginalsCollection.Name)]
 public sealed class LeavingSpecs : IAsyncDisposable
 {
-    private readonly MixedCluster _cluster = new("127.0.78");
+    private readonly MixedCluster _cluster = new();
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 

@@ -5,16 +5,17 @@ using Xunit;
 namespace Harper.Tests.Interop;
 
 /// <summary>Processes of both kinds on one prefix of loopback addresses, and what every spec about them asks.</summary>
-internal sealed class MixedCluster(string prefix) : IAsyncDisposable
+internal sealed class MixedCluster : IAsyncDisposable
 {
     /// <summary>How long a wait may take: the machine may be busy, and an original stalls for seconds while it takes much in.</summary>
     public const int Patience = 120;
 
     private readonly List<NodeProcess> _nodes = [];
+    private readonly string _prefix = Loopback.TakePrefix();
 
     public IReadOnlyList<NodeProcess> Nodes => _nodes;
 
-    public string At(int last) => $"{prefix}.{last}";
+    public string At(int last) => $"{_prefix}.{last}";
 
     /// <summary>The setting with which a node names itself to others by where its links can be cut.</summary>
     public (string, string)[] Behind(int last) => [("REPLICATION_URL", CuttableLinks.UrlOf(At(last)))];
@@ -82,7 +83,7 @@ internal sealed class MixedCluster(string prefix) : IAsyncDisposable
 
     /// <param name="detail">What to say beside the state of all nodes when it does not come true.</param>
     public Task UntilAsync(string what, Func<Task<bool>> condition, Func<Task<string>> detail, int seconds = Patience) =>
-        Wait.UntilAsync(condition, $"{what} (nodes {prefix}.*)", seconds, ask: detail);
+        Wait.UntilAsync(condition, $"{what} (nodes {_prefix}.*)", seconds, ask: detail);
 
     /// <summary>A row can be read on a node, and an attribute of it says this.</summary>
     public Task UntilReadsAsync(NodeProcess node, string database, string table, object id, string attribute, object? value)

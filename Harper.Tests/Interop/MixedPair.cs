@@ -11,14 +11,11 @@ public sealed class MixedPair : IAsyncLifetime
 {
     public MixedPair()
     {
-        Cluster = new MixedCluster($"127.0.{61 + (Interlocked.Increment(ref _count) % 8)}");
         Original = Cluster.Original(1);
         Ours = Cluster.Ours(2);
     }
 
-    private static int _count;
-
-    internal MixedCluster Cluster { get; }
+    internal MixedCluster Cluster { get; } = new();
 
     internal OriginalNode Original { get; }
 

@@ -1,4 +1,3 @@
-using Harper.Tests.Cluster;
 using Harper.Tests.Support;
 using Xunit;
 
@@ -8,11 +7,10 @@ namespace Harper.Tests.Interop;
 /// Proves R-P2P-14, 15, 17 and rules 18 and 19 with both kinds: two nodes that cannot reach each other hear of each other through the third, whichever kind stands in the
 /// middle, also after that one was killed, and nothing is missing or doubled when the link is back.
 /// </summary>
-[Collection(OriginalsCollection.Name)]
 public sealed class RelaySpecs : IAsyncDisposable
 {
     private readonly CuttableLinks _links = new();
-    private MixedCluster _cluster = null!;
+    private readonly MixedCluster _cluster = new();
 
     public async ValueTask DisposeAsync()
     {
@@ -23,7 +21,6 @@ public sealed class RelaySpecs : IAsyncDisposable
     [Fact]
     public async Task Two_originals_that_lose_each_other_should_go_on_through_us()
     {
-        _cluster = new MixedCluster("127.0.68");
         var (first, middle, last) = (Original(1), Ours(2), Original(3));
         await RelayAsync(first, middle, last);
     }
@@ -31,7 +28,6 @@ public sealed class RelaySpecs : IAsyncDisposable
     [Fact]
     public async Task Two_of_ours_that_lose_each_other_should_go_on_through_an_original()
     {
-        _cluster = new MixedCluster("127.0.69");
         var (first, middle, last) = (Ours(1), Original(2), Ours(3));
         await RelayAsync(first, middle, last);
     }

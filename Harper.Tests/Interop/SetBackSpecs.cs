@@ -1,4 +1,3 @@
-using Harper.Tests.Cluster;
 using Harper.Tests.Support;
 using Xunit;
 
@@ -8,10 +7,9 @@ namespace Harper.Tests.Interop;
 /// Proves rules 13, 15, 16 and R-SYN-08, 10, 12, 13, R-P2P-19 with an original as the only other member: a disk of ours that is set back, a log of ours that no longer reaches
 /// back, an original whose clock says that it needs nothing; with <c>--long</c> disks of either that are lost, and one of the original's that is set back.
 /// </summary>
-[Collection(OriginalsCollection.Name)]
 public sealed class SetBackSpecs : IAsyncDisposable
 {
-    private readonly MixedCluster _cluster = new("127.0.80");
+    private readonly MixedCluster _cluster = new();
     private readonly TemporaryFolder _kept = new();
 
     public async ValueTask DisposeAsync()

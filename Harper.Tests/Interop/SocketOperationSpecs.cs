@@ -1,12 +1,10 @@
 using System.Text.Json;
-using Harper.Tests.Cluster;
 using Harper.Tests.Support;
 using Xunit;
 
 namespace Harper.Tests.Interop;
 
 /// <summary>Proves R-NRP-09, R-CLU-09, 15, 18 between both kinds: operations that travel over replication sockets.</summary>
-[Collection(OriginalsCollection.Name)]
 public sealed class SocketOperationSpecs(MixedPair pair) : IClassFixture<MixedPair>
 {
     [Theory]

@@ -6,10 +6,9 @@ namespace Harper.Tests.Interop;
 
 /// <summary>Proves R-SYN-05, R-CLU-06 and rule 15 between both kinds: a time at which the first copy begins, whichever of the two gives it. The request of an
 /// original does not tell such a time from the minute before its own that it asks from when it sees no leader in us: it gets everything.</summary>
-[Collection(OriginalsCollection.Name)]
 public sealed class StartTimeSpecs : IAsyncDisposable
 {
-    private readonly MixedCluster _cluster = new("127.0.83");
+    private readonly MixedCluster _cluster = new();
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 

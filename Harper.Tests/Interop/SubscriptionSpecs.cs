@@ -1,13 +1,11 @@
-using Harper.Tests.Cluster;
 using Xunit;
 
 namespace Harper.Tests.Interop;
 
 /// <summary>Proves R-SUB-01, 02, 03, 05, 09 towards an original: its table in its directions and nothing else, enforced here whatever the original would take or send.</summary>
-[Collection(OriginalsCollection.Name)]
 public sealed class SubscriptionSpecs : IAsyncDisposable
 {
-    private readonly MixedCluster _cluster = new("127.0.79");
+    private readonly MixedCluster _cluster = new();
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 

@@ -1,4 +1,3 @@
-using Harper.Tests.Cluster;
 using Harper.Tests.Support;
 using Xunit;
 
@@ -8,7 +7,6 @@ namespace Harper.Tests.Interop;
 /// Proves R-P2P-04 and rule 15 between both kinds: transactions of several records that follow each other at once and have records in common. An original loses such transactions whole when they
 /// come in one message (about one in a hundred was seen); so they come record by record.
 /// </summary>
-[Collection(OriginalsCollection.Name)]
 public sealed class SuccessionSpecs(MixedPair pair) : IClassFixture<MixedPair>
 {
     private static readonly int Rounds = LongRun.Scale(500, 5_000);

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Text.Json;
-using Harper.Tests.Cluster;
 using Harper.Tests.Rest;
 using Harper.Tests.Support;
 using Xunit;
@@ -8,7 +7,6 @@ using Xunit;
 namespace Harper.Tests.Residency;
 
 /// <summary>Proves R-CFG-40, R-SHD-02, 04, 06, 07 and 13 with four processes. The soak has a million rows, or as many as <c>HARPER_ROWS</c> says.</summary>
-[Collection(ProcessCollection.Name)]
 public sealed class LostNodeSpecs : IAsyncDisposable
 {
     private const string Schema = """

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Reflection;
-using Harper.Tests.Cluster;
 using Harper.Tests.Support;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
@@ -9,7 +8,6 @@ using Xunit;
 namespace Harper.Tests.Rest;
 
 /// <summary>Generates a C# client from the description that a node gives of its tables, compiles it, and reads and writes records with it.</summary>
-[Collection(ProcessCollection.Name)]
 public sealed class GeneratedClientSpecs : IDisposable
 {
     private const string Schema = "type Dog @table @export {\n  id: ID @primaryKey\n  name: String @indexed\n  age: Int\n}\n";

@@ -1,10 +1,8 @@
-using Harper.Tests.Cluster;
 using Xunit;
 
 namespace Harper.Tests.Rest;
 
 /// <summary>What roles may do on the data port, and what log-ins hold there.</summary>
-[Collection(ProcessCollection.Name)]
 public sealed class RestAccessSpecs
 {
     [Fact]

@@ -1,13 +1,11 @@
 using System.Diagnostics;
 using System.Text.RegularExpressions;
-using Harper.Tests.Cluster;
 using Harper.Tests.Support;
 using Xunit;
 
 namespace Harper.Tests.Rest;
 
 /// <summary>The page docs/rest.md as a new user takes it: its schema, and its lines pasted into a shell one after the other.</summary>
-[Collection(ProcessCollection.Name)]
 public sealed partial class RestDocumentSpecs
 {
     [Fact]

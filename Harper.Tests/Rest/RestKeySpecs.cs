@@ -1,11 +1,9 @@
 using System.Text;
-using Harper.Tests.Cluster;
 using Xunit;
 
 namespace Harper.Tests.Rest;
 
 /// <summary>Proves R-DAT-07 between paths and operations: what one of them names, the other finds.</summary>
-[Collection(ProcessCollection.Name)]
 public sealed class RestKeySpecs
 {
     private const string Schema = """

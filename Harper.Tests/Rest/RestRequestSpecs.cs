@@ -1,4 +1,3 @@
-using Harper.Tests.Cluster;
 using Harper.Tests.Security;
 using Harper.Tests.Support;
 using Xunit;
@@ -6,7 +5,6 @@ using Xunit;
 namespace Harper.Tests.Rest;
 
 /// <summary>Conditions (RFC 9110, 13), bodies and roles on the data port. The specs share a node, and each has records of its own.</summary>
-[Collection(ProcessCollection.Name)]
 public sealed class RestRequestSpecs(RestRequestSpecs.SharedNode shared) : IClassFixture<RestRequestSpecs.SharedNode>
 {
     /// <summary>Each method, with the operation that needs the same rights (<see cref="RoleKinds"/>).</summary>

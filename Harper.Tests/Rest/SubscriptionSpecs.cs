@@ -1,14 +1,12 @@
 using System.Net.WebSockets;
 using System.Text;
 using System.Text.Json.Nodes;
-using Harper.Tests.Cluster;
 using Harper.Tests.Support;
 using Xunit;
 
 namespace Harper.Tests.Rest;
 
 /// <summary>What a subscriber sees of a table: the records, then each change of each node once, also when it goes on at another node.</summary>
-[Collection(ProcessCollection.Name)]
 public sealed class SubscriptionSpecs
 {
     private const string Schema = "type Dog @table @export { id: ID @primaryKey name: String @indexed age: Int }";

@@ -4,7 +4,6 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Harper.Tests.Cluster;
 using Harper.Tests.Revocation;
 using Harper.Tests.Support;
 using Xunit;
@@ -15,7 +14,6 @@ namespace Harper.Tests.Security;
 /// Proves R-VER-13 and R-OPS-05 for clients that show certificates, with real TLS clients: whom a certificate stands for, who is believed, and what authorities take back, on
 /// connections that stay open too.
 /// </summary>
-[Collection(ProcessCollection.Name)]
 public sealed class ClientCertificateSpecs : IAsyncLifetime
 {
     private const string Address = "127.0.45.1";

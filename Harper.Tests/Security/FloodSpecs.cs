@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Net.Sockets;
 using System.Text;
-using Harper.Tests.Cluster;
 using Harper.Tests.Support;
 using Xunit;
 
@@ -12,7 +11,6 @@ namespace Harper.Tests.Security;
 /// Sockets that never finish, at every stage there is, and everything that a stranger can ask for as fast as it goes, while a client reads and two nodes
 /// replicate. Each run has a small form of this, and the soak the full size. Proves invariants 6 and 7.
 /// </summary>
-[Collection(ProcessCollection.Name)]
 public sealed class FloodSpecs : IAsyncLifetime
 {
     private const string Node = "127.0.43.41", Peer = "127.0.43.42";

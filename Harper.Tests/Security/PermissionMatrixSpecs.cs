@@ -4,7 +4,6 @@ using System.Text.Json.Nodes;
 using Harper.Actors.Operations;
 using Harper.Actors.Operations.Permissions;
 using Harper.Core.Operations;
-using Harper.Tests.Cluster;
 using Harper.Tests.Support;
 using Xunit;
 
@@ -14,7 +13,6 @@ namespace Harper.Tests.Security;
 /// Proves R-USR-03, R-USR-04, R-INS-05, R-OPS-11 and invariant 9 for every operation of the catalogue, every kind of role and every way in: what nobody wrote down
 /// as allowed is denied. An operation that is new is a super_user's, or a spec here fails until it is written down who else may call it.
 /// </summary>
-[Collection(ProcessCollection.Name)]
 public sealed class PermissionMatrixSpecs : IAsyncLifetime
 {
     /// <summary>A call of each operation that roles may allow, on <c>dev.dog</c>.</summary>

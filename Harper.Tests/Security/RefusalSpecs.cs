@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Text;
-using Harper.Tests.Cluster;
 using Harper.Tests.Support;
 using Xunit;
 
@@ -10,10 +9,9 @@ namespace Harper.Tests.Security;
 /// Proves what a caller costs that comes again and again and is refused each time, on the plain and on the secure port: two lines of the log, and processor
 /// time, which is published.
 /// </summary>
-[Collection(ProcessCollection.Name)]
 public sealed class RefusalSpecs : IAsyncLifetime
 {
-    private const string Node = "127.0.43.71", Stranger = "127.0.43.72";
+    private const string Node = "127.0.43.91", Stranger = "127.0.43.92";
     private const int AtOnce = 75;
     private static readonly int Times = LongRun.Scale(150, 3_000);
 

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Text;
-using Harper.Tests.Cluster;
 using Harper.Tests.Support;
 using Xunit;
 
@@ -10,7 +9,6 @@ namespace Harper.Tests.Security;
 /// Sends frames of WebSockets and heads of HTTP that no decent client sends, over real sockets, as a stranger and as a member. Proves that each connection ends
 /// or is answered with a refusal, that the node lives and needs no more memory, and that other members go on.
 /// </summary>
-[Collection(ProcessCollection.Name)]
 public sealed class SocketAttackSpecs : IAsyncLifetime
 {
     private const string Node = "127.0.43.31", Peer = "127.0.43.32", Stranger = "127.0.43.33", Member = "127.0.43.34";

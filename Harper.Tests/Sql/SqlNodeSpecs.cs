@@ -1,4 +1,3 @@
-using Harper.Tests.Cluster;
 using Harper.Tests.Support;
 using Harper.Tests.Support.Transcripts;
 using Xunit;
@@ -6,7 +5,6 @@ using Xunit;
 namespace Harper.Tests.Sql;
 
 /// <summary>Proves R-SQL-01 and R-SQL-02 on whole nodes.</summary>
-[Collection(ProcessCollection.Name)]
 public sealed class SqlNodeSpecs
 {
     [Fact]

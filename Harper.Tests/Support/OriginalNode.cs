@@ -118,7 +118,8 @@ internal sealed class OriginalNode : NodeProcess
 
     protected override ProcessStartInfo Command()
     {
-        var start = new ProcessStartInfo(Path.Combine(Installation, "node-20"), [Path.Combine(Installation, "node_modules", "harperdb", "bin", "harperdb.js")]);
+        var shortKeys = Path.Combine(Repository.Root, "Harper.Tests", "Original", "short-keys.cjs");
+        var start = new ProcessStartInfo(Path.Combine(Installation, "node-20"), ["--require", shortKeys, Path.Combine(Installation, "node_modules", "harperdb", "bin", "harperdb.js")]);
         foreach (var (key, value) in _environment) start.Environment[key] = value;
         if (ClockAhead != TimeSpan.Zero)
         {

@@ -38,13 +38,15 @@ public static class Wait
     public static async Task<bool> TryUntilAsync(Func<Task<bool>> condition, int seconds = Seconds)
     {
         var watch = Stopwatch.StartNew();
-        while (!await condition())
+        while (true)
         {
-            if (watch.Elapsed.TotalSeconds > seconds) return false;
-            await Task.Delay(10, Cancellation);
+            var before = watch.Elapsed;
+            if (await condition()) return true;
+            if (before.TotalSeconds > seconds) return false;
+            // Each look takes processor time from the nodes that it waits for, so costly looks and long waits pause longer.
+            var pause = (2 * (watch.Elapsed - before)) + (before / 20);
+            await Task.Delay(Math.Clamp((int)pause.TotalMilliseconds, 10, 250), Cancellation);
         }
-
-        return true;
     }
 
     /// <summary>For a stream of the outside world that never comes to its end.</summary>

@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using Harper.Core.Wire.Control;
-using Harper.Tests.Cluster;
 using Harper.Tests.Interop;
 using Harper.Tests.Support;
 using Xunit;
@@ -8,10 +7,9 @@ using Xunit;
 namespace Harper.Tests.V5;
 
 /// <summary>One cluster of a running 4.7.29, a process of ours and a scripted v5 node: each is spoken to in its own dialect, and all end with the same rows (rules 14, 18).</summary>
-[Collection(OriginalsCollection.Name)]
 public sealed class V5MixedSpecs : IAsyncDisposable
 {
-    private readonly MixedCluster _cluster = new("127.0.88");
+    private readonly MixedCluster _cluster = new();
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Harper.Tests.Cluster;
 using Harper.Tests.Interop;
 using Harper.Tests.Support;
 using Xunit;
@@ -11,7 +10,6 @@ namespace Harper.Tests.V5;
 /// A process of ours takes changes of a scripted v5 node in shapes that nobody could list, over links that are cut at any moment: every row ends equal, nothing is set aside, nothing is copied after the first time
 /// (rules 13, 14, 24). <c>./test.sh --long</c> makes it a million.
 /// </summary>
-[Collection(OriginalsCollection.Name)]
 public sealed class V5SoakSpecs : IAsyncDisposable
 {
     private const string V5 = "127.0.87.5", Ours = "127.0.87.9";

@@ -1,12 +1,10 @@
 using System.Diagnostics;
-using Harper.Tests.Cluster;
 using Harper.Tests.Support;
 using Xunit;
 
 namespace Harper.Tests.WebConsole;
 
 /// <summary>Runs the checks of Harper.Console, which are written in JavaScript because they drive a browser.</summary>
-[Collection(ProcessCollection.Name)]
 public sealed class ConsoleBrowserSpecs
 {
     [Fact]

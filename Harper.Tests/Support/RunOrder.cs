@@ -1,0 +1,23 @@
+using Harper.Tests.Support;
+using Xunit;
+using Xunit.v3;
+
+// Nodes wait much, so three classes at a time keep two cores busy.
+[assembly: Parallelization(MaxThreads = 3)]
+[assembly: TestCollectionOrderer(typeof(RunOrder))]
+
+namespace Harper.Tests.Support;
+
+/// <summary>Starts the folders with the longest classes first, so that none of them runs alone at the end. The order is the same in every run.</summary>
+internal sealed class RunOrder : ITestCollectionOrderer
+{
+    private static readonly string[] Longest = [".Cluster.", ".Components.", ".Installing.", ".Interop.", ".WebConsole."];
+
+    public IReadOnlyCollection<TTestCollection> OrderTestCollections<TTestCollection>(IReadOnlyCollection<TTestCollection> testCollections)
+        where TTestCollection : Xunit.Sdk.ITestCollection =>
+    [
+        .. testCollections
+            .OrderByDescending(collection => Longest.Any(collection.TestCollectionDisplayName.Contains))
+            .ThenBy(collection => collection.TestCollectionDisplayName.Split('.')[^1], StringComparer.Ordinal),
+    ];
+}
