@@ -24,7 +24,7 @@ public sealed class BlobComparisonSpecs : ClusterSpecBase
     [Fact]
     public async Task Contents_should_be_on_both_nodes_after_a_comparison()
     {
-        var (a, b) = (await StartAsync(new ClusterNodeOptions("127.0.186.1")), await StartAsync(new ClusterNodeOptions("127.0.186.2")));
+        var (a, b) = (await StartAsync(new ClusterNodeOptions("127.0.94.1")), await StartAsync(new ClusterNodeOptions("127.0.94.2")));
         await b.CallAsync(new { operation = "add_node", url = a.Url, authorization = new { username = ClusterNode.Administrator, password = ClusterNode.Password } });
         await a.InsertAsync("dog", 1, "dog");
         await Wait.UntilAsync(() => b.Has("dog", 1), "the row is on both");

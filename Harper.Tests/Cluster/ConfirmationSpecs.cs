@@ -12,7 +12,7 @@ public sealed class ConfirmationSpecs : ClusterSpecBase
     [Fact]
     public async Task A_write_should_be_answered_when_as_many_peers_as_wished_have_it()
     {
-        var (a, b) = (await StartAsync("127.0.238.1", "127.0.238.2"), await StartAsync("127.0.238.2", "127.0.238.1"));
+        var (a, b) = (await StartAsync("127.0.96.1", "127.0.96.2"), await StartAsync("127.0.96.2", "127.0.96.1"));
         await a.InsertAsync("dog", 1, "makes the table");
         await Wait.UntilAsync(() => b.Has("dog", 1), "the table is there");
         await Wait.UntilAsync(() => a.Running.Services.Members.Of(DatabaseName.Data) is [_], "the other counts as one that replicates it");

@@ -43,9 +43,9 @@ public sealed class ControlPlaneSpecs : ClusterSpecBase
     [Fact]
     public async Task A_node_without_a_control_plane_should_say_so()
     {
-        var node = await ClusterNode.StartAsync(new ClusterNodeOptions("127.0.131.9") { Network = new InMemoryTransport() });
+        var node = await ClusterNode.StartAsync(new ClusterNodeOptions("127.0.93.9") { Network = new InMemoryTransport() });
         Nodes.Add(node);
-        await Assert.ThrowsAsync<OperationError>(() => node.Running.Admin.FindOnAsync(new NodeName("127.0.131.1"), "node", Deadline, Cancellation));
+        await Assert.ThrowsAsync<OperationError>(() => node.Running.Admin.FindOnAsync(new NodeName("127.0.93.1"), "node", Deadline, Cancellation));
         Assert.Null(await node.Running.Admin.FindAsync("node/control", Deadline, Cancellation));
     }
 
@@ -61,5 +61,5 @@ public sealed class ControlPlaneSpecs : ClusterSpecBase
     }
 
     private Task<ClusterNode> StartAsync(int number) =>
-        StartAsync(new ClusterNodeOptions($"127.0.130.{number}") { WithControlPlane = true });
+        StartAsync(new ClusterNodeOptions($"127.0.92.{number}") { WithControlPlane = true });
 }

@@ -12,9 +12,8 @@ namespace Harper.Tests.Cluster;
 /// </summary>
 public sealed class MembershipClusterSpecs : ClusterSpecBase
 {
-    private static int _subnet;
 
-    private readonly string _prefix = $"127.0.{200 + Interlocked.Increment(ref _subnet)}";
+    private readonly string _prefix = Loopback.TakePrefix();
 
     [Fact]
     public async Task Three_nodes_with_one_introduction_each_should_become_one_database()

@@ -57,8 +57,8 @@ public sealed class VerificationSpecs : ClusterSpecBase
         }, "it is counted", seen: () => comparison.ToString());
         // Two when a comparison fell between the two writes.
         Assert.InRange(comparison.GetProperty("differed").GetInt32(), 1, 2);
-        Assert.Equal("data.dog with 127.0.187.4", comparison.GetProperty("last_difference").GetString());
-        await Wait.UntilAsync(() => a.Log.Lines.Any(line => line.StartsWith("Error: Table data.dog differed from 127.0.187.4", StringComparison.Ordinal)), "the log says so");
+        Assert.Equal("data.dog with 127.0.95.4", comparison.GetProperty("last_difference").GetString());
+        await Wait.UntilAsync(() => a.Log.Lines.Any(line => line.StartsWith("Error: Table data.dog differed from 127.0.95.4", StringComparison.Ordinal)), "the log says so");
     }
 
     /// <summary>R-NRP-10: what a node deleted for itself alone is not given back to it but by hand.</summary>
@@ -114,7 +114,7 @@ public sealed class VerificationSpecs : ClusterSpecBase
         await Wait.UntilAsync(() => Copies(b) > before && b.Has("dog", 100), "the copy comes to its end");
         Assert.True(b.Has("dog", 19));
         await Wait.UntilAsync(() => a.Has("dog", 30) && b.Has("dog", 31), "the stream goes on from there");
-        var refused = await b.TryCallAsync(new { operation = "resync_database", database = "data", from = "127.0.187.99" });
+        var refused = await b.TryCallAsync(new { operation = "resync_database", database = "data", from = "127.0.95.99" });
         Assert.Equal(400, refused.Status);
     }
 
@@ -148,5 +148,5 @@ public sealed class VerificationSpecs : ClusterSpecBase
     }
 
     private Task<ClusterNode> StartAsync(int number, TimeSpan compareInterval = default) =>
-        StartAsync(new ClusterNodeOptions($"127.0.187.{number}") { CompareInterval = compareInterval });
+        StartAsync(new ClusterNodeOptions($"127.0.95.{number}") { CompareInterval = compareInterval });
 }
