@@ -17,7 +17,11 @@ internal sealed class SubscriptionProgress
     private long _transactions;
     private long _records;
     private double? _position;
-    private bool _sending;
+    private double _confirmed;
+    private bool _sending, _wasConfirmed;
+
+    /// <summary>The stream has gone back behind what is confirmed, so only a later confirmation says that the peer has what came again.</summary>
+    private bool _repeats;
     private CopyProgress? _copy;
     private long _copiedBytes;
     private int _copiesSent;
@@ -29,6 +33,7 @@ internal sealed class SubscriptionProgress
         lock (_lock)
         {
             _sending = true;
+            _wasConfirmed = position <= _confirmed;
             _position = position ?? _position;
         }
     }
@@ -48,6 +53,9 @@ internal sealed class SubscriptionProgress
             _transactions += transactions;
             _records += records;
             if (position is not { } at || transactions == 0) return;
+            _repeats |= _wasConfirmed;
+            // A confirmation can overtake this call, and none comes a second time.
+            if (at <= _confirmed) return;
             if (_unconfirmed.Count >= MaxBatches) _unconfirmed.Dequeue();
             _unconfirmed.Enqueue((at, transactions, bytes));
         }
@@ -86,6 +94,7 @@ internal sealed class SubscriptionProgress
         lock (_lock)
         {
             _movedAt = Environment.TickCount64;
+            (_confirmed, _repeats) = (position, false);
             while (_unconfirmed.TryPeek(out var oldest) && oldest.Position <= position) _unconfirmed.Dequeue();
         }
     }
@@ -95,7 +104,7 @@ internal sealed class SubscriptionProgress
     {
         get
         {
-            lock (_lock) return !_sending && _unconfirmed.Count == 0;
+            lock (_lock) return !_sending && !_repeats && _unconfirmed.Count == 0;
         }
     }
 

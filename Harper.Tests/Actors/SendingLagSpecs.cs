@@ -41,6 +41,25 @@ public sealed class SendingLagSpecs
         Assert.Equal(0, Lag(head: Now - 4000, inStepAt: Now - 5000));
     }
 
+    [Fact]
+    public void A_confirmation_that_overtakes_the_end_of_the_sending_should_count()
+    {
+        _progress.Sending(Now - 3000);
+        _progress.Confirmed(Now - 3000);
+        _progress.Sent(Now - 3000, 1, 1, 100);
+        Assert.Equal((0, true), (Lag(head: Now - 3000, inStepAt: Now), _progress.IsSettled));
+    }
+
+    [Fact]
+    public void What_is_sent_again_should_not_lag_but_be_settled_only_by_a_later_confirmation()
+    {
+        _progress.Confirmed(Now - 3000);
+        Send(Now - 3000);
+        Assert.Equal((0, false), (Lag(head: Now - 3000, inStepAt: Now), _progress.IsSettled));
+        _progress.Confirmed(Now);
+        Assert.True(_progress.IsSettled);
+    }
+
     private double Lag(double head, double inStepAt) => SendingStatus.Lag(Streaming, _progress.Read(), head, inStepAt, Now);
 
     private void Send(double position)
