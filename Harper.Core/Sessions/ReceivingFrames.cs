@@ -112,6 +112,9 @@ internal static class ReceivingFrames
         {
             Phase = ReceivingPhase.Streaming, ProgressAt = step.Moment.Now, OwnWritesAskedAt = step.State.OwnWritesAskedAt is null ? null : step.Moment.Now,
         };
+        var excluded = step.State.Excluded;
         ReceivingTurns.FollowDirect(step);
+        // The rest of this answer will pass for the answer to the new request, and may bring what only that one excludes.
+        step.State = step.State with { Reported = step.State.Reported.Union(step.State.Excluded.Except(excluded)) };
     }
 }

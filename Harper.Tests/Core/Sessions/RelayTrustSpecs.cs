@@ -43,6 +43,16 @@ public sealed class RelayTrustSpecs
     }
 
     [Fact]
+    public void What_answers_the_request_before_the_last_should_be_no_lie()
+    {
+        var answer = new ControlFrame.DbSchema([], DatabaseName.Data);
+        var drive = Streaming().On(new ReceivingEvent.DirectChanged([])).On(new ReceivingEvent.DirectChanged([Third])).Frame(answer);
+        Assert.Contains(Third, drive.Request.ExcludedNodes);
+        Assert.Empty(drive.Frame(answer).Data(Transaction(Third, Now)).Last.OfType<ReceivingEffect.Alarm>());
+        Assert.Equal(1, drive.State.Disbelieved);
+    }
+
+    [Fact]
     public void What_was_on_its_way_when_its_origin_came_back_should_be_no_lie_and_come_from_the_origin()
     {
         var drive = new ReceivingDrive(Receiving(), WithHistory).Streaming(OursNamed(Peer));
