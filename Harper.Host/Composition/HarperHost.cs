@@ -180,6 +180,7 @@ internal sealed partial class HarperHost : IAsyncDisposable
         log.Log(LogLevel.Information, LogSeverity.Notify, "Node {Name} (Harper {Version}) is running: {Addresses}", Config.NodeName, Version.Text, Addresses());
         if (!Config.Logging.StdStreams) await GreetAsync(report.Warnings.Concat(problems), output).ConfigureAwait(false);
         Undo(() => log.Log(LogLevel.Information, LogSeverity.Notify, "Stopping"));
+        components.Restart.HasStarted = true;
     }
 
     /// <param name="made">The users, if this start created the first administrator; null if the node had users before.</param>

@@ -22,6 +22,9 @@ internal sealed class OwnRestart(HarperConfigLoader loader, Deployments deployme
     /// <summary>Differs after each start, which shows others that a restart has happened.</summary>
     public string Life { get; } = Guid.NewGuid().ToString();
 
+    /// <summary>Peers connect before the start has ended, but a load balancer sends no requests until then.</summary>
+    public bool HasStarted { get; set; }
+
     /// <summary>Completes when the owner of the process shall stop the node and start it again.</summary>
     public Task Asked => _asked.Task;
 

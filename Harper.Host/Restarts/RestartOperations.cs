@@ -13,8 +13,10 @@ internal sealed class RestartOperations(OwnRestart own, RollingRestart rolls, Ot
         ComponentCalls.Entry("restart", OperationAccess.Node, (call, cancellation) => RestartAsync(call, null, cancellation)),
         ComponentCalls.Entry("restart_service", OperationAccess.Node, (call, cancellation) => RestartAsync(call, call.Fields.Text("service") ?? "", cancellation)),
         ComponentCalls.Entry("restart_status", OperationAccess.Node, (_, _) =>
-            Task.FromResult<object>(new RestartStatus(own.Life, rolls.Leads, own.Asked.IsCompleted ? $"{others.Self} is stopping" : others.WhyNotInStep()))),
+            Task.FromResult<object>(new RestartStatus(own.Life, rolls.Leads, WaitingFor()))),
     ];
+
+    private string? WaitingFor() => own.Asked.IsCompleted ? $"{others.Self} is stopping" : own.HasStarted ? others.WhyNotInStep() : $"{others.Self} is starting";
 
     /// <param name="service">Null for <c>restart</c>.</param>
     private async Task<object> RestartAsync(OperationCall call, string? service, CancellationToken cancellation)

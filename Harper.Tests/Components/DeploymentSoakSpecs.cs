@@ -1,3 +1,4 @@
+using System.Globalization;
 using Harper.Tests.Interop;
 using Harper.Tests.Support;
 using Xunit;
@@ -19,18 +20,18 @@ public sealed class DeploymentSoakSpecs
 
         var (rolls, deployed, written, retried, isRolling) = (LongRun.Scale(1, 50), 0, 0, 0, false);
         var operating = OperateAsync();
-        for (; !operating.IsCompleted; written++)
+        await Wait.UntilAsync(async () =>
         {
             await RequestAsync($"/Visit/{written}", "PUT", "{}");
             await RequestAsync("/Version", "GET", null);
-            var down = await DownAsync(nodes);
-            // One look takes time, in which one node may come back and the next may go.
-            Assert.True(down.Length <= 1 || (await DownAsync(down)).Length <= 1, "two nodes are down");
-            await Wait.PassAsync(TimeSpan.FromMilliseconds(20));
-        }
+            written++;
+            return operating.IsCompleted;
+        }, "the last roll ends", seconds: rolls * 300);
         await operating;
         foreach (var node in cluster.Nodes) await cluster.UntilCountsAsync(node, "Visit", written);
-        Assert.All(cluster.Nodes, node => Assert.True(node.IsRunning && node.Output.Split("is running").Length == rolls + 2, node.Output));
+        await Wait.UntilAsync(() => cluster.Nodes.All(node => Outages(node).Count() == rolls), "each node has restarted once in each roll");
+        var outages = cluster.Nodes.SelectMany(Outages).Order().ToList();
+        Assert.All(outages.Zip(outages.Skip(1)), pair => Assert.True(pair.First.To <= pair.Second.From, "two nodes were down"));
         TestContext.Current.TestOutputHelper!.WriteLine($"{deployed} deployments, {rolls} rolls, {2 * written} requests, {retried} tried again");
 
         async Task OperateAsync()
@@ -60,14 +61,6 @@ public sealed class DeploymentSoakSpecs
                 retried++;
             }
         }
-
-        static async Task<NodeAt[]> DownAsync(NodeAt[] asked) => [.. (await Task.WhenAll(asked.Select(async node =>
-        {
-            // A starting node holds requests instead of refusing them, which must not keep the client from the others.
-            var answer = node.AskAsync("/none");
-            await Wait.PassAsync(TimeSpan.FromMilliseconds(100), answer);
-            return answer.IsCompleted && await answer == "down" ? node : null;
-        }))).OfType<NodeAt>()];
     }
 
     [Fact]
@@ -94,6 +87,15 @@ public sealed class DeploymentSoakSpecs
         // This one comes without its files, as all deployments of v5 do.
         var answer = await original.DoAsync(new { operation = "deploy_component", project = "mixed", package = Version(3).WriteTo(folder.Path), replicated = true });
         Assert.True(await ours.AskAsync("/Version") == "200 [3]", answer.ToJsonString());
+    }
+
+    /// <summary>The times from each stop to the next start, as the node has logged them. All nodes have the same clock.</summary>
+    private static IEnumerable<(DateTimeOffset From, DateTimeOffset To)> Outages(NodeProcess node)
+    {
+        return TimesOf(": Stopping").Zip(TimesOf(") is running").Skip(1));
+
+        IEnumerable<DateTimeOffset> TimesOf(string words) =>
+            node.Output.Split('\n').Where(line => line.Contains(words, StringComparison.Ordinal)).Select(line => DateTimeOffset.Parse(line.Split(' ')[0], CultureInfo.InvariantCulture));
     }
 
     private static Application Version(int number) => new()

@@ -61,7 +61,6 @@ internal class NodeAt(string address)
         JsonNode? job = null;
         await Wait.UntilAsync(async () =>
         {
-            await Wait.PassAsync(TimeSpan.FromMilliseconds(50));
             if (await TryAsync(new { operation = "get_job", id = started["job_id"] ?? started["restartJobId"] }) is ['2', _, _, .. var rows]) job = JsonNode.Parse(rows)![0];
             return (string?)job?["status"] is "COMPLETE" or "ERROR";
         }, "the job ends", seconds: 180, seen: () => $"{job}");
