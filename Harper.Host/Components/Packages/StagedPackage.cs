@@ -8,6 +8,11 @@ namespace Harper.Host.Components.Packages;
 /// <summary>The files of a deployment in a temporary folder, where they are fetched and completed before anything on the node changes.</summary>
 internal sealed class StagedPackage(string spoolFolder, OutsideProgram programs) : IDisposable
 {
+    private const string Description = "package.json";
+
+    /// <summary>The node gives applications these modules itself. The package of that name is the whole original, with hundreds of megabytes.</summary>
+    private static readonly string[] OwnModules = ["harperdb", "harper"];
+
     private readonly string _stage = Directory.CreateDirectory(Path.Combine(spoolFolder, $"deployment-{Guid.NewGuid():N}")).FullName;
     private string? _unpacked;
 
@@ -60,14 +65,27 @@ internal sealed class StagedPackage(string spoolFolder, OutsideProgram programs)
                 "install", "--prefix=.", "--omit=dev", "--legacy-peer-deps", "--ignore-scripts", "--no-bin-links", "--no-save", "--no-audit", "--no-fund", "--no-update-notifier",
                 "--loglevel=error", .. isConfined ? (string[])["--git=false", "--install-links=false"] : ["--install-links"],
             ];
+            var (description, kept, needed) = (Path.Combine(Folder, Description), Path.Combine(_stage, Description), NeededToRun());
+            File.Move(description, kept);
+            await File.WriteAllTextAsync(description, needed, cancellation).ConfigureAwait(false);
             await programs.RunAsync(Folder, "npm", arguments, cancellation).ConfigureAwait(false);
+            File.Move(kept, description, overwrite: true);
         }
     }
 
     public void Dispose() => FileTree.Delete(_stage);
 
-    /// <summary>The module of Harper itself is given to applications by the node.</summary>
-    private bool LacksDependencies() => File.Exists(Path.Combine(Folder, "package.json"))
-        && ComponentDocument.Read(Folder, "package.json").Member("dependencies") is { ValueKind: JsonValueKind.Object } needed
-        && needed.EnumerateObject().Any(module => module.Name is not ("harperdb" or "harper") && !Directory.Exists(Path.Combine(Folder, FileTree.Modules, module.Name)));
+    /// <summary>What npm sees as package.json.</summary>
+    private string NeededToRun()
+    {
+        var description = MembersOf(ComponentDocument.Read(Folder, Description));
+        description["dependencies"] = JsonSerializer.SerializeToElement(MembersOf(description["dependencies"]).ExceptBy(OwnModules, module => module.Key).ToDictionary());
+        return JsonSerializer.Serialize(description);
+
+        static Dictionary<string, JsonElement> MembersOf(JsonElement section) => section.Deserialize<Dictionary<string, JsonElement>>()!;
+    }
+
+    private bool LacksDependencies() => File.Exists(Path.Combine(Folder, Description))
+        && ComponentDocument.Read(Folder, Description).Member("dependencies") is { ValueKind: JsonValueKind.Object } needed
+        && needed.EnumerateObject().Any(module => !OwnModules.Contains(module.Name) && !Directory.Exists(Path.Combine(Folder, FileTree.Modules, module.Name)));
 }
