@@ -1,4 +1,5 @@
 using System.Reflection;
+using System.Reflection.Metadata;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Harper.Actors.Components;
@@ -60,6 +61,8 @@ internal sealed class DotNetRuntime(Func<Caller, IHarperConnection> connect, Tim
         public async ValueTask DisposeAsync()
         {
             await Services.DisposeAsync().ConfigureAwait(false);
+            // The serializer keeps the accessors of all types for the whole process, and has only the hook of hot reload to forget them.
+            foreach (var hook in typeof(JsonSerializer).Assembly.GetCustomAttributes<MetadataUpdateHandlerAttribute>()) hook.HandlerType.GetMethod("ClearCache")?.Invoke(null, [null]);
             Assemblies.Unload();
         }
     }
