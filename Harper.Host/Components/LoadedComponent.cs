@@ -24,6 +24,8 @@ internal sealed class LoadedComponent(ComponentManifest manifest, IReadOnlyList<
 
     public IReadOnlyList<IResource> Resources => _resources;
 
+    public IReadOnlyList<IRunningApplication> Code => _code;
+
     public void Add(IRunningApplication code)
     {
         _code.Add(code);

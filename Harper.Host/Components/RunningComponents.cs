@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Harper.Actors.Components;
 using Harper.Actors.Resources;
 using Harper.Core.Schema;
 using Harper.Host.Components.Packages;
@@ -17,6 +18,8 @@ internal sealed class RunningComponents(ResourceDirectory directory, ComponentTa
     private volatile StaticSite[] _sites = [];
 
     public StaticSite[] Sites => _sites;
+
+    public IEnumerable<IRunningApplication> Code => _byName.Values.SelectMany(component => component.Code);
 
     public LoadedComponent? Find(string name) => _byName.GetValueOrDefault(name);
 

@@ -19,14 +19,17 @@ internal sealed class ScriptApplication : IRunningApplication
 
     public ScriptApplication(ApplicationSource source, ScriptServices services, ScriptLog log)
     {
-        _services = services;
+        (_services, Component) = (services, source.Component);
         _client = new HttpClient(FetchCalls.Tune(GuardedFetch.HandlerFor(services.Settings.Hosts.Addresses))) { Timeout = Timeout.InfiniteTimeSpan };
         _pool = new IsolatePool(services.Settings, log, isolate =>
         [
             new NodeCalls(source, services, _values, log, isolate.Index), new FileCalls(source.Folder, services.Settings), new ByteCalls(services.Settings),
             new FetchCalls(_client, services.Settings), new SchemaCalls(source.Tables, services, _values), new RecordCalls(services, _values, isolate), new EventCalls(services, _values),
+            new NeighbourCalls(source.Component, services, _values),
         ]);
     }
+
+    public string Component { get; }
 
     public IReadOnlyList<IResource> Resources { get; private set; } = [];
 
@@ -49,7 +52,8 @@ internal sealed class ScriptApplication : IRunningApplication
 /// <summary>What the code has declared once it is loaded (<c>exports.js</c>).</summary>
 internal sealed record ScriptExports(ExportedResource[] Resources, ScriptResidency[] Residency);
 
+/// <param name="Name">The name of the class; null for the handlers of <c>server.http</c>.</param>
 /// <param name="Table">The table that the class extends; null: none.</param>
 /// <param name="Inherited">The methods that the class leaves as its table has them. They are answered without JavaScript.</param>
 /// <param name="DecidesAccess">The class may let callers in that have not logged in.</param>
-internal sealed record ExportedResource(string Path, string[] Methods, string? Database, string? Table, string[] Inherited, bool DecidesAccess);
+internal sealed record ExportedResource(string Path, string? Name, string[] Methods, string? Database, string? Table, string[] Inherited, bool DecidesAccess);

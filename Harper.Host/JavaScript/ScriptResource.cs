@@ -17,6 +17,8 @@ internal sealed class ScriptResource(ExportedResource export, IsolatePool pool, 
 
     private readonly ScriptAnswers _answers = new(pool, values);
 
+    public ExportedResource Export => export;
+
     public string Path => export.Path;
 
     public IReadOnlyList<string> Methods => export.Methods;
@@ -32,6 +34,10 @@ internal sealed class ScriptResource(ExportedResource export, IsolatePool pool, 
 
     public IAsyncEnumerable<ResourceEvent> SubscribeAsync(ResourceRequest request, string? after, CancellationToken cancellation) =>
         Inherited(Connect)?.SubscribeAsync(request, after, cancellation) ?? ConnectAsync(request, cancellation);
+
+    /// <summary>Calls a static method for the code of another application. Question and answer are JSON.</summary>
+    public async Task<ReadOnlyMemory<byte>> AnswerNeighbourAsync(ReadOnlyMemory<byte> question) =>
+        values.FromScript((string)(await pool.RunAsync(new ScriptCall("neighbour", Path, values.ToScript(question.Span))).ConfigureAwait(false)).Body!);
 
     private async IAsyncEnumerable<ResourceEvent> ConnectAsync(ResourceRequest request, [EnumeratorCancellation] CancellationToken cancellation)
     {

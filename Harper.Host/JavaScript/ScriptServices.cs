@@ -1,4 +1,5 @@
 using Harper.Actors.Analytics;
+using Harper.Actors.Components;
 using Harper.Actors.Data;
 using Harper.Actors.Databases;
 using Harper.Actors.Operations;
@@ -8,7 +9,8 @@ namespace Harper.Host.JavaScript;
 
 /// <summary>The parts of the node that code of applications uses.</summary>
 internal sealed record ScriptServices(
-    string NodeName, ScriptSettings Settings, DataAccess Data, IDatabaseDirectory Databases, IUserStore Users, OperationDispatcher Operations, IAnalyticsRecorder Analytics)
+    string NodeName, ScriptSettings Settings, DataAccess Data, IDatabaseDirectory Databases, IUserStore Users, OperationDispatcher Operations, IAnalyticsRecorder Analytics,
+    Func<IEnumerable<IRunningApplication>> Applications)
 {
     /// <summary>The code itself, which may use every table: it decides what its callers may do.</summary>
     public static readonly Caller Code = new(null, SuperUser: true);

@@ -63,6 +63,54 @@ public sealed partial class ApplicationSpecs(OneNode fixture) : IClassFixture<On
     }
 
     [Fact]
+    public async Task An_application_should_find_and_call_the_classes_of_another()
+    {
+        await _node.DoAsync(new Application
+        {
+            ["schema.graphql"] = "type Book @table { isbn: ID @primaryKey }",
+            ["resources.js"] = """
+                class Shelf extends tables.Book {
+                  async put(book) {
+                    await super.put({ ...book, by: this.getCurrentUser().username });
+                    if (book.torn) throw Object.assign(new Error('Torn'), { statusCode: 422 });
+                  }
+                }
+                export const library = { shelf: Shelf };
+                """,
+        }.Deployment("library"));
+        await _node.DoAsync(new Application
+        {
+            ["resources.js"] = """
+                export class Reader extends Resource {
+                  async get(target) {
+                    const Shelf = server.resources.getMatch('library/shelf/a')?.Resource;
+                    if (!Shelf) return 'closed';
+                    await Shelf.put('a', { at: new Date(5) }, this);
+                    const refused = await Shelf.put('b', { torn: true }).catch((error) => error.statusCode);
+                    return [Shelf.name, Shelf.primaryKey, refused, (await Shelf.get(target)).at.getTime(), await Shelf.search({}).map((book) => book.by).toArray()];
+                  }
+                }
+                """,
+        }.Deployment("reader"));
+        Assert.Equal("""200 ["Shelf","isbn",422,5,["admin"]]""", await _node.AskAsync("/Reader/a"));
+        await _node.DoAsync(new { operation = "drop_component", project = "library" });
+        Assert.Equal("200 \"closed\"", await _node.AskAsync("/Reader/a"));
+    }
+
+    [Fact]
+    public async Task Dependencies_should_be_installed_except_the_original_itself()
+    {
+        const string description = """{"dependencies": {"harperdb": "file:absent.tgz", "word": "file:word"}}""";
+        await _node.DoAsync(new Application
+        {
+            ["package.json"] = description, ["word/package.json"] = """{"name":"word","version":"1.0.0"}""", ["word/index.js"] = "module.exports = 'installed';",
+            ["resources.js"] = "import { Resource } from 'harperdb'; import word from 'word'; export class Installed extends Resource { get() { return word; } }",
+        }.Deployment("needy"));
+        Assert.Equal("200 \"installed\"", await _node.AskAsync("/Installed"));
+        Assert.Equal(description, (string?)(await _node.DoAsync(new { operation = "get_component_file", project = "needy", file = "package.json" }))["message"]);
+    }
+
+    [Fact]
     public async Task A_class_should_get_its_arguments_and_rights_finish_its_requests_and_leave_memory_when_it_is_replaced()
     {
         var app = Application.InCSharp(Probe).With("config.yaml", "dotnetResource: {files: bin/*.dll}\nloadEnv: {files: [.env.local, .env]}\nroles: {files: roles.yaml}")
@@ -86,12 +134,8 @@ public sealed partial class ApplicationSpecs(OneNode fixture) : IClassFixture<On
         await _node.RefusesAsync(app.With(".env", "").Deployment("probe"), 400, "(Kennel.cs:8)");
         await _node.RefusesAsync(Application.InCSharp("[Harper.Client.Resource] public class A(Uri uri) { public Uri Get() => uri; }").Deployment("probe"), 400, "System.Uri");
         Assert.Equal("202 \"two admin 1\"", await _node.AskAsync("/Open"));
-        await Wait.UntilAsync(async () =>
+        await Wait.UntilAsync(() =>
         {
-            await Wait.PassAsync(TimeSpan.FromMilliseconds(300));
-            // The serializer forgets old types only while it meets new ones.
-            await _node.DoAsync(app.Deployment("probe"));
-            await _node.AskAsync("/my/cats/tom");
             GC.Collect();
             return !library.IsAlive;
         }, "the first version is unloaded");

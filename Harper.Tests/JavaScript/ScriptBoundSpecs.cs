@@ -27,8 +27,7 @@ public sealed class ScriptBoundSpecs
     public async Task Memory_should_be_bounded_and_a_busy_isolate_should_get_a_second()
     {
         await using var node = await ScriptNode.StartAsync("127.12.2.2", "wild", ("JAVASCRIPT_MAXMEMORY", "48M"), ("JAVASCRIPT_MAXRUNTIME", "50s"));
-        await AssertStoppedAsync(node, "grow", 503, "javascript.maxMemory");
-        await AssertStoppedAsync(node, "bytes", 500, "allocation failed");
+        foreach (var deed in (string[])["grow", "sprint", "fill", "from", "repeat", "bytes"]) await AssertStoppedAsync(node, deed, 503, "javascript.maxMemory");
         await AssertStoppedAsync(node, "leak", 503, "replaced");
         await Wait.UntilAsync(async () => await node.ReadAsync("/Wild/isolate") == "0", "the isolate is replaced");
         Task loop = node.SendAsync("GET", "/Wild/loop");

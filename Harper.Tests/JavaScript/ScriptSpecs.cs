@@ -31,6 +31,7 @@ public sealed class ScriptSpecs(Shop shop) : IClassFixture<Shop>
     [InlineData("return [(await Quote.get('brief')).n - (await Quote.get('brief')).n, await Quote.get('none')]", "[-1,null]")]
     [InlineData("return [(await Quote.get('unfit')).n, (await Quote.get('unfit')).wasLoadedFromSource()]", """["many",false]""")]
     [InlineData("const sale = await Sale.update('a', { n: 1 }); transaction.abort(this); sale.update().round = 'a'; return Sale.get('a')", """{"id":"a","round":"a"}""")]
+    [InlineData("await operation({ operation: 'set_status', id: 'primary', status: 'on' }); return (await operation({ operation: 'get_status', id: 'primary' })).status", "\"on\"")]
     [InlineData("const { n } = await Quote.get('old'); await Quote.invalidate('old'); await transaction.commit(this); return (await Quote.get('old')).n - n", "1")]
     [InlineData("return (await server.operation({ operation: 'describe_table', table: 'Maker' })).name", "\"Maker\"")]
     [InlineData("return (await fetch('http://127.12.1.1:9926/go?to=/Guestbook')).json()", "\"open\"")]

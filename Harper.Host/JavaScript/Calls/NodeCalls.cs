@@ -18,7 +18,7 @@ internal sealed class NodeCalls(ApplicationSource source, ScriptServices service
     private static readonly FrozenSet<string> Operations = FrozenSet.Create(
         "insert", "update", "upsert", "delete", "transaction", "search_by_id", "search_by_hash", "search_by_value", "search_by_conditions", "sql",
         "describe_all", "describe_database", "describe_schema", "describe_table", "create_database", "create_schema", "create_table", "create_attribute", "drop_table", "drop_attribute",
-        "user_info", "list_users", "list_roles", "cluster_status", "system_information", "get_status", "get_analytics");
+        "user_info", "list_users", "list_roles", "cluster_status", "system_information", "get_status", "set_status", "clear_status", "get_analytics");
 
     /// <summary>The tables of the system database that operations can write. They say who is let in, and whom the node dials.</summary>
     private static readonly string[] Guarded = ["hdb_user", "hdb_role", "hdb_nodes"];
@@ -30,7 +30,7 @@ internal sealed class NodeCalls(ApplicationSource source, ScriptServices service
         host["facts"] = (in _) => JsonSerializer.Serialize(new
         {
             files = source.Files, env = source.Environment, mark = values.Mark, hostname = services.NodeName, isolate,
-            isolates = services.Settings.MaxIsolates, logLevel = (int)log.Least, timeout = services.Settings.Timeout.TotalMilliseconds,
+            isolates = services.Settings.MaxIsolates, maxMemory = services.Settings.MaxMemory, logLevel = (int)log.Least, timeout = services.Settings.Timeout.TotalMilliseconds,
         });
         host["now"] = (in _) => Stopwatch.GetElapsedTime(_began).TotalMilliseconds;
         host["log"] = Log;

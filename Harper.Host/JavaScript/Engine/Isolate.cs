@@ -38,6 +38,9 @@ internal sealed class Isolate(int index, ConcurrentQueue<ScriptCall> shared, Scr
 
     public long Started => _load.Made;
 
+    /// <summary>When the running turn began; far in the future if none runs.</summary>
+    public long TurnBegan => Volatile.Read(ref _turnBegan);
+
     public static OperationError Gone => new(503, "The application was stopped or replaced: try again") { RetryAfterSeconds = 1 };
 
     public void Start() => new Thread(Run, StackBytes) { IsBackground = true, Name = "javascript" }.UnsafeStart();
@@ -166,23 +169,23 @@ internal sealed class Isolate(int index, ConcurrentQueue<ScriptCall> shared, Scr
     /// <summary>Returns why the turn was stopped; null: it ran to its end.</summary>
     private string? Attempt(object?[] arguments)
     {
-        bool interrupted = false, exhausted = false;
+        bool interrupted;
         lock (_gate) _turnBegan = Environment.TickCount64;
         try
         {
             _engine!.Turn(arguments);
         }
-        catch (Exception failure) when (failure is ScriptInterruptedException or ScriptEngineException { IsFatal: true })
+        catch (ScriptInterruptedException)
         {
-            exhausted = true;
+            // The watch or the heap's limit has stopped the turn, and each has left its mark.
         }
         finally
         {
             lock (_gate) (interrupted, _interrupted, _turnBegan) = (_interrupted, false, Never);
         }
-        if (!interrupted && !exhausted) return null;
-        _engine!.CancelInterrupt();
-        if (interrupted)
+        if (!_engine!.IsExhausted && !interrupted) return null;
+        _engine.CancelInterrupt();
+        if (!_engine.IsExhausted)
             return string.Create(CultureInfo.InvariantCulture, $"The code ran for more than {settings.MaxRunTime.TotalSeconds:0.###} s without waiting, and was stopped (javascript.maxRunTime)");
         var reason = $"The code needed more than {settings.MaxMemory >> 20} MiB, and was stopped (javascript.maxMemory)";
         if (_engine.Recover()) return reason;

@@ -110,10 +110,14 @@ internal sealed class IsolatePool : IAsyncDisposable
             var free = Array.IndexOf(_isolates, null);
             if (free < 0 || Array.Exists(_isolates, isolate => isolate is { Loaded.IsCompleted: false })) return;
             // Applications run their periodic work in isolate 0, so that one is replaced even if no call waits.
-            if (now >= _nextStart && (free == 0 || _waiting.TryPeek(out var oldest) && now - oldest.Made > GrowAfterMs)) Start(free);
+            if (now >= _nextStart && (free == 0 || NeedsAnother(now))) Start(free);
             else if (Array.TrueForAll(_isolates, isolate => isolate is null)) RefuseWaiting();
         }
     }
+
+    /// <summary>One core is left to the rest of the node: beyond that, another isolate would only cost memory. Those that are stuck in a long turn do not count.</summary>
+    private bool NeedsAnother(long now) => _waiting.TryPeek(out var oldest) && now - oldest.Made > GrowAfterMs
+        && _isolates.Count(isolate => isolate?.TurnBegan > now - GrowAfterMs) < Math.Max(1, Environment.ProcessorCount - 1);
 
     private void Remove(Isolate isolate, long now)
     {

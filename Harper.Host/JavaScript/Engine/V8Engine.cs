@@ -12,35 +12,33 @@ internal sealed class V8Engine : IDisposable
 {
     private const V8ScriptEngineFlags Flags = V8ScriptEngineFlags.DisableGlobalMembers | V8ScriptEngineFlags.EnableDynamicModuleImports | V8ScriptEngineFlags.HideHostExceptions;
 
+    /// <summary>Few objects outlive their request, so a small young generation is collected as cheaply as a large one.</summary>
+    private const int YoungMiB = 3;
+
     private readonly V8ScriptEngine _v8;
     private readonly long _maxMemory;
     private readonly Action<long, Task<object?>> _settled;
     private readonly ScriptObject _enter;
     private readonly ScriptObject _allocate;
     private readonly Dictionary<object, object> _unhandled = [];
+    private HeapLimit? _limit;
     private long _lastTicket;
 
     /// <param name="settled">Called on any thread when a task has ended that the code holds a promise for, with the promise's number.</param>
     public V8Engine(long maxMemory, Dictionary<string, HostCall> host, Action<long, Task<object?>> settled)
     {
         (_maxMemory, _settled) = (maxMemory, settled);
-        var continuation = ContinuationData.Find();
-        // V8 ends the process at its own limit. So that limit is far away and gives way, and ClearScript's samples enforce ours.
-        var constraints = new V8RuntimeConstraints
-        {
-            MaxNewSpaceSize = 12, MaxOldSpaceSize = (int)(maxMemory >> 20) + 4096, HeapExpansionMultiplier = 2, MaxArrayBufferAllocation = (ulong)maxMemory,
-        };
-        _v8 = new V8ScriptEngine(constraints, Flags) { MaxRuntimeHeapSize = (nuint)maxMemory, EnableRuntimeInterruptPropagation = true };
+        var library = V8Library.Find();
+        var constraints = new V8RuntimeConstraints { MaxNewSpaceSize = YoungMiB, MaxOldSpaceSize = (int)(maxMemory >> 20), MaxArrayBufferAllocation = (ulong)maxMemory };
+        _v8 = new V8ScriptEngine(constraints, Flags) { EnableRuntimeInterruptPropagation = true };
+        IcuData.ReleaseSource();
+        FromScript(() => _limit = new HeapLimit(library, Interrupt));
+        FromScript(library.ExposeContinuation);
         _v8.DocumentSettings.Loader = new ModuleDocuments(Call);
         _v8.PromiseRejectionCallback = (kind, promise, reason) =>
         {
             if (kind == V8PromiseRejectionEventKind.RejectedWithoutHandler) _unhandled[promise] = reason;
             else if (kind == V8PromiseRejectionEventKind.HandlerAddedAfterRejection) _unhandled.Remove(promise);
-        };
-        host["exposeContinuation"] = (in _) =>
-        {
-            continuation.Expose();
-            return null;
         };
         host["script"] = (in a) => Embedded(a.GetString(0));
         host["evaluate"] = (in a) => Evaluate(a.GetString(0), a.GetString(1), a.IsTruthy(2));
@@ -49,6 +47,8 @@ internal sealed class V8Engine : IDisposable
         foreach (var (name, call) in host) functions[name] = Wrap(call);
         _enter = (ScriptObject)((ScriptObject)Evaluate("/runtime/boot.js", Embedded("boot.js")!, isModule: false)).InvokeAsFunction(functions);
     }
+
+    public bool IsExhausted => _limit!.IsReached;
 
     /// <summary>Runs a function of <c>entries.js</c>, and then all that it has made ready to continue.</summary>
     public void Turn(object?[] arguments)
@@ -67,14 +67,19 @@ internal sealed class V8Engine : IDisposable
     /// <summary>Lets V8 run again after it has exceeded its memory. False: the memory stays taken, so that it was not only one request's.</summary>
     public bool Recover()
     {
-        _v8.MaxRuntimeHeapSize = (nuint)_maxMemory;
         Shrink();
-        return _v8.GetRuntimeHeapInfo().TotalHeapSize < (ulong)_maxMemory / 4 * 3;
+        if (_v8.GetRuntimeHeapInfo().UsedHeapSize > (ulong)_maxMemory / 4 * 3) return false;
+        FromScript(() => _limit!.Restore(_maxMemory));
+        return true;
     }
 
     public void Shrink() => _v8.CollectGarbage(exhaustive: true);
 
-    public void Dispose() => _v8.Dispose();
+    public void Dispose()
+    {
+        _limit!.Dispose();
+        _v8.Dispose();
+    }
 
     /// <summary>A failure as <c>errors.js</c> reads it: status, kind and message.</summary>
     public static string Describe(Exception failure) => failure switch
@@ -89,6 +94,12 @@ internal sealed class V8Engine : IDisposable
         using var view = ToScript(bytes);
         arguments[^1] = view;
         return _enter.InvokeAsFunction(arguments);
+    }
+
+    private void FromScript(Action action)
+    {
+        using var caller = (ScriptObject)_v8.Evaluate("(call) => { call(); }");
+        caller.InvokeAsFunction(new V8FastHostFunction((bool _, in V8FastArgs _, in V8FastResult _) => action()));
     }
 
     private V8FastHostFunction Wrap(HostCall call) => new((bool _, in V8FastArgs arguments, in V8FastResult result) =>

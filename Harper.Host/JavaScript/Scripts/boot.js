@@ -29,6 +29,7 @@
 	Error.stackTraceLimit = 30;
 
 	require('globals');
+	require('bounds');
 	const entries = require('entries');
 	return (name, ...values) => {
 		const result = entries[name](...values);

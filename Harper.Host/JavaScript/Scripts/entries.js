@@ -7,6 +7,7 @@ module.exports = {
 	load: require('harper/exports').load,
 	request: require('harper/requests').request,
 	place: require('harper/residency').place,
+	neighbour: (...values) => require('harper/neighbours').answer(...values),
 	timer: require('web/timers').fire,
 	unhandled: (reason) => require('harper/logger').logger.error('A promise was rejected, and nothing waited for it:', reason),
 	settle, stopped, abandon, resolve, moduleText, pull, message, close,

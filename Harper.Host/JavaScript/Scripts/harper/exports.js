@@ -41,7 +41,7 @@ function describe([path, Class]) {
 	const isPlain = store && !store.cache && !store.lifeMs && !['parsePath', 'coerceId', 'directURLMapping'].some(isOwn);
 	const methods = Object.keys(MEMBERS).filter((method) => method !== 'CONNECT' && (store || isOwn(MEMBERS[method][0])));
 	return {
-		path, database: store?.database, table: store?.name,
+		path, name: String(Class.name), database: store?.database, table: store?.name,
 		methods: [...methods, 'HEAD', 'OPTIONS'],
 		inherited: isPlain ? Object.keys(MEMBERS).filter((method) => !MEMBERS[method].some(isOwn)) : [],
 		decidesAccess: CHECKS.some(isOwn),

@@ -1,4 +1,4 @@
-// Which class answers which path. `server.resources` shows these with the exported tables.
+// Which class answers which path. `server.resources` shows these with the exported tables and the classes of other applications.
 const { databases } = require('harper/databases');
 const { STORE } = require('harper/table');
 
@@ -6,7 +6,7 @@ const classes = new Map();
 
 function entries() {
 	const exported = Object.values(databases).flatMap(Object.values).map((Table) => [Table[STORE].path, Table]).filter(([path]) => path !== null);
-	return new Map([...exported, ...classes].map(([path, Resource]) => [path, { path, Resource }]));
+	return new Map([...exported, ...require('harper/neighbours').standIns(), ...classes].map(([path, Resource]) => [path, { path, Resource }]));
 }
 
 const resources = {

@@ -1,7 +1,7 @@
 // Knows whose code runs. A scope, { work, context }, follows each await by itself, and each turn that the host begins belongs to one work.
 const { fromHost } = require('harper/errors');
 
-host.exposeContinuation();
+// V8Library.cs has put it there.
 const { getContinuationPreservedEmbedderData: currentScope, setContinuationPreservedEmbedderData: setScope } = globalThis[0];
 delete globalThis[0];
 

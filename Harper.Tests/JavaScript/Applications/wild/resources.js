@@ -11,6 +11,11 @@ const deeds = {
 	pattern: () => /^(a+)+\1$/.test(`${'a'.repeat(60)}b`),
 	recursion: () => deeds.recursion() + 1,
 	grow(list = []) { for (;;) list.push(new Array(100_000).fill(1.5)); },
+	// 64 MiB, taken and given up within moments.
+	sprint(list = []) { while (list.push(new Array(2 ** 17).fill(0)) < 64); },
+	fill: () => new Array(2e8).fill(0).length,
+	from: () => Array.from({ length: 2e8 }).length,
+	repeat: () => 'x'.repeat(5e8).length,
 	leak: () => deeds.grow(kept),
 	bytes: () => new Uint8Array(2 ** 31).length,
 	wait: () => (waiting++, released),
