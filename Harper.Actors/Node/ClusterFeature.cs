@@ -158,7 +158,11 @@ public sealed class ClusterFeature
     /// <summary>Writes the answer of <c>cluster_status</c> from what is known now.</summary>
     public void WriteStatus(IDatabaseDirectory databases, Utf8JsonWriter writer) => ReportOf(databases).Write(writer, View.Current);
 
-    public void AddMetrics(IDatabaseDirectory databases, MetricReading reading) => ReportOf(databases).AddTo(reading, View.Current);
+    public void AddMetrics(IDatabaseDirectory databases, MetricReading reading)
+    {
+        ReportOf(databases).AddTo(reading, View.Current);
+        foreach (var table in Spread.All) ResidencyReport.AddTo(reading, table);
+    }
 
     /// <summary>Lets another part of the node raise alarms in <c>cluster_status</c>. Called while the node starts.</summary>
     public void AddAlarms(Func<IEnumerable<string>> source) => _alarms = [.. _alarms, source];

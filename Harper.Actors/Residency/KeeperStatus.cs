@@ -30,6 +30,9 @@ internal sealed record KeeperStatus
     /// <summary>The position of the log up to which changes were looked at.</summary>
     public double Followed { get; init; }
 
+    /// <summary>Many changes of the log have not been looked at yet.</summary>
+    public bool IsBehind { get; init; }
+
     public long Fetched { get; init; }
 
     public long Released { get; init; }

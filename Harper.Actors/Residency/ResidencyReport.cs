@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Harper.Core.Keys;
+using Harper.Core.Metrics;
 using Harper.Core.Residency;
 
 namespace Harper.Actors.Residency;
@@ -10,13 +11,26 @@ internal static class ResidencyReport
     /// <summary>Every reason why records may lie otherwise than it was asked, in whole sentences.</summary>
     public static IEnumerable<string> AlarmsOf(SpreadTable table) => Alarms(table.Status, table.Share()).Select(alarm => $"{table}: {alarm}");
 
+    public static void AddTo(MetricReading reading, SpreadTable table)
+    {
+        var (status, database, name) = (table.Status, table.Database.Name.Value, table.Name.Value);
+        var rows = table.Database.Engine.Statistics.Rows.GetValueOrDefault(table.Name);
+
+        // Under an obstacle there are more copies than were asked for, not fewer.
+        reading.Add(MetricCatalogue.CopiesShort, Alarms(status, table.Share() with { Obstacle = null }).Any(), database, name);
+        reading.Add(MetricCatalogue.RecordsMissing, status.Missing, database, name);
+        reading.Add(MetricCatalogue.RecordsUnchecked, status.IsChecking ? Math.Max(0, rows - status.Checked) : 0, database, name);
+        reading.Add(MetricCatalogue.RecordsFetched, status.Fetched, database, name);
+        reading.Add(MetricCatalogue.RecordsReleased, status.Released, database, name);
+    }
+
     /// <param name="held">How many records are whole here; null: they were not counted.</param>
     public static void Write(Utf8JsonWriter json, SpreadTable table, long? held)
     {
         var (status, sharing, engine) = (table.Status, table.Share(), table.Database.Engine);
         var rule = (table.Definition?.Residency?.Rule ?? ResidencyRule.Unset).Json;
         var alarms = Alarms(status, sharing).ToList();
-        var isMoving = status.IsChecking || status.Waiting > 0 || status.Rule != rule || status.Proven?.CountsAllOf(sharing.Map) != true;
+        var isMoving = status.IsChecking || status.IsBehind || status.Waiting > 0 || status.Rule != rule || status.Proven?.CountsAllOf(sharing.Map) != true;
         json.WriteStartObject();
         json.WriteString("database", table.Database.Name.Value);
         json.WriteString("table", table.Name.Value);

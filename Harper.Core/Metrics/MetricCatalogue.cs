@@ -54,6 +54,12 @@ public static class MetricCatalogue
     public static readonly Metric ExpectedRows = Gauge("harper.copy.expected_rows", None, "Rows that the running copy will bring, if its source says so", ByDatabase);
     public static readonly Metric Differences = Counter("harper.comparison.differences", None, "Tables that a comparison with a peer found to differ", []);
 
+    public static readonly Metric CopiesShort = Gauge("harper.residency.degraded", None, "1 while records of a spread table may not have the copies that were asked for", ByTable, Max);
+    public static readonly Metric RecordsMissing = Gauge("harper.residency.missing", None, "Records that are whole on no node that answers, up to 20,000", ByTable);
+    public static readonly Metric RecordsUnchecked = Gauge("harper.residency.unchecked", None, "Records that a running check or repair has yet to look at", ByTable);
+    public static readonly Metric RecordsFetched = Counter("harper.residency.fetched", None, "Records that this node has fetched to hold them", ByTable);
+    public static readonly Metric RecordsReleased = Counter("harper.residency.released", None, "Records whose values this node has left to their holders", ByTable);
+
     public static readonly Metric CertificateLeft = Gauge(
         "harper.certificate.remaining", Seconds, "Time until a certificate that the node shows, or an authority that it trusts, ends", ["name", "kind"], Max);
 

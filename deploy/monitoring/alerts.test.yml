@@ -67,6 +67,22 @@ tests:
         exp_samples: [{labels: '{alertname="HarperCopyStalled",instance="bad"}', value: 1}]
   - interval: 1m
     input_series:
+      - {series: 'harper_residency_degraded{job="harper",instance="good",database="data",table="dog"}', values: '0+0x42 1+0x10'}
+      - {series: 'harper_residency_degraded{job="harper",instance="bad",database="data",table="dog"}', values: '1+0x60'}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 50m
+        exp_samples: [{labels: '{alertname="HarperTooFewCopies",instance="bad"}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'harper_residency_missing{job="harper",instance="good",database="data",table="dog"}', values: '0+0x60'}
+      - {series: 'harper_residency_missing{job="harper",instance="bad",database="data",table="dog"}', values: '1+0x60'}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 50m
+        exp_samples: [{labels: '{alertname="HarperRecordsMissing",instance="bad"}', value: 1}]
+  - interval: 1m
+    input_series:
       - {series: 'harper_quarantine_transactions{job="harper",instance="good",database="data"}', values: '0+0x60'}
       - {series: 'harper_quarantine_transactions{job="harper",instance="bad",database="data"}', values: '2+0x60'}
     promql_expr_test:

@@ -74,6 +74,26 @@ groups:
             The database is incomplete here, so keep clients away from this node. "harper status" names the source and the last error. The
             copy goes on by itself once a peer can be reached and this disk has room.
 
+      - alert: HarperTooFewCopies
+        expr: harper_residency_degraded == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} finds too few copies of records of {{ $labels.database }}.{{ $labels.table }}'
+          description: >-
+            Stop no further node. "harper residency_status" names the cause and shows how far a repair is. Bring the absent node back, or add
+            one if fewer are left than copies are asked for.
+
+      - alert: HarperRecordsMissing
+        expr: harper_residency_missing > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} finds no copy of some records of {{ $labels.database }}.{{ $labels.table }}'
+          description: >-
+            Reads of these records and searches of the table fail. Start their holders, or restore one from its backup. If they are lost,
+            put or delete the records that "harper residency_status" names.
+
       - alert: HarperQuarantine
         expr: harper_quarantine_transactions > 0
         for: 15m
