@@ -33,10 +33,11 @@ public static class NodeFamilies
     /// <param name="keys">The folder whose files no operation reads.</param>
     /// <param name="logPath">The log file of the node; null: none.</param>
     /// <param name="parts">How the parts of the node are doing; null: nobody says.</param>
+    /// <param name="originalSysInfo">Typed clients of the original must be able to decode <c>system_information</c>.</param>
     public static IReadOnlyList<IOperationFamily> Create(
         IDatabaseDirectory databases, TableWrites writes, IJobs jobs, UserParts users, IConfigurationStore configuration, ICsvReader csv,
         OutboundPolicy outbound, string rootPath, string keys, string? logPath, Action<Utf8JsonWriter> replication,
-        TransferParts? transfers = null, NodeParts? parts = null) =>
+        TransferParts? transfers = null, NodeParts? parts = null, bool originalSysInfo = false) =>
     [
         new BulkLoadOperations(databases, jobs, csv, writes, outbound, keys, transfers?.Jobs, transfers?.Objects),
         .. transfers is null ? (IOperationFamily[])[] : [new ExportOperations(transfers.Jobs, transfers.Find, transfers.Writer, transfers.Objects, outbound, keys, TimeProvider.System)],
@@ -50,6 +51,6 @@ public static class NodeFamilies
         new QuarantineOperations(databases),
         new ConfigurationOperations(configuration, parts),
         new StatusOperations(new NodeStatus(databases), parts ?? new NodeParts(), TimeProvider.System),
-        new SystemOperations(databases, rootPath, replication),
+        new SystemOperations(databases, rootPath, replication, originalSysInfo),
     ];
 }

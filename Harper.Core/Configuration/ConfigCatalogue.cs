@@ -64,6 +64,7 @@ public static class ConfigCatalogue
     public static readonly ConfigKey DomainSocket = Add(new("operationsApi.network.domainSocket", ConfigKind.Path) { Default = RootMark + "/operations-server", Says = "The socket for commands on this machine, which asks for no password and opens to the node's user alone; null: none" });
     public static readonly ConfigKey OperationsMtls = Add(new("operationsApi.network.mtls", Anything) { Below = ClientCertificates, Says = "true, false or a section: clients of the secure port show certificates: [security.md](security.md)" });
     public static readonly ConfigKey WebConsole = Add(new("operationsApi.console", Flag) { Default = "true", Says = "Browsers get [the console](console.md) on the operations port" });
+    public static readonly ConfigKey OriginalSysInfo = Add(new("operationsApi.originalSysInfo", Flag) { Default = "false", Says = "`system_information` has the original's types, as [the Go SDK](clients.md#the-go-sdk) needs them" });
     public static readonly ConfigKey OperationsTls = Add(new("operationsApi.tls", Anything) { Below = CertificateFiles, Says = "As `tls`, for the operations API alone" });
 
     public static readonly ConfigKey HttpPort = Add(new("http.port", Port) { Default = "9926", Says = "Where REST listens" });

@@ -55,7 +55,7 @@ internal static class OperationsComposition
             .. DataFamilies.Create(databases, data),
             .. NodeFamilies.Create(databases, writes, node.Running.Jobs, parts, configuration, new CsvHelperReader(),
                 new OutboundPolicy(config.LoadNetworks, ConfigCatalogue.LoadNetworks.Path), config.RootPath, RootFolder.KeysOf(config), config.Logging.File ? config.Logging.Path : null,
-                writer => node.Cluster.WriteStatus(databases, writer), transfers, nodeParts),
+                writer => node.Cluster.WriteStatus(databases, writer), transfers, nodeParts, config.Get<bool>(ConfigCatalogue.OriginalSysInfo)),
             new SqlOperation(data, sql),
             new RegistrationOperations(Version.Text),
             new FormerOperations(databases),

@@ -15,7 +15,7 @@ public sealed class LocalOperationSpecs : IAsyncDisposable
 {
     private static readonly string[] All = ["*"];
     private readonly HostProcess _a = Node("127.0.76.1", "127.0.76.2", ("BULKLOAD_ALLOWEDNETWORKS", "[\"127.0.76.9\"]"), ("HARPER_DEFAULT_CONFIG", "{\"logging\":{\"level\":\"info\"}}"));
-    private readonly HostProcess _b = Node("127.0.76.2", "127.0.76.1");
+    private readonly HostProcess _b = Node("127.0.76.2", "127.0.76.1", ("OPERATIONSAPI_ORIGINALSYSINFO", "true"));
     private double _from;
 
     public async ValueTask DisposeAsync()
@@ -87,10 +87,12 @@ public sealed class LocalOperationSpecs : IAsyncDisposable
         Assert.Equal(times.Order(), times);
         Assert.Equal(times[1..3], await TimesAsync(_b, times[1], times[2]));
         Assert.Equal(times[..1], await TimesAsync(_b, limit: 1));
-        foreach (var (type, value) in ((string, object)[])[("username", "nobody"), ("hash_value", 2)])
+        foreach (var (type, value, entries) in ((string, object, int)[])[("username", "nobody", 0), ("username", "admin", 4), ("hash_value", 1, 2), ("timestamp", (times[1] + times[2]) / 2, 2)])
         {
             var search = new { operation = "read_audit_log", database = "data", table = "dog", search_type = type, search_values = new[] { value } };
-            Assert.Equal((await _b.CallAsync(search)).GetRawText(), (await _b.CallAsync(search with { operation = "read_transaction_log" })).GetRawText());
+            var found = await _b.CallAsync(search);
+            Assert.Equal(entries, found.ValueKind == JsonValueKind.Array ? found.GetArrayLength() : found.EnumerateObject().Sum(group => group.Value.GetArrayLength()));
+            Assert.Equal(found.GetRawText(), (await _b.CallAsync(search with { operation = "read_transaction_log" })).GetRawText());
         }
         Assert.Equal(400, (await _b.RunAsync(new { operation = "read_transaction_log" })).Status);
         Assert.Equal(404, (await _b.RunAsync(new { operation = "read_transaction_log", table = "none" })).Status);
@@ -263,6 +265,9 @@ public sealed class LocalOperationSpecs : IAsyncDisposable
         Assert.Equal(["metrics", "replication"], information.EnumerateObject().Select(part => part.Name).Order(StringComparer.Ordinal));
         Assert.Equal("127.0.76.1", information.GetProperty("replication").GetProperty("node_name").GetString());
         Assert.Equal("127.0.76.2", information.GetProperty("replication").GetProperty("connections")[0].GetProperty("name").GetString());
+        information = await _b.CallAsync(new { operation = "system_information" });
+        Assert.Equal("127.0.76.2", information.GetProperty("replication")[0].GetProperty("node_name").GetString());
+        Assert.Matches(@"^[\d-]{10} [\d:]{8}$", information.GetProperty("harperdb_processes").GetProperty("core")[0].GetProperty("started").GetString());
     }
 
     private static async Task JobAsync(HostProcess node, string id) => await UntilAsync("the job is done", async () =>

@@ -8,7 +8,8 @@ namespace Harper.Actors.Operations.Information;
 
 /// <summary>The parts of <c>system_information</c>, each written only when asked for.</summary>
 /// <param name="replication">Writes what <c>cluster_status</c> answers (R-MON-09).</param>
-internal sealed class SystemInformation(IDatabaseDirectory databases, string rootPath, Action<Utf8JsonWriter> replication)
+/// <param name="originalTypes">Two members were released with other types than the original has, so an operator has to ask for those of the original.</param>
+internal sealed class SystemInformation(IDatabaseDirectory databases, string rootPath, Action<Utf8JsonWriter> replication, bool originalTypes)
 {
     private readonly MachineInformation _machine = new();
 
@@ -24,8 +25,15 @@ internal sealed class SystemInformation(IDatabaseDirectory databases, string roo
         ["table_size"] = WriteTableSizes,
         ["metrics"] = WriteMetrics,
         ["threads"] = WriteThreads,
-        ["replication"] = replication,
+        ["replication"] = WriteReplication,
     };
+
+    private void WriteReplication(Utf8JsonWriter json)
+    {
+        if (originalTypes) json.WriteStartArray();
+        replication(json);
+        if (originalTypes) json.WriteEndArray();
+    }
 
     private static void WriteTime(Utf8JsonWriter json)
     {
@@ -55,7 +63,7 @@ internal sealed class SystemInformation(IDatabaseDirectory databases, string roo
         json.WriteEndObject();
     }
 
-    private static void WriteProcesses(Utf8JsonWriter json)
+    private void WriteProcesses(Utf8JsonWriter json)
     {
         using var process = Process.GetCurrentProcess();
         json.WriteStartObject();
@@ -73,7 +81,8 @@ internal sealed class SystemInformation(IDatabaseDirectory databases, string roo
         json.WriteNumber("cpus", process.PrivilegedProcessorTime.TotalSeconds / percent);
         json.WriteString("user", Environment.UserName);
         json.WriteString("command", process.ProcessName);
-        json.WriteString("started", process.StartTime.ToUniversalTime());
+        if (originalTypes) json.WriteString("started", process.StartTime.ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture));
+        else json.WriteString("started", process.StartTime.ToUniversalTime());
         json.WriteEndObject();
         json.WriteEndArray();
         json.WriteEndObject();

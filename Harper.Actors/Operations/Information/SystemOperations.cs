@@ -7,9 +7,9 @@ namespace Harper.Actors.Operations.Information;
 
 /// <summary>Informs about the machine and the process (R-SYS-02, R-MON-09). Unknown parts are left out, as in the original.</summary>
 /// <param name="replication">Writes what <c>cluster_status</c> answers.</param>
-public sealed class SystemOperations(IDatabaseDirectory databases, string rootPath, Action<Utf8JsonWriter> replication) : IOperationFamily
+public sealed class SystemOperations(IDatabaseDirectory databases, string rootPath, Action<Utf8JsonWriter> replication, bool originalTypes = false) : IOperationFamily
 {
-    private readonly SystemInformation _information = new(databases, rootPath, replication);
+    private readonly SystemInformation _information = new(databases, rootPath, replication, originalTypes);
 
     public IEnumerable<OperationEntry> Entries =>
     [
