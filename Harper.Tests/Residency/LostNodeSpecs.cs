@@ -22,7 +22,7 @@ public sealed class LostNodeSpecs : IAsyncDisposable
     private readonly List<RestNode> _nodes =
     [
         .. Enumerable.Range(1, 4).Select(number => new RestNode(
-            $"127.13.1.{number}", Schema, ("REPLICATION_ROUTES", Routes), ("REPLICATION_REPLICATETO", "1"), ("REPLICATION_REPAIRAFTER", "2s"))),
+            $"127.13.1.{number}", Schema, ("REPLICATION_ROUTES", Routes), ("REPLICATION_REPLICATETO", "1"), ("REPLICATION_REPAIRAFTER", Rows < 100_000 ? "2s" : "20s"))),
     ];
 
     public async ValueTask DisposeAsync()
@@ -37,12 +37,12 @@ public sealed class LostNodeSpecs : IAsyncDisposable
         foreach (var ids in Enumerable.Range(0, Rows).Chunk(2000))
             await _nodes[0].Process.CallAsync(new { operation = "insert", table = "Dog", records = ids.Select(id => new { id, name = $"dog {id}", text = TextOf(id), visits = 0 }) });
         await _nodes[0].DoAsync("PUT", "/Owner/1", """{"region":"north","age":2147483647,"dogId":5}""");
-        await UntilTwoCopiesAsync(_nodes);
+        await UntilTwoCopiesAsync(_nodes, "in place");
         await UseRestWithoutHoldingAsync(_nodes[0]);
 
         var left = _nodes[..3];
         await _nodes[3].Process.KillAsync();
-        var repaired = UntilTwoCopiesAsync(left);
+        var repaired = UntilTwoCopiesAsync(left, "in place", "moving");
         var rounds = (await Task.WhenAll(left.Select((node, seed) => ReadAndWriteAsync(node, new Random(seed), repaired)))).Sum();
         await repaired;
         Console.WriteLine($"{rounds} rounds of two reads and a write meanwhile");
@@ -52,6 +52,7 @@ public sealed class LostNodeSpecs : IAsyncDisposable
         foreach (var node in left)
             foreach (var id in (await node.SendAsync("GET", "/Dog/?select(id)", headers: ("X-Replicate-From", "none"))).Json!.AsArray()) copies[(int)id!]++;
         Assert.Equal(2, copies.Min());
+        Console.WriteLine($"{copies.Count(count => count > 2)} records have a third copy still");
     }
 
     private static string TextOf(int id) => string.Concat(Enumerable.Repeat($"{id} ", 20));
@@ -77,34 +78,38 @@ public sealed class LostNodeSpecs : IAsyncDisposable
             Assert.Equal(TextOf(id), (string?)(await node.DoAsync("GET", $"/Dog/{id}")).Json!["text"]);
             Assert.Equal($"[{id}]", await node.ReadAsync($"/Dog/?name=dog%20{id}&select(id)"));
             await node.DoAsync("PATCH", $"/Dog/{id}", """{"visits":{"__op__":"add","value":1}}""");
-            await Wait.PassAsync(TimeSpan.FromMilliseconds(Rows < 100_000 ? 50 : 5), until);
+            await Wait.PassAsync(TimeSpan.FromMilliseconds(50), until);
         }
 
         return rounds;
     }
 
     /// <summary>A node keeps a record that it has just written to for a moment, so there may be a few more copies.</summary>
-    private static async Task UntilTwoCopiesAsync(List<RestNode> nodes)
+    private static async Task UntilTwoCopiesAsync(List<RestNode> nodes, params string[] states)
     {
         var (watch, share) = (Stopwatch.StartNew(), 2.0 * Rows / nodes.Count);
-        List<JsonElement> tables = [];
+        var tables = new JsonElement[nodes.Count];
+
+        // An exact count reads the whole table, so it is asked for only when all else is right.
         await Wait.UntilAsync(
-            async () =>
-            {
-                await Wait.PassAsync(TimeSpan.FromMilliseconds(100 + Rows / 200));
-                return await IsCalmAsync(exact_count: false) && await IsCalmAsync(exact_count: true) && tables.TrueForAll(table => Math.Abs(Held(table) - share) <= share * 0.05);
-            },
+            async () => await AllAreCalmAsync(exact_count: false) && await AllAreCalmAsync(exact_count: true),
             "each node holds its share within 5 %", Wait.Seconds * 2 + Rows / 1000, () => string.Join('\n', tables));
-        Console.WriteLine($"{string.Join(", ", tables.Select(Held))} of {Rows} records are held after {watch.Elapsed.TotalSeconds:0} s");
+        Console.WriteLine($"{string.Join(", ", tables.Select(table => table.GetProperty("held")))} of {Rows} records are held after {watch.Elapsed.TotalSeconds:0} s");
 
-        static int Held(JsonElement table) => table.GetProperty("held").GetInt32();
-
-        async Task<bool> IsCalmAsync(bool exact_count)
+        async Task<bool> AllAreCalmAsync(bool exact_count)
         {
-            var answers = await Task.WhenAll(nodes.Select(node => node.Process.CallAsync(new { operation = "residency_status", table = "Dog", exact_count })));
-            tables = [.. answers.SelectMany(answer => answer.GetProperty("tables").EnumerateArray())];
-            return tables.Count == nodes.Count && tables.TrueForAll(table =>
-                table.GetProperty("records").GetInt32() == Rows && table.GetProperty("alarms").GetArrayLength() == 0 && !table.TryGetProperty("checked", out _));
+            foreach (var (index, node) in nodes.Index())
+            {
+                var found = (await node.Process.CallAsync(new { operation = "residency_status", table = "Dog", exact_count })).GetProperty("tables");
+                if (found.GetArrayLength() == 0 || !IsCalm(tables[index] = found[0])) return false;
+            }
+
+            return true;
         }
+
+        bool IsCalm(JsonElement table) =>
+            table.GetProperty("records").GetInt32() == Rows && states.Contains(table.GetProperty("state").ToString()) && !table.TryGetProperty("checked", out _)
+            && table.GetProperty("nodes").EnumerateObject().Count(node => node.Value.ValueEquals("present")) == nodes.Count
+            && (!table.TryGetProperty("held", out var held) || Math.Abs(held.GetInt32() - share) <= share * 0.05);
     }
 }
