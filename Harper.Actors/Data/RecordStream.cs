@@ -2,6 +2,7 @@ using Harper.Actors.Operations;
 using Harper.Actors.Residency;
 using Harper.Core.Memory;
 using Harper.Core.Reading;
+using Harper.Core.Residency;
 using Harper.Core.Search;
 
 namespace Harper.Actors.Data;
@@ -29,13 +30,13 @@ public sealed class RecordStream : IDisposable
 
     internal RecordStream(IReadView view, SearchPlan plan, SearchQuery query, OperationSettings settings, CancellationToken cancellation)
     {
-        (_plan, _spread, _cancellation) = (plan, view as SpreadView, cancellation);
+        (_plan, _spread, _cancellation) = (plan, (view as SpreadView)?.For(plan), cancellation);
         _slices = new ReadSlices(settings, cancellation);
         _skip = query.Offset;
         _left = query.Limit ?? int.MaxValue;
         int? keep = query.Limit is { } limit ? (int)Math.Min((long)limit + query.Offset, int.MaxValue) : null;
         if (!plan.SortInMemory.IsEmpty) (_sort, _lease) = (new SearchSort(plan.SortInMemory, keep, MaxSortBytes, query.MissingLast), new MemoryLease(settings.Memory));
-        _cursor = SearchCursor.Open(view, plan);
+        _cursor = SearchCursor.Open(_spread ?? view, plan);
     }
 
     private enum Step { Found, End, Pause }
@@ -136,6 +137,7 @@ public sealed class RecordStream : IDisposable
             if (_slices.IsDue() || _spread?.Dry is not null) return Step.Pause;
             if (!_cursor.MoveNext()) return Step.End;
             Looked++;
+            if (_spread?.Sieve is not null && !PartialRow.IsWhole(_cursor.Current.Record)) continue;
             if (_plan.Filter is not { } filter || filter.Matches(_cursor.Current.Record)) return Step.Found;
         }
     }

@@ -19,6 +19,7 @@ internal static class HolderAnswers
         HolderTopic.Fingerprints => HolderAnswer.Of(await VouchAsync(table, question.Keys, cancellation).ConfigureAwait(false)),
         HolderTopic.Rows => Lend(table, question.Keys),
         HolderTopic.Index => HolderAnswer.Of(Walk(table, question)),
+        HolderTopic.Misfits => HolderAnswer.Of(Sift(table, question)),
         _ => throw OperationError.Bad("it does not know the question"),
     };
 
@@ -62,6 +63,14 @@ internal static class HolderAnswers
         using var view = OpenView(table.Database, out var through);
         var definition = DefinitionIn(view, table);
         return HolderAnswer.Of(through, keys.Select(key => view.ReadRow(definition, key)));
+    }
+
+    private static ulong[] Sift(SpreadTable table, HolderQuestion question)
+    {
+        using var view = table.Database.OpenView();
+        var (definition, visible) = (DefinitionIn(view, table), new VisibleRecords(view.Now));
+        return [.. question.Keys.Select(key => view.ReadRow(definition, key) is { } row && PartialRow.IsWhole(row.Value)
+            && visible.TrySee(definition, key, row, out var record) && !question.Sieve!.Passes(record.Record) ? PartialRow.Fingerprint(row) : 0)];
     }
 
     private static IndexStretch Walk(SpreadTable table, HolderQuestion question)

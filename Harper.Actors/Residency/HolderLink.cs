@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
 using Harper.Actors.Transport;
 using Harper.Core.Operations;
-using Harper.Core.Residency;
 using Harper.Core.Wire;
 using Harper.Core.Wire.Control;
+using Harper.Core.Wire.Dictionaries;
 
 namespace Harper.Actors.Residency;
 
@@ -11,7 +11,8 @@ namespace Harper.Actors.Residency;
 /// The socket on which this node asks one peer about spread tables. It is dialled on first use and carries many questions at once, so that a read waits neither
 /// for a handshake nor behind the stream of changes. Safe for any thread.
 /// </summary>
-internal sealed class HolderLink(Func<Task<IPeerSocket>> dial)
+/// <param name="newReader">Makes what finds the answers among the frames of one socket.</param>
+internal sealed class HolderLink<T>(Func<Task<IPeerSocket>> dial, Func<Func<ControlFrame, PeerReply<T>?>> newReader)
 {
     private const int MostQuestions = 10_000;
 
@@ -24,7 +25,8 @@ internal sealed class HolderLink(Func<Task<IPeerSocket>> dial)
     /// <summary>Why the last question got no answer; null: it got one.</summary>
     public string? Failure => _failure;
 
-    public async Task<ReadOnlyMemory<byte>> AskAsync(HolderQuestion question, TimeSpan patience, CancellationToken cancellation)
+    /// <param name="question">Makes the frame for an id.</param>
+    public async Task<T?> AskAsync(Func<long, ControlFrame> question, TimeSpan patience, CancellationToken cancellation)
     {
         using var late = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         late.CancelAfter(patience);
@@ -34,11 +36,11 @@ internal sealed class HolderLink(Func<Task<IPeerSocket>> dial)
         {
             if (Interlocked.Increment(ref _open) > MostQuestions) throw new OperationError(503, $"{MostQuestions} questions wait for it already");
             line = await LineAsync().WaitAsync(late.Token).ConfigureAwait(false);
-            var answer = line.Waiting[id] = new TaskCompletionSource<ControlFrame.HolderResponse?>(TaskCreationOptions.RunContinuationsAsynchronously);
-            await line.Socket.SendAsync(ControlFrameCodec.Encode(new ControlFrame.HolderRequest(id, question.Write())), late.Token).ConfigureAwait(false);
+            var answer = line.Waiting[id] = new TaskCompletionSource<PeerReply<T>?>(TaskCreationOptions.RunContinuationsAsynchronously);
+            await line.Socket.SendAsync(ControlFrameCodec.Encode(question(id)), late.Token).ConfigureAwait(false);
             var response = await answer.Task.WaitAsync(late.Token).ConfigureAwait(false) ?? throw Failed("the connection has ended");
             _failure = null;
-            return response.Error is { } error ? throw new OperationError(502, error) : response.Answer;
+            return response.Error is { } error ? throw new OperationError(502, error) : response.Value;
         }
         catch (PeerTransportException failure)
         {
@@ -81,9 +83,10 @@ internal sealed class HolderLink(Func<Task<IPeerSocket>> dial)
     {
         try
         {
+            var read = newReader();
             while (await line.Socket.ReceiveAsync(CancellationToken.None).ConfigureAwait(false) is { } message)
             {
-                if (ControlFrameCodec.Decode(message.Span, FrameLimits.Default) is ControlFrame.HolderResponse response)
+                if (read(ControlFrameCodec.Decode(message.Span, FrameLimits.Default)) is { } response)
                     line.Waiting.GetValueOrDefault(response.RequestId)?.TrySetResult(response);
             }
         }
@@ -98,5 +101,5 @@ internal sealed class HolderLink(Func<Task<IPeerSocket>> dial)
         }
     }
 
-    private sealed record Line(IPeerSocket Socket, ConcurrentDictionary<long, TaskCompletionSource<ControlFrame.HolderResponse?>> Waiting);
+    private sealed record Line(IPeerSocket Socket, ConcurrentDictionary<long, TaskCompletionSource<PeerReply<T>?>> Waiting);
 }

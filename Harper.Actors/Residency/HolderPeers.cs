@@ -10,6 +10,7 @@ using Harper.Core.Residency;
 using Harper.Core.Sessions;
 using Harper.Core.Wire;
 using Harper.Core.Wire.Control;
+using Harper.Core.Wire.Dictionaries;
 
 namespace Harper.Actors.Residency;
 
@@ -22,8 +23,8 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
     private static readonly TimeSpan PollPatience = TimeSpan.FromSeconds(5), StartPatience = TimeSpan.FromSeconds(10), Look = TimeSpan.FromMilliseconds(20);
 
     private readonly long _started = Stopwatch.GetTimestamp();
-    private readonly ConcurrentDictionary<NodeName, bool> _capable = new();
-    private readonly ConcurrentDictionary<NodeName, HolderLink> _links = new();
+    private readonly ConcurrentDictionary<NodeName, bool> _capable = new(), _original = new();
+    private readonly ConcurrentDictionary<NodeName, HolderLink<ReadOnlyMemory<byte>>> _links = new();
     private readonly ConcurrentDictionary<(NodeName Peer, SpreadTable Table), Heard> _heard = new();
     private readonly ConcurrentDictionary<(NodeName Peer, DatabaseName Database), Task> _polls = new();
 
@@ -32,10 +33,16 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
     /// <summary>Notes what a peer has announced. Only those that know partial rows are asked, and counted as holders.</summary>
     public void Met(NodeName peer, ControlFrame.PeerName name)
     {
-        if (view.Current.Plan.Find(peer) is not null) _capable[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.Holders) == true;
+        if (view.Current.Plan.Find(peer) is null) return;
+        _original[peer] = name.Announcement is null;
+        _capable[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.Holders) == true;
     }
 
     public bool IsCapable(NodeName peer) => _capable.GetValueOrDefault(peer);
+
+    /// <summary>Until a peer is met, a cursor into its log tells.</summary>
+    public bool IsOriginal(NodeName peer, SpreadTable table) =>
+        _original.TryGetValue(peer, out var isOriginal) ? isOriginal : table.Database.Engine.Positions.Cursors.ContainsKey(peer);
 
     public Sharing SharingOf(SpreadTable table)
     {
@@ -83,7 +90,10 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
         for (var left = patience; !_capable.ContainsKey(node) && left > Look && Stopwatch.GetElapsedTime(_started) < StartPatience; left -= Look)
             await Task.Delay(Look, cancellation).ConfigureAwait(false);
         if (!IsCapable(node)) throw new OperationError(502, "it has not been connected since this node started");
-        return await _links.GetOrAdd(node, peer => new HolderLink(() => dial(peer))).AskAsync(question, patience, cancellation).ConfigureAwait(false);
+        var link = _links.GetOrAdd(node, peer => new(() => dial(peer), () => ReplyIn));
+        return await link.AskAsync(id => new ControlFrame.HolderRequest(id, question.Write()), patience, cancellation).ConfigureAwait(false);
+
+        static PeerReply<ReadOnlyMemory<byte>>? ReplyIn(ControlFrame frame) => frame is ControlFrame.HolderResponse reply ? new(reply.RequestId, reply.Answer, reply.Error) : null;
     }
 
     /// <summary>Asks every peer that is not being asked already, and forgets peers and tables that are gone.</summary>

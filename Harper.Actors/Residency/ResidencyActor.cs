@@ -42,6 +42,7 @@ internal sealed class ResidencyActor : DescribedActor, IWithTimers
     {
         _stopping.Cancel();
         _tables.Peers.Poll([], _stopping.Token);
+        _tables.Referred.Keep([]);
     }
 
     private void OnTick()
@@ -51,6 +52,7 @@ internal sealed class ResidencyActor : DescribedActor, IWithTimers
         if (tables.Count == 0 && !_hadTables && !_tables.Databases!.All.Any(database => _tables.Settings.ReplicateTo(database.Name) > 0)) return;
         _hadTables = tables.Count > 0;
         _tables.Peers.Poll(tables, _stopping.Token);
+        _tables.Referred.Keep(tables);
         var alarms = tables.SelectMany(ResidencyReport.AlarmsOf).Distinct().ToDictionary(alarm => alarm, alarm => _alarms.GetValueOrDefault(alarm) + 1);
         foreach (var (alarm, _) in alarms.Where(each => each.Value == TicksUntilLogged)) _log.Warning("{Alarm}", alarm);
         _alarms = alarms;

@@ -26,7 +26,7 @@ internal sealed class RowBorrowing(SpreadTable table, TableDefinition definition
         : $"No connection to any other nodes are available: {string.Join(", ", _failures.OrderBy(each => each.Key).Select(each => $"{each.Key} ({each.Value})"))}");
 
     /// <summary>Tries several times, because values may move from a node that was not asked yet to one that was. Loans that cannot be met stay open.</summary>
-    public async Task ForReaderAsync(IReadOnlyList<RowLoan> loans, CancellationToken cancellation)
+    public async Task ForReaderAsync(IReadOnlyList<RowLoan> loans, ReferredHolders referred, CancellationToken cancellation)
     {
         using var late = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         late.CancelAfter(Deadline);
@@ -35,7 +35,11 @@ internal sealed class RowBorrowing(SpreadTable table, TableDefinition definition
             for (var sweep = 0; sweep < 3 && loans.Any(loan => loan.IsOpen); sweep++)
             {
                 await Task.Delay(Pause * sweep, late.Token).ConfigureAwait(false);
-                await SweepAsync(loans, table.Share().Map, sweep == 0 ? Patience : Deadline, onlyPresent: false, late.Token).ConfigureAwait(false);
+                var patience = sweep == 0 ? Patience : Deadline;
+                await SweepAsync(loans, table.Share().Map, patience, onlyPresent: false, late.Token).ConfigureAwait(false);
+                List<NodeName>? sources = null;
+                await Task.WhenAll(loans.Where(loan => loan.IsReferral && loan.IsOpen)
+                    .Select(loan => FollowAsync(loan, referred, sources ??= referred.SourcesOf(table), patience, late.Token))).ConfigureAwait(false);
                 if (loans.Any(loan => loan.IsOpen)) LookHere(loans);
             }
         }
@@ -48,7 +52,7 @@ internal sealed class RowBorrowing(SpreadTable table, TableDefinition definition
     public async Task SweepAsync(IReadOnlyList<RowLoan> loans, HolderMap map, TimeSpan patience, bool onlyPresent, CancellationToken cancellation)
     {
         var silent = new HashSet<NodeName>();
-        var open = loans.Where(loan => loan.IsOpen).Select(loan => (Loan: loan, Nodes: LendersOf(loan))).ToList();
+        var open = loans.Where(loan => loan.IsOpen && !loan.IsReferral).Select(loan => (Loan: loan, Nodes: LendersOf(loan, map, onlyPresent))).ToList();
         for (var round = 0; ; round++)
         {
             open.RemoveAll(each => !each.Loan.IsOpen || round >= each.Nodes.Length);
@@ -57,12 +61,45 @@ internal sealed class RowBorrowing(SpreadTable table, TableDefinition definition
             await Task.WhenAll(asked.Select(group => AskAsync(group.Key, group.ToDictionary(loan => loan.Key), patience, cancellation))).ConfigureAwait(false);
             silent.UnionWith(asked.Select(group => group.Key).Where(_failures.ContainsKey));
         }
+    }
 
-        NodeName[] LendersOf(RowLoan loan) =>
-        [
-            .. map.Rank(table.PlacementOf(definition, loan.Key, loan.Own, out var seed) ?? Placement.Everywhere, seed)
-                .Where(node => node.Name != table.Self && (!onlyPresent || node.State == HolderState.Present)).OrderBy(node => node.State).Select(node => node.Name),
-        ];
+    /// <summary>Lets the likeliest holder of each row test it. A row about which that holder says nothing, or which it has under other stamps, stays open.</summary>
+    public Task SiftAsync(IEnumerable<RowLoan> loans, Sieve sieve, CancellationToken cancellation)
+    {
+        var map = table.Share().Map;
+
+        // A fingerprint does not tell whether the holder has the additions to a counter.
+        var groups = loans.Where(loan => loan.IsOpen && !loan.IsReferral && loan.Own.Adds.IsEmpty).GroupBy(loan => LendersOf(loan, map, onlyPresent: true).FirstOrDefault());
+        return Task.WhenAll(groups.Where(group => group.Key != default).Select(async group =>
+        {
+            var question = table.Question(HolderTopic.Misfits) with { Keys = [.. group.Select(loan => loan.Key)], Sieve = sieve };
+            var (misfits, _) = await table.AskAsync(group.Key, question, bytes => HolderAnswer.ReadFingerprints(bytes, question.Keys.Count), Patience, cancellation).ConfigureAwait(false);
+            foreach (var (loan, misfit) in group.Zip(misfits ?? [])) loan.IsRuledOut = misfit == PartialRow.Fingerprint(loan.Own);
+        }));
+    }
+
+    private NodeName[] LendersOf(RowLoan loan, HolderMap map, bool onlyPresent) =>
+    [
+        .. map.Rank(table.PlacementOf(definition, loan.Key, loan.Own, out var seed) ?? Placement.Everywhere, seed)
+            .Where(node => node.Name != table.Self && (!onlyPresent || node.State == HolderState.Present)).OrderBy(node => node.State).Select(node => node.Name),
+    ];
+
+    /// <summary>Asks the named holders and then all other nodes, because an original does not tell this node when a record moves between others.</summary>
+    private async Task FollowAsync(RowLoan loan, ReferredHolders referred, List<NodeName> sources, TimeSpan patience, CancellationToken cancellation)
+    {
+        var named = Referral.HoldersOf(loan.Seen!.Value);
+        foreach (var stranger in named.Remove(table.Self).Except(sources)) _failures[stranger] = "this node does not take the table from it";
+        foreach (var node in sources.OrderByDescending(node => named.Contains(node)))
+        {
+            var (record, failure) = await referred.AskAsync(node, table, loan.Key, patience, cancellation).ConfigureAwait(false);
+            if (record is not null && Referral.Resolve(loan.Seen, definition.PrimaryKey, node, record) is { } whole)
+            {
+                loan.Seen = whole;
+                return;
+            }
+
+            if (named.Contains(node)) _failures[node] = failure ?? "it does not have the record whole";
+        }
     }
 
     private async Task AskAsync(NodeName node, Dictionary<RecordKey, RowLoan> loans, TimeSpan patience, CancellationToken cancellation)

@@ -17,7 +17,15 @@ internal sealed class RowLoan(RecordKey key, Row own)
 
     public ImmutableArray<LentRow> Lent { get; private set; } = [];
 
-    public bool IsOpen => Seen is { Exists: true } row && !PartialRow.IsWhole(row.Value);
+    /// <summary>The row is for a copy, which passes a referral on as it is.</summary>
+    public bool IsForCopy { get; init; }
+
+    /// <summary>A holder has said that the search does not find the record, so its values are not needed.</summary>
+    public bool IsRuledOut { get; set; }
+
+    public bool IsReferral => Seen is { } row && Referral.Is(row.Value);
+
+    public bool IsOpen => Seen is { Exists: true } row && !IsRuledOut && !(IsForCopy && IsReferral) && !PartialRow.IsWhole(row.Value);
 
     public void Take(LentRow lent) => (Seen, Lent) = (RowFilling.ForReader(Seen!, lent), Lent.Add(lent));
 }

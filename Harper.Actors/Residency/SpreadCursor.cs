@@ -27,6 +27,9 @@ internal sealed class SpreadCursor : IRecordCursor, IRowCursor
     private int _batch = FirstBatch;
     private bool _isLast;
 
+    /// <summary>Some record of the last batch did not pass the sieve.</summary>
+    private bool _hadMisfits;
+
     /// <param name="walk">The scan of an index that the places come from; null: only their keys count.</param>
     public SpreadCursor(SpreadView view, TableDefinition table, Places next, IDisposable? source, IndexWalk? walk = null)
     {
@@ -43,6 +46,12 @@ internal sealed class SpreadCursor : IRecordCursor, IRowCursor
 
     public Row Row => _at.Loan.Seen!;
 
+    /// <inheritdoc cref="RowLoan.IsForCopy"/>
+    public bool IsForCopy { get; init; }
+
+    /// <inheritdoc cref="SpreadView.Sieve"/>
+    public Sieve? Sieve { get; init; }
+
     private bool IsDry => _ready.Count == 0 && (_places.Count > 0 || !_isLast);
 
     public bool MoveNext()
@@ -50,7 +59,8 @@ internal sealed class SpreadCursor : IRecordCursor, IRowCursor
         while (NextRow())
         {
             // A node that is behind may have the record at another place of its index.
-            if (_view.See(_table, _at.Loan) is not { } record || (_walk is not null && _walk.PlaceOf(record) != _at.Place)) continue;
+            if (_view.See(_table, _at.Loan) is not { } record || (_walk is not null && !_at.Loan.IsRuledOut && _walk.PlaceOf(record) != _at.Place)) continue;
+            _hadMisfits = _hadMisfits || _at.Loan.IsRuledOut || Sieve?.Passes(record.Record) == false;
             Current = record;
             return true;
         }
@@ -80,11 +90,14 @@ internal sealed class SpreadCursor : IRecordCursor, IRowCursor
             for (var bytes = 0L; loans.Count < _batch && bytes < SpreadTable.BatchBytes && _places.TryDequeue(out var place);)
             {
                 if (_view.ReadRow(_table, place.Key) is not { } row) continue;
-                loans.TryAdd(place.Key, new RowLoan(place.Key, row));
+                loans.TryAdd(place.Key, new RowLoan(place.Key, row) { IsForCopy = IsForCopy });
                 _ready.Enqueue((place, loans[place.Key]));
                 bytes += PartialRow.Weight(row.Value);
             }
 
+            // Sifting costs a round trip, which does not pay for a short answer or where all records are found.
+            if (_hadMisfits) await _view.SiftAsync(_table, loans.Values, Sieve!, cancellation).ConfigureAwait(false);
+            _hadMisfits = false;
             _failure = await _view.BorrowAsync(_table, [.. loans.Values], cancellation).ConfigureAwait(false);
             _batch = Math.Min(_batch * 4, HolderQuestion.MaxKeys);
         }

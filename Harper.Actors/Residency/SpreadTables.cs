@@ -30,11 +30,14 @@ public sealed class SpreadTables
     {
         (_view, _clock, Settings) = (view, clock, settings);
         Peers = new HolderPeers(view, settings, dial);
+        Referred = new ReferredHolders(view, Peers, dial);
     }
 
     internal ResidencySettings Settings { get; }
 
     internal HolderPeers Peers { get; }
+
+    internal ReferredHolders Referred { get; }
 
     /// <summary>Null until the node has opened them.</summary>
     internal IDatabaseDirectory? Databases { get; private set; }

@@ -6,6 +6,7 @@ using Harper.Core.Reading;
 using Harper.Core.Records;
 using Harper.Core.Residency;
 using Harper.Core.Schema;
+using Harper.Core.Search;
 
 namespace Harper.Actors.Residency;
 
@@ -29,6 +30,17 @@ internal sealed class SpreadView(IReadView local, IDatabaseHandle database, Spre
 
     public bool HasBlobs => local.HasBlobs;
 
+    /// <summary>Scans leave the records partial that do not pass it. They still return them, so that the reader meets the end of its range and its deadline.</summary>
+    public Sieve? Sieve { get; private init; }
+
+    /// <summary>The view for one search, whose condition the holders test if they can. It shares this view's snapshot, and is not disposed.</summary>
+    public SpreadView For(SearchPlan plan) =>
+        tables is not null && plan is { Table.Residency: not null, Path: AccessPath.KeyScan or AccessPath.IndexScan, Filter: { } filter } && Sieve.Of(filter) is { } sieve
+            ? new SpreadView(local, database, tables) { Sieve = sieve } : this;
+
+    public Task SiftAsync(TableDefinition table, IEnumerable<RowLoan> loans, Sieve sieve, CancellationToken cancellation) =>
+        new RowBorrowing(tables!.Of(database, table), table).SiftAsync(loans, sieve, cancellation);
+
     public Task RefillAsync(CancellationToken cancellation) => Dry?.RefillAsync(cancellation) ?? Task.CompletedTask;
 
     /// <exception cref="OperationError">502: no node that answers has the record whole.</exception>
@@ -51,12 +63,12 @@ internal sealed class SpreadView(IReadView local, IDatabaseHandle database, Spre
     public Row? ReadRow(TableDefinition table, RecordKey key) => local.ReadRow(table, key);
 
     public IRecordCursor Scan(TableDefinition table, RecordKey? after = null, bool descending = false) =>
-        table.Residency is null ? local.Scan(table, after, descending) : Over(table, local.Scan(table, after, descending));
+        table.Residency is null ? local.Scan(table, after, descending) : Over(table, local.Scan(table, after, descending), Sieve);
 
     public IRowCursor ScanRows(TableDefinition table, RecordKey? after = null)
     {
         var rows = local.ScanRows(table, after);
-        return table.Residency is null ? rows : new SpreadCursor(this, table, Keys(() => rows.MoveNext() ? rows.Key : null), rows);
+        return table.Residency is null ? rows : new SpreadCursor(this, table, Keys(() => rows.MoveNext() ? rows.Key : null), rows) { IsForCopy = true };
     }
 
     public IRecordCursor ScanIndex(TableDefinition table, AttributeDefinition attribute, IndexRange range, bool descending = false)
@@ -64,7 +76,7 @@ internal sealed class SpreadView(IReadView local, IDatabaseHandle database, Spre
         if (table.Residency is null) return local.ScanIndex(table, attribute, range, descending);
         if (tables is null) return Over(table, local.ScanIndex(table, attribute, range, descending));
         var walk = new IndexWalk(attribute.Name, range, descending);
-        return new SpreadCursor(this, table, new SpreadIndex(this, tables.Of(database, table), table, walk).NextAsync, null, walk);
+        return new SpreadCursor(this, table, new SpreadIndex(this, tables.Of(database, table), table, walk).NextAsync, null, walk) { Sieve = Sieve };
     }
 
     public long Count(TableDefinition table, bool exact) => local.Count(table, exact);
@@ -78,7 +90,8 @@ internal sealed class SpreadView(IReadView local, IDatabaseHandle database, Spre
     public void Dispose() => local.Dispose();
 
     /// <summary>The records that a cursor of the snapshot gives, whole.</summary>
-    public SpreadCursor Over(TableDefinition table, IRecordCursor records) => new(this, table, Keys(() => records.MoveNext() ? records.Current.Key : null), records);
+    public SpreadCursor Over(TableDefinition table, IRecordCursor records, Sieve? sieve = null) =>
+        new(this, table, Keys(() => records.MoveNext() ? records.Current.Key : null), records) { Sieve = sieve };
 
     /// <summary>The named records that exist, in the order of their names.</summary>
     public SpreadCursor Over(TableDefinition table, List<KeyName> names)
@@ -93,7 +106,7 @@ internal sealed class SpreadView(IReadView local, IDatabaseHandle database, Spre
         foreach (var loan in loans.Where(loan => loan.IsOpen && (tables is null || !loan.Own.IsSeen(Now)))) loan.Seen = null;
         if (!loans.Exists(loan => loan.IsOpen)) return null;
         var borrowing = new RowBorrowing(tables!.Of(database, table), table);
-        await borrowing.ForReaderAsync(loans, cancellation).ConfigureAwait(false);
+        await borrowing.ForReaderAsync(loans, tables.Referred, cancellation).ConfigureAwait(false);
         return loans.Exists(loan => loan.IsOpen) ? borrowing.Failure : null;
     }
 

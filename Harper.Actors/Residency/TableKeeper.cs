@@ -65,7 +65,7 @@ internal sealed class TableKeeper(SpreadTable table)
         walk.IsVoid |= table.Database.Engine.Positions.Floor.Any(floor => floor.Value > _shown.GetValueOrDefault(floor.Key));
         await PlaceAsync(ChangedIn(stretch), isOfWalk: false).ConfigureAwait(false);
         foreach (var transaction in stretch.Transactions) Show(transaction.Stamp.Origin, transaction.Stamp.Version);
-        table.Status = table.Status with { Followed = Math.Max(table.Status.Followed, stretch.ReadThrough) };
+        table.Status = table.Status with { Followed = Math.Max(table.Status.Followed, stretch.ReadThrough), IsBehind = isBehind };
 
         if (walk.EndedAt is null)
         {
@@ -88,7 +88,7 @@ internal sealed class TableKeeper(SpreadTable table)
                 {
                     for (; next < keys.Count && !placing.IsFull; next++)
                     {
-                        if (view.ReadRow(definition, keys[next]) is { } row && row.IsSeen(now)) placing.Add(keys[next], row);
+                        if (view.ReadRow(definition, keys[next]) is { } row && row.IsSeen(now) && !Referral.Is(row.Value)) placing.Add(keys[next], row);
                         else _waiting.Remove(keys[next]);
                     }
                 }

@@ -237,6 +237,7 @@ internal sealed class TableEvents(DataSession reader, TableAccess access, Record
         var view = ((IQueryScope)session).View(access.DatabaseName);
         var isThere = view.TryRead(access.Definition, change.Key, out VisibleRecord present);
         if (isThere && view.ReadRow(access.Definition, change.Key) is { } row && seen.HasAllOf(row)) return view.WithTexts(present);
+        if (Referral.Is(change.Value)) return isThere ? present : null;
         if (change.Kind == ChangeKind.Put) return new VisibleRecord(change.Key, Placement.Hide(change.Value), 0, null);
         return isThere ? present with { Record = RecordBuilder.Overlay(present.Record, WithoutAdds(Placement.Hide(change.Value)), new ShapeCache()) } : null;
     }

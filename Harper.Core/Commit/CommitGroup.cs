@@ -3,6 +3,7 @@ using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Positions;
 using Harper.Core.Records;
+using Harper.Core.Residency;
 using Harper.Core.Storage;
 using Harper.Core.Storage.Layout;
 using Harper.Core.TransactionLog;
@@ -92,7 +93,9 @@ internal sealed class CommitGroup(DatabaseState state, CommitScratch scratch, do
 
     public bool Apply(PendingRow row, in Change change, Stamp stamp)
     {
-        var result = RowMerge.Apply(row.Current, change, stamp, row.Table.ExpirationMs);
+        var result = row.Table.Definition.Residency is null
+            ? RowMerge.Apply(row.Current, change, stamp, row.Table.ExpirationMs)
+            : Referral.Merge(row.Current, change, stamp, row.Table.ExpirationMs, State.Self);
         if (result.Changed) Replace(row, result.Row);
         return result.Changed;
     }

@@ -18,7 +18,7 @@ internal sealed record ShapePlan(int[] IndexIds, int LastIndexed, bool HasUnknow
         for (var i = 0; i < ids.Length; i++)
         {
             var attribute = table.Find(shape.Names[i]);
-            if (attribute is null) unknown |= shape.Names[i] != Placement.Attribute;
+            if (attribute is null) unknown |= shape.Names[i] is not (Placement.Attribute or Referral.Attribute);
             else if (attribute is { Indexed: true, IsPrimaryKey: false })
             {
                 ids[i] = attribute.Id;

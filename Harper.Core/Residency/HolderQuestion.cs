@@ -17,6 +17,9 @@ public enum HolderTopic : byte
     Rows,
 
     Index,
+
+    /// <summary>Which of these rows the node has whole, and finds not to pass a sieve.</summary>
+    Misfits,
 }
 
 /// <summary>What one node asks another about spread tables. docs/wire-protocol.md has the bytes; <see cref="HolderAnswer"/> has those of the answers.</summary>
@@ -29,6 +32,8 @@ public sealed record HolderQuestion(HolderTopic Topic, DatabaseName Database, Ta
 
     public IndexWalk? Walk { get; init; }
 
+    public Sieve? Sieve { get; init; }
+
     public int Limit { get; init; }
 
     /// <exception cref="InvalidDataException">The bytes are no question.</exception>
@@ -38,7 +43,7 @@ public sealed record HolderQuestion(HolderTopic Topic, DatabaseName Database, Ta
         var question = new HolderQuestion((HolderTopic)from.Byte(), new DatabaseName(from.Text()), new TableName(from.Text()));
         var keys = new RecordKey[Bounded(from.Count())];
         for (var i = 0; i < keys.Length; i++) keys[i] = new RecordKey(from.Counted());
-        if (question.Topic != HolderTopic.Index) return question with { Keys = keys };
+        if (question.Topic != HolderTopic.Index) return question with { Keys = keys, Sieve = question.Topic == HolderTopic.Misfits ? Sieve.Read(from.Rest()) : null };
 
         var (attribute, descending, limit) = (from.Text(), from.Byte() != 0, Bounded(from.Number()));
         var (low, high) = (ReadBound(ref from), ReadBound(ref from));
@@ -55,6 +60,7 @@ public sealed record HolderQuestion(HolderTopic Topic, DatabaseName Database, Ta
         to.Text(Table.Value);
         to.Number(Keys.Count);
         foreach (var key in Keys) to.Counted(key.Span);
+        if (Sieve is not null) to.Bytes(Sieve.Bytes.Span);
         if (Walk is not { Range: var range }) return bytes.WrittenMemory;
 
         to.Text(Walk.Attribute);

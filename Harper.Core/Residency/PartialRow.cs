@@ -61,7 +61,7 @@ public static class PartialRow
 
     private static long BytesElsewhere(in EncodedRecord record)
     {
-        var bytes = 0L;
+        var bytes = Referral.Is(record) ? Referral.AssumedBytes : 0L;
         for (var reader = new RecordReader(record); reader.MoveNext();)
             if (IsElsewhere(reader.Value)) bytes += 1L << (reader.Value[3] & 31);
         return bytes;

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Text.Json;
 using Harper.Core.Json;
 using Harper.Core.Keys;
+using Harper.Core.Records;
 using Harper.Core.Schema;
 using Harper.Core.Values;
 
@@ -97,6 +98,19 @@ public sealed class SearchOperand
 
     /// <summary>The operand without its other forms.</summary>
     internal SearchOperand Alone() => new(_value);
+
+    internal void Write(StoredWriter to)
+    {
+        to.Number(Others.Length);
+        foreach (var form in Others.Prepend(this)) to.Counted(form._value);
+    }
+
+    internal static SearchOperand Read(ref StoredReader from)
+    {
+        var forms = new byte[from.Count() + 1][];
+        for (var i = 0; i < forms.Length; i++) ValueLength.Check(forms[i] = from.Counted().ToArray(), 1);
+        return new SearchOperand(forms[0]) { Others = [.. forms.Skip(1).Select(form => new SearchOperand(form))] };
+    }
 
     public static ValueClass ClassOf(ReadOnlySpan<byte> value) => ClassOf(new ValueReader(value).Kind);
 

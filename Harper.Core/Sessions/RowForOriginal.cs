@@ -3,6 +3,7 @@ using Harper.Core.Commit;
 using Harper.Core.Keys;
 using Harper.Core.Reading;
 using Harper.Core.Records;
+using Harper.Core.Residency;
 using Harper.Core.Schema;
 using Harper.Core.Transactions;
 using Harper.Core.Values;
@@ -28,6 +29,9 @@ internal static class RowForOriginal
     public static ImmutableArray<CopiedChange> Of(TableDefinition table, RecordKey key, Row row, VisibleRecord? seen, bool isMerged)
     {
         if (seen is not { } visible) return [new CopiedChange(new Change(table.Name, key, ChangeKind.Delete, EncodedRecord.Empty), row.Latest)];
+
+        // The holders of a record that is not here get only what was set since.
+        if (Referral.Is(row.Value)) return RowChanges.Of(table.Name, key, row with { Adds = [] })[1..];
 
         // An original knows no patch of a row that does not exist. So a row that was deleted before it was patched goes as one change.
         if (!isMerged && row.Alive && row.Adds.IsEmpty && row.Base != row.Latest) return RowChanges.Of(table.Name, key, row);

@@ -31,6 +31,7 @@ public sealed class Shape : IEquatable<Shape>
         foreach (var name in names) hash.Add(name, StringComparer.Ordinal);
         _hash = hash.ToHashCode();
         NamesHolders = names.Contains(Placement.Attribute);
+        IsReferral = names.Contains(Referral.Attribute);
     }
 
     public ImmutableArray<string> Names { get; }
@@ -39,6 +40,9 @@ public sealed class Shape : IEquatable<Shape>
 
     /// <summary>The hidden attribute of a <see cref="Placement"/> is among the names.</summary>
     internal bool NamesHolders { get; }
+
+    /// <summary>The attribute of a <see cref="Referral"/> is among the names.</summary>
+    internal bool IsReferral { get; }
 
     private Shape Renamed(Func<string, string> rename)
     {

@@ -35,15 +35,15 @@ public sealed class QuarantineSpecs : ScriptedPeerSpecBase
         await peer.SendAsync(OriginalMessages.Message(now, now));
         await peer.UntilAsync<ControlFrame.CommittedUpdate>(update => update.Position == now);
 
-        // A transaction of two rows, one of them with a blob, and its content: rows; a row that lives elsewhere, one that moves; then an ordinary one.
+        // A transaction of two rows, one of them with a blob, and its content: rows; two rows whose holders were never named; then an ordinary one.
         await peer.SendAsync(OriginalMessages.Message(
             now + 1, now + 1, OriginalMessages.Entry(0x11, 0, 2, now + 1), OriginalMessages.Entry(0x2011, 0, 3, now + 1, Blob)));
         var content = new byte[20_000];
         new Random(5).NextBytes(content);
         await peer.SendAsync(new ControlFrame.BlobChunk("2a", 20_000, false, null, content.AsMemory(0, 8192)));
         await peer.SendAsync(new ControlFrame.BlobChunk("2a", null, true, null, content.AsMemory(8192)));
-        await peer.SendAsync(OriginalMessages.Message(now + 2, now + 2, OriginalMessages.Entry(0x24, 0, 4, now + 2)));
-        await peer.SendAsync(OriginalMessages.Message(now + 3, now + 3, OriginalMessages.Entry(0x06, 0, 5, now + 3, [])));
+        await peer.SendAsync(OriginalMessages.Message(now + 2, now + 2, OriginalMessages.Entry(0x224, 0, 4, now + 2)));
+        await peer.SendAsync(OriginalMessages.Message(now + 3, now + 3, OriginalMessages.Entry(0x224, 0, 5, now + 3, [])));
         await peer.SendAsync(OriginalMessages.Message(now + 4, now + 4, OriginalMessages.Entry(0x11, 0, 6, now + 4)));
         await peer.UntilAsync<ControlFrame.CommittedUpdate>(update => update.Position == now + 4);
 

@@ -36,6 +36,24 @@ public sealed class ChangeSpecs(MixedPair pair) : IClassFixture<MixedPair>
         Assert.Equal("{a=7 b=\"x\" c=[1 2 ] d=\"from the other\" id=1 }", CborValue.Describe(row));
     }
 
+    /// <summary>Rule 32. The original compresses a long record where it stores it.</summary>
+    [Fact]
+    public async Task Records_that_the_original_places_should_be_read_whole_from_their_holder()
+    {
+        var text = new string('x', 20_000);
+        await pair.RestAsync(HttpMethod.Put, "/placed/there", new { home = pair.Original.Address, text, n = 1 });
+        await pair.Cluster.UntilReadsAsync(pair.Ours, "data", "placed", "there", "text", text);
+        var search = new { operation = "search_by_value", table = "placed", attribute = "n", value = 1, replicateFrom = true };
+        Assert.Equal(1, (await pair.Ours.CallAsync(search)).GetArrayLength());
+        Assert.Equal(0, (await pair.Ours.CallAsync(search with { replicateFrom = false })).GetArrayLength());
+
+        await ChangeAsync(pair.Ours, "update", "placed", new { id = "there", n = new { __op__ = "add", value = 2 } });
+        foreach (var node in pair.Cluster.Nodes) await pair.Cluster.UntilReadsAsync(node, "data", "placed", "there", "n", 3);
+        await pair.RestAsync(HttpMethod.Patch, "/placed/there", new { text = "short" });
+        await pair.Cluster.UntilReadsAsync(pair.Ours, "data", "placed", "there", "text", "short");
+        await pair.Cluster.UntilReadsAsync(pair.Ours, "data", "placed", "there", "n", 3);
+    }
+
     /// <summary>Rule 4. The operations API of the original does not increment (it stores the object); its REST port does.</summary>
     [Fact]
     public async Task Increments_of_both_kinds_should_add_up()

@@ -4,9 +4,11 @@ using Harper.Actors.Operations;
 using Harper.Actors.Residency;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
+using Harper.Core.Metrics;
 using Harper.Core.Operations;
 using Harper.Core.Operations.Writes;
 using Harper.Core.Residency;
+using Harper.Core.Search;
 using Harper.Core.Values;
 using Harper.Core.Wire.Control;
 using Harper.Tests.Cluster;
@@ -86,6 +88,7 @@ public sealed class ResidencySpecs : ScriptedPeerSpecBase
         var (b, id) = (Nodes[1], Held(Nodes[1])[0]);
         Assert.Equal(409, (await a.TryCallAsync(new { operation = "remove_node", hostname = b.Name })).Status);
         Assert.Equal(409, (await b.TryCallAsync(new { operation = "remove_node", hostname = b.Name })).Status);
+        await Wait.UntilAsync(() => Gauge(a, MetricCatalogue.CopiesShort) == 0, "no copy is missed");
 
         await StopAsync(b);
         var error = await Assert.ThrowsAsync<OperationError>(() => ReadAsync(a, id));
@@ -94,6 +97,7 @@ public sealed class ResidencySpecs : ScriptedPeerSpecBase
         error = await Assert.ThrowsAsync<OperationError>(() => a.CallAsync(new { operation = "search_by_value", table = "dog", search_attribute = "age", search_value = 3 }));
         Assert.Equal(502, error.Status);
         Assert.Contains(b.Name, (await a.CallAsync(new { operation = "cluster_status" })).GetProperty("alarms").GetRawText(), StringComparison.Ordinal);
+        Assert.Equal(1, Gauge(a, MetricCatalogue.CopiesShort));
 
         await a.CallAsync(new { operation = "update", table = "dog", records = new[] { new { id, age = 99 } } });
         Nodes.Add(b = await b.StartAgainAsync());
@@ -184,6 +188,35 @@ public sealed class ResidencySpecs : ScriptedPeerSpecBase
         Assert.All(original.Values, value => Assert.True(PartialRow.IsWhole(value) && !value.Shape.NamesHolders));
     }
 
+    [Fact]
+    public async Task A_search_without_an_index_should_fetch_only_what_the_holders_find()
+    {
+        var a = await StartClusterAsync(2, new { nodes = new[] { NameOf(2) } });
+        await UntilCopiesAsync(1);
+        var database = a.Databases.Find(DatabaseName.Data)!;
+        using var view = new SpreadView(database.OpenView(), database, a.Data.Spread);
+        var condition = new SearchCondition.Comparison(["name"], Comparator.EndsWith, SearchOperand.Of("99"));
+        var plan = new SearchPlan(view.Catalog.Find(Dog)!, new AccessPath.KeyScan(ValueRanges.All), condition, false, []);
+
+        // The first batch is fetched whole, and so is one whose holder is slow to answer.
+        await Wait.UntilAsync(async () => await FetchedAsync() == 32 + 4, "only the four that are found follow the first batch");
+
+        async Task<int> FetchedAsync()
+        {
+            var fetched = 0;
+            using var records = (SpreadCursor)view.For(plan).Scan(plan.Table);
+            while (await records.NextAsync(Cancellation) is { } record) fetched += PartialRow.IsWhole(record.Record) ? 1 : 0;
+            return fetched;
+        }
+    }
+
+    private static double Gauge(ClusterNode node, Metric metric)
+    {
+        var reading = new MetricReading(0);
+        ResidencyReport.AddTo(reading, node.Data.Spread.All.Single());
+        return reading.Of(metric).Single().Value;
+    }
+
     private static string NameOf(int number) => $"127.13.0.{number}";
 
     private static Task<JsonElement> InsertAsync(ClusterNode node, string table) => node.CallAsync(new
@@ -246,6 +279,9 @@ public sealed class ResidencySpecs : ScriptedPeerSpecBase
             """ "search_by_conditions", "conditions": [{"attribute": ["home", "floor"], "comparator": "equals", "value": 2}], "sort": {"attribute": "name"} """,
             """ "search_by_conditions", "conditions": [{"attribute": "age", "comparator": "between", "value": [2, 9]}], "sort": {"attribute": "age", "descending": true}, "offset": 30, "limit": 150 """,
             """ "search_by_conditions", "operator": "or", "conditions": [{"attribute": "age", "comparator": "equals", "value": 2}, {"attribute": "name", "comparator": "equals", "value": "renamed"}] """,
+            """ "search_by_conditions", "operator": "or", "conditions": [{"attribute": ["home", "floor"], "comparator": "between", "value": [1, 2]}, {"attribute": "name", "comparator": "ends_with", "value": "7"}] """,
+            """ "search_by_conditions", "conditions": [{"attribute": "id", "comparator": "lt", "value": 300}, {"attribute": ["home", "floor"], "comparator": "gt", "value": 0}, {"attribute": ["home", "floor"], "comparator": "le", "value": 2}] """,
+            """ "search_by_conditions", "conditions": [{"attribute": "age", "comparator": "gt", "value": 1}, {"attribute": ["home", "floor"], "comparator": "ne", "value": 3}, {"attribute": ["home", "lift"], "comparator": "eq", "value": null}] """,
         ];
         foreach (var search in searches)
         {

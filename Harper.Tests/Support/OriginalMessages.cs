@@ -24,6 +24,7 @@ internal static class OriginalMessages
         Varint(record, (uint)key.Length);
         record.Write(key);
         Double(record, version);
+        if ((action & AuditAction.Residency) != 0) Varint(record, 7);
         if ((action & AuditAction.AuditReferences) != 0)
         {
             record.Write<byte>([2]);

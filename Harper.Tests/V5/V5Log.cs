@@ -12,11 +12,16 @@ internal sealed record V5Change(double Version, NodeName Origin, V5Table Table, 
 {
     /// <summary>In front of the value, as they are sent: bytes of a record that needs blobs or the like.</summary>
     public byte[]? Raw { get; init; }
+
+    /// <summary>The nodes that hold the record; null: all.</summary>
+    public string[]? Holders { get; init; }
 }
 
 /// <summary>Data messages as v5 frames them.</summary>
 internal sealed class V5Message
 {
+    public const uint ResidencyId = 70_000;
+
     private readonly ArrayBufferWriter<byte> _out = new(512);
 
     public bool IsEmpty => _out.WrittenCount <= 8;
@@ -38,6 +43,7 @@ internal sealed class V5Message
         head.Write(key);
         BinaryPrimitives.WriteDoubleBigEndian(head.GetSpan(8), change.Version);
         head.Advance(8);
+        if (change.Holders is not null) Varint(head, ResidencyId);
         Varint(head, 0);
         Varint(_out, (uint)(head.WrittenCount + value.Length));
         _out.Write(head.WrittenSpan);

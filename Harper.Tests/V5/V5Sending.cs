@@ -93,9 +93,22 @@ internal sealed class V5Sending(V5Node node, IPeerSocket socket)
                         if (_excluded.Remove(included)) _at.Remove(included);
                 }
                 break;
+            case ControlFrame.GetRecord asked: await SendAsync(await RecordAsync(asked)); break;
             case ControlFrame.CommittedUpdate committed: Confirmed = committed.Position; break;
             case ControlFrame.OperationRequest operation: await SendAsync(Answer(operation)); break;
         }
+    }
+
+    /// <summary>Unlike 4.7, v5 does not remember the table of an id.</summary>
+    private async Task<ControlFrame> RecordAsync(ControlFrame.GetRecord asked)
+    {
+        var answer = new ControlFrame.GetRecordResponse(asked.RequestId);
+        if (Database != node.Database || node.Tables.FirstOrDefault(each => each.Name == asked.Table) is not { } table) return answer with { Error = "no such table" };
+        if (node.Rows(table.Name).FirstOrDefault(each => each.Key == asked.Key).Row is not { Value: { } record } row) return answer;
+        byte[] value;
+        lock (table) value = table.Write(record);
+        await SendAsync(table.Announce() with { TableId = asked.TableId, Attributes = default });
+        return answer with { Record = new FetchedRecord(value, row.Version) };
     }
 
     private ControlFrame.OperationResponse Answer(ControlFrame.OperationRequest request)
@@ -228,6 +241,7 @@ internal sealed class V5Sending(V5Node node, IPeerSocket socket)
             await SendAsync(change.Table.Announce());
         }
 
+        if (change.Holders is { } holders) await SendAsync(new ControlFrame.ResidencyList([.. holders.Select(name => new NodeName(name))], V5Message.ResidencyId));
         message.Add(change, origin, value);
     }
 }

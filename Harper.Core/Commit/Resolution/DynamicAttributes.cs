@@ -26,7 +26,7 @@ internal static class DynamicAttributes
     public static void Add(CommitGroup group, TableState table, in Change change, ref ImmutableArray<string>.Builder? added)
     {
         if (change.Kind == ChangeKind.Delete) return;
-        if (change.Value.Shape.NamesHolders) ResidencyResolution.Spread(group, table);
+        if (change.Value.Shape is { NamesHolders: true } or { IsReferral: true }) ResidencyResolution.Spread(group, table);
         if (table.Definition.SchemaDefined) return;
         if (table.Plan(change.Value.Shape).HasUnknown) Learn(group, table, change.Value.Shape, ref added);
     }
@@ -40,7 +40,7 @@ internal static class DynamicAttributes
         foreach (var name in shape.Names)
         {
             if (fresh.Count >= room) break;
-            if (table.Definition.Find(name) is null && name != Placement.Attribute && names.Add(name)) fresh.Add(new AttributeDefinition(0, name, Indexed: true));
+            if (table.Definition.Find(name) is null && name is not (Placement.Attribute or Referral.Attribute) && names.Add(name)) fresh.Add(new AttributeDefinition(0, name, Indexed: true));
         }
 
         TableChanges.AddAttributes(group, table, fresh);

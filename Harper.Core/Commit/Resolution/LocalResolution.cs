@@ -76,8 +76,8 @@ internal static class LocalResolution
         {
             if (!group.State.Tables.ContainsKey(write.Table))
                 return new(CommitRejection.NoSuchTable, $"Table '{write.Table}' does not exist in database '{group.State.Name}'");
-            if (write.Value.Shape is { NamesHolders: true })
-                return new(CommitRejection.InvalidValue, $"The name '{Placement.Attribute}' is reserved: say with 'replicateTo' where a record shall lie");
+            if (write.Value.Shape is { NamesHolders: true } or { IsReferral: true })
+                return new(CommitRejection.InvalidValue, $"The names '{Placement.Attribute}' and '{Referral.Attribute}' are reserved: say with 'replicateTo' where a record shall lie");
             bytes += write.Key.Length + write.Value.Values.Length;
         }
 
@@ -100,6 +100,8 @@ internal static class LocalResolution
         VisibleRecord seen = default;
         var exists = row.Current is { } current && new VisibleRecords(group.Now).TrySee(table, row.Key, current, out seen);
         if (!exists && !condition.MayCreate) return new(CommitRejection.MayNotCreate, "The record does not exist, and the role of this user may not create it");
+        if (exists && condition.ComparesTags && Referral.Is(seen.Record))
+            return new(CommitRejection.InvalidValue, $"An original has placed the record on {string.Join(", ", Referral.HoldersOf(seen.Record))}: send a write with conditions there");
         if (exists && table.Residency is not null && condition.ComparesTags && !PartialRow.IsWhole(seen.Record))
             return new(CommitRejection.Overloaded, "The record is changing on the nodes that hold it, so the conditions of the request cannot be judged here: try again");
         if (condition.Holds(exists ? seen.Record : null, seen.Version)) return null;

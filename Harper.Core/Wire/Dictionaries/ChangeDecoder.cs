@@ -1,6 +1,7 @@
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Records;
+using Harper.Core.Residency;
 using Harper.Core.Transactions;
 using Harper.Core.Values;
 using Harper.Core.Wire.Data;
@@ -11,7 +12,7 @@ namespace Harper.Core.Wire.Dictionaries;
 /// <summary>
 /// Turns the audit records of one message into changes, with names in place of the sender's ids. The changes have their own copy of the bytes.
 /// </summary>
-internal readonly struct ChangeDecoder(IncomingDictionary dictionary, int messageBytes)
+internal readonly struct ChangeDecoder(IncomingDictionary dictionary, int messageBytes, bool fromOriginal = false)
 {
     /// <summary>
     /// The key of a longer value gets an array of its own, which costs little beside the value. In the array that keys share, it would keep all of that array
@@ -21,7 +22,32 @@ internal readonly struct ChangeDecoder(IncomingDictionary dictionary, int messag
 
     private readonly RecordBuffer _buffer = new(Math.Clamp(messageBytes, 64, 64 * 1024), messageBytes);
 
-    public ReceivedChange Decode(in AuditRecord record)
+    public ReceivedChange Decode(in AuditRecord record) =>
+        record.Type is AuditType.Invalidate or AuditType.Relocate ? Invalidation(record, AsSent(record)) : AsSent(record);
+
+    /// <summary>
+    /// An original invalidates a record that lies on other nodes, which it names, or an entry of a cache. What is not known to be one of the two stays an
+    /// invalidation, and is set aside.
+    /// </summary>
+    private ReceivedChange Invalidation(in AuditRecord record, ReceivedChange sent)
+    {
+        // Users, roles and nodes are read without asking other nodes.
+        if (sent.Kind is ReceivedKind.Stub or ReceivedKind.Ignored or ReceivedKind.Undecodable || sent.Change.Table.Value.StartsWith("hdb_", StringComparison.Ordinal)) return sent;
+        if (!fromOriginal) return Referral.Is(sent.Change.Value) ? As(ChangeKind.Put, sent.Change.Value) : sent;
+
+        // A move changes no value, and a reader finds the new holders by asking.
+        if (record.Type == AuditType.Relocate) return sent with { Kind = ReceivedKind.Stub };
+        if (record.ResidencyId is null or 0) return As(ChangeKind.Delete, EncodedRecord.Empty);
+        if (dictionary.Holders(record.ResidencyId) is not { } holders) return sent;
+
+        // No content of a blob follows an invalidation.
+        var indexed = sent.Kind == ReceivedKind.Blobs ? EncodedRecord.Empty : sent.Change.Value;
+        return As(ChangeKind.Put, Referral.To(holders, indexed, dictionary.Table(record.TableId).Structures.Shapes));
+
+        ReceivedChange As(ChangeKind kind, EncodedRecord value) => new(ReceivedKind.Change, sent.Change with { Kind = kind, Value = value }, sent.Stamp);
+    }
+
+    private ReceivedChange AsSent(in AuditRecord record)
     {
         var table = dictionary.Table(record.TableId);
         var stamp = new Stamp(record.Version, dictionary.Origin(record.OriginId));

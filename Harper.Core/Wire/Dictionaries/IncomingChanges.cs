@@ -9,7 +9,7 @@ using Harper.Core.Wire.Data;
 namespace Harper.Core.Wire.Dictionaries;
 
 /// <summary>
-/// Decodes the data messages of one connection. The caller passes in every 132, every 141 and every data message in order, and gets transactions with names in
+/// Decodes the data messages of one connection. The caller passes in every 130, 132 and 141 and every data message in order, and gets transactions with names in
 /// place of the sender's ids. They have their own copy of the bytes.
 /// </summary>
 /// <remarks>Not safe for two threads at once.</remarks>
@@ -44,7 +44,7 @@ public sealed class IncomingChanges(FrameLimits limits, ShapeCache? shapes = nul
         return piece;
     }
 
-    /// <summary>Takes a 132 or 141; false: it is another frame.</summary>
+    /// <summary>Takes a 130, 132 or 141; false: it is another frame.</summary>
     public bool Learn(ControlFrame frame) => _dictionary.Learn(frame);
 
     /// <summary>True when a 141 of this connection had this origin.</summary>
@@ -80,7 +80,7 @@ public sealed class IncomingChanges(FrameLimits limits, ShapeCache? shapes = nul
     private void ReadMessage(ReadOnlyMemory<byte> message)
     {
         var reader = new DataMessageReader(message, limits);
-        var decoder = new ChangeDecoder(_dictionary, message.Length);
+        var decoder = new ChangeDecoder(_dictionary, message.Length, fromOriginal: true);
         var changes = ImmutableArray.CreateBuilder<ReceivedChange>();
         Stamp? stamp = null;
         string? user = null;

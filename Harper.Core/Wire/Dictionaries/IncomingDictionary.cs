@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Harper.Core.Identity;
 using Harper.Core.Values;
 using Harper.Core.Wire.Control;
@@ -8,10 +9,14 @@ namespace Harper.Core.Wire.Dictionaries;
 /// <summary>What the peer of one connection means by its ids of origins and tables. An unknown id is an error, never a guess (rule 19).</summary>
 public sealed class IncomingDictionary(ShapeCache shapes)
 {
+    private const int MostResidencyNames = 1_000_000;
+
     private readonly Dictionary<int, NodeName> _origins = [];
     private readonly Dictionary<int, IncomingTable> _tables = [];
+    private readonly Dictionary<long, ImmutableArray<NodeName>> _residencies = [];
+    private int _residencyNames;
 
-    /// <summary>Takes a 132 or 141; false: it is another frame.</summary>
+    /// <summary>Takes a 130, 132 or 141; false: it is another frame.</summary>
     public bool Learn(ControlFrame frame)
     {
         switch (frame)
@@ -22,6 +27,10 @@ public sealed class IncomingDictionary(ShapeCache shapes)
                 return true;
             case ControlFrame.TableFixedStructure table:
                 _tables[table.TableId] = new IncomingTable(table.Table, Structures(table.Structures));
+                return true;
+            case ControlFrame.ResidencyList list:
+                if ((_residencyNames += list.Nodes.Length + 1) > MostResidencyNames) throw FrameError.TooLarge("the lists of holders", _residencyNames, MostResidencyNames);
+                _residencies[list.ResidencyId] = list.Nodes;
                 return true;
             default:
                 return false;
@@ -38,6 +47,9 @@ public sealed class IncomingDictionary(ShapeCache shapes)
     public IncomingTable Table(int id) => _tables.TryGetValue(id, out var table)
         ? table
         : throw new FrameError(FrameErrorCode.UnknownTable, $"table id {id} was not bound to a table on this connection");
+
+    /// <summary>The nodes that a 130 has named; null: none had this id.</summary>
+    internal ImmutableArray<NodeName>? Holders(uint? id) => id is { } known && _residencies.TryGetValue(known, out var nodes) ? nodes : null;
 
     private RecordStructures Structures(TableStructures announced)
     {

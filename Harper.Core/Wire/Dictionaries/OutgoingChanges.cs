@@ -197,6 +197,13 @@ public sealed class OutgoingChanges(NodeName self, bool batches, bool parts, lon
     {
         if (catalog.FindInLog(change.Table) is not { } definition) return;
         var hasValue = change.Kind != ChangeKind.Delete && !isStub && held != HeldKind.Relocate;
+        if (hasValue && change.Value.Shape.IsReferral)
+        {
+            // As a put it would pass for the record. Originals tell each other, and an older node of ours sets an invalidation aside.
+            if (!batches) return;
+            held = HeldKind.Invalidate;
+        }
+
         if (!batches && hasValue && change.Value.Shape.NamesHolders)
         {
             // An original would show the hidden attribute to its readers.

@@ -68,7 +68,7 @@ public sealed class RecordedSessionSpecs
             if (change.Kind == ReceivedKind.Undecodable)
                 // A map at the top level: the original destroys it, we say that it is none of the record encodings, or read it.
                 Assert.NotNull(record.Member("valueNote"));
-            else if (record.Member("value") is { } value && record.Member("valueNote") is null)
+            else if (record.Member("value") is { } value && record.Member("valueNote") is null && !record.GetProperty("type").ValueEquals("invalidate"))
                 CheckValue(value, change.Change);
         }
         if (expected.FirstOrDefault().Member("user") is { } user) Assert.Equal(user.GetString(), received[0].User);
@@ -81,12 +81,11 @@ public sealed class RecordedSessionSpecs
         var kind = type switch
         {
             "message" => ReceivedKind.Message,
-            "invalidate" => ReceivedKind.Invalidate,
             _ => (record.GetProperty("action").GetUInt32() & AuditAction.Blobs) != 0 ? ReceivedKind.Blobs : ReceivedKind.Change,
         };
         Assert.Equal(kind, change.Kind);
         var isNil = record.GetProperty("valueHex").GetString() == "c0";
-        if (type == "delete" || (type == "put" && isNil)) Assert.Equal(ChangeKind.Delete, change.Change.Kind);
+        if (type is "delete" or "invalidate" || (type == "put" && isNil)) Assert.Equal(ChangeKind.Delete, change.Change.Kind);
         else if (type == "put") Assert.Equal(ChangeKind.Put, change.Change.Kind);
         else if (type == "patch") Assert.Equal(ChangeKind.Patch, change.Change.Kind);
     }

@@ -41,3 +41,5 @@ export class several extends Resource {
 		return { done: put.length + remove.length };
 	}
 }
+
+tables.placed.setResidency((record) => [record.home]);

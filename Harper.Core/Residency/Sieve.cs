@@ -1,0 +1,101 @@
+using System.Buffers;
+using System.Collections.Immutable;
+using Harper.Core.Records;
+using Harper.Core.Search;
+using Harper.Core.Values;
+using static Harper.Core.Search.SearchCondition;
+
+namespace Harper.Core.Residency;
+
+/// <summary>
+/// The part of a search's condition that a holder can test, so that it need not send the records that fail. Computed attributes and relationships are left out.
+/// Every record that the search finds passes the sieve.
+/// </summary>
+public sealed class Sieve
+{
+    /// <summary>The sieve goes with each batch of keys, so a longer one would save little.</summary>
+    private const int MaxBytes = 32 * 1024;
+
+    private const int MaxDepth = 16;
+    private const byte OfComparison = 0, OfAll = 1, OfAny = 2;
+
+    private readonly SearchCondition _condition;
+
+    private Sieve(SearchCondition condition, ReadOnlyMemory<byte> bytes) => (_condition, Bytes) = (condition, bytes);
+
+    internal ReadOnlyMemory<byte> Bytes { get; }
+
+    /// <summary>Null: a holder can test nothing of it.</summary>
+    public static Sieve? Of(SearchCondition condition)
+    {
+        if (Testable(condition, 0) is not { } testable) return null;
+        var bytes = new ArrayBufferWriter<byte>();
+        Write(new StoredWriter(bytes), testable);
+        return bytes.WrittenCount <= MaxBytes ? new Sieve(testable, bytes.WrittenMemory) : null;
+    }
+
+    public bool Passes(in EncodedRecord record) => _condition.Matches(record);
+
+    /// <exception cref="InvalidDataException">The bytes are no sieve.</exception>
+    internal static Sieve Read(ReadOnlyMemory<byte> bytes)
+    {
+        var from = new StoredReader(bytes);
+        return bytes.Length <= MaxBytes ? new Sieve(Read(ref from, 0), bytes) : throw Malformed();
+    }
+
+    private static SearchCondition? Testable(SearchCondition condition, int depth)
+    {
+        return depth > MaxDepth ? null : condition switch
+        {
+            Comparison => condition,
+            And all when Among(all.Parts) is { IsEmpty: false } parts => new And(parts),
+            Or any when Among(any.Parts) is var parts && parts.Length == any.Parts.Length => new Or(parts),
+            _ => null,
+        };
+
+        ImmutableArray<SearchCondition> Among(ImmutableArray<SearchCondition> parts) => [.. parts.Select(part => Testable(part, depth + 1)).OfType<SearchCondition>()];
+    }
+
+    private static void Write(StoredWriter to, SearchCondition condition)
+    {
+        if (condition is not Comparison test)
+        {
+            var parts = condition is And all ? all.Parts : ((Or)condition).Parts;
+            to.Byte(condition is And ? OfAll : OfAny);
+            to.Number(parts.Length);
+            foreach (var part in parts) Write(to, part);
+            return;
+        }
+
+        to.Byte(OfComparison);
+        to.Number(test.Path.Length);
+        foreach (var name in test.Path) to.Text(name);
+        to.Byte((byte)test.Comparator);
+        to.Number((test.IsOpenBelow ? 1 : 0) | (test.IsOpenAbove ? 2 : 0) | (test.IsKey ? 4 : 0) | (test.IsStored ? 8 : 0));
+        test.Operand.Write(to);
+        if (test.Comparator == Comparator.Between) test.High!.Write(to);
+    }
+
+    private static SearchCondition Read(ref StoredReader from, int depth)
+    {
+        var (kind, count) = (from.Byte(), from.Count());
+        if (depth > MaxDepth || kind > OfAny) throw Malformed();
+        if (kind != OfComparison)
+        {
+            var parts = new SearchCondition[count];
+            for (var i = 0; i < count; i++) parts[i] = Read(ref from, depth + 1);
+            return kind == OfAll ? new And([.. parts]) : new Or([.. parts]);
+        }
+
+        var path = new string[count];
+        for (var i = 0; i < count; i++) path[i] = from.Text();
+        var (comparator, flags) = ((Comparator)from.Byte(), from.Number());
+        if (count == 0 || !Enum.IsDefined(comparator) || flags > 15) throw Malformed();
+        return new Comparison([.. path], comparator, SearchOperand.Read(ref from), comparator == Comparator.Between ? SearchOperand.Read(ref from) : null)
+        {
+            IsOpenBelow = (flags & 1) != 0, IsOpenAbove = (flags & 2) != 0, IsKey = (flags & 4) != 0, IsStored = (flags & 8) != 0,
+        };
+    }
+
+    private static InvalidDataException Malformed() => new("The condition is none that this node can test.");
+}
