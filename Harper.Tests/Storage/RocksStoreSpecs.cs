@@ -1,6 +1,9 @@
+using System.Buffers;
+using System.Globalization;
 using Harper.Core.Storage;
 using Harper.Storage.Rocks;
 using Harper.Tests.Support;
+using RocksDbSharp;
 using Xunit;
 
 namespace Harper.Tests.Storage;
@@ -43,6 +46,33 @@ public sealed class RocksStoreSpecs : OrderedStoreSpecs
         File.WriteAllBytes(manifest, bytes);
         var refused = Assert.Throws<StoreException>(() => _factory.Open(folder));
         Assert.Equal(StoreFault.Corrupt, refused.Fault);
+    }
+
+    [Fact]
+    public void Lookups_in_a_file_of_many_rows_should_not_read_its_filter_again_and_again()
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "Linux counts what a thread reads");
+        var folder = _folder.Below("many");
+        _factory.Open(folder).Dispose();
+
+        // With ten times the usual bits, the file has the filter of 600,000 rows.
+        var filtered = new ColumnFamilyOptions().SetBlockBasedTableFactory(new BlockBasedTableOptions().SetFilterPolicy(BloomFilterPolicy.Create(100, false)));
+        var families = new ColumnFamilies();
+        foreach (var name in RocksDb.ListColumnFamilies(new DbOptions(), folder)) families.Add(name, filtered);
+        using (var raw = RocksDb.Open(new DbOptions(), folder, families))
+        {
+            using var batch = new WriteBatch();
+            for (var i = 0; i < 60_000; i++) batch.Put(BitConverter.GetBytes(i), BitConverter.GetBytes(i), raw.GetColumnFamily("rows"));
+            raw.Write(batch);
+            raw.CompactRange((byte[]?)null, null, raw.GetColumnFamily("rows"));
+        }
+
+        using var store = _factory.Open(folder);
+        var before = BytesRead();
+        for (var i = 0; i < 100; i++) Assert.True(store.TryGet(Family.Rows, BitConverter.GetBytes(i), new ArrayBufferWriter<byte>()));
+        Assert.InRange(BytesRead() - before, 0, 5 << 20);
+
+        static long BytesRead() => long.Parse(File.ReadLines("/proc/thread-self/io").First()["rchar:".Length..], CultureInfo.InvariantCulture);
     }
 
     [Fact]
