@@ -120,6 +120,9 @@ internal sealed class TableKeeper(SpreadTable table)
         // Under the same rule records keep their number of copies, but may move to a new node before the walk comes to them.
         var joined = map.Counted.Where(node => node.State == HolderState.Present).Select(node => (node.Name, node.Life));
         var coverage = _walk is { IsVoid: false } && _walk.Basis == basis && status.Coverage is { } known ? known with { Nodes = known.Nodes.Union(joined) } : null;
+
+        // A problem such as too few nodes must not be shown for the whole walk after a node has come.
+        if (_walk?.Map.CountsAllOf(map) == false) status = status with { Problems = [] };
         table.Status = status with { Rule = basis.Rule, IsChecking = true, Checked = 0, Followed = positions.Head, Coverage = coverage, MergedChanges = basis.MergedChanges };
         return _walk = new Walk(basis, map, rest);
     }

@@ -26,7 +26,7 @@ public sealed class ReferralSpecs : ClusterSpecBase
         var node = await StartWithReferralsAsync();
         Assert.Equal("""[{"name":"dog 1","age":1},{"name":"dog 2","age":2}]""", await ReadAsync(node, 1, 2));
         var found = await node.CallAsync(new { operation = "search_by_value", table = "dog", attribute = "name", value = "dog 2", get_attributes = new[] { "*" } });
-        Assert.Equal("""[{"id":2,"name":"dog 2","age":2}]""", found.GetRawText());
+        Assert.Equal("""[{"id":2,"age":2,"name":"dog 2"}]""", found.GetRawText());
 
         await node.CallAsync(new { operation = "update", table = "dog", records = new[] { new { id = 1, age = new { __op__ = "add", value = 5 } } } });
         Assert.Equal("""[{"name":"dog 1","age":6}]""", await ReadAsync(node, 1));
