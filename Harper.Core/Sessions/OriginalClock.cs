@@ -54,6 +54,13 @@ internal static class OriginalClock
     public static double? PositionAfterCopy(ReceivingState state) =>
         state is { Kind: PeerKind.Original4, WasEmpty: false, Copy.Rows: > 0, Awaiting.IsEmpty: true } && state.ClockAtCopy - MarginMs is { } position and > 0 ? position : null;
 
+    /// <summary>
+    /// From where the log is asked for as soon as a copy has ended. By itself 4.7 goes on from the newest row that it has copied, so it never sends what was
+    /// written before that to rows which its walk had passed.
+    /// </summary>
+    public static double RereadFrom(ReceivingSteps step) => Math.Max(
+        step.State.Since ?? RequestPlanner.AllRetained, step.State.ClockAtCopy - MarginMs ?? step.Moment.Positions.Cursors.GetValueOrDefault(step.Context.Peer));
+
     private static double? TimeIn(ReadOnlyMemory<byte> json)
     {
         try

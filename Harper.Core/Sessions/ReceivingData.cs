@@ -58,7 +58,7 @@ internal static class ReceivingData
             if (rows.Count > 0) CopyRows(step, rows, rowBytes);
             rows.Clear();
             rowBytes = 0;
-            Stream(step, transaction, transactionBytes);
+            if (!step.State.AwaitsReread) Stream(step, transaction, transactionBytes);
         }
 
         if (rows.Count > 0) CopyRows(step, rows, rowBytes);
@@ -104,6 +104,7 @@ internal static class ReceivingData
         if ((confirmed ?? (ends ? state.Confirmed : null)) is { } durable && !isSilent) step.Send(new ControlFrame.CommittedUpdate(durable));
         if (ends) step.Add(ReceivingEffect.CopyEnded.Instance);
         if (ends && state.CopyWanted) ReceivingTurns.AskForCopy(step, state.WidenedFrom);
+        else if (ends && state.AwaitsReread) ReceivingTurns.Request(step, copy: false, OriginalClock.RereadFrom(step));
         FollowRest(step);
     }
 
@@ -192,7 +193,7 @@ internal static class ReceivingData
         // Tables that were dropped at the source meanwhile did not come in full.
         if (step.State.Passing.Dropped is { IsNone: false } dropped)
             cursor = cursor with { Covers = Both(cursor.Covers, cursor.Vector.Keys.ToImmutableDictionary(origin => origin, _ => TableFilter.All.Without(dropped))) };
-        step.State = step.State with { CopyEnding = true, CursorAt = 0 };
+        step.State = step.State with { CopyEnding = true, CursorAt = 0, AwaitsReread = step.State.Kind == PeerKind.Original4 && position == 0 };
         var stated = step.State.IsOurs ? null : ReceivingBlobs.Reached(step, position > 0 ? position : null);
         var issuer = stated ?? (position == 0 ? OriginalClock.PositionAfterCopy(step.State) : null);
         step.Apply(new CommitRequest.CopyComplete(cursor, issuer) { Rest = rest }, step.State.IsOurs ? cursor.StartPosition : stated);

@@ -77,6 +77,7 @@ internal static class ReceivingFrames
 
     private static void OnMap(ReceivingSteps step, ControlFrame.NodeNameToIdMap map)
     {
+        if (!step.State.CopyEnding) step.State = step.State with { AwaitsReread = false };
         Answered(step);
         RelayedOrigins.OnMap(step, map);
         if (step.State.IsOurs) CoveredOrigins.OnMap(step, map);
@@ -98,7 +99,7 @@ internal static class ReceivingFrames
             return;
         }
 
-        if (position <= 0 || step.State is { Phase: ReceivingPhase.Copying, CopyEnding: false }) return;
+        if (position <= 0 || step.State is { Phase: ReceivingPhase.Copying, CopyEnding: false } or { AwaitsReread: true }) return;
         if (ReceivingBlobs.Reached(step, position) is not { } reached) return;
         var cursor = new PositionUpdate.Cursor(step.Context.Peer, V5Positions.Cursor(step, position)!.Value);
         step.Apply(new CommitRequest.Positions(ImmutableArray.Create<PositionUpdate>(cursor)), reached);

@@ -182,6 +182,9 @@ public sealed record ReceivingState
     /// </summary>
     public bool HasCopied { get; init; }
 
+    /// <summary>A copy of 4.7 has ended, and the stream that follows it is passed over until the next request is answered (<see cref="OriginalClock.RereadFrom"/>).</summary>
+    internal bool AwaitsReread { get; init; }
+
     /// <summary>When an original was asked for its time, by this node's clock. Null when it was not asked, or has answered.</summary>
     public double? ClockAskedAt { get; init; }
 

@@ -134,7 +134,8 @@ internal static class ReceivingTurns
     }
 
     /// <summary>Asks for what is not durable here. Positions may be behind what is being committed: a change that comes twice is a duplicate.</summary>
-    public static void Request(ReceivingSteps step, bool copy)
+    /// <param name="from">An original is asked for its own changes alone, from this position instead of the stored one.</param>
+    public static void Request(ReceivingSteps step, bool copy, double? from = null)
     {
         var (state, context, moment) = (step.State, step.Context, step.Moment);
         // 4.7 copies no rows when a request lists tables. So a copy of listed tables is asked for by excluding all others, and rows that are not wanted are
@@ -153,6 +154,7 @@ internal static class ReceivingTurns
             ? RequestPlanner.ForOurs(context.Self, context.Peer, moment.Positions, stated, direct, resumed, copy, since, only, number)
             : RequestPlanner.ForOriginal(
                 context.Self, context.Peer, moment.Positions, stated, direct, state.Kind == PeerKind.Original5 ? null : RelayedOrigins.Of(state), copy, context.StartTime, moment.Now);
+        if (from is { } start) request = request with { Entries = [request.Entries[0] with { StartTime = start }] };
         var setups = state.Setups;
         if (state.V5 is { SubscriptionSetupAck: true })
         {

@@ -4,6 +4,7 @@ using Harper.Actors.Transport;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
+using Harper.Core.Sessions;
 using Harper.Core.Wire;
 using Harper.Core.Wire.Control;
 using Harper.Core.Wire.Data;
@@ -152,7 +153,7 @@ public sealed class OriginalPeerSpecs : IAsyncDisposable
         return "nothing";
     }
 
-    /// <summary>The recorded acceptor: answers NODE_NAME with its own, and the first request with all it was recorded to send.</summary>
+    /// <summary>The recorded acceptor: answers NODE_NAME with its own, and a request for a copy or for its whole log with all it was recorded to send.</summary>
     private async Task PlayAsync(IPeerSocket socket, List<byte[]> frames)
     {
         _sockets.Add(socket);
@@ -163,7 +164,7 @@ public sealed class OriginalPeerSpecs : IAsyncDisposable
             _heard.Enqueue(frame);
             if (frame is ControlFrame.PeerName { Database.Value: "wiredb" }) await socket.SendAsync(frames[0], default);
             else if (frame is ControlFrame.PeerName other) await socket.SendAsync(new ControlFrame.PeerName(new NodeName(Original), other.Database, []));
-            else if (frame is ControlFrame.SubscriptionRequest { Entries: [{ StartTime: 0 }, ..] })
+            else if (frame is ControlFrame.SubscriptionRequest { Entries: [{ StartTime: <= RequestPlanner.AllRetained }, ..] })
                 foreach (var recorded in frames.Skip(1)) await socket.SendAsync(recorded, default);
         }
     }

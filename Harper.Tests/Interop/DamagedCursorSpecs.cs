@@ -67,7 +67,16 @@ public sealed class DamagedCursorSpecs : IAsyncDisposable
     public async Task A_database_that_was_made_again_on_either_side_should_end_the_same_on_both()
     {
         var (original, ours) = await StartAsync();
+        await MixedCluster.InsertAsync(original, "dog", 2_000, 1_500);
         await MakeAgainAsync(ours);
+
+        // While the original copies, rows are written behind its walk and ahead of it.
+        for (var id = 1; id <= 10; id++)
+        {
+            await MixedCluster.InsertAsync(original, "dog", -id);
+            await MixedCluster.InsertAsync(original, "dog", 5_000 + id);
+        }
+
         await EqualAsync();
         Assert.NotNull(await MixedCluster.ReadAsync(ours, "data", "dog", 1));
 
@@ -120,6 +129,6 @@ public sealed class DamagedCursorSpecs : IAsyncDisposable
         {
             rows = (await MixedCluster.RowsAsync(_cluster.Nodes[0], "dog", "id", "name"), await MixedCluster.RowsAsync(_cluster.Nodes[1], "dog", "id", "name"));
             return rows.Left == rows.Right && rows.Left.Contains($"\n{_next - 1} ", StringComparison.Ordinal) && rows.Left.Contains($"\n{_next - 2} ", StringComparison.Ordinal);
-        }, () => Task.FromResult($"{rows.Left}---\n{rows.Right}"), 40);
+        }, () => Task.FromResult($"{rows.Left}---\n{rows.Right}"));
     }
 }

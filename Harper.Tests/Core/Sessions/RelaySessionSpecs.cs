@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Sessions;
@@ -45,6 +46,23 @@ public sealed class RelaySessionSpecs
 
         var stated = new ReceivingDrive(Receiving(), Empty).Named(Original).Turn().Frame(Clock(Now + itsClock)).Data(Transaction(Peer, 20, position: Now));
         Assert.Equal(Now, stated.Commits<CommitRequest.CopyComplete>().Single().IssuerPosition);
+    }
+
+    /// <summary>Rule 14: the stream that 4.7 begins by itself lacks what was written behind its walk, so nothing of it may move a position.</summary>
+    [Theory]
+    [InlineData(true, Now - OriginalClock.MarginMs)]
+    [InlineData(false, RequestPlanner.AllRetained)]
+    public void The_log_of_an_original_should_be_read_from_before_its_copy(bool toldItsTime, double from)
+    {
+        var drive = new ReceivingDrive(Receiving(), Empty).Named(Original).Turn();
+        if (toldItsTime) drive.Frame(Clock(Now));
+        Assert.Empty(drive.Data(Transaction(Peer, 20, position: 0), Transaction(Peer, Now, position: Now)).Commits<CommitRequest.Remote>());
+
+        Assert.Equal(from, drive.Applied(drive.State.Pending, copyCompleted: true).Request.Entries.Single().StartTime);
+        Assert.Empty(drive.Frame(new ControlFrame.SequenceIdUpdate(Now)).Commits<CommitRequest.Positions>());
+
+        drive.Frame(new ControlFrame.NodeNameToIdMap(ImmutableDictionary<NodeName, int>.Empty.Add(Peer, 0), []));
+        Assert.Single(drive.Data(Transaction(Peer, Now - 1, position: Now)).Commits<CommitRequest.Remote>());
     }
 
     /// <summary>Rule 13: 4.7 sends what is left of its log, whatever it was asked for.</summary>
