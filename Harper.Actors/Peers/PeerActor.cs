@@ -50,6 +50,7 @@ public sealed class PeerActor : DescribedActor, IWithTimers
         {
             if (_databases.GetValueOrDefault(announced.Database.Value)?.TakesBackGivenUp() == true) Dial(Of(announced.Database));
         });
+        Receive<ConnectionProtocol.Withdrawn>(withdrawn => _databases.GetValueOrDefault(withdrawn.Database.Value)?.Withdraw());
         Receive<ConnectionProtocol.Ended>(ended =>
         {
             Of(ended.Status.Database).Count(ended.Status, ended: true);
@@ -222,7 +223,7 @@ public sealed class PeerActor : DescribedActor, IWithTimers
         }
         if (!connection.Equals(database.Receiving)) return;
         database.Receiving = null;
-        Lost(database, PeerDatabase.EndOf(end.Kind), end.MadeProgress, new PeerConnectionError($"{end.Code}", end.Reason, _services.Clock.NowMs));
+        Lost(database, database.EndOf(connection, end.Kind), end.MadeProgress, new PeerConnectionError($"{end.Code}", end.Reason, _services.Clock.NowMs));
     }
 
     private void Lost(PeerDatabase database, DialEnd end, bool madeProgress, PeerConnectionError error)

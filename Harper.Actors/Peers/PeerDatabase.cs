@@ -10,6 +10,9 @@ internal sealed class PeerDatabase(DatabaseName name)
 {
     private readonly Dictionary<int, long> _counted = [];
 
+    /// <summary>The receiving connection that was open when the peer dropped the database, and whether the peer has made the database again since.</summary>
+    private (IActorRef? Connection, bool IsBack) _withdrawn;
+
     public DatabaseName Name { get; } = name;
 
     public DialState Dial { get; set; } = DialState.New;
@@ -56,13 +59,18 @@ internal sealed class PeerDatabase(DatabaseName name)
     /// </summary>
     public bool TakesBackGivenUp()
     {
+        _withdrawn.IsBack = true;
         if (Dial.Phase != DialPhase.GivenUp) return false;
         Dial = Dial.Encouraged();
         return true;
     }
 
-    public static DialEnd EndOf(ConnectionEndKind kind) => kind switch
+    public void Withdraw() => _withdrawn = (Receiving, false);
+
+    public DialEnd EndOf(IActorRef connection, ConnectionEndKind kind) => kind switch
     {
+        // The announcement travels on another socket, and may overtake the DISCONNECT that it takes back.
+        ConnectionEndKind.ForGood when _withdrawn.IsBack && connection.Equals(_withdrawn.Connection) => DialEnd.Resume,
         ConnectionEndKind.Resume => DialEnd.Resume,
         ConnectionEndKind.Refused => DialEnd.Refused,
         ConnectionEndKind.ForGood => DialEnd.ForGood,

@@ -26,7 +26,7 @@ internal sealed class AnnouncedDatabases(ConnectionServices services, NodeName p
     {
         var (name, tables) = (announced.Database, announced.Tables);
         if (!services.Replicated().Includes(name)) return;
-        if (!tables.IsDefaultOrEmpty) peerActor.Tell(new ConnectionProtocol.Announced(name), connection);
+        peerActor.Tell(tables.IsDefaultOrEmpty ? new ConnectionProtocol.Withdrawn(name) : new ConnectionProtocol.Announced(name), connection);
         var catalog = services.Databases.Find(name)?.Engine.Catalog;
         if (catalog is null && IsOneTooMany(name)) return;
 

@@ -21,6 +21,9 @@ public static class ConnectionProtocol
     /// <summary>Receiving connection of <c>system</c> → parent: the peer has this database, with tables in it.</summary>
     public sealed record Announced(DatabaseName Database) : IEvent;
 
+    /// <summary>Receiving connection of <c>system</c> → parent: the peer has no table of this database, which is how an original says that it dropped it.</summary>
+    internal sealed record Withdrawn(DatabaseName Database) : IEvent;
+
     /// <summary>Connection → parent, once, before it stops: the socket is closed or is being closed.</summary>
     /// <param name="Status">The last status of the connection.</param>
     public sealed record Ended(ConnectionStatus Status, ConnectionEnd End) : IEvent;
