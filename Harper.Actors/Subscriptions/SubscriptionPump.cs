@@ -176,7 +176,8 @@ internal sealed class SubscriptionPump
     }
 
     private CopyChunkRead ChunkOf(IReadView view) => CopyWalk.Next(
-        view, _place!, _work.Copy!.Filter, _work.Kind == PeerKind.Ours, _settings.CopyChunkRows, _settings.CopyChunkBytes, _work.Copy.Since, _work.Kind == PeerKind.Original5);
+        view, _place!, _work.Copy!.Filter, _work.Kind == PeerKind.Ours, _settings.CopyChunkRows, _settings.CopyChunkBytes, _work.Copy.Since, _work.Kind == PeerKind.Original5,
+        _database.Engine.Positions.Cursors);
 
     private CopyChunkRead FetchChunk()
     {

@@ -29,7 +29,10 @@ public static class CopyWalk
 
     /// <param name="since">Rows whose last change is not newer than this are left out.</param>
     /// <param name="merged">Each row is sent as one change, as v5 needs it.</param>
-    public static CopyChunkRead Next(IReadView view, CopyPlace place, TableFilter filter, bool toOurs, int maxRows, long maxBytes, double since = 0, bool merged = false)
+    /// <param name="cursors">For merged rows: the positions of the originals that this node reads (<see cref="V5Copies.Raised"/>).</param>
+    public static CopyChunkRead Next(
+        IReadView view, CopyPlace place, TableFilter filter, bool toOurs, int maxRows, long maxBytes, double since = 0, bool merged = false,
+        ImmutableDictionary<NodeName, double>? cursors = null)
     {
         var table = TableAt(view.Catalog, place.Table, filter, out var isNext);
         if (table is null) return new CopyChunkRead([], null, 0, 0);
@@ -41,8 +44,10 @@ public static class CopyWalk
         while (cursor.MoveNext())
         {
             var row = cursor.Row;
+            var before = changes.Count;
             rows++;
             if (row.Latest.Version > since && (row.ExpiresAt is not { } expires || expires > view.Now || !row.Exists)) bytes += Add(view, table, cursor.Key, row, original, merged, changes);
+            if (merged && cursors is not null && changes.Count > before) changes[before] = V5Copies.Raised(changes[before], row, cursors);
             if (rows < maxRows && bytes < maxBytes) continue;
             return new CopyChunkRead(changes.DrainToImmutable(), new CopyPlace(table.Name, Owned(cursor.Key)), rows, bytes);
         }

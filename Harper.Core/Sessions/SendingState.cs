@@ -123,6 +123,9 @@ public sealed record SendingState
     /// <summary>Towards v5: how often the peer was served anew because of a gap in the log since it last confirmed something.</summary>
     public int Gaps { get; init; }
 
+    /// <summary>Towards v5, while a copy waits: how far the peer's own changes are here, and since when (<see cref="V5Copies"/>).</summary>
+    internal (double Through, double At) Heard { get; init; }
+
     public SessionClose? End { get; init; }
 
     public static SendingState Start(SendingContext context) => new() { Context = context };

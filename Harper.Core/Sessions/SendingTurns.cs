@@ -298,12 +298,7 @@ internal static class SendingTurns
         var logHasRest = !more && LogHasRest(step);
         if (!logHasRest && IsBusy(step) && !IsOverdue(step))
         {
-            if (state.Phase != SendingPhase.Waiting) step.State = state = state with { Phase = SendingPhase.Waiting, WaitingSince = state.WaitingSince ?? step.Now };
-
-            // v5 waits two and a half minutes for this and then dials anew. For data it waits as long as pongs come.
-            if (request.SetupRequestId.IsEmpty || state.Acknowledged.Span.SequenceEqual(request.SetupRequestId.Span)) return;
-            step.State = state with { Acknowledged = request.SetupRequestId };
-            Announce(step, request.SetupRequestId);
+            Wait(step, request);
             return;
         }
 
@@ -315,6 +310,12 @@ internal static class SendingTurns
         {
             step.Note($"{state.Named} has writes of this node up to {ahead.Seen:R}, which are not here", isAlarm: true);
             Claim(step, ahead.Seen, "position ahead of the log");
+            return;
+        }
+
+        if (answer is SendAnswer.Copy && V5Copies.AwaitsItsChanges(step))
+        {
+            Wait(step, request);
             return;
         }
 
@@ -346,6 +347,16 @@ internal static class SendingTurns
                 step.Add(new SendingEffect.Copy(copy.Plan with { Answers = answers }));
                 break;
         }
+    }
+
+    private static void Wait(SendingSteps step, ControlFrame.SubscriptionRequest request)
+    {
+        step.State = step.State with { Phase = SendingPhase.Waiting, WaitingSince = step.State.WaitingSince ?? step.Now };
+
+        // v5 waits two and a half minutes for this and then dials anew. For data it waits as long as pongs come.
+        if (request.SetupRequestId.IsEmpty || step.State.Acknowledged.Span.SequenceEqual(request.SetupRequestId.Span)) return;
+        step.State = step.State with { Acknowledged = request.SetupRequestId };
+        Announce(step, request.SetupRequestId);
     }
 
     /// <summary>

@@ -64,6 +64,26 @@ public sealed class V5RecoverySpecs : ClusterSpecBase
         Assert.Equal("""{"a":1,"b":2,"c":3,"d":4,"id":1}""", Sorted(peer.Row("dog", 1)!));
     }
 
+    [Fact]
+    public async Task A_copy_to_v5_should_count_for_a_row_that_v5_patched_last()
+    {
+        var peer = new V5Node(V5).Listen(Network);
+        peer.Put("dog", 1, new JsonObject { ["id"] = 1, ["a"] = 1 });
+        var node = await StartAsync(V5);
+        await Wait.UntilAsync(() => node.Has("dog", 1) && node.Connected.Contains(V5), "the copy is here");
+        await PatchAsync(node, new { id = 1, b = 2 });
+        var patched = peer.Patch("dog", 1, new JsonObject { ["c"] = 3 }, Math.Max(peer.Tick(), Engine(node).Positions.Head + 1));
+        await Wait.UntilAsync(() => Text(node).Contains("\"c\":3", StringComparison.Ordinal), "its patch is here");
+
+        await using var dialled = await DialAsync(peer);
+        await dialled.AskAsync(0);
+        await Wait.UntilAsync(() => dialled.All<ControlFrame.CopyComplete>().Any(), "the copy ends");
+        Assert.Equal("""{"a":1,"b":2,"c":3,"id":1}""", Sorted(peer.Row("dog", 1)!));
+
+        peer.Patch("dog", 1, new JsonObject { ["c"] = 4 }, patched + 0.0005);
+        Assert.Equal("""{"a":1,"b":2,"c":4,"id":1}""", Sorted(peer.Row("dog", 1)!));
+    }
+
     /// <summary>What <c>safeCopyAudit</c> promises: without it 5.3 looks every row up here before it sends a copy.</summary>
     [Fact]
     public async Task What_is_here_already_should_be_neither_logged_nor_sent_on_when_it_is_copied_again()
