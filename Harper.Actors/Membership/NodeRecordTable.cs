@@ -46,6 +46,18 @@ internal sealed class NodeRecordTable(IDatabaseHandle system, NodeName self)
         return new NodeRecords(records.ToImmutable(), removed.ToImmutable(), startTimes.ToImmutable());
     }
 
+    /// <summary>
+    /// Whether a change stays on this node because it describes the far end of a bridge. Removals and revocations pass, since other members may know that
+    /// node by another way.
+    /// </summary>
+    public bool Withholds(Change change)
+    {
+        if (change.Table != SystemTables.Nodes || change.Kind == ChangeKind.Delete || NameOf(change.Key) is not { } name) return false;
+        using var view = system.OpenView();
+        return view.Catalog.Find(SystemTables.Nodes) is { } table && ToRecord(view, table, KeyCodec.FromText(self.Value))?.TermsWith(name) is { IsBridge: true }
+            && ToRecord(view, table, change.Key) is not { RevokedCertificates: [_, ..] };
+    }
+
     /// <summary>Writes attributes of a record; its other attributes stay as they are.</summary>
     public Task<CommitResult> WriteAsync(NodeName name, ImmutableArray<NodeField> changes) => CommitAsync(Patch(name, changes));
 

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Harper.Actors.Databases;
 using Harper.Actors.Dispatch;
+using Harper.Actors.Membership;
 using Harper.Actors.Peers;
 using Harper.Actors.Residency;
 using Harper.Actors.TransactionLog;
@@ -67,7 +68,7 @@ internal sealed class SubscriptionPump
         _changes = changes;
         _settings = settings;
         _settled = settled ?? (() => false);
-        _selection = new LogSelection(work.Plan, self);
+        _selection = new LogSelection(work.Plan, self) { Withheld = database.Name.IsSystem ? new NodeRecordTable(database, self).Withholds : null };
         _blobs = new BlobSending(database, changes, work.Kind == PeerKind.Ours);
         _ear = new LogEar(work.Plan.Wants, StatePosition);
         _place = work.Copy?.Start;
@@ -168,6 +169,7 @@ internal sealed class SubscriptionPump
             (chunk, _fetched) = (_fetched ?? (NeedsWholeRows ? FetchChunk() : ChunkOf(view)), null);
         }
 
+        if (_selection.Withheld is { } withheld) chunk = chunk with { Changes = chunk.Changes.RemoveAll(copied => withheld(copied.Change)) };
         _place = chunk.Place;
         var hasBlobs = _database.Engine.Counts.HasBlobs;
         if (hasBlobs)

@@ -16,7 +16,10 @@ public sealed record PeerTerms(NodeName Peer, ImmutableArray<ExplicitSubscriptio
     /// <summary>The attribute of the node's own record that holds the terms.</summary>
     public const string Field = "links";
 
-    public bool IsNothingSpecial => Subscriptions is null && Flow is null or { IsDirectional: false };
+    /// <summary>The peer is an original that only this node knows, so its record goes to no other node (<c>isLeader</c>).</summary>
+    public bool IsBridge { get; init; }
+
+    public bool IsNothingSpecial => !IsBridge && Subscriptions is null && Flow is null or { IsDirectional: false };
 
     /// <summary>The tables of a database that this node takes from the peer.</summary>
     public TableFilter Receives(DatabaseName database) =>
@@ -42,7 +45,10 @@ public sealed record PeerTerms(NodeName Peer, ImmutableArray<ExplicitSubscriptio
             all.Add(new PeerTerms(
                 new NodeName(node.GetString()!),
                 ExplicitSubscription.ParseList(item.TryGetProperty("subscriptions", out var subscriptions) ? subscriptions : null),
-                FlowRule.Parse(item.TryGetProperty("replicates", out var replicates) ? replicates : null)));
+                FlowRule.Parse(item.TryGetProperty("replicates", out var replicates) ? replicates : null))
+            {
+                IsBridge = item.TryGetProperty("isLeader", out var leader) && leader.ValueKind == JsonValueKind.True,
+            });
         }
 
         return all.ToImmutable();
@@ -67,6 +73,7 @@ public sealed record PeerTerms(NodeName Peer, ImmutableArray<ExplicitSubscriptio
     {
         writer.WriteStartObject();
         writer.WriteString("node", Peer.Value);
+        if (IsBridge) writer.WriteBoolean("isLeader", true);
         if (Subscriptions is { } subscriptions)
         {
             writer.WritePropertyName("subscriptions");

@@ -3,6 +3,7 @@ using Harper.Core.Identity;
 using Harper.Core.Membership;
 using Harper.Core.Schema;
 using Harper.Core.TransactionLog;
+using Harper.Core.Transactions;
 
 namespace Harper.Core.Sessions;
 
@@ -34,6 +35,9 @@ public sealed class LogSelection(SendPlan plan, NodeName self)
 
     public SendPlan Plan { get; } = plan;
 
+    /// <summary>Says which changes stay on this node although their table passes; null: none.</summary>
+    public Predicate<Change>? Withheld { get; init; }
+
     /// <param name="floor">The floor of this log as it is now.</param>
     /// <param name="drained">The log holds nothing after the stretch, so the peer now hears of what was left out.</param>
     public SelectedStretch Select(LogStretch stretch, DatabaseCatalog catalog, ImmutableDictionary<NodeName, double> floor, bool drained)
@@ -63,6 +67,7 @@ public sealed class LogSelection(SendPlan plan, NodeName self)
             }
 
             var kept = Filter(entry, catalog);
+            if (Withheld is not null) kept = kept.RemoveAll(each => Withheld(each.Change));
             if (kept.IsEmpty && !entry.Changes.IsEmpty)
             {
                 skipped = true;

@@ -132,7 +132,12 @@ internal sealed class V5Sending(V5Node node, IPeerSocket socket)
             }
 
             await SendAsync(new ControlFrame.DbSchema(Announced, Database, request.SetupRequestId));
-            if (Database != node.Database) return;
+            if (Database != node.Database)
+            {
+                if (request.Entries[0].StartTime == 0) await CopyAsync(cancellation);
+                return;
+            }
+
             var start = request.Entries.Min(entry => entry.StartTime);
             var named = request.Entries[^1].Name;
             _only = request.ExcludedNodes.IsDefault ? named : null;
@@ -154,11 +159,11 @@ internal sealed class V5Sending(V5Node node, IPeerSocket socket)
 
     private async Task<double> CopyAsync(CancellationToken cancellation)
     {
-        Interlocked.Increment(ref node.Copies);
+        if (Database == node.Database) Interlocked.Increment(ref node.Copies);
         var start = node.Tick();
         await SendAsync(new ControlFrame.CopyStart(start, 1));
         var message = new V5Message();
-        foreach (var table in node.Tables)
+        foreach (var table in Database == node.Database ? node.Tables : [])
         {
             foreach (var (key, row) in node.Rows(table.Name))
             {

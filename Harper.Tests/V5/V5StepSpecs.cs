@@ -297,6 +297,34 @@ public sealed class V5StepSpecs : ClusterSpecBase
         }
     }
 
+    [Fact]
+    public async Task The_record_of_a_leader_should_stay_on_its_node_while_its_rows_reach_all()
+    {
+        var leader = new V5Node(V5) { Operation = (operation, _) => operation == "add_node_back" ? new { nodeName = V5 } : null }.Listen(Network);
+        leader.Put("dog", 1, new JsonObject { ["id"] = 1 });
+        var bridge = await StartAsync(new ClusterNodeOptions(Here) { Network = Network, Databases = ["data", "system"] });
+        var early = await JoinAsync(Other);
+        await bridge.CallAsync(new { operation = "add_node", hostname = V5, authorization = Credentials, isLeader = true });
+        await bridge.CallAsync(new { operation = "update_node", hostname = V5, shard = 3 });
+        var late = await JoinAsync("127.0.0.11");
+
+        ClusterNode[] members = [early, late];
+        await Wait.UntilAsync(() => members.All(member => member.Has("dog", 1) && member.Members.Length >= 3), "the members have its rows and know each other");
+        Assert.All(members, member => Assert.DoesNotContain(V5, member.Members));
+
+        await bridge.CallAsync(new { operation = "update_node", hostname = V5, isLeader = false });
+        await Wait.UntilAsync(() => members.All(member => member.Records.Find(leader.Name) is { IsUsable: true, Shard: 3 }), "the whole record spreads");
+
+        // Between nodes of this system the flag hides nobody.
+        async Task<ClusterNode> JoinAsync(string name)
+        {
+            var node = await StartAsync(new ClusterNodeOptions(name) { Network = Network });
+            await bridge.CallAsync(new { operation = "add_node", hostname = name, authorization = Credentials, isLeader = true });
+            await Wait.UntilAsync(() => node.Connected.Contains(Here), "it has joined");
+            return node;
+        }
+    }
+
     private Task<ClusterNode> StartAsync() => StartAsync(new ClusterNodeOptions(Here) { Network = Network, Databases = ["data"] }.With(V5));
 
     private async Task<V5Receiving> DialAsync(V5Node peer) => new(peer, new NodeName(Here), await Network.DialAsync(V5, Here));

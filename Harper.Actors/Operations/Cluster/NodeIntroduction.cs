@@ -55,7 +55,7 @@ internal sealed partial class NodeIntroduction(
         var known = membership.View.Current.Records.Find(change.Target.Name);
         if (known is { IsUsable: true } && !HasUrl(body) && PeerAddress.TryParseUrl(known.Url!, out var recorded, out _))
             change = change with { Target = change.Target with { Url = recorded } };
-        if (known is null || !change.IsLocal)
+        if (known is null || !change.IsLocal || (change.IsLeader == false && IsBridge(known)))
         {
             // If the call names no terms, the agreed ones stay.
             var agreed = membership.View.Current.Records.Find(Settings.Self)?.TermsWith(change.Target.Name);
@@ -89,7 +89,7 @@ internal sealed partial class NodeIntroduction(
         // The joiner's start_time filters what the joiner takes. In its record it would gossip and filter what others take (D26).
         var mirrored = change with { StartTime = null, Flow = change.Flow?.Mirror(), IsLeader = null };
         var fields = mirrored.ToFields(change.Target, known, full: true, null, authority);
-        await membership.IntroduceAsync(change.Target.Name, fields, mirrored.TermsWith(change.Target.Name), cancellation).ConfigureAwait(false);
+        await membership.IntroduceAsync(change.Target.Name, fields, mirrored.TermsWith(change.Target.Name) with { IsBridge = IsBridge(known) }, cancellation).ConfigureAwait(false);
         Warn(mirrored, change.Target.Name);
         LogAdded(change.Target.Name, PeerAddress.Write(change.Target.Url));
         var settings = Settings;
@@ -208,7 +208,13 @@ internal sealed partial class NodeIntroduction(
         if (target.Name != change.Target.Name) known = membership.View.Current.Records.Find(target.Name);
         var shard = answer.TryGetProperty("shard", out var reported) && reported.ValueKind == JsonValueKind.Number ? reported.GetInt32() : (int?)null;
         var fields = change.ToFields(target, known, full: true, shard, AuthorityOf(TextOf(answer, "usingCA")));
-        await membership.IntroduceAsync(target.Name, fields, change.TermsWith(target.Name), cancellation).ConfigureAwait(false);
+
+        // A member stays a member, and so does a node of this system, whose answer has "emptied".
+        var isBridge = IsBridge(known) ? change.IsLeader != false : known is null && change.IsLeader == true && FlagOf(answer, "emptied") is null;
+
+        // The other members have nothing of the record yet.
+        if (IsBridge(known) && !isBridge) fields = known!.With(fields.AsSpan()).Fields.RemoveAll(field => field.Name == SystemTables.UpdatedTime);
+        await membership.IntroduceAsync(target.Name, fields, change.TermsWith(target.Name) with { IsBridge = isBridge }, cancellation).ConfigureAwait(false);
         LogAdded(target.Name, url);
         return url;
 
@@ -234,6 +240,8 @@ internal sealed partial class NodeIntroduction(
             }
         }
     }
+
+    private bool IsBridge(NodeRecord? known) => known is not null && membership.View.Current.Records.Find(Settings.Self)?.TermsWith(known.Name) is { IsBridge: true };
 
     private static bool? FlagOf(JsonElement holder, string name) => !holder.TryGetProperty(name, out var value) ? null
         : value.ValueKind == JsonValueKind.True ? true : value.ValueKind == JsonValueKind.False ? false : null;
