@@ -29,6 +29,9 @@ public sealed record OperationEntry(
     /// <summary>True: <c>replicated: true</c> forwards the operation to every other node (R-NRP-09, R-MGT-03).</summary>
     public bool Forwardable { get; init; }
 
+    /// <summary>Other nodes may call the operation, to join its rows with their own.</summary>
+    public bool IsGathered { get; init; }
+
     /// <summary>Says what a call needs from its caller's role. It parses the same arguments as the handler, and throws what their parser throws.</summary>
     public Func<OperationCall, AccessDemand>? Demand { get; init; }
 

@@ -22,7 +22,7 @@ internal static class OperationEnvelope
 
     /// <summary>Flags that the original uses internally. They are removed from the requests of clients (R-OPS-11).</summary>
     private static readonly FrozenSet<string> Internal =
-        FrozenSet.ToFrozenSet(["bypass_auth", "hdb_user", "parsed_sql_object"], StringComparer.Ordinal);
+        FrozenSet.ToFrozenSet(["bypass_auth", "hdb_user", "hdb_auth_header", "hdbAuthHeader", "parsed_sql_object"], StringComparer.Ordinal);
 
     public static OperationFields Parse(ReadOnlyMemory<byte> body)
     {

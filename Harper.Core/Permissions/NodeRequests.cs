@@ -25,6 +25,7 @@ public static class NodeRequests
             "The hosts from which components may come are not set by another node: set them on this node itself",
         "add_ssh_key" when fields.Has("host") && !IsBelow(fields.Text("host"), fields.Text("hostname")) =>
             "'host' from another node must be a name below 'hostname', such as mine.github.com for github.com, so that no address of a component leads elsewhere",
+        "read_log" => "The log may name data that is not replicated, and is not shown to another node: read it on this node itself",
         _ => null,
     };
 

@@ -65,7 +65,8 @@ internal sealed class MonitoringComposition : IDisposable
 
     public RequestDelegate Measure(string api, RequestDelegate handle) => new RequestMeter(api, Meters, handle).HandleAsync;
 
-    public IOperationFamily CreateOperations(OperationSettings settings) => new MonitoringOperations(Read, _analytics, _history, settings);
+    public IOperationFamily CreateOperations(OperationSettings settings, IOperationForwarding others, ILoggerFactory loggers) =>
+        new MonitoringOperations(Read, _analytics, _history, settings, others, loggers.CreateLogger<MonitoringOperations>());
 
     public void Dispose() => _export?.Dispose();
 

@@ -62,13 +62,13 @@ internal static class OperationsComposition
             new SshKeyOperations(new KeyFolder(RootFolder.SshOf(config), "*.key"), RootFolder.SshOf(config), SshKeys.Generate),
             node.Cluster.CreateOperations(databases, configuration),
             node.Cluster.CreateVerification(databases),
-            node.Monitoring.CreateOperations(settings),
+            node.Monitoring.CreateOperations(settings, node.Cluster.Forwarding, loggers),
             new BackupOperations(databases, node.Running.Jobs, node.Running.Services.Clock, self, config.Storage.BackupPath),
             security.Certificates.CreateOperations(),
             .. components.Families,
         ]);
-        dispatcher = new OperationDispatcher(
-            catalog, new RolePermissions(databases, users), node.Cluster.Forwarding, settings, loggers.CreateLogger<OperationDispatcher>());
+        var permissions = new RolePermissions(databases, users) { TrustsPeers = config.Get<string>(ConfigCatalogue.OperationsFromPeers) == "all" };
+        dispatcher = new OperationDispatcher(catalog, permissions, node.Cluster.Forwarding, settings, loggers.CreateLogger<OperationDispatcher>());
         node.Cluster.Attach(dispatcher);
         return (dispatcher, data);
     }

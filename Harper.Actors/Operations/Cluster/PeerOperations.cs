@@ -52,15 +52,20 @@ public sealed class PeerOperations : IPeerOperations, IPeerCallOperations
     }
 
     /// <summary>
-    /// Answers an operation that another node runs on all nodes and that this node does not have. If one node answers with an
+    /// Answers an operation that another node runs on all nodes and that this node cannot run. If one node answers with an
     /// error, v5 fails the whole call, although it has run on the others by then. So this node answers that it did nothing.
     /// </summary>
     private static ReadOnlyMemory<byte>? NotServedHere(OperationFields fields, Caller caller, OperationCatalog catalog)
     {
-        if (caller.Node is null || fields.Text("operation") is not { } operation || catalog.Has(operation) || !fields.Has("replicated") || fields.Flag("replicated")) return null;
+        if (caller.Node is null || fields.Text("operation") is not { } operation || !fields.Has("replicated") || fields.Flag("replicated")) return null;
+        var reason = !catalog.Has(operation) ? $"this node does not serve '{(operation.Length > 100 ? operation[..100] : operation)}'"
+            : operation is "add_ssh_key" or "update_ssh_key" && fields.Text("key")?.StartsWith("enc:v1:", StringComparison.Ordinal) == true
+                ? "the key is sealed for nodes of v5. Their deployments reach this node without it"
+                : null;
+        if (reason is null) return null;
         return JsonSerializer.SerializeToUtf8Bytes(new Dictionary<string, object>
         {
-            ["message"] = $"Nothing was done here: this node does not serve '{(operation.Length > 100 ? operation[..100] : operation)}'", ["skipped"] = true,
+            ["message"] = $"Nothing was done here: {reason}", ["skipped"] = true,
         });
     }
 

@@ -1,19 +1,26 @@
+using System.Text.Json;
 using Harper.Actors.Analytics;
 using Harper.Actors.Data;
 using Harper.Core.Analytics;
 using Harper.Core.Json;
 using Harper.Core.Metrics;
+using Harper.Core.Operations;
 using Harper.Core.Values;
+using Microsoft.Extensions.Logging;
 
 namespace Harper.Actors.Operations.Monitoring;
 
 /// <summary><c>get_metrics</c> answers the figures of this moment; <c>get_analytics</c> and its siblings answer their history (R-SYS-05).</summary>
-public sealed class MonitoringOperations(Func<MetricReading> read, AnalyticsFeature? analytics, AnalyticsFiles history, OperationSettings settings) : IOperationFamily
+public sealed partial class MonitoringOperations(
+    Func<MetricReading> read, AnalyticsFeature? analytics, AnalyticsFiles history, OperationSettings settings, IOperationForwarding others, ILogger log) : IOperationFamily
 {
+    /// <summary>An answer to another node is one message, which both hold in memory.</summary>
+    private const int MaxRowsForNodes = 50_000;
+
     public IEnumerable<OperationEntry> Entries =>
     [
         Entry("get_metrics", _ => new OperationAnswer(200, json => MetricJson.Write(read(), json))),
-        OfHistory("get_analytics", call => Search(AnalyticsQuery.Parse(call.Fields))),
+        OfHistory("get_analytics", call => Search(AnalyticsQuery.Parse(call.Fields), call)) with { IsGathered = true },
         OfHistory("list_metrics", call => List(AnalyticsQuery.NamesOf(call.Fields, "metric_types") ?? ["builtin"])),
         OfHistory("describe_metric", call => Describe(call.Fields.Text("metric") ?? "")),
     ];
@@ -28,20 +35,44 @@ public sealed class MonitoringOperations(Func<MetricReading> read, AnalyticsFeat
         return answer(call);
     });
 
-    private OperationAnswer Search(AnalyticsQuery query) => OperationAnswer.Streamed(async (json, cancellation) =>
+    private OperationAnswer Search(AnalyticsQuery query, OperationCall call) => OperationAnswer.Streamed(async (json, cancellation) =>
     {
+        var (rows, isForNode) = (0, call.Origin == CallOrigin.Socket);
         var slices = new ReadSlices(settings, cancellation);
         json.WriteStartArray();
         foreach (var row in history.Read(query.Metric, query.FromMs, query.UntilMs))
         {
             if (slices.IsDue()) await slices.PauseAsync().ConfigureAwait(false);
             if (!query.Matches(row)) continue;
+            if (isForNode && ++rows > MaxRowsForNodes) throw OperationError.Bad($"Another node gets {MaxRowsForNodes} rows at most: ask for a shorter time");
             if (query.Selection is { } selection) JsonRecordWriter.Write(row, selection, json);
             else JsonRecordWriter.Write(row, json);
             await RecordOutput.FlushIfFullAsync(json, cancellation).ConfigureAwait(false);
         }
+        if (!isForNode && call.Fields.Flag("replicated")) await GatherAsync(call, json, cancellation).ConfigureAwait(false);
         json.WriteEndArray();
     });
+
+    /// <summary>Adds the rows of all other nodes. A list of rows has no place for a node that fails, so the log names it, as in v5.</summary>
+    private async Task GatherAsync(OperationCall call, Utf8JsonWriter json, CancellationToken cancellation)
+    {
+        foreach (var (node, answer) in await others.ForwardAsync(call.Fields, call.Caller.User, cancellation).ConfigureAwait(false))
+        {
+            if (JsonMembers.Find(answer, "results") is not { ValueKind: JsonValueKind.Array } rows)
+            {
+                LogLeftOut(node.Value, JsonMembers.Text(answer, "reason"));
+                continue;
+            }
+            foreach (var row in rows.EnumerateArray())
+            {
+                row.WriteTo(json);
+                await RecordOutput.FlushIfFullAsync(json, cancellation).ConfigureAwait(false);
+            }
+        }
+    }
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "get_analytics was answered without the rows of {Node}: {Reason}")]
+    private partial void LogLeftOut(string node, string? reason);
 
     private OperationAnswer List(List<string> types) => new(200, json =>
     {

@@ -1,6 +1,7 @@
 using Harper.Actors.Data;
 using Harper.Actors.Databases;
 using Harper.Actors.Users;
+using Harper.Core.Configuration;
 using Harper.Core.Operations;
 using Harper.Core.Permissions;
 
@@ -14,6 +15,9 @@ namespace Harper.Actors.Operations.Permissions;
 public sealed class RolePermissions(IDatabaseDirectory databases, IUserStore? users) : IOperationPermissions
 {
     private readonly RoleChecks _roles = new(databases);
+
+    /// <summary>The operator lets other nodes forward even what <see cref="NodeRequests"/> refuses.</summary>
+    public bool TrustsPeers { get; init; }
 
     public OperationError? Check(OperationEntry entry, OperationCall call)
     {
@@ -54,12 +58,14 @@ public sealed class RolePermissions(IDatabaseDirectory databases, IUserStore? us
     /// A peer that was identified as a node of the cluster may run what nodes ask of each other, and what is forwarded to every node. It is not an
     /// administrator: otherwise one node in the wrong hands could create accounts on all others.
     /// </summary>
-    private static OperationError? OfPeer(OperationEntry entry, OperationCall call)
+    private OperationError? OfPeer(OperationEntry entry, OperationCall call)
     {
-        if (entry.Access is not (OperationAccess.Node or OperationAccess.Anyone) && !entry.Forwardable)
+        if (entry.Access is not (OperationAccess.Node or OperationAccess.Anyone) && !entry.Forwardable && !entry.IsGathered)
             return new AccessRefusal { Texts = [$"Operation '{entry.Function}' is not one that nodes run on each other"] }.ToError();
         // One sentence, because the operator of the other node is shown no more of this answer.
-        return NodeRequests.ProblemOf(entry.Name, call.Fields) is { } problem ? new OperationError(403, problem) : null;
+        return !TrustsPeers && NodeRequests.ProblemOf(entry.Name, call.Fields) is { } problem
+            ? new OperationError(403, $"{problem}, or set {ConfigCatalogue.OperationsFromPeers.Path}: all here")
+            : null;
     }
 
     private static OperationError NotListed(OperationEntry entry) =>

@@ -22,7 +22,7 @@ public sealed class SshKeyOperations(IKeyFiles files, string folder, Func<string
     [
         OperationEntry.Of("add_ssh_key", OperationAccess.SuperUser, Parse, (key, _, _) => Add(key)) with { Forwardable = true },
         OperationEntry.Of("update_ssh_key", OperationAccess.SuperUser, ParseUpdate, (key, _, _) => Update(key.Name, key.Text)) with { Forwardable = true },
-        OperationEntry.Of("delete_ssh_key", OperationAccess.SuperUser, ParseName, (name, _, _) => Delete(name)) with { Forwardable = true },
+        OperationEntry.Of("delete_ssh_key", OperationAccess.SuperUser, ParseName, (name, call, _) => Delete(name, call.Caller)) with { Forwardable = true },
         OperationEntry.Of("get_ssh_key", OperationAccess.SuperUser, ParseName, (name, _, _) => Get(name)),
         OperationEntry.Of("list_ssh_keys", OperationAccess.SuperUser, _ => 0, (_, _, _) => List()),
         OperationEntry.Of("set_ssh_known_hosts", OperationAccess.SuperUser, ParseHosts, (hosts, _, _) => SetHosts(hosts)) with { Forwardable = true },
@@ -127,8 +127,10 @@ public sealed class SshKeyOperations(IKeyFiles files, string folder, Func<string
         return Message($"Updated ssh key: {name}");
     }
 
-    private ValueTask<OperationAnswer> Delete(string name)
+    private ValueTask<OperationAnswer> Delete(string name, Caller caller)
     {
+        // Keys that v5 has sealed never came here.
+        if (caller.Node is not null && !Has(name)) return Message($"Nothing was done here: this node has no ssh key {name}");
         lock (_changing)
         {
             Require(name);
