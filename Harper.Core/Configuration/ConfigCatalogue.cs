@@ -123,6 +123,7 @@ public static class ConfigCatalogue
     public static readonly ConfigKey LoadNetworks = Add(new("bulkLoad.allowedNetworks", Networks) { Default = "[]", Says = "Where `csv_url_load` may fetch from besides public addresses: [security.md](security.md). Not in the original" });
     public static readonly ConfigKey ComponentsRoot = Add(new("componentsRoot", ConfigKind.Path) { Default = RootMark + "/components", Says = "The folder of the applications: [applications.md](applications.md)" });
     public static readonly ConfigKey DeploymentFromPeers = Add(new("deployment.fromPeers", Choice) { Default = "sandboxed", Choices = ["none", "sandboxed", "all"], Says = "Which components other nodes may deploy here. `all` includes code for .NET and `install_command`, which can do all that the node can. Not in the original" });
+    public static readonly ConfigKey KeptPayloadSize = Add(new("deployment.payloadRetention.maxSize", Size) { Default = "10M", Min = 0, SetByNodes = true, Says = "The largest payload that is kept for `get_deployment_payload`" });
     public static readonly ConfigKey RestartTimeout = Add(new("deployment.restartTimeout", Duration) { Default = "5m", SetByNodes = true, Says = "How long a rolling restart waits for a node to come back, and again for it to catch up. Not in the original" });
     public static readonly ConfigKey Tls = Add(new("tls", Anything) { Below = CertificateFiles, Says = "Certificates of your own, an object or a list of them: see above" });
 
@@ -151,7 +152,7 @@ public static class ConfigCatalogue
             "storage.audit.path", "applications", "license",
             "replication.receiveQueueHighWaterMark", "replication.receiveEventHighWaterMark", "replication.receiveYieldInterval", "replication.copyCheckpointRecords", "replication.copyCheckpointMaxIntervalMs",
             "replication.copyCursorFlushBytes", "replication.copyCursorFlushIntervalMs", "replication.subscriptionResolveTimeout", "replication.pauseStallTimeout", "replication.blobGapReconnectMs",
-            "replication.leadingDuplicateSkip", "replication.replayTimeout", "deployment.payloadRetention.maxSize"),
+            "replication.leadingDuplicateSkip", "replication.replayTimeout"),
         // Its value is a number or a section.
         new("threads", Anything) { Service = ConfigService.WithoutEffect, Below = ["count", "maxHeapMemory", "heapSnapshotNearLimit", "debug"] },
         .. WithoutEffect(ConfigKind.Path, "databases.*.auditPath", "databases.*.tables.*.path"),

@@ -21,11 +21,11 @@ public static class OperationGroups
     /// <summary>
     /// Only super_users may call these, whatever a role lists, because a caller could become a super_user by each of them. Loading and exporting files gives
     /// access to the node's files, which include the keys of its tokens. An export reads any table. A backup holds the hashes of all passwords. An authority that is added can sign a client
-    /// certificate for any user. The hosts of ssh say where the code of components comes from, and that code may do anything.
+    /// certificate for any user. The hosts of ssh say where the code of components comes from, and that code may do anything. Its payload may hold secrets.
     /// </summary>
     private static readonly FrozenSet<string> NeverDelegated = FrozenSet.ToFrozenSet(
         ["add_user", "alter_user", "drop_user", "add_role", "alter_role", "drop_role", "set_configuration", "add_certificate", "csv_file_load", "export_local", "export_to_s3", "get_backup", "add_ssh_key",
-            "set_ssh_known_hosts", "deploy_component", "add_component", "set_component_file", "drop_component"], StringComparer.Ordinal);
+            "set_ssh_known_hosts", "deploy_component", "add_component", "set_component_file", "drop_component", "get_deployment_payload"], StringComparer.Ordinal);
 
     public static bool IsGroup(string name) => Groups.ContainsKey(name);
 

@@ -9,6 +9,7 @@ using Harper.Core.Configuration;
 using Harper.Core.Operations;
 using Harper.Host.Components;
 using Harper.Host.Components.DotNet;
+using Harper.Host.Components.History;
 using Harper.Host.Components.Operations;
 using Harper.Host.Components.Packages;
 using Harper.Host.Components.Parts;
@@ -65,9 +66,11 @@ internal sealed class ComponentsComposition : IAsyncDisposable
         Restart = new OwnRestart(configLoader, _deployments);
         var peers = new PeerRestarts(others, config.Get<TimeSpan>(ConfigCatalogue.RestartTimeout), time);
         _rolls = new RollingRestart(Restart, peers, others, node.Running.Jobs, Path.Combine(config.RootPath, ".restart"));
+        var history = new DeploymentHistory(Path.Combine(config.RootPath, "deployments", ".history"), config.Get<long>(ConfigCatalogue.KeptPayloadSize), time, _log);
         Families =
         [
-            new DeployOperations(_deployments, _store, Stage, trust, others, databases, _rolls),
+            new DeployOperations(_deployments, _store, Stage, trust, others, databases, _rolls, history),
+            new HistoryOperations(history),
             new ComponentFileOperations(_deployments, _store, trust),
             new ComponentStatus(_deployments, others),
             new RestartOperations(Restart, _rolls, others),

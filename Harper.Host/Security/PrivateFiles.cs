@@ -1,3 +1,5 @@
+using System.Text;
+
 namespace Harper.Host.Security;
 
 /// <summary>Writes files that hold secrets. Only their owner can read them, from the first byte on, and a crash never leaves half a file.</summary>
@@ -5,7 +7,9 @@ internal static class PrivateFiles
 {
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
-    public static void Write(string path, string content)
+    public static void Write(string path, string content) => Write(path, Encoding.UTF8.GetBytes(content));
+
+    public static void Write(string path, ReadOnlySpan<byte> content)
     {
         var unfinished = path + ".new";
         File.Delete(unfinished);
@@ -13,7 +17,7 @@ internal static class PrivateFiles
         if (!OperatingSystem.IsWindows()) options.UnixCreateMode = OwnerOnly;
         using (var file = new FileStream(unfinished, options))
         {
-            using (var text = new StreamWriter(file, leaveOpen: true)) text.Write(content);
+            file.Write(content);
             file.Flush(flushToDisk: true);
         }
         File.Move(unfinished, path, overwrite: true);

@@ -9,6 +9,7 @@ using Harper.Core.Identity;
 using Harper.Core.Json;
 using Harper.Core.Operations;
 using Harper.Core.Values;
+using Harper.Host.Components.History;
 using Harper.Host.Components.Packages;
 using Harper.Host.Components.Parts;
 using Harper.Host.Restarts;
@@ -18,8 +19,8 @@ namespace Harper.Host.Components.Operations;
 /// <summary><c>deploy_component</c> and <c>drop_component</c> (R-MGT-01). Other nodes get a change only after it has worked here.</summary>
 /// <param name="stage">Makes a place for the files of a deployment, given how long each program may take.</param>
 internal sealed class DeployOperations(
-    Deployments deployments, ComponentStore store, Func<TimeSpan, StagedPackage> stage, PeerTrust trust, OtherNodes others, IDatabaseDirectory databases, RollingRestart rolls)
-    : IOperationFamily
+    Deployments deployments, ComponentStore store, Func<TimeSpan, StagedPackage> stage, PeerTrust trust, OtherNodes others, IDatabaseDirectory databases, RollingRestart rolls,
+    DeploymentHistory history) : IOperationFamily
 {
     private const int UsualInstallMs = 300_000;
 
@@ -43,15 +44,34 @@ internal sealed class DeployOperations(
         var change = ChangeOf(name, call);
         var payload = PayloadOf(call.Fields);
         if (payload is not null && address is not null) throw new OperationError(500, "Both payload and package cannot be provided");
-        if (change.IsFromPeer) payload ??= await AskSenderAsync(new NodeName(call.Caller.Node!), name, address is not null, cancellation).ConfigureAwait(false);
 
-        using var package = stage(TimeSpan.FromMilliseconds(timeout ?? UsualInstallMs));
-        if (payload is not null) package.Unpack(new MemoryStream(payload));
-        else await package.FetchAsync(address ?? throw new OperationError(500, "Either payload or package must be provided"), cancellation).ConfigureAwait(false);
-        if (await deployments.DeployAsync(change, package, command, change.Given is null ? null : ComesByReplication, cancellation).ConfigureAwait(false) is not { } deployed)
-            return Overtaken(name);
-        var answer = new Answer($"Successfully deployed: {name}") { Version = deployed.State.Version, Warnings = deployed.Warnings is [] ? null : deployed.Warnings };
-        return await PassOnAsync(call, answer, ForwardedChange.Of(name, deployed.State, deployed.Archive) with { InstallTimeout = timeout }, restart, cancellation).ConfigureAwait(false);
+        var trail = history.Begin(RecordOf(call, name, restart));
+        try
+        {
+            if (change.IsFromPeer) payload ??= await AskSenderAsync(new NodeName(call.Caller.Node!), name, address is not null, cancellation).ConfigureAwait(false);
+            using var package = stage(TimeSpan.FromMilliseconds(timeout ?? UsualInstallMs));
+            if (payload is not null) package.Unpack(new MemoryStream(payload));
+            else await package.FetchAsync(address ?? throw new OperationError(500, "Either payload or package must be provided"), cancellation).ConfigureAwait(false);
+
+            trail.Loading(payload);
+            if (await deployments.DeployAsync(change, package, command, change.Given is null ? null : ComesByReplication, cancellation).ConfigureAwait(false) is not { } deployed)
+            {
+                trail.Failed(Overtaken(name).Message);
+                return Overtaken(name);
+            }
+
+            if (call.IsForAll()) trail.Replicating();
+            var answer = new Answer($"Successfully deployed: {name}") { DeploymentId = trail.Id, Version = deployed.State.Version, Warnings = deployed.Warnings is [] ? null : deployed.Warnings };
+            var forwarded = ForwardedChange.Of(name, deployed.State, deployed.Archive) with { InstallTimeout = timeout, RecordedAs = trail.Id };
+            answer = await PassOnAsync(call, answer, forwarded, restart, cancellation).ConfigureAwait(false);
+            trail.Succeeded(answer.Version, answer.Replicated ?? []);
+            return answer;
+        }
+        catch (Exception failure)
+        {
+            trail.Failed(failure.Message);
+            throw;
+        }
 
         bool ComesByReplication(RecordFile file) =>
             others.Receives(new NodeName(call.Caller.Node!), file.Database, file.Table) && databases.Find(file.Database)?.Engine.Catalog.Find(file.Table) is { Replicate: not false };
@@ -104,6 +124,16 @@ internal sealed class DeployOperations(
         }
     }
 
+    /// <summary>A forwarded deployment keeps the id that its first node gave it, be that of v5 or of this system.</summary>
+    private DeploymentRecord RecordOf(OperationCall call, string name, Restart restart) => new(
+        call.Caller.Node is not null && Guid.TryParse(call.Fields.Text("_deploymentId") ?? call.Fields.Text("recorded_as"), out var id) ? id : Guid.NewGuid(),
+        name, call.Caller.Node ?? others.Self.Value)
+    {
+        PackageIdentifier = call.Fields.Text("package") is { } package ? PackageAddress.WithoutSecrets(package) : null,
+        User = call.Caller.User,
+        RestartMode = restart switch { Restart.AtOnce => "immediate", Restart.Rolling => "rolling", _ => null },
+    };
+
     private ComponentChange ChangeOf(string name, OperationCall call)
     {
         var isFromPeer = trust.Admit(call.Caller);
@@ -137,6 +167,8 @@ internal sealed class DeployOperations(
 
     private sealed record Answer(string Message)
     {
+        public Guid? DeploymentId { get; init; }
+
         public string? Version { get; init; }
 
         public IReadOnlyList<string>? Warnings { get; init; }

@@ -15,6 +15,9 @@ internal sealed record ForwardedChange(string Operation, string Project)
 
     public int? InstallTimeout { get; init; }
 
+    /// <summary>The id of the deployment. Under its own name for that, v5 would take it for one of its rows.</summary>
+    public Guid? RecordedAs { get; init; }
+
     public bool Restart { get; init; }
 
     /// <summary>Always false, because v5 would otherwise forward the operation once more.</summary>
