@@ -54,7 +54,7 @@ public sealed class ReceivingDataSpecs
         var complete = drive.Data(Transaction(Peer, 20, position: 0)).Commits<CommitRequest.CopyComplete>().Single();
         Assert.Null(complete.IssuerPosition);
 
-        drive.Applied(3, copyCompleted: true);
+        drive.Applied(3, copyCompleted: true).Frame(new ControlFrame.NodeNameToIdMap(ImmutableDictionary<NodeName, int>.Empty.Add(Peer, 0), []));
         Assert.Equal(33, drive.Data(Transaction(Peer, 30, position: 33)).Commits<CommitRequest.Remote>().Single().IssuerPosition);
     }
 
@@ -70,7 +70,7 @@ public sealed class ReceivingDataSpecs
     [Fact]
     public void Rule_14_a_position_that_comes_while_the_end_of_a_copy_is_being_committed_should_become_the_cursor()
     {
-        var drive = new ReceivingDrive(Receiving(), WithHistory).Named(OriginalNamed(Peer)).Turn().Data(Transaction(Peer, 20, position: 0));
+        var drive = new ReceivingDrive(Receiving(), WithHistory).Named(OriginalNamed(Peer)).Turn().Data(Transaction(Peer, 20, position: 33));
 
         var update = drive.Frame(new ControlFrame.SequenceIdUpdate(44)).Commits<CommitRequest.Positions>().Single().Updates.Single();
         Assert.Equal(new PositionUpdate.Cursor(Peer, 44), update);
