@@ -33,6 +33,14 @@ public sealed class V5BlobSpecs : ClusterSpecBase
 
         await SendAsync(source, 3, "20", "later");
         await UntilContentAsync(dialled, target, 3, "later");
+
+        // Content that v5 cannot read is counted, and its row comes all the same.
+        await SendAsync(source, 4, "21");
+        await source.Sockets.Keys.Single().SendAsync(new ControlFrame.BlobChunk("21", null, true, "Error: ENOENT", default));
+        await Wait.UntilAsync(
+            async () => node.Has("dog", 4) && (await node.CallAsync(new { operation = "cluster_status" })).GetRawText() is var status
+                && ((string[])["\"blobReplicationFailures\":1", "lastBlobFailure", "lastLiveness"]).All(status.Contains),
+            "the status shows the failure");
         Assert.Equal(0, node.Databases.Find(DatabaseName.Data)!.Engine.Statistics.QuarantinedTransactions);
     }
 

@@ -142,10 +142,10 @@ public sealed class V5StepSpecs : ClusterSpecBase
         for (var id = 1; id <= 100; id++) peer.Put("dog", id, new JsonObject { ["id"] = id, [$"own{id}"] = id, ["nested"] = new JsonObject { [$"deep{id}"] = new JsonArray(new JsonObject { ["x"] = id }, new JsonObject { ["x"] = 2 }) } });
         var node = await StartAsync();
         await Wait.UntilAsync(() => node.Has("dog", 100), "the copy is here");
-        for (var id = 101; id <= 140; id++) peer.Put("dog", id, new JsonObject { ["id"] = id, [$"own{id}"] = "x" });
+        for (var id = 101; id <= 300; id++) peer.Put("dog", id, new JsonObject { ["id"] = id, [$"own{id}"] = "x" });
         for (var id = 1; id <= 20; id++) peer.Patch("dog", id, new JsonObject { [$"patched{id}"] = true, ["sum"] = new JsonObject { ["__op__"] = "add", ["value"] = id } });
-        await Wait.UntilAsync(() => node.Has("dog", 140) && Text(node, 20).Contains("patched20", StringComparison.Ordinal), "the log is here");
-        for (var id = 1; id <= 140; id++) Assert.Equal(peer.Row("dog", id)!.ToJsonString(), Text(node, id));
+        await Wait.UntilAsync(() => node.Has("dog", 300) && Text(node, 20).Contains("patched20", StringComparison.Ordinal), "the log is here");
+        for (var id = 1; id <= 300; id++) Assert.Equal(peer.Row("dog", id)!.ToJsonString(), Text(node, id));
         Assert.Equal(0, node.Databases.Find(DatabaseName.Data)!.Engine.Statistics.QuarantinedTransactions);
     }
 
