@@ -17,10 +17,11 @@ internal sealed class JwtTokens(TokenKeys keys, TimeSpan operationLife, TimeSpan
     private const int MaxRemembered = 1024;
     private const string Credential = "cred";
 
-    private readonly JsonWebTokenHandler _handler = new() { SetDefaultTimesOnTokenCreation = false, MaximumTokenSizeInBytes = MaxTokenChars };
-
     /// <summary>Tokens whose signature was checked, which costs more than the rest of a small request.</summary>
     private readonly ConcurrentDictionary<string, (object Keys, DateTime Expires, TokenClaims Claims)> _checked = new();
+
+    /// <summary>Made on first use, so that a node without tokens does not load the library.</summary>
+    private JsonWebTokenHandler Handler => field ??= new() { SetDefaultTimesOnTokenCreation = false, MaximumTokenSizeInBytes = MaxTokenChars };
 
     public string Issue(UserAccount account, UserRole? role, TokenUse use, TimeSpan? life = null, string? forRole = null)
     {
@@ -38,14 +39,14 @@ internal sealed class JwtTokens(TokenKeys keys, TimeSpan operationLife, TimeSpan
         claims["sub"] = SubjectOf(use);
         claims["jti"] = Guid.NewGuid().ToString("N");
         claims[Credential] = account.Credential;
-        return _handler.CreateToken(new SecurityTokenDescriptor { Claims = claims, SigningCredentials = new SigningCredentials(KeyOf(keys.Get()), SecurityAlgorithms.RsaSha256) });
+        return Handler.CreateToken(new SecurityTokenDescriptor { Claims = claims, SigningCredentials = new SigningCredentials(KeyOf(keys.Get()), SecurityAlgorithms.RsaSha256) });
     }
 
     public async ValueTask<TokenClaims> ReadAsync(string token)
     {
         if (token.Length is 0 or > MaxTokenChars || keys.Find() is not { } pair) throw Invalid();
         if (_checked.TryGetValue(token, out var known) && known.Keys == pair && known.Expires > time.GetUtcNow().UtcDateTime) return known.Claims;
-        var result = await _handler.ValidateTokenAsync(token, new TokenValidationParameters
+        var result = await Handler.ValidateTokenAsync(token, new TokenValidationParameters
         {
             ValidAlgorithms = [SecurityAlgorithms.RsaSha256],
             IssuerSigningKey = KeyOf(pair),
