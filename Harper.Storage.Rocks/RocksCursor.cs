@@ -4,65 +4,66 @@ using RocksDbSharp;
 namespace Harper.Storage.Rocks;
 
 /// <summary>Walks one family. It throws when an error ends the walk, because damaged files must not look like the end of the data.</summary>
-internal sealed class RocksCursor(RocksStore store, Iterator iterator) : IStoreCursor
+internal sealed unsafe class RocksCursor(RocksStore store, IntPtr iterator) : IStoreCursor
 {
-    private Iterator? _iterator = iterator;
+    private IntPtr _iterator = iterator;
 
     public bool Valid { get; private set; }
 
-    public ReadOnlySpan<byte> Key => Current.GetKeySpan();
+    public ReadOnlySpan<byte> Key => new((void*)Native.Instance.rocksdb_iter_key(Current, out var length), (int)length);
 
-    public ReadOnlySpan<byte> Value => Current.GetValueSpan();
+    public ReadOnlySpan<byte> Value => new((void*)Native.Instance.rocksdb_iter_value(Current, out var length), (int)length);
 
-    private Iterator Current => _iterator ?? throw new ObjectDisposedException(nameof(RocksCursor));
+    private IntPtr Current => _iterator != 0 ? _iterator : throw new ObjectDisposedException(nameof(RocksCursor));
 
     public void Seek(ReadOnlySpan<byte> key)
     {
-        Current.Seek(key);
+        fixed (byte* bytes = key) Native.Instance.rocksdb_iter_seek(Current, bytes, (UIntPtr)key.Length);
         Settle();
     }
 
     public void SeekForPrevious(ReadOnlySpan<byte> key)
     {
-        Current.SeekForPrev(key.ToArray());
+        fixed (byte* bytes = key) Native.Instance.rocksdb_iter_seek_for_prev(Current, bytes, (UIntPtr)key.Length);
         Settle();
     }
 
     public void SeekToLast()
     {
-        Current.SeekToLast();
+        Native.Instance.rocksdb_iter_seek_to_last(Current);
         Settle();
     }
 
     public void Next()
     {
         if (!Valid) return;
-        Current.Next();
+        Native.Instance.rocksdb_iter_next(Current);
         Settle();
     }
 
     public void Previous()
     {
         if (!Valid) return;
-        Current.Prev();
+        Native.Instance.rocksdb_iter_prev(Current);
         Settle();
     }
 
     public void Dispose()
     {
-        if (Interlocked.Exchange(ref _iterator, null) is not { } open) return;
+        var open = Interlocked.Exchange(ref _iterator, 0);
+        if (open == 0) return;
         Valid = false;
-        open.Dispose();
+        Native.Instance.rocksdb_iter_destroy(open);
         store.Leave();
     }
 
     private void Settle()
     {
-        Valid = Current.Valid();
+        Valid = Native.Instance.rocksdb_iter_valid(Current) != 0;
         if (Valid) return;
         try
         {
-            Native.Instance.rocksdb_iter_get_error(Current.Handle);
+            Native.Instance.rocksdb_iter_get_error(Current);
         }
         catch (RocksDbException exception)
         {

@@ -11,7 +11,7 @@ internal static class RocksOptions
 
     private const int ArenaBlockBytes = 64 << 10;
 
-    public static readonly string[] FamilyNames = ["rows", "index", "log", "meta", "quarantine", "blobs"];
+    private static readonly string[] FamilyNames = ["rows", "index", "log", "meta", "quarantine", "blobs"];
 
     public static DbOptions ForDatabase(RocksSharedMemory memory)
     {
@@ -34,24 +34,26 @@ internal static class RocksOptions
 
     public static ColumnFamilies ForFamilies(RocksSettings settings, RocksSharedMemory memory)
     {
-        var families = new ColumnFamilies(ForFamily(settings, memory, null));
-        foreach (var family in Enum.GetValues<Family>()) families.Add(FamilyNames[(int)family], ForFamily(settings, memory, family));
+        var (rows, others) = (ForFamily(settings, memory, isRows: true), ForFamily(settings, memory, isRows: false));
+        var families = new ColumnFamilies(others);
+        for (var place = 0; place < FamilyNames.Length; place++) families.Add(FamilyNames[place], place == (int)Family.Rows ? rows : others);
         return families;
     }
 
-    private static ColumnFamilyOptions ForFamily(RocksSettings settings, RocksSharedMemory memory, Family? family)
+    private static ColumnFamilyOptions ForFamily(RocksSettings settings, RocksSharedMemory memory, bool isRows)
     {
         var table = new BlockBasedTableOptions()
-            .SetBlockCache(memory.BlockCache)
             .SetBlockSize(8 << 10)
             .SetFormatVersion(5)
             .SetCacheIndexAndFilterBlocks(true)
             .SetPinL0FilterAndIndexBlocksInCache(true);
 
+        // The setters for the cache, the filter and the table use dynamic: see RocksDatabase.
+        Native.Instance.rocksdb_block_based_options_set_block_cache(table.Handle, memory.BlockCache);
+
         // Only rows are looked up one by one, and mostly for keys that do not exist yet.
-        if (family == Family.Rows) table.SetFilterPolicy(BloomFilterPolicy.Create(10, false));
+        if (isRows) Native.Instance.rocksdb_block_based_options_set_filter_policy(table.Handle, Native.Instance.rocksdb_filterpolicy_create_bloom_full(10));
         var options = new ColumnFamilyOptions()
-            .SetBlockBasedTableFactory(table)
             .SetWriteBufferSize((ulong)settings.WriteBufferBytes)
 
             // The memory that even a nearly empty family takes. It is small, because thousands of families share the write buffers.
@@ -68,7 +70,9 @@ internal static class RocksOptions
 
             // All levels have the same compression. So files that overlap with no others move down without being rewritten, above all those of the log.
             .SetCompression(settings.Compression ? Compression.Lz4 : Compression.No);
-        if (family == Family.Rows)
+        Native.Instance.rocksdb_options_set_block_based_table_factory(options.Handle, table.Handle);
+        GC.KeepAlive(table);
+        if (isRows)
         {
             // Ten bits for each row of some 200 bytes. The memory is taken as soon as there is a first row.
             options.SetMemtablePrefixBloomSizeRatio(0.007);

@@ -13,30 +13,33 @@ internal sealed class RocksSnapshot : IStoreSnapshot
 
     private readonly RocksStore _store;
     private readonly ReadOptions _options;
-    private Snapshot? _snapshot;
+    private readonly IntPtr _database;
+    private IntPtr _snapshot;
 
-    public RocksSnapshot(RocksStore store, Snapshot snapshot)
+    public RocksSnapshot(RocksStore store, IntPtr database)
     {
-        (_store, _snapshot) = (store, snapshot);
-        (_options, _spare) = ((_spare ?? new ReadOptions()).SetSnapshot(snapshot), null);
+        (_store, _database, _snapshot) = (store, database, Native.Instance.rocksdb_create_snapshot(database));
+        (_options, _spare) = (_spare ?? new ReadOptions(), null);
+        Native.Instance.rocksdb_readoptions_set_snapshot(_options.Handle, _snapshot);
     }
 
     public bool TryGet(Family family, ReadOnlySpan<byte> key, IBufferWriter<byte> value)
     {
-        ObjectDisposedException.ThrowIf(_snapshot is null, this);
+        ObjectDisposedException.ThrowIf(_snapshot == 0, this);
         return _store.Get(_options.Handle, family, key, value);
     }
 
     public IStoreCursor Cursor(Family family)
     {
-        ObjectDisposedException.ThrowIf(_snapshot is null, this);
+        ObjectDisposedException.ThrowIf(_snapshot == 0, this);
         return _store.Cursor(family, _options);
     }
 
     public void Dispose()
     {
-        if (Interlocked.Exchange(ref _snapshot, null) is not { } snapshot) return;
-        snapshot.Dispose();
+        var snapshot = Interlocked.Exchange(ref _snapshot, 0);
+        if (snapshot == 0) return;
+        Native.Instance.rocksdb_release_snapshot(_database, snapshot);
         _spare = _options;
         _store.Leave();
     }

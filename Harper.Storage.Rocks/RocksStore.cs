@@ -16,14 +16,12 @@ public sealed unsafe class RocksStore : IOrderedStore
     /// <summary>A smaller batch has too few keys to gain from hints on where the last one was put.</summary>
     private const int SmallBatchBytes = 4 << 10;
 
-    private static readonly string[] SizeProperties = ["rocksdb.live-sst-files-size", "rocksdb.cur-size-all-mem-tables"];
-
     /// <summary>How long <see cref="TryRecover"/> waits for readers. If one takes longer, the store is opened anew at another attempt.</summary>
     private static readonly TimeSpan PausePatience = TimeSpan.FromSeconds(2);
 
-    private readonly Func<RocksDb> _open;
-    private RocksDb? _opened;
-    private ColumnFamilyHandle[] _families;
+    private readonly Func<RocksDatabase> _open;
+    private RocksDatabase? _opened;
+    private IntPtr[] _families;
     private readonly ReadOptions _read = new();
     private readonly WriteOptions _synced = Hinted(sync: true);
     private readonly WriteOptions _syncedSmall = new WriteOptions().SetSync(true);
@@ -34,10 +32,10 @@ public sealed unsafe class RocksStore : IOrderedStore
     private int _damaged;
     private RocksBatch? _spare;
 
-    private RocksStore(Func<RocksDb> open, string folder, StoreDamage? tornEnd)
+    private RocksStore(Func<RocksDatabase> open, string folder, StoreDamage? tornEnd)
     {
         (_open, _opened, Folder, TornEnd) = (open, open(), folder, tornEnd);
-        _families = FamiliesOf(_opened);
+        _families = _opened.Families;
         _mark = WrittenMark.Open(folder, Last);
         _padding = new LogPadding(folder);
     }
@@ -50,7 +48,7 @@ public sealed unsafe class RocksStore : IOrderedStore
 
     public bool Recovers => true;
 
-    private RocksDb Database => _opened ?? throw new StoreException(StoreFault.Failed, $"the store in {Folder} is closed until its disk can be written");
+    private RocksDatabase Database => _opened ?? throw new StoreException(StoreFault.Failed, $"the store in {Folder} is closed until its disk can be written");
 
     private ulong Last => Native.Instance.rocksdb_get_latest_sequence_number(Database.Handle);
 
@@ -61,7 +59,7 @@ public sealed unsafe class RocksStore : IOrderedStore
             Directory.CreateDirectory(folder);
             var found = StoreInspection.Of(folder);
             if (found.Damage.Count > 0) throw RocksFaults.Damaged(folder, found.Damage);
-            return new RocksStore(() => RocksDb.Open(RocksOptions.ForDatabase(memory), folder, RocksOptions.ForFamilies(settings, memory)), folder, found.TornEnd);
+            return new RocksStore(() => new RocksDatabase(RocksOptions.ForDatabase(memory), folder, RocksOptions.ForFamilies(settings, memory)), folder, found.TornEnd);
         }
         catch (RocksDbException exception)
         {
@@ -83,7 +81,7 @@ public sealed unsafe class RocksStore : IOrderedStore
         try
         {
             return new RocksStore(
-                () => RocksDb.Open(RocksOptions.ForDatabase(memory).SetWalRecoveryMode(Recovery.SkipAnyCorruptedRecords), folder, RocksOptions.ForFamilies(settings, memory)), folder, null);
+                () => new RocksDatabase(RocksOptions.ForDatabase(memory).SetWalRecoveryMode(Recovery.SkipAnyCorruptedRecords), folder, RocksOptions.ForFamilies(settings, memory)), folder, null);
         }
         catch (RocksDbException exception)
         {
@@ -98,7 +96,7 @@ public sealed unsafe class RocksStore : IOrderedStore
         using var batch = store.CreateBatch();
         foreach (var family in Enum.GetValues<Family>()) batch.Delete(family, []);
         store.Write(batch, sync: false);
-        foreach (var family in store._families) Native.Instance.rocksdb_flush_cf(store.Database.Handle, new FlushOptions().SetWaitForFlush(true).Handle, family.Handle);
+        store.Database.Flush(wait: true);
     }
 
     /// <summary>Reads every block of every table file and throws at the first that is not what was written.</summary>
@@ -126,7 +124,7 @@ public sealed unsafe class RocksStore : IOrderedStore
         _users.Enter();
         try
         {
-            return new RocksSnapshot(this, Database.CreateSnapshot());
+            return new RocksSnapshot(this, Database.Handle);
         }
         catch
         {
@@ -135,7 +133,7 @@ public sealed unsafe class RocksStore : IOrderedStore
         }
     }
 
-    public IStoreBatch CreateBatch() => Interlocked.Exchange(ref _spare, null) ?? new RocksBatch(this, [.. _families.Select(family => family.Handle)]);
+    public IStoreBatch CreateBatch() => Interlocked.Exchange(ref _spare, null) ?? new RocksBatch(this, _families);
 
     public void Write(IStoreBatch batch, bool sync)
     {
@@ -167,14 +165,7 @@ public sealed unsafe class RocksStore : IOrderedStore
         _users.Enter();
         try
         {
-            var bytes = 0L;
-            foreach (var property in SizeProperties)
-            {
-                ulong value = 0;
-                if (Native.Instance.rocksdb_property_int_cf(Database.Handle, _families[(int)family].Handle, property, (IntPtr)(&value)) == 0) bytes += (long)value;
-            }
-
-            return bytes;
+            return Database.Figure("live-sst-files-size", _families[(int)family]) + Database.Figure("cur-size-all-mem-tables", _families[(int)family]);
         }
         finally
         {
@@ -190,7 +181,7 @@ public sealed unsafe class RocksStore : IOrderedStore
     {
         if (!_users.Close(ClosingPatience)) return;
         Interlocked.Exchange(ref _spare, null)?.Release();
-        _opened?.Dispose();
+        Interlocked.Exchange(ref _opened, null)?.Dispose();
         _mark.Dispose();
     }
 
@@ -199,8 +190,7 @@ public sealed unsafe class RocksStore : IOrderedStore
         _users.Enter();
         try
         {
-            var options = new FlushOptions().SetWaitForFlush(false);
-            foreach (var family in _families) Native.Instance.rocksdb_flush_cf(Database.Handle, options.Handle, family.Handle);
+            Database.Flush(wait: false);
         }
         catch (RocksDbException exception)
         {
@@ -218,8 +208,7 @@ public sealed unsafe class RocksStore : IOrderedStore
         try
         {
             using var paused = _padding.Pause();
-            using var checkpoint = Database.Checkpoint();
-            checkpoint.Save(folder);
+            Database.SaveCheckpoint(folder);
         }
         catch (RocksDbException exception)
         {
@@ -236,7 +225,7 @@ public sealed unsafe class RocksStore : IOrderedStore
         _users.Enter();
         try
         {
-            return RocksFigures.Of(Database, _families);
+            return RocksFigures.Of(Database);
         }
         finally
         {
@@ -258,11 +247,10 @@ public sealed unsafe class RocksStore : IOrderedStore
         try
         {
             Interlocked.Exchange(ref _spare, null)?.Release();
-            _opened?.Dispose();
+            Interlocked.Exchange(ref _opened, null)?.Dispose();
             _mark.Dispose();
-            _opened = null;
             _opened = _open();
-            _families = FamiliesOf(_opened);
+            _families = _opened.Families;
             _mark = WrittenMark.Open(Folder, Last);
             return true;
         }
@@ -286,14 +274,12 @@ public sealed unsafe class RocksStore : IOrderedStore
         return failure;
     }
 
-    private static ColumnFamilyHandle[] FamiliesOf(RocksDb database) => [.. RocksOptions.FamilyNames.Select(name => database.GetColumnFamily(name))];
-
     internal bool Get(IntPtr options, Family family, ReadOnlySpan<byte> key, IBufferWriter<byte> value)
     {
         _users.Enter();
         try
         {
-            return Get(options, _families[(int)family].Handle, key, value, 1024);
+            return Get(options, _families[(int)family], key, value, 1024);
         }
         catch (RocksDbException exception)
         {
@@ -310,7 +296,7 @@ public sealed unsafe class RocksStore : IOrderedStore
         _users.Enter();
         try
         {
-            return new RocksCursor(this, Database.NewIterator(_families[(int)family], options));
+            return new RocksCursor(this, Native.Instance.rocksdb_create_iterator_cf(Database.Handle, options.Handle, _families[(int)family]));
         }
         catch
         {

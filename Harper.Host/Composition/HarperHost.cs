@@ -74,7 +74,7 @@ internal sealed partial class HarperHost : IAsyncDisposable
         if (loader.Embedding is null) NativeHeap.Configure();
 
         // Loading the store's library takes as long as everything else, so it runs in parallel.
-        var stores = Task.Run(WarmUp.LoadStores, CancellationToken.None);
+        var stores = Task.Run(() => new RocksStoreFactory(RocksSettings.Default), CancellationToken.None);
         _ = Task.Run(HoconOverlay.Prepare, CancellationToken.None);
         var report = loader.Load();
         if (report.Config is not { } config)

@@ -52,7 +52,9 @@ internal static class RocksRemains
         AddFamilies(into, settings, memory);
         try
         {
-            Native.Instance.rocksdb_repair_db(RocksOptions.ForDatabase(memory).Handle, into);
+            var options = RocksOptions.ForDatabase(memory);
+            Native.Instance.rocksdb_repair_db(options.Handle, into);
+            GC.KeepAlive(options);
         }
         catch (RocksDbException failure)
         {
