@@ -24,6 +24,8 @@ internal sealed partial class QuietTrim : IDisposable
 
     private async Task RunAsync()
     {
+        // The compiler has freed much during the start, and giving that back needs no collection.
+        TrimNative();
         var plan = new QuietTrimPlan(0, 0);
         using var timer = new PeriodicTimer(Interval);
         try
