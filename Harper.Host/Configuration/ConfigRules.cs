@@ -105,11 +105,15 @@ internal static class ConfigRules
             warnings.Add($"{ConfigCatalogue.RotationInterval.Path} is '{text.Text}', which is {interval.TotalDays:0} days; minutes are written with a small m");
     }
 
+    /// <summary>What this node offers in the place of a key that it does not serve, as an addition to the warning.</summary>
+    public static string InsteadOf(string path) =>
+        path == "localStudio.enabled" ? $" (browsers get this node's own console on the operations port instead: see {ConfigCatalogue.WebConsole.Path})" : "";
+
     private static void NotServedYet(ConfigValues values, List<string> warnings)
     {
         var asked = values.Entries
             .Where(entry => entry.Key?.Service == ConfigService.NotYet && entry.Source != ConfigValues.DefaultSource && AsksForSomething(entry))
-            .Select(entry => entry.Path).ToList();
+            .Select(entry => entry.Path + InsteadOf(entry.Path)).ToList();
         if (asked.Count > 0) warnings.Add($"known, but without effect in this version: {string.Join(", ", asked)}");
     }
 

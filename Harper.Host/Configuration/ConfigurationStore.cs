@@ -109,7 +109,7 @@ internal sealed class ConfigurationStore(HarperConfigLoader loader, HarperConfig
             else if (loader.OverriderOf(key) is { } stronger)
                 warnings.Add($"{key.Path} is also given by {stronger}, which counts more than the file");
             else if (key.Service == ConfigService.NotYet)
-                warnings.Add($"{key.Path} is known, but without effect in this version");
+                warnings.Add($"{key.Path} is known, but without effect in this version{ConfigRules.InsteadOf(key.Path)}");
         }
         return warnings.ToImmutable();
     }

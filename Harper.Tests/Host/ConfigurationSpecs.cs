@@ -161,6 +161,10 @@ public sealed class ConfigurationSpecs : IDisposable
     }
 
     [Fact]
+    public void Who_asks_for_the_studio_should_be_told_of_the_console() =>
+        Assert.Contains("operationsApi.console", Assert.Single(Load("localStudio:\n  enabled: true\nreplication:\n  port: 9933\n").Warnings), StringComparison.Ordinal);
+
+    [Fact]
     public void Keys_that_are_not_served_yet_should_be_named_in_one_warning_unless_they_ask_for_nothing()
     {
         var warnings = Load("mqtt:\n  network:\n    port: 1883\n    securePort: null\nlocalStudio:\n  enabled: false\nreplication:\n  port: 9933\n  logging: {level: debug}\n").Warnings;
