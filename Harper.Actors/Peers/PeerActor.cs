@@ -282,7 +282,9 @@ public sealed class PeerActor : DescribedActor, IWithTimers
     private PeerDatabase Of(DatabaseName name)
     {
         if (_databases.TryGetValue(name.Value, out var database)) return database;
-        return _databases[name.Value] = new PeerDatabase(name);
+        var isKnown = _services.Databases.Find(name)?.Engine.Positions is { } known
+            && (known.PeerIncarnations.ContainsKey(_plan.Peer) || known.Confirmed.ContainsKey(_plan.Peer) || known.Cursors.ContainsKey(_plan.Peer));
+        return _databases[name.Value] = new PeerDatabase(name) { MetAtMs = isKnown ? 0 : _services.Clock.NowMs };
     }
 
     private void Show()

@@ -15,6 +15,8 @@ internal sealed class PeerDatabase(DatabaseName name)
 
     public DatabaseName Name { get; } = name;
 
+    public double MetAtMs { get; init; }
+
     public DialState Dial { get; set; } = DialState.New;
 
     /// <summary>The last known kind of the peer. It is kept because a connection that is refused does not tell the kind.</summary>
@@ -51,7 +53,10 @@ internal sealed class PeerDatabase(DatabaseName name)
     public bool IsConnected => Receiving is not null && ReceivingStatus is { Connected: true };
 
     public DatabaseConnectionStatus Status => new(
-        Name, ReceivingStatus, SendingStatus, IsConnected, IsConnected ? null : Dial.DisconnectedSinceMs, LastError, Dial.Failures, Copied);
+        Name, ReceivingStatus, SendingStatus, IsConnected, IsConnected ? null : Dial.DisconnectedSinceMs, LastError, Dial.Failures, Copied)
+    {
+        AwaitsAnswer = Receiving is not null && !IsConnected && LastError is not { IsRefusal: true }, MetAtMs = MetAtMs,
+    };
 
     /// <summary>
     /// Called when the peer announces the database. An original that drops a database tells this node never to dial again. If the peer had done so, the

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Harper.Actors.Transport;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
 
@@ -29,6 +30,12 @@ public sealed record DatabaseConnectionStatus(
     DatabaseName Database, ConnectionStatus? Receiving, ConnectionStatus? Sending, bool Connected, double? DisconnectedSinceMs,
     PeerConnectionError? LastError, int Failures, CopiedTraffic Copied = default)
 {
+    /// <summary>The peer has taken the socket that this node dialled, and has neither served nor refused it yet.</summary>
+    public bool AwaitsAnswer { get; init; }
+
+    /// <summary>When this node first heard of the peer for this database; 0 if that was before this node's start.</summary>
+    internal double MetAtMs { get; init; }
+
     /// <summary>A copy runs now, in either direction.</summary>
     internal bool IsCopying => this is { Connected: true, Receiving.Copying: true } or { Sending: { Connected: true, Copying: true } };
 }
@@ -38,4 +45,8 @@ public readonly record struct CopiedTraffic(long Received, long Sent);
 
 /// <summary>Why the last connection, or the last attempt at one, ended.</summary>
 /// <param name="Code">WebSocket close code. If there was no socket, the name of the transport's failure.</param>
-public sealed record PeerConnectionError(string Code, string Reason, double TimeMs);
+public sealed record PeerConnectionError(string Code, string Reason, double TimeMs)
+{
+    /// <summary>The peer is there, but one of the two does not accept the other.</summary>
+    public bool IsRefusal => Code is nameof(PeerTransportFailure.Refused) or nameof(PeerTransportFailure.Untrusted) || Code == $"{PeerClose.Policy}";
+}

@@ -57,6 +57,9 @@ internal sealed class SubscriptionPump
     private double _after;
     private double _stated;
     private bool _unstated;
+
+    /// <summary>An original got transactions without a position after them. It confirms only a position that stands in a data message.</summary>
+    private bool _unconfirmable;
     private SendingPace _pace;
 
     /// <param name="settled">Whether the peer has confirmed everything that was sent to it.</param>
@@ -309,6 +312,7 @@ internal sealed class SubscriptionPump
             var last = isStated && drained && i == selected.Send.Length - 1 && !selected.Skipped;
             _changes.Append(transaction, catalog, last && !isOurs ? selected.Passed : null, _messages);
             if (last && !isOurs) _stated = selected.Passed;
+            _unconfirmable = !last && !isOurs;
         }
 
         _changes.Flush(_messages);
@@ -320,7 +324,8 @@ internal sealed class SubscriptionPump
         if (waited)
         {
             _unstated = false;
-            if (_after > _stated) _messages.Add(ControlFrameCodec.Encode(new ControlFrame.SequenceIdUpdate(_after)));
+            if (_after > _stated) _messages.Add(_unconfirmable ? OutgoingChanges.PositionOnly(_after) : ControlFrameCodec.Encode(new ControlFrame.SequenceIdUpdate(_after)));
+            _unconfirmable = false;
             _stated = Math.Max(_stated, _after);
         }
 

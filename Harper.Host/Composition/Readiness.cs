@@ -35,11 +35,21 @@ internal sealed class Readiness(Func<string?> backlog, TimeProvider time)
     /// <summary>Names no database and no peer, because anybody may ask.</summary>
     public static string? BacklogOf(IDatabaseDirectory databases, PeerBoard peers) =>
         databases.All.Any(database => database.Engine.Positions is { Copy: not null } or { Rest: not null }) ? "the copy of a database"
+        : IsShutOut(peers) && databases.All.All(HasNoRecords) ? "a peer that lets it in"
         : peers.All.Any(peer => peer.Plan.Dialled.Any(link => IsBehind(peer.Databases.GetValueOrDefault(link.Database.Value)))) ? "changes of its peers"
         : null;
+
+    private static bool IsShutOut(PeerBoard peers)
+    {
+        var links = peers.All.SelectMany(peer => peer.Databases.Values).ToList();
+        return !links.Any(link => link.Connected) && links.Any(link => link.LastError is { IsRefusal: true });
+    }
+
+    /// <summary>A node that has records serves them although it is refused, because it may be the last one that has them.</summary>
+    private static bool HasNoRecords(IDatabaseHandle database) => database.Name.IsSystem || database.Engine.Statistics.Rows.All(table => table.Value == 0);
 
     /// <summary>A peer that is down is not waited for, or a cluster whose nodes start one by one would never start.</summary>
     private static bool IsBehind(DatabaseConnectionStatus? link) => link is { Connected: true }
         ? link.Receiving is { Copying: true } or { LagMs: > LevelWithinMs }
-        : link?.LastError is null;
+        : link is not { LastError: not null, AwaitsAnswer: false };
 }

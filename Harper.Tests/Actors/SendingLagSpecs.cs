@@ -1,6 +1,16 @@
+using Harper.Actors.Cluster;
 using Harper.Actors.Peers;
 using Harper.Actors.Subscriptions;
+using Harper.Core.Commit;
+using Harper.Core.Identity;
+using Harper.Core.Keys;
+using Harper.Core.Membership;
+using Harper.Core.Schema;
 using Harper.Core.Sessions;
+using Harper.Core.Transactions;
+using Harper.Core.Wire.Dictionaries;
+using Harper.Tests.Core.Convergence;
+using Harper.Tests.Core.Replication;
 using Xunit;
 
 namespace Harper.Tests.Actors;
@@ -58,6 +68,44 @@ public sealed class SendingLagSpecs
         Assert.Equal((0, false), (Lag(head: Now - 3000, inStepAt: Now), _progress.IsSettled));
         _progress.Confirmed(Now);
         Assert.True(_progress.IsSettled);
+    }
+
+    /// <summary>An original confirms only a position that stands in a data message.</summary>
+    [Fact]
+    public void An_original_should_get_a_position_to_confirm_when_the_log_ends_with_what_is_not_for_it()
+    {
+        var node = NodeThatWrote("dog", "cat");
+        var plan = new SendPlan(0, [], ByVersion: false, OnlyStarts: false, [], [], TableFilter.AllBut([new TableName("cat")]));
+        var pump = new SubscriptionPump(
+            node.Self, node, new SubscriptionWork(plan, null, PeerKind.Original4), new OutgoingChanges(node.Self, batches: false, parts: false), ConnectionSettings.Default);
+
+        var sent = pump.Read();
+        Assert.Equal(1, sent.Transactions);
+        Assert.Equal(OutgoingChanges.PositionOnly(sent.Position!.Value), Assert.Single(pump.Read().Messages));
+        Assert.Empty(pump.Read().Messages);
+    }
+
+    [Fact]
+    public void A_peer_that_is_away_should_lag_by_the_age_of_what_waits_for_it()
+    {
+        var (node, peer) = (NodeThatWrote("dog"), new NodeName("peer"));
+        var ended = new ConnectionStatus { Direction = ConnectionDirection.Sending, Peer = peer, Database = node.Name, Number = 1, State = "closed", LastCommitConfirmed = 1 };
+        var link = new DatabaseConnectionStatus(node.Name, null, ended, Connected: false, null, null, 0);
+
+        Assert.Equal(5000, new OutgoingBacklog().BothWays(peer, node, link, [], node.Now + 5000)!.Value.LagMs, tolerance: 1);
+    }
+
+    private static SimulatedNode NodeThatWrote(params string[] tables)
+    {
+        var node = new SimulatedNode(new ReplicationWorld(0, sync: true), 0, 0, sync: true);
+        var changes = new ModelChanges(new Random(0));
+        var put = Enumerable.Range(0, 100).Select(_ => changes.Next()).First(change => change.Kind == ChangeKind.Put);
+        foreach (var table in tables.Select(name => new TableName(name)))
+        {
+            node.Engine.Commit([new CommitRequest.Schema([new SchemaEdit.CreateTable(new TableSpec(table, "id", [new AttributeDefinition(0, "id", IsPrimaryKey: true)]))])], node.Now);
+            node.Engine.Commit([new CommitRequest.Local([new LocalWrite(table, KeyCodec.FromNumber(1), WriteMode.Put, put.Value)], null)], node.Now);
+        }
+        return node;
     }
 
     private double Lag(double head, double inStepAt) => SendingStatus.Lag(Streaming, _progress.Read(), head, inStepAt, Now);

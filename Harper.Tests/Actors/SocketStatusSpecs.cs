@@ -98,6 +98,14 @@ public sealed class SocketStatusSpecs
         Assert.Equal(status, Write(Status(receiving, null, connected: true)).GetProperty("lastReceivedStatus").GetString());
     }
 
+    [Fact]
+    public void Old_changes_should_be_late_only_since_the_nodes_met()
+    {
+        var link = Status(Receiving with { LagMs = 86_400_000 }, Sending, connected: true);
+        Assert.Equal(86_400_000, Write(link).GetProperty("lagMs").GetDouble());
+        Assert.Equal(200, Write(link with { MetAtMs = At - 200 }).GetProperty("lagMs").GetDouble());
+    }
+
     private sealed class FixedClock : Harper.Core.Time.IClock
     {
         public double NowMs => At;

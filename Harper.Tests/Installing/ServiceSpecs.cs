@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using System.Text;
 using Harper.Host.Composition;
+using Harper.Tests.Components;
 using Harper.Tests.Support;
 using Xunit;
 
@@ -73,6 +74,20 @@ public sealed class ServiceSpecs : IDisposable
             Assert.Equal(isReady, readiness.Awaited() is null);
             time.Move(TimeSpan.FromSeconds(1));
         }
+    }
+
+    [Fact]
+    public async Task An_empty_node_should_not_be_ready_until_a_peer_lets_it_in()
+    {
+        var prefix = Loopback.TakePrefix();
+        var (member, newcomer) = (new NodeAt(prefix + ".1"), new NodeAt(prefix + ".2"));
+        await using var first = await SecuredNode.StartAsync(member.Address);
+        await using var second = await SecuredNode.StartAsync(newcomer.Address, ("REPLICATION_ROUTES", $"[\"ws://{member.Address}:9933\"]"));
+        Task<string> AskAsync() => newcomer.AskAsync("/ready", user: null, port: 9925);
+
+        await Wait.UntilAsync(async () => (await AskAsync()).Contains("lets it in", StringComparison.Ordinal), "the refusal is named", ask: AskAsync);
+        await newcomer.JoinAsync(member);
+        await Wait.UntilAsync(async () => (await AskAsync()).StartsWith("200", StringComparison.Ordinal), "it is ready", ask: AskAsync);
     }
 
     [Theory]

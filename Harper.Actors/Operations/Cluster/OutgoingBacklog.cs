@@ -30,22 +30,24 @@ internal sealed class OutgoingBacklog
             : (Backlog?)null;
         var outgoing = status?.Sending is { Connected: true } sending
             ? new Backlog(sending.LagMs, sending.PendingTransactions, sending.PendingBytes)
-            : database is null ? null : Of(database, peer, status?.Sending?.LastCommitConfirmed);
+            : database is null ? null : Of(database, peer, status?.Sending?.LastCommitConfirmed, now);
         if (incoming is null && outgoing is null) return null;
         var both = incoming.GetValueOrDefault().With(outgoing.GetValueOrDefault());
+        // A change from before the two nodes met has been waiting only since then.
+        both = both with { LagMs = Math.Min(both.LagMs, Math.Max(0, now - (status?.MetAtMs ?? 0))) };
         return held.FirstOrDefault(changes => changes.Origin == peer) is { } early ? both.With(new Backlog(now - early.SinceMs, early.Transactions, 0)) : both;
     }
 
     /// <summary>Null: the peer never confirmed anything, so what it lacks is unknown.</summary>
     /// <param name="heard">The last confirmation that came while the peer was connected. The stored one may be a little older.</param>
-    public Backlog? Of(IDatabaseHandle database, NodeName peer, double? heard)
+    private Backlog? Of(IDatabaseHandle database, NodeName peer, double? heard, double now)
     {
         var positions = database.Engine.Positions;
         var confirmed = Math.Max(positions.Confirmed.GetValueOrDefault(peer), heard ?? 0);
         if (confirmed <= 0) return null;
         if (positions.Head <= confirmed) return new Backlog(0, 0, 0);
         long transactions = 0, bytes = 0;
-        double newest = confirmed;
+        var oldest = now;
         for (var after = confirmed; bytes < MostBytes;)
         {
             var stretch = database.ReadLog(after, StretchBytes);
@@ -55,11 +57,11 @@ internal sealed class OutgoingBacklog
                 if (transaction.Stamp.Origin == peer) continue;
                 transactions++;
                 bytes += transaction.Bytes;
-                newest = transaction.Position;
+                oldest = Math.Min(oldest, transaction.Position);
             }
             if (stretch.Transactions.IsEmpty || stretch.ReadThrough >= positions.Head) break;
             after = stretch.ReadThrough;
         }
-        return new Backlog(Math.Max(newest, transactions == 0 ? confirmed : positions.Head) - confirmed, transactions, bytes);
+        return new Backlog(now - oldest, transactions, bytes);
     }
 }

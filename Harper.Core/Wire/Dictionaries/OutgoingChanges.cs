@@ -126,7 +126,7 @@ public sealed class OutgoingChanges(NodeName self, bool batches, bool parts, lon
 
         if (batches) _batch.Transaction(transaction, origin, _user.Write(transaction.User), _entries.WrittenSpan, messages);
         else if (_entries.WrittenCount > 0) messages.Add(Message(transaction.Stamp.Version, _entries.WrittenSpan, position));
-        else if (position is { } passed) messages.Add(ControlFrameCodec.Encode(new ControlFrame.SequenceIdUpdate(passed)));
+        else if (position is { } passed) messages.Add(PositionOnly(passed));
         // A rare large transaction must not keep its buffer for the rest of the connection's life.
         if (_entries.Capacity > KeptBytes) _entries = new ArrayBufferWriter<byte>(4096);
     }

@@ -275,7 +275,7 @@ public sealed class OutgoingChangesSpecs
             outgoing.Flush(messages);
             Assert.Equal(2, messages.Count);
             if (batches) Assert.Empty(Receive(messages).Single().Changes);
-            else Assert.Equal(77, Assert.IsType<ControlFrame.SequenceIdUpdate>(ControlFrameCodec.Decode(messages[1], FrameLimits.Default)).Position);
+            else Assert.Equal(OutgoingChanges.PositionOnly(77), messages[1]);
         }
     }
 
