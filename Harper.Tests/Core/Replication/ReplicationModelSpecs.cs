@@ -50,6 +50,19 @@ public sealed class ReplicationModelSpecs
     [Fact]
     public void What_no_position_shows_any_more_should_be_healed_by_comparing() => Assert.Equal(1, Check(1, sync: false, first: 4354, mayCompare: 1));
 
+    /// <summary>Each waits half a minute for a peer that was not restored. One call of Converges lets a minute pass.</summary>
+    [Theory]
+    [InlineData(0)]
+    [InlineData(300)]
+    public void Nodes_that_were_all_restored_should_be_one_database_within_two_minutes(int stepsApart) => Assert.All(Enumerable.Range(0, LongRun.Scale(5, 150)), seed =>
+    {
+        var world = new ReplicationWorld(seed, sync: true);
+        world.Run(300);
+        Assert.True(world.Converges(out var why), why);
+        world.RestoreAll(stepsApart);
+        Assert.True(world.Converges(out _) || world.Converges(out why), why);
+    });
+
     /// <summary>How many of them needed a comparison.</summary>
     private static int Check(int seeds, bool sync, int first = 0, int? mayCompare = null, bool flows = false, bool loses = false, bool drops = false)
     {

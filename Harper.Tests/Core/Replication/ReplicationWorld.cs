@@ -176,6 +176,18 @@ internal sealed class ReplicationWorld
         _lost = true;
     }
 
+    /// <summary>Each node takes a backup, so many steps after the one before it, and then all are restored.</summary>
+    public void RestoreAll(int stepsApart)
+    {
+        var backups = _nodes.ConvertAll(node =>
+        {
+            Run(stepsApart);
+            return node.Backup();
+        });
+        foreach (var session in _sessions.ToList()) session.Close("stopped");
+        foreach (var (node, backup) in _nodes.Zip(backups)) node.Restore(backup);
+    }
+
     public bool Converges(out string why)
     {
         // Those that are left hear of each other from neighbours alone.

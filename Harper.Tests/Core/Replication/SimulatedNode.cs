@@ -12,10 +12,10 @@ namespace Harper.Tests.Core.Replication;
 internal sealed class SimulatedNode : IDatabaseHandle
 {
     private readonly ReplicationWorld _world;
-    private readonly MemoryStore _store = new();
     private readonly Queue<(CommitRequest Request, Action<CommitResult> Answer)> _commits = new();
     private readonly List<double> _holds = [];
     private readonly EngineSettings _settings;
+    private MemoryStore _store = new();
 
     /// <param name="clocksApart">By how much clocks may differ; null: as in a real node.</param>
     public SimulatedNode(ReplicationWorld world, int index, double skew, bool sync, double? clocksApart = null)
@@ -80,6 +80,15 @@ internal sealed class SimulatedNode : IDatabaseHandle
         Coordination = CopyCoordination.Empty;
         if (!_settings.Sync) _store.LosePower(surviving);
         Engine = Open();
+    }
+
+    public MemoryStore Backup() => _store.Copy();
+
+    public void Restore(MemoryStore backup)
+    {
+        _store = backup;
+        Kill(0);
+        Engine.Commit([new CommitRequest.Positions([new PositionUpdate.Restored()])], Now);
     }
 
     public int Unsynced => _store.Unsynced;
