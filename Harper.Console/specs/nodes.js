@@ -21,13 +21,13 @@ process.on('exit', () => {
 });
 for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(1));
 
-/** Repeats a check until it throws nothing. */
+/** Repeats a check until it throws nothing. The pauses grow, because each look takes processor time from the nodes. */
 export async function eventually(check) {
-  for (const end = Date.now() + deadlineMs; ; await pause(50)) {
+  for (const start = Date.now(); ; await pause(Math.min(500, 50 + (Date.now() - start) / 5))) {
     try {
       return await check();
     } catch (failure) {
-      if (Date.now() > end) throw failure;
+      if (Date.now() > start + deadlineMs) throw failure;
     }
   }
 }

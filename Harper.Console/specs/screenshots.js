@@ -1,5 +1,4 @@
 // Takes the pictures of docs/images.
-import { setTimeout as pause } from 'node:timers/promises';
 import { openBrowser } from './browser.js';
 import { killNodes } from './nodes.js';
 import { startShowcase } from './showcase.js';
@@ -16,11 +15,12 @@ async function shoot(name, colorScheme) {
 
 const writing = new AbortController();
 const written = write(writing.signal);
-// The nodes warm up first, and then the charts fill.
-await pause(20_000);
 await page.goto(nodes[0].url);
 await signIn();
-await pause(60_000);
+// The first lag comes from nodes that warm up, so the charts begin anew before they fill.
+await see(/^3[1-9] s ago$/);
+await page.reload();
+await see(/^[6-9]\d s ago$/);
 await see('All 5 nodes are connected');
 await shoot('cluster', 'light');
 writing.abort();

@@ -67,35 +67,38 @@ public sealed class ScheduledBackupSpecs
     [Fact]
     public async Task A_dropped_table_should_come_back_as_of_a_time_after_the_last_backup_and_a_damaged_backup_be_told()
     {
-        await using var node = await new HostProcess("127.15.3.2", ("STORAGE_BACKUPSCHEDULE", "@yearly")).StartAndWaitAsync();
-        var folder = Path.Combine(node.Root, "backup");
-        await node.CallAsync(new { operation = "create_table", table = "dog", primary_key = "name" });
-        await InsertAsync(node, "saved");
-        await Wait.UntilAsync(() => Directory.Exists(folder) && BackupFile.In(folder, SearchOption.AllDirectories).Count > 0, "the first backup is taken");
-        var (tooEarly, right) = (await InsertAsync(node, "first"), await InsertAsync(node, "second"));
-        await InsertAsync(node, "mistake");
-        await node.CallAsync(new { operation = "drop_table", table = "dog" });
-        await node.StopAsync();
+        using var place = new TemporaryFolder();
+        var (root, folder) = (place.Below("hdb"), place.Below("hdb/backup"));
+        string tooEarly, right;
+        await using (var node = await SecuredNode.StartAsync("127.15.3.2", ("ROOTPATH", root), ("STORAGE_BACKUPSCHEDULE", "@yearly")))
+        {
+            await node.DoAsync("""{"operation":"create_table","table":"dog","primary_key":"name"}""");
+            await InsertAsync(node, "saved");
+            await Wait.UntilAsync(() => Directory.Exists(folder) && BackupFile.In(folder, SearchOption.AllDirectories).Count > 0, "the first backup is taken");
+            (tooEarly, right) = (await InsertAsync(node, "first"), await InsertAsync(node, "second"));
+            await InsertAsync(node, "mistake");
+            await node.DoAsync("""{"operation":"drop_table","table":"dog"}""");
+        }
 
         foreach (var until in (string[])[tooEarly, right])
         {
-            var (code, output, error) = await HarperCommand.RunAsync(node.Root, "restore", folder, "--until", until);
+            var (code, output, error) = await HarperCommand.RunAsync(root, "restore", folder, "--until", until);
             Assert.True(code == 0, output + error);
         }
-        await node.StartAgainAsync();
-        var rows = await node.CallAsync(new { operation = "search_by_value", table = "dog", attribute = "name", value = "*", get_attributes = (string[])["name"] });
-        Assert.Equal(["first", "saved", "second"], rows.EnumerateArray().Select(row => row.GetProperty("name").GetString()));
+        await using var restored = await SecuredNode.StartAsync("127.15.3.2", ("ROOTPATH", root));
+        var rows = await restored.DoAsync("""{"operation":"search_by_value","table":"dog","attribute":"name","value":"*","get_attributes":["name"]}""");
+        Assert.Equal(["first", "saved", "second"], rows.AsArray().Select(row => (string?)row!["name"]));
 
         var file = BackupFile.In(folder, SearchOption.AllDirectories)[0].Path;
-        Assert.Contains("Database 'system' is whole", (await HarperCommand.RunAsync(node.Root, "restore", file, "--check")).Output, StringComparison.Ordinal);
+        Assert.Contains("Database 'system' is whole", (await HarperCommand.RunAsync(root, "restore", file, "--check")).Output, StringComparison.Ordinal);
         Damage(file);
-        Assert.Contains("damaged", (await HarperCommand.RunAsync(node.Root, "restore", file, "--check")).Error, StringComparison.Ordinal);
+        Assert.Contains("damaged", (await HarperCommand.RunAsync(root, "restore", file, "--check")).Error, StringComparison.Ordinal);
     }
 
     /// <returns>A time after this write and before the next one.</returns>
-    private static async Task<string> InsertAsync(HostProcess node, string name)
+    private static async Task<string> InsertAsync(SecuredNode node, string name)
     {
-        await node.CallAsync(new { operation = "insert", table = "dog", records = new[] { new { name } } });
+        await node.DoAsync($$"""{"operation":"insert","table":"dog","records":[{"name":"{{name}}"}]}""");
         var after = DateTime.UtcNow.AddMilliseconds(5);
         await Wait.UntilAsync(() => DateTime.UtcNow > after.AddMilliseconds(5), "the clock has moved on");
         return after.ToString("O");

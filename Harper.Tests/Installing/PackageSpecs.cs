@@ -17,6 +17,8 @@ public sealed class Packages : IAsyncLifetime
     public async ValueTask InitializeAsync() => await Shell.RunAsync(Folder.Path, $"""
         dotnet pack '{Repository.Root}/harper.sln' -c {Shell.Configuration} --no-build -o packages -p:PublishDir="$PWD/publish/"
         dotnet tool install harper --source packages --tool-path tools
+        # A key of the real length takes each node seconds to make.
+        sed -i 's/key-bits = 4096/key-bits = {LongRun.Scale(2048, 4096)}/' $(find tools -name harper.hocon)
         """);
 
     public ValueTask DisposeAsync()
@@ -53,12 +55,14 @@ public sealed partial class PackageSpecs(Packages packages) : IClassFixture<Pack
         Assert.Equal(id != "Harper.Client", package.Entries.Any(entry => entry.FullName.Contains("/licenses/Akka/", StringComparison.Ordinal)));
     }
 
+    /// <summary>R-P2P-01, 03, 04, 06, 09, R-GOS-01 to 03, R-SYN-04, R-TXN-05, 13, 14. No other class may run it, because its addresses are fixed.</summary>
     [Theory, MemberData(nameof(Sources))]
     public async Task The_tool_should_run_the_demonstration(string source)
     {
         var folder = source == "clone" ? await CloneAsync() : packages.Folder.Path;
         if (source == "clone") await Shell.RunAsync(folder, "dotnet pack -o packages; dotnet tool install harper --source packages --tool-path tools", minutes: 30);
-        Assert.Contains("Every check held", await Shell.RunAsync(folder, "tools/harper demo --exit"));
+        var output = await Shell.RunAsync(folder, "tools/harper demo --exit");
+        Assert.All(["three was introduced to two only", "airports on every node", "Every check held"], line => Assert.Contains(line, output));
     }
 
     /// <summary>A reader waits where the script tries again, until a command prints the lines of the page.</summary>
@@ -76,7 +80,7 @@ public sealed partial class PackageSpecs(Packages packages) : IClassFixture<Pack
               eval "$1" > "$seen" 2>&1 || true
               while grep -vxFf <(plain < "$seen") <(plain <<< "$2") > missing; do
                 [ $SECONDS -lt $end ] || { echo "$1 printed"; cat "$seen"; echo "without"; cat missing; exit 1; }
-                sleep 0.1
+                sleep 0.5
                 [[ $1 == *'&' ]] || eval "$1" > "$seen" 2>&1 || true
               done
             }
