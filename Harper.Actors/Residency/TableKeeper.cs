@@ -69,7 +69,7 @@ internal sealed class TableKeeper(SpreadTable table)
 
         if (walk.EndedAt is null)
         {
-            var keys = KeysAfter(definition, walk.After);
+            var keys = NextKeys(definition, walk);
             await PlaceAsync(keys, isOfWalk: true).ConfigureAwait(false);
             if (keys.Count < HolderQuestion.MaxKeys) walk.EndedAt = table.Now;
             else walk.After = keys[^1];
@@ -124,7 +124,7 @@ internal sealed class TableKeeper(SpreadTable table)
         // A problem such as too few nodes must not be shown for the whole walk after a node has come.
         if (_walk?.Map.CountsAllOf(map) == false) status = status with { Problems = [] };
         table.Status = status with { Rule = basis.Rule, IsChecking = true, Checked = 0, Followed = positions.Head, Coverage = coverage, MergedChanges = basis.MergedChanges };
-        return _walk = new Walk(basis, map, rest);
+        return _walk = new Walk(basis, map, rest, LastKey(definition));
     }
 
     private void Show(NodeName origin, double version) => _shown[origin] = Math.Max(version, _shown.GetValueOrDefault(origin));
@@ -137,12 +137,19 @@ internal sealed class TableKeeper(SpreadTable table)
         return keys;
     }
 
-    private List<RecordKey> KeysAfter(TableDefinition definition, RecordKey? after)
+    private RecordKey? LastKey(TableDefinition definition)
+    {
+        using var view = table.Database.OpenView();
+        using var records = view.Scan(definition, descending: true);
+        return records.MoveNext() ? new RecordKey(records.Current.Key.Span.ToArray()) : null;
+    }
+
+    private List<RecordKey> NextKeys(TableDefinition definition, Walk walk)
     {
         var keys = new List<RecordKey>();
         using var view = table.Database.OpenView();
-        using var rows = view.ScanRows(definition, after);
-        while (keys.Count < HolderQuestion.MaxKeys && rows.MoveNext()) keys.Add(new RecordKey(rows.Key.Span.ToArray()));
+        using var rows = view.ScanRows(definition, walk.After);
+        while (keys.Count < HolderQuestion.MaxKeys && rows.MoveNext() && walk.Last?.CompareTo(rows.Key) >= 0) keys.Add(new RecordKey(rows.Key.Span.ToArray()));
         return keys;
     }
 
@@ -171,7 +178,8 @@ internal sealed class TableKeeper(SpreadTable table)
 
     /// <summary>A walk through the table, and what was found since it began.</summary>
     /// <param name="RestMs">How long after its end it is repeated, if it has to be.</param>
-    private sealed record Walk(Basis Basis, HolderMap Map, double RestMs)
+    /// <param name="Last">The last key when it began. The log shows later ones, and a walk that followed a growing table would never end.</param>
+    private sealed record Walk(Basis Basis, HolderMap Map, double RestMs, RecordKey? Last)
     {
         public RecordKey? After { get; set; }
 

@@ -84,6 +84,20 @@ public sealed class VouchingSpecs : IHolders, IClock
     }
 
     [Fact]
+    public async Task A_check_should_end_although_the_table_grows_as_fast_as_it_walks()
+    {
+        _other = HolderState.Lost;
+        for (var step = 0; step < 2; step++)
+        {
+            var keys = Enumerable.Range(2 + step * HolderQuestion.MaxKeys, HolderQuestion.MaxKeys);
+            Commit(new CommitRequest.Local([.. keys.Select(id => new LocalWrite(Dog, KeyCodec.FromNumber(id), WriteMode.Put, EncodedRecord.Empty))], null));
+            await FinishAsync(StepAsync());
+        }
+
+        Assert.Empty(ResidencyReport.AlarmsOf(_table));
+    }
+
+    [Fact]
     public void An_expired_record_should_keep_its_values_while_a_renewal_may_be_on_its_way()
     {
         Write(WriteMode.Put, expiresAt: _node.Now - 10);
