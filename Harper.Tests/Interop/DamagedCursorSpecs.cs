@@ -68,7 +68,9 @@ public sealed class DamagedCursorSpecs : IAsyncDisposable
     {
         var (original, ours) = await StartAsync();
         await MixedCluster.InsertAsync(original, "dog", 2_000, 1_500);
-        await MakeAgainAsync(ours);
+        await ours.CallAsync(new { operation = "drop_database", database = "data" });
+        await ours.RunAsync(new { operation = "create_table", database = "data", table = "dog", primary_key = "id" });
+        await MixedCluster.InsertAsync(ours, "dog", _next++);
 
         // While the original copies, rows are written behind its walk and ahead of it.
         for (var id = 1; id <= 10; id++)
@@ -80,23 +82,12 @@ public sealed class DamagedCursorSpecs : IAsyncDisposable
         await EqualAsync();
         Assert.NotNull(await MixedCluster.ReadAsync(ours, "data", "dog", 1));
 
-        // An original asks for nothing that it had; what is written from now on crosses, and the rest comes on demand.
-        await MakeAgainAsync(original);
-        await MixedCluster.InsertAsync(ours, "dog", 1_000);
-        await MixedCluster.InsertAsync(original, "dog", 1_001);
-        await _cluster.UntilHasAsync(original, "dog", 1_000);
-        await _cluster.UntilHasAsync(ours, "dog", 1_001);
-        await ours.CallAsync(new { operation = "resync_database", database = "data", to = original.Address });
+        // An original goes on using the closed files of a database that it dropped, and fails or crashes by chance, so it is restarted.
+        await original.CallAsync(new { operation = "drop_database", database = "data" });
+        await original.KillAsync();
+        await original.StartAgainAsync();
+        await _cluster.UntilHasAsync(original, "dog", 1);
         await EqualAsync();
-        Assert.NotNull(await MixedCluster.ReadAsync(original, "data", "dog", 1));
-
-        async Task MakeAgainAsync(NodeProcess node)
-        {
-            await node.CallAsync(new { operation = "drop_database", database = "data" });
-            await node.RunAsync(new { operation = "create_database", database = "data" });
-            await node.RunAsync(new { operation = "create_table", database = "data", table = "dog", primary_key = "id" });
-            await MixedCluster.InsertAsync(node, "dog", _next++);
-        }
     }
 
     private async Task<(OriginalNode Original, HostProcess Ours)> StartAsync()

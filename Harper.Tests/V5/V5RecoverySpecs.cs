@@ -128,8 +128,10 @@ public sealed class V5RecoverySpecs : ClusterSpecBase
             async () => (await node.CallAsync(new { operation = "cluster_status" })).GetRawText().Contains("\"unknownMessages\":5", StringComparison.Ordinal), "the status says so");
     }
 
-    [Fact]
-    public async Task A_database_that_is_announced_again_before_its_DISCONNECT_arrives_should_be_dialled()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_database_that_is_announced_again_should_be_dialled_whenever_its_DISCONNECT_arrives(bool isLate)
     {
         var peer = new V5Node(V5).Listen(Network);
         peer.Put("dog", 1, new JsonObject { ["id"] = 1 });
@@ -137,14 +139,20 @@ public sealed class V5RecoverySpecs : ClusterSpecBase
         await Wait.UntilAsync(() => node.Has("dog", 1) && peer.Sockets.Keys.Count(socket => socket.Request is not null) == 2, "both databases are asked for");
         var (system, data) = (peer.Sockets.Keys.Single(socket => socket.Database.IsSystem), peer.Sockets.Keys.Single(socket => !socket.Database.IsSystem));
 
+        if (!isLate) await DisconnectAsync();
         await system.SendAsync(new ControlFrame.DbSchema([], DatabaseName.Data));
         await system.SendAsync(new ControlFrame.DbSchema([peer.Table("cat").Announced], DatabaseName.Data));
         await Wait.UntilAsync(() => Engine(node).Catalog.Find(new TableName("cat")) is not null, "the announcement is here");
-        await data.SendAsync(ControlFrame.Disconnect.Instance);
-        await Wait.UntilAsync(() => !peer.Sockets.ContainsKey(data), "the socket is gone");
+        if (isLate) await DisconnectAsync();
 
         peer.Put("cat", 2, new JsonObject { ["id"] = 2 });
         await Wait.UntilAsync(() => node.Has("cat", 2), "it is dialled again");
+
+        async Task DisconnectAsync()
+        {
+            await data.SendAsync(ControlFrame.Disconnect.Instance);
+            await Wait.UntilAsync(() => !peer.Sockets.ContainsKey(data), "the socket is gone");
+        }
     }
 
     private static object Status(double received) =>
