@@ -26,7 +26,7 @@ public sealed class ClusterDeploymentSpecs : IAsyncLifetime
     public async Task Every_node_should_end_with_the_last_deployment_that_it_may_take()
     {
         await Task.WhenAll(All.Select(node => node.DoAsync(Application.Saying("site", node.Address).Deployment("site", replicated: true))));
-        Assert.True((bool)(await _a.StatusAsync("site"))["in_step"]!);
+        await Wait.UntilAsync(async () => (bool)(await _a.StatusAsync("site"))["in_step"]!, "all run one version", ask: () => _a.TryAsync(new { operation = "component_status" }));
         await _a.DoAsync(Application.Saying("gone", "x").Deployment("gone", replicated: true));
         await PeersAreConfinedAsync();
 
