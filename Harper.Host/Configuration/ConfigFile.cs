@@ -59,7 +59,7 @@ internal static class ConfigFile
         else if (node is ConfigNode.Map map)
         {
             if (Undecoded(map) is { } broken) errors.Add($"{path}, line {broken.Line}: '{Cut(broken.Text)}' holds a letter that is not saved as UTF-8: save the file as UTF-8");
-            return map;
+            return Respelled(map);
         }
         else if (node is { IsNullScalar: false })
         {
@@ -68,6 +68,12 @@ internal static class ConfigFile
         }
         return ConfigNode.Map.Empty;
     }
+
+    /// <summary>Version 5 also writes <c>failover</c>.</summary>
+    private static ConfigNode.Map Respelled(ConfigNode.Map root) =>
+        root.Find("replication") is ConfigNode.Map section && section.Find("failover") is { } value && section.Find("failOver") is null
+            ? root.With("replication", section.Without("failover").With("failOver", value))
+            : root;
 
     private static ConfigNode? TryParse(string text)
     {

@@ -22,6 +22,9 @@ public sealed class ConfigurationSpecs : IDisposable
     }
 
     [Fact]
+    public void Failover_should_be_read_as_v5_spells_it() => Assert.False(Read("replication:\n  failover: false\n").Replication.FailOver);
+
+    [Fact]
     public void The_new_file_name_should_win_over_the_old_one()
     {
         File.WriteAllText(Path.Combine(_root, "harper-config.yaml"), "node:\n  hostname: new-name\n");
