@@ -71,6 +71,21 @@ public sealed class BusyDoorSpecs
         Assert.StartsWith("no hdb_nodes entry for IP 127.0.0.9", close.Reason, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Pings_should_be_answered_while_an_operation_runs()
+    {
+        var (cancellation, slow) = (TestContext.Current.CancellationToken, new TaskCompletionSource());
+        Listen((_, _) => new ValueTask<Caller?>(new Caller("admin", true)), new PeerSocketSettings { IdentityDeadline = Wait.Deadline }, ready: true, slow.Task);
+        var settings = new PeerSocketSettings { PingInterval = TimeSpan.FromMilliseconds(50), PingTimeout = Wait.Deadline };
+        await using var socket = await _network.DialAsync(new PeerDial(Url, IPAddress.Parse("127.0.0.9"), [new("Authorization", "Basic eDp5")], Wait.Deadline, settings), cancellation);
+        await socket.SendAsync(ControlFrameCodec.Encode(new ControlFrame.OperationRequest(1, """{"operation":"deploy_component"}"""u8.ToArray())), cancellation);
+        var answer = socket.ReceiveAsync(cancellation).AsTask();
+        var latencies = new HashSet<TimeSpan?>();
+        await Wait.UntilAsync(() => latencies.Add(socket.Latency) && latencies.Count > 4, "one ping after the other is answered");
+        slow.SetResult();
+        Assert.NotNull(await answer);
+    }
+
     private async Task<PeerCallException> CallAsync(
         Func<string, CancellationToken, ValueTask<Caller?>> check, PeerSocketSettings? settings = null, bool ready = true)
     {
@@ -80,10 +95,10 @@ public sealed class BusyDoorSpecs
             Url, "Basic YWRtaW46c2VjcmV0", """{"operation":"add_node_back"}"""u8.ToArray(), Wait.Deadline, TestContext.Current.CancellationToken));
     }
 
-    private void Listen(Func<string, CancellationToken, ValueTask<Caller?>> check, PeerSocketSettings settings, bool ready)
+    private void Listen(Func<string, CancellationToken, ValueTask<Caller?>> check, PeerSocketSettings settings, bool ready, Task? work = null)
     {
         if (ready) _view.Publish(MembershipSnapshot.Empty(_view.Settings));
-        var acceptor = new PeerAcceptor(_view, new Checking(check), new Answering(), NullLogger<PeerAcceptor>.Instance);
+        var acceptor = new PeerAcceptor(_view, new Checking(check), new Answering(work ?? Task.CompletedTask), NullLogger<PeerAcceptor>.Instance);
         _network.Listen(Address, settings, (socket, dial) => acceptor.AcceptAsync(
             socket, new SocketOrigin(dial.LocalAddress!), dial.Headers.Select(header => header.Value).FirstOrDefault(), TestContext.Current.CancellationToken));
     }
@@ -93,9 +108,12 @@ public sealed class BusyDoorSpecs
         public ValueTask<Caller?> AuthenticateAsync(string authorization, CancellationToken cancellation) => check(authorization, cancellation);
     }
 
-    private sealed class Answering : IPeerCallOperations
+    private sealed class Answering(Task work) : IPeerCallOperations
     {
-        public Task<ControlFrame.OperationResponse> RunAsync(Caller caller, ControlFrame.OperationRequest request, CancellationToken cancellation) =>
-            Task.FromResult(new ControlFrame.OperationResponse(request.RequestId, JsonSerializer.SerializeToUtf8Bytes(new { message = "done" })));
+        public async Task<ControlFrame.OperationResponse> RunAsync(Caller caller, ControlFrame.OperationRequest request, CancellationToken cancellation)
+        {
+            await work;
+            return new ControlFrame.OperationResponse(request.RequestId, JsonSerializer.SerializeToUtf8Bytes(new { message = "done" }));
+        }
     }
 }

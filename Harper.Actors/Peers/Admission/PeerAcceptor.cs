@@ -115,11 +115,14 @@ public sealed partial class PeerAcceptor(
     private async Task ServeAsync(IPeerSocket socket, Caller caller, CancellationToken stopping)
     {
         SideAnswers? answers = null;
+        Task<ReadOnlyMemory<byte>?>? next = null;
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(stopping);
         while (true)
         {
-            using var deadline = CancellationTokenSource.CreateLinkedTokenSource(stopping);
             deadline.CancelAfter(FirstMessageDeadline);
-            if (await socket.ReceiveAsync(deadline.Token).ConfigureAwait(false) is not { } message) return;
+            if (await (next ?? socket.ReceiveAsync(deadline.Token).AsTask()).ConfigureAwait(false) is not { } message) return;
+            deadline.CancelAfter(Timeout.InfiniteTimeSpan);
+            next = null;
             ControlFrame? frame;
             try
             {
@@ -134,6 +137,8 @@ public sealed partial class PeerAcceptor(
             switch (frame)
             {
                 case ControlFrame.OperationRequest request:
+                    // A socket answers pings only while it is read, and a deployment may take minutes.
+                    next = socket.ReceiveAsync(deadline.Token).AsTask();
                     var response = await operations.RunAsync(caller, request, stopping).ConfigureAwait(false);
                     await socket.SendAsync(ControlFrameCodec.Encode(response), stopping).ConfigureAwait(false);
                     break;
