@@ -1,5 +1,6 @@
 using System.Net;
 using Harper.Core.Outside;
+using Harper.Host.JavaScript.Engine;
 using Harper.Tests.Rest;
 using Harper.Tests.Support;
 using Xunit;
@@ -35,6 +36,14 @@ public sealed class ScriptBoundSpecs
         Assert.False(loop.IsCompleted);
         await node.Process.KillAsync();
         await loop.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+    }
+
+    [Fact]
+    public void An_idle_isolate_that_gives_memory_back_should_not_count_as_exhausted()
+    {
+        using var engine = new V8Engine(48 << 20, new() { ["facts"] = (in _) => """{"env":{}}""" }, (_, _) => { });
+        engine.Shrink();
+        Assert.False(engine.IsExhausted);
     }
 
     [Theory]

@@ -65,15 +65,9 @@ internal sealed class V8Engine : IDisposable
     public void CancelInterrupt() => _v8.CancelInterrupt();
 
     /// <summary>Lets V8 run again after it has exceeded its memory. False: the memory stays taken, so that it was not only one request's.</summary>
-    public bool Recover()
-    {
-        Shrink();
-        if (_v8.GetRuntimeHeapInfo().UsedHeapSize > (ulong)_maxMemory / 4 * 3) return false;
-        FromScript(() => _limit!.Restore(_maxMemory));
-        return true;
-    }
+    public bool Recover() => ShrinkBelow(_maxMemory / 4 * 3);
 
-    public void Shrink() => _v8.CollectGarbage(exhaustive: true);
+    public void Shrink() => ShrinkBelow(_maxMemory);
 
     public void Dispose()
     {
@@ -94,6 +88,16 @@ internal sealed class V8Engine : IDisposable
         using var view = ToScript(bytes);
         arguments[^1] = view;
         return _enter.InvokeAsFunction(arguments);
+    }
+
+    /// <summary>V8 takes an exhaustive collection for the last resort, and lets the limit give way for it however small the heap is.</summary>
+    private bool ShrinkBelow(long bytes)
+    {
+        _v8.CollectGarbage(exhaustive: true);
+        _v8.CancelInterrupt();
+        if (_v8.GetRuntimeHeapInfo().UsedHeapSize > (ulong)bytes) return false;
+        FromScript(() => _limit!.Restore(_maxMemory));
+        return true;
     }
 
     private void FromScript(Action action)
