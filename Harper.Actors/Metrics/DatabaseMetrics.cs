@@ -57,13 +57,15 @@ public static class DatabaseMetrics
         reading.Add(LogSize, statistics.LogBytes, name);
         reading.Add(Quarantined, statistics.QuarantinedTransactions, name);
         reading.Add(QuarantineSize, statistics.QuarantinedBytes, name);
-        if (database.Name.IsSystem) return;
         var bytesPerRow = statistics.RowBytes / Math.Max(1d, statistics.Rows.Values.Sum());
         foreach (var table in statistics.Rows.Keys.Select(table => table.Value).Order(StringComparer.Ordinal))
         {
             var rows = statistics.Rows[new TableName(table)];
-            reading.Add(TableRows, rows, name, table);
             reading.Add(TableSize, Math.Round(rows * bytesPerRow), name, table);
+
+            // Of the node's own tables only the sizes are shown, which the example board of Grafana's data source asks for.
+            if (database.Name.IsSystem) continue;
+            reading.Add(TableRows, rows, name, table);
             database.Meter?.Of(new TableName(table))?.AddTo(reading, name, table);
         }
     }

@@ -31,6 +31,7 @@ public sealed class WatchedClusterSpecs : IAsyncDisposable
         await _a.CallAsync(new { operation = "create_table", table = "dog", primary_key = "id" });
         await _a.CallAsync(Insert(0));
         await UntilAsync(_b, seen => seen.Value(TableRows, new("data", "dog")) == 1 && seen.Total(Copying) == 0, "the peer has the table");
+        await UntilAsync(_b, seen => seen.Find(TableSize, new("system", "hdb_user")) is not null, "the tables of the node itself have sizes");
         await UntilAsync(_a, seen => seen.Total(Connected) == 2, "the peer is connected");
 
         await TraceAsync();
