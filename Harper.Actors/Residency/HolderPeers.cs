@@ -38,6 +38,8 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
         _capable[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.Holders) == true;
     }
 
+    public bool IsPeer(NodeName node) => view.Current.Plan.Find(node) is not null;
+
     public bool IsCapable(NodeName peer) => _capable.GetValueOrDefault(peer);
 
     /// <summary>Until a peer is met, a cursor into its log tells.</summary>

@@ -12,6 +12,9 @@ internal interface IHolders
 {
     NodeName Self { get; }
 
+    /// <summary>Whether another node of the cluster, of any kind, has this name.</summary>
+    bool IsPeer(NodeName node);
+
     Sharing SharingOf(SpreadTable table);
 
     /// <exception cref="Core.Operations.OperationError">The node did not answer in time, or refused.</exception>

@@ -50,6 +50,8 @@ internal sealed class SpreadTable(
 
     public TableDefinition? In(DatabaseCatalog catalog) => catalog.Find(Name) is { } table && table.Incarnation == first.Incarnation ? table : null;
 
+    public bool IsPeer(NodeName node) => holders.IsPeer(node);
+
     public Sharing Share() => holders.SharingOf(this);
 
     public HolderQuestion Question(HolderTopic topic) => new(topic, database.Name, Name);

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
+using Harper.Core.Records;
 using Harper.Core.Residency;
 using Harper.Core.Schema;
 using Harper.Core.TransactionLog;
@@ -13,7 +14,7 @@ namespace Harper.Actors.Residency;
 /// </summary>
 internal sealed class TableKeeper(SpreadTable table)
 {
-    private const int LogBytes = 1 << 20, MostProblems = 10;
+    private const int LogBytes = 1 << 20, MostProblems = 10, MostReferred = 1000;
     private const double ShortestRestMs = 1000, LongestRestMs = 300_000;
 
     private readonly WaitingRows _waiting = new();
@@ -88,7 +89,7 @@ internal sealed class TableKeeper(SpreadTable table)
                 {
                     for (; next < keys.Count && !placing.IsFull; next++)
                     {
-                        if (view.ReadRow(definition, keys[next]) is { } row && row.IsSeen(now) && !Referral.Is(row.Value)) placing.Add(keys[next], row);
+                        if (view.ReadRow(definition, keys[next]) is { } row && row.IsSeen(now) && !walk.NoteReferral(row)) placing.Add(keys[next], row);
                         else _waiting.Remove(keys[next]);
                     }
                 }
@@ -166,6 +167,8 @@ internal sealed class TableKeeper(SpreadTable table)
 
     private void Publish(Walk walk)
     {
+        foreach (var (names, _) in walk.Referred.Where(holders => !holders.Value.Any(table.IsPeer)).Take(MostProblems))
+            walk.Problems = walk.Problems.Add($"An original has placed some records on {names}, and none of these is a peer: add that node again, or put or delete the records");
         var status = _waiting.Describe(table.Status, table.Now) with { Halted = null, Checked = walk.Checked };
         if (walk.EndedAt is not null || walk.Problems.Count > status.Problems.Count) status = status with { Problems = walk.Problems };
         if (walk.HasOverflowed || walk.IsVoid) status = status with { IsChecking = true };
@@ -200,5 +203,17 @@ internal sealed class TableKeeper(SpreadTable table)
 
         /// <summary>The log lacks changes that were made since the walk began.</summary>
         public bool IsVoid { get; set; }
+
+        /// <summary>The lists of holders that referrals name.</summary>
+        public Dictionary<string, ImmutableArray<NodeName>> Referred { get; } = [];
+
+        /// <summary>False: the row is no referral.</summary>
+        public bool NoteReferral(Row row)
+        {
+            if (!Referral.Is(row.Value)) return false;
+            var holders = Referral.HoldersOf(row.Value);
+            if (Referred.Count < MostReferred) Referred.TryAdd(string.Join(", ", holders), holders);
+            return true;
+        }
     }
 }

@@ -61,24 +61,15 @@ public static class Referral
 
     /// <summary>
     /// Merges where the change or the row may be a referral. An original sends a holder the values of a change and the others a referral, and those others pass theirs
-    /// on. So a referral must neither keep the values of its version out nor replace those of a holder: they may be the last.
+    /// on. So a referral gives way to the values of its version, and on a holder to any values: they may be the last.
     /// </summary>
-    internal static MergeResult Merge(Row? row, Change change, Stamp stamp, double? expirationMs, NodeName self)
+    internal static MergeResult Merge(Row? row, in Change change, Stamp stamp, double? expirationMs, NodeName self)
     {
-        if (row is { Alive: true } && change.Kind == ChangeKind.Put && Is(row.Value) != Is(change.Value))
+        if (row is { Alive: true } && change.Kind == ChangeKind.Put && Is(row.Value) != Is(change.Value)
+            && (stamp.Version == row.Base.Version || HoldersOf(Is(row.Value) ? row.Value : change.Value).Contains(self)))
         {
-            if (Is(row.Value))
-            {
-                if (stamp.Version == row.Base.Version) row = row with { Base = default };
-            }
-            else if (stamp.Version == row.Base.Version) return new MergeResult(row, false);
-            else if (HoldersOf(change.Value).Contains(self))
-            {
-                if (stamp.Version != row.Latest.Version || !PartialRow.IsWhole(row.Value)) return new MergeResult(row, false);
-
-                // The holder takes the stamp as its base too, so that a comparison finds the two rows equal.
-                (change, row) = (change with { Value = Counter.Visible(row) }, row with { Patched = [], Adds = [] });
-            }
+            if (Is(change.Value)) return new MergeResult(row, false);
+            row = row with { Base = default };
         }
 
         return RowMerge.Apply(row, change, stamp, expirationMs);

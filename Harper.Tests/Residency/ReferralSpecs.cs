@@ -67,6 +67,10 @@ public sealed class ReferralSpecs : ClusterSpecBase
             Assert.Null(_other.Row("dog", id));
             await FailsAsync(later, id, $"{Holder} (this node does not take the table from it)");
         }
+
+        await Wait.UntilAsync(
+            async () => (await later.CallAsync(new { operation = "cluster_status" })).GetRawText().Contains($"placed some records on {Holder}", StringComparison.Ordinal),
+            "an alarm says that the holder is no peer");
     }
 
     [Fact]
@@ -87,7 +91,8 @@ public sealed class ReferralSpecs : ClusterSpecBase
     [InlineData("w1 r2", Other, false, 2)]
     [InlineData("r2 w1", Other, false, 2)]
     [InlineData("w1 r2 p2", Holder, true, 1)]
-    [InlineData("w1 p2 r2", Holder, true, 2)]
+    [InlineData("w1 p2 r2", Holder, true, 1)]
+    [InlineData("r2 w1 p2", Holder, true, 1)]
     public void A_referral_should_not_take_the_place_of_the_values_that_it_refers_to(string arrivals, string self, bool isWhole, double baseVersion)
     {
         var (holder, shapes) = (new NodeName(Holder), new ShapeCache());

@@ -110,6 +110,8 @@ public sealed class VouchingSpecs : IHolders, IClock
         Assert.False(Read().Exists);
     }
 
+    bool IHolders.IsPeer(NodeName node) => node != Self;
+
     Sharing IHolders.SharingOf(SpreadTable table) => new(new HolderMap([new HolderNode(Self, null, HolderState.Present), new HolderNode(new NodeName("other"), null, _other)]));
 
     Task<ReadOnlyMemory<byte>> IHolders.AskAsync(NodeName node, HolderQuestion question, TimeSpan patience, CancellationToken cancellation) => _answer.Task;

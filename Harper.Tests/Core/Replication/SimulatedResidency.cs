@@ -164,6 +164,8 @@ internal sealed class SimulatedResidency(
         /// <summary>Keepers live faster than the world, so that their waits end within a history.</summary>
         public double NowMs => node.Now * 100;
 
+        public bool IsPeer(NodeName node) => node != Self;
+
         public Sharing SharingOf(SpreadTable table) =>
             new(new HolderMap([.. world._members.Select(member => new HolderNode(member.Self, member.Index % 2, world.Opinion(node, member)))]));
 
