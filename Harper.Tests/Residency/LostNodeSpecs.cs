@@ -47,15 +47,29 @@ public sealed class LostNodeSpecs : IAsyncDisposable
         await repaired;
         Console.WriteLine($"{rounds} rounds of two reads and a write meanwhile");
 
-        await Wait.UntilAsync(async () => (await left[0].DoAsync("GET", "/Dog/?visits=gt=0&select(visits)")).Json!.AsArray().Sum(visits => (int)visits!) == rounds, "every write counts once");
+        await Wait.UntilAsync(async () => (await SearchAsync(left[0], "visits=gt=0&select(visits)")).Sum() == rounds, "every write counts once");
         var copies = new int[Rows];
         foreach (var node in left)
-            foreach (var id in (await node.SendAsync("GET", "/Dog/?select(id)", headers: ("X-Replicate-From", "none"))).Json!.AsArray()) copies[(int)id!]++;
+            foreach (var id in await SearchAsync(node, "select(id)", ("X-Replicate-From", "none"))) copies[id]++;
         Assert.Equal(2, copies.Min());
         Console.WriteLine($"{copies.Count(count => count > 2)} records have a third copy still");
     }
 
     private static string TextOf(int id) => string.Concat(Enumerable.Repeat($"{id} ", 20));
+
+    /// <summary>Searches range by range, because on a busy machine one search through a million records would pass its deadline.</summary>
+    private static async Task<List<int>> SearchAsync(RestNode node, string query, params (string, string)[] headers)
+    {
+        var (found, range) = (new List<int>(), Math.Min(Rows / 2, 25_000));
+        for (var first = 0; first < Rows; first += range)
+        {
+            var answer = await node.SendAsync("GET", $"/Dog/?id=ge={first}&id=lt={first + range}&{query}", headers: headers);
+            Assert.Equal(200, answer.Status);
+            found.AddRange(answer.Json!.AsArray().Select(number => (int)number!));
+        }
+
+        return found;
+    }
 
     private static async Task UseRestWithoutHoldingAsync(RestNode node)
     {
