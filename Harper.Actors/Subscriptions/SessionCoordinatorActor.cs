@@ -87,6 +87,7 @@ public sealed class SessionCoordinatorActor : DescribedActor
         if (!join.Receives)
         {
             Sender.Tell(new SendingEvent.SourcesChanged(Of(join.Database).Sources));
+            Sender.Tell(Reach(join.Database));
             // The session may have looked for its database just before there was one, and joined just after the others were told of it. So tell it here.
             if (_databases.Find(join.Database) is not null) Sender.Tell(new SendingEvent.SchemaChanged(join.Database));
             return;
@@ -125,7 +126,11 @@ public sealed class SessionCoordinatorActor : DescribedActor
         var (next, effects) = decide(Of(session.Database), session.Id);
         _coordinations[session.Database] = next;
         foreach (var effect in effects) Run(session.Database, effect);
+        Tell(other => !other.Receives && other.Database == session.Database, Reach(session.Database));
     }
+
+    private SendingEvent.ReachChanged Reach(DatabaseName database) =>
+        new(_members(database).Except(Of(database).Sessions.Values.Where(session => session.State == TurnState.Streaming).Select(session => session.Peer)).Any());
 
     private void Run(DatabaseName database, CoordinationEffect effect)
     {

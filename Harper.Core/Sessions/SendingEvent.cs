@@ -18,6 +18,9 @@ public abstract record SendingEvent
     /// <summary>The peers that have everything that is here and not in the log, because this node copied it from them on sockets that are still open.</summary>
     public sealed record SourcesChanged(ImmutableHashSet<NodeName> Peers) : SendingEvent;
 
+    /// <param name="IsApart">Some member whose changes of the database should come here does not stream them.</param>
+    public sealed record ReachChanged(bool IsApart) : SendingEvent;
+
     /// <summary>This node began to copy the database from another node, or the copy ended.</summary>
     public sealed record OwnCopyChanged(bool Copying) : SendingEvent;
 

@@ -123,8 +123,11 @@ public sealed record SendingState
     /// <summary>Towards v5: how often the peer was served anew because of a gap in the log since it last confirmed something.</summary>
     public int Gaps { get; init; }
 
-    /// <summary>Towards v5, while a copy waits: how far the peer's own changes are here, and since when (<see cref="V5Copies"/>).</summary>
+    /// <summary>Towards v5, while a copy waits: the sum of how far the other origins are here, and since when (<see cref="V5Copies"/>).</summary>
     internal (double Through, double At) Heard { get; init; }
+
+    /// <summary>Some member does not stream to this node.</summary>
+    internal bool IsApart { get; init; }
 
     public SessionClose? End { get; init; }
 
@@ -138,6 +141,7 @@ public sealed record SendingState
         {
             case SendingEvent.FrameReceived received: SendingFrames.On(step, received.Frame); break;
             case SendingEvent.SourcesChanged sources: step.State = this with { Sources = sources.Peers }; break;
+            case SendingEvent.ReachChanged reach: step.State = this with { IsApart = reach.IsApart }; break;
             case SendingEvent.OwnCopyChanged copy: SendingTurns.OnOwnCopy(step, copy.Copying); break;
             case SendingEvent.SchemaChanged schema: SendingTurns.OnSchema(step, schema.Database); break;
             case SendingEvent.DatabaseOpened opened: SendingTurns.OnOpened(step, opened.Database); break;

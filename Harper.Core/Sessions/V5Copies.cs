@@ -11,17 +11,21 @@ namespace Harper.Core.Sessions;
 /// </summary>
 internal static class V5Copies
 {
-    /// <summary>v5 does not say when it has nothing to send. After so many milliseconds without a change of it, this node takes that to be so.</summary>
+    /// <summary>v5 does not say when it has nothing to send. After so many milliseconds without an older change, this node takes that to be so.</summary>
     private const double QuietMs = 3_000;
 
-    /// <summary>Whether a copy to a peer that was served before still waits for what the peer wrote while the two were apart.</summary>
+    /// <summary>How long a copy waits for members that this node cannot read from.</summary>
+    private const double ApartMs = 30_000;
+
+    /// <summary>Whether a copy to a peer that this node reads from still waits for what the peer and the other members wrote before it was asked for.</summary>
     public static bool AwaitsItsChanges(SendingSteps step)
     {
         var (state, positions) = (step.State, step.Moment!.Value.Positions);
-        if (state.Kind != PeerKind.Original5 || state.Confirmed is null || !positions.Cursors.ContainsKey(state.Named)) return false;
-        var through = positions.Through.GetValueOrDefault(state.Named);
-        if (state.WaitingSince is null || state.Heard.Through != through) step.State = state with { Heard = (through, step.Now) };
-        return through < (state.WaitingSince ?? step.Now) && step.Now - step.State.Heard.At < QuietMs;
+        if (state.Kind != PeerKind.Original5 || !positions.Cursors.ContainsKey(state.Named)) return false;
+        var since = state.WaitingSince ?? step.Now;
+        var through = positions.Through.Where(origin => origin.Key != state.Context.Self).Sum(origin => Math.Min(origin.Value, since));
+        if (state.Heard.At < since || state.Heard.Through != through || (state.IsApart && step.Now - since < ApartMs)) step.State = state with { Heard = (through, step.Now) };
+        return step.Now - step.State.Heard.At < QuietMs;
     }
 
     /// <summary>

@@ -13,22 +13,23 @@ public sealed class V5CopySpecs
     private SendingState _state = SendingState.Start(new SendingContext(Self, Ours, Peer, DatabaseName.Data, true, true, TableFilter.All));
 
     [Theory]
-    [InlineData(5_000, Now - 500)]
-    [InlineData(4_500, Now + 1)]
-    public void A_copy_should_wait_until_the_changes_of_v5_stop_or_are_up_to_date(double after, double through)
+    [InlineData(false, 5_000)]
+    [InlineData(true, 30_000)]
+    public void A_copy_should_wait_until_older_changes_stop_and_for_a_while_for_members_that_are_apart(bool isApart, double after)
     {
+        On(new SendingEvent.ReachChanged(isApart), 0, Now - 900);
         On(new SendingEvent.FrameReceived(OriginalNamed(Peer) with { V5 = new V5Capabilities(true, null) }), 0, Now - 900);
         var asked = On(new SendingEvent.FrameReceived(new ControlFrame.SubscriptionRequest([new SubscriptionEntry(Self, 0, true, [])], [Peer], new byte[] { 1 })), 0, Now - 900);
         Assert.IsType<ControlFrame.DbSchema>(Assert.IsType<SendingEffect.Send>(Assert.Single(asked)).Frame);
-        Assert.Empty(On(SendingEvent.Tick.Instance, 2_000, Now - 500));
-        Assert.Empty(On(SendingEvent.Tick.Instance, 4_000, Now - 500));
+        Assert.Empty(On(SendingEvent.Tick.Instance, 2_000, Now + 1));
+        Assert.Empty(On(SendingEvent.Tick.Instance, isApart ? 20_000 : 4_000, Now + 2));
 
-        Assert.Single(On(SendingEvent.Tick.Instance, after, through).OfType<SendingEffect.Copy>());
+        Assert.Single(On(SendingEvent.Tick.Instance, after, Now + 3).OfType<SendingEffect.Copy>());
     }
 
     private SendingEffect[] On(SendingEvent happened, double after, double through)
     {
-        var positions = WithHistory with { Confirmed = Vector((Peer, Now - 900)), Cursors = Vector((Peer, Now - 900)), Through = Vector((Peer, through)) };
+        var positions = WithHistory with { Cursors = Vector((Peer, Now - 900)), Through = Vector((Third, through)) };
         (_state, var effects) = _state.On(happened, At(positions, Now + after), Now + after);
         return [.. effects];
     }
