@@ -124,7 +124,7 @@ public sealed class MembershipActor : DescribedActor, IWithTimers, IWithStash
         Receive<RecordsRead>(read => OnRecordsRead(read.Records));
         Receive<ReadFailed>(failed => throw new InvalidOperationException($"hdb_nodes cannot be read: {failed.Reason}"));
         Receive<MembershipProtocol.WriteRecord>(write => Commit(_table.WriteAsync(write.Name, write.Changes), Sender));
-        Receive<MembershipProtocol.DeleteRecord>(delete => Commit(_table.DeleteAsync(delete.Name), Sender));
+        Receive<MembershipProtocol.DeleteRecord>(delete => Commit(_table.DeleteAsync(delete.Name, _view.Current.Records.Find(_settings.Self)), Sender));
         Receive<MembershipProtocol.Introduce>(OnIntroduce);
         Receive<MembershipProtocol.SetAside>(_ => Commit(_setAside.RunAsync(_settings), Sender));
         Receive<MembershipProtocol.SetRoutes>(OnSetRoutes);

@@ -65,8 +65,14 @@ internal sealed class NodeRecordTable(IDatabaseHandle system, NodeName self)
     public Task<CommitResult> WriteAsync(NodeName first, ImmutableArray<NodeField> changesOfFirst, NodeName second, ImmutableArray<NodeField> changesOfSecond) =>
         CommitAsync(Patch(first, changesOfFirst), Patch(second, changesOfSecond));
 
-    public Task<CommitResult> DeleteAsync(NodeName name) =>
-        CommitAsync(new LocalWrite(SystemTables.Nodes, KeyCodec.FromText(name.Value), WriteMode.Delete, EncodedRecord.Empty, TimeSlots.None));
+    /// <param name="own">This node's record. A bridge ends with the removal of its far end.</param>
+    public Task<CommitResult> DeleteAsync(NodeName name, NodeRecord? own = null)
+    {
+        var delete = new LocalWrite(SystemTables.Nodes, KeyCodec.FromText(name.Value), WriteMode.Delete, EncodedRecord.Empty, TimeSlots.None);
+        return own?.TermsWith(name) is { IsBridge: true } terms
+            ? CommitAsync(delete, Patch(self, [PeerTerms.ToField(PeerTerms.Replace(own.Terms, terms with { IsBridge = false }))]))
+            : CommitAsync(delete);
+    }
 
     private LocalWrite Patch(NodeName name, ImmutableArray<NodeField> changes) =>
         new(SystemTables.Nodes, KeyCodec.FromText(name.Value), WriteMode.Patch, Encode(name, changes), TimeSlots.Updated);

@@ -315,6 +315,13 @@ public sealed class V5StepSpecs : ClusterSpecBase
         await bridge.CallAsync(new { operation = "update_node", hostname = V5, isLeader = false });
         await Wait.UntilAsync(() => members.All(member => member.Records.Find(leader.Name) is { IsUsable: true, Shard: 3 }), "the whole record spreads");
 
+        const string former = "127.0.0.6";
+        new V5Node(former) { Operation = (_, _) => new { nodeName = former } }.Listen(Network);
+        await bridge.CallAsync(new { operation = "add_node", hostname = former, authorization = Credentials, isLeader = true });
+        await Wait.UntilAsync(() => bridge.Records.Find(new NodeName(Here))!.Terms is [{ IsBridge: true }], "it is a bridge");
+        await bridge.CallAsync(new { operation = "remove_node", hostname = former });
+        await Wait.UntilAsync(() => bridge.Records.Find(new NodeName(Here))!.Terms.IsEmpty, "the bridge ends with the removal");
+
         // Between nodes of this system the flag hides nobody.
         async Task<ClusterNode> JoinAsync(string name)
         {
