@@ -70,7 +70,7 @@ internal sealed class ComponentsComposition : IAsyncDisposable
         Families =
         [
             new DeployOperations(_deployments, _store, Stage, trust, others, databases, _rolls, history),
-            new HistoryOperations(history),
+            new HistoryOperations(history, trust),
             new ComponentFileOperations(_deployments, _store, trust),
             new ComponentStatus(_deployments, others),
             new RestartOperations(Restart, _rolls, others),

@@ -5,7 +5,7 @@ using Harper.Host.Components.Operations;
 namespace Harper.Host.Components.History;
 
 /// <summary>The operations of v5 on past deployments.</summary>
-internal sealed class HistoryOperations(DeploymentHistory history) : IOperationFamily
+internal sealed class HistoryOperations(DeploymentHistory history, PeerTrust trust) : IOperationFamily
 {
     private const int UsualLimit = 100;
 
@@ -14,7 +14,7 @@ internal sealed class HistoryOperations(DeploymentHistory history) : IOperationF
         Entry("list_deployments", List),
         Entry("get_deployment", Find),
         new("get_deployment_payload", OperationAccess.SuperUser, (call, _) => ValueTask.FromResult(Payload(Find(call.Fields)))),
-        Entry("delete_deployment_payload", fields => DeletePayload(Find(fields))) with { Forwardable = true },
+        ComponentCalls.Entry("delete_deployment_payload", OperationAccess.SuperUser, (call, _) => Task.FromResult(DeletePayload(call))) with { Forwardable = true },
     ];
 
     private static OperationEntry Entry(string name, Func<OperationFields, object> answer) =>
@@ -58,8 +58,10 @@ internal sealed class HistoryOperations(DeploymentHistory history) : IOperationF
             }),
         };
 
-    private object DeletePayload(DeploymentRecord record)
+    private object DeletePayload(OperationCall call)
     {
+        _ = trust.Admit(call.Caller);
+        var record = Find(call.Fields);
         if (record.Status == DeploymentRecord.Pending) throw new OperationError(409, $"Deployment '{record.DeploymentId}' still runs: delete its payload when it has ended");
         File.Delete(history.PayloadOf(record));
         return new { Message = $"Deleted payload for deployment '{record.DeploymentId}'", record.DeploymentId, FreedBytes = record.PayloadBlobPresent ? record.PayloadSize : 0 };
