@@ -55,7 +55,7 @@ internal sealed class PeerDatabase(DatabaseName name)
     public DatabaseConnectionStatus Status => new(
         Name, ReceivingStatus, SendingStatus, IsConnected, IsConnected ? null : Dial.DisconnectedSinceMs, LastError, Dial.Failures, Copied)
     {
-        AwaitsAnswer = Receiving is not null && !IsConnected && LastError is not { IsRefusal: true }, MetAtMs = MetAtMs,
+        AwaitsAnswer = Receiving is not null && !IsConnected, MetAtMs = MetAtMs,
     };
 
     /// <summary>

@@ -47,6 +47,6 @@ public readonly record struct CopiedTraffic(long Received, long Sent);
 /// <param name="Code">WebSocket close code. If there was no socket, the name of the transport's failure.</param>
 public sealed record PeerConnectionError(string Code, string Reason, double TimeMs)
 {
-    /// <summary>The peer is there, but one of the two does not accept the other.</summary>
-    public bool IsRefusal => Code is nameof(PeerTransportFailure.Refused) or nameof(PeerTransportFailure.Untrusted) || Code == $"{PeerClose.Policy}";
+    /// <summary>The peer is there, but one of the two does not accept the other. An HTTP status does not count, because a proxy may have given it.</summary>
+    public bool IsRefusal => Code is nameof(PeerTransportFailure.Untrusted) || Code == $"{PeerClose.Policy}";
 }
