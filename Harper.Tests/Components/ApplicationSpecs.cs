@@ -85,6 +85,7 @@ public sealed partial class ApplicationSpecs(OneNode fixture) : IClassFixture<On
                   async get(target) {
                     const Shelf = server.resources.getMatch('library/shelf/a')?.Resource;
                     if (!Shelf) return 'closed';
+                    delete target.select;
                     await Shelf.put('a', { at: new Date(5) }, this);
                     const refused = await Shelf.put('b', { torn: true }).catch((error) => error.statusCode);
                     return [Shelf.name, Shelf.primaryKey, refused, (await Shelf.get(target)).at.getTime(), await Shelf.search({}).map((book) => book.by).toArray()];
@@ -92,7 +93,7 @@ public sealed partial class ApplicationSpecs(OneNode fixture) : IClassFixture<On
                 }
                 """,
         }.Deployment("reader"));
-        Assert.Equal("""200 ["Shelf","isbn",422,5,["admin"]]""", await _node.AskAsync("/Reader/a"));
+        Assert.Equal("""200 ["Shelf","isbn",422,5,["admin"]]""", await _node.AskAsync("/Reader/a?select(isbn)"));
         await _node.DoAsync(new { operation = "drop_component", project = "library" });
         Assert.Equal("200 \"closed\"", await _node.AskAsync("/Reader/a"));
     }

@@ -34,11 +34,18 @@ function standIn({ path, name, database, table }) {
 	return [path, Object.assign(Class, { tableName, databaseName, primaryKey, attributes })];
 }
 
+/** What the calling code has removed from its client's query must not come back from the URL. */
+function targetWith(url, fields) {
+	const target = new RequestTarget(url);
+	for (const name of Object.keys(target)) if (name !== 'parseError') delete target[name];
+	return Object.assign(target, fields);
+}
+
 async function answer(id, path, question) {
 	const call = beginCall(id, `Another application's call of /${path}`);
 	try {
 		const { method, url, values, user } = decode(question);
-		if (url !== undefined) values[0] = Object.assign(new RequestTarget(url), values[0]);
+		if (url !== undefined) values[0] = targetWith(url, values[0]);
 		call.reply(200, 0, await transact({ user, headers: new Headers(), responseHeaders: new Headers() }, async () => {
 			const returned = await classes.get(path)[method](...values);
 			const result = returned?.[Symbol.asyncIterator] ? await Array.fromAsync(returned) : returned;
