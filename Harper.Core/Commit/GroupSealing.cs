@@ -45,6 +45,8 @@ internal sealed class GroupSealing
         foreach (var table in group.ChangedTables) WriteTable(group.Batch, table);
         if (group.SchemaChanged && group.ChangedTables.Any(table => table.Definition.Residency is not null)) WriteFormat(group.Batch, MetaKeys.SpreadFormat);
         var positions = group.Positions with { Head = group.Head };
+        if (positions.Skipped is (var opened, null) && group.Head > opened)
+            positions = positions with { Skipped = (opened, group.Logged is [var first, ..] ? first.Position : group.Head) };
         PositionsStore.Write(group.Batch, group.State.Positions, positions, group.State.Origins);
         WriteCounts(group);
         WriteNames(group);

@@ -35,6 +35,7 @@ internal static class PositionMending
                 MetaKind.Taken => positions with { Taken = positions.Taken.SetItem(state.Origins.Name(id), TableFilter.None) },
                 MetaKind.Covers => positions with { Covers = positions.Covers.SetItem(state.Origins.Name(id), TableFilter.None) },
                 MetaKind.Given => positions with { Given = positions.Given.SetItem(state.Origins.Name(id), TableFilter.None) },
+                MetaKind.CopiedAt => positions with { CopiedAt = positions.CopiedAt.SetItem(state.Origins.Name(id), positions.Head) },
                 _ => positions,
             };
         }

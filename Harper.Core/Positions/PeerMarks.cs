@@ -19,6 +19,10 @@ public static class PeerMarks
     public static double Known(ReplicationPositions positions, NodeName self) =>
         Math.Max(positions.Through.GetValueOrDefault(self), positions.Floor.GetValueOrDefault(self));
 
+    /// <summary>Whether a position that a peer has of this log belongs to a lost end of it, of which this node has not heard yet.</summary>
+    internal static bool IsOfLostLog(ReplicationPositions positions, NodeName self, double position) => position > positions.Head
+        || (positions.Skipped is var (after, before) && position > after && position < before && position > positions.Floor.GetValueOrDefault(self));
+
     /// <summary>The peer has changes of this node that were lost here, and this node has not copied from the peer since.</summary>
     public static bool HasLostOf(ReplicationPositions positions, NodeName peer) =>
         positions.PeerIncarnations.TryGetValue(peer, out var incarnation) && incarnation == Incarnations.Void;

@@ -114,6 +114,12 @@ public sealed record ReplicationPositions
     /// <summary>Origin → version up to which this log may lack changes of the origin (rule 13).</summary>
     public ImmutableDictionary<NodeName, double> Floor { get; init; } = ImmutableDictionary<NodeName, double>.Empty;
 
+    /// <summary>Origin → the position of this log at which a copy last raised its floor. Readers that go by position lack those rows below it.</summary>
+    internal ImmutableDictionary<NodeName, double> CopiedAt { get; init; } = ImmutableDictionary<NodeName, double>.Empty;
+
+    /// <summary>The head when the database was opened, and the first position after that. This log never stood between them. Not stored.</summary>
+    internal (double After, double? Before)? Skipped { get; init; }
+
     /// <summary>Positions in the logs of originals, by issuer (rule 14).</summary>
     public ImmutableDictionary<NodeName, double> Cursors { get; init; } = ImmutableDictionary<NodeName, double>.Empty;
 

@@ -95,8 +95,11 @@ public static class SendPlanner
             {
                 // An original asks by its clock, not by what it has. What it has is what it confirmed.
                 if (!positions.Confirmed.TryGetValue(peer, out var confirmed)) copy ??= "it never confirmed anything";
-                start = Math.Max(1, Math.Min(start, confirmed) - ConfirmedOverlapMs);
-                if (start + ConfirmedOverlapMs < positions.Floor.GetValueOrDefault(self)) copy ??= "the log does not reach back to what it confirmed";
+
+                // v5 asks by position, and would add an addition that it has from a copy once more.
+                var overlap = kind == PeerKind.Original5 ? 0 : ConfirmedOverlapMs;
+                start = Math.Max(1, Math.Min(start, confirmed) - overlap);
+                if (start + overlap < positions.Floor.GetValueOrDefault(self)) copy ??= "the log does not reach back to what it confirmed";
             }
             else if (entry.Name != self && entry.EndTime is null)
             {
@@ -136,12 +139,12 @@ public static class SendPlanner
     }
 
     /// <summary>
-    /// v5 asks from where it was told that this log stands. When that is beyond the end of this log, it was told so by a log that is lost here (rule 16).
+    /// v5 asks from where it was told that this log stands. When this log never stood there, it was told so by a log that is lost here (rule 16).
     /// </summary>
     private static double? AheadOfLog(NodeName self, ControlFrame.SubscriptionRequest request, ReplicationPositions positions)
     {
         foreach (var entry in request.Entries)
-            if (entry.Name == self && entry.EndTime is null && entry.StartTime > positions.Head) return entry.StartTime;
+            if (entry.Name == self && entry.EndTime is null && PeerMarks.IsOfLostLog(positions, self, entry.StartTime)) return entry.StartTime;
         return null;
     }
 
@@ -149,12 +152,13 @@ public static class SendPlanner
     /// Why v5 needs a copy because of other origins; null when it does not. Origins that v5 neither names nor excludes come with this node's log. But changes
     /// that came to this node by a copy are in no log, so the log is not enough when v5 asks from before that copy.
     /// </summary>
-    private static string? CameWithRows(
+    internal static string? CameWithRows(
         NodeName self, NodeName peer, ControlFrame.SubscriptionRequest request, ImmutableHashSet<NodeName> excluded, ReplicationPositions positions)
     {
         var start = request.Entries.Where(entry => entry.Name == self && entry.EndTime is null).Select(entry => entry.StartTime).DefaultIfEmpty(double.PositiveInfinity).Min();
         foreach (var (origin, floor) in positions.Floor)
-            if (origin != self && origin != peer && !excluded.Contains(origin) && request.Entries.All(entry => entry.Name != origin) && start < floor)
+            if (origin != self && origin != peer && !excluded.Contains(origin) && request.Entries.All(entry => entry.Name != origin)
+                && start < Math.Max(floor, positions.CopiedAt.GetValueOrDefault(origin)))
                 return $"the log of {origin} does not reach back to {start:R}";
         return null;
     }

@@ -23,6 +23,14 @@ internal static class SendingToV5
         if (!copying) SendingTurns.Serve(step);
     }
 
+    /// <summary>Rows were copied here while the peer was copied to. It gets another copy if it relies on this node for them.</summary>
+    public static void OnOvertakenCopy(SendingSteps step)
+    {
+        if (step is { State: { Request: { } request, Serving: { OnlyStarts: false } serving }, Moment: { } moment }
+            && SendPlanner.CameWithRows(step.Context.Self, step.State.Named, request, serving.Excluded, moment.Positions) is not null)
+            OnOwnCopy(step, copying: false);
+    }
+
     /// <summary>Stops what runs. From now on, the request asks for what follows the last confirmation.</summary>
     public static void Pause(SendingSteps step)
     {

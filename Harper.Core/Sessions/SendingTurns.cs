@@ -196,6 +196,7 @@ internal static class SendingTurns
         step.State = step.State with { Phase = SendingPhase.Streaming, GotMore = false };
         FollowExclusions(step, anew);
         if (step.State is { Request: { } request, Serving: { } serving }) step.State = step.State with { Request = Followed(request, serving) };
+        if (anew && step.State.Kind == PeerKind.Original5) SendingToV5.OnOvertakenCopy(step);
     }
 
     /// <summary>The request as if it had asked for what follows the copy, so that serving it anew on this connection copies nothing twice.</summary>

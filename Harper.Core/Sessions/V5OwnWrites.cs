@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Harper.Core.Commit;
+using Harper.Core.Positions;
 using Harper.Core.Wire.Control;
 using static Harper.Core.Json.JsonMembers;
 
@@ -23,9 +24,9 @@ internal static class V5OwnWrites
     {
         if (answer.RequestId != RequestId || step.State.Kind != PeerKind.Original5) return;
         step.State = step.State with { OwnWritesAskedAt = null };
-        var (context, head) = (step.Context, step.Moment.Positions.Head);
-        if (answer.Error is not null || ReceivedOf(context, answer.Json) is not { } received || received <= head) return;
-        step.Alarm($"{context.Peer} has writes of this node up to {received:R}, the log here ends at {head:R}: they are fetched back");
+        var (context, positions) = (step.Context, step.Moment.Positions);
+        if (answer.Error is not null || ReceivedOf(context, answer.Json) is not { } received || !PeerMarks.IsOfLostLog(positions, context.Self, received)) return;
+        step.Alarm($"{context.Peer} has writes of this node up to {received:R}, which are not in the log here: they are fetched back");
         step.Apply(new CommitRequest.OwnWritesAhead(received, context.Peer), null);
         step.State = step.State with { HandshakeLeft = step.State.Pending };
     }

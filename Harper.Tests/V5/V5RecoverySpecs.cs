@@ -45,6 +45,58 @@ public sealed class V5RecoverySpecs : ClusterSpecBase
         Assert.Equal(2, peer.Copies);
     }
 
+    [Fact]
+    public async Task Own_writes_that_only_v5_has_should_be_fetched_back_although_the_log_has_gone_on()
+    {
+        var peer = new V5Node(V5).Listen(Network);
+        peer.Put("dog", 1, new JsonObject { ["id"] = 1 });
+        var before = await StartAsync(V5);
+        await Wait.UntilAsync(() => before.Has("dog", 1) && before.Connected.Contains(V5), "the copy is here");
+        await before.InsertAsync("dog", 2, "own");
+        await before.DisposeAsync();
+        var lost = peer.Put("dog", 50, new JsonObject { ["id"] = 50 }, origin: Here);
+
+        await using var node = await before.StartAgainAsync();
+        peer.Put("dog", 3, new JsonObject { ["id"] = 3 });
+        await Wait.UntilAsync(() => node.Has("dog", 3), "the log has passed what is lost");
+        await using var dialled = await DialAsync(peer);
+        await dialled.AskAsync(lost);
+        await Wait.UntilAsync(() => node.Has("dog", 50), "the lost row is back");
+    }
+
+    [Fact]
+    public async Task An_addition_that_a_copy_brought_should_not_come_again_on_the_next_socket()
+    {
+        var peer = new V5Node(V5).Listen(Network);
+        var node = await StartAsync(V5);
+        await node.InsertAsync("dog", 1, "own");
+        await PatchAsync(node, new { id = 1, n = new { __op__ = "add", value = 5 } });
+
+        await ReadOnAsync(node, peer, await CopyAsync(node, peer), 2);
+        Assert.Equal("5", peer.Row("dog", 1)!["n"]!.ToJsonString());
+    }
+
+    [Fact]
+    public async Task Old_rows_that_were_copied_here_should_reach_a_v5_that_relies_on_this_node_once()
+    {
+        var first = await StartAsync(Options("127.0.0.7"));
+        var second = await StartAsync(Options(Second).With(first.Name, Here));
+        await first.InsertAsync("dog", 1, "old");
+        await KnowAsync(first, Second);
+        await Wait.UntilAsync(() => second.Has("dog", 1), "the row is in no log of the second");
+
+        var peer = new V5Node(V5).Listen(Network);
+        var node = await StartAsync(V5);
+        await node.InsertAsync("dog", 2, "own");
+        var cursor = await CopyAsync(node, peer);
+        await KnowAsync(node, Second);
+        await Wait.UntilAsync(() => node.Has("dog", 1) && Engine(node).Positions.Copy is null, "the old row is copied here");
+
+        (cursor, _) = await ReadOnAsync(node, peer, cursor, 3);
+        Assert.NotNull(peer.Row("dog", 1));
+        Assert.False((await ReadOnAsync(node, peer, cursor, 4)).WasCopied);
+    }
+
     /// <summary>A copy to v5 drops what is not newer than its row: a patch that it lacks, older than its own, comes with the merged row alone.</summary>
     [Fact]
     public async Task A_copy_to_v5_should_bring_patches_that_are_older_than_its_row()
@@ -98,7 +150,7 @@ public sealed class V5RecoverySpecs : ClusterSpecBase
         var node = await StartAsync(V5);
         await Wait.UntilAsync(() => node.Has("dog", 20) && node.Connected.Contains(V5), "the copy is here");
         var before = Logged(node);
-        await node.WriteNodeRecordAsync($$"""{"name":"{{Second}}","url":"ws://{{Second}}:9933","replicates":true}""");
+        await KnowAsync(node, Second);
         await Wait.UntilAsync(() => second.Copies == 1 && node.Connected.Contains(Second), "the other is copied from too");
         second.Put("dog", 21, new JsonObject { ["id"] = 21 });
         await Wait.UntilAsync(() => node.Has("dog", 21), "it streams");
@@ -158,7 +210,31 @@ public sealed class V5RecoverySpecs : ClusterSpecBase
     private static object Status(double received) =>
         new { connections = new[] { new { name = Here, database_sockets = new[] { new { database = "data", lastReceivedVersion = received } } } } };
 
-    private Task<ClusterNode> StartAsync(params string[] peers) => StartAsync(new ClusterNodeOptions(Here) { Network = Network, Databases = ["data"] }.With(peers));
+    private Task<ClusterNode> StartAsync(params string[] peers) => StartAsync(Options(Here).With(peers));
+
+    private ClusterNodeOptions Options(string name) => new(name) { Network = Network, Databases = ["data"] };
+
+    private static Task KnowAsync(ClusterNode node, string other) => node.WriteNodeRecordAsync($$"""{"name":"{{other}}","url":"ws://{{other}}:9933","replicates":true}""");
+
+    /// <summary>Lets v5 take a copy over a socket of its own; returns its cursor.</summary>
+    private async Task<double> CopyAsync(ClusterNode node, V5Node peer)
+    {
+        await using var dialled = await DialAsync(peer);
+        await dialled.AskAsync(0);
+        await Wait.UntilAsync(() => Engine(node).Positions.Confirmed.GetValueOrDefault(peer.Name) > 0, "the copy is confirmed");
+        return dialled.Cursor;
+    }
+
+    /// <summary>Lets v5 go on from its cursor over a new socket, until it has confirmed a new row.</summary>
+    private async Task<(double Cursor, bool WasCopied)> ReadOnAsync(ClusterNode node, V5Node peer, double cursor, int id)
+    {
+        await node.InsertAsync("dog", id, "new");
+        var written = Engine(node).Positions.Through[new NodeName(Here)];
+        await using var dialled = await DialAsync(peer);
+        await dialled.AskAsync(cursor);
+        await Wait.UntilAsync(() => Engine(node).Positions.Confirmed[peer.Name] >= written, "the new row is confirmed");
+        return (dialled.Cursor, dialled.All<ControlFrame.CopyStart>().Any());
+    }
 
     private async Task<V5Receiving> DialAsync(V5Node peer) => new(peer, new NodeName(Here), await Network.DialAsync(peer.Name.Value, Here));
 

@@ -208,10 +208,12 @@ internal static class CopyResolution
     {
         if (positions.Through.GetValueOrDefault(origin) >= version) return positions;
 
-        // A source that claims to be in the far future must not carry this node's clock along (rule 8).
-        group.Head = Math.Max(group.Head, Math.Min(version, group.Now + group.State.Settings.MaxClockAheadMs));
+        // A source that claims to be in the far future must not carry this node's clock along (rule 8). The clock moves in any case, so that a
+        // position from before the copy differs from one after it.
+        group.Head = Math.Max(Math.BitIncrement(group.Head), Math.Min(version, group.Now + group.State.Settings.MaxClockAheadMs));
         return positions with
         {
+            CopiedAt = positions.CopiedAt.SetItem(origin, group.Head),
             Through = positions.Through.SetItem(origin, version),
             Floor = positions.Floor.SetItem(origin, Math.Max(version, positions.Floor.GetValueOrDefault(origin))),
         };

@@ -29,6 +29,7 @@ internal enum MetaKind : byte
     Covers,
     Parts,
     SetBack,
+    CopiedAt,
 }
 
 /// <summary>Keys of the meta family, and the checksum around its values.</summary>
