@@ -12,7 +12,6 @@ namespace Harper.Tests.Cluster;
 /// </summary>
 public sealed class MembershipClusterSpecs : ClusterSpecBase
 {
-
     private readonly string _prefix = Loopback.TakePrefix();
 
     [Fact]
