@@ -11,6 +11,7 @@ namespace Harper.Tests.Security;
 /// Sockets that never finish, at every stage there is, and everything that a stranger can ask for as fast as it goes, while a client reads and two nodes
 /// replicate. Each run has a small form of this, and the soak the full size. Proves invariants 6 and 7.
 /// </summary>
+[Collection<Alone>]
 public sealed class FloodSpecs : IAsyncLifetime
 {
     private const string Node = "127.0.43.41", Peer = "127.0.43.42";
