@@ -18,7 +18,7 @@ internal static class RivalsPart
 
             Replicated records, or reads, per second, after a warm-up; in brackets the microseconds of CPU that both nodes and the load took for each. All tables are
             typed. The first node of each pair syncs before it answers; PostgreSQL's second node, fed by logical replication, does not wait for its disk. SQL servers
-            get single rows as prepared statements, through drivers that take more CPU than the load's plain HTTP. Harper gets `insert` and `search_by_id`.
+            get single rows as prepared statements, through libpq and MySqlConnector. Harper gets `insert` and `search_by_id`.
 
             | Work | Original | MariaDB Galera | PostgreSQL | This system | Factor to the fastest other | Limit of the machine | Share of it |
             |---|---|---|---|---|---|---|---|

@@ -1,4 +1,5 @@
 using System.Data.Common;
+using Harper.Bench.Load;
 using Harper.Bench.Measure;
 using Harper.Bench.Systems;
 using MySqlConnector;
@@ -24,6 +25,21 @@ internal sealed class GaleraPair(SystemUnderTest system, string parent) : SqlPai
     }
 
     public override string Parameter(int place) => "?";
+
+    public override Func<LoadClient> Prepared(string statement, object[][] values) => () =>
+    {
+        var connection = Open(0);
+        var command = connection.CreateCommand();
+        command.CommandText = statement;
+        foreach (var value in values[0]) command.Parameters[command.Parameters.Add(command.CreateParameter())].Value = value;
+        command.Prepare();
+        return new LoadClient(connection, number =>
+        {
+            for (var place = 0; place < values[number].Length; place++) command.Parameters[place].Value = values[number][place];
+            using var answer = command.ExecuteReader();
+            if (!answer.Read() && answer.RecordsAffected != 1) throw new BenchFailure($"no row for: {statement}");
+        });
+    };
 
     /// <summary>The second node begins as a copy of the first one's files, so that no transfer of state is needed.</summary>
     protected override void SetUp()

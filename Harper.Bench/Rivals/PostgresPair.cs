@@ -1,4 +1,5 @@
 using System.Data.Common;
+using Harper.Bench.Load;
 using Harper.Bench.Measure;
 using Harper.Bench.Systems;
 using Npgsql;
@@ -27,6 +28,16 @@ internal sealed class PostgresPair(SystemUnderTest system, string parent) : SqlP
     }
 
     public override string Parameter(int place) => $"${place + 1}";
+
+    public override Func<LoadClient> Prepared(string statement, object[][] values)
+    {
+        var texts = Array.ConvertAll(values, row => Array.ConvertAll(row, value => $"{value}"));
+        return () =>
+        {
+            var prepared = new PostgresStatement($"host={Addresses[0]} port={Port} user=postgres sslmode=disable gssencmode=disable", statement);
+            return new LoadClient(prepared, number => prepared.Run(texts[number]));
+        };
+    }
 
     protected override void SetUp()
     {

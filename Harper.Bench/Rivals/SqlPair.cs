@@ -1,5 +1,6 @@
 using System.Data.Common;
 using System.Diagnostics;
+using Harper.Bench.Load;
 using Harper.Bench.Measure;
 using Harper.Bench.Systems;
 
@@ -34,6 +35,9 @@ internal abstract class SqlPair(string parent, string stopSignal) : IContender
 
     /// <summary>How a statement names its parameter at this place, counted from 0.</summary>
     public abstract string Parameter(int place);
+
+    /// <summary>Clients of the first node that run a statement which writes or finds one row, with the values of each request.</summary>
+    public abstract Func<LoadClient> Prepared(string statement, object[][] values);
 
     public SqlPair Start()
     {

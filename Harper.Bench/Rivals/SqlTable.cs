@@ -1,4 +1,3 @@
-using System.Data.Common;
 using Harper.Bench.Load;
 using Harper.Bench.Systems;
 
@@ -20,7 +19,7 @@ internal sealed class SqlTable(SqlPair pair, string name) : IContenderTable
     {
         var rows = Enumerable.Range(0, records).Select(BenchRecords.Values).ToArray();
         if (batch == 1)
-            return Prepared($"insert into {name} values ({string.Join(',', rows[0].Select((_, place) => pair.Parameter(place)))})", rows, command => command.ExecuteNonQuery());
+            return pair.Prepared($"insert into {name} values ({string.Join(',', rows[0].Select((_, place) => pair.Parameter(place)))})", rows);
         var statements = rows.Chunk(batch).Select(chunk => $"insert into {name} values {string.Join(',', chunk.Select(Literal))}").ToArray();
         return () =>
         {
@@ -29,9 +28,8 @@ internal sealed class SqlTable(SqlPair pair, string name) : IContenderTable
         };
     }
 
-    public Func<LoadClient> Reads(IReadOnlyList<string> keys) => Prepared(
-        $"select * from {name} where id = {pair.Parameter(0)}", [.. keys.Select(key => new object[] { key })],
-        command => _ = command.ExecuteScalar() ?? throw new BenchFailure($"a row of {name} was not found"));
+    public Func<LoadClient> Reads(IReadOnlyList<string> keys) =>
+        pair.Prepared($"select * from {name} where id = {pair.Parameter(0)}", [.. keys.Select(key => new object[] { key })]);
 
     public void WaitFor(string key) =>
         Wait.Until($"the last row of {name} is on the other node", Deadline, () => pair.Ask(1, $"select 1 from {name} where id = '{key}'") is not null, pauseMs: 5);
@@ -40,18 +38,4 @@ internal sealed class SqlTable(SqlPair pair, string name) : IContenderTable
         $"both nodes count {records} rows of {name}", Deadline, () => Enumerable.Range(0, 2).All(node => (long?)pair.Ask(node, $"select count(*) from {name}") == records), pauseMs: 200);
 
     private static string Literal(object[] row) => $"({string.Join(',', row.Select(value => value is string ? $"'{value}'" : value))})";
-
-    private Func<LoadClient> Prepared(string statement, object[][] values, Action<DbCommand> run) => () =>
-    {
-        var connection = pair.Open(0);
-        var command = connection.CreateCommand();
-        command.CommandText = statement;
-        foreach (var value in values[0]) command.Parameters[command.Parameters.Add(command.CreateParameter())].Value = value;
-        command.Prepare();
-        return new LoadClient(connection, number =>
-        {
-            for (var place = 0; place < values[number].Length; place++) command.Parameters[place].Value = values[number][place];
-            run(command);
-        });
-    };
 }
