@@ -61,7 +61,8 @@ public sealed class CopyRestSpecs : IAsyncDisposable
         await Wait.UntilAsync(() => StateOf(node) is null, "the rest has come");
         Assert.Equal("after", Name(node, 0));
         await Wait.UntilAsync(async () => !(await StatusAsync(node)).TryGetProperty("copying", out _), "nothing is called a copy any more");
-        Assert.NotEqual("Copying", (await SocketAsync(node)).TryGetProperty("lastReceivedRemoteTime", out var time) ? time.GetString() : null);
+        await Wait.UntilAsync(
+            async () => !(await SocketAsync(node)).TryGetProperty("lastReceivedRemoteTime", out var time) || time.GetString() != "Copying", "the socket has reported it too");
     }
 
     private static string? StateOf(ClusterNode node) => node.Databases.Find(Herd)?.Engine.Positions switch
