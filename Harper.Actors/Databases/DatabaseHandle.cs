@@ -24,6 +24,8 @@ internal sealed class DatabaseHandle(EngineGuard engine, CommitQueue queue, LogT
 
     public WriteRefusal Refusal => refusal;
 
+    public double LogEnd => tail.Last;
+
     public string? RefusesWrites => refusal.Reason;
 
     public Task<CommitResult> CommitAsync(CommitRequest request) => queue.Enqueue(request, Meter.Traces?.Begin(Name, request));

@@ -22,6 +22,9 @@ public interface IDatabaseHandle
 
     IReadView OpenView();
 
+    /// <summary>The position up to which readers of the log can come. A copy moves the database's clock beyond it.</summary>
+    double LogEnd => Engine.Positions.Head;
+
     /// <summary>The log after a position: from the tail in memory when it reaches back that far, else from the store.</summary>
     LogStretch ReadLog(double after, int maxBytes);
 

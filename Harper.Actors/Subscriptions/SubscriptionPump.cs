@@ -260,7 +260,7 @@ internal sealed class SubscriptionPump
     {
         var stretch = _database.ReadLog(_after, _settings.StretchBytes);
         if (stretch.ReadThrough < _after) stretch = new LogStretch(stretch.Transactions, _after);
-        var drained = stretch.ReadThrough >= _database.Engine.Positions.Head;
+        var drained = stretch.ReadThrough >= _database.LogEnd;
         var catalog = _database.Engine.Catalog;
         // Read the positions after the entries, so that they show everything that the entries lack. If missing changes were copied here since, the floor has
         // risen, which the checks below find.

@@ -268,7 +268,7 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
     private ConnectionStatus Status()
     {
         var figures = _progress.Read();
-        var (head, now) = (_database?.Engine.Positions.Head, _services.Clock.NowMs);
+        var (head, now) = (_database?.LogEnd, _services.Clock.NowMs);
         if (SendingStatus.IsInStep(figures, head)) _inStepAt = now;
         var lag = SendingStatus.Lag(_state, figures, head, _inStepAt, now);
         return SendingStatus.Of(_state, _connection, figures, lag, _pressure.Percent(figures.BlockedTicks), _lastError) with { Renamed = _changes.Renamed };
