@@ -106,7 +106,6 @@ public sealed class OutgoingChangesSpecs
                         Assert.Empty(next.Structures.TypedStructs);
                         tables[next.TableId] = next;
                         break;
-                    case ControlFrame.SequenceIdUpdate: break;
                     case var other: Assert.Fail($"{other} was not to be sent"); break;
                 }
                 continue;
@@ -127,6 +126,7 @@ public sealed class OutgoingChangesSpecs
                 Assert.Equal(record.Type == AuditType.Put, (record.Action & AuditAction.FullValue) != 0);
             }
             Assert.NotNull(reader.SequenceUpdate);
+            if (message.SequenceEqual(OutgoingChanges.PositionOnly(reader.SequenceUpdate.Value))) continue;
             // The action takes one byte, or four as soon as a higher bit is set, as the original writes it.
             Assert.True(message[9 + (message[8] >= 0x80 ? 1 : 0)] is 0x02 or 0x11 or 0x25 or 0xC0);
         }
