@@ -208,7 +208,10 @@ internal sealed class SubscriptionPump
             if (_changes.Offer(_work.Plan.Filter, end, _database.Engine.Catalog)) _changes.AppendMap(_messages);
             // Changes of originals come in no order that a vector could describe.
             var vector = end.Cursors.IsEmpty ? end.Through : ImmutableDictionary<NodeName, double>.Empty;
-            _messages.Add(ControlFrameCodec.Encode(new ControlFrame.CopyComplete(end.Head, vector)));
+            // A copy to this node may have moved its clock beyond the last entry meanwhile, and no stream would come that far.
+            var reachable = Math.Max(plan.StartPosition, _database.LogEnd);
+            var head = reachable < end.Head && _database.Engine.ReadLog(reachable, 1).Transactions.IsEmpty ? reachable : end.Head;
+            _messages.Add(ControlFrameCodec.Encode(new ControlFrame.CopyComplete(head, vector)));
             // The last that the receiver got were rows, not a position. So once nothing follows, tell it that it has caught up.
             _unstated = true;
         }

@@ -121,7 +121,8 @@ public static class SendPlanner
             0, starts.ToImmutable(), ByVersion: false, OnlyStarts: !byExclusion, byExclusion ? excluded : [], ends.ToImmutable(), filter);
         // Only a copy that began here can go on. v5 walks in another order, and likewise ignores a copy that began in ours.
         if (request.Entries[0].CopyResume is { Table: not null, OrderVersion: CopyWalk.OrderVersion } resume && kind == PeerKind.Original5
-            && mayResume && resume.StartTime > positions.Floor.GetValueOrDefault(self))
+            && mayResume && resume.StartTime > positions.Floor.GetValueOrDefault(self)
+            && (!byExclusion || CameWithRows(self, peer, request, excluded, positions, resume.StartTime) is null))
         {
             var onwards = plan with { Starts = plan.Starts.ToImmutableDictionary(start => start.Key, _ => resume.StartTime), Ends = NoEnds, After = resume.StartTime };
             return new SendAnswer.Copy(
@@ -152,10 +153,12 @@ public static class SendPlanner
     /// Why v5 needs a copy because of other origins; null when it does not. Origins that v5 neither names nor excludes come with this node's log. But changes
     /// that came to this node by a copy are in no log, so the log is not enough when v5 asks from before that copy.
     /// </summary>
+    /// <param name="resumed">Where a copy began that v5 wants to go on with; null: the request says where v5 stands.</param>
     internal static string? CameWithRows(
-        NodeName self, NodeName peer, ControlFrame.SubscriptionRequest request, ImmutableHashSet<NodeName> excluded, ReplicationPositions positions)
+        NodeName self, NodeName peer, ControlFrame.SubscriptionRequest request, ImmutableHashSet<NodeName> excluded, ReplicationPositions positions,
+        double? resumed = null)
     {
-        var start = request.Entries.Where(entry => entry.Name == self && entry.EndTime is null).Select(entry => entry.StartTime).DefaultIfEmpty(double.PositiveInfinity).Min();
+        var start = resumed ?? request.Entries.Where(entry => entry.Name == self && entry.EndTime is null).Select(entry => entry.StartTime).DefaultIfEmpty(double.PositiveInfinity).Min();
         foreach (var (origin, floor) in positions.Floor)
             if (origin != self && origin != peer && !excluded.Contains(origin) && request.Entries.All(entry => entry.Name != origin)
                 && start < Math.Max(floor, positions.CopiedAt.GetValueOrDefault(origin)))

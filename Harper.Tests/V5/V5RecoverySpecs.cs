@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
+using Harper.Core.Sessions;
 using Harper.Core.Wire.Control;
 using Harper.Tests.Cluster;
 using Harper.Tests.Support;
@@ -76,8 +77,10 @@ public sealed class V5RecoverySpecs : ClusterSpecBase
         Assert.Equal("5", peer.Row("dog", 1)!["n"]!.ToJsonString());
     }
 
-    [Fact]
-    public async Task Old_rows_that_were_copied_here_should_reach_a_v5_that_relies_on_this_node_once()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Old_rows_that_were_copied_here_should_reach_a_v5_that_relies_on_this_node_once(bool resumes)
     {
         var first = await StartAsync(Options("127.0.0.7"));
         var second = await StartAsync(Options(Second).With(first.Name, Here));
@@ -92,7 +95,8 @@ public sealed class V5RecoverySpecs : ClusterSpecBase
         await KnowAsync(node, Second);
         await Wait.UntilAsync(() => node.Has("dog", 1) && Engine(node).Positions.Copy is null, "the old row is copied here");
 
-        (cursor, _) = await ReadOnAsync(node, peer, cursor, 3);
+        var resume = resumes ? new CopyResume(cursor, new TableName("dog"), KeyCodec.FromNumber(2), CopyWalk.OrderVersion) : null;
+        (cursor, _) = await ReadOnAsync(node, peer, resumes ? 0 : cursor, 3, resume);
         Assert.NotNull(peer.Row("dog", 1));
         Assert.False((await ReadOnAsync(node, peer, cursor, 4)).WasCopied);
     }
@@ -226,12 +230,12 @@ public sealed class V5RecoverySpecs : ClusterSpecBase
     }
 
     /// <summary>Lets v5 go on from its cursor over a new socket, until it has confirmed a new row.</summary>
-    private async Task<(double Cursor, bool WasCopied)> ReadOnAsync(ClusterNode node, V5Node peer, double cursor, int id)
+    private async Task<(double Cursor, bool WasCopied)> ReadOnAsync(ClusterNode node, V5Node peer, double cursor, int id, CopyResume? resume = null)
     {
         await node.InsertAsync("dog", id, "new");
         var written = Engine(node).Positions.Through[new NodeName(Here)];
         await using var dialled = await DialAsync(peer);
-        await dialled.AskAsync(cursor);
+        await dialled.AskAsync(cursor, resume);
         await Wait.UntilAsync(() => Engine(node).Positions.Confirmed[peer.Name] >= written, "the new row is confirmed");
         return (dialled.Cursor, dialled.All<ControlFrame.CopyStart>().Any());
     }
