@@ -80,8 +80,9 @@ internal sealed class JobActor : DescribedActor, IWithTimers
         {
             case "creating":
                 _state = "waiting";
-                _job.Started.TrySetResult(_row.Id);
+                // The job takes its place before its caller is answered, so that the caller's next job cannot overtake it.
                 Context.Parent.Tell(new JobProtocol.Waiting());
+                _job.Started.TrySetResult(_row.Id);
                 break;
             case "starting":
                 _state = "running";
