@@ -43,6 +43,14 @@ public sealed class V5OperatorSpecs : IAsyncLifetime
         Assert.StartsWith("{\"results\":[", await ForwardAsync(ReadLog), StringComparison.Ordinal);
         Assert.StartsWith("HdbError", await ForwardAsync(new { operation = "list_users" }), StringComparison.Ordinal);
         await HistoryIsReadAsync(id);
+        await FailedPeersCountOnRequestAsync();
+    }
+
+    private async Task FailedPeersCountOnRequestAsync()
+    {
+        var deployment = new { operation = "deploy_component", project = "refused", payload = Application.Saying("refused", "ours").Pack(), replicated = true, ignore_replication_errors = true };
+        Assert.Equal("failed", $"{(await _node.DoAsync(deployment))["replicated"]![0]!["status"]}");
+        await _node.RefusesAsync(deployment with { ignore_replication_errors = false }, 500, $"but not on {V5}");
     }
 
     /// <summary>v5 sends the id of its own record in place of the files.</summary>
@@ -102,7 +110,7 @@ public sealed class V5OperatorSpecs : IAsyncLifetime
     {
         "add_node_back" => new { nodeName = V5 },
         "package_component" when body.GetProperty("project").GetString() == "site" => new { project = "site", payload = _payload },
-        "deploy_component" => new { message = "Successfully deployed: site" },
+        "deploy_component" when body.GetProperty("project").GetString() == "site" => new { message = "Successfully deployed: site" },
         "get_analytics" => new { results = new[] { new { node = V5, count = 7 } } },
         _ => null,
     };

@@ -38,6 +38,16 @@ internal sealed class DeployOperations(
     private async Task<object> DeployAsync(OperationCall call, CancellationToken cancellation)
     {
         var check = new FieldCheck(call.Fields);
+        var needsAll = check.Flag("ignore_replication_errors") == false;
+        var answer = await DeployAndRecordAsync(call, check, cancellation).ConfigureAwait(false);
+        string[] failed = [.. (answer.Replicated ?? []).Where(peer => $"{peer["status"]}" == DeploymentRecord.Failed).Select(peer => $"{peer["node"]} ({peer["reason"]})")];
+        return needsAll && failed is not []
+            ? throw new OperationError(500, $"Deployment {answer.DeploymentId} runs on this node, but not on {string.Join(", ", failed)}. Deploy again when that is mended")
+            : answer;
+    }
+
+    private async Task<Answer> DeployAndRecordAsync(OperationCall call, FieldCheck check, CancellationToken cancellation)
+    {
         var address = check.Optional("package") is { Length: > 0 } written ? PackageAddress.Parse(written) : null;
         var (name, restart, command, timeout) = (check.Project(address?.Name), RestartOf(check), check.Optional("install_command"), check.Count("install_timeout", 1));
         check.Throw();
