@@ -69,6 +69,7 @@ internal sealed class SubscriptionActor : DescribedActor
         var pump = new SubscriptionPump(_parts.Self, _parts.Database, _work, _parts.Changes, _parts.Settings, () => _parts.Progress.IsSettled)
         {
             Confirmations = _parts.Confirmations, Spread = _parts.Spread,
+            Rounds = _work.Kind == PeerKind.Original5 && _work.Plan.Starts.ContainsKey(_parts.Self) ? new V5Rounds(_parts, _work) : null,
         };
         Func<ValueTask>? listens = _work.Kind != PeerKind.Original4 ? null
             : () => _parts.Listening.ReachAsync(_parts.Socket, _work.Copy is null && _work.Plan.Starts.ContainsKey(_parts.Self) ? _work.Plan.After : 0, _parts.Settings.ProgressDeadlineOfOriginals, _cancelled.Token);

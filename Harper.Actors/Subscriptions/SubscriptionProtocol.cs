@@ -1,3 +1,4 @@
+using Harper.Core.Identity;
 using Harper.Core.Sessions;
 
 namespace Harper.Actors.Subscriptions;
@@ -27,4 +28,4 @@ internal static class SubscriptionProtocol
 
 /// <summary>What a subscription streams.</summary>
 /// <param name="Copy">What is copied before the log is streamed; null: the log is streamed at once.</param>
-internal sealed record SubscriptionWork(SendPlan Plan, CopyPlan? Copy, PeerKind Kind);
+internal sealed record SubscriptionWork(SendPlan Plan, CopyPlan? Copy, PeerKind Kind, NodeName Peer = default);

@@ -5,6 +5,7 @@ using Harper.Actors.Membership;
 using Harper.Actors.Peers;
 using Harper.Actors.Residency;
 using Harper.Actors.TransactionLog;
+using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Reading;
 using Harper.Core.Sessions;
@@ -47,7 +48,7 @@ internal sealed class SubscriptionPump
     private readonly List<byte[]> _messages = [];
     private readonly BlobSending _blobs;
 
-    /// <summary>Reads what has to wait until the blobs' contents are sent; null when no contents are being sent.</summary>
+    /// <summary>Reads what comes next, once the contents of blobs are sent; null: the copy or the log goes on.</summary>
     private Func<SubscriptionBatch>? _then;
     private CopyPlace? _place;
     private CopyChunkRead? _fetched;
@@ -86,11 +87,16 @@ internal sealed class SubscriptionPump
     /// <summary>Where the values of partial rows come from, and for which peer; null: rows are copied as they are.</summary>
     public (SpreadTables Tables, NodeName Peer)? Spread { get; init; }
 
+    /// <summary>Copies rows to v5 once more; null for other peers, and for the log of a third node.</summary>
+    public V5Rounds? Rounds { get; init; }
+
     private bool NeedsWholeRows => Spread is var (tables, peer) && tables.NeedsWholeRows(_database, peer, _work.Copy!.Filter);
 
     /// <summary>Returns when there is something to read, or a position to tell the peer.</summary>
     public async Task ReadyAsync(CancellationToken cancellation)
     {
+        if (Rounds is not null) await PrepareRoundAsync(Rounds, cancellation).ConfigureAwait(false);
+
         // Waiting for other nodes must not take one of the few threads that all streams share.
         if (_place is not null && _then is null && NeedsWholeRows) _fetched ??= await Task.Run(FetchChunk, cancellation).ConfigureAwait(false);
         if (_place is not null || _then is not null) return;
@@ -100,7 +106,7 @@ internal sealed class SubscriptionPump
         var endsBacklog = _stretches > 1;
         _stretches = more.IsCompleted ? _stretches + 1 : 0;
         if (_unstated && endsBacklog && !more.IsCompleted) return;
-        if (!_unstated || more.IsCompleted)
+        if (more.IsCompleted || (_unstated ? StatePosition : Rounds?.Patience) is not { } patience)
         {
             await more.ConfigureAwait(false);
             return;
@@ -108,7 +114,7 @@ internal sealed class SubscriptionPump
 
         // The wait may be given up, because the bell carries no data. The time limit is on the wait itself: a separate delay would go on running for each
         // transaction that is sent.
-        await more.WaitAsync(StatePosition, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await more.WaitAsync(patience, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancellation.ThrowIfCancellationRequested();
     }
 
@@ -118,6 +124,23 @@ internal sealed class SubscriptionPump
         if (_then is { } then) return ReadContents(then);
         return _place is { } place ? ReadCopy(_work.Copy!, place) : ReadLog();
     }
+
+    private async ValueTask PrepareRoundAsync(V5Rounds rounds, CancellationToken cancellation)
+    {
+        var isFirst = rounds.Crossed is null;
+        if (await rounds.PrepareAsync(!isFirst && _place is null && _then is null ? _after : null, cancellation).ConfigureAwait(false) is { } round) _then = () => ReadRound(round.Start, round.Rows);
+
+        // The stream before may have been stopped within a round, and v5 would take all that follows for rows of a copy.
+        if (isFirst && _place is null && rounds.Patience is not null) _then = EndRound;
+    }
+
+    private SubscriptionBatch ReadRound(ControlFrame.CopyStart start, ImmutableArray<CopiedChange> rows)
+    {
+        _messages.Add(ControlFrameCodec.Encode(start));
+        return ReadRows(new CopyChunkRead(rows, null, 0, 0), EndRound);
+    }
+
+    private SubscriptionBatch EndRound() => new([.. _messages, ControlFrameCodec.Encode(new ControlFrame.CopyComplete())], null, 0, 0, null, 0, 0, false);
 
     /// <summary>Reads some contents of blobs. After the last of them it reads what had to wait for them.</summary>
     private SubscriptionBatch ReadContents(Func<SubscriptionBatch> then)
@@ -172,17 +195,31 @@ internal sealed class SubscriptionPump
             (chunk, _fetched) = (_fetched ?? (NeedsWholeRows ? FetchChunk() : ChunkOf(view)), null);
         }
 
-        if (_selection.Withheld is { } withheld) chunk = chunk with { Changes = chunk.Changes.RemoveAll(copied => withheld(copied.Change)) };
         _place = chunk.Place;
+        return ReadRows(chunk, () => chunk.Place is null && plan.Only is null && Rounds?.Crossed is { } crossed ? EndWhenStored(crossed, plan, chunk) : EndChunk(plan, chunk));
+    }
+
+    /// <summary>Leaves the end of the copy to the next read, before which <see cref="V5Rounds"/> stores that v5 may ask from there.</summary>
+    private SubscriptionBatch EndWhenStored(CrossedRows crossed, CopyPlan plan, CopyChunkRead chunk)
+    {
+        using var view = _database.OpenView();
+        crossed.CopyEnds(plan.StartPosition, view.Now);
+        _then = () => EndChunk(plan, chunk);
+        return new SubscriptionBatch([.. _messages], null, 0, 0, null, 0, 0, false);
+    }
+
+    private SubscriptionBatch ReadRows(CopyChunkRead chunk, Func<SubscriptionBatch> end)
+    {
+        if (_selection.Withheld is { } withheld) chunk = chunk with { Changes = chunk.Changes.RemoveAll(copied => withheld(copied.Change)) };
         var hasBlobs = _database.Engine.Counts.HasBlobs;
         if (hasBlobs)
             foreach (var (change, stamp) in chunk.Changes) _blobs.Add(BlobValue.Files(change.Value) ?? [], stamp);
-        return WithContents(() => WriteRows(chunk, hasBlobs), () => EndChunk(plan, chunk));
+        return WithContents(() => WriteRows(chunk, hasBlobs), end);
     }
 
     private CopyChunkRead ChunkOf(IReadView view) => CopyWalk.Next(
-        view, _place!, _work.Copy!.Filter, _work.Kind == PeerKind.Ours, _settings.CopyChunkRows, _settings.CopyChunkBytes, _work.Copy.Since, _work.Kind == PeerKind.Original5,
-        _database.Engine.Positions.Cursors);
+        view, _place!, _work.Copy!.Filter, _work.Kind == PeerKind.Ours, _settings.CopyChunkRows, _settings.CopyChunkBytes, _work.Copy.Since,
+        _work.Kind == PeerKind.Original5 ? new V5Raise(_work.Peer, Rounds?.Crossed?.Given.Round ?? 1, _work.Copy.StartPosition) : null);
 
     private CopyChunkRead FetchChunk()
     {
@@ -270,8 +307,9 @@ internal sealed class SubscriptionPump
         var positions = _database.Engine.Positions;
         var floor = positions.Floor;
         var selected = _selection.Select(stretch, catalog, floor, drained);
-        var lost = selected.Gap ?? _selection.LostBelow(floor, selected.Passed);
+        var lost = selected.Gap ?? _selection.LostBelow(floor, OwnSentTo(selected.Passed));
         if (lost is not null) throw new LogGapException(lost, selected.OwnSeen);
+        Rounds?.Crossed?.Passes(stretch, _after);
         var isOurs = _work.Kind == PeerKind.Ours;
         if (!isOurs)
         {
@@ -287,6 +325,13 @@ internal sealed class SubscriptionPump
         if (_blobs.IsEmpty) return WriteLog(stretch, selected, drained, isStated: true);
         return isOurs ? ReadContents(() => WriteLog(stretch, selected, drained, isStated: true)) : WithContents(
             () => WriteLog(stretch, selected, drained, isStated: false), () => StatePassed(selected, drained));
+    }
+
+    /// <summary>Up to where an original had this node's changes before the read at hand, which passes over trimmed entries without a sign.</summary>
+    private double OwnSentTo(double passed)
+    {
+        if (_work.Kind == PeerKind.Ours || _work.Plan.Ends.ContainsKey(_self) || !_work.Plan.Starts.TryGetValue(_self, out var start)) return passed;
+        return Math.Max(_after, _work.Kind == PeerKind.Original5 ? start : Math.Min(passed, start + SendPlanner.ConfirmedOverlapMs));
     }
 
     /// <summary>Tells an original, after the contents of blobs, up to where it has the log.</summary>

@@ -196,6 +196,8 @@ public abstract record PositionUpdate
     /// <summary>A peer has confirmed a copy of these tables.</summary>
     public sealed record Given(NodeName Peer, TableFilter Filter) : PositionUpdate;
 
+    public sealed record CopiedTo(NodeName Peer, GivenCopy Copy) : PositionUpdate;
+
     /// <summary>
     /// What this database has stored about a peer's changes cannot be true. All of it is dropped, and the log counts as incomplete up to
     /// <paramref name="UpTo"/>.

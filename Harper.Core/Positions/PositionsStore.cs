@@ -25,6 +25,7 @@ internal static class PositionsStore
         WriteEach(batch, MetaKind.Through, before?.Through, after.Through, origins, static (to, position) => to.Double(position));
         WriteEach(batch, MetaKind.Floor, before?.Floor, after.Floor, origins, static (to, position) => to.Double(position));
         WriteEach(batch, MetaKind.CopiedAt, before?.CopiedAt, after.CopiedAt, origins, static (to, position) => to.Double(position));
+        WriteEach(batch, MetaKind.CopiedTo, before?.CopiedTo, after.CopiedTo, origins, static (to, copy) => to.Double(copy.Start).Double(copy.Until).Number(copy.Round).Double(copy.Open ?? 0));
         WriteEach(batch, MetaKind.Seen, before?.Seen, after.Seen, origins, static (to, position) => to.Double(position));
         WriteEach(batch, MetaKind.Cursor, before?.Cursors, after.Cursors, origins, static (to, position) => to.Double(position));
         WriteEach(batch, MetaKind.Confirmed, before?.Confirmed, after.Confirmed, origins, static (to, position) => to.Double(position));
@@ -51,6 +52,7 @@ internal static class PositionsStore
             MetaKind.Through => positions with { Through = positions.Through.SetItem(origins.Name(origin), parser.Double()) },
             MetaKind.Floor => positions with { Floor = positions.Floor.SetItem(origins.Name(origin), parser.Double()) },
             MetaKind.CopiedAt => positions with { CopiedAt = positions.CopiedAt.SetItem(origins.Name(origin), parser.Double()) },
+            MetaKind.CopiedTo => positions with { CopiedTo = positions.CopiedTo.SetItem(origins.Name(origin), ReadGivenCopy(ref parser)) },
             MetaKind.Seen => positions with { Seen = positions.Seen.SetItem(origins.Name(origin), parser.Double()) },
             MetaKind.Cursor => positions with { Cursors = positions.Cursors.SetItem(origins.Name(origin), parser.Double()) },
             MetaKind.Confirmed => positions with { Confirmed = positions.Confirmed.SetItem(origins.Name(origin), parser.Double()) },
@@ -113,6 +115,9 @@ internal static class PositionsStore
         foreach (var (origin, tables) in copy.Covers) WriteFilter(value.Text(origin.Value), tables);
         MetaKeys.Put(batch, key.Written, value);
     }
+
+    private static GivenCopy ReadGivenCopy(ref ByteParser parser) =>
+        new(parser.Double(), parser.Double(), (int)parser.Number(), parser.Double() is > 0 and var open ? open : null);
 
     private static CopyCursor ReadCopy(ref ByteParser parser)
     {

@@ -117,6 +117,9 @@ public sealed record ReplicationPositions
     /// <summary>Origin → the position of this log at which a copy last raised its floor. Readers that go by position lack those rows below it.</summary>
     internal ImmutableDictionary<NodeName, double> CopiedAt { get; init; } = ImmutableDictionary<NodeName, double>.Empty;
 
+    /// <summary>Node of v5 → what was copied to it.</summary>
+    public ImmutableDictionary<NodeName, GivenCopy> CopiedTo { get; init; } = ImmutableDictionary<NodeName, GivenCopy>.Empty;
+
     /// <summary>The head when the database was opened, and the first position after that. This log never stood between them. Not stored.</summary>
     internal (double After, double? Before)? Skipped { get; init; }
 

@@ -28,11 +28,9 @@ public static class CopyWalk
     public const int OrderVersion = 2;
 
     /// <param name="since">Rows whose last change is not newer than this are left out.</param>
-    /// <param name="merged">Each row is sent as one change, as v5 needs it.</param>
-    /// <param name="cursors">For merged rows: the positions of the originals that this node reads (<see cref="V5Copies.Raised"/>).</param>
+    /// <param name="toV5">Not null: each row is sent as one change, as v5 needs it.</param>
     public static CopyChunkRead Next(
-        IReadView view, CopyPlace place, TableFilter filter, bool toOurs, int maxRows, long maxBytes, double since = 0, bool merged = false,
-        ImmutableDictionary<NodeName, double>? cursors = null)
+        IReadView view, CopyPlace place, TableFilter filter, bool toOurs, int maxRows, long maxBytes, double since = 0, V5Raise? toV5 = null)
     {
         var table = TableAt(view.Catalog, place.Table, filter, out var isNext);
         if (table is null) return new CopyChunkRead([], null, 0, 0);
@@ -46,8 +44,8 @@ public static class CopyWalk
             var row = cursor.Row;
             var before = changes.Count;
             rows++;
-            if (row.Latest.Version > since && (row.ExpiresAt is not { } expires || expires > view.Now || !row.Exists)) bytes += Add(view, table, cursor.Key, row, original, merged, changes);
-            if (merged && cursors is not null && changes.Count > before) changes[before] = V5Copies.Raised(changes[before], row, cursors);
+            if (row.Latest.Version > since && (row.ExpiresAt is not { } expires || expires > view.Now || !row.Exists)) bytes += Add(view, table, cursor.Key, row, original, toV5 is not null, changes);
+            if (toV5 is { } raise && changes.Count > before) changes[before] = raise.Of(changes[before], row);
             if (rows < maxRows && bytes < maxBytes) continue;
             return new CopyChunkRead(changes.DrainToImmutable(), new CopyPlace(table.Name, Owned(cursor.Key)), rows, bytes);
         }
@@ -95,8 +93,8 @@ public static class CopyWalk
     }
 
     /// <summary>Copies what must outlive the cursor, because the cursor uses its memory again.</summary>
-    private static RecordKey Owned(RecordKey key) => new(key.Bytes.ToArray());
+    internal static RecordKey Owned(RecordKey key) => new(key.Bytes.ToArray());
 
-    private static CopiedChange Owned(in CopiedChange change) =>
+    internal static CopiedChange Owned(in CopiedChange change) =>
         change with { Change = change.Change with { Value = change.Change.Value with { Values = change.Change.Value.Values.ToArray() } } };
 }

@@ -18,6 +18,14 @@ public static class SendPlanner
         SendingContext context, NodeName peer, PeerKind kind, ControlFrame.SubscriptionRequest request, ReplicationPositions positions, string? copy = null,
         TableFilter? added = null)
     {
+        if (kind == PeerKind.Original5 && V5Copies.BeforeCutRound(request) is { } uncut)
+        {
+            // v5 asks like this until it has seen the end of a copy, so it gets one without rows.
+            var answer = Plan(context, peer, kind, uncut, positions, copy);
+            return answer is not SendAnswer.Stream { Plan: var then } ? answer : new SendAnswer.Copy(
+                new CopyPlan(CopyPlace.Beginning, positions.CopyVector, then.After, then, then.After) { Only = TableFilter.None }, "only the end of the last copy is missing");
+        }
+
         var self = context.Self;
         var agreed = Agreed(context, request);
         ImmutableHashSet<NodeName> excluded = request.ExcludedNodes.IsDefault ? [] : [.. request.ExcludedNodes];
@@ -94,7 +102,10 @@ public static class SendPlanner
             else if (entry.Name == self && entry.EndTime is null)
             {
                 // An original asks by its clock, not by what it has. What it has is what it confirmed.
-                if (!positions.Confirmed.TryGetValue(peer, out var confirmed)) copy ??= "it never confirmed anything";
+                // v5 learns the start of a copy as a position only at its end, so asking from there confirms the copy too.
+                var confirmed = positions.Confirmed.GetValueOrDefault(peer);
+                if (kind == PeerKind.Original5 && positions.CopiedTo.TryGetValue(peer, out var given) && start >= given.Start) confirmed = Math.Max(confirmed, given.Start);
+                if (confirmed == 0) copy ??= "it never confirmed anything";
 
                 // v5 asks by position, and would add an addition that it has from a copy once more.
                 var overlap = kind == PeerKind.Original5 ? 0 : ConfirmedOverlapMs;
@@ -121,7 +132,7 @@ public static class SendPlanner
             0, starts.ToImmutable(), ByVersion: false, OnlyStarts: !byExclusion, byExclusion ? excluded : [], ends.ToImmutable(), filter);
         // Only a copy that began here can go on. v5 walks in another order, and likewise ignores a copy that began in ours.
         if (request.Entries[0].CopyResume is { Table: not null, OrderVersion: CopyWalk.OrderVersion } resume && kind == PeerKind.Original5
-            && mayResume && resume.StartTime > positions.Floor.GetValueOrDefault(self)
+            && mayResume && resume.StartTime >= positions.Floor.GetValueOrDefault(self)
             && (!byExclusion || CameWithRows(self, peer, request, excluded, positions, resume.StartTime) is null))
         {
             var onwards = plan with { Starts = plan.Starts.ToImmutableDictionary(start => start.Key, _ => resume.StartTime), Ends = NoEnds, After = resume.StartTime };
@@ -140,18 +151,19 @@ public static class SendPlanner
     }
 
     /// <summary>
-    /// v5 asks from where it was told that this log stands. When this log never stood there, it was told so by a log that is lost here (rule 16).
+    /// v5 asks from where it was told that this log stands. When this log never stood there, it was told so by a log that is lost here (rule 16). But
+    /// a whole second is the <c>start_time</c> of its operator, as only one in four million positions is one.
     /// </summary>
     private static double? AheadOfLog(NodeName self, ControlFrame.SubscriptionRequest request, ReplicationPositions positions)
     {
         foreach (var entry in request.Entries)
-            if (entry.Name == self && entry.EndTime is null && PeerMarks.IsOfLostLog(positions, self, entry.StartTime)) return entry.StartTime;
+            if (entry.Name == self && entry.EndTime is null && entry.StartTime % 1000 != 0 && PeerMarks.IsOfLostLog(positions, self, entry.StartTime)) return entry.StartTime;
         return null;
     }
 
     /// <summary>
     /// Why v5 needs a copy because of other origins; null when it does not. Origins that v5 neither names nor excludes come with this node's log. But changes
-    /// that came to this node by a copy are in no log, so the log is not enough when v5 asks from before that copy.
+    /// that came to this node by a copy are in no log, so v5 has them from here only if it was copied to since.
     /// </summary>
     /// <param name="resumed">Where a copy began that v5 wants to go on with; null: the request says where v5 stands.</param>
     internal static string? CameWithRows(
@@ -159,10 +171,12 @@ public static class SendPlanner
         double? resumed = null)
     {
         var start = resumed ?? request.Entries.Where(entry => entry.Name == self && entry.EndTime is null).Select(entry => entry.StartTime).DefaultIfEmpty(double.PositiveInfinity).Min();
+        if (double.IsPositiveInfinity(start)) return null;
+        var copied = resumed ?? Math.Min(start, positions.CopiedTo.GetValueOrDefault(peer).Start);
         foreach (var (origin, floor) in positions.Floor)
             if (origin != self && origin != peer && !excluded.Contains(origin) && request.Entries.All(entry => entry.Name != origin)
-                && start < Math.Max(floor, positions.CopiedAt.GetValueOrDefault(origin)))
-                return $"the log of {origin} does not reach back to {start:R}";
+                && (start < floor || copied < positions.CopiedAt.GetValueOrDefault(origin)))
+                return $"it relies on this node for changes of {origin} that are not in the log";
         return null;
     }
 

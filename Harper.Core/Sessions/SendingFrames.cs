@@ -15,7 +15,10 @@ internal static class SendingFrames
         switch (frame)
         {
             case ControlFrame.PeerName name: OnName(step, name); break;
-            case ControlFrame.SubscriptionRequest request: SendingTurns.OnRequest(step, request); break;
+            case ControlFrame.SubscriptionRequest request:
+                if (step.State.Kind == PeerKind.Original5) SendingToV5.OnRequest(step, request);
+                SendingTurns.OnRequest(step, request);
+                break;
             case ControlFrame.SubscriptionUpdate update: OnUpdate(step, update); break;
             case ControlFrame.CommittedUpdate committed: OnConfirmed(step, committed.Position); break;
             case ControlFrame.ByteCredit credit: step.Add(new SendingEffect.Credit(credit.UpTo)); break;

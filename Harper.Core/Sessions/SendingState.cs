@@ -126,6 +126,9 @@ public sealed record SendingState
     /// <summary>Towards v5, while a copy waits: the sum of how far the other origins are here, and since when (<see cref="V5Copies"/>).</summary>
     internal (double Through, double At) Heard { get; init; }
 
+    /// <summary>The head when an origin was last included. Confirmations up to there may be of a stream that left it out.</summary>
+    internal double IncludedAt { get; init; }
+
     /// <summary>Some member does not stream to this node.</summary>
     internal bool IsApart { get; init; }
 

@@ -23,13 +23,23 @@ internal static class SendingToV5
         if (!copying) SendingTurns.Serve(step);
     }
 
-    /// <summary>Rows were copied here while the peer was copied to. It gets another copy if it relies on this node for them.</summary>
-    public static void OnOvertakenCopy(SendingSteps step)
+    /// <summary>v5 asks from below its confirmations when it has lost data. What it confirmed before then counts no more on this socket.</summary>
+    public static void OnRequest(SendingSteps step, ControlFrame.SubscriptionRequest request)
     {
-        if (step is { State: { Request: { } request, Serving: { OnlyStarts: false } serving }, Moment: { } moment }
-            && SendPlanner.CameWithRows(step.Context.Self, step.State.Named, request, serving.Excluded, moment.Positions) is not null)
-            OnOwnCopy(step, copying: false);
+        foreach (var entry in request.Entries)
+            if (entry.Name == step.Context.Self && entry.EndTime is null && entry.StartTime > 0 && entry.StartTime < step.State.Confirmed)
+                step.State = step.State with { Confirmed = entry.StartTime };
     }
+
+    /// <summary>Whether the peer relies on this node for changes that only a copy can bring.</summary>
+    public static bool LacksRows(SendingSteps step, ImmutableHashSet<NodeName> excluded) =>
+        SendPlanner.CameWithRows(step.Context.Self, step.State.Named, FromConfirmed(step.State)!, excluded, step.Moment!.Value.Positions) is not null;
+
+    /// <summary>The plan without the changes of this node that the peer has confirmed, which the log may not have any more.</summary>
+    public static SendPlan WithoutConfirmed(SendingState state, SendPlan plan) =>
+        plan.Starts.TryGetValue(state.Context.Self, out var start) && state.Confirmed is { } confirmed && confirmed > start
+            ? plan with { Starts = plan.Starts.SetItem(state.Context.Self, confirmed) }
+            : plan;
 
     /// <summary>Stops what runs. From now on, the request asks for what follows the last confirmation.</summary>
     public static void Pause(SendingSteps step)

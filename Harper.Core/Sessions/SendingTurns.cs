@@ -184,7 +184,7 @@ internal static class SendingTurns
     private static void ServeJudged(SendingSteps step, string? copy)
     {
         var request = step.State.Request!;
-        if (copy is not null) request = request with { Entries = [.. request.Entries.Select(entry => entry.Name == step.Context.Self ? entry with { StartTime = 0 } : entry)] };
+        if (copy is not null) request = request with { Entries = [.. request.Entries.Select(entry => entry.Name == step.Context.Self ? entry with { StartTime = 0, CopyResume = null } : entry)] };
         step.State = step.State with { Phase = SendingPhase.Idle, Request = request };
         Serve(step);
     }
@@ -194,9 +194,8 @@ internal static class SendingTurns
         if (step.State.Phase != SendingPhase.Copying) return;
         var anew = step.State.GotMore;
         step.State = step.State with { Phase = SendingPhase.Streaming, GotMore = false };
-        FollowExclusions(step, anew);
         if (step.State is { Request: { } request, Serving: { } serving }) step.State = step.State with { Request = Followed(request, serving) };
-        if (anew && step.State.Kind == PeerKind.Original5) SendingToV5.OnOvertakenCopy(step);
+        FollowExclusions(step, anew);
     }
 
     /// <summary>The request as if it had asked for what follows the copy, so that serving it anew on this connection copies nothing twice.</summary>
@@ -220,7 +219,7 @@ internal static class SendingTurns
 
     /// <summary>
     /// Goes on with the stream after the excluded nodes have changed. Changes of a node that is included now may be missing since the subscription began. So
-    /// the log is read again from there, since a change that comes twice is a duplicate. Nothing is copied again.
+    /// the log is read again from there, since a change that comes twice is a duplicate. v5 is copied to if the log does not have them.
     /// </summary>
     /// <param name="anew">The stream begins anew in any case, so that the peer hears again what this node has.</param>
     public static void FollowExclusions(SendingSteps step, bool anew = false)
@@ -228,13 +227,20 @@ internal static class SendingTurns
         if (step.State is not { Phase: SendingPhase.Streaming, Serving: { } serving, Request: { } request } || request.ExcludedNodes.IsDefault) return;
         ImmutableHashSet<NodeName> excluded = [.. request.ExcludedNodes];
         if (excluded.SetEquals(serving.Excluded) && !anew) return;
-        var plan = serving with { Excluded = excluded };
-        step.State = step.State with { Serving = plan };
-        var isMore = anew || !serving.Excluded.IsSubsetOf(excluded);
+        var (isV5, isMore) = (step.State.Kind == PeerKind.Original5, anew || !serving.Excluded.IsSubsetOf(excluded));
+        if (isV5 && isMore && SendingToV5.LacksRows(step, excluded))
+        {
+            SendingToV5.Pause(step);
+            Serve(step);
+            return;
+        }
+
+        var plan = (isV5 ? SendingToV5.WithoutConfirmed(step.State, serving) : serving) with { Excluded = excluded };
+        step.State = step.State with { Serving = plan, IncludedAt = isMore ? step.Moment!.Value.Positions.Head : step.State.IncludedAt };
         step.Add(SendingEffect.StopStream.Instance);
         // Messages that the stream had made may be lost, and with them a map of origins.
         step.Add(new SendingEffect.SendOriginMap(step.State.Origins, plan.Filter));
-        step.Add(new SendingEffect.Stream(isMore ? plan : plan with { After = Math.Max(plan.After, step.State.Confirmed ?? 0) }));
+        step.Add(new SendingEffect.Stream(isMore || step.State.Confirmed <= step.State.IncludedAt ? plan : plan with { After = Math.Max(plan.After, step.State.Confirmed ?? 0) }));
     }
 
     public static void OnTick(SendingSteps step)
@@ -314,7 +320,7 @@ internal static class SendingTurns
             return;
         }
 
-        if (answer is SendAnswer.Copy && V5Copies.AwaitsItsChanges(step))
+        if (answer is SendAnswer.Copy { Plan.Only: null } && V5Copies.AwaitsItsChanges(step))
         {
             Wait(step, request);
             return;
@@ -398,7 +404,9 @@ internal static class SendingTurns
         if (step.State.Phase != SendingPhase.Waiting || step.Moment is not { } moment) return false;
         var waited = step.Now - step.State.WaitingSince > CopyAnywayAfterMs;
         if (moment.Positions.Copy is not { } copy) return waited;
-        return AsksForCopy(step.State) && (copy.Source == step.State.Named || waited);
+
+        // v5 serves its copy without waiting, and needs rows in which its own are merged already.
+        return AsksForCopy(step.State) && ((copy.Source == step.State.Named && !(step.State.Kind == PeerKind.Original5 && copy.Merging)) || waited);
     }
 
     private static void Announce(SendingSteps step, ReadOnlyMemory<byte> echo)

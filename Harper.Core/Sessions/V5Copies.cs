@@ -1,7 +1,4 @@
-using System.Collections.Immutable;
-using Harper.Core.Commit;
-using Harper.Core.Identity;
-using Harper.Core.Records;
+using Harper.Core.Wire.Control;
 
 namespace Harper.Core.Sessions;
 
@@ -17,6 +14,12 @@ internal static class V5Copies
     /// <summary>How long a copy waits for members that this node cannot read from.</summary>
     private const double ApartMs = 30_000;
 
+    /// <summary>Stands in the place of <see cref="CopyWalk.OrderVersion"/> when single rows are copied once more.</summary>
+    private const int RoundOrder = 3;
+
+    /// <summary>A round states a start so far ahead of the stream, so that its raised rows lie below it (<see cref="V5Raise.Below"/>).</summary>
+    private const double RoundLeadMs = 1_000;
+
     /// <summary>Whether a copy to a peer that this node reads from still waits for what the peer and the other members wrote before it was asked for.</summary>
     public static bool AwaitsItsChanges(SendingSteps step)
     {
@@ -28,16 +31,12 @@ internal static class V5Copies
         return step.Now - step.State.Heard.At < QuietMs;
     }
 
-    /// <summary>
-    /// A merged row that an original patched last, over changes of other nodes, goes as newer than that patch by the smallest step that a version has: a
-    /// quarter of a microsecond. Every later change still wins against it.
-    /// </summary>
-    /// <param name="cursors">The positions of all originals that this node reads.</param>
-    public static CopiedChange Raised(CopiedChange merged, Row row, ImmutableDictionary<NodeName, double> cursors) =>
-        row.Base != merged.Stamp && cursors.ContainsKey(merged.Stamp.Origin) && HasOthers(row, merged.Stamp.Origin)
-            ? merged with { Stamp = merged.Stamp with { Version = Math.BitIncrement(merged.Stamp.Version) } }
-            : merged;
+    /// <summary>Begins a round of <see cref="CrossedRows"/> at this position of the stream.</summary>
+    public static ControlFrame.CopyStart StartOfRound(double streamed) => new(streamed + RoundLeadMs, RoundOrder);
 
-    private static bool HasOthers(Row row, NodeName origin) =>
-        (row.Base != default && row.Base.Origin != origin) || row.Patched.Any(patch => patch.Stamp.Origin != origin) || row.Adds.Any(add => add.Stamp.Origin != origin);
+    /// <summary>What v5 would have asked if its socket had not ended within a round; null when it did not.</summary>
+    public static ControlFrame.SubscriptionRequest? BeforeCutRound(ControlFrame.SubscriptionRequest request) =>
+        request.Entries[0] is { CopyResume: { OrderVersion: RoundOrder } round } first
+            ? request with { Entries = request.Entries.SetItem(0, first with { StartTime = round.StartTime - RoundLeadMs, CopyResume = null }) }
+            : null;
 }

@@ -85,6 +85,19 @@ public sealed class SendingLagSpecs
         Assert.Empty(pump.Read().Messages);
     }
 
+    [Theory]
+    [InlineData(PeerKind.Original4)]
+    [InlineData(PeerKind.Original5)]
+    public void An_original_that_lags_until_the_log_is_trimmed_should_not_be_served_what_is_left(PeerKind kind)
+    {
+        var node = NodeThatWrote("dog", "cat");
+        var plan = new SendPlan(0, Core.Sessions.SessionScenes.Vector((node.Self, node.Now - 100_000)), ByVersion: false, OnlyStarts: true, [], [], TableFilter.All);
+        var pump = new SubscriptionPump(node.Self, node, new SubscriptionWork(plan, null, kind), new OutgoingChanges(node.Self, batches: false, parts: false), ConnectionSettings.Default);
+
+        node.Engine.Commit([new CommitRequest.TrimLog(node.ReadLog(0, 1).Transactions[0].Position)], node.Now);
+        Assert.Throws<LogGapException>(pump.Read);
+    }
+
     [Fact]
     public void A_peer_that_is_away_should_lag_by_the_age_of_what_waits_for_it()
     {

@@ -23,6 +23,7 @@ internal sealed class V5Node(string name)
     private readonly Dictionary<string, V5Table> _tables = [];
     private readonly Dictionary<NodeName, List<V5Change>> _logs = [];
     private readonly Dictionary<(TableName, RecordKey), V5Row> _rows = [];
+    private readonly HashSet<(double, NodeName, TableName, RecordKey)> _streamed = [];
     private readonly List<NodeName> _origins = [new(name)];
     private TaskCompletionSource _written = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private double _last;
@@ -45,6 +46,9 @@ internal sealed class V5Node(string name)
 
     /// <summary>Copies among them that nobody had asked for.</summary>
     public int Forced;
+
+    /// <summary>Rows that a copy brings after the others, with the pieces of blobs that follow each.</summary>
+    public List<(V5Change Row, ControlFrame.BlobChunk[] Pieces)> RowsWithBlobs { get; } = [];
 
     /// <summary>What it does with an operation; null: it knows none.</summary>
     public Func<string, JsonElement, object?>? Operation { get; set; }
@@ -95,6 +99,15 @@ internal sealed class V5Node(string name)
         }
 
         Interlocked.Exchange(ref _written, new(TaskCreationOptions.RunContinuationsAsynchronously)).TrySetResult();
+    }
+
+    /// <summary>A change of a stream. v5 knows a duplicate by its log, in which the rows of a copy are not.</summary>
+    public void Take(V5Change change)
+    {
+        lock (_lock)
+            if (!_streamed.Add((change.Version, change.Origin, change.Table.Name, change.Key))) return;
+        Merge(change);
+        Log(change);
     }
 
     public static RecordKey KeyOf(object key) => key is string text ? KeyCodec.FromText(text) : KeyCodec.FromNumber(Convert.ToDouble(key));

@@ -14,7 +14,7 @@ using Harper.Core.Wire.Dictionaries;
 
 namespace Harper.Tests.V5;
 
-/// <summary>A socket that the scripted node dials: asks from where it stands, takes rows of a copy whole or not at all, merges the rest, and confirms positions.</summary>
+/// <summary>A socket that the scripted node dials: asks from where it stands, takes rows of a copy whole or not at all, merges the rest, and confirms the positions in data messages.</summary>
 internal sealed class V5Receiving(V5Node node, NodeName peer, IPeerSocket socket) : IAsyncDisposable
 {
     private readonly IncomingChanges _changes = new(FrameLimits.Default);
@@ -88,7 +88,7 @@ internal sealed class V5Receiving(V5Node node, NodeName peer, IPeerSocket socket
                     _changes.Learn(frame);
                     if (frame is ControlFrame.CopyStart) _copying = true;
                     if (frame is ControlFrame.CopyComplete) _copying = false;
-                    if (frame is ControlFrame.SequenceIdUpdate update) await ReachedAsync(update.Position);
+                    if (frame is ControlFrame.SequenceIdUpdate update) Cursor = Math.Max(Cursor, update.Position);
                     lock (_lock) _frames.Add(frame);
                 }
             }
@@ -116,8 +116,8 @@ internal sealed class V5Receiving(V5Node node, NodeName peer, IPeerSocket socket
         var (change, stamp) = (received.Change, received.Stamp);
         var action = change.Kind switch { ChangeKind.Put => 0x11u, ChangeKind.Patch => 0x25u, _ => 0x02u };
         var taken = new V5Change(stamp.Version, stamp.Origin, node.Table(change.Table.Value), change.Key, action, change.Kind == ChangeKind.Delete ? null : JsonOf(change.Value));
-        node.Merge(taken, _copying);
-        if (!_copying) node.Log(taken);
+        if (_copying) node.Merge(taken, isCopy: true);
+        else node.Take(taken);
     }
 
     private async ValueTask ReachedAsync(double position)

@@ -80,6 +80,107 @@ public sealed class V5RecoverySpecs : ClusterSpecBase
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    public async Task A_copy_whose_confirmation_is_lost_should_count_after_a_restart(bool hasConfirmedBefore)
+    {
+        var (peer, before) = (new V5Node(V5), await StartAsync(V5));
+        await before.InsertAsync("dog", 1, "own");
+        if (hasConfirmedBefore) await CopyAsync(before, peer);
+        await PatchAsync(before, new { id = 1, n = new { __op__ = "add", value = 5 } });
+        await using var silent = await DialAsync(peer);
+        silent.Confirms = false;
+        await silent.AskAsync(0);
+        await Wait.UntilAsync(() => silent.All<ControlFrame.CopyComplete>().Any(), "the copy ends");
+        await before.DisposeAsync();
+
+        await using var node = await before.StartAgainAsync();
+        Assert.False((await ReadOnAsync(node, peer, silent.Cursor, 2)).WasCopied);
+        Assert.Equal("5", peer.Row("dog", 1)!["n"]!.ToJsonString());
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task An_origin_that_v5_includes_should_bring_its_rows_that_were_copied_here_once(bool byEdit)
+    {
+        var (peer, node) = (new V5Node(V5), await StartAsync(V5));
+        await node.InsertAsync("dog", 1, "own");
+        var cursor = await CopyAsync(node, peer);
+        new V5Node(Second).Listen(Network).Put("dog", 2, new JsonObject { ["id"] = 2 });
+        await KnowAsync(node, Second);
+        await Wait.UntilAsync(() => node.Has("dog", 2) && Engine(node).Positions.Copy is null, "the other is copied from");
+        await using var dialled = await DialAsync(peer);
+        await dialled.AskAsync(cursor, null, null, null, Second);
+        await StreamAsync(node, peer, 3);
+        Assert.Null(peer.Row("dog", 2));
+
+        if (byEdit) await dialled.SendAsync(new ControlFrame.SubscriptionUpdate([], [new NodeName(Second)]));
+        else await dialled.RequestAsync(dialled.Cursor);
+        await Wait.UntilAsync(() => peer.Row("dog", 2) is not null, "the copied row comes");
+        await dialled.SendAsync(new ControlFrame.SubscriptionUpdate([new NodeName(Second)], []));
+        await dialled.SendAsync(new ControlFrame.SubscriptionUpdate([], [new NodeName(Second)]));
+        await StreamAsync(node, peer, 4);
+        await StreamAsync(node, peer, 5);
+        Assert.Single(dialled.All<ControlFrame.CopyStart>());
+    }
+
+    [Fact]
+    public async Task Patches_that_cross_a_copy_should_end_on_both_sides_although_sockets_are_cut()
+    {
+        var peer = new V5Node(V5).Listen(Network);
+        for (var id = 1; id <= 2; id++) peer.Put("dog", id, new JsonObject { ["id"] = id });
+        var node = await StartAsync(V5);
+        await Wait.UntilAsync(() => node.Has("dog", 2) && node.Connected.Contains(V5), "the copy is here");
+
+        // The copy erases the two older patches, and the newer one makes v5 drop the copied row.
+        var (older, last) = (Unsent(1), Unsent(1));
+        for (var id = 1; id <= 2; id++) await PatchAsync(node, new { id, b = 2 });
+        var newer = Unsent(2);
+        var cursor = await CopyAsync(node, peer);
+        peer.Log(older);
+        peer.Log(newer);
+        ControlFrame.CopyStart again;
+        await using (var dialled = await DialAsync(peer))
+        {
+            await dialled.AskAsync(cursor);
+            await UntilRowAsync(peer, 1, """{"b":2,"id":1,"n":5}""");
+            await UntilRowAsync(peer, 2, """{"b":2,"id":2,"n":5}""");
+            again = dialled.All<ControlFrame.CopyStart>().Last();
+        }
+
+        // v5 asks like this when it was cut before the end of those rows.
+        peer.Log(last);
+        await using var resumed = await DialAsync(peer);
+        await resumed.AskAsync(0, new CopyResume(again.StartTime, new TableName("dog"), KeyCodec.FromNumber(1), again.OrderVersion));
+        await UntilRowAsync(peer, 1, """{"b":2,"id":1,"n":10}""");
+        Assert.Empty(resumed.Frames.TakeWhile(frame => frame is not ControlFrame.CopyComplete).OfType<ControlFrame.TableFixedStructure>());
+
+        V5Change Unsent(int id)
+        {
+            var patch = new V5Change(peer.Tick(), peer.Name, peer.Table("dog"), V5Node.KeyOf(id), 0x25, new JsonObject { ["n"] = new JsonObject { ["__op__"] = "add", ["value"] = 5 } });
+            peer.Merge(patch);
+            return patch;
+        }
+    }
+
+    [Fact]
+    public async Task A_copy_to_v5_should_count_for_a_row_whose_last_patch_it_has_from_one_of_ours()
+    {
+        var (peer, node) = (new V5Node(V5), await StartAsync(V5, Second));
+        var second = await StartAsync(Options(Second).With(Here));
+        await node.InsertAsync("dog", 1, "own");
+        await Wait.UntilAsync(() => second.Has("dog", 1), "both have the row");
+        await PatchAsync(second, new { id = 1, c = 3 });
+        peer.Write("dog", 1, 0x25, new JsonObject { ["c"] = 3 }, Engine(second).Positions.Through[new NodeName(Second)], Second);
+        await Wait.UntilAsync(() => Text(node).Contains("\"c\":3", StringComparison.Ordinal), "the patch is here");
+        await node.InsertAsync("dog", 2, "later");
+
+        await CopyAsync(node, peer);
+        Assert.Equal("""{"c":3,"id":1,"name":"own"}""", Sorted(peer.Row("dog", 1)!));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
     public async Task Old_rows_that_were_copied_here_should_reach_a_v5_that_relies_on_this_node_once(bool resumes)
     {
         var first = await StartAsync(Options("127.0.0.7"));
@@ -133,10 +234,9 @@ public sealed class V5RecoverySpecs : ClusterSpecBase
 
         await using var dialled = await DialAsync(peer);
         await dialled.AskAsync(0);
-        await Wait.UntilAsync(() => dialled.All<ControlFrame.CopyComplete>().Any(), "the copy ends");
-        Assert.Equal("""{"a":1,"b":2,"c":3,"id":1}""", Sorted(peer.Row("dog", 1)!));
+        await UntilRowAsync(peer, 1, """{"a":1,"b":2,"c":3,"id":1}""");
 
-        peer.Patch("dog", 1, new JsonObject { ["c"] = 4 }, patched + 0.0005);
+        peer.Patch("dog", 1, new JsonObject { ["c"] = 4 }, patched + 0.001);
         Assert.Equal("""{"a":1,"b":2,"c":4,"id":1}""", Sorted(peer.Row("dog", 1)!));
     }
 
@@ -236,9 +336,18 @@ public sealed class V5RecoverySpecs : ClusterSpecBase
         var written = Engine(node).Positions.Through[new NodeName(Here)];
         await using var dialled = await DialAsync(peer);
         await dialled.AskAsync(cursor, resume);
-        await Wait.UntilAsync(() => Engine(node).Positions.Confirmed[peer.Name] >= written, "the new row is confirmed");
+        await Wait.UntilAsync(() => Engine(node).Positions.Confirmed.GetValueOrDefault(peer.Name) >= written, "the new row is confirmed");
         return (dialled.Cursor, dialled.All<ControlFrame.CopyStart>().Any());
     }
+
+    private static async Task StreamAsync(ClusterNode node, V5Node peer, int id)
+    {
+        await node.InsertAsync("dog", id, "new");
+        await Wait.UntilAsync(() => Engine(node).Positions.Confirmed[peer.Name] >= Engine(node).Positions.Through[new NodeName(Here)], "the new row is confirmed");
+    }
+
+    private static Task UntilRowAsync(V5Node peer, int id, string expected) =>
+        Wait.UntilAsync(() => Sorted(peer.Row("dog", id)!) == expected, $"v5 has {expected}", seen: () => Sorted(peer.Row("dog", id)!));
 
     private async Task<V5Receiving> DialAsync(V5Node peer) => new(peer, new NodeName(Here), await Network.DialAsync(peer.Name.Value, Here));
 

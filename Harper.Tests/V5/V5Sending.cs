@@ -174,6 +174,14 @@ internal sealed class V5Sending(V5Node node, IPeerSocket socket)
             }
         }
 
+        foreach (var (row, pieces) in node.RowsWithBlobs)
+        {
+            message.Begin(row.Version);
+            await AddAsync(message, row);
+            await SendAsync(message.End(null));
+            foreach (var piece in pieces) await SendAsync(piece);
+        }
+
         message.Begin(start);
         await SendAsync(message.End(start));
         await SendAsync(new ControlFrame.CopyComplete());

@@ -171,8 +171,8 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
             case SendingEffect.Send send: Send(send.Frame); break;
             case SendingEffect.AnnounceDatabases announce: Announce(announce.Only); break;
             case SendingEffect.SendOriginMap map: SendOrigins(map); break;
-            case SendingEffect.Stream stream: Start(new SubscriptionWork(stream.Plan, null, _state.Kind)); break;
-            case SendingEffect.Copy copy: Start(new SubscriptionWork(copy.Plan.Then, copy.Plan, _state.Kind)); break;
+            case SendingEffect.Stream stream: Start(new SubscriptionWork(stream.Plan, null, _state.Kind, _state.Named)); break;
+            case SendingEffect.Copy copy: Start(new SubscriptionWork(copy.Plan.Then, copy.Plan, _state.Kind, _state.Named)); break;
             case SendingEffect.StopStream: StopStream(); break;
             case SendingEffect.Credit credit: _credit.Grant(credit.UpTo); break;
             case SendingEffect.Commit commit: _ = _database?.CommitAsync(commit.Request); break;

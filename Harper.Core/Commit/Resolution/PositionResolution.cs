@@ -29,6 +29,7 @@ internal static class PositionResolution
             PeerIncarnations = positions.PeerIncarnations.Remove(peer),
             Taken = positions.Taken.Remove(peer),
             Given = positions.Given.Remove(peer),
+            CopiedTo = positions.CopiedTo.Remove(peer),
 
             // The source of the last copy is gone, and no other node can tell what its log had beyond the copied rows.
             Rest = positions.Rest?.Source == peer ? null : positions.Rest,
@@ -137,6 +138,7 @@ internal static class PositionResolution
             PositionUpdate.TakesLess less => positions with { Taken = Less(positions.Taken, less.Peer, less.Filter) },
             PositionUpdate.GivesLess less => positions with { Given = Less(positions.Given, less.Peer, less.Filter) },
             PositionUpdate.Given given => positions with { Given = Restricted(positions.Given, given.Peer, given.Filter) },
+            PositionUpdate.CopiedTo copied => positions with { CopiedTo = positions.CopiedTo.SetItem(copied.Peer, copied.Copy) },
             PositionUpdate.Doubted doubted => positions with
             {
                 Through = positions.Through.Remove(doubted.Peer),

@@ -30,6 +30,7 @@ internal enum MetaKind : byte
     Parts,
     SetBack,
     CopiedAt,
+    CopiedTo,
 }
 
 /// <summary>Keys of the meta family, and the checksum around its values.</summary>

@@ -1,3 +1,5 @@
+using System.Text.Json;
+using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Sessions;
 using Harper.Core.Wire.Control;
@@ -6,7 +8,7 @@ using static Harper.Tests.Core.Sessions.SessionScenes;
 
 namespace Harper.Tests.Core.Sessions;
 
-/// <summary>Proves rule 18 towards v5: it relays the changes of a member only while that member is lost, and no new request is needed for that.</summary>
+/// <summary>Proves rules 14 and 18 towards v5: neither a lost member nor a quiet database leads to a request that v5 would answer with a copy.</summary>
 public sealed class V5OriginSpecs
 {
     [Fact]
@@ -20,6 +22,20 @@ public sealed class V5OriginSpecs
         drive.Now += 30_000;
         Assert.Equal(member, Assert.Single(Edit(drive.On(ReceivingEvent.Tick.Instance)).IncludeNodes));
         Assert.Equal(member, Assert.Single(Edit(drive.On(new ReceivingEvent.DirectChanged([member]))).ExcludeNodes));
+    }
+
+    [Fact]
+    public void A_position_that_is_a_day_old_should_be_replaced_by_the_time_of_v5()
+    {
+        var drive = new ReceivingDrive(Receiving(), WithHistory with { Cursors = Vector((Peer, Now)) }).Streaming(OriginalNamed(Peer) with { V5 = new V5Capabilities(false, null) });
+        drive.Applied(drive.State.Pending).Now += 23 * 3_600_000;
+        Assert.Empty(drive.On(ReceivingEvent.Tick.Instance).Last.OfType<ReceivingEffect.Send>());
+
+        drive.Now += 3_600_000;
+        var asked = drive.On(ReceivingEvent.Tick.Instance).Sent<ControlFrame.OperationRequest>();
+        Assert.Empty(drive.On(ReceivingEvent.Tick.Instance).Last.OfType<ReceivingEffect.Send>());
+        drive.Frame(new ControlFrame.OperationResponse(asked.RequestId, JsonSerializer.SerializeToUtf8Bytes(new { time = new { current = drive.Now - 5 } })));
+        Assert.Equal(new PositionUpdate.Cursor(Peer, drive.Now - 60_005), drive.Commits<CommitRequest.Positions>().Single().Updates.Single());
     }
 
     private static ControlFrame.SubscriptionUpdate Edit(ReceivingDrive drive) =>

@@ -1,0 +1,55 @@
+using System.Collections.Immutable;
+using Harper.Actors.Databases;
+using Harper.Actors.Peers;
+using Harper.Actors.Residency;
+using Harper.Core.Commit;
+using Harper.Core.Positions;
+using Harper.Core.Sessions;
+using Harper.Core.Wire.Control;
+
+namespace Harper.Actors.Subscriptions;
+
+/// <summary>Runs <see cref="CrossedRows"/> for one stream to a node of v5: times its rounds, and stores what the next stream must know.</summary>
+internal sealed class V5Rounds(SubscriptionParts parts, SubscriptionWork work)
+{
+    private readonly IDatabaseHandle _database = parts.Database;
+    private GivenCopy _stored;
+    private long _nextAt;
+
+    /// <summary>Null until the first <see cref="PrepareAsync"/>.</summary>
+    public CrossedRows? Crossed { get; private set; }
+
+    /// <summary>How long the stream may wait for the log; null: as long as it takes.</summary>
+    public TimeSpan? Patience => Crossed?.Given.Open is null ? null : TimeSpan.FromMilliseconds(Math.Max(0, _nextAt - Environment.TickCount64));
+
+    /// <summary>Called before each read of the stream. Returns rows that go first, if any.</summary>
+    /// <param name="streamed">Up to where the log is sent; null while rows or blobs are.</param>
+    public async ValueTask<(ControlFrame.CopyStart Start, ImmutableArray<CopiedChange> Rows)?> PrepareAsync(double? streamed, CancellationToken cancellation)
+    {
+        if (Crossed is null)
+        {
+            await WriterBarrier.PassAsync(_database).ConfigureAwait(false);
+            _stored = _database.Engine.Positions.CopiedTo.GetValueOrDefault(work.Peer);
+            Crossed = new CrossedRows(parts.Self, work.Peer, work.Plan.Filter, _stored);
+            if (work.Copy is { Only: null }) Crossed.CopyBegins();
+        }
+
+        // Spread rows come from other nodes, for which none of the few threads of the streams may wait.
+        var round = streamed is { } position && Patience == TimeSpan.Zero ? await Task.Run(() => NextRound(Crossed, position), cancellation).ConfigureAwait(false) : null;
+        if (Crossed.Given == _stored) return round;
+
+        // A full disk refuses this, which must not keep the rows from leaving it.
+        cancellation.ThrowIfCancellationRequested();
+        _stored = Crossed.Given;
+        await _database.CommitAsync(new CommitRequest.Positions([new PositionUpdate.CopiedTo(work.Peer, _stored)])).WaitAsync(cancellation).ConfigureAwait(false);
+        return round;
+    }
+
+    private (ControlFrame.CopyStart, ImmutableArray<CopiedChange>)? NextRound(CrossedRows crossed, double streamed)
+    {
+        using var view = new SpreadView(_database.OpenView(), _database, parts.Spread?.Tables);
+        var round = crossed.NextRound(view, after => _database.ReadLog(after, 2 * parts.Settings.StretchBytes), streamed, parts.Settings.CopyChunkBytes);
+        _nextAt = Environment.TickCount64 + (crossed.HasMore ? 0 : (long)CrossedRows.QuietMs);
+        return round;
+    }
+}

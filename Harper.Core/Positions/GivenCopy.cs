@@ -1,0 +1,8 @@
+namespace Harper.Core.Positions;
+
+/// <summary>What this node remembers of its copies to a node of v5 (rules 15, 22). The default stands for a node that never got one.</summary>
+/// <param name="Start">The position at which the last copy began whose rows were all sent.</param>
+/// <param name="Until">Changes of other nodes up to this version may have crossed that copy.</param>
+/// <param name="Round">How often rows were copied. Each round makes them newer by one more step, or v5 would drop them.</param>
+/// <param name="Open">After this position the log has crossing changes whose rows v5 may still need; null: it has none.</param>
+public readonly record struct GivenCopy(double Start, double Until, int Round, double? Open);

@@ -1,0 +1,141 @@
+using System.Collections.Immutable;
+using Harper.Core.Commit;
+using Harper.Core.Identity;
+using Harper.Core.Keys;
+using Harper.Core.Membership;
+using Harper.Core.Operations;
+using Harper.Core.Positions;
+using Harper.Core.Reading;
+using Harper.Core.Records;
+using Harper.Core.Residency;
+using Harper.Core.TransactionLog;
+using Harper.Core.Wire.Control;
+
+namespace Harper.Core.Sessions;
+
+/// <summary>
+/// Finds the rows that must be copied to a node of v5 once more (rule 22). A change crosses a copy when v5 may have had it before the copied row, and this node
+/// got it afterwards. Then v5 has either dropped the row or lost the change. One for each stream; not safe for two threads at once.
+/// </summary>
+/// <param name="maxRows">So many rows are watched, and one stretch of the log more. The others wait in the log.</param>
+public sealed class CrossedRows(NodeName self, NodeName peer, TableFilter filter, GivenCopy stored, int maxRows = 100_000)
+{
+    /// <summary>A row goes again when it was not written for so long, and twice as long each further time, so that the rounds come to an end.</summary>
+    public const double QuietMs = 3_000;
+
+    /// <summary>How long after they are read v5 may store the last rows of a whole copy, and the few rows of a later round.</summary>
+    private const double CopyTakesMs = 60_000, RoundTakesMs = 2_000;
+
+    /// <summary>A socket that lives so long after a round has delivered it.</summary>
+    private const double DeliveredMs = 120_000;
+
+    private readonly Dictionary<(TableName Table, RecordKey Key), Watched> _rows = [];
+    private double _read = stored.Open ?? 0;
+    private double _sentAt = double.NegativeInfinity;
+
+    /// <summary>Must be stored before the rows that were made with it are sent.</summary>
+    public GivenCopy Given { get; private set; } = stored;
+
+    /// <summary>The last round stopped at a limit, and the next need not wait.</summary>
+    public bool HasMore { get; private set; }
+
+    public void CopyBegins() => Given = Given with { Round = Given.Round + 1 };
+
+    /// <summary>The last millisecond before the start is looked at too, because its rows may have had no room to be raised.</summary>
+    public void CopyEnds(double start, double now) => Given = Given with { Start = start, Until = Math.Max(start, now) + CopyTakesMs, Open = _read = start - 1 };
+
+    /// <summary>The stream has read this stretch, which begins after that position.</summary>
+    public void Passes(LogStretch stretch, double after)
+    {
+        if (Given.Open is null && stretch.Transactions.Any(MayCross)) Given = Given with { Open = _read = after };
+    }
+
+    /// <summary>The rows that are due, merged and raised, and the message that goes before them; null: none are due.</summary>
+    /// <param name="readLog">Reads a stretch after a position.</param>
+    /// <param name="streamed">The position up to which the stream has sent the log. A row that holds more must wait, or v5 would add an addition twice.</param>
+    public (ControlFrame.CopyStart Start, ImmutableArray<CopiedChange> Rows)? NextRound(IReadView view, Func<double, LogStretch> readLog, double streamed, long maxBytes)
+    {
+        if (HasMore = Collect(view, readLog, streamed)) return null;
+        var start = V5Copies.StartOfRound(streamed);
+        var rows = ImmutableArray.CreateBuilder<CopiedChange>();
+        foreach (var (at, watched) in _rows.Where(row => row.Value.DueAt <= view.Now))
+        {
+            if (HasMore = maxBytes <= 0) break;
+            try
+            {
+                if (Take(view, at.Table, at.Key, watched, streamed, new V5Raise(peer, Given.Round + 1, start.StartTime)) is not { } row) continue;
+                rows.Add(row);
+                maxBytes -= at.Key.Length + row.Change.Value.Values.Length;
+            }
+            catch (OperationError)
+            {
+                // No holder of a spread row answers. The stream must not wait for that row after row.
+                watched.DueAt = view.Now + (watched.Quiet *= 2);
+                break;
+            }
+        }
+
+        if (rows.Count == 0)
+        {
+            if (_read >= streamed && view.Now - _sentAt > DeliveredMs && _rows.Values.All(row => row.DueAt is null)) Given = Given with { Open = null };
+            return null;
+        }
+
+        CopyBegins();
+        _sentAt = view.Now;
+        return (start, rows.DrainToImmutable());
+    }
+
+    private bool MayCross(LoggedTransaction entry) => entry.Stamp.Version <= Math.Max(Given.Until, _sentAt + RoundTakesMs) && entry.Stamp.Origin != self;
+
+    /// <summary>Reads one stretch, so that the stream has its turns in between. True: more can be read.</summary>
+    private bool Collect(IReadView view, Func<double, LogStretch> readLog, double streamed)
+    {
+        if (_rows.Count >= maxRows)
+            foreach (var (at, _) in _rows.Where(row => row.Value.DueAt is null)) _rows.Remove(at);
+        if (_read >= streamed || _rows.Count >= maxRows) return false;
+        var stretch = readLog(_read);
+        foreach (var entry in stretch.Transactions.Where(entry => entry.Position <= streamed && MayCross(entry)))
+            foreach (var logged in entry.Changes.Where(logged => logged.IsApplied)) Watch(view, logged.Change.Table, logged.Change.Key, entry.Stamp);
+        _read = stretch.Transactions.IsEmpty ? streamed : Math.Min(streamed, stretch.ReadThrough);
+        return _read < streamed;
+    }
+
+    private void Watch(IReadView view, TableName name, RecordKey key, Stamp stamp)
+    {
+        if (_rows.TryGetValue((name, key), out var watched))
+        {
+            if (stamp.Version <= Math.Max(Given.Until, watched.SentAt + RoundTakesMs)) watched.DueAt ??= 0;
+        }
+        else if (stamp.Version <= Given.Until && LocalTables.MayPass(view.Catalog, name, filter)
+            && view.Catalog.Find(name) is { } table && view.ReadRow(table, key) is { } row && V5Raise.HasOthers(row, stamp.Origin))
+        {
+            _rows[(name, CopyWalk.Owned(key))] = new Watched();
+        }
+    }
+
+    private static CopiedChange? Take(IReadView view, TableName name, RecordKey key, Watched watched, double streamed, V5Raise raise)
+    {
+        watched.DueAt = null;
+        if (view.Catalog.Find(name) is not { } table || view.ReadRow(table, key) is not { } row || Referral.Is(row.Value)) return null;
+        if (row.Latest.Version > Math.Min(streamed, view.Now - watched.Quiet))
+        {
+            watched.DueAt = row.Latest.Version + watched.Quiet;
+            return null;
+        }
+
+        if (!view.TryRead(table, key, out var seen)) return null;
+        (watched.SentAt, watched.Quiet) = (view.Now, watched.Quiet * 2);
+        return CopyWalk.Owned(raise.Of(RowForOriginal.Of(table, key, row, seen, isMerged: true)[0], row));
+    }
+
+    private sealed class Watched
+    {
+        /// <summary>When the row is looked at next; null: v5 has it, unless another change crosses.</summary>
+        public double? DueAt { get; set; } = 0;
+
+        public double SentAt { get; set; }
+
+        public double Quiet { get; set; } = QuietMs;
+    }
+}
