@@ -1,6 +1,8 @@
 using Harper.Actors.Databases;
 using Harper.Core.Commit;
 using Harper.Core.Records;
+using Harper.Core.Transactions;
+using Harper.Core.Values;
 using Harper.Core.Wire.Control;
 using Harper.Core.Wire.Dictionaries;
 
@@ -12,16 +14,22 @@ namespace Harper.Actors.Subscriptions;
 /// </summary>
 internal sealed class BlobSending(IDatabaseHandle database, OutgoingChanges changes, bool toOurs)
 {
-    private readonly Queue<(string File, Stamp Of)> _files = new();
+    private readonly Queue<(string File, string Name, Stamp Of)> _files = new();
     private long _offset;
 
     public bool IsEmpty => _files.Count == 0;
 
-    /// <summary>Adds the contents that a change refers to. They are sent before any later change.</summary>
-    public void Add(IEnumerable<string> files, Stamp of)
+    /// <summary>Adds the contents that a change refers to, and returns the change as it is sent. They are sent before any later change.</summary>
+    public Change Add(Change change, Stamp of) => change with { Value = BlobValue.RenameEach(change.Value, file => Add(file, of)) };
+
+    /// <summary>Equal contents have one name here. An original would keep one file for them too, and delete it with the first of their rows.</summary>
+    private string Add(string file, Stamp of)
     {
-        foreach (var file in files)
-            if (!_files.Any(known => known.File == file)) _files.Enqueue((file, of));
+        var isKnown = _files.Any(known => known.File == file);
+        if (isKnown && toOurs) return file;
+        var name = isKnown ? $"{file}-{_files.Count}" : file;
+        _files.Enqueue((file, name, of));
+        return name;
     }
 
     public void Read(int maxBytes, ICollection<byte[]> messages)
@@ -34,7 +42,7 @@ internal sealed class BlobSending(IDatabaseHandle database, OutgoingChanges chan
             var isLast = part is not { } known || _offset + content.Length >= known.Length;
             var error = part is null ? "the content is not here" : null;
             if (toOurs) changes.AppendBlob(new BlobPiece(next.File, _offset, isLast, error, content) { Of = next.Of }, messages);
-            else messages.Add(ControlFrameCodec.Encode(new ControlFrame.BlobChunk(next.File, part?.Length, isLast, error, content)));
+            else messages.Add(ControlFrameCodec.Encode(new ControlFrame.BlobChunk(next.Name, part?.Length, isLast, error, content)));
             bytes += Math.Max(content.Length, 1);
             _offset += content.Length;
             if (!isLast) continue;

@@ -212,8 +212,7 @@ internal sealed class SubscriptionPump
     {
         if (_selection.Withheld is { } withheld) chunk = chunk with { Changes = chunk.Changes.RemoveAll(copied => withheld(copied.Change)) };
         var hasBlobs = _database.Engine.Counts.HasBlobs;
-        if (hasBlobs)
-            foreach (var (change, stamp) in chunk.Changes) _blobs.Add(BlobValue.Files(change.Value) ?? [], stamp);
+        if (hasBlobs) chunk = chunk with { Changes = [.. chunk.Changes.Select(copied => copied with { Change = _blobs.Add(copied.Change, copied.Stamp) })] };
         return WithContents(() => WriteRows(chunk, hasBlobs), end);
     }
 
@@ -318,13 +317,20 @@ internal sealed class SubscriptionPump
                 if (!_work.Plan.Wants(transaction.Stamp.Origin)) _changes.Contested.Taken(transaction);
         }
 
-        if (_database.Engine.Counts.HasBlobs)
-            foreach (var transaction in selected.Send)
-                foreach (var change in transaction.Changes)
-                    if (change.Held is HeldKind.WithBlobs or HeldKind.Blobs) _blobs.Add(BlobValue.Files(change.Change.Value) ?? [], transaction.Stamp);
+        if (_database.Engine.Counts.HasBlobs) selected = selected with { Send = [.. selected.Send.Select(AddContents)] };
         if (_blobs.IsEmpty) return WriteLog(stretch, selected, drained, isStated: true);
         return isOurs ? ReadContents(() => WriteLog(stretch, selected, drained, isStated: true)) : WithContents(
             () => WriteLog(stretch, selected, drained, isStated: false), () => StatePassed(selected, drained));
+    }
+
+    private LoggedTransaction AddContents(LoggedTransaction transaction)
+    {
+        return !transaction.Changes.Any(HasBlobs) ? transaction : transaction with
+        {
+            Changes = [.. transaction.Changes.Select(logged => HasBlobs(logged) ? logged with { Change = _blobs.Add(logged.Change, transaction.Stamp) } : logged)],
+        };
+
+        static bool HasBlobs(LoggedChange logged) => logged.Held is HeldKind.WithBlobs or HeldKind.Blobs;
     }
 
     /// <summary>Up to where an original had this node's changes before the read at hand, which passes over trimmed entries without a sign.</summary>

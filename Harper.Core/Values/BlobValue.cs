@@ -62,6 +62,10 @@ public readonly record struct BlobValue(string? Type, long? Size, ReadOnlyMemory
     public static EncodedRecord Rename(in EncodedRecord record, IReadOnlyDictionary<string, (string File, long Size)> names) => Replace(record, blob =>
         blob.File is { } file && names.TryGetValue(file, out var known) ? output => WriteReference(output, blob.Type, known.Size, known.File) : null);
 
+    /// <summary>The record with a name for each single blob, also where two have the same file.</summary>
+    public static EncodedRecord RenameEach(in EncodedRecord record, Func<string, string> nameOf) => Replace(record, blob =>
+        blob.File is { } file && nameOf(file) is var name && name != file ? output => WriteReference(output, blob.Type, blob.Size ?? 0, name) : null);
+
     /// <summary>The record with stored texts in place of their blobs, for readers of JSON.</summary>
     /// <param name="read">Reads the content of a file; null: the blob stays.</param>
     public static EncodedRecord WithTexts(in EncodedRecord record, Func<string, byte[]?> read) => Replace(record, blob =>

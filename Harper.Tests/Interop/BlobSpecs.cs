@@ -63,17 +63,19 @@ public sealed class BlobSpecs : IAsyncDisposable
         foreach (var node in (NodeProcess[])[near, far]) await _cluster.UntilReadsAsync(node, "data", "picture", "first", "name", "row first");
 
         foreach (var size in Sizes) await DrawAsync(original, $"of {size}", size);
+        await DrawAsync(original, "twin", Sizes[0]);
         await DrawAsync(original, "last", 0);
         foreach (var node in (NodeProcess[])[near, far])
         {
             await _cluster.UntilReadsAsync(node, "data", "picture", "last", "name", "row last");
-            await _cluster.UntilCountsAsync(node, "picture", Sizes.Length + 2);
+            await _cluster.UntilCountsAsync(node, "picture", Sizes.Length + 3);
             Assert.DoesNotContain("quarantinedTransactions", (await node.CallAsync(new { operation = "cluster_status" })).GetRawText(), StringComparison.Ordinal);
         }
 
         // Another original, which sees the near one alone, copies them from there, and hears of what is written later.
         await near.CallAsync(new { operation = "add_node", url = CuttableLinks.UrlOf(second.Address), authorization = new { username = "admin", password = "Abc1234!" } });
-        foreach (var size in Sizes) await SeenAsync(second, size);
+        foreach (var size in Sizes) await SeenAsync(second, $"of {size}", size);
+        await SeenAsync(second, "twin", Sizes[0]);
         await near.CallAsync(new { operation = "insert", database = "data", table = "picture", records = new[] { new { id = "ours", name = "row ours" } } });
         await _cluster.UntilReadsAsync(original, "data", "picture", "ours", "name", "row ours");
         await _cluster.UntilReadsAsync(second, "data", "picture", "ours", "name", "row ours");
@@ -85,12 +87,12 @@ public sealed class BlobSpecs : IAsyncDisposable
         foreach (var size in Sizes[..3]) Assert.Contains($"of {size}: {size} {Digest(size)}", here);
     }
 
-    private Task SeenAsync(OriginalNode node, int size)
+    private Task SeenAsync(OriginalNode node, string id, int size)
     {
         JsonElement? answer = null;
         return _cluster.UntilAsync($"{node.Address} has the content of {size} bytes", async () =>
         {
-            answer = await node.RestAsync(HttpMethod.Post, "/seen", new { id = $"of {size}" });
+            answer = await node.RestAsync(HttpMethod.Post, "/seen", new { id });
             return answer.Value.GetProperty("length").GetInt32() == size && string.Equals(answer.Value.GetProperty("digest").GetString(), Digest(size), StringComparison.OrdinalIgnoreCase);
         }, () => Task.FromResult($"It says {answer?.GetRawText()}"));
     }

@@ -44,12 +44,42 @@ public sealed class V5BlobSpecs : ClusterSpecBase
         Assert.Equal(0, node.Databases.Find(DatabaseName.Data)!.Engine.Statistics.QuarantinedTransactions);
     }
 
+    [Fact]
+    public async Task A_copy_from_v5_should_bring_contents_that_come_twice_or_after_its_end_and_each_go_on_by_itself()
+    {
+        var source = new V5Node(V5).Listen(Network);
+        Add(1, "1f", Piece("1f", "abc", false, "7"), Piece("1f", "def", true, "7"));
+        Add(2, "1f", Piece("1f", "abc", false, "8"), Piece("1f", "def", true, "8"));
+        Add(3, "20", Piece("20", "la", false, "9"));
+        var node = await StartAsync(new ClusterNodeOptions(Here) { Network = Network, Databases = ["data"] }.With(V5, Second));
+        await Wait.UntilAsync(() => node.Has("dog", 2) && node.Databases.Find(DatabaseName.Data)!.Engine.Positions.Copy is null, "the copy has ended");
+        var engine = node.Databases.Find(DatabaseName.Data)!.Engine;
+        Assert.Empty(engine.Positions.Cursors);
+
+        await source.Sockets.Keys.Single().SendAsync(Piece("20", "te", true, "9"));
+        await Wait.UntilAsync(() => node.Has("dog", 3) && engine.Positions.Cursors.ContainsKey(source.Name), "the last row and the position are here");
+        Assert.Equal("abcdef abcdef late", $"{await PictureAsync(node, 1)} {await PictureAsync(node, 2)} {await PictureAsync(node, 3)}");
+        Assert.Equal(0, engine.Statistics.QuarantinedTransactions);
+
+        // Under one name v5 would keep one file for the two equal contents, and delete it with either row.
+        await using var dialled = new V5Receiving(new V5Node(Second), new NodeName(Here), await Network.DialAsync(Second, Here));
+        await dialled.AskAsync(0);
+        await Wait.UntilAsync(() => dialled.All<ControlFrame.CopyComplete>().Any(), "the rows are copied on");
+        Assert.Equal(3, dialled.All<ControlFrame.BlobChunk>().DistinctBy(chunk => chunk.FileId).Count());
+
+        void Add(int key, string file, params ControlFrame.BlobChunk[] pieces) => source.RowsWithBlobs.Add((Row(source, key, file), pieces));
+    }
+
+    private static ControlFrame.BlobChunk Piece(string file, string text, bool isLast, string transfer) => new(file, null, isLast, null, Encoding.ASCII.GetBytes(text), TransferId: transfer);
+
+    private static V5Change Row(V5Node source, int key, string file) => new(source.Tick(), source.Name, source.Table("dog"), V5Node.KeyOf(key), 0x2011, null) { Raw = Record(key, file) };
+
     private static async Task SendAsync(V5Node source, int key, string file, params string[] pieces)
     {
         var socket = source.Sockets.Keys.Single();
-        source.Log(new V5Change(source.Tick(), source.Name, source.Table("dog"), V5Node.KeyOf(key), 0x2011, null) { Raw = Record(key, file) });
+        source.Log(Row(source, key, file));
         for (var i = 0; i < pieces.Length; i++)
-            await socket.SendAsync(new ControlFrame.BlobChunk(file, null, i == pieces.Length - 1, null, Encoding.ASCII.GetBytes(pieces[i]), TransferId: "7"));
+            await socket.SendAsync(Piece(file, pieces[i], i == pieces.Length - 1, "7"));
     }
 
     /// <summary>The record names a file, and what came for that file is the content.</summary>
