@@ -14,6 +14,9 @@ namespace Harper.Actors.Subscriptions;
 /// </summary>
 internal sealed class BlobSending(IDatabaseHandle database, OutgoingChanges changes, bool toOurs)
 {
+    /// <summary>Without this code v5 takes an error for a passing one, and its cursor stays before the record for ever.</summary>
+    private const string Gone = "ENOENT";
+
     private readonly Queue<(string File, string Name, Stamp Of)> _files = new();
     private long _offset;
 
@@ -42,7 +45,7 @@ internal sealed class BlobSending(IDatabaseHandle database, OutgoingChanges chan
             var isLast = part is not { } known || _offset + content.Length >= known.Length;
             var error = part is null ? "the content is not here" : null;
             if (toOurs) changes.AppendBlob(new BlobPiece(next.File, _offset, isLast, error, content) { Of = next.Of }, messages);
-            else messages.Add(ControlFrameCodec.Encode(new ControlFrame.BlobChunk(next.Name, part?.Length, isLast, error, content)));
+            else messages.Add(ControlFrameCodec.Encode(new ControlFrame.BlobChunk(next.Name, part?.Length, isLast, error, content, ErrorCode: part is null ? Gone : null)));
             bytes += Math.Max(content.Length, 1);
             _offset += content.Length;
             if (!isLast) continue;
