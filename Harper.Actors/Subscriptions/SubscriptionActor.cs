@@ -21,7 +21,7 @@ internal sealed record SubscriptionParts(
 /// ⑤ Answers one subscription request: runs the stream from the log, or from a copy first, to the socket. While a copy is sent it keeps the log from being
 /// trimmed. Parent: SendingConnectionActor, which makes a new one for each request. When the stream breaks, this actor reports it and stops.
 /// </summary>
-internal sealed class SubscriptionActor : DescribedActor
+internal sealed class SubscriptionActor : DescribedActor, IWithTimers
 {
     private readonly SubscriptionParts _parts;
     private readonly SubscriptionWork _work;
@@ -29,6 +29,7 @@ internal sealed class SubscriptionActor : DescribedActor
     private readonly IMaterializer _materializer = Context.Materializer();
     private IDisposable? _hold;
     private UniqueKillSwitch? _switch;
+    private StreamStop? _stop;
     private bool _copying;
     private bool _stopping;
 
@@ -46,6 +47,8 @@ internal sealed class SubscriptionActor : DescribedActor
         Receive<SubscriptionProtocol.CopySent>(_ => OnCopySent());
         Receive<Ended>(OnEnded);
     }
+
+    public ITimerScheduler Timers { get; set; } = null!;
 
     protected override string DescribeState() => _stopping ? "stopping" : _copying ? "copying" : "streaming";
 
@@ -71,6 +74,7 @@ internal sealed class SubscriptionActor : DescribedActor
             Confirmations = _parts.Confirmations, Spread = _parts.Spread,
             Rounds = _work.Kind == PeerKind.Original5 && _work.Plan.Starts.ContainsKey(_parts.Self) ? new V5Rounds(_parts, _work) : null,
         };
+        _stop = pump.Stop;
         Func<ValueTask>? listens = _work.Kind != PeerKind.Original4 ? null
             : () => _parts.Listening.ReachAsync(_parts.Socket, _work.Copy is null && _work.Plan.Starts.ContainsKey(_parts.Self) ? _work.Plan.After : 0, _parts.Settings.ProgressDeadlineOfOriginals, _cancelled.Token);
         var stream = SubscriptionStream.Create(
@@ -89,6 +93,12 @@ internal sealed class SubscriptionActor : DescribedActor
     {
         if (_stopping) return;
         _stopping = true;
+        if (_stop?.Ask() == false)
+        {
+            Timers.StartSingleTimer(nameof(Ended), new Ended("the peer takes them too slowly"), _parts.Settings.ProgressDeadlineOfOriginals);
+            return;
+        }
+
         _cancelled.Cancel();
         _switch?.Shutdown();
     }
@@ -104,6 +114,7 @@ internal sealed class SubscriptionActor : DescribedActor
     private void OnEnded(Ended ended)
     {
         if (!_stopping) Context.Parent.Tell(new SubscriptionProtocol.Broken(ended.Failure ?? "the stream ended", ended.Gap?.OwnSeen, ended.Gap is not null));
+        else if (ended.Failure is { } failure && !_cancelled.IsCancellationRequested) Context.Parent.Tell(new SubscriptionProtocol.BlobsCut(failure));
         Context.Stop(Self);
     }
 }

@@ -22,6 +22,9 @@ internal static class SubscriptionProtocol
         public static readonly CopySent Instance = new();
     }
 
+    /// <summary>A stream that was stopped could not finish its blobs, so no other may follow on the socket (<see cref="StreamStop"/>).</summary>
+    public sealed record BlobsCut(string Reason) : IEvent;
+
     /// <summary>The stream ended although it was not stopped.</summary>
     public sealed record Broken(string Reason, double? OwnSeen, bool IsGap = false) : IEvent;
 }

@@ -90,16 +90,22 @@ internal sealed class SubscriptionPump
     /// <summary>Copies rows to v5 once more; null for other peers, and for the log of a third node.</summary>
     public V5Rounds? Rounds { get; init; }
 
+    public StreamStop Stop { get; } = new();
+
     private bool NeedsWholeRows => Spread is var (tables, peer) && tables.NeedsWholeRows(_database, peer, _work.Copy!.Filter);
 
     /// <summary>Returns when there is something to read, or a position to tell the peer.</summary>
     public async Task ReadyAsync(CancellationToken cancellation)
     {
+        // A cancelled stream may have sent only a part of the last read, so nothing may follow it.
+        cancellation.ThrowIfCancellationRequested();
+        if (_then is not null && _blobs.IsEmpty) Stop.Pass(intoBlobs: false);
         if (Rounds is not null) await PrepareRoundAsync(Rounds, cancellation).ConfigureAwait(false);
 
         // Waiting for other nodes must not take one of the few threads that all streams share.
         if (_place is not null && _then is null && NeedsWholeRows) _fetched ??= await Task.Run(FetchChunk, cancellation).ConfigureAwait(false);
         if (_place is not null || _then is not null) return;
+        _unstated |= _after < _work.Plan.Reaches;
         if (_pace.PauseMs > 0) await Beat.PauseAsync(_pace.PauseMs).ConfigureAwait(false);
         var more = _database.WaitForLogAsync(_after, _ear, cancellation);
         // Tell the position at once when a backlog ends, so that the receiver knows that it has caught up.
@@ -161,6 +167,7 @@ internal sealed class SubscriptionPump
     {
         if (_work.Kind == PeerKind.Ours) return ReadContents(() => Joined(records(), end));
         if (_blobs.IsEmpty) return Joined(records(), end);
+        Stop.Pass(intoBlobs: true);
         _then = end;
         return records();
     }
@@ -203,7 +210,7 @@ internal sealed class SubscriptionPump
     private SubscriptionBatch EndWhenStored(CrossedRows crossed, CopyPlan plan, CopyChunkRead chunk)
     {
         using var view = _database.OpenView();
-        crossed.CopyEnds(plan.StartPosition, view.Now);
+        crossed.CopyEnds(plan.StartPosition, Math.Max(view.Now, _database.Engine.Positions.Head));
         _then = () => EndChunk(plan, chunk);
         return new SubscriptionBatch([.. _messages], null, 0, 0, null, 0, 0, false);
     }
@@ -299,6 +306,7 @@ internal sealed class SubscriptionPump
     {
         var stretch = _database.ReadLog(_after, _settings.StretchBytes);
         if (stretch.ReadThrough < _after) stretch = new LogStretch(stretch.Transactions, _after);
+        if (_after < _work.Plan.Reaches && stretch.Transactions.IsEmpty && _database.Engine.ReadLog(_after, 1).Transactions.IsEmpty) stretch = new LogStretch([], _work.Plan.Reaches);
         var drained = stretch.ReadThrough >= _database.LogEnd;
         var catalog = _database.Engine.Catalog;
         // Read the positions after the entries, so that they show everything that the entries lack. If missing changes were copied here since, the floor has

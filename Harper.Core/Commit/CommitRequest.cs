@@ -198,6 +198,9 @@ public abstract record PositionUpdate
 
     public sealed record CopiedTo(NodeName Peer, GivenCopy Copy) : PositionUpdate;
 
+    /// <summary>Sets <see cref="GivenCopy.IsOwed"/>, which <see cref="CopiedTo"/> leaves alone.</summary>
+    internal sealed record OwesCopy(NodeName Peer, bool IsOwed) : PositionUpdate;
+
     /// <summary>
     /// What this database has stored about a peer's changes cannot be true. All of it is dropped, and the log counts as incomplete up to
     /// <paramref name="UpTo"/>.

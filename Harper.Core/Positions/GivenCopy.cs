@@ -5,4 +5,6 @@ namespace Harper.Core.Positions;
 /// <param name="Until">Changes of other nodes up to this version may have crossed that copy.</param>
 /// <param name="Round">How often rows were copied. Each round makes them newer by one more step, or v5 would drop them.</param>
 /// <param name="Open">After this position the log has crossing changes whose rows v5 may still need; null: it has none.</param>
-public readonly record struct GivenCopy(double Start, double Until, int Round, double? Open);
+/// <param name="SentAt">When the rows of the last round were read.</param>
+/// <param name="IsOwed">A copy that v5 did not ask for has begun, and v5 has not confirmed it.</param>
+public readonly record struct GivenCopy(double Start, double Until, int Round, double? Open, double SentAt, bool IsOwed);

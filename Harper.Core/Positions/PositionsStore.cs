@@ -25,7 +25,8 @@ internal static class PositionsStore
         WriteEach(batch, MetaKind.Through, before?.Through, after.Through, origins, static (to, position) => to.Double(position));
         WriteEach(batch, MetaKind.Floor, before?.Floor, after.Floor, origins, static (to, position) => to.Double(position));
         WriteEach(batch, MetaKind.CopiedAt, before?.CopiedAt, after.CopiedAt, origins, static (to, position) => to.Double(position));
-        WriteEach(batch, MetaKind.CopiedTo, before?.CopiedTo, after.CopiedTo, origins, static (to, copy) => to.Double(copy.Start).Double(copy.Until).Number(copy.Round).Double(copy.Open ?? 0));
+        WriteEach(batch, MetaKind.CopiedTo, before?.CopiedTo, after.CopiedTo, origins, static (to, copy) =>
+            to.Double(copy.Start).Double(copy.Until).Number(copy.Round).Double(copy.Open ?? 0).Double(copy.SentAt).Number(copy.IsOwed ? 1 : 0));
         WriteEach(batch, MetaKind.Seen, before?.Seen, after.Seen, origins, static (to, position) => to.Double(position));
         WriteEach(batch, MetaKind.Cursor, before?.Cursors, after.Cursors, origins, static (to, position) => to.Double(position));
         WriteEach(batch, MetaKind.Confirmed, before?.Confirmed, after.Confirmed, origins, static (to, position) => to.Double(position));
@@ -117,7 +118,7 @@ internal static class PositionsStore
     }
 
     private static GivenCopy ReadGivenCopy(ref ByteParser parser) =>
-        new(parser.Double(), parser.Double(), (int)parser.Number(), parser.Double() is > 0 and var open ? open : null);
+        new(parser.Double(), parser.Double(), (int)parser.Number(), parser.Double() is > 0 and var open ? open : null, parser.Double(), parser.Number() != 0);
 
     private static CopyCursor ReadCopy(ref ByteParser parser)
     {

@@ -37,6 +37,8 @@ public static class Counter
             else return false;
         }
 
+        // A negative zero would pass for a trace.
+        if (amount == 0) amount = 0;
         return isAdd && hasAmount;
     }
 
@@ -56,6 +58,15 @@ public static class Counter
     /// <summary>Adds to the values all adds up to a version that every member has confirmed.</summary>
     public static Row Settle(Row row, double upTo) =>
         row.Adds.IsEmpty ? row : Fold(row, [.. row.Adds.Where(add => add.Stamp.Version <= upTo)]);
+
+    /// <summary>Settles, and keeps the stamp of each counter's newest settled add. At v5 the row stays that new, and an older one would be dropped.</summary>
+    internal static Row SettleWithTraces(Row row, double upTo)
+    {
+        var settled = Settle(row, upTo);
+        var traces = row.Adds.Where(add => add.Stamp.Version <= upTo).GroupBy(add => add.Name)
+            .Select(counter => new CounterAdd(counter.Key, counter.Max(add => add.Stamp), CounterAdd.TraceAmount));
+        return settled with { Adds = settled.Adds.AddRange(traces) };
+    }
 
     internal static Row Bound(Row row)
     {

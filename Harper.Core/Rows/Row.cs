@@ -7,7 +7,14 @@ namespace Harper.Core.Records;
 public readonly record struct AttributeStamp(string Name, Stamp Stamp);
 
 /// <summary>An add to a counter that is newer than the value it adds to (rule 4).</summary>
-public readonly record struct CounterAdd(string Name, Stamp Stamp, double Amount);
+public readonly record struct CounterAdd(string Name, Stamp Stamp, double Amount)
+{
+    /// <summary>No change brings this amount, and it alters no sum.</summary>
+    internal const double TraceAmount = double.NegativeZero;
+
+    /// <summary>Only the stamp is left of this add, for copies to v5. It is no part of the row's stamp, its digest or its changes.</summary>
+    internal bool IsTrace => Amount == 0 && double.IsNegative(Amount);
+}
 
 /// <summary>
 /// A row: a base and its later changes (rule 1). The base values of the attributes in <see cref="Patched"/> are not kept, because no change can bring them
@@ -34,6 +41,9 @@ public sealed record Row(
     /// <summary>Whether there is something to read that has not expired.</summary>
     public bool IsSeen(double now) => Exists && !(ExpiresAt <= now);
 
+    /// <summary>The adds that are not settled yet.</summary>
+    internal ImmutableArray<CounterAdd> OpenAdds => Adds.RemoveAll(static add => add.IsTrace);
+
     /// <summary>The row's stamp: the greatest of its changes.</summary>
     public Stamp Latest
     {
@@ -43,7 +53,7 @@ public sealed record Row(
             foreach (var patched in Patched)
                 if (patched.Stamp > latest) latest = patched.Stamp;
             foreach (var add in Adds)
-                if (add.Stamp > latest) latest = add.Stamp;
+                if (add.Stamp > latest && !add.IsTrace) latest = add.Stamp;
             return latest;
         }
     }

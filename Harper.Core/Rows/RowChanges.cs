@@ -20,7 +20,7 @@ public static class RowChanges
 
         var changes = ImmutableArray.CreateBuilder<CopiedChange>();
         if (row.Base != default) changes.Add(Base(table, key, row, WithoutPatched(row), latest));
-        var stamps = row.Patched.Select(attribute => attribute.Stamp).Concat(row.Adds.Select(add => add.Stamp)).Distinct().Order();
+        var stamps = row.Patched.Select(attribute => attribute.Stamp).Concat(row.OpenAdds.Select(add => add.Stamp)).Distinct().Order();
         foreach (var stamp in stamps)
         {
             var patch = new Change(table, key, ChangeKind.Patch, PatchAt(row, stamp), stamp == latest ? row.ExpiresAt : null);
@@ -57,7 +57,7 @@ public static class RowChanges
         foreach (var attribute in row.Patched)
             if (attribute.Stamp == stamp) patch.Set(attribute.Name, RowOverlay.Find(row.Value, attribute.Name));
         foreach (var add in row.Adds)
-            if (add.Stamp == stamp) patch.Set(add.Name, Counter.EncodeAdd(add.Amount));
+            if (add.Stamp == stamp && !add.IsTrace) patch.Set(add.Name, Counter.EncodeAdd(add.Amount));
         return patch.Build();
     }
 }

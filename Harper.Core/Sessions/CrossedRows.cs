@@ -31,7 +31,9 @@ public sealed class CrossedRows(NodeName self, NodeName peer, TableFilter filter
 
     private readonly Dictionary<(TableName Table, RecordKey Key), Watched> _rows = [];
     private double _read = stored.Open ?? 0;
-    private double _sentAt = double.NegativeInfinity;
+
+    /// <summary>Which rows the rounds of earlier streams had is not known, so a change up to this version may have crossed one.</summary>
+    private readonly double _earlierUntil = stored.SentAt + RoundTakesMs;
 
     /// <summary>Must be stored before the rows that were made with it are sent.</summary>
     public GivenCopy Given { get; private set; } = stored;
@@ -41,8 +43,7 @@ public sealed class CrossedRows(NodeName self, NodeName peer, TableFilter filter
 
     public void CopyBegins() => Given = Given with { Round = Given.Round + 1 };
 
-    /// <summary>The last millisecond before the start is looked at too, because its rows may have had no room to be raised.</summary>
-    public void CopyEnds(double start, double now) => Given = Given with { Start = start, Until = Math.Max(start, now) + CopyTakesMs, Open = _read = start - 1 };
+    public void CopyEnds(double start, double now) => Given = Given with { Start = start, Until = Math.Max(start, now) + CopyTakesMs, Open = _read = start - RoundTakesMs };
 
     /// <summary>The stream has read this stretch, which begins after that position.</summary>
     public void Passes(LogStretch stretch, double after)
@@ -77,16 +78,25 @@ public sealed class CrossedRows(NodeName self, NodeName peer, TableFilter filter
 
         if (rows.Count == 0)
         {
-            if (_read >= streamed && view.Now - _sentAt > DeliveredMs && _rows.Values.All(row => row.DueAt is null)) Given = Given with { Open = null };
+            if (_read >= streamed && view.Now - Given.SentAt > DeliveredMs && _rows.Values.All(row => row.DueAt is null)) Given = Given with { Open = null };
             return null;
         }
 
         CopyBegins();
-        _sentAt = view.Now;
+        Given = Given with { SentAt = view.Now };
         return (start, rows.DrainToImmutable());
     }
 
-    private bool MayCross(LoggedTransaction entry) => entry.Stamp.Version <= Math.Max(Given.Until, _sentAt + RoundTakesMs) && entry.Stamp.Origin != self;
+    /// <summary>Changes of this node count up to the end of the copy: the stream repeats additions that its rows hold.</summary>
+    private bool MayCross(LoggedTransaction entry) => entry.Stamp.Origin == self
+        ? !IsBeforeCopy(entry) && entry.Stamp.Version + CopyTakesMs <= Given.Until
+        : entry.Stamp.Version <= Math.Max(Given.Until, Given.SentAt + RoundTakesMs);
+
+    /// <summary>The last millisecond before the start belongs to the copy, because its rows may have had no room to be raised.</summary>
+    private bool IsBeforeCopy(LoggedTransaction entry) => entry.Position <= Given.Start - 1;
+
+    /// <summary>An addition that came here just before the copy may reach v5 after the row that holds it.</summary>
+    private bool MayDiffer(Row row, LoggedTransaction entry) => !row.Adds.IsEmpty || (!IsBeforeCopy(entry) && V5Raise.HasOthers(row, entry.Stamp.Origin));
 
     /// <summary>Reads one stretch, so that the stream has its turns in between. True: more can be read.</summary>
     private bool Collect(IReadView view, Func<double, LogStretch> readLog, double streamed)
@@ -96,19 +106,22 @@ public sealed class CrossedRows(NodeName self, NodeName peer, TableFilter filter
         if (_read >= streamed || _rows.Count >= maxRows) return false;
         var stretch = readLog(_read);
         foreach (var entry in stretch.Transactions.Where(entry => entry.Position <= streamed && MayCross(entry)))
-            foreach (var logged in entry.Changes.Where(logged => logged.IsApplied)) Watch(view, logged.Change.Table, logged.Change.Key, entry.Stamp);
+            foreach (var logged in entry.Changes.Where(logged => logged.IsApplied)) Watch(view, logged.Change.Table, logged.Change.Key, entry);
         _read = stretch.Transactions.IsEmpty ? streamed : Math.Min(streamed, stretch.ReadThrough);
         return _read < streamed;
     }
 
-    private void Watch(IReadView view, TableName name, RecordKey key, Stamp stamp)
+    private void Watch(IReadView view, TableName name, RecordKey key, LoggedTransaction entry)
     {
+        // Until a round is delivered, each new stream sends its rows again anyway. So only a change that came late counts against earlier streams.
+        var version = entry.Stamp.Version;
+        var until = entry.Position - version > DeliveredMs / 2 ? Math.Max(Given.Until, _earlierUntil) : Given.Until;
         if (_rows.TryGetValue((name, key), out var watched))
         {
-            if (stamp.Version <= Math.Max(Given.Until, watched.SentAt + RoundTakesMs)) watched.DueAt ??= 0;
+            if (version <= Math.Max(until, watched.SentAt + RoundTakesMs)) watched.DueAt ??= 0;
         }
-        else if (stamp.Version <= Given.Until && LocalTables.MayPass(view.Catalog, name, filter)
-            && view.Catalog.Find(name) is { } table && view.ReadRow(table, key) is { } row && V5Raise.HasOthers(row, stamp.Origin))
+        else if (version <= until && LocalTables.MayPass(view.Catalog, name, filter)
+            && view.Catalog.Find(name) is { } table && view.ReadRow(table, key) is { } row && MayDiffer(row, entry))
         {
             _rows[(name, CopyWalk.Owned(key))] = new Watched();
         }

@@ -34,7 +34,7 @@ internal static class RowForOriginal
         if (Referral.Is(row.Value)) return RowChanges.Of(table.Name, key, row with { Adds = [] })[1..];
 
         // An original knows no patch of a row that does not exist. So a row that was deleted before it was patched goes as one change.
-        if (!isMerged && row.Alive && row.Adds.IsEmpty && row.Base != row.Latest) return RowChanges.Of(table.Name, key, row);
+        if (!isMerged && row.Alive && row.OpenAdds.IsEmpty && row.Base != row.Latest) return RowChanges.Of(table.Name, key, row);
         return [new CopiedChange(new Change(table.Name, key, ChangeKind.Put, visible.Record, visible.ExpiresAt), row.Latest)];
     }
 }

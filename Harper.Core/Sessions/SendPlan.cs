@@ -15,6 +15,9 @@ public sealed record SendPlan(
     double After, ImmutableDictionary<NodeName, double> Starts, bool ByVersion, bool OnlyStarts, ImmutableHashSet<NodeName> Excluded,
     ImmutableDictionary<NodeName, double> Ends, TableFilter Filter)
 {
+    /// <summary>A copy to this node moved its clock to here without an entry. v5 is told so, or it would seem to have been away during that copy.</summary>
+    public double Reaches { get; init; }
+
     public bool Wants(NodeName origin) => !Excluded.Contains(origin) && (!OnlyStarts || Starts.ContainsKey(origin));
 }
 

@@ -123,7 +123,7 @@ public static class SendPlanner
             if (entry.EndTime is { } end) ends[entry.Name] = end;
         }
 
-        if (byExclusion) copy ??= CameWithRows(self, peer, request, excluded, positions);
+        if (byExclusion) copy ??= CameWithRows(context, peer, request, excluded, positions);
 
         // 4.7 asks for this node's own changes alone. But it gets the node records of all nodes, or it would never hear of members that only this node knows
         // (R-GOS-01).
@@ -133,7 +133,7 @@ public static class SendPlanner
         // Only a copy that began here can go on. v5 walks in another order, and likewise ignores a copy that began in ours.
         if (request.Entries[0].CopyResume is { Table: not null, OrderVersion: CopyWalk.OrderVersion } resume && kind == PeerKind.Original5
             && mayResume && resume.StartTime >= positions.Floor.GetValueOrDefault(self)
-            && (!byExclusion || CameWithRows(self, peer, request, excluded, positions, resume.StartTime) is null))
+            && (!byExclusion || CameWithRows(context, peer, request, excluded, positions, resume.StartTime) is null))
         {
             var onwards = plan with { Starts = plan.Starts.ToImmutableDictionary(start => start.Key, _ => resume.StartTime), Ends = NoEnds, After = resume.StartTime };
             return new SendAnswer.Copy(
@@ -147,6 +147,7 @@ public static class SendPlanner
             return FullCopy(plan with { Starts = from, Ends = NoEnds }, positions, copy, self);
         }
 
+        if (kind == PeerKind.Original5 && starts.ContainsKey(self)) plan = plan with { Reaches = positions.CopiedAt.Values.DefaultIfEmpty().Max() };
         return new SendAnswer.Stream(plan with { After = plan.Starts.IsEmpty ? positions.Head : plan.Starts.Values.Min() });
     }
 
@@ -163,19 +164,21 @@ public static class SendPlanner
 
     /// <summary>
     /// Why v5 needs a copy because of other origins; null when it does not. Origins that v5 neither names nor excludes come with this node's log. But changes
-    /// that came to this node by a copy are in no log, so v5 has them from here only if it was copied to since.
+    /// that came to this node by a copy are in no log, so v5 has them from here only if it was copied to since. A removed node is
+    /// no longer excluded although v5 had its changes directly, so it counts only if v5 has not read on since those rows came.
     /// </summary>
     /// <param name="resumed">Where a copy began that v5 wants to go on with; null: the request says where v5 stands.</param>
     internal static string? CameWithRows(
-        NodeName self, NodeName peer, ControlFrame.SubscriptionRequest request, ImmutableHashSet<NodeName> excluded, ReplicationPositions positions,
+        SendingContext context, NodeName peer, ControlFrame.SubscriptionRequest request, ImmutableHashSet<NodeName> excluded, ReplicationPositions positions,
         double? resumed = null)
     {
+        var self = context.Self;
         var start = resumed ?? request.Entries.Where(entry => entry.Name == self && entry.EndTime is null).Select(entry => entry.StartTime).DefaultIfEmpty(double.PositiveInfinity).Min();
         if (double.IsPositiveInfinity(start)) return null;
         var copied = resumed ?? Math.Min(start, positions.CopiedTo.GetValueOrDefault(peer).Start);
         foreach (var (origin, floor) in positions.Floor)
             if (origin != self && origin != peer && !excluded.Contains(origin) && request.Entries.All(entry => entry.Name != origin)
-                && (start < floor || copied < positions.CopiedAt.GetValueOrDefault(origin)))
+                && (start < floor || (context.Removed.Contains(origin) ? start : copied) < positions.CopiedAt.GetValueOrDefault(origin)))
                 return $"it relies on this node for changes of {origin} that are not in the log";
         return null;
     }

@@ -33,6 +33,9 @@ public abstract record SendingEffect
     /// <summary>The peer may be sent this many bytes of data in all, counted from the start of the connection.</summary>
     public sealed record Credit(long UpTo) : SendingEffect;
 
+    /// <summary>State once more a position that the peer was sent, in a data message, which it confirms.</summary>
+    public sealed record AskConfirmation(double Position) : SendingEffect;
+
     public sealed record Commit(CommitRequest Request) : SendingEffect;
 
     /// <summary>Hand to the writer, and answer with <see cref="SendingEvent.ClaimJudged"/>.</summary>

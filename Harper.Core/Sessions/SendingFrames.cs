@@ -53,6 +53,7 @@ internal static class SendingFrames
             Named = name.Node,
             Incarnation = step.Moment?.Positions.Incarnation ?? Incarnations.Absent,
             Theirs = theirs,
+            OwesCopy = step.Moment?.Positions.CopiedTo.GetValueOrDefault(name.Node).IsOwed == true,
             Kind = theirs is not null ? PeerKind.Ours : name.V5 is not null ? PeerKind.Original5 : PeerKind.Original4,
             Confirmed = step.Moment?.Positions.Confirmed.TryGetValue(name.Node, out var confirmed) == true ? confirmed : null,
             ConfirmedStored = step.Moment?.Positions.Confirmed.TryGetValue(name.Node, out var stored) == true ? stored : null,
@@ -91,6 +92,7 @@ internal static class SendingFrames
         {
             step.State = step.State with { Giving = null, Narrowed = TableFilter.All };
             step.Remember(new PositionUpdate.Given(step.State.Named, giving.Filter));
+            V5OwedCopy.OnConfirmed(step);
             if (step.State.Phase == SendingPhase.Confirming)
             {
                 SendingTurns.EndConfirming(step);

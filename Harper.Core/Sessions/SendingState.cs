@@ -13,7 +13,11 @@ namespace Harper.Core.Sessions;
 /// <param name="Filter">The tables that may be served. None: a request is refused.</param>
 /// <param name="IsReplicated">False: the database is not in <c>replication.databases</c>.</param>
 public sealed record SendingContext(
-    NodeName Self, Guid NodeId, NodeName Peer, DatabaseName Database, bool Exists, bool IsReplicated, TableFilter Filter);
+    NodeName Self, Guid NodeId, NodeName Peer, DatabaseName Database, bool Exists, bool IsReplicated, TableFilter Filter)
+{
+    /// <summary>Towards v5: the nodes that were removed from the cluster.</summary>
+    public ImmutableHashSet<NodeName> Removed { get; init; } = [];
+}
 
 /// <summary>
 /// Naming ──NODE_NAME──► Idle ──request──► Streaming or Copying ──CopySent──► Streaming. A request waits while this node copies the database itself. An empty
@@ -128,6 +132,12 @@ public sealed record SendingState
 
     /// <summary>The head when an origin was last included. Confirmations up to there may be of a stream that left it out.</summary>
     internal double IncludedAt { get; init; }
+
+    /// <summary><see cref="GivenCopy.IsOwed"/> as of this connection. Positions may not say so yet.</summary>
+    internal bool OwesCopy { get; init; }
+
+    /// <summary>How many ticks have passed since that copy was sent.</summary>
+    internal int OwedTicks { get; init; }
 
     /// <summary>Some member does not stream to this node.</summary>
     internal bool IsApart { get; init; }

@@ -33,7 +33,7 @@ internal static class SendingToV5
 
     /// <summary>Whether the peer relies on this node for changes that only a copy can bring.</summary>
     public static bool LacksRows(SendingSteps step, ImmutableHashSet<NodeName> excluded) =>
-        SendPlanner.CameWithRows(step.Context.Self, step.State.Named, FromConfirmed(step.State)!, excluded, step.Moment!.Value.Positions) is not null;
+        SendPlanner.CameWithRows(step.Context, step.State.Named, FromConfirmed(step.State)!, excluded, step.Moment!.Value.Positions) is not null;
 
     /// <summary>The plan without the changes of this node that the peer has confirmed, which the log may not have any more.</summary>
     public static SendPlan WithoutConfirmed(SendingState state, SendPlan plan) =>

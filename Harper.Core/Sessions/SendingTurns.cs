@@ -247,6 +247,7 @@ internal static class SendingTurns
     {
         step.StoreConfirmed();
         if (IsSetBack(step)) return;
+        V5OwedCopy.OnTick(step);
         if (step.State.Phase == SendingPhase.Confirming && step.Now - step.State.WaitingSince > ConfirmWithinMs) EndConfirming(step);
         if (step.State.Phase == SendingPhase.Waiting && (!IsBusy(step) || IsOverdue(step))) Serve(step);
     }
@@ -309,7 +310,7 @@ internal static class SendingTurns
             return;
         }
 
-        var why = state.IsCopyAsked ? "somebody asked for it here" : null;
+        var why = state.IsCopyAsked ? "somebody asked for it here" : V5OwedCopy.Reason(state, request);
         var answer = logHasRest ? SendPlanner.Rest(context, state.Named, request) : SendPlanner.Plan(
             context, state.Named, state.Kind, request, moment.Positions, why ?? (more ? "it may have more tables than before" : null),
             more && why is null ? offered.Without(before) : null);
@@ -351,6 +352,7 @@ internal static class SendingTurns
             case SendAnswer.Copy copy:
                 step.Note($"copies {context.Database} to {state.Named}: {copy.Reason}");
                 step.State = state with { Phase = SendingPhase.Copying, Serving = copy.Plan.Then };
+                V5OwedCopy.OnCopy(step, request, copy.Plan, offered);
                 step.Add(new SendingEffect.Copy(copy.Plan with { Answers = answers }));
                 break;
         }

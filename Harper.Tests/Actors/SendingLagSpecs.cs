@@ -98,6 +98,17 @@ public sealed class SendingLagSpecs
         Assert.Throws<LogGapException>(pump.Read);
     }
 
+    /// <summary>A part of the last read may be unsent, and a later position would hide that.</summary>
+    [Fact]
+    public async Task A_stream_that_is_cancelled_should_read_no_more()
+    {
+        var node = NodeThatWrote("dog");
+        var plan = new SendPlan(0, [], ByVersion: false, OnlyStarts: false, [], [], TableFilter.All);
+        var work = new SubscriptionWork(plan, new CopyPlan(CopyPlace.Beginning, [], 1, plan, 1), PeerKind.Original5);
+        var pump = new SubscriptionPump(node.Self, node, work, new OutgoingChanges(node.Self, batches: false, parts: false), ConnectionSettings.Default);
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => pump.ReadyAsync(new CancellationToken(canceled: true)));
+    }
+
     [Fact]
     public void A_peer_that_is_away_should_lag_by_the_age_of_what_waits_for_it()
     {

@@ -42,6 +42,30 @@ public sealed class V5BlobSpecs : ClusterSpecBase
                 && ((string[])["\"blobReplicationFailures\":1", "lastBlobFailure", "lastLiveness"]).All(status.Contains),
             "the status shows the failure");
         Assert.Equal(0, node.Databases.Find(DatabaseName.Data)!.Engine.Statistics.QuarantinedTransactions);
+        var end = node.Databases.Find(DatabaseName.Data)!.LogEnd;
+        await node.InsertAsync("dog", 5, "after");
+        await Wait.UntilAsync(() => dialled.Cursor > end, "v5 passes the content that is missing");
+    }
+
+    [Fact]
+    public async Task A_content_should_stay_whole_when_the_stream_begins_anew_in_its_middle()
+    {
+        var source = new V5Node(V5).Listen(Network);
+        source.Put("dog", 1, new JsonObject { ["id"] = 1 });
+        var node = await StartAsync(new ClusterNodeOptions(Here) { Network = Network, Databases = ["data"] }.With(V5, Second));
+        await Wait.UntilAsync(() => node.Has("dog", 1) && node.Connected.Contains(V5), "the copy is here");
+        var (target, disk) = (new V5Node(Second), new TaskCompletionSource());
+        await using var dialled = new V5Receiving(target, new NodeName(Here), await Network.DialAsync(Second, Here)) { Disk = disk.Task };
+        await dialled.AskAsync(0);
+        await Wait.UntilAsync(() => dialled.Cursor > 0, "v5 has its copy");
+
+        await SendAsync(source, 2, "1f", [.. Enumerable.Repeat(new string('x', 1 << 16), 64)]);
+        await Wait.UntilAsync(() => dialled.All<ControlFrame.BlobChunk>().Any(), "the content has begun");
+        await dialled.SendAsync(new ControlFrame.SubscriptionUpdate([new NodeName("new")], []));
+        await node.InsertAsync("dog", 3, "after");
+        disk.SetResult();
+        await Wait.UntilAsync(() => dialled.Cursor >= node.Databases.Find(DatabaseName.Data)!.Engine.Positions.Head, "the same socket goes on");
+        Assert.Equal(64 << 16, Assert.Single(dialled.Contents.Select(content => content.Length).Distinct()));
     }
 
     [Fact]
@@ -83,18 +107,9 @@ public sealed class V5BlobSpecs : ClusterSpecBase
     }
 
     /// <summary>The record names a file, and what came for that file is the content.</summary>
-    private static Task UntilContentAsync(V5Receiving socket, V5Node target, int key, string expected)
-    {
-        var seen = "";
-        return Wait.UntilAsync(
-            () =>
-            {
-                var chunks = socket.All<ControlFrame.BlobChunk>().GroupBy(chunk => chunk.FileId).Where(file => file.Last().Finished);
-                seen = string.Join(", ", chunks.Select(file => string.Concat(file.Select(chunk => Encoding.ASCII.GetString(chunk.Bytes.Span)))));
-                return target.Row("dog", key) is { } row && row.ContainsKey("pic") && seen.Contains(expected, StringComparison.Ordinal);
-            },
-            $"v5 has row {key} and its content", seen: () => seen);
-    }
+    private static Task UntilContentAsync(V5Receiving socket, V5Node target, int key, string expected) => Wait.UntilAsync(
+        () => target.Row("dog", key) is { } row && row.ContainsKey("pic") && socket.Contents.Contains(expected),
+        $"v5 has row {key} and its content", seen: () => string.Join(", ", socket.Contents));
 
     private static async Task<string?> PictureAsync(ClusterNode node, int id)
     {

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Collections.Concurrent;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -19,15 +20,23 @@ internal sealed class V5Receiving(V5Node node, NodeName peer, IPeerSocket socket
 {
     private readonly IncomingChanges _changes = new(FrameLimits.Default);
     private readonly List<ControlFrame> _frames = [];
+    private readonly Dictionary<string, StringBuilder> _arriving = [];
     private readonly Lock _lock = new();
     private Task _reading = Task.CompletedTask;
     private int _setups;
     private bool _copying;
+    private bool _hasBlobGap;
 
     /// <summary>Where it stands in the peer's log; kept by who dials again.</summary>
     public double Cursor { get; private set; }
 
     public bool Confirms { get; set; } = true;
+
+    /// <summary>The contents of blobs that it has stored.</summary>
+    public ConcurrentQueue<string> Contents { get; } = new();
+
+    /// <summary>It reads on after a piece of a blob when this is done.</summary>
+    public Task Disk { get; set; } = Task.CompletedTask;
 
     /// <summary>How the socket ended.</summary>
     public Task<PeerClose> Ended => socket.Ended;
@@ -88,8 +97,9 @@ internal sealed class V5Receiving(V5Node node, NodeName peer, IPeerSocket socket
                     _changes.Learn(frame);
                     if (frame is ControlFrame.CopyStart) _copying = true;
                     if (frame is ControlFrame.CopyComplete) _copying = false;
-                    if (frame is ControlFrame.SequenceIdUpdate update) Cursor = Math.Max(Cursor, update.Position);
+                    if (frame is ControlFrame.SequenceIdUpdate update && !_hasBlobGap) Cursor = Math.Max(Cursor, update.Position);
                     lock (_lock) _frames.Add(frame);
+                    if (frame is ControlFrame.BlobChunk chunk) await StoreAsync(chunk);
                 }
             }
         }
@@ -97,6 +107,17 @@ internal sealed class V5Receiving(V5Node node, NodeName peer, IPeerSocket socket
         {
             // Ended says how.
         }
+    }
+
+    /// <summary>v5 appends pieces by their name. After an error that it takes for a passing one, its cursor stands still.</summary>
+    private Task StoreAsync(ControlFrame.BlobChunk chunk)
+    {
+        if (!_arriving.Remove(chunk.FileId, out var content)) content = new StringBuilder();
+        content.Append(Encoding.ASCII.GetString(chunk.Bytes.Span));
+        if (!chunk.Finished) _arriving[chunk.FileId] = content;
+        else if (chunk.Error is null) Contents.Enqueue(content.ToString());
+        else _hasBlobGap |= chunk.ErrorCode != "ENOENT";
+        return Disk;
     }
 
     private async Task TakeAsync(ReadOnlyMemory<byte> message)
@@ -122,7 +143,7 @@ internal sealed class V5Receiving(V5Node node, NodeName peer, IPeerSocket socket
 
     private async ValueTask ReachedAsync(double position)
     {
-        Cursor = Math.Max(Cursor, position);
+        if (!_hasBlobGap) Cursor = Math.Max(Cursor, position);
         if (Confirms) await SendAsync(new ControlFrame.CommittedUpdate(Cursor));
     }
 

@@ -162,6 +162,37 @@ public sealed class V5RecoverySpecs : ClusterSpecBase
         }
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_copy_for_an_included_origin_should_come_again_until_v5_confirms_it(bool isIdle)
+    {
+        var (peer, before, cursor) = await BesideExcludedAsync();
+        if (!isIdle) await before.InsertAsync("dog", 3, "later");
+        await using (var lost = await DialAsync(new V5Node(V5)))
+        {
+            lost.Confirms = false;
+            await lost.AskAsync(cursor);
+            await Wait.UntilAsync(() => lost.All<ControlFrame.CopyComplete>().Any(), "the copy is sent");
+        }
+
+        await before.DisposeAsync();
+        await using var node = await before.StartAgainAsync();
+        await ReadOnAsync(node, peer, cursor, 4);
+        Assert.NotNull(peer.Row("dog", 2));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_member_that_is_removed_should_cause_no_copy(bool isWritten)
+    {
+        var (peer, node, cursor) = await BesideExcludedAsync(isWritten);
+        await node.CallAsync(new { operation = "remove_node", hostname = Second });
+        await Wait.UntilAsync(() => !Engine(node).Positions.Cursors.ContainsKey(new NodeName(Second)), "it is forgotten");
+        Assert.False((await ReadOnAsync(node, peer, cursor, 4)).WasCopied);
+    }
+
     [Fact]
     public async Task A_copy_to_v5_should_count_for_a_row_whose_last_patch_it_has_from_one_of_ours()
     {
@@ -329,6 +360,22 @@ public sealed class V5RecoverySpecs : ClusterSpecBase
         return dialled.Cursor;
     }
 
+    /// <summary>Row 2 is copied here from a second member, while v5 excludes that member and follows this log to its head.</summary>
+    private async Task<(V5Node Peer, ClusterNode Node, double Cursor)> BesideExcludedAsync(bool isWritten = true)
+    {
+        var (peer, node) = (new V5Node(V5), await StartAsync(V5));
+        await node.InsertAsync("dog", 1, "own");
+        var cursor = await CopyAsync(node, peer);
+        new V5Node(Second).Listen(Network).Put("dog", 2, new JsonObject { ["id"] = 2 });
+        await KnowAsync(node, Second);
+        await Wait.UntilAsync(() => node.Has("dog", 2) && Engine(node).Positions.Copy is null, "the other is copied from");
+        await using var dialled = await DialAsync(peer);
+        await dialled.AskAsync(cursor, null, null, null, Second);
+        if (isWritten) await StreamAsync(node, peer, 10);
+        await Wait.UntilAsync(() => dialled.Cursor >= Engine(node).Positions.Head, "v5 stands at the head");
+        return (peer, node, dialled.Cursor);
+    }
+
     /// <summary>Lets v5 go on from its cursor over a new socket, until it has confirmed a new row.</summary>
     private async Task<(double Cursor, bool WasCopied)> ReadOnAsync(ClusterNode node, V5Node peer, double cursor, int id, CopyResume? resume = null)
     {
@@ -337,7 +384,7 @@ public sealed class V5RecoverySpecs : ClusterSpecBase
         await using var dialled = await DialAsync(peer);
         await dialled.AskAsync(cursor, resume);
         await Wait.UntilAsync(() => Engine(node).Positions.Confirmed.GetValueOrDefault(peer.Name) >= written, "the new row is confirmed");
-        return (dialled.Cursor, dialled.All<ControlFrame.CopyStart>().Any());
+        return (dialled.Cursor, dialled.All<ControlFrame.CopyStart>().Any(start => start.OrderVersion == CopyWalk.OrderVersion));
     }
 
     private static async Task StreamAsync(ClusterNode node, V5Node peer, int id)

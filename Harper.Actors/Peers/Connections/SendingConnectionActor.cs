@@ -90,6 +90,7 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
         Receive<SendingEvent>(On);
         Receive<SubscriptionProtocol.CopySent>(_ => OnStream(SendingEvent.CopySent.Instance));
         Receive<SubscriptionProtocol.Broken>(broken => OnStream(new SendingEvent.StreamBroken(broken.Reason, broken.OwnSeen) { IsGap = broken.IsGap }));
+        Receive<SubscriptionProtocol.BlobsCut>(cut => End(ConnectionEndKind.Resume, PeerClose.Transient, $"blobs were left unfinished: {cut.Reason}"));
         Receive<SubscriptionStopped>(OnSubscriptionStopped);
         Receive<ConnectionProtocol.Close>(OnClose);
         Receive<ConnectionProtocol.FilterChanged>(changed => On(new SendingEvent.FilterChanged(changed.Filter)));
@@ -138,6 +139,7 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
     {
         var before = _state.Phase;
         if (_database is null && happened is SendingEvent.SchemaChanged) _database = _services.Databases.Find(_connection.First.Database);
+        if (_state.Kind == PeerKind.Original5) _state = _state with { Context = _state.Context with { Removed = _services.Removed() } };
         var (next, effects) = _state.On(happened, Moment(), _services.Clock.NowMs);
         if (next.Confirmed != _state.Confirmed && next.Confirmed is { } confirmed)
         {
@@ -174,6 +176,7 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
             case SendingEffect.Stream stream: Start(new SubscriptionWork(stream.Plan, null, _state.Kind, _state.Named)); break;
             case SendingEffect.Copy copy: Start(new SubscriptionWork(copy.Plan.Then, copy.Plan, _state.Kind, _state.Named)); break;
             case SendingEffect.StopStream: StopStream(); break;
+            case SendingEffect.AskConfirmation ask: _shell.Writer.Send(OutgoingChanges.PositionOnly(ask.Position)); break;
             case SendingEffect.Credit credit: _credit.Grant(credit.UpTo); break;
             case SendingEffect.Commit commit: _ = _database?.CommitAsync(commit.Request); break;
             case SendingEffect.Claim claim: Judge(claim); break;

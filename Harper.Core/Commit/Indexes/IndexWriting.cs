@@ -145,8 +145,9 @@ internal sealed class IndexWriting
         if (!row.Exists) return row.Latest.Version;
         if (row.Adds.IsEmpty) return null;
         var oldest = double.PositiveInfinity;
-        foreach (var add in row.Adds) oldest = Math.Min(oldest, add.Stamp.Version);
-        return oldest;
+        foreach (var add in row.Adds)
+            if (!add.IsTrace) oldest = Math.Min(oldest, add.Stamp.Version);
+        return double.IsFinite(oldest) ? oldest : null;
     }
 
     private static double? ExpiryTime(Row? row) => row is { Exists: true } ? row.ExpiresAt : null;

@@ -81,12 +81,13 @@ internal static class MaintenanceResolution
         {
             // Tombstones of node records stay, because a node that was away learns from them that it was removed.
             if (group.State.Name.IsSystem && table.Definition.Name == SystemTables.Nodes) continue;
+            var isTraced = !group.Positions.CopiedTo.IsEmpty && table.Definition.Residency is null;
             foreach (var key in Due(group, table, StoreKeys.SettleAttribute, request.UpTo, (int)(MaxSettledRows - settled)))
             {
                 var row = group.Find(table, key);
                 if (row.Current is not { } current) continue;
                 if (table.Definition.Residency is not null && !PartialRow.IsWhole(current.Value)) group.State.PartialSums++;
-                if (current.Exists) group.Replace(row, Counter.Settle(current, request.UpTo));
+                if (current.Exists) group.Replace(row, isTraced ? Counter.SettleWithTraces(current, request.UpTo) : Counter.Settle(current, request.UpTo));
                 else if (current.Latest.Version <= request.UpTo) group.Replace(row, null);
                 else continue;
                 settled++;

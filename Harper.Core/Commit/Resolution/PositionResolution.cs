@@ -121,6 +121,9 @@ internal static class PositionResolution
     private static ImmutableDictionary<NodeName, TableFilter> Less(ImmutableDictionary<NodeName, TableFilter> known, NodeName peer, TableFilter filter) =>
         Restricted(known, peer, known.GetValueOrDefault(peer, TableFilter.All).And(filter));
 
+    private static ReplicationPositions WithCopy(ReplicationPositions positions, NodeName peer, Func<GivenCopy, GivenCopy> change) =>
+        positions with { CopiedTo = positions.CopiedTo.SetItem(peer, change(positions.CopiedTo.GetValueOrDefault(peer))) };
+
     private static void Apply(CommitGroup group, PositionUpdate update)
     {
         var positions = group.Positions;
@@ -138,7 +141,8 @@ internal static class PositionResolution
             PositionUpdate.TakesLess less => positions with { Taken = Less(positions.Taken, less.Peer, less.Filter) },
             PositionUpdate.GivesLess less => positions with { Given = Less(positions.Given, less.Peer, less.Filter) },
             PositionUpdate.Given given => positions with { Given = Restricted(positions.Given, given.Peer, given.Filter) },
-            PositionUpdate.CopiedTo copied => positions with { CopiedTo = positions.CopiedTo.SetItem(copied.Peer, copied.Copy) },
+            PositionUpdate.CopiedTo copied => WithCopy(positions, copied.Peer, known => copied.Copy with { IsOwed = known.IsOwed }),
+            PositionUpdate.OwesCopy owes => WithCopy(positions, owes.Peer, known => known with { IsOwed = owes.IsOwed }),
             PositionUpdate.Doubted doubted => positions with
             {
                 Through = positions.Through.Remove(doubted.Peer),

@@ -1,7 +1,9 @@
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
+using Harper.Core.Records;
 using Harper.Core.Sessions;
+using Harper.Core.Verification;
 using Harper.Tests.Support;
 using Xunit;
 using static Harper.Tests.Support.Records;
@@ -43,7 +45,10 @@ public sealed class CrossedRowSpecs : IDisposable
         Assert.Single(After(70_000));
         Receive(V5, Patch("k", ("y", 3)), Patch("l", ("y", 3)));
         Assert.Empty(After(3_000));
-        Assert.Single(After(3_000));
+        var key = Assert.Single(After(3_000)).Change.Key;
+
+        Restart();
+        for (var round = 0; round < 3; round++) Assert.All(After(0), row => Assert.Equal(key, row.Change.Key));
     }
 
     [Fact]
@@ -51,8 +56,7 @@ public sealed class CrossedRowSpecs : IDisposable
     {
         Receive(V5, Patch("k", ("y", 2)));
         Receive(V5, Patch("l", ("y", 2)));
-        _database.Commit(new CommitRequest.Positions([new PositionUpdate.CopiedTo(V5, _crossed.Given)]));
-        _crossed = new CrossedRows(TestDatabase.Self, V5, TableFilter.All, _database.Reopen().Positions.CopiedTo[V5], maxRows: 1);
+        Restart();
         Assert.NotEqual(Assert.Single(After(3_000)).Change.Key, Assert.Single(After(0)).Change.Key);
     }
 
@@ -62,6 +66,73 @@ public sealed class CrossedRowSpecs : IDisposable
         _crossed = new CrossedRows(TestDatabase.Self, V5, TableFilter.AllBut([TestDatabase.Dogs]), _crossed.Given);
         Receive(V5, Patch("k", ("y", 2)));
         Assert.Empty(After(3_000));
+    }
+
+    [Fact]
+    public void A_change_that_crossed_a_round_of_an_earlier_stream_should_be_noticed()
+    {
+        Receive(V5, Patch("k", ("y", 2)));
+        Assert.Single(After(70_000));
+        var (crossing, after) = (_database.Now, _database.Engine.Positions.Head);
+        Assert.Empty(After(121_000));
+        Restart();
+        _database.Commit(TestDatabase.FromOriginal(V5, V5, crossing, null, Patch("k", ("y", 3))));
+        _crossed.Passes(_database.Engine.ReadLog(after, int.MaxValue), after);
+        Assert.NotNull(_crossed.Given.Open);
+        Assert.Single(After(0));
+    }
+
+    [Fact]
+    public void The_last_write_of_this_node_should_be_raised_in_a_round()
+    {
+        _database.Write(Update("k", ("y", 2)));
+        var head = _database.Engine.Positions.Head;
+        _crossed.CopyEnds(head, head);
+        _database.Now += 10;
+        _database.Write(Update("l", ("y", 2)));
+        Assert.Equal(Math.BitIncrement(head), Assert.Single(After(4_000)).Stamp.Version);
+    }
+
+    [Fact]
+    public void An_addition_that_is_both_in_a_copied_row_and_in_the_stream_should_be_put_right()
+    {
+        _database.Write(Insert("n", ("n", 1)));
+        var start = _database.Now += 10;
+        _database.Now += 10;
+        _database.Write(Update("n", ("n", Add(2))));
+        _crossed.CopyEnds(start, _database.Now += 10);
+        Assert.True(Assert.Single(After(3_000)).Stamp.Version > _database.Row("n")!.Latest.Version);
+    }
+
+    [Fact]
+    public void A_settled_counter_should_be_newer_than_its_additions_for_v5_and_for_nobody_else()
+    {
+        using TestDatabase beside = new(), alone = new();
+        beside.Commit(new CommitRequest.Positions([new PositionUpdate.CopiedTo(V5, _crossed.Given)]));
+        foreach (var database in (TestDatabase[])[beside, alone])
+        {
+            database.Commit(TestDatabase.FromOriginal(Other, Other, 100, null, Put("n", ("n", 1))));
+            foreach (var version in (double[])[200, 300])
+            {
+                database.Commit(TestDatabase.FromOriginal(Other, Other, version, null, Patch("n", ("n", Add(2)))));
+                database.Commit(new CommitRequest.Settle(version));
+            }
+
+            Assert.Equal(new CommitResult.Maintained(0), database.Commit(new CommitRequest.Settle(400)));
+        }
+
+        using var view = beside.Reopen().OpenView(beside.Now);
+        using var other = alone.Engine.OpenView(alone.Now);
+        var copied = Assert.Single(CopyWalk.Next(view, CopyPlace.Beginning, TableFilter.All, false, 10, 1 << 20, toV5: new V5Raise(V5, 1, 400)).Changes);
+        Assert.Equal(Math.BitIncrement(300), copied.Stamp.Version);
+        Assert.Equal(TableDigest.Of(other, alone.Table, DigestForm.Full), TableDigest.Of(view, beside.Table, DigestForm.Full));
+        Assert.Single(RowChanges.Of(TestDatabase.Dogs, copied.Change.Key, beside.Row("n")!));
+    }
+
+    private void Restart()
+    {
+        _database.Commit(new CommitRequest.Positions([new PositionUpdate.CopiedTo(V5, _crossed.Given)]));
+        _crossed = new CrossedRows(TestDatabase.Self, V5, TableFilter.All, _database.Reopen().Positions.CopiedTo[V5], maxRows: 1);
     }
 
     private void Receive(NodeName origin, params Harper.Core.Transactions.Change[] changes)

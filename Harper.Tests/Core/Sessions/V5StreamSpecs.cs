@@ -56,6 +56,18 @@ public sealed class V5StreamSpecs
         Assert.IsType<SendingEffect.Copy>(On(SendingEvent.Tick.Instance));
     }
 
+    [Fact]
+    public void A_copy_that_v5_did_not_ask_for_should_outlive_requests_until_it_is_confirmed()
+    {
+        Ask(Now - 500);
+        On(SendingEvent.CopyAsked.Instance);
+        var start = Assert.IsType<SendingEffect.Copy>(Ask(Now - 500)).Plan.StartPosition;
+        On(SendingEvent.CopySent.Instance);
+        Assert.Equal(new SendingEffect.AskConfirmation(start), On(SendingEvent.Tick.Instance));
+        Hear(new ControlFrame.CommittedUpdate(start));
+        Assert.IsType<SendingEffect.Stream>(Ask(start));
+    }
+
     private static SendPlan PlanOf(SendingEffect? effect) => Assert.IsType<SendingEffect.Stream>(effect).Plan;
 
     private SendingEffect? Ask(double start)
