@@ -384,6 +384,7 @@ public sealed class V5RecoverySpecs : ClusterSpecBase
         await using var dialled = await DialAsync(peer);
         await dialled.AskAsync(cursor, resume);
         await Wait.UntilAsync(() => Engine(node).Positions.Confirmed.GetValueOrDefault(peer.Name) >= written, "the new row is confirmed");
+        await Wait.UntilAsync(() => !Engine(node).Positions.CopiedTo[peer.Name].IsOwed, "no copy is owed");
         return (dialled.Cursor, dialled.All<ControlFrame.CopyStart>().Any(start => start.OrderVersion == CopyWalk.OrderVersion));
     }
 

@@ -116,7 +116,7 @@ public sealed class V5StepSpecs : ClusterSpecBase
             // Who comes and goes is a member that was never there, and one that is.
             await node.WriteNodeRecordAsync($$"""{"name":"127.0.0.{{100 + round}}","url":"ws://127.0.0.{{100 + round}}:9933","replicates":true}""");
             peer.Put("dog", 10 + round, new JsonObject { ["id"] = 10 + round, ["name"] = "new" });
-            await Wait.UntilAsync(() => node.Has("dog", 10 + round), "it streams");
+            await Wait.UntilAsync(() => node.Has("dog", 10 + round) && node.Members.Contains($"127.0.0.{100 + round}"), "it streams, and the member is known");
             if (round % 2 == 1) await node.CallAsync(new { operation = "remove_node", hostname = $"127.0.0.{100 + round}" });
             await sockets[0].CutAsync();
             await Wait.UntilAsync(() => !peer.Sockets.ContainsKey(sockets[0]), "the socket is gone");
