@@ -8,7 +8,7 @@ namespace Harper.Storage.Rocks;
 internal sealed class LogPadding(string folder)
 {
     /// <summary>Small commits in a row before zeros are written. A database that is written now and then is not worth the space.</summary>
-    public const int Streak = 1000;
+    public const int Streak = 100;
 
     /// <summary>For larger commits, writing each byte twice costs more than it saves.</summary>
     private const int SmallBytes = 16 << 10;

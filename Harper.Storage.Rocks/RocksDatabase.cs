@@ -15,7 +15,16 @@ internal sealed unsafe class RocksDatabase : IDisposable
         string[] names = [.. families.Names];
         _all = new IntPtr[names.Length];
         using var path = new RocksSafePath(folder);
-        Handle = Native.Instance.rocksdb_open_column_families(options.Handle, path.Handle, names.Length, names, [.. families.OptionHandles], _all);
+        Deletes.UseFor(options);
+        try
+        {
+            Handle = Native.Instance.rocksdb_open_column_families(options.Handle, path.Handle, names.Length, names, [.. families.OptionHandles], _all);
+        }
+        catch (RocksDbException)
+        {
+            Deletes.Dispose();
+            throw;
+        }
         // A finalizer would free the options while RocksDB copies them.
         GC.KeepAlive(options);
         GC.KeepAlive(families);
@@ -23,6 +32,8 @@ internal sealed unsafe class RocksDatabase : IDisposable
     }
 
     public IntPtr Handle { get; }
+
+    public SpacedDeletes Deletes { get; } = new();
 
     /// <summary>All families but the default one, which stays empty.</summary>
     public IntPtr[] Families { get; }
@@ -50,5 +61,6 @@ internal sealed unsafe class RocksDatabase : IDisposable
     {
         foreach (var family in _all) Native.Instance.rocksdb_column_family_handle_destroy(family);
         Native.Instance.rocksdb_close(Handle);
+        Deletes.Dispose();
     }
 }

@@ -147,6 +147,7 @@ public sealed unsafe class RocksStore : IOrderedStore
             Native.Instance.rocksdb_write(Database.Handle, (!durable ? _unsynced : rocks.Bytes < SmallBatchBytes ? _syncedSmall : _synced).Handle, rocks.Handle);
             _mark.Set(Last, durable);
             _padding.Wrote(rocks.LoggedBytes, sync);
+            Database.Deletes.Wrote(rocks.Bytes);
         }
         catch (RocksDbException exception)
         {

@@ -85,7 +85,7 @@ internal sealed class WrittenMark : IDisposable
     private static uint Checksum(ReadOnlySpan<byte> bytes)
     {
         var sum = uint.MaxValue;
-        foreach (var unit in bytes) sum = BitOperations.Crc32C(sum, unit);
+        for (; !bytes.IsEmpty; bytes = bytes[4..]) sum = BitOperations.Crc32C(sum, BinaryPrimitives.ReadUInt32LittleEndian(bytes));
         return ~sum;
     }
 

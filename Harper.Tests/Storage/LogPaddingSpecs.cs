@@ -18,7 +18,7 @@ public sealed class LogPaddingSpecs : IDisposable
     public LogPaddingSpecs()
     {
         _store = _factory.Open(_folder.Below("live"));
-        while (_written == 0 || Zeros("live") < 1000)
+        while (_written < 1000 || Zeros("live") < 1000)
         {
             Assert.True(_written < 2000, "zeros are written after many small commits");
             Write(100, mostBytes: 50);
