@@ -23,8 +23,12 @@ public sealed class LogEar(Func<NodeName, bool> wants, TimeSpan patience)
     /// <summary>True when the last wait ended because its time was up: all new transactions were ones that the reader skips.</summary>
     public bool EndedByTime { get; private set; }
 
-    internal Task Listen()
+    /// <summary>The position after which the reader has last waited.</summary>
+    internal double After { get; private set; }
+
+    internal Task Listen(double after)
     {
+        After = after;
         EndedByTime = false;
         _passed = 0;
         _bell = new TaskCompletionSource();

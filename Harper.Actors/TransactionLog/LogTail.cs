@@ -15,6 +15,12 @@ internal sealed class LogTail
     /// <summary>Memory that each change takes besides its value.</summary>
     private const int ChangeOverheadBytes = 144;
 
+    /// <summary>
+    /// While writes go on, entries stay only this long, or until the streams to peers have passed them. Each garbage collection would otherwise stop the node to move
+    /// thousands of entries that all readers have had.
+    /// </summary>
+    private const double RecentMs = 50;
+
     private readonly TailBudget _budget;
     private readonly Action<LogEar> _timeIsUp;
     private LoggedTransaction[] _array = [];
@@ -24,6 +30,9 @@ internal sealed class LogTail
     private double _last;
     private long _bytes;
     private readonly List<LogEar> _ears = [];
+
+    /// <summary>The ears that have waited here. <see cref="DropBefore"/> forgets those that it leaves behind, since a reader does not say when it ends.</summary>
+    private readonly HashSet<LogEar> _readers = [];
     private TaskCompletionSource? _bell;
     private bool _closed;
     private double _lowestVersion = double.PositiveInfinity;
@@ -60,6 +69,9 @@ internal sealed class LogTail
         lock (_budget.Gate)
         {
             if (_closed) return;
+            var needed = _last - RecentMs;
+            foreach (var ear in _readers) needed = Math.Min(needed, ear.After);
+            DropOlder(needed);
             long grown = 0;
             foreach (var entry in logged)
             {
@@ -146,7 +158,8 @@ internal sealed class LogTail
         lock (_budget.Gate)
         {
             if (_closed || after < _coveredFrom) return;
-            rung = ear.Listen();
+            rung = ear.Listen(after);
+            _readers.Add(ear);
             var next = FirstAfter(after);
             for (var i = next; i < _count; i++)
                 if (ear.Hears(At(i))) return;
@@ -190,11 +203,15 @@ internal sealed class LogTail
     {
         lock (_budget.Gate)
         {
-            var dropped = 0L;
-            while (_count > 0 && OldestHeld < position) dropped += DropOldest();
+            DropOlder(position);
+            _readers.RemoveWhere(ear => ear.After < position && !_ears.Contains(ear));
             if (_count == 0) _array = [];
-            _budget.Shrank(dropped);
         }
+    }
+
+    private void DropOlder(double position)
+    {
+        while (OldestHeld < position) _budget.Shrank(DropOldest());
     }
 
     /// <summary>

@@ -190,6 +190,23 @@ public sealed class LogTailSpecs
         Assert.Equal(28, other.Held.Count);
     }
 
+    [Fact]
+    public void While_writes_go_on_the_tail_should_keep_only_the_recent_ones_and_those_that_a_stream_has_not_passed()
+    {
+        var (tail, ear) = (new LogTail(_budget, 0), Ear(Timeout.InfiniteTimeSpan));
+        _ = tail.WaitAsync(0, ear, TestContext.Current.CancellationToken);
+        for (var position = 100; position <= 500; position += 100) tail.Append([Entry(position, position, "b")]);
+        Assert.Equal(5, tail.Held.Count);
+        _ = tail.WaitAsync(250, ear, TestContext.Current.CancellationToken);
+        tail.Append(Entries(510));
+        Assert.Equal(200, tail.Held.CoveredFrom);
+
+        // The stream has ended without a word.
+        tail.DropBefore(251);
+        tail.Append(Entries(520));
+        Assert.Equal(400, tail.Held.CoveredFrom);
+    }
+
     private static ImmutableArray<LoggedTransaction> Entries(params double[] positions) => [.. positions.Select(position => Entry(position, position))];
 
     private static LoggedTransaction Entry(double position, double version, string origin = "a") =>
