@@ -17,6 +17,8 @@ internal sealed class CommitScratch
 {
     private const int KeptRows = 20_000;
 
+    private const int FewRows = 16;
+
     /// <summary>The most unused row objects that are kept, enough for two full groups.</summary>
     private const int MaxSpare = 4_000;
 
@@ -51,8 +53,11 @@ internal sealed class CommitScratch
 
     public void Clear()
     {
+        // Clearing a dictionary takes as long as its largest content needed, so a small group takes its rows out one by one.
+        var isSmall = Touched.Count < FewRows;
         foreach (var row in Touched)
         {
+            if (isSmall) Rows.Remove(new RowAddress(row.Table.Id, row.Key));
             row.Forget();
             if (_spare.Count < MaxSpare) _spare.Add(row);
         }
@@ -68,7 +73,7 @@ internal sealed class CommitScratch
             Touched.Capacity = UndoRows.Capacity = Changes.Capacity = ChangedRows.Capacity = 0;
         }
 
-        Rows.Clear();
+        if (!isSmall) Rows.Clear();
         Touched.Clear();
         UndoRows.Clear();
         Key.Clear();

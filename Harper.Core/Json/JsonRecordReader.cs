@@ -29,6 +29,9 @@ public sealed class JsonRecordReader
     /// <summary>The time slots at the end of every record that this reader makes.</summary>
     public TimeSlots Slots { get; }
 
+    /// <summary>Asked once per attribute and place in a record, like the policy.</summary>
+    internal Func<string, UsualValue>? UsualOf { get; init; }
+
     internal ShapeCache Shapes { get; }
 
     internal JsonRecordOptions Options { get; }
@@ -77,6 +80,7 @@ public sealed class JsonRecordReader
             switch (node.Treatment)
             {
                 case AttributeTreatment.Keep:
+                case AttributeTreatment.Convert when node.Usual.Includes(ref json):
                     JsonValueReader.Read(ref json, buffer);
                     break;
                 case AttributeTreatment.Skip:

@@ -37,6 +37,7 @@ internal sealed class ShapeNode
         _utf8 = utf8;
         Name = Encoding.UTF8.GetString(utf8);
         Treatment = _owner.TreatmentOf(Name);
+        Usual = _owner.UsualOf?.Invoke(Name) ?? UsualValue.None;
         IsKey = Treatment != AttributeTreatment.Skip && Name == _owner.Options.PrimaryKey;
         _kept = parent._kept + (Treatment == AttributeTreatment.Skip ? 0 : 1);
     }
@@ -44,6 +45,8 @@ internal sealed class ShapeNode
     public string Name { get; }
 
     public AttributeTreatment Treatment { get; }
+
+    public UsualValue Usual { get; }
 
     public bool IsKey { get; }
 

@@ -82,6 +82,12 @@ public static class KeyCodec
     /// <exception cref="KeyFormatException">The bytes are not a key.</exception>
     public static void WriteJson(ReadOnlySpan<byte> key, Utf8JsonWriter json)
     {
+        if (IsPlainText(key))
+        {
+            json.WriteStringValue(key);
+            return;
+        }
+
         // The key becomes an encoded value first, so that numbers and big integers look the same in JSON whether they come from a key or from a record.
         var scratch = TakeScratch();
         ValueKeys.Read(key, scratch);
@@ -94,6 +100,9 @@ public static class KeyCodec
         JsonRecordWriter.WriteValue(scratch.WrittenSpan, json);
     }
 
+    /// <summary>A text of printable ASCII is its own key. Most keys are such.</summary>
+    internal static bool IsPlainText(ReadOnlySpan<byte> text) => text.Length is > 0 and <= RecordKey.MaxBytes && !text.ContainsAnyExceptInRange((byte)' ', (byte)'~');
+
     /// <summary>Writes the key as an encoded value.</summary>
     /// <exception cref="KeyFormatException">The bytes are not a key.</exception>
     public static void ToValue(ReadOnlySpan<byte> key, IBufferWriter<byte> into) => ValueKeys.Read(key, into);
@@ -101,6 +110,7 @@ public static class KeyCodec
     /// <summary>Whether the bytes are a key that the other methods can read. For keys that other nodes sent.</summary>
     public static bool IsWellFormed(ReadOnlySpan<byte> key)
     {
+        if (IsPlainText(key)) return true;
         try
         {
             var reader = new OrderedKeyReader(key);

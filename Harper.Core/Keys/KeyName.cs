@@ -42,6 +42,8 @@ public readonly record struct KeyName(RecordKey Key, RecordKey Sent = default)
     public static KeyName Of(ref Utf8JsonReader json, string? type)
     {
         if (json.TokenType is JsonTokenType.Null or JsonTokenType.StartObject) throw new KeyFormatException($"A key is a text, a number, a boolean or an array of these, not {json.TokenType}.");
+        if (json.TokenType == JsonTokenType.String && type is null or "ID" or "String" && !json.ValueIsEscaped && KeyCodec.IsPlainText(json.ValueSpan))
+            return new KeyName(new RecordKey(json.ValueSpan.ToArray()));
         var value = new RecordBuffer(64);
         JsonValueReader.Read(ref json, value);
         return Of(value.Written, type);

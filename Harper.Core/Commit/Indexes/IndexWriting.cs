@@ -60,7 +60,7 @@ internal sealed class IndexWriting
 
     public void WriteTo(IStoreBatch batch)
     {
-        CollectionsMarshal.AsSpan(_entries).Sort(new ByKey(_keys));
+        Sort(CollectionsMarshal.AsSpan(_entries));
         foreach (var entry in _entries)
         {
             if (entry.IsDelete) batch.Delete(Family.Index, _keys.Slice(entry.Start, entry.Length));
@@ -70,6 +70,20 @@ internal sealed class IndexWriting
         _entries.Clear();
         _keys.Clear();
     }
+
+    /// <summary>Sorts by the heads, which needs no call for a comparison. Entries with the same head mostly have the same value, and are in order then.</summary>
+    private void Sort(Span<Entry> entries)
+    {
+        entries.Sort();
+        for (int from = 0, to; from < entries.Length; from = to)
+        {
+            var inOrder = true;
+            for (to = from + 1; to < entries.Length && entries[to].Head == entries[from].Head; to++) inOrder = inOrder && CompareKeys(entries[to - 1], entries[to]) <= 0;
+            if (!inOrder) entries[from..to].Sort(CompareKeys);
+        }
+    }
+
+    private int CompareKeys(Entry left, Entry right) => _keys.Slice(left.Start, left.Length).SequenceCompareTo(_keys.Slice(right.Start, right.Length));
 
     /// <summary>The record that searches see; expired rows keep their entries until they are evicted.</summary>
     public static EncodedRecord? Visible(Row row) => row.Exists ? Counter.Visible(row) : null;
@@ -156,7 +170,7 @@ internal sealed class IndexWriting
 
     /// <param name="Head">The first bytes of the key behind the table id: the attribute id and fourteen bytes of the value. They decide nearly every
     /// comparison.</param>
-    private readonly record struct Entry(UInt128 Head, uint Table, int Start, int Length, bool IsDelete)
+    private readonly record struct Entry(UInt128 Head, uint Table, int Start, int Length, bool IsDelete) : IComparable<Entry>
     {
         private const int HeadBytes = 16;
 
@@ -168,22 +182,16 @@ internal sealed class IndexWriting
                 rest.Length >= HeadBytes ? BinaryPrimitives.ReadUInt128BigEndian(rest) : Padded(rest), BinaryPrimitives.ReadUInt32BigEndian(key), start, key.Length, isDelete);
         }
 
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        public int CompareTo(Entry other) =>
+            Table != other.Table ? Table.CompareTo(other.Table) : Head != other.Head ? (Head < other.Head ? -1 : 1) : Start - other.Start;
+
         private static UInt128 Padded(ReadOnlySpan<byte> bytes)
         {
             Span<byte> head = stackalloc byte[HeadBytes];
             head.Clear();
             bytes.CopyTo(head);
             return BinaryPrimitives.ReadUInt128BigEndian(head);
-        }
-    }
-
-    private readonly struct ByKey(ByteBuilder keys) : IComparer<Entry>
-    {
-        public int Compare(Entry left, Entry right)
-        {
-            if (left.Table != right.Table) return left.Table < right.Table ? -1 : 1;
-            if (left.Head != right.Head) return left.Head < right.Head ? -1 : 1;
-            return keys.Slice(left.Start, left.Length).SequenceCompareTo(keys.Slice(right.Start, right.Length));
         }
     }
 

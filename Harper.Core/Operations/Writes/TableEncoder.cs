@@ -37,7 +37,8 @@ public sealed class TableEncoder
             CreatedTime = table.Attributes.FirstOrDefault(attribute => attribute.Assigned == AssignedTime.Created)?.Name,
             Dates = (IsDate(table, AssignedTime.Updated) ? TimeSlots.UpdatedIsDate : 0) | (IsDate(table, AssignedTime.Created) ? TimeSlots.CreatedIsDate : 0),
             Policy = _policy,
-        });
+        })
+        { UsualOf = _policy.UsualOf };
     }
 
     private static bool IsDate(TableDefinition table, AssignedTime assigned) =>

@@ -66,6 +66,13 @@ internal sealed class TablePolicy(TableDefinition table) : IAttributePolicy
         return definition.Type is null or "Any" && definition.Nullable && !definition.IsPrimaryKey ? AttributeTreatment.Keep : AttributeTreatment.Convert;
     }
 
+    public UsualValue UsualOf(string attribute) => table.Find(attribute) switch
+    {
+        { Type: "String" or "ID" or null } => UsualValue.Text,
+        { Type: "Int" or "Long" or "Float" } => UsualValue.SmallInteger,
+        _ => UsualValue.None,
+    };
+
     /// <summary>Begins a record.</summary>
     public static void BeginRecord() => _sentKey = null;
 

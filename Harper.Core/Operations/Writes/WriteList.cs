@@ -75,7 +75,8 @@ public sealed class WriteList(int maxRecords, long maxBytes, MemoryBudget? memor
     /// <summary>Makes a commit request of the writes. After that, nothing can be added.</summary>
     public CommitRequest.Local ToRequest(string? user)
     {
-        if (_writes.IsDefault)
+        if (Count == 1) _writes = ImmutableCollectionsMarshal.AsImmutableArray(_growing);
+        else if (_writes.IsDefault)
         {
             var all = new LocalWrite[Count];
             var at = 0;
@@ -122,7 +123,8 @@ public sealed class WriteList(int maxRecords, long maxBytes, MemoryBudget? memor
             return;
         }
 
-        var larger = ArrayPool<LocalWrite>.Shared.Rent(Math.Max(16, _growingCount * 2));
+        // Many transactions have a single write. Its array is not borrowed, and goes into the request as it is.
+        var larger = _growingCount == 0 ? new LocalWrite[1] : ArrayPool<LocalWrite>.Shared.Rent(Math.Max(16, _growingCount * 2));
         _growing.AsSpan(0, _growingCount).CopyTo(larger);
         GiveBack(_growing, _growingCount);
         _growing = larger;
@@ -131,7 +133,7 @@ public sealed class WriteList(int maxRecords, long maxBytes, MemoryBudget? memor
     /// <summary>Clears an array before it goes back to the pool. Otherwise its records would stay in memory as long as the pool.</summary>
     private static void GiveBack(LocalWrite[] array, int used)
     {
-        if (array.Length == 0) return;
+        if (array.Length <= 1) return;
         array.AsSpan(0, used).Clear();
         ArrayPool<LocalWrite>.Shared.Return(array);
     }

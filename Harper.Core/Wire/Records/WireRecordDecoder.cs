@@ -17,6 +17,18 @@ public static class WireRecordDecoder
     {
         if (value.IsEmpty || (value.Length == 1 && value[0] == Token.Null)) return new DecodedRecord(EncodedRecord.Empty, true, false);
         buffer.BeginRecord();
+        if (value[0] - Token.FirstRecord is >= 0 and <= Token.LastRecord - Token.FirstRecord and var shared && shared < structures.Shared.Length
+            && structures.Shared[shared].Shape is var known && FlatValues.AreAll(value[1..], known.Count))
+        {
+            new ValueWriter(buffer).Raw(value[1..]);
+            return new DecodedRecord(new EncodedRecord(known, buffer.EndRecord()), false, false);
+        }
+
+        return Transcode(value, structures, buffer);
+    }
+
+    private static DecodedRecord Transcode(ReadOnlySpan<byte> value, RecordStructures structures, RecordBuffer buffer)
+    {
         var values = new WireValue(structures, buffer, value.Length);
         var shape = value[0] switch
         {
