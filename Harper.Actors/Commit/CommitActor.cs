@@ -10,7 +10,7 @@ using Harper.Core.Storage;
 namespace Harper.Actors.Commit;
 
 /// <summary>
-/// ③ Owns the only writer of a database, and runs it on a thread of its own. While one group is written the next one fills, so no timer is needed. A client's
+/// ③ Owns the only writer of a database, and runs it on a thread of its own. While one group is written the next one fills. A client's
 /// own thread may run the idle writer for one group; failures come here all the same. Child of DatabaseActor. After a failed write that the engine can recover
 /// from, the database refuses writes until the store can write again. Any other failure goes up to the node and stops it: a lost store is a lost node.
 /// </summary>

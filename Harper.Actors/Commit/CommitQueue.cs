@@ -15,6 +15,9 @@ internal sealed class CommitQueue(CommitSettings settings, LocalWriteGate? gate 
 {
     private const int SmallBytes = 16 << 10;
 
+    /// <summary>The writer answers this many clients of a group itself. With more, the threads of the pool are awake anyway, and the next group should begin.</summary>
+    private const int MostInWritersTurn = 8;
+
     private static readonly CommitResult.Rejected Overloaded =
         new(CommitRejection.Overloaded, "The database has more writes waiting than it can take. Try again in a moment.");
 
@@ -29,10 +32,13 @@ internal sealed class CommitQueue(CommitSettings settings, LocalWriteGate? gate 
     private CommitResult.Rejected? _closed;
     private Action? _wake;
     private Action? _writeHere;
+    private Gathering? _gathering;
 
     public long WaitingLocalBytes => Interlocked.Read(ref _localBytes);
 
     public long WaitingRemoteBytes => Interlocked.Read(ref _remoteBytes);
+
+    public bool IsClosed => Volatile.Read(ref _closed) is not null;
 
     public int WaitingLocal => _local.Count;
 
@@ -45,9 +51,9 @@ internal sealed class CommitQueue(CommitSettings settings, LocalWriteGate? gate 
     public bool IsEmpty => (_local.IsEmpty || gate?.Held is not null) && _remote.IsEmpty;
 
     /// <summary>Completes the request when the batch that holds it is durable, or at once when it is refused.</summary>
-    public Task<CommitResult> Enqueue(CommitRequest request, Metrics.TracedCommit? trace = null)
+    public Task<CommitResult> Enqueue(CommitRequest request, Metrics.TracedCommit? trace = null, bool inWritersTurn = false)
     {
-        var pending = new PendingCommit(request) { Trace = trace };
+        var pending = new PendingCommit(request, inWritersTurn && _local.Count < MostInWritersTurn) { Trace = trace };
         Interlocked.Increment(ref _entering);
         try
         {
@@ -67,7 +73,7 @@ internal sealed class CommitQueue(CommitSettings settings, LocalWriteGate? gate 
             Interlocked.Decrement(ref _entering);
         }
         // The writer's thread takes large transactions, so that the memory for them is used by one thread only.
-        Wake(here: CallersThread.IsCurrent && request is CommitRequest.Local { Bytes: <= SmallBytes });
+        Wake(here: CallersThread.IsCurrent && !WritersTurn.IsCurrent && request is CommitRequest.Local { Bytes: <= SmallBytes });
         return pending.Task;
     }
 
@@ -75,6 +81,7 @@ internal sealed class CommitQueue(CommitSettings settings, LocalWriteGate? gate 
     /// <param name="writeHere">Does the idle writer's work on a <see cref="CallersThread"/> instead of waking it, which saves two changes of thread.</param>
     public void Attach(Action wake, Action? writeHere = null)
     {
+        _gathering = new Gathering(() => Wake(here: false));
         Volatile.Write(ref _writeHere, writeHere ?? wake);
         Volatile.Write(ref _wake, wake);
         Volatile.Write(ref _awake, 1);
@@ -84,7 +91,25 @@ internal sealed class CommitQueue(CommitSettings settings, LocalWriteGate? gate 
 
     private void Wake(bool here)
     {
-        if (Interlocked.Exchange(ref _awake, 1) == 0) Volatile.Read(ref here ? ref _writeHere : ref _wake)?.Invoke();
+        if (TryTakeTurn()) Volatile.Read(ref here ? ref _writeHere : ref _wake)?.Invoke();
+    }
+
+    /// <summary>True: the writer was idle and a group is due, so the caller must see to it that the group is written.</summary>
+    private bool TryTakeTurn()
+    {
+        Interlocked.MemoryBarrier();
+        if (Volatile.Read(ref _awake) == 1 || IsEmpty) return false;
+        if (_remote.IsEmpty && WaitingLocalBytes <= SmallBytes && _gathering?.Holds(_local.Count) == true) return false;
+        return Interlocked.Exchange(ref _awake, 1) == 0;
+    }
+
+    /// <summary>Called when a group is durable, before it is answered.</summary>
+    public void Synced(List<PendingCommit> group, long started)
+    {
+        var clients = _local.Count;
+        foreach (var pending in group)
+            if (pending.Request is CommitRequest.Local { Bytes: <= SmallBytes }) clients++;
+        _gathering?.Synced(clients, started);
     }
 
     /// <summary>
@@ -112,13 +137,12 @@ internal sealed class CommitQueue(CommitSettings settings, LocalWriteGate? gate 
         foreach (var pending in group) Forget(pending);
     }
 
-    /// <summary>True when the queue is empty: the next request wakes the writer. False when requests wait and the writer must go on.</summary>
+    /// <summary>True: the writer is woken when the next group is due. False: one is due now, and the writer must go on.</summary>
     public bool Rest()
     {
-        if (!IsEmpty) return false;
+        _gathering?.Begin();
         Volatile.Write(ref _awake, 0);
-        Interlocked.MemoryBarrier();
-        return IsEmpty || Interlocked.Exchange(ref _awake, 1) == 1;
+        return !TryTakeTurn();
     }
 
     /// <summary>Refuses all new requests. Those in the queue stay for the writer. When this returns, no thread is still adding one.</summary>
@@ -134,7 +158,7 @@ internal sealed class CommitQueue(CommitSettings settings, LocalWriteGate? gate 
         while (_local.TryDequeue(out var pending) || _remote.TryDequeue(out pending))
         {
             Forget(pending);
-            pending.TrySetResult(reason);
+            WritersTurn.Answer(pending, reason);
         }
     }
 

@@ -55,12 +55,13 @@ internal sealed class GroupWriter(IDatabaseEngine engine, CommitQueue queue, Log
             var outcome = engine.Commit(_requests, services.Clock.NowMs);
             System.Diagnostics.Debug.Assert(outcome.Results.Length == _group.Count, "One result per request.");
             if (!missed && PeerMarks.MissesOwn(engine.Positions, services.Self)) handle.LocalWrites?.Hold(services.Clock.NowMs, "own writes that a peer has are fetched back");
+            queue.Synced(_group, started);
             handle.Meter.Committed(_group, outcome, started);
             tail.Append(outcome.Logged);
             for (var i = 0; i < _requests.Count; i++)
                 if (_requests[i] is CommitRequest.TrimLog trim && outcome.Results[i] is CommitResult.Maintained { Count: > 0 }) tail.DropBefore(Math.BitIncrement(trim.UpTo));
             if (outcome.SchemaChanged) handle.RaiseSchemaChanged();
-            for (var i = 0; i < _group.Count; i++) _group[i].TrySetResult(outcome.Results[i]);
+            for (var i = 0; i < _group.Count; i++) WritersTurn.Answer(_group[i], outcome.Results[i]);
             Count(Stopwatch.GetElapsedTime(started));
             return null;
         }
@@ -88,7 +89,7 @@ internal sealed class GroupWriter(IDatabaseEngine engine, CommitQueue queue, Log
         _group.RemoveAll(which);
         queue.Release(refused);
         var rejected = new CommitResult.Rejected(CommitRejection.NoRoom, $"Database '{engine.Name}' takes no writes: {reason}");
-        foreach (var pending in refused) pending.TrySetResult(rejected);
+        foreach (var pending in refused) WritersTurn.Answer(pending, rejected);
     }
 
     /// <summary>Refuses the group and all later writes; the database can still be read.</summary>
@@ -98,7 +99,7 @@ internal sealed class GroupWriter(IDatabaseEngine engine, CommitQueue queue, Log
         handle.Refusal.Failure = failure.Message.TrimEnd('.');
         var rejected = new CommitResult.Rejected(
             CommitRejection.NoRoom, $"Database '{engine.Name}' takes no writes: {failure.Message.TrimEnd('.')}. It is not known yet whether this one is kept; reads go on.");
-        foreach (var pending in _group) pending.TrySetResult(rejected);
+        foreach (var pending in _group) WritersTurn.Answer(pending, rejected);
     }
 
     /// <summary>Returns true when the store that failed takes writes again.</summary>
@@ -126,7 +127,7 @@ internal sealed class GroupWriter(IDatabaseEngine engine, CommitQueue queue, Log
         var rejected = new CommitResult.Rejected(CommitRejection.StoreFailed, lost.Message);
         log.Error(failure, "Database [{0}]: a commit group of {1} requests failed, the store is lost", engine.Name, _group.Count);
         End(rejected);
-        foreach (var pending in _group) pending.TrySetResult(rejected);
+        foreach (var pending in _group) WritersTurn.Answer(pending, rejected);
         return lost;
     }
 }

@@ -3,7 +3,9 @@ using Harper.Core.Commit;
 namespace Harper.Actors.Commit;
 
 /// <summary>A request that waits for the writer, and the task that its caller awaits.</summary>
-internal sealed class PendingCommit(CommitRequest request) : TaskCompletionSource<CommitResult>(TaskCreationOptions.RunContinuationsAsynchronously)
+/// <param name="inWritersTurn">The caller goes on in the <see cref="WritersTurn"/>, not on the pool.</param>
+internal sealed class PendingCommit(CommitRequest request, bool inWritersTurn)
+    : TaskCompletionSource<CommitResult>(inWritersTurn ? TaskCreationOptions.None : TaskCreationOptions.RunContinuationsAsynchronously)
 {
     private static readonly CommitRequest Answered = new CommitRequest.Positions([]);
 

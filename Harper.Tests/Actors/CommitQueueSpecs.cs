@@ -140,6 +140,20 @@ public sealed class CommitQueueSpecs
         Assert.Equal(taken, results.Count(result => result is CommitResult.Applied));
     }
 
+    [Fact]
+    public async Task A_write_should_wake_the_writer_although_the_clients_that_it_waits_for_never_come()
+    {
+        _queue.Attach(() => Interlocked.Increment(ref _wakes));
+        for (var round = 2; round < 20; round++)
+        {
+            for (var client = 0; client < 3; client++) _ = _queue.Enqueue(Local(1));
+            _queue.Synced(Take(), started: 0);
+            Assert.True(_queue.Rest());
+            _ = _queue.Enqueue(Local(1));
+            await Wait.UntilAsync(() => Volatile.Read(ref _wakes) == round, "the writer is woken once");
+        }
+    }
+
     private List<PendingCommit> Take()
     {
         var group = new List<PendingCommit>();
