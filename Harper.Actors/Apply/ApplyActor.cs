@@ -59,7 +59,7 @@ internal sealed class ApplyActor : DescribedActor
         while (!_failed && _waiting.Count > 0 && _inFlight.Count < _maxInFlight && (_inFlightBytes < _maxBytes || _inFlight.Count == 0))
         {
             var item = _waiting.Dequeue();
-            _inFlight.Enqueue((item.Request is { } request ? _database.CommitAsync(request) : null, item));
+            _inFlight.Enqueue((item.Request is { } request ? _database.CommitForWritersTurnAsync(request) : null, item));
             _inFlightBytes += item.Bytes;
         }
     }

@@ -1,6 +1,7 @@
 using Harper.Actors.Databases;
 using Harper.Actors.Operations;
 using Harper.Actors.Operations.Data;
+using Harper.Actors.Operations.Prepared;
 using Harper.Actors.Residency;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
@@ -33,6 +34,9 @@ public sealed class DataAccess(
 
     /// <summary>Lets a function say where the records of a table lie, until the result is disposed. Of several for one table, the newest counts.</summary>
     public Task<IDisposable> SetResidencyAsync(DatabaseName database, TableName table, ResidencyFunction function) => Spread.SetFunctionAsync(database, table, function);
+
+    /// <inheritdoc cref="BoundTable.Find"/>
+    internal BoundTable? Bind(DatabaseName database, TableName table) => BoundTable.Find(databases, database, table);
 
     /// <summary>Commits the writes of an operation or a session as one transaction.</summary>
     internal Task<CommitResult.Written> CommitAsync(Caller caller, IDatabaseHandle database, WriteList list, ConfirmationWish wish, CancellationToken cancellation) =>

@@ -27,16 +27,14 @@ internal static class DatabaseLookup
 
     /// <summary>Commits a request, and turns a rejection into the error that the caller reads.</summary>
     public static async Task<TResult> CommitOrThrowAsync<TResult>(this IDatabaseHandle database, CommitRequest request)
-        where TResult : CommitResult
+        where TResult : CommitResult => OrThrow<TResult>(await database.CommitAsync(request).ConfigureAwait(false));
+
+    public static TResult OrThrow<TResult>(CommitResult result) where TResult : CommitResult => result switch
     {
-        var result = await database.CommitAsync(request).ConfigureAwait(false);
-        return result switch
-        {
-            TResult expected => expected,
-            CommitResult.Rejected rejected => throw Refusal(rejected),
-            _ => throw new InvalidOperationException($"The commit answered {result.GetType().Name} instead of {typeof(TResult).Name}."),
-        };
-    }
+        TResult expected => expected,
+        CommitResult.Rejected rejected => throw Refusal(rejected),
+        _ => throw new InvalidOperationException($"The commit answered {result.GetType().Name} instead of {typeof(TResult).Name}."),
+    };
 
     private static OperationError Refusal(CommitResult.Rejected rejected) => rejected.Reason switch
     {

@@ -5,6 +5,7 @@ using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Operations;
 using Harper.Core.Operations.Writes;
+using Harper.Core.Schema;
 using Harper.Core.Transactions;
 
 namespace Harper.Actors.Operations.Data;
@@ -35,21 +36,29 @@ public sealed class TableWrites(IDatabaseDirectory databases, NodeName self, Ope
         return (writes, database);
     }
 
-    public (WriteList Writes, IDatabaseHandle Database) Begin(DatabaseName name, int missing) =>
-        (new WriteList(settings.MaxTransactionRecords, settings.MaxTransactionBytes, settings.Memory), databases.Require(name, missing));
+    public (WriteList Writes, IDatabaseHandle Database) Begin(DatabaseName name, int missing) => (NewList(), databases.Require(name, missing));
+
+    internal WriteList NewList() => new(settings.MaxTransactionRecords, settings.MaxTransactionBytes, settings.Memory);
+
+    internal IKeySource KeysOf(IDatabaseHandle database, TableDefinition table) => _keys.For(database, table);
 
     public void Add(WriteArguments arguments, IDatabaseHandle database, WriteList writes)
     {
         RefuseInternal(arguments);
         var table = database.Require(arguments.Table, MissingStatus(arguments.Mode));
-        var encoder = TableEncoder.Of(table);
+        Add(arguments, arguments.Items, database, TableEncoder.Of(table), arguments.Keys ?? KeysOf(database, table), writes);
+    }
+
+    /// <param name="items">Stands in the place of the arguments' own.</param>
+    internal static void Add(WriteArguments arguments, ReadOnlyMemory<byte> items, IDatabaseHandle database, TableEncoder encoder, IKeySource keys, WriteList writes)
+    {
         if (arguments.Mode == WriteMode.Delete)
         {
-            encoder.ReadKeys(arguments.Items, writes);
+            encoder.ReadKeys(items, writes);
             return;
         }
         var first = writes.Count;
-        encoder.Read(arguments.Items, arguments.Mode, arguments.ExpiresAt, arguments.Keys ?? _keys.For(database, table), writes);
+        encoder.Read(items, arguments.Mode, arguments.ExpiresAt, keys, writes);
         if (arguments.Mode != WriteMode.Upsert || !(encoder.HasRequired || writes.HasOddKeys)) return;
         using var view = database.OpenView();
         encoder.CheckNewRecords(writes, first, view);

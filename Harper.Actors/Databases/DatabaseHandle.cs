@@ -3,7 +3,9 @@ using Harper.Actors.Metrics;
 using Harper.Actors.TransactionLog;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
+using Harper.Core.Keys;
 using Harper.Core.Reading;
+using Harper.Core.Schema;
 using Harper.Core.Time;
 using Harper.Core.TransactionLog;
 
@@ -24,11 +26,18 @@ internal sealed class DatabaseHandle(EngineGuard engine, CommitQueue queue, LogT
 
     public WriteRefusal Refusal => refusal;
 
+    public bool IsOpen => !queue.IsClosed;
+
     public double LogEnd => tail.Last;
 
     public string? RefusesWrites => refusal.Reason;
 
     public Task<CommitResult> CommitAsync(CommitRequest request) => queue.Enqueue(request, Meter.Traces?.Begin(Name, request));
+
+    public Task<CommitResult> CommitForWritersTurnAsync(CommitRequest request) => queue.Enqueue(request, Meter.Traces?.Begin(Name, request), inWritersTurn: true);
+
+    /// <inheritdoc cref="IDatabaseEngine.TryReadLatest"/>
+    public bool TryReadLatest(DatabaseCatalog catalog, TableDefinition table, RecordKey key, out VisibleRecord record) => engine.TryReadLatest(catalog, table, key, clock.NowMs, out record);
 
     public IReadView OpenView() => engine.OpenView(clock.NowMs);
 

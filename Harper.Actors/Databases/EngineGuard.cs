@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
+using Harper.Core.Keys;
 using Harper.Core.Operations;
 using Harper.Core.Positions;
 using Harper.Core.Reading;
@@ -50,6 +51,13 @@ internal sealed class EngineGuard(IDatabaseEngine engine) : IDatabaseEngine
         Enter();
         try { return new GuardedView(engine.OpenView(now), this); }
         catch { Leave(); throw; }
+    }
+
+    public bool TryReadLatest(DatabaseCatalog catalog, TableDefinition table, RecordKey key, double now, out VisibleRecord record)
+    {
+        Enter();
+        try { return engine.TryReadLatest(catalog, table, key, now, out record); }
+        finally { Leave(); }
     }
 
     public LogStretch ReadLog(double after, int maxBytes) => Reading(() => engine.ReadLog(after, maxBytes));

@@ -20,6 +20,9 @@ public interface IDatabaseHandle
     /// </summary>
     Task<CommitResult> CommitAsync(CommitRequest request);
 
+    /// <summary>The same for a caller whose code after the wait may run in the <see cref="Commit.WritersTurn"/>.</summary>
+    Task<CommitResult> CommitForWritersTurnAsync(CommitRequest request) => CommitAsync(request);
+
     IReadView OpenView();
 
     /// <summary>The position up to which readers of the log can come. A copy moves the database's clock beyond it.</summary>

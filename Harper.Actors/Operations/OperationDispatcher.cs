@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text.Json;
 using Harper.Actors.Operations.Permissions;
+using Harper.Actors.Operations.Prepared;
 using Harper.Core.Memory;
 using Harper.Core.Operations;
 using Microsoft.Extensions.Logging;
@@ -56,30 +57,49 @@ public sealed partial class OperationDispatcher(
                 ? await ForwardAsync(answer, call, forwarding, deadline.Token).ConfigureAwait(false)
                 : answer;
         }
-        catch (OperationError error)
+        catch (Exception failure) when (failure is not OperationCanceledException || !cancellation.IsCancellationRequested)
         {
-            if (operation.Length > 100) operation = operation[..100];
-            LogRefused(operation, error.Status, error.Message);
-            return OperationAnswer.Error(error);
-        }
-        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
-        {
-            LogOverdue(operation);
-            return OperationAnswer.Error(new OperationError(504, $"Operation '{operation}' did not finish in time"));
-        }
-        catch (OutOfMemoryException error)
-        {
-            LogFailed(error, operation);
-            return OperationAnswer.Error(MemoryBudget.Short());
-        }
-        catch (Exception error) when (error is not OperationCanceledException)
-        {
-            LogFailed(error, operation);
-            return OperationAnswer.Error(new OperationError(500, "There was an error processing your request. Check logs and try again."));
+            return AnswerTo(failure, operation);
         }
         finally
         {
             Interlocked.Decrement(ref _inFlight);
+        }
+    }
+
+    /// <summary>Prepares a call of a client for being repeated with another list; null: each such call needs all checks, or a line in the log.</summary>
+    public PreparedOperation? Prepare(OperationFields fields, Caller caller)
+    {
+        var entry = Catalog.Find(fields.Text("operation")!);
+        if (entry.Prepare is null || fields.Has("impersonate") || log.IsEnabled(LogLevel.Information)) return null;
+        var call = new OperationCall(entry.Name, fields, caller, CallOrigin.Http);
+        try
+        {
+            return permissions.Check(entry, call) is null ? entry.Prepare(call) : null;
+        }
+        catch (OperationError)
+        {
+            // The next call gets this refusal as its answer.
+            return null;
+        }
+    }
+
+    /// <summary>Logs what an operation has thrown, and turns it into an answer.</summary>
+    public OperationAnswer AnswerTo(Exception failure, string operation)
+    {
+        if (operation.Length > 100) operation = operation[..100];
+        switch (failure)
+        {
+            case OperationError error:
+                LogRefused(operation, error.Status, error.Message);
+                return OperationAnswer.Error(error);
+            case OperationCanceledException:
+                LogOverdue(operation);
+                return OperationAnswer.Error(new OperationError(504, $"Operation '{operation}' did not finish in time"));
+            default:
+                LogFailed(failure, operation);
+                return OperationAnswer.Error(
+                    failure is OutOfMemoryException ? MemoryBudget.Short() : new OperationError(500, "There was an error processing your request. Check logs and try again."));
         }
     }
 

@@ -1,4 +1,5 @@
 using Harper.Actors.Operations.Permissions;
+using Harper.Actors.Operations.Prepared;
 using Harper.Core.Permissions;
 
 namespace Harper.Actors.Operations;
@@ -34,6 +35,9 @@ public sealed record OperationEntry(
 
     /// <summary>Says what a call needs from its caller's role. It parses the same arguments as the handler, and throws what their parser throws.</summary>
     public Func<OperationCall, AccessDemand>? Demand { get; init; }
+
+    /// <summary>Prepares a call that the caller's role allows; gives null if this one cannot be prepared.</summary>
+    internal Func<OperationCall, PreparedOperation?>? Prepare { get; init; }
 
     /// <summary>The operation's name in the original's messages.</summary>
     public string Function { get; } = OriginalFunctions.Of(Name);

@@ -18,4 +18,7 @@ public interface ITokenIssuer
 
     /// <exception cref="OperationError">401: <c>invalid token</c> or <c>token expired</c>.</exception>
     ValueTask<TokenClaims> ReadAsync(string token);
+
+    /// <summary>Whether a token that was read before is known to be valid now. False: it must be read again.</summary>
+    bool IsStillValid(string token) => false;
 }

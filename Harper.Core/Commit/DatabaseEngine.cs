@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Harper.Core.Identity;
+using Harper.Core.Keys;
 using Harper.Core.Positions;
 using Harper.Core.Reading;
 using Harper.Core.Schema;
@@ -98,6 +99,13 @@ public sealed class DatabaseEngine : IDatabaseEngine
     public IReadView OpenView(double now)
     {
         lock (_changing) return new ReadView(_state, _catalog, _state.Store.Snapshot(), _statistics, now);
+    }
+
+    public bool TryReadLatest(DatabaseCatalog catalog, TableDefinition table, RecordKey key, double now, out VisibleRecord record)
+    {
+        var state = _state;
+        if (!new ReadView(state, catalog, new LatestOfStore(state.Store), _statistics, now).TryRead(table, key, out record)) return false;
+        lock (_changing) return ReferenceEquals(catalog, _catalog) && !state.Blobs.Any;
     }
 
     public LogStretch ReadLog(double after, int maxBytes) => _log.Read(after, _positions.Head, maxBytes);
@@ -227,8 +235,9 @@ public sealed class DatabaseEngine : IDatabaseEngine
 
     private EngineStatistics Measure(bool allTables)
     {
-        var rows = allTables ? _state.Tables.ToImmutableDictionary(pair => pair.Key, pair => pair.Value.Rows)
-            : _statistics.Rows.SetItems(_sealing.Moved.Where(table => !table.IsDropped).Select(table => KeyValuePair.Create(table.Name, table.Rows)));
+        var rows = allTables ? _state.Tables.ToImmutableDictionary(pair => pair.Key, pair => pair.Value.Rows) : _statistics.Rows;
+        for (var i = 0; i < _sealing.Moved.Count; i++)
+            if (_sealing.Moved[i] is { IsDropped: false } table) rows = rows.SetItem(table.Name, table.Rows);
         return new EngineStatistics(_state.Commits, _state.Records, _state.LogBytes, _state.Quarantine.Transactions, _state.Quarantine.Bytes, rows)
         {
             UnreadablePositions = _state.UnreadablePositions,

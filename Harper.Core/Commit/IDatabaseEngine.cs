@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Harper.Core.Identity;
+using Harper.Core.Keys;
 using Harper.Core.Positions;
 using Harper.Core.Reading;
 using Harper.Core.Schema;
@@ -49,6 +50,13 @@ public interface IDatabaseEngine : IDisposable
     bool TryRecover() => false;
 
     IReadView OpenView(double now);
+
+    /// <summary>Reads one record without the cost of a snapshot. False: ask a view, because none was found, the schema has changed, or it may name blobs.</summary>
+    bool TryReadLatest(DatabaseCatalog catalog, TableDefinition table, RecordKey key, double now, out VisibleRecord record)
+    {
+        record = default;
+        return false;
+    }
 
     /// <summary>Reads the log strictly after a position, up to a number of bytes (at least one transaction when there is any).</summary>
     LogStretch ReadLog(double after, int maxBytes);

@@ -10,6 +10,7 @@ using Harper.Core.Metrics;
 using Harper.Host.Configuration;
 using Harper.Host.Http;
 using Harper.Host.Http.Rest;
+using Harper.Host.Http.ShortWay;
 using Harper.Host.Logging;
 using Harper.Host.Monitoring;
 using Harper.Host.Security;
@@ -236,7 +237,7 @@ internal sealed partial class HarperHost : IAsyncDisposable
 
         HttpListenerOptions Operations(string key, ListenAddress? address) => new(key, address)
         {
-            HeadersTimeout = Config.OperationsApi.HeadersTimeout, KeepAliveTimeout = Config.OperationsApi.KeepAliveTimeout, MaxBodyBytes = RequestBody.MaxBytes,
+            HeadersTimeout = Config.OperationsApi.HeadersTimeout, KeepAliveTimeout = Config.OperationsApi.KeepAliveTimeout, MaxBodyBytes = RequestBody.MaxBytes, HasShortWay = true,
         };
 
         async Task ListenAsync(HttpListenerOptions options, LateHandler handler) =>
@@ -254,14 +255,19 @@ internal sealed partial class HarperHost : IAsyncDisposable
             loggers.CreateLogger<RestEndpoint>(), _stopping.Token);
         _rest.Use(node.Monitoring.Measure(RequestApi.Rest, new StaticEndpoint(front, _components!.Running, Resources!, rest.HandleAsync).HandleAsync));
         var admin = new AdminEndpoint(node.Running.Admin, _stopping.Token);
+        var operationsFront = new RequestFront(Config.OperationsApi.Cors, authentication, security.OperationsClients);
+        var meters = node.Monitoring.Meters;
         _operations.Use(node.Monitoring.Measure(RequestApi.Operations, new OperationsEndpoint(
-            new RequestFront(Config.OperationsApi.Cors, authentication, security.OperationsClients), Config.Authentication, operations, admin, RootFolder.SpoolOf(Config), node.Running.Databases,
+            operationsFront, Config.Authentication, operations, admin, RootFolder.SpoolOf(Config), node.Running.Databases,
             request => OpenApi.Describe(Resources!.All, Config.Http.UrlFor(request.Host.Host)), loggers.CreateLogger<OperationsEndpoint>())
         {
             Stopping = _stopping.Token,
             Awaited = new Readiness(() => _started is null ? "the end of its start" : Readiness.BacklogOf(node.Running.Databases, node.Cluster.Board), TimeProvider.System).Awaited,
             ServesConsole = Config.Get<bool>(ConfigCatalogue.WebConsole),
             Metrics = new MetricsEndpoint(operations, node.Monitoring.Read),
+
+            // The short way makes no spans.
+            Preparation = meters.Traces is null ? new RequestPreparation(operationsFront, operations, new RequestCounts(RequestApi.Operations, meters)) : null,
         }.HandleAsync));
     }
 

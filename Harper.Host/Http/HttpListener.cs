@@ -1,6 +1,8 @@
 using System.Net;
 using Harper.Host.Configuration;
+using Harper.Host.Http.ShortWay;
 using Harper.Host.Http.Sockets;
+using Harper.Host.Security;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Abstractions;
@@ -34,6 +36,9 @@ internal sealed record HttpListenerOptions(string Key, ListenAddress? Address)
     /// <summary>How many connections have a thread each. With more threads than this for each core, the pool is faster.</summary>
     public int OwnThreads { get; init; } = Math.Min(4 * Environment.ProcessorCount, 64);
 
+    /// <summary>Whether connections get a <see cref="RepeatedRequests"/>.</summary>
+    public bool HasShortWay { get; init; }
+
     /// <summary>Half of all connections, so that a single address cannot take all of them.</summary>
     public long MaxConnectionsPerAddress => Math.Max(1, MaxConnections / 2);
 }
@@ -53,14 +58,15 @@ internal sealed class HttpListener : IAsyncDisposable
     {
         var kestrel = new KestrelServerOptions { AddServerHeader = false, ApplicationServices = NoServices.Instance };
         kestrel.Limits.RequestHeadersTimeout = options.HeadersTimeout;
-        kestrel.Limits.KeepAliveTimeout = options.KeepAliveTimeout;
+        // Kestrel counts from the last request that it has seen.
+        kestrel.Limits.KeepAliveTimeout = options.KeepAliveTimeout + (options.HasShortWay ? RecentLogIn.LongestLife : TimeSpan.Zero);
         kestrel.Limits.MaxRequestHeadersTotalSize = options.MaxHeaderBytes;
         // The first line holds the query, which may be long.
         kestrel.Limits.MaxRequestLineSize = Math.Max(8192, options.MaxHeaderBytes);
         kestrel.Limits.MaxRequestBodySize = options.MaxBodyBytes;
         kestrel.Limits.MaxConcurrentConnections = options.MaxConnections;
         kestrel.Limits.MaxConcurrentUpgradedConnections = options.MaxConnections;
-        if (options.Address is { } address) Listen(kestrel, address, new AddressCount(options.MaxConnectionsPerAddress), options.Tls is { } secure ? new TlsListener(secure, loggers.CreateLogger<TlsListener>()) : null);
+        if (options.Address is { } address) Listen(kestrel, address, options.HasShortWay, new AddressCount(options.MaxConnectionsPerAddress), options.Tls is { } secure ? new TlsListener(secure, loggers.CreateLogger<TlsListener>()) : null);
         if (options.DomainSocket is { } path)
         {
             // This process holds the lock on the root folder, so an existing socket belongs to a dead process.
@@ -93,7 +99,7 @@ internal sealed class HttpListener : IAsyncDisposable
         return ValueTask.CompletedTask;
     }
 
-    private static void Listen(KestrelServerOptions kestrel, ListenAddress address, AddressCount connections, TlsListener? tls)
+    private static void Listen(KestrelServerOptions kestrel, ListenAddress address, bool hasShortWay, AddressCount connections, TlsListener? tls)
     {
         async Task CountedAsync(ConnectionDelegate next, ConnectionContext connection)
         {
@@ -118,6 +124,7 @@ internal sealed class HttpListener : IAsyncDisposable
             listen.Protocols = HttpProtocols.Http1;
             listen.Use(next => connection => CountedAsync(next, connection));
             if (tls is not null) listen.Use(next => connection => tls.HandleAsync(connection, next));
+            if (hasShortWay) listen.Use(next => connection => RepeatedRequests.ServeAsync(connection, next));
         }
 
         if (address.Host is null) kestrel.ListenAnyIP(address.Port, Http1);

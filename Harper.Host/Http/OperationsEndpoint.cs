@@ -7,6 +7,7 @@ using Harper.Core.Operations;
 using Harper.Host.Configuration;
 using Harper.Host.Http.ContentTypes;
 using Harper.Host.Http.Rest;
+using Harper.Host.Http.ShortWay;
 using Harper.Host.Monitoring;
 using Harper.Host.Security;
 using Microsoft.AspNetCore.Http;
@@ -35,6 +36,9 @@ internal sealed partial class OperationsEndpoint(
 
     /// <summary>Null: the port has no <c>/metrics</c>.</summary>
     public MetricsEndpoint? Metrics { get; init; }
+
+    /// <summary>Null: no request takes the short way.</summary>
+    public RequestPreparation? Preparation { get; init; }
 
     public async Task HandleAsync(HttpContext context)
     {
@@ -108,6 +112,8 @@ internal sealed partial class OperationsEndpoint(
 
     private async Task OperationAsync(HttpContext context, long started)
     {
+        var connection = context.Features.Get<RepeatedRequests>();
+        var isRepeated = connection?.BeginOperation() ?? false;
         var (caller, refusal) = await IdentifyAsync(context).ConfigureAwait(false);
         var type = BodyTypes.Of(context.Request.ContentType);
         if (refusal is null) CheckRequest(context.Request, type);
@@ -136,6 +142,9 @@ internal sealed partial class OperationsEndpoint(
         }
         if (answer.Session is { } session) SessionCookie.Write(context, session, config.SessionLife, config.CookieDomains);
         await AnswerWriter.WriteAsync(context, answer, started, context.RequestAborted, spoolFolder).ConfigureAwait(false);
+        if (connection is null || Preparation is null || context.Request.Headers.TransferEncoding.Count > 0) return;
+        connection.EndOperation();
+        if (isRepeated) Preparation.Offer(connection, context, body.Bytes, fields);
     }
 
     private async Task SubscribeAsync(HttpContext context, Caller caller, SearchEvents events)

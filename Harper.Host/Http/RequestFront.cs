@@ -41,6 +41,10 @@ internal sealed class RequestFront(CorsConfig cors, Authentication authenticatio
             context.Request.Headers.Authorization, context.Connection.RemoteIpAddress, context.RequestAborted, SessionCookie.Read(context.Request))
         : IdentifyByCertificateAsync(context, clients);
 
+    /// <summary>The log-in that a further request with the same headers may rely on; null: each must be identified anew.</summary>
+    public RecentLogIn? LogInOf(HttpContext context) =>
+        clients is null && (string?)context.Request.Headers.Authorization is { Length: > 0 } header ? authentication.FindRecent(header) : null;
+
     /// <summary>
     /// Ends a subscription when its reader could not begin it any more: the user is gone, the password or the role has changed, or the token is too old.
     /// </summary>

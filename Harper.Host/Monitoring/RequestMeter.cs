@@ -16,7 +16,7 @@ internal sealed class MeasuredRequest
 /// <param name="api">One of <see cref="RequestApi"/>.</param>
 internal sealed class RequestMeter(string api, NodeMeters meters, RequestDelegate handle)
 {
-    private static readonly string?[] Statuses = new string?[1000];
+    private readonly RequestCounts _counts = new(api, meters);
 
     /// <summary>Null while nobody listens.</summary>
     public static MeasuredRequest? Of(HttpContext context) => context.Features.Get<MeasuredRequest>();
@@ -28,14 +28,13 @@ internal sealed class RequestMeter(string api, NodeMeters meters, RequestDelegat
         var (started, measured) = (Stopwatch.GetTimestamp(), new MeasuredRequest());
         context.Features.Set(measured);
         using var span = meters.Traces?.Source.StartActivity(api, ActivityKind.Server, CallerOf(context.Request.Headers));
-        meters.RequestBegan();
+        using var underWay = _counts.Begin();
         try
         {
             await handle(context).ConfigureAwait(false);
         }
         finally
         {
-            meters.RequestEnded();
             Count(context, measured.Route ?? "(none)", started, span);
         }
     }
@@ -49,7 +48,7 @@ internal sealed class RequestMeter(string api, NodeMeters meters, RequestDelegat
         var (method, status) = (MethodOf(context.Request), isLeft ? StatusCodes.Status499ClientClosedRequest : Math.Clamp(context.Response.StatusCode, 0, 999));
         // A subscription lasts as long as its reader likes, which says nothing about the node.
         if (status != StatusCodes.Status101SwitchingProtocols && context.Response.ContentType?.StartsWith("text/event-stream", StringComparison.Ordinal) != true)
-            meters.Requests.Add(Stopwatch.GetElapsedTime(started).TotalMilliseconds, new Labels(api, route, method, Statuses[status] ??= status.ToString()));
+            _counts.Add(route, method, status, started);
         if (span is { IsAllDataRequested: true })
         {
             span.DisplayName = $"{method} {route}";

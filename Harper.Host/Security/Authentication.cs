@@ -39,12 +39,15 @@ internal sealed class Authentication(
     /// <summary>Identifies an HTTP caller; gives <see cref="Caller.Nobody"/> if the caller shows no credentials.</summary>
     public ValueTask<Caller> IdentifyAsync(string? authorization, IPAddress? remote, CancellationToken cancellation, string? session = null, string? certified = null)
     {
-        if (!string.IsNullOrEmpty(authorization)) return _recent.Find(authorization, users.Version) is { } known ? new ValueTask<Caller>(known) : FromHeaderAsync(authorization, cancellation);
+        if (!string.IsNullOrEmpty(authorization)) return FindRecent(authorization) is { } known ? new ValueTask<Caller>(known.Caller) : FromHeaderAsync(authorization, cancellation);
         if (session is not null && FromSession(session) is { } caller) return new ValueTask<Caller>(caller);
         if (certified is not null) return new ValueTask<Caller>(FromCertificate(certified));
         if (remote is null || config.AuthorizeLocal && IsLoopback(remote)) return new ValueTask<Caller>(Local);
         return new ValueTask<Caller>(Caller.Nobody);
     }
+
+    /// <inheritdoc cref="RecentLogIns"/>
+    public RecentLogIn? FindRecent(string header) => _recent.Find(header);
 
     /// <summary>Identifies a peer on a socket between nodes, never by its address (D28).</summary>
     async ValueTask<Caller?> IPeerCredentials.AuthenticateAsync(string authorization, CancellationToken cancellation)
@@ -73,7 +76,7 @@ internal sealed class Authentication(
     private async ValueTask<Caller> FromHeaderAsync(string header, CancellationToken cancellation)
     {
         if (header.Length > MaxHeaderChars) throw new OperationError(401, "Login failed");
-        if (TokenOf(header) is { } token) return await FromTokenAsync(token).ConfigureAwait(false);
+        if (TokenOf(header) is { } token) return await FromTokenAsync(header, token).ConfigureAwait(false);
         if (header.Trim().Equals("Bearer", StringComparison.OrdinalIgnoreCase)) throw new OperationError(401, "invalid token");
         if (!header.StartsWith("Basic ", StringComparison.OrdinalIgnoreCase)) throw new OperationError(401, "Must login");
         var (username, password) = ReadBasic(header.AsSpan("Basic ".Length).Trim());
@@ -85,17 +88,20 @@ internal sealed class Authentication(
         if (!account!.Active) throw Refused(username, "Cannot complete request: User is inactive");
         var caller = CallerOf(account);
         if (config.LogSuccessful) log.Log(LogLevel.Information, LogSeverity.Notify, "User {Username} logged in", username);
-        else _recent.Add(header, version, caller);
+        else _recent.Add(header, caller, () => users.IsAt(version));
         return caller;
     }
 
     /// <summary>A token is valid while its user exists, is active, and has the password for which the token was issued.</summary>
-    private async ValueTask<Caller> FromTokenAsync(string token)
+    private async ValueTask<Caller> FromTokenAsync(string header, string token)
     {
+        var version = users.Version;
         var claims = await tokens.ReadAsync(token).ConfigureAwait(false);
         if (claims.Use != TokenUse.Operation || claims.Role is not null) throw new OperationError(401, "invalid token");
         if (users.Find(claims.Username) is not { } account || account.Credential != claims.Credential) throw Refused(claims.Username, "invalid token");
-        return account.Active ? CallerOf(account) : throw Refused(claims.Username, "Cannot complete request: User is inactive");
+        var caller = account.Active ? CallerOf(account) : throw Refused(claims.Username, "Cannot complete request: User is inactive");
+        _recent.Add(header, caller, () => users.IsAt(version) && tokens.IsStillValid(token));
+        return caller;
     }
 
     /// <summary>The user of a session; null for an old cookie. That is no failed log-in, only a caller who is not logged in.</summary>

@@ -45,7 +45,7 @@ internal sealed class JwtTokens(TokenKeys keys, TimeSpan operationLife, TimeSpan
     public async ValueTask<TokenClaims> ReadAsync(string token)
     {
         if (token.Length is 0 or > MaxTokenChars || keys.Find() is not { } pair) throw Invalid();
-        if (_checked.TryGetValue(token, out var known) && known.Keys == pair && known.Expires > time.GetUtcNow().UtcDateTime) return known.Claims;
+        if (Checked(token) is { } known) return known;
         var result = await Handler.ValidateTokenAsync(token, new TokenValidationParameters
         {
             ValidAlgorithms = [SecurityAlgorithms.RsaSha256],
@@ -69,6 +69,11 @@ internal sealed class JwtTokens(TokenKeys keys, TimeSpan operationLife, TimeSpan
         _checked[token] = (pair, result.SecurityToken.ValidTo, read);
         return read;
     }
+
+    public bool IsStillValid(string token) => Checked(token) is not null;
+
+    private TokenClaims? Checked(string token) =>
+        _checked.TryGetValue(token, out var known) && known.Keys == keys.Find() && known.Expires > time.GetUtcNow().UtcDateTime ? known.Claims : null;
 
     // Turns off the cache of signature providers, which would keep a key that was replaced.
     private static RsaSecurityKey KeyOf(System.Security.Cryptography.RSA pair) =>

@@ -27,6 +27,9 @@ internal sealed class UserStore(IDatabaseDirectory databases, PasswordVerifier v
     /// <summary>Another object after each commit that may have changed a user or a role, before that commit is answered.</summary>
     public object Version => Database.Engine.Counts;
 
+    /// <summary>Whether <see cref="Version"/> is still this one. False while the node stops.</summary>
+    public bool IsAt(object version) => ReferenceEquals(databases.Find(DatabaseName.System)?.Engine.Counts, version);
+
     private ReadRows Read => (_read, Version) is var (read, version) && ReferenceEquals(read.Version, version) ? read : _read = new ReadRows(version);
 
     private IDatabaseHandle Database => databases.Find(DatabaseName.System) ?? throw new OperationError(503, "The node is starting or stopping");

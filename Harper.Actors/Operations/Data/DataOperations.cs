@@ -1,4 +1,5 @@
 using Harper.Actors.Data;
+using Harper.Actors.Operations.Prepared;
 using Harper.Core.Operations.Writes;
 using Harper.Core.Permissions;
 using Harper.Core.Transactions;
@@ -26,7 +27,12 @@ public sealed class DataOperations(DataAccess data) : IOperationFamily
         {
             var (writes, database) = data.Writes.Encode(arguments);
             return Answer(mode, new WriteOutcome(writes, await data.CommitAsync(call.Caller, database, writes, arguments.Confirmation, cancellation).ConfigureAwait(false)));
-        });
+        }) with { Prepare = call => Prepare(WriteArguments.Parse(call.Fields, mode), call.Caller) };
+
+    /// <summary>A role that names attributes must be asked for each record, so its writes are not prepared.</summary>
+    private PreparedWrite? Prepare(WriteArguments write, Caller caller) =>
+        write.Confirmation == default && caller.On(write.Database, write.Table).Attributes is null && data.Bind(write.Database, write.Table) is { } table
+            ? new PreparedWrite(table, data.Writes, write with { Items = default }, caller.User) : null;
 
     internal static AccessDemand Demand(WriteArguments write) => new() { Tables = [DemandOn(write)] };
 
@@ -41,11 +47,5 @@ public sealed class DataOperations(DataAccess data) : IOperationFamily
         _ => Grants.Insert | Grants.Update,
     };
 
-    internal static OperationAnswer Answer(WriteMode mode, WriteOutcome outcome) => new(200, json =>
-    {
-        json.WriteStartObject();
-        WriteAnswer.WriteProperties(json, mode, outcome.Writes, outcome.Result, 0, outcome.Writes.Count);
-        WriteAnswer.WriteExtras(json, outcome.Result, withTable: false);
-        json.WriteEndObject();
-    });
+    internal static OperationAnswer Answer(WriteMode mode, WriteOutcome outcome) => new(200, json => WriteAnswer.Write(json, mode, outcome.Writes, outcome.Result));
 }

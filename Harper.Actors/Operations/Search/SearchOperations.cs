@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Harper.Actors.Data;
 using Harper.Actors.Databases;
+using Harper.Actors.Operations.Prepared;
 using Harper.Actors.Resources;
 using Harper.Core.Json;
 using Harper.Core.Operations.Writes;
@@ -19,7 +20,7 @@ public sealed class SearchOperations(DataAccess data) : IOperationFamily
 
     public IEnumerable<OperationEntry> Entries =>
     [
-        Entry("search_by_id", SearchKind.ById) with { Aliases = ["search_by_hash"] },
+        Entry("search_by_id", SearchKind.ById) with { Aliases = ["search_by_hash"], Prepare = PrepareKeyRead },
         Entry("search_by_value", SearchKind.ByValue),
         Entry("search_by_conditions", SearchKind.ByConditions),
     ];
@@ -34,6 +35,19 @@ public sealed class SearchOperations(DataAccess data) : IOperationFamily
         arguments.Database, arguments.Table, Grants.Read,
         (arguments.Wanted ?? []).Concat(ConditionParser.Attributes(arguments)).Concat(arguments.Sort.Select(term => term.Path[0])));
 
+    /// <summary>"All attributes" means all that the role may read.</summary>
+    private static SearchArguments ForRole(SearchArguments arguments, TableAccess access) =>
+        arguments.Wanted is null && access.Permission.Attributes is not null ? arguments with { Wanted = access.Readable } : arguments;
+
+    private PreparedKeyRead? PrepareKeyRead(OperationCall call)
+    {
+        var arguments = SearchArguments.Parse(call.Fields, SearchKind.ById);
+        if (data.Bind(arguments.Database, arguments.Table) is not { } table) return null;
+        arguments = ForRole(arguments, new TableAccess(table.Database, table.Definition, call.Caller.On(arguments.Database, arguments.Table)));
+        SearchBinding.CheckAttributes(arguments, table.Definition, []);
+        return new PreparedKeyRead(table, SearchBinding.Selection(arguments, table.Definition), arguments.ErrorStatus);
+    }
+
     /// <summary>Finds every mistake in the request before the first byte is written.</summary>
     private OperationAnswer Answer(SearchArguments arguments, OperationCall call)
     {
@@ -41,8 +55,7 @@ public sealed class SearchOperations(DataAccess data) : IOperationFamily
         session.ReadsOnlyHere = call.Fields.Element("replicateFrom") is { ValueKind: JsonValueKind.False };
         var access = session.Table(arguments.Database, arguments.Table, Grants.Read);
         var table = access.Definition;
-        // "All attributes" means all that the role may read.
-        if (arguments.Wanted is null && access.Permission.Attributes is not null) arguments = arguments with { Wanted = access.Readable };
+        arguments = ForRole(arguments, access);
         if (arguments.Kind == SearchKind.ById)
         {
             SearchBinding.CheckAttributes(arguments, table, []);

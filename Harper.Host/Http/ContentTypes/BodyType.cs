@@ -18,7 +18,7 @@ internal static class BodyTypes
 {
     public static BodyType Of(string? contentType)
     {
-        if (string.IsNullOrWhiteSpace(contentType)) return BodyType.Json;
+        if (contentType == "application/json" || string.IsNullOrWhiteSpace(contentType)) return BodyType.Json;
         if (!MediaTypeHeaderValue.TryParse(contentType, out var parsed)) return BodyType.Unsupported;
         return parsed.MediaType.Value?.ToUpperInvariant() switch
         {

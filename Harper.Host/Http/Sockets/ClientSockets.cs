@@ -24,7 +24,9 @@ internal sealed class ClientSockets(int ownThreads, ILogger log) : IConnectionLi
 
             // A request is handled on the pool thread that read it, and its answer is sent from the thread that made it, which saves two changes of thread per
             // request. This is safe because nothing blocks a thread of the pool: long work is awaited.
-            var pooled = new SocketConnectionContextFactory(new SocketConnectionFactoryOptions { UnsafePreferInlineScheduling = true }, log);
+            // An idle connection keeps its 4 kB, because waiting without them takes another system call for each request.
+            var pooled = new SocketConnectionContextFactory(
+                new SocketConnectionFactoryOptions { UnsafePreferInlineScheduling = true, WaitForDataBeforeAllocatingBuffer = false }, log);
             return new(new Listener(socket, new ConnectionThreads(ownThreads), pooled));
         }
         catch (SocketException taken) when (taken.SocketErrorCode == SocketError.AddressAlreadyInUse)

@@ -26,6 +26,9 @@ internal sealed class ThreadConnection : DefaultConnectionContext
     private readonly Task _sent;
     private Exception? _reason;
 
+    /// <summary>Until the socket is full for the first time, all that was flushed has been sent.</summary>
+    private volatile bool _wasFull;
+
     public ThreadConnection(Socket socket, ConnectionThreads threads)
     {
         _socket = socket;
@@ -34,6 +37,21 @@ internal sealed class ThreadConnection : DefaultConnectionContext
         Transport = new DuplexPipe(_input.Reader, _output.Writer);
         threads.Run(Receive);
         _sent = SendAsync();
+    }
+
+    public PipeWriter Output => _output.Writer;
+
+    /// <summary>Sends bytes behind those that were flushed, without the pipe. Returns how many the socket took; the rest must go to <see cref="Output"/>.</summary>
+    public int SendAtOnce(ReadOnlySpan<byte> bytes)
+    {
+        try
+        {
+            return _wasFull ? 0 : _socket.Send(bytes, SocketFlags.None, out _);
+        }
+        catch (ObjectDisposedException)
+        {
+            return 0;
+        }
     }
 
     /// <summary>Resets the connection, so that the client cannot take half an answer for a whole one.</summary>
@@ -98,7 +116,13 @@ internal sealed class ThreadConnection : DefaultConnectionContext
         {
             while (await _output.Reader.ReadAsync().ConfigureAwait(false) is { IsCanceled: false } read)
             {
-                for (var rest = read.Buffer; !rest.IsEmpty;) rest = rest.Slice(await SendAsync(rest).ConfigureAwait(false));
+                for (var rest = read.Buffer; !rest.IsEmpty;)
+                {
+                    var sending = SendAsync(rest);
+                    if (!sending.IsCompleted) _wasFull = true;
+                    rest = rest.Slice(await sending.ConfigureAwait(false));
+                }
+
                 _output.Reader.AdvanceTo(read.Buffer.End);
                 if (read.IsCompleted) break;
             }

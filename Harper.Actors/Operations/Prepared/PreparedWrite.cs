@@ -1,0 +1,35 @@
+using System.Text.Json;
+using Harper.Actors.Data;
+using Harper.Actors.Operations.Data;
+using Harper.Core.Commit;
+using Harper.Core.Operations.Writes;
+using Harper.Core.Transactions;
+
+namespace Harper.Actors.Operations.Prepared;
+
+/// <summary><c>insert</c>, <c>update</c>, <c>upsert</c> or <c>delete</c> that waits for no other node.</summary>
+internal sealed class PreparedWrite(BoundTable table, TableWrites writing, WriteArguments arguments, string? user) : PreparedOperation
+{
+    private readonly TableEncoder _encoder = TableEncoder.Of(table.Definition);
+    private readonly IKeySource _keys = writing.KeysOf(table.Database, table.Definition);
+
+    public override string ListField => arguments.Mode == WriteMode.Delete ? "ids" : "records";
+
+    public override async ValueTask<bool> TryRunAsync(ReadOnlyMemory<byte> list, Utf8JsonWriter answer)
+    {
+        if (!table.IsCurrent) return false;
+        var writes = writing.NewList();
+        try
+        {
+            TableWrites.Add(arguments, list, table.Database, _encoder, _keys, writes);
+            if (writes.Count == 0) return false;
+            var result = await table.Database.CommitForWritersTurnAsync(writes.ToRequest(user)).ConfigureAwait(false);
+            WriteAnswer.Write(answer, arguments.Mode, writes, DatabaseLookup.OrThrow<CommitResult.Written>(result));
+            return true;
+        }
+        finally
+        {
+            writes.Release();
+        }
+    }
+}

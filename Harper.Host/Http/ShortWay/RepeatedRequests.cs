@@ -1,0 +1,174 @@
+using System.Buffers;
+using System.Diagnostics;
+using System.IO.Pipelines;
+using Harper.Actors.Commit;
+using Harper.Actors.Operations;
+using Harper.Host.Http.Sockets;
+using Harper.Host.Security;
+using Microsoft.AspNetCore.Connections;
+
+namespace Harper.Host.Http.ShortWay;
+
+/// <summary>
+/// The short way of a request. It stands between a connection and Kestrel, and while Kestrel waits for the next request, it answers those that repeat an
+/// earlier one with other keys or records. Kestrel gets every other request untouched, and thinks that the connection was idle meanwhile.
+/// </summary>
+internal sealed class RepeatedRequests : PipeReader, IDisposable
+{
+    private readonly ConnectionContext _connection;
+    private readonly PipeReader _input;
+    private readonly PipeWriter _output;
+
+    /// <summary>Null: answers need <see cref="_output"/>, for example to be encrypted.</summary>
+    private readonly ThreadConnection? _plain;
+
+    private RequestHead? _head;
+    private PreparedRequests? _prepared;
+    private ShortAnswer? _answer;
+    private bool _isBetweenRequests;
+
+    /// <summary>Whether Kestrel's present request has <see cref="_head"/>, as the one before it had.</summary>
+    private bool _isRepeated;
+
+    private RepeatedRequests(ConnectionContext connection)
+    {
+        (_connection, _input, _output) = (connection, connection.Transport.Input, connection.Transport.Output);
+        _plain = connection is ThreadConnection own && own.Output == _output ? own : null;
+    }
+
+    public static async Task ServeAsync(ConnectionContext connection, ConnectionDelegate kestrel)
+    {
+        var transport = connection.Transport;
+        using var requests = new RepeatedRequests(connection);
+        connection.Features.Set(requests);
+        connection.Transport = new DuplexPipe(requests, transport.Output);
+        try
+        {
+            await kestrel(connection).ConfigureAwait(false);
+        }
+        finally
+        {
+            connection.Transport = transport;
+        }
+    }
+
+    /// <summary>Called first in each operation that Kestrel has read. True: it has the same head as the one before it, and may be prepared.</summary>
+    public bool BeginOperation()
+    {
+        (var isRepeated, _isRepeated) = (_isRepeated, false);
+        return isRepeated;
+    }
+
+    /// <summary>Called when a body of a stated length was read to its end, so that the next byte begins a request.</summary>
+    public void EndOperation() => _isBetweenRequests = true;
+
+    /// <summary>The operations that are prepared for the repeated head.</summary>
+    public PreparedRequests PreparedFor(RecentLogIn logIn) => _prepared?.LogIn == logIn ? _prepared : _prepared = new PreparedRequests(logIn);
+
+    public override ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
+    {
+        if (!_isBetweenRequests) return _input.ReadAsync(cancellationToken);
+        _isBetweenRequests = false;
+        return AnswerRepeatedAsync(cancellationToken);
+    }
+
+    public override bool TryRead(out ReadResult result)
+    {
+        _isBetweenRequests = false;
+        return _input.TryRead(out result);
+    }
+
+    public override void AdvanceTo(SequencePosition consumed) => _input.AdvanceTo(consumed);
+
+    public override void AdvanceTo(SequencePosition consumed, SequencePosition examined) => _input.AdvanceTo(consumed, examined);
+
+    public override void CancelPendingRead() => _input.CancelPendingRead();
+
+    public override void Complete(Exception? exception = null) => _input.Complete(exception);
+
+    public void Dispose() => _answer?.Dispose();
+
+    private void LetLargeAnswerGo()
+    {
+        if (_answer is not { IsLarge: true }) return;
+        _answer.Dispose();
+        _answer = null;
+    }
+
+    /// <summary>Answers requests until one needs Kestrel, or Kestrel cancels the read because the node stops or the connection was idle for too long.</summary>
+    private async ValueTask<ReadResult> AnswerRepeatedAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            for (PreparedRequest? waitedFor = null; ;)
+            {
+                var read = await _input.ReadAsync(cancellation).ConfigureAwait(false);
+                if (read.IsCanceled || read.IsCompleted) return read;
+                var bytes = read.Buffer.First;
+                if (!HasKnownHead(read.Buffer, out var body) || _prepared is null) return read;
+                if (read.Buffer.Length < body.End.Value)
+                {
+                    _input.AdvanceTo(read.Buffer.Start, read.Buffer.End);
+                    continue;
+                }
+
+                if (bytes.Length < body.End.Value) bytes = read.Buffer.Slice(0, body.End.Value).ToArray();
+                if (_prepared.Find(bytes[body], out var list) is not { } request) return read;
+
+                // If this request needs Kestrel after all, preparing it again would not help.
+                _isRepeated = false;
+
+                // A quick client's next write is there when the writer has sent the answer. The writer queues that one, and does nothing else.
+                if (WritersTurn.IsCurrent && !ReferenceEquals(request, waitedFor)) await Task.Yield();
+                var started = Stopwatch.GetTimestamp();
+                OperationAnswer? refusal = null;
+                try
+                {
+                    using var underWay = request.Counts.Begin();
+                    var running = request.Operation.TryRunAsync(list, (_answer ??= new ShortAnswer()).Begin());
+                    waitedFor = running.IsCompleted ? null : request;
+                    if (!await running.ConfigureAwait(false)) return read;
+                }
+                catch (Exception failure)
+                {
+                    refusal = request.Dispatcher.AnswerTo(failure, request.Name);
+                }
+
+                _input.AdvanceTo(read.Buffer.GetPosition(body.End.Value));
+                request.Counts.Add(request.Name, "POST", refusal?.Status ?? 200, started);
+                await SendAsync(_answer!.End(started, refusal)).ConfigureAwait(false);
+                LetLargeAnswerGo();
+            }
+        }
+        finally
+        {
+            LetLargeAnswerGo();
+            if (WritersTurn.IsCurrent) await Task.Yield();
+        }
+    }
+
+    /// <summary>A head that is not known takes the place of the known one.</summary>
+    private bool HasKnownHead(in ReadOnlySequence<byte> buffer, out Range body)
+    {
+        body = default;
+        var request = buffer.IsSingleSegment ? buffer.FirstSpan : buffer.Slice(0, Math.Min(buffer.Length, RequestHead.MostBytes)).ToArray();
+        _isRepeated = _head is not null && _head.Fits(request, out body);
+        if (!_isRepeated) (_head, _prepared) = (RequestHead.Of(request), null);
+        return _isRepeated;
+    }
+
+    private Task SendAsync(ReadOnlySpan<byte> answer)
+    {
+        var rest = answer[(_plain?.SendAtOnce(answer) ?? 0)..];
+        if (rest.IsEmpty) return Task.CompletedTask;
+        _output.Write(rest);
+        return FlushAsync();
+    }
+
+    private async Task FlushAsync()
+    {
+        var flushing = _output.FlushAsync();
+        using var impatience = flushing.IsCompleted ? null : new Timer(_ => _connection.Abort(), null, AnswerWriter.Patience, Timeout.InfiniteTimeSpan);
+        if (await flushing.ConfigureAwait(false) is { IsCompleted: true } or { IsCanceled: true }) throw new ConnectionResetException("The client takes no more answers.");
+    }
+}

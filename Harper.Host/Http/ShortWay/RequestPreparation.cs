@@ -1,0 +1,24 @@
+using Harper.Actors.Operations;
+using Harper.Core.Operations;
+using Harper.Host.Http.ContentTypes;
+using Harper.Host.Monitoring;
+using Microsoft.AspNetCore.Http;
+
+namespace Harper.Host.Http.ShortWay;
+
+/// <summary>Decides which of the operations that Kestrel has read may take the short way when they come again.</summary>
+internal sealed class RequestPreparation(RequestFront front, OperationDispatcher dispatcher, RequestCounts counts)
+{
+    /// <summary>Called when an operation with a repeated head was answered.</summary>
+    public void Offer(RepeatedRequests connection, HttpContext context, ReadOnlyMemory<byte> body, OperationFields fields)
+    {
+        if (context.Response.StatusCode != 200 || !NeedsPlainAnswer(context.Request.Headers) || front.LogInOf(context) is not { } logIn) return;
+        var prepared = connection.PreparedFor(logIn);
+        if (prepared.MayTryAnother() && dispatcher.Prepare(fields, logIn.Caller) is { } operation
+            && OperationTemplate.Of(body.Span, fields.Raw(operation.ListField)!.Value.Span) is { } template)
+            prepared.Add(new PreparedRequest(template, fields.Text("operation")!, operation, dispatcher, counts));
+    }
+
+    private static bool NeedsPlainAnswer(IHeaderDictionary headers) =>
+        headers.Origin.Count == 0 && headers.Expect.Count == 0 && AnswerTypes.Choose(headers.Accept) == AnswerType.Json;
+}

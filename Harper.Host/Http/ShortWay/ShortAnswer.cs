@@ -1,0 +1,79 @@
+using System.Buffers;
+using System.Diagnostics;
+using System.Globalization;
+using System.Text;
+using System.Text.Json;
+using Harper.Actors.Operations;
+using Microsoft.AspNetCore.WebUtilities;
+
+namespace Harper.Host.Http.ShortWay;
+
+/// <summary>Makes the bytes of one answer after the other, with the headers that <see cref="AnswerWriter"/> and Kestrel would give it, and one that tells it apart.</summary>
+internal sealed class ShortAnswer : IDisposable
+{
+    /// <summary>The head is written last, because it holds the length. It is written backwards into this room before the body.</summary>
+    private const int HeadBytes = 320;
+
+    private static DatedHeaders _dated = new(-1, []);
+
+    private readonly ArrayBufferWriter<byte> _bytes = new(2048);
+    private readonly Utf8JsonWriter _json;
+
+    public ShortAnswer() => _json = new Utf8JsonWriter(_bytes, AnswerWriter.Json);
+
+    /// <summary>Whether the memory has grown beyond what an idle connection should keep.</summary>
+    public bool IsLarge => _bytes.Capacity > 32 << 10;
+
+    /// <summary>Forgets what was written, and returns the writer for a body.</summary>
+    public Utf8JsonWriter Begin()
+    {
+        _json.Reset();
+        _bytes.ResetWrittenCount();
+        _bytes.Advance(HeadBytes);
+        return _json;
+    }
+
+    /// <param name="refusal">Replaces the body that was written; null: the status is 200.</param>
+    public ReadOnlySpan<byte> End(long started, OperationAnswer? refusal)
+    {
+        refusal?.Write(Begin());
+        _json.Flush();
+        var all = System.Runtime.InteropServices.MemoryMarshal.AsMemory(_bytes.WrittenMemory).Span;
+        var room = all[..HeadBytes];
+        var microseconds = Stopwatch.GetElapsedTime(started).Ticks / TimeSpan.TicksPerMicrosecond;
+        Prepend(ref room, "\r\n\r\n"u8);
+        Prepend(ref room, microseconds % 1000, leastDigits: 3);
+        Prepend(ref room, "."u8);
+        Prepend(ref room, microseconds / 1000);
+        Prepend(ref room, Headers());
+        Prepend(ref room, all.Length - HeadBytes);
+        Prepend(ref room, refusal is null ? "HTTP/1.1 200 OK\r\nContent-Length: "u8 : BeginningOf(refusal));
+        return all[room.Length..];
+    }
+
+    public void Dispose() => _json.Dispose();
+
+    private static byte[] BeginningOf(OperationAnswer refusal) => Encoding.ASCII.GetBytes(
+        $"HTTP/1.1 {refusal.Status} {ReasonPhrases.GetReasonPhrase(refusal.Status)}\r\n{(refusal.RetryAfterSeconds is { } seconds ? $"Retry-After: {seconds}\r\n" : "")}Content-Length: ");
+
+    private static byte[] Headers()
+    {
+        var (dated, second) = (_dated, Environment.TickCount64 / 1000);
+        if (dated.Second == second) return dated.Bytes;
+        var text = string.Create(CultureInfo.InvariantCulture, $"\r\nContent-Type: application/json\r\nDate: {DateTime.UtcNow:r}\r\nServer: Harper\r\nVary: Origin\r\nx-harper-prepared: 1\r\nserver-timing: db;dur=");
+        return (_dated = new DatedHeaders(second, Encoding.ASCII.GetBytes(text))).Bytes;
+    }
+
+    private static void Prepend(ref Span<byte> room, ReadOnlySpan<byte> text)
+    {
+        text.CopyTo(room[^text.Length..]);
+        room = room[..^text.Length];
+    }
+
+    private static void Prepend(ref Span<byte> room, long number, int leastDigits = 1)
+    {
+        for (; number > 0 || leastDigits > 0; number /= 10, leastDigits--, room = room[..^1]) room[^1] = (byte)('0' + (number % 10));
+    }
+
+    private sealed record DatedHeaders(long Second, byte[] Bytes);
+}
