@@ -84,10 +84,15 @@ internal sealed class TableEvents(DataSession reader, TableAccess access, Record
             {
                 (_firstView, var vector) = Snapshot();
                 await foreach (var present in PresentAsync(_firstView, vector, cancellation).ConfigureAwait(false)) yield return present;
-                (seen, positions) = (vector, database.Engine.Positions);
-                position = seen.StartIn(positions);
+
+                // The positions that count as checked stay those from before the view, so that a copy or a trim since then is noticed.
+                seen = vector;
+                position = seen.StartIn(database.Engine.Positions);
+                checkedAt = positions;
+                continue;
             }
-            else if (checkedAt is null)
+
+            if (checkedAt is null)
             {
                 position = seen.StartIn(positions);
                 // Tells the reader at once that it may resume.

@@ -4,6 +4,7 @@ using System.Text.Json.Nodes;
 using Harper.Actors.Data;
 using Harper.Actors.Operations;
 using Harper.Actors.Resources;
+using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Records;
 using Harper.Core.Rest;
@@ -56,6 +57,26 @@ public sealed class TableEventSpecs : IDisposable
         Assert.Equal("0 put", await NextAsync(events));
         await Task.Delay(settings.ReadDeadline, cancellation);
         for (var id = 1; id < 100; id++) Assert.Equal($"{id} put", await NextAsync(events));
+    }
+
+    [Fact]
+    public async Task Rows_that_the_log_cannot_show_should_be_told_although_they_came_while_the_first_records_were_read()
+    {
+        await _node.DoAsync("""{"operation":"create_table","table":"dog","primary_key":"id"}""");
+        await _node.DoAsync("""{"operation":"insert","table":"dog","records":[{"id":"a"}]}""");
+        var database = _node.Databases.Find(DatabaseName.Data)!;
+        using var session = new DataAccess(_node.Databases, new OperationSettings()).Open(OperationNode.Admin);
+        var request = new ResourceRequest { Method = "GET", Target = new ResourceTarget("", ""), Data = session, Body = GivenBody.Empty };
+        var cancellation = TestContext.Current.CancellationToken;
+        var resource = new TableResource(DatabaseName.Data, database.Engine.Catalog.Find(new TableName("dog"))!);
+        await using var events = resource.SubscribeAsync(request, null, cancellation).GetAsyncEnumerator(cancellation);
+        Assert.Equal("a put", await NextAsync(events));
+
+        // A trim raises the log's floor, as the end of a copy does.
+        await _node.DoAsync("""{"operation":"insert","table":"dog","records":[{"id":"b"}]}""");
+        await database.CommitAsync(new CommitRequest.TrimLog(database.Engine.Positions.Head));
+        await _node.DoAsync("""{"operation":"insert","table":"dog","records":[{"id":"c"}]}""");
+        foreach (var told in (string[])[" reset", "a put", "b put", "c put"]) Assert.Equal(told, await NextAsync(events));
     }
 
     [Fact]
