@@ -99,6 +99,10 @@ public sealed class FloodSpecs : IAsyncLifetime
         var done = new int[4];
         var login = Encoding.ASCII.GetBytes("POST / HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nAuthorization: Basic " + Convert.ToBase64String("admin:wrong"u8) + "\r\nContent-Length: 2\r\n\r\n{}");
         var hello = Encoding.Latin1.GetBytes("\u0016\u0003\u0001\u0000\u0005\u0001\u0000\u0000\u0001\u0000");
+
+        // A hello waits while the node still makes its first key, which on a busy machine can take longer than the flood.
+        using (var first = await HostileConnection.OpenAsync(Strangers[0], Node, 9943))
+            Assert.True(await first.TrySendAsync(hello) && await first.EndsAsync(seconds: 120));
         (int Port, byte[] What)[] kinds = [(9925, []), (9943, hello), (9933, Encoding.ASCII.GetBytes(Upgrade)), (9925, login)];
         var floods = Enumerable.Range(0, LongRun.Scale(8, 32)).Select(number => Task.Run(async () =>
         {
