@@ -17,23 +17,29 @@ public static class WireRecordDecoder
     {
         if (value.IsEmpty || (value.Length == 1 && value[0] == Token.Null)) return new DecodedRecord(EncodedRecord.Empty, true, false);
         buffer.BeginRecord();
-        if (value[0] - Token.FirstRecord is >= 0 and <= Token.LastRecord - Token.FirstRecord and var shared && shared < structures.Shared.Length
-            && structures.Shared[shared].Shape is var known && FlatValues.AreAll(value[1..], known.Count))
-        {
-            new ValueWriter(buffer).Raw(value[1..]);
-            return new DecodedRecord(new EncodedRecord(known, buffer.EndRecord()), false, false);
-        }
-
-        return Transcode(value, structures, buffer);
+        var shared = SharedShape(value[0], structures);
+        if (shared is null || !FlatValues.AreAll(value[1..], shared.Count)) return Transcode(value, shared, structures, buffer);
+        new ValueWriter(buffer).Raw(value[1..]);
+        return new DecodedRecord(new EncodedRecord(shared, buffer.EndRecord()), false, false);
     }
 
-    private static DecodedRecord Transcode(ReadOnlySpan<byte> value, RecordStructures structures, RecordBuffer buffer)
+    /// <summary>Null: the record is of another encoding.</summary>
+    private static Shape? SharedShape(byte first, RecordStructures structures)
+    {
+        if (first is < Token.FirstRecord or > Token.LastRecord) return null;
+        var index = first - Token.FirstRecord;
+        return index < structures.Shared.Length
+            ? structures.Shared[index].Shape
+            : throw new ValueFormatException($"A record refers to structure {index} of {structures.Shared.Length}.");
+    }
+
+    private static DecodedRecord Transcode(ReadOnlySpan<byte> value, Shape? shared, RecordStructures structures, RecordBuffer buffer)
     {
         var values = new WireValue(structures, buffer, value.Length);
         var shape = value[0] switch
         {
             >= 0x20 and < Token.FirstRecord => TypedStructReader.Read(value, structures, buffer, ref values),
-            >= Token.FirstRecord and <= Token.LastRecord => ReadShared(value, structures, ref values),
+            _ when shared is not null => ReadShared(value, shared, ref values),
             Token.FixExtension1 or Token.FixExtension2 => ReadInline(value, structures, ref values),
             (>= Token.FixMap and < Token.FixArray) or Token.Map16 or Token.Map32 => ReadMap(value, structures, ref values),
             _ => throw new ValueFormatException($"No record begins with 0x{value[0]:x2}."),
@@ -41,13 +47,11 @@ public static class WireRecordDecoder
         return new DecodedRecord(new EncodedRecord(shape, buffer.EndRecord()), false, values.ContainsBlob) { BlobFiles = values.BlobFiles };
     }
 
-    private static Shape ReadShared(ReadOnlySpan<byte> value, RecordStructures structures, ref WireValue values)
+    private static Shape ReadShared(ReadOnlySpan<byte> value, Shape shape, ref WireValue values)
     {
-        var index = value[0] & 0x3F;
-        if (index >= structures.Shared.Length) throw new ValueFormatException($"A record refers to structure {index} of {structures.Shared.Length}.");
         var reader = new ValueReader(value);
         reader.Take();
-        return ReadValues(ref reader, structures.Shared[index].Shape, ref values);
+        return ReadValues(ref reader, shape, ref values);
     }
 
     private static Shape ReadInline(ReadOnlySpan<byte> value, RecordStructures structures, ref WireValue values)
