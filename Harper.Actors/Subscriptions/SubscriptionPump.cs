@@ -19,7 +19,8 @@ namespace Harper.Actors.Subscriptions;
 /// <summary>Messages made from one stretch of the log or one chunk of a copy.</summary>
 /// <param name="Position">The position up to which they cover the log; null within a copy.</param>
 internal sealed record SubscriptionBatch(
-    ImmutableArray<byte[]> Messages, double? Position, int Transactions, int Records, TableName? Table, int CopiedRows, long CopiedBytes, bool CopyEnds);
+    ImmutableArray<byte[]> Messages, double? Position = null, int Transactions = 0, int Records = 0, TableName? Table = null, int CopiedRows = 0, long CopiedBytes = 0,
+    bool CopyEnds = false);
 
 /// <summary>The log no longer has what the peer asked for: the session ends, and the next one gets a copy.</summary>
 internal sealed class LogGapException(string message, double? ownSeen) : Exception(message)
@@ -59,8 +60,8 @@ internal sealed class SubscriptionPump
     private double _stated;
     private bool _unstated;
 
-    /// <summary>An original got transactions without a position after them. It confirms only a position that stands in a data message.</summary>
-    private bool _unconfirmable;
+    /// <summary>The tick from which an original is told the position although the log does not rest.</summary>
+    private long _stateAt;
     private SendingPace _pace;
 
     /// <param name="settled">Whether the peer has confirmed everything that was sent to it.</param>
@@ -146,7 +147,9 @@ internal sealed class SubscriptionPump
         return ReadRows(new CopyChunkRead(rows, null, 0, 0), EndRound);
     }
 
-    private SubscriptionBatch EndRound() => new([.. _messages, ControlFrameCodec.Encode(new ControlFrame.CopyComplete())], null, 0, 0, null, 0, 0, false);
+    private SubscriptionBatch EndRound() => new([.. _messages, ControlFrameCodec.Encode(new ControlFrame.CopyComplete())]);
+
+    private SubscriptionBatch Batch(double? position = null) => new([.. _messages], position);
 
     /// <summary>Reads some contents of blobs. After the last of them it reads what had to wait for them.</summary>
     private SubscriptionBatch ReadContents(Func<SubscriptionBatch> then)
@@ -155,7 +158,7 @@ internal sealed class SubscriptionPump
         if (_then is null) return then();
         _blobs.Read(_settings.CopyChunkBytes, _messages);
         _changes.Flush(_messages);
-        return new SubscriptionBatch([.. _messages], null, 0, 0, null, 0, 0, false);
+        return Batch();
     }
 
     /// <summary>
@@ -196,7 +199,7 @@ internal sealed class SubscriptionPump
             if (isOurs && place == CopyPlace.Beginning && ReadHeld(view, plan))
             {
                 _changes.Flush(_messages);
-                return new SubscriptionBatch([.. _messages], null, 0, 0, null, 0, 0, false);
+                return Batch();
             }
 
             (chunk, _fetched) = (_fetched ?? (NeedsWholeRows ? FetchChunk() : ChunkOf(view)), null);
@@ -212,7 +215,7 @@ internal sealed class SubscriptionPump
         using var view = _database.OpenView();
         crossed.CopyEnds(plan.StartPosition, Math.Max(view.Now, _database.Engine.Positions.Head));
         _then = () => EndChunk(plan, chunk);
-        return new SubscriptionBatch([.. _messages], null, 0, 0, null, 0, 0, false);
+        return Batch();
     }
 
     private SubscriptionBatch ReadRows(CopyChunkRead chunk, Func<SubscriptionBatch> end)
@@ -238,7 +241,7 @@ internal sealed class SubscriptionPump
         var catalog = _database.Engine.Catalog;
         foreach (var (change, stamp) in chunk.Changes) _changes.AppendCopied(change, stamp, catalog, _messages, hasBlobs && BlobValue.Files(change.Value) is not null);
         _changes.Flush(_messages);
-        return new SubscriptionBatch([.. _messages], null, 0, chunk.Changes.Length, chunk.Place?.Table, chunk.Rows, chunk.Bytes, false);
+        return new SubscriptionBatch([.. _messages], null, 0, chunk.Changes.Length, chunk.Place?.Table, chunk.Rows, chunk.Bytes);
     }
 
     private SubscriptionBatch EndChunk(CopyPlan plan, CopyChunkRead chunk)
@@ -265,7 +268,7 @@ internal sealed class SubscriptionPump
             _messages.Add(ControlFrameCodec.Encode(new ControlFrame.CopyComplete()));
         }
 
-        return new SubscriptionBatch([.. _messages], null, 0, 0, chunk.Place?.Table, 0, 0, ends);
+        return new SubscriptionBatch([.. _messages], Table: chunk.Place?.Table, CopyEnds: ends);
     }
 
     /// <summary>
@@ -357,7 +360,7 @@ internal sealed class SubscriptionPump
             _stated = selected.Passed;
         }
 
-        return new SubscriptionBatch([.. _messages], selected.Passed, 0, 0, null, 0, 0, false);
+        return Batch(selected.Passed);
     }
 
     private SubscriptionBatch WriteLog(LogStretch stretch, SelectedStretch selected, bool drained, bool isStated)
@@ -374,23 +377,26 @@ internal sealed class SubscriptionPump
             var last = isStated && drained && i == selected.Send.Length - 1 && !selected.Skipped;
             _changes.Append(transaction, catalog, last && !isOurs ? selected.Passed : null, _messages);
             if (last && !isOurs) _stated = selected.Passed;
-            _unconfirmable = !last && !isOurs;
         }
 
         _changes.Flush(_messages);
         _pace = isOurs && Confirmations is not { AreAwaited: true } ? _pace.After(selected.Send.Length, records, drained, _settled()) : default;
-        var waited = (_unstated && stretch.Transactions.IsEmpty) || (_ear.EndedByTime && drained && selected.Skipped && selected.Send.IsEmpty);
+        // After a start the log may end beyond its last entry, and settlement waits until that end is confirmed.
+        var waited = stretch.Transactions.IsEmpty
+            ? _unstated || (!isOurs && selected.Passed > _after)
+            : drained && selected.Skipped && selected.Send.IsEmpty && (_ear.EndedByTime || (!isOurs && Environment.TickCount64 >= _stateAt));
         _after = selected.Passed;
         if (selected.Skipped || (isOurs && selected.Send.Length > 0)) _unstated = true;
         else if (selected.Send.Length > 0) _unstated = false;
         if (waited)
         {
             _unstated = false;
-            if (_after > _stated) _messages.Add(_unconfirmable ? OutgoingChanges.PositionOnly(_after) : ControlFrameCodec.Encode(new ControlFrame.SequenceIdUpdate(_after)));
-            _unconfirmable = false;
+            // An original confirms only a position that stands in a data message.
+            if (_after > _stated) _messages.Add(isOurs ? ControlFrameCodec.Encode(new ControlFrame.SequenceIdUpdate(_after)) : OutgoingChanges.PositionOnly(_after));
+            _stateAt = Environment.TickCount64 + (long)StatePosition.TotalMilliseconds;
             _stated = Math.Max(_stated, _after);
         }
 
-        return new SubscriptionBatch([.. _messages], _after, selected.Send.Length, records, null, 0, 0, false);
+        return new SubscriptionBatch([.. _messages], _after, selected.Send.Length, records);
     }
 }

@@ -147,9 +147,13 @@ public static class SendPlanner
             return FullCopy(plan with { Starts = from, Ends = NoEnds }, positions, copy, self);
         }
 
-        if (kind == PeerKind.Original5 && starts.ContainsKey(self)) plan = plan with { Reaches = positions.CopiedAt.Values.DefaultIfEmpty().Max() };
+        if (kind == PeerKind.Original5) plan = PastOwnCopies(plan, self, positions);
         return new SendAnswer.Stream(plan with { After = plan.Starts.IsEmpty ? positions.Head : plan.Starts.Values.Min() });
     }
+
+    /// <inheritdoc cref="SendPlan.Reaches"/>
+    internal static SendPlan PastOwnCopies(SendPlan plan, NodeName self, ReplicationPositions positions) =>
+        plan.Starts.ContainsKey(self) ? plan with { Reaches = positions.CopiedAt.Values.DefaultIfEmpty().Max() } : plan;
 
     /// <summary>
     /// v5 asks from where it was told that this log stands. When this log never stood there, it was told so by a log that is lost here (rule 16). But
@@ -178,7 +182,7 @@ public static class SendPlanner
         var copied = resumed ?? Math.Min(start, positions.CopiedTo.GetValueOrDefault(peer).Start);
         foreach (var (origin, floor) in positions.Floor)
             if (origin != self && origin != peer && !excluded.Contains(origin) && request.Entries.All(entry => entry.Name != origin)
-                && (start < floor || (context.Removed.Contains(origin) ? start : copied) < positions.CopiedAt.GetValueOrDefault(origin)))
+                && (start < floor || (context.IsRemoved(origin) ? start : copied) < positions.CopiedAt.GetValueOrDefault(origin)))
                 return $"it relies on this node for changes of {origin} that are not in the log";
         return null;
     }

@@ -236,6 +236,7 @@ internal static class SendingTurns
         }
 
         var plan = (isV5 ? SendingToV5.WithoutConfirmed(step.State, serving) : serving) with { Excluded = excluded };
+        if (isV5 && anew) plan = SendPlanner.PastOwnCopies(plan, step.Context.Self, step.Moment!.Value.Positions);
         step.State = step.State with { Serving = plan, IncludedAt = isMore ? step.Moment!.Value.Positions.Head : step.State.IncludedAt };
         step.Add(SendingEffect.StopStream.Instance);
         // Messages that the stream had made may be lost, and with them a map of origins.

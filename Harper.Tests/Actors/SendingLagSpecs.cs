@@ -88,6 +88,17 @@ public sealed class SendingLagSpecs
     [Theory]
     [InlineData(PeerKind.Original4)]
     [InlineData(PeerKind.Original5)]
+    public void An_original_for_which_the_log_has_nothing_should_get_positions_to_confirm_also_before_the_log_rests(PeerKind kind)
+    {
+        var node = NodeThatWrote("dog");
+        var plan = new SendPlan(0, [], ByVersion: false, OnlyStarts: false, [node.Self], [], TableFilter.All);
+        var pump = new SubscriptionPump(node.Self, node, new SubscriptionWork(plan, null, kind), new OutgoingChanges(node.Self, batches: false, parts: false), ConnectionSettings.Default);
+        Assert.Equal(OutgoingChanges.PositionOnly(node.Engine.Positions.Head), Assert.Single(pump.Read().Messages));
+    }
+
+    [Theory]
+    [InlineData(PeerKind.Original4)]
+    [InlineData(PeerKind.Original5)]
     public void An_original_that_lags_until_the_log_is_trimmed_should_not_be_served_what_is_left(PeerKind kind)
     {
         var node = NodeThatWrote("dog", "cat");

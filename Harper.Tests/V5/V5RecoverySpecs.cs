@@ -193,6 +193,30 @@ public sealed class V5RecoverySpecs : ClusterSpecBase
         Assert.False((await ReadOnAsync(node, peer, cursor, 4)).WasCopied);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_node_that_only_reads_should_be_confirmed_so_that_a_removal_causes_no_copy_on_the_kept_socket(bool isStreamed)
+    {
+        var (peer, second, node) = (new V5Node(V5), new V5Node(Second).Listen(Network), await StartAsync(V5));
+        await node.InsertAsync("dog", 1, "own");
+        var cursor = await CopyAsync(node, peer);
+        await using var dialled = await DialAsync(peer);
+        await dialled.AskAsync(cursor, null, null, null, Second);
+        second.Put("dog", 2, new JsonObject { ["id"] = 2 });
+        await KnowAsync(node, Second);
+        await Wait.UntilAsync(() => node.Has("dog", 2) && Engine(node).Positions.Copy is null, "the other is copied from");
+        if (isStreamed) second.Put("dog", 3, new JsonObject { ["id"] = 3 });
+        await Wait.UntilAsync(() => node.Has("dog", 3) == isStreamed && Engine(node).Positions.Confirmed[peer.Name] >= Engine(node).Positions.Head, "v5 confirms the head");
+
+        await node.CallAsync(new { operation = "remove_node", hostname = Second });
+        await Wait.UntilAsync(() => !Engine(node).Positions.Cursors.ContainsKey(second.Name), "it is forgotten");
+        await dialled.SendAsync(new ControlFrame.SubscriptionUpdate([], [second.Name]));
+        await StreamAsync(node, peer, 4);
+        await StreamAsync(node, peer, 5);
+        Assert.DoesNotContain(dialled.All<ControlFrame.CopyStart>(), start => start.OrderVersion == CopyWalk.OrderVersion);
+    }
+
     [Fact]
     public async Task A_copy_to_v5_should_count_for_a_row_whose_last_patch_it_has_from_one_of_ours()
     {

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Akka.Actor;
 using Harper.Actors.Databases;
 using Harper.Actors.Residency;
@@ -30,8 +29,8 @@ public sealed record ConnectionServices
     /// <summary>Null: no table is spread.</summary>
     public SpreadTables? Spread { get; init; }
 
-    /// <summary>The nodes that were removed from the cluster, as of now.</summary>
-    internal Func<ImmutableHashSet<NodeName>> Removed { get; init; } = () => [];
+    /// <summary>Whether a node was removed from the cluster, as of now.</summary>
+    internal Predicate<NodeName> IsRemoved { get; init; } = static _ => false;
 
     public required InboundBudget Budget { get; init; }
 
