@@ -28,6 +28,7 @@ internal sealed class CommitGroup(DatabaseState state, CommitScratch scratch, do
     private readonly ByteBuilder _value = scratch.Value;
     private long _transaction;
     private long? _boundedTo;
+    private Receipts? _receipts;
 
     public DatabaseState State { get; } = state;
 
@@ -73,6 +74,10 @@ internal sealed class CommitGroup(DatabaseState state, CommitScratch scratch, do
     /// </summary>
     public void Bound(long? bytes) => _boundedTo = Held + bytes;
 
+    public Receipts Receipts => _receipts ??= new Receipts(this);
+
+    public void SealReceipts() => _receipts?.Seal();
+
     public long BeginTransaction() => ++_transaction;
 
     /// <summary>The memory for the changes of the transaction that is being resolved. Only one transaction may use it at a time.</summary>
@@ -96,8 +101,10 @@ internal sealed class CommitGroup(DatabaseState state, CommitScratch scratch, do
         var result = row.Table.Definition.Residency is null
             ? RowMerge.Apply(row.Current, change, stamp, row.Table.ExpirationMs)
             : Referral.Merge(row.Current, change, stamp, row.Table.ExpirationMs, State.Self);
-        if (result.Changed) Replace(row, result.Row);
-        return result.Changed;
+        if (!result.Changed) return false;
+        if (result.Row.Adds.Length >= Counter.MaxAdds) RepeatedChanges.OnFullCounter(this, row, result.Row, stamp);
+        Replace(row, result.Row);
+        return true;
     }
 
     public void Replace(PendingRow row, Row? next)

@@ -34,7 +34,7 @@ public abstract record CommitRequest
     /// <param name="Previous">Version of the origin's transaction before this one, as its log states it; null from originals. A gap against
     /// <c>through</c> rejects with <see cref="CommitRejection.Gap"/> (rule 17).</param>
     /// <param name="Via">The peer whose stream it came in.</param>
-    /// <param name="FromOriginal">True: the stream is an original's; duplicates are found by row stamp, not by <c>through</c>.</param>
+    /// <param name="FromOriginal">True: the stream is an original's; duplicates are found by row stamp and rule 33, not by <c>through</c>.</param>
     /// <param name="IssuerPosition">The log position that an original stated after this transaction. It becomes the cursor for that peer.</param>
     public sealed record Remote(
         Transaction Transaction, double? Previous, NodeName Via, bool FromOriginal, double? IssuerPosition) : CommitRequest

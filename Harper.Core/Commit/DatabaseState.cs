@@ -68,9 +68,6 @@ internal sealed class DatabaseState(DatabaseName name, NodeName self, IOrderedSt
     /// <inheritdoc cref="EngineStatistics.PartialSums"/>
     public long PartialSums { get; set; }
 
-    /// <summary>The highest version that was settled since the start: no older change can still arrive.</summary>
-    public double SettledTo { get; set; }
-
     public DatabaseCatalog Catalog() => new(Name, Tables.ToFrozenDictionary(pair => pair.Key, pair => pair.Value.Definition))
     {
         Dropped = Dropped.ToFrozenDictionary(pair => pair.Key, pair => pair.Value.Definition),

@@ -42,6 +42,7 @@ internal sealed class GroupSealing
         foreach (var table in group.ChangedTables)
             if (table.IsDropped) group.State.Blobs.DropTable(table.Id);
         group.State.Blobs.Seal(group);
+        group.SealReceipts();
         foreach (var table in group.ChangedTables) WriteTable(group.Batch, table);
         if (group.SchemaChanged && group.ChangedTables.Any(table => table.Definition.Residency is not null)) WriteFormat(group.Batch, MetaKeys.SpreadFormat);
         var positions = group.Positions with { Head = group.Head };

@@ -136,6 +136,7 @@ public static class DatabaseMending
     {
         var after = SetBack.AfterDamage(state.Positions, state.Self, state.NewGuid());
         using var batch = state.Store.CreateBatch();
+        Receipts.RemoveAll(batch);
         PositionsStore.Write(batch, state.Positions, after, state.Origins);
         state.Store.Write(batch, sync: true);
     }

@@ -22,6 +22,8 @@ internal static class PositionsStore
         if (before?.HasHistory != after.HasHistory) Put(batch, MetaKind.HasHistory, key, value, to => to.Byte(after.HasHistory ? (byte)1 : (byte)0));
         if (before?.SetBackAt != after.SetBackAt) Put(batch, MetaKind.SetBack, key, value, to => to.Double(after.SetBackAt ?? 0));
         if (before?.Since != after.Since) Put(batch, MetaKind.Since, key, value, to => to.Double(after.Since ?? 0));
+        if ((before?.SettledTo ?? 0) != after.SettledTo) Put(batch, MetaKind.SettledTo, key, value, to => to.Double(after.SettledTo));
+        WriteEach(batch, MetaKind.Settled, before?.Settled, after.Settled, origins, static (to, settled) => to.Double(settled.Through).Double(settled.Cursor).Double(settled.Aged));
         WriteEach(batch, MetaKind.Through, before?.Through, after.Through, origins, static (to, position) => to.Double(position));
         WriteEach(batch, MetaKind.Floor, before?.Floor, after.Floor, origins, static (to, position) => to.Double(position));
         WriteEach(batch, MetaKind.CopiedAt, before?.CopiedAt, after.CopiedAt, origins, static (to, position) => to.Double(position));
@@ -50,6 +52,8 @@ internal static class PositionsStore
             MetaKind.HasHistory => positions with { HasHistory = parser.Byte() != 0 },
             MetaKind.SetBack => positions with { SetBackAt = parser.Double() is > 0 and var setBack ? setBack : null },
             MetaKind.Since => positions with { Since = parser.Double() is > 0 and var since ? since : null },
+            MetaKind.SettledTo => positions with { SettledTo = parser.Double() },
+            MetaKind.Settled => positions with { Settled = positions.Settled.SetItem(origins.Name(origin), new(parser.Double(), parser.Double(), parser.Double())) },
             MetaKind.Through => positions with { Through = positions.Through.SetItem(origins.Name(origin), parser.Double()) },
             MetaKind.Floor => positions with { Floor = positions.Floor.SetItem(origins.Name(origin), parser.Double()) },
             MetaKind.CopiedAt => positions with { CopiedAt = positions.CopiedAt.SetItem(origins.Name(origin), parser.Double()) },

@@ -117,6 +117,12 @@ public sealed record ReplicationPositions
     /// <summary>Origin → the position of this log at which a copy last raised its floor. Readers that go by position lack those rows below it.</summary>
     internal ImmutableDictionary<NodeName, double> CopiedAt { get; init; } = ImmutableDictionary<NodeName, double>.Empty;
 
+    /// <summary>The highest version that was settled. Rows may have forgotten the changes up to it.</summary>
+    internal double SettledTo { get; init; }
+
+    /// <summary>Origin → which of those changes were here (rule 33).</summary>
+    internal ImmutableDictionary<NodeName, SettledOrigin> Settled { get; init; } = ImmutableDictionary<NodeName, SettledOrigin>.Empty;
+
     /// <summary>Node of v5 → what was copied to it.</summary>
     public ImmutableDictionary<NodeName, GivenCopy> CopiedTo { get; init; } = ImmutableDictionary<NodeName, GivenCopy>.Empty;
 

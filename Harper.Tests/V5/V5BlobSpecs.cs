@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Harper.Actors.Peers;
 using Harper.Core.Identity;
 using Harper.Core.Wire.Control;
 using Harper.Tests.Cluster;
@@ -47,12 +48,14 @@ public sealed class V5BlobSpecs : ClusterSpecBase
         await Wait.UntilAsync(() => dialled.Cursor > end, "v5 passes the content that is missing");
     }
 
-    [Fact]
-    public async Task A_content_should_stay_whole_when_the_stream_begins_anew_in_its_middle()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_stream_that_begins_anew_within_a_content_should_finish_it_or_end_the_socket(bool isInTime)
     {
         var source = new V5Node(V5).Listen(Network);
         source.Put("dog", 1, new JsonObject { ["id"] = 1 });
-        var node = await StartAsync(new ClusterNodeOptions(Here) { Network = Network, Databases = ["data"] }.With(V5, Second));
+        var node = await StartAsync(new ClusterNodeOptions(Here) { Network = Network, Databases = ["data"], Connections = isInTime ? null : Impatient }.With(V5, Second));
         await Wait.UntilAsync(() => node.Has("dog", 1) && node.Connected.Contains(V5), "the copy is here");
         var (target, disk) = (new V5Node(Second), new TaskCompletionSource());
         await using var dialled = new V5Receiving(target, new NodeName(Here), await Network.DialAsync(Second, Here)) { Disk = disk.Task };
@@ -63,6 +66,13 @@ public sealed class V5BlobSpecs : ClusterSpecBase
         await Wait.UntilAsync(() => dialled.All<ControlFrame.BlobChunk>().Any(), "the content has begun");
         await dialled.SendAsync(new ControlFrame.SubscriptionUpdate([new NodeName("new")], []));
         await node.InsertAsync("dog", 3, "after");
+        if (!isInTime)
+        {
+            await Wait.UntilAsync(() => node.Board.All.Any(peer => peer.Databases.Values.Any(IsCut)), "the socket ends, and says why");
+            disk.SetResult();
+            return;
+        }
+
         disk.SetResult();
         await Wait.UntilAsync(() => dialled.Cursor >= node.Databases.Find(DatabaseName.Data)!.Engine.Positions.Head, "the same socket goes on");
         Assert.Equal(64 << 16, Assert.Single(dialled.Contents.Select(content => content.Length).Distinct()));
@@ -80,6 +90,9 @@ public sealed class V5BlobSpecs : ClusterSpecBase
         var engine = node.Databases.Find(DatabaseName.Data)!.Engine;
         Assert.Empty(engine.Positions.Cursors);
 
+        // A peer that lags holds settlement back, which would pass over the waiting record (rule 33).
+        await Wait.UntilAsync(() => node.Board.Find(source.Name)!.Databases["data"].Receiving is { Copying: false, LagMs: > 0 }, "v5 is not in step");
+
         await source.Sockets.Keys.Single().SendAsync(Piece("20", "te", true, "9"));
         await Wait.UntilAsync(() => node.Has("dog", 3) && engine.Positions.Cursors.ContainsKey(source.Name), "the last row and the position are here");
         Assert.Equal("abcdef abcdef late", $"{await PictureAsync(node, 1)} {await PictureAsync(node, 2)} {await PictureAsync(node, 3)}");
@@ -93,6 +106,12 @@ public sealed class V5BlobSpecs : ClusterSpecBase
 
         void Add(int key, string file, params ControlFrame.BlobChunk[] pieces) => source.RowsWithBlobs.Add((Row(source, key, file), pieces));
     }
+
+    private static PeerConnections Impatient(ConnectionServices services) => new(
+        receiving => ReceivingConnectionActor.Props(services, receiving),
+        sending => SendingConnectionActor.Props(services with { Settings = services.Settings with { ProgressDeadlineOfOriginals = TimeSpan.FromMilliseconds(50) } }, sending));
+
+    private static bool IsCut(DatabaseConnectionStatus link) => link.Sending is { Connected: false, LastError: "blobs were left unfinished: the peer takes them too slowly" };
 
     private static ControlFrame.BlobChunk Piece(string file, string text, bool isLast, string transfer) => new(file, null, isLast, null, Encoding.ASCII.GetBytes(text), TransferId: transfer);
 

@@ -1,5 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Harper.Core.Commit;
+using Harper.Core.Identity;
 using Harper.Tests.Interop;
 using Harper.Tests.Support;
 using Xunit;
@@ -67,6 +69,46 @@ public sealed class V5SoakSpecs : IAsyncDisposable
         }
 
         Assert.Empty(rows);
+    }
+
+    /// <summary>Rule 33. v5 sends the log of a node that is no member from its beginning on each socket.</summary>
+    [Fact]
+    public async Task A_log_that_is_replayed_after_each_settlement_should_leave_every_row_equal()
+    {
+        const int keys = 50;
+        var (chance, network) = (new Random(33), new InMemoryTransport());
+        var peer = new V5Node(V5).Listen(network);
+        peer.Put("dog", keys, Record(chance, keys));
+        await using var node = await ClusterNode.StartAsync(new ClusterNodeOptions(Ours) { Network = network, Databases = ["data"] }.With(V5));
+        await Wait.UntilAsync(() => node.Has("dog", keys) && node.Connected.Contains(V5), "the copy is here");
+        var database = node.Databases.Find(DatabaseName.Data)!;
+        for (var round = 1; round <= LongRun.Scale(3, 40); round++)
+        {
+            for (var done = 0; done < 300; done++)
+            {
+                var (key, origin) = (chance.Next(keys), chance.Next(3) == 0 ? V5 : "gone");
+                if (peer.Row("dog", key) is null) peer.Put("dog", key, Record(chance, key), origin: origin);
+                else if (chance.Next(8) == 0) peer.Delete("dog", key);
+                else peer.Write("dog", key, 0x25, Patch(chance), origin: origin);
+            }
+
+            // After a relayed change the cursor stays behind, so the own changes of v5 come again too.
+            var last = keys + round;
+            peer.Put("dog", last, Record(chance, last));
+            peer.Put("dog", -last, Record(chance, -last), origin: "gone");
+            await Wait.UntilAsync(() => node.Has("dog", last) && node.Has("dog", -last), "both logs are here");
+            for (var key = 0; key < keys; key++)
+            {
+                using var view = database.OpenView();
+                var here = view.TryRead(view.Catalog.Find(new TableName("dog"))!, V5Node.KeyOf(key), out var row) ? V5Receiving.JsonOf(row.Record) : [];
+                Assert.Equal(Sorted(peer.Row("dog", key) ?? []).ToJsonString(), Sorted(here).ToJsonString());
+            }
+
+            await database.CommitAsync(new CommitRequest.Settle(database.LogEnd));
+            foreach (var socket in peer.Sockets.Keys) await socket.CutAsync();
+        }
+
+        Assert.Equal(1, peer.Copies);
     }
 
     private static JsonObject Record(Random chance, int key)

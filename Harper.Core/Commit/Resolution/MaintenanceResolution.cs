@@ -31,7 +31,7 @@ internal static class MaintenanceResolution
         var evicted = 0L;
 
         // A node without the values may have renewed a record before it expired, and this node may be its last holder.
-        var upTo = table.Definition.Residency is null ? group.Now - grace : Math.Min(group.Now - grace, group.State.SettledTo);
+        var upTo = table.Definition.Residency is null ? group.Now - grace : Math.Min(group.Now - grace, group.Positions.SettledTo);
         foreach (var key in Due(group, table, StoreKeys.ExpiryAttribute, upTo, request.MaxRows))
         {
             var row = group.Find(table, key);
@@ -75,7 +75,7 @@ internal static class MaintenanceResolution
     /// <summary>Removes tombstones and folds counters that every member has confirmed (rules 4, 25).</summary>
     public static CommitResult Settle(CommitGroup group, CommitRequest.Settle request)
     {
-        group.State.SettledTo = Math.Max(group.State.SettledTo, request.UpTo);
+        RepeatedChanges.OnSettled(group, request.UpTo);
         var settled = 0L;
         foreach (var table in group.State.Tables.Values)
         {

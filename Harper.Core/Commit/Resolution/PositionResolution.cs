@@ -76,7 +76,7 @@ internal static class PositionResolution
             }
 
             group.Head = Math.Max(group.Head, Math.BitIncrement(request.Seen));
-            positions = positions with { Floor = positions.Floor.SetItem(self, request.Seen) };
+            positions = positions with { Floor = positions.Floor.SetItem(self, request.Seen), Settled = positions.Settled.Remove(self) };
             if (request.At is not null && positions.Copy is { } copy) positions = positions with { Copy = copy with { IsBehindClaim = true } };
         }
 
@@ -149,6 +149,7 @@ internal static class PositionResolution
                 Covers = positions.Covers.Remove(doubted.Peer),
                 Parts = positions.Parts.Remove(doubted.Peer),
                 Seen = positions.Seen.Remove(doubted.Peer),
+                Settled = positions.Settled.Remove(doubted.Peer),
                 Floor = positions.Floor.SetItem(doubted.Peer, Math.Min(doubted.UpTo, positions.Floor.GetValueOrDefault(doubted.Peer, doubted.UpTo))),
                 PeerIncarnations = positions.PeerIncarnations.SetItem(doubted.Peer, Incarnations.Void),
             },

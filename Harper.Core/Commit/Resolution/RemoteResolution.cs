@@ -26,7 +26,7 @@ internal static class RemoteResolution
             return SetAside(group, request, $"the version is {version - group.Now:0} ms ahead of this node's clock", version - group.State.Settings.MaxClockAheadMs);
         if (complete && GapBefore(group, request) is { } gap) return gap;
 
-        var changed = Apply(group, transaction, complete && version > through ? through : Unordered, request.Under);
+        var changed = Apply(group, transaction, complete && version > through ? through : Unordered, request);
         MoveCursor(group, request.Via, request.IssuerPosition);
         return new CommitResult.Applied(changed);
     }
@@ -42,15 +42,16 @@ internal static class RemoteResolution
     /// Merges and logs a transaction. When an origin's changes come in order, every transaction is logged, so that the log has no gap (rule 9). Otherwise only
     /// a transaction that changed something is logged.
     /// </summary>
-    /// <param name="under">As in <see cref="CommitRequest.Remote"/>.</param>
-    public static bool Apply(CommitGroup group, Transaction transaction, double previous, TableFilter? under = null)
+    /// <param name="request">How the transaction came; null: out of the quarantine.</param>
+    public static bool Apply(CommitGroup group, Transaction transaction, double previous, CommitRequest.Remote? request = null)
     {
-        var changes = Collect(group, transaction);
+        var changes = Collect(group, transaction, request);
         DynamicAttributes.Add(group, changes);
         var logged = changes.ApplyAll(transaction.Stamp, out var changed);
         var inOrder = !double.IsNaN(previous);
+        if (!inOrder) RepeatedChanges.OnUnordered(group, changes, transaction.Stamp, request);
         if (inOrder || changed) group.Log(transaction.Stamp, previous, transaction.User, logged);
-        if (inOrder) AdvanceThrough(group, transaction.Stamp, under);
+        if (inOrder) AdvanceThrough(group, transaction.Stamp, request?.Under);
         else if (changed) Saw(group, transaction.Stamp);
         return changed || inOrder;
     }
@@ -87,15 +88,16 @@ internal static class RemoteResolution
 
     /// <summary>
     /// Collects one change per key. Creates tables that were never heard of. Does not apply changes to a table that was dropped here, nor changes that were
-    /// written before such a table was created again (R-NRP-05).
+    /// written before such a table was created again (R-NRP-05), nor those that their rows have taken and forgotten (rule 33).
     /// </summary>
-    public static TransactionChanges Collect(CommitGroup group, Transaction transaction)
+    private static TransactionChanges Collect(CommitGroup group, Transaction transaction, CommitRequest.Remote? request)
     {
         var changes = new TransactionChanges(group, group.BeginTransaction());
         foreach (ref readonly var change in transaction.Changes.AsSpan())
         {
-            if (TableChanges.FindOrMake(group, change.Table) is { } table && transaction.Stamp.Version >= table.Definition.Began) changes.Add(group.Find(table, change.Key), change);
-            else changes.AddUnapplied(change);
+            var row = TableChanges.FindOrMake(group, change.Table) is { } table && transaction.Stamp.Version >= table.Definition.Began ? group.Find(table, change.Key) : null;
+            if (row is null || RepeatedChanges.WasTaken(group, row, change.Kind, transaction.Stamp, request)) changes.AddUnapplied(change);
+            else changes.Add(row, change);
         }
 
         return changes;

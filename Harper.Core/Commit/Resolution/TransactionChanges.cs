@@ -49,8 +49,8 @@ internal sealed class TransactionChanges
     }
 
     /// <summary>
-    /// Adds a change that is logged but not applied, because its table was dropped here. It is logged whole, because a peer that reads this log may still have
-    /// the table.
+    /// Adds a change that is logged but not applied, because its table was dropped here or its row has taken it before. It is logged whole, because a peer
+    /// that reads this log may still need it.
     /// </summary>
     public void AddUnapplied(in Change change)
     {

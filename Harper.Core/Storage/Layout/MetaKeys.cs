@@ -31,6 +31,8 @@ internal enum MetaKind : byte
     SetBack,
     CopiedAt,
     CopiedTo,
+    SettledTo,
+    Settled,
 }
 
 /// <summary>Keys of the meta family, and the checksum around its values.</summary>

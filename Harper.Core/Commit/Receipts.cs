@@ -1,0 +1,64 @@
+using System.Buffers.Binary;
+using Harper.Core.Identity;
+using Harper.Core.Records;
+using Harper.Core.Storage;
+using Harper.Core.Storage.Layout;
+
+namespace Harper.Core.Commit;
+
+/// <summary>
+/// The receipts as one group sees them. Each says that a row has taken the change with a stamp (rule 33). They lie behind all index entries, by origin and
+/// version.
+/// </summary>
+internal sealed class Receipts(CommitGroup group)
+{
+    /// <summary>No table has this id.</summary>
+    private static readonly byte[] Prefix = StoreKeys.Table(int.MaxValue);
+
+    private readonly HashSet<(Stamp Stamp, RowAddress Row)> _added = [];
+    private readonly ByteBuilder _key = new(64);
+
+    public static void RemoveAll(IStoreBatch batch) => batch.DeleteRange(Family.Index, Prefix, StoreKeys.After(Prefix));
+
+    public bool Has(Stamp stamp, PendingRow row) =>
+        _added.Contains((stamp, AddressOf(row))) || group.State.Store.TryGet(Family.Index, KeyOf(stamp, AddressOf(row)), group.Scratch.Value.Clear());
+
+    public void Add(Stamp stamp, PendingRow row)
+    {
+        var receipt = (stamp, AddressOf(row));
+        if (_added.Add(receipt)) group.OnUndo(() => _added.Remove(receipt));
+    }
+
+    public void Seal()
+    {
+        foreach (var (stamp, row) in _added) group.Batch.Put(Family.Index, KeyOf(stamp, row), default);
+    }
+
+    /// <summary>The origins that have stored receipts.</summary>
+    public List<NodeName> Origins()
+    {
+        var origins = new List<NodeName>();
+        using var cursor = group.State.Store.Cursor(Family.Index);
+        for (cursor.Seek(Prefix); cursor.Valid; cursor.Seek(StoreKeys.After(StartOf(origins[^1]).Written)))
+            origins.Add(group.State.Origins.Name(BinaryPrimitives.ReadInt32BigEndian(cursor.Key[Prefix.Length..])));
+        return origins;
+    }
+
+    /// <summary>Removes the stored receipts of an origin up to a version. Returns the newest version among them; 0 when there are none.</summary>
+    public double Remove(NodeName origin, double upTo)
+    {
+        var start = StartOf(origin).Written.ToArray();
+        var end = StartOf(origin).Double(Math.BitIncrement(upTo)).Written;
+        using var cursor = group.State.Store.Cursor(Family.Index);
+        cursor.SeekForPrevious(end);
+        if (!cursor.Valid || !cursor.Key.StartsWith(start)) return 0;
+        group.Batch.DeleteRange(Family.Index, start, end);
+        return BinaryPrimitives.ReadDoubleBigEndian(cursor.Key[start.Length..]);
+    }
+
+    private static RowAddress AddressOf(PendingRow row) => new(row.Table.Id, row.Key);
+
+    private ByteBuilder StartOf(NodeName origin) => _key.Clear().Bytes(Prefix).UInt32((uint)group.State.Origins.Id(origin));
+
+    private ReadOnlySpan<byte> KeyOf(Stamp stamp, RowAddress row) => StartOf(stamp.Origin).Double(stamp.Version).UInt32((uint)row.Table).Bytes(row.Key.Span).Written;
+}

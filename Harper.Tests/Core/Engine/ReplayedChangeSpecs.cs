@@ -1,0 +1,152 @@
+using Harper.Core.Commit;
+using Harper.Core.Identity;
+using Harper.Core.Membership;
+using Harper.Core.Records;
+using Harper.Core.Storage;
+using Harper.Core.Transactions;
+using Harper.Storage.Rocks;
+using Harper.Tests.Support;
+using Xunit;
+using static Harper.Tests.Support.Records;
+
+namespace Harper.Tests.Core.Engine;
+
+/// <summary>Proves rule 33: a change counts once although its row has forgotten it, and an old change that was never here is taken.</summary>
+public sealed class ReplayedChangeSpecs : IDisposable
+{
+    private static readonly NodeName Origin = new("origin"), Relay = new("relay"), Other = new("other");
+    private static readonly Change One = Patch("sum", ("n", Add(1)));
+    private readonly TemporaryFolder _folder = new();
+    private readonly RocksStoreFactory _factory = new(RocksSettings.Default);
+    private readonly TestDatabase _database;
+
+    public ReplayedChangeSpecs()
+    {
+        _database = new TestDatabase(_factory.Open(_folder.Below("data")), EngineSettings.Default with { Sync = false });
+        _database.Receive(Other, 100, 0, Put("sum", ("n", 0)));
+    }
+
+    public void Dispose()
+    {
+        _database.Dispose();
+        _factory.Dispose();
+        _folder.Dispose();
+    }
+
+    [Theory]
+    [InlineData("ours", "relay")]
+    [InlineData("origin", "relay")]
+    [InlineData("origin", "origin")]
+    [InlineData("relay", "relay")]
+    [InlineData("relay", "other")]
+    [InlineData("relay", "ours")]
+    [InlineData("relay", "origin")]
+    public void What_was_settled_should_not_count_again_whichever_way_it_comes(string first, string again)
+    {
+        _database.Commit(By(first, 500, One, Put("gone")));
+        _database.Write(Delete("gone"));
+        Settle();
+        _database.Commit(By(again, 500, One, Put("gone")));
+        Assert.Equal(("id=sum n=1", null), (_database.Read("sum"), _database.Read("gone")));
+        Assert.DoesNotContain(_database.Log()[^1].Changes, change => change.IsStub);
+    }
+
+    [Fact]
+    public void A_relayed_put_that_lost_against_a_tombstone_should_not_outlive_it()
+    {
+        _database.Receive(Other, 600, 100, Remove("gone"));
+        _database.Commit(By("relay", 500, Put("gone")));
+        Settle();
+        _database.Commit(By("relay", 500, Put("gone")));
+        Assert.Null(_database.Read("gone"));
+    }
+
+    [Theory]
+    [InlineData("ours", true)]
+    [InlineData("origin", false)]
+    [InlineData("relay", false)]
+    public void Additions_that_were_added_up_early_should_count_once_and_a_late_one_too(string first, bool inOneGroup)
+    {
+        var versions = Enumerable.Range(500, Counter.MaxAdds + 3).ToList();
+        CommitRequest[] sent = [.. versions.Select(version => By(first, version, One))];
+        CommitRequest[] replayed = [.. versions.Take(5).Append(400).Append(400).Select(version => By("relay", version, One))];
+        if (!inOneGroup) _database.Engine.Commit(sent, _database.Now);
+        _database.Engine.Commit(inOneGroup ? [.. sent, .. replayed] : replayed, _database.Now);
+        Assert.Equal($"id=sum n={versions.Count + 1}", _database.Read("sum"));
+    }
+
+    [Fact]
+    public void What_a_relay_left_out_should_be_taken_after_settlement()
+    {
+        _database.Commit(By("relay", 500, One));
+        Settle();
+        _database.Commit(By("other", 400, One));
+        _database.Commit(By("other", 500, One, Put("new")));
+        Assert.Equal(("id=sum n=2", "id=new"), (_database.Read("sum"), _database.Read("new")));
+    }
+
+    [Fact]
+    public void What_a_filter_kept_out_should_be_taken_once_after_settlement()
+    {
+        _database.Commit(By("ours", 500) with { Under = TableFilter.AllBut([TestDatabase.Dogs]) });
+        for (var replay = 0; replay < 2; replay++)
+        {
+            Settle();
+            _database.Commit(By("relay", 500, One));
+            Assert.Equal("id=sum n=1", _database.Read("sum"));
+        }
+    }
+
+    [Fact]
+    public void An_original_whose_clock_was_set_back_should_still_be_heard()
+    {
+        _database.Commit(TestDatabase.FromOriginal(Origin, Origin, 900, 901, One));
+        Settle();
+        foreach (var version in (double[])[500, 600]) _database.Commit(TestDatabase.FromOriginal(Origin, Origin, version, version + 1, One));
+        Assert.Equal("id=sum n=3", _database.Read("sum"));
+    }
+
+    [Fact]
+    public void Own_writes_that_an_original_gives_back_should_count_only_if_they_were_lost()
+    {
+        var written = _database.Write(Update("sum", ("n", Add(1)))).Stamp.Version;
+        Settle();
+        _database.Commit(TestDatabase.FromOriginal(TestDatabase.Self, Relay, written, null, One));
+        Assert.Equal("id=sum n=1", _database.Read("sum"));
+
+        _database.Commit(new CommitRequest.OwnWritesAhead(written - 1, Relay));
+        _database.Commit(TestDatabase.FromOriginal(TestDatabase.Self, Relay, written - 1, null, One));
+        Assert.Equal("id=sum n=2", _database.Read("sum"));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Receipts_should_go_when_the_origin_has_caught_up_or_they_are_old(bool catchesUp)
+    {
+        _database.Commit(By("relay", 500, One));
+        Assert.True(HasReceipts());
+        if (catchesUp) _database.Commit(By("ours", 500, One));
+        else _database.Now += 4 * 86_400_000.0;
+        Settle();
+        _database.Commit(By("relay", 500, One));
+        Assert.Equal(("id=sum n=1", false), (_database.Read("sum"), HasReceipts()));
+    }
+
+    /// <summary>The position lies before the change, as after v5 has relayed something last.</summary>
+    private static CommitRequest.Remote By(string way, double version, params Change[] changes) =>
+        way == "ours" ? TestDatabase.Remote(Origin, version, 0, changes) : TestDatabase.FromOriginal(Origin, new NodeName(way), version, 200, changes);
+
+    private void Settle()
+    {
+        _database.Commit(new CommitRequest.Settle(_database.Engine.Positions.Head));
+        _database.Reopen();
+    }
+
+    private bool HasReceipts()
+    {
+        using var cursor = _database.Store.Cursor(Family.Index);
+        cursor.Seek([0x7F]);
+        return cursor.Valid;
+    }
+}
