@@ -128,7 +128,11 @@ internal sealed class TransactionLogActor : DescribedActor, IWithTimers
         var settleTo = SettlementPolicy.SettleTo(_mark, members.Select(member => new SettlementMember(Confirmed(confirmed, member.Name), member.InStep)));
         if (settleTo is not { } upTo) return;
         _mark = _tail.Mark();
-        if (upTo <= (_settledTo ?? 0)) return;
+        if (upTo > (_settledTo ?? 0)) Settle(upTo);
+    }
+
+    private void Settle(double upTo)
+    {
         _settling = true;
         _database.CommitAsync(new CommitRequest.Settle(upTo)).PipeTo(Self, success: result => new Settled(upTo, result));
     }
@@ -136,7 +140,9 @@ internal sealed class TransactionLogActor : DescribedActor, IWithTimers
     private void OnSettled(Settled message)
     {
         _settling = false;
-        if (message.Result is CommitResult.Maintained) _settledTo = message.UpTo;
+        // One commit settles a bounded number of rows, so ask again until none is left.
+        if (message.Result is CommitResult.Maintained { Count: > 0 }) Settle(message.UpTo);
+        else if (message.Result is CommitResult.Maintained) _settledTo = message.UpTo;
         _log.Debug("Database [{0}]: settled to [{1}]: {2}", _database.Name, message.UpTo, message.Result);
     }
 

@@ -86,6 +86,18 @@ public sealed class UpkeepSpecs : HarperTestKit
     }
 
     [Fact]
+    public async Task More_tombstones_than_one_commit_settles_should_all_go()
+    {
+        const int Rows = 10_001;
+        var database = await OpenAsync();
+        foreach (var mode in new[] { WriteMode.Put, WriteMode.Delete })
+            await database.CommitAsync(new CommitRequest.Local([.. Enumerable.Range(1, Rows).Select(id => new LocalWrite(Dog, KeyCodec.FromNumber(id), mode, EncodedRecord.Empty))], null));
+        Assert.True(HasRow(database, Rows));
+        await ConfirmAsync(database, database.Engine.Positions.Head);
+        await Wait.UntilAsync(() => !HasRow(database, Rows), "the last one is settled");
+    }
+
+    [Fact]
     public async Task Rows_that_expired_should_be_turned_into_tombstones()
     {
         var database = await OpenAsync(expirationSeconds: 0.2);
