@@ -13,6 +13,9 @@ internal sealed class TableState(StoredTable stored, OriginTable origins)
 {
     private const int MaxPlans = 4096;
 
+    /// <summary>A table that has grown by fewer rows since the start is not worth the 32 kB of <see cref="RecentKeys"/>.</summary>
+    private const int BusyRows = 1000;
+
     /// <summary>The lowest first byte of a text key. Null, booleans and numbers come before texts.</summary>
     private const byte FirstOfText = 0x1B;
 
@@ -24,6 +27,8 @@ internal sealed class TableState(StoredTable stored, OriginTable origins)
     private byte[] _greatest = [];
     private int _greatestLength;
     private bool _greatestKnown;
+    private RecentKeys? _recent;
+    private long _appended;
 
     // Whether the table has, or had, keys that are no texts; null: not looked up yet.
     private bool? _holdsNumbers;
@@ -50,22 +55,30 @@ internal sealed class TableState(StoredTable stored, OriginTable origins)
     public LogTable InLog => new(Id, Name, Shapes);
 
     /// <summary>
-    /// True when the key comes after all keys of the table, so that no row can have it. Most inserts use ascending keys, so this saves a look-up.
+    /// True when no row can have the key: it comes after all keys of the table, or shortly before the greatest and is new. This saves most inserts a look-up.
     /// </summary>
     public bool HasNoneAt(RecordKey key, IOrderedStore store)
     {
         if (!_greatestKnown) FindGreatest(store);
-        return _greatestLength < 0 || key.Span.SequenceCompareTo(_greatest.AsSpan(0, _greatestLength)) > 0;
+        if (IsAboveAll(key)) return true;
+        if (_appended >= BusyRows) _recent ??= new RecentKeys(Greatest);
+        return _recent?.Excludes(key) == true;
     }
 
     /// <summary>Notes that a batch stores or deletes a row under this key.</summary>
     public void Touches(RecordKey key)
     {
         if (key.Span[0] < FirstOfText) _holdsNumbers = true;
-        if (!_greatestKnown || (_greatestLength >= 0 && key.Span.SequenceCompareTo(_greatest.AsSpan(0, _greatestLength)) <= 0)) return;
-        if (_greatest.Length < key.Length) _greatest = new byte[key.Length * 2];
-        key.Span.CopyTo(_greatest);
-        _greatestLength = key.Length;
+        if (!_greatestKnown) return;
+        if (IsAboveAll(key))
+        {
+            if (_greatest.Length < key.Length) _greatest = new byte[key.Length * 2];
+            key.Span.CopyTo(_greatest);
+            _greatestLength = key.Length;
+            _appended++;
+        }
+
+        _recent?.Add(key, Greatest);
     }
 
     /// <summary>
@@ -84,6 +97,10 @@ internal sealed class TableState(StoredTable stored, OriginTable origins)
 
         return _holdsNumbers.Value;
     }
+
+    private ReadOnlySpan<byte> Greatest => _greatest.AsSpan(0, _greatestLength);
+
+    private bool IsAboveAll(RecordKey key) => _greatestLength < 0 || key.Span.SequenceCompareTo(Greatest) > 0;
 
     private void FindGreatest(IOrderedStore store)
     {

@@ -42,6 +42,29 @@ public sealed class GreatestKeySpecs : IDisposable
     }
 
     [Fact]
+    public void Batches_that_overtake_each_other_should_find_exactly_the_rows_that_are_there()
+    {
+        var random = new Random(4);
+        var there = new HashSet<int>();
+        for (var front = 0; there.Count < 3 * RecentKeys.GenerationKeys; front += 400)
+        {
+            var keys = Enumerable.Range(0, 500).Select(_ => front - random.Next(Math.Min(front, random.Next(5) == 0 ? int.MaxValue : 2000))).Distinct().ToArray();
+            Assert.Equal(Array.ConvertAll(keys, there.Add), _database.Write([.. keys.Select(key => Insert($"k{key:000000}"))]).Done);
+        }
+    }
+
+    [Fact]
+    public void Nearly_all_new_keys_shortly_before_the_greatest_should_be_spared_their_look_up()
+    {
+        const int Last = (8 * RecentKeys.GenerationKeys) - 2;
+        var recent = new RecentKeys(KeyCodec.FromNumber(0).Span);
+        for (var even = 2; even <= Last; even += 2) recent.Add(KeyCodec.FromNumber(even), KeyCodec.FromNumber(even).Span);
+
+        Assert.DoesNotContain(Enumerable.Range(0, (Last / 2) + 1), half => recent.Excludes(KeyCodec.FromNumber(2 * half)));
+        Assert.InRange(Enumerable.Range(0, 8000).Count(back => recent.Excludes(KeyCodec.FromNumber(Last - 1 - (2 * back)))), 7600, 8000);
+    }
+
+    [Fact]
     public void A_row_of_the_table_behind_should_not_be_taken_for_one_of_the_table()
     {
         var cats = new TableName("cats");
