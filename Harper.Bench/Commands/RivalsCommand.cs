@@ -14,32 +14,59 @@ internal static class RivalsCommand
     public static int Execute(BenchSettings settings, IReadOnlyList<string> names, int rounds)
     {
         var rivals = Installed(settings).ToList();
-        var known = rivals.Select(rival => rival.System.Id).Concat(RivalRow.All.Select(row => row.Name)).ToList();
+        List<string> rowNames = [.. RivalRow.All.Select(row => row.Name), .. DelayRow.All.Select(row => row.Name)];
+        var known = rivals.Select(rival => rival.System.Id).Concat(rowNames).ToList();
         if (names.Except(known).FirstOrDefault() is { } unknown) throw new BenchFailure($"'{unknown}' is neither a row nor an installed system: there are {string.Join(", ", known)}");
-        var (chosen, rows) = (Named(rivals, rival => rival.System.Id), Named(RivalRow.All, row => row.Name));
-        var recorder = Recording.Begin(settings, "rivals", $"{rounds} rounds{settings}", [.. chosen.Select(rival => rival.System)], [], rows.Count + (rounds * chosen.Count));
+        var (chosen, wanted) = (Named(rivals, rival => rival.System.Id), Named(rowNames, name => name));
+        var (rows, delays) = (Array.FindAll(RivalRow.All, row => wanted.Contains(row.Name)), Array.FindAll(DelayRow.All, row => wanted.Contains(row.Name)));
+        var recorder = Recording.Begin(settings, "rivals", $"{rounds} rounds{settings}", [.. chosen.Select(rival => rival.System)], [], rows.Length + (rounds * (chosen.Count + 1)));
         foreach (var row in rows) recorder.Limit("rivals-" + row.Name, () => row.Limit(settings.Folder));
         for (var round = 1; round <= rounds; round++, chosen.Reverse())
+        {
+            Step(BarePair.System, round, (scale, add) =>
+            {
+                using var pair = new BarePair(settings.Folder);
+                RunDelays(pair.MakeTable, delays, scale, add, recorder.Say);
+            });
             foreach (var rival in chosen)
-                recorder.Step($"{rival.System.Id}, round {round}", Kinds.Rival, "all", rival.System, round, TimeSpan.FromMinutes(10), RunningNodes.KillAll, add =>
+                Step(rival.System, round, (scale, add) =>
                 {
-                    Run(rival, rows, settings.Trial * (rival.System.IsOriginal ? ShareOfOriginal : 1), add, recorder.Say);
-                    return null;
+                    using var contender = rival.Start();
+                    RunLoads(contender, rows, scale, add, recorder.Say);
+                    RunDelays(() => contender.MakeTable(indexed: false), delays, scale, add, recorder.Say);
                 });
+        }
+
         return Recording.End(recorder, settings);
 
         List<T> Named<T>(IReadOnlyList<T> all, Func<T, string> name) => all.Where(each => names.Contains(name(each))).ToList() is { Count: > 0 } some ? some : [.. all];
+
+        void Step(SystemUnderTest system, int round, Action<double, Action<Result>> run) =>
+            recorder.Step($"{system.Id}, round {round}", Kinds.Rival, "all", system, round, TimeSpan.FromMinutes(10), RunningNodes.KillAll, add =>
+            {
+                run(settings.Trial * (system.IsOriginal ? ShareOfOriginal : 1), add);
+                return null;
+            });
     }
 
-    private static void Run(Rival rival, IEnumerable<RivalRow> rows, double scale, Action<Result> add, Action<string> say)
+    private static void RunLoads(IContender contender, RivalRow[] rows, double scale, Action<Result> add, Action<string> say)
     {
-        using var contender = rival.Start();
         foreach (var row in RivalRow.WarmUp) row.Run(contender, scale);
         foreach (var row in rows)
         {
             var figures = row.Run(contender, scale);
             add(new Result("", "", row.Name, "", 0) { Rival = figures });
             say($"  {row.Name}: {figures.PerSecond:n0} per second, CPU {figures.CpuMicroseconds:n1} us (load {figures.CpuOfLoad:n1} us), p99 {figures.Answers.P99:n2} ms");
+        }
+    }
+
+    private static void RunDelays(Func<IReplicatedTable> makeTable, DelayRow[] rows, double scale, Action<Result> add, Action<string> say)
+    {
+        foreach (var row in rows)
+        {
+            var delay = row.Run(makeTable, scale);
+            add(new Result("", "", row.Name, "", 0) { Delay = delay });
+            say($"  {row.Name}: p50 {delay.Times.P50:n2} ms, p99 {delay.Times.P99:n2} ms, p99.9 {delay.Times.P999:n2} ms of {delay.Times.Count:n0}");
         }
     }
 

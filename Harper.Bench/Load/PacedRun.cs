@@ -10,21 +10,25 @@ namespace Harper.Bench.Load;
 internal static class PacedRun
 {
     /// <returns>For each request, the milliseconds from the time when it was due to its answer.</returns>
-    public static double[] Run(IPEndPoint server, IReadOnlyList<byte[]> requests, int connections, double perSecond)
+    public static double[] Run(IPEndPoint server, IReadOnlyList<byte[]> requests, int connections, double perSecond) =>
+        Run(LoadClient.OverHttp(server, requests), requests.Count, connections, perSecond);
+
+    public static double[] Run(Func<LoadClient> connect, int requests, int connections, double perSecond)
     {
-        var answers = new double[requests.Count];
+        var clients = Enumerable.Range(0, connections).Select(_ => connect()).ToList();
+        var answers = new double[requests];
         Exception? failed = null;
         var begin = Stopwatch.GetTimestamp() + Stopwatch.Frequency / 20;
-        var threads = Enumerable.Range(0, connections).Select(mine => new Thread(() =>
+        var threads = clients.Select((client, mine) => new Thread(() =>
         {
             try
             {
-                using var connection = new RawConnection(server);
-                for (var i = mine; i < requests.Count && failed is null; i += connections)
+                using var connection = client.Connection;
+                for (var i = mine; i < requests && failed is null; i += connections)
                 {
                     var due = begin + (long)(i / perSecond * Stopwatch.Frequency);
                     WaitUntil(due);
-                    connection.Send(requests[i]);
+                    client.Send(i);
                     answers[i] = Stopwatch.GetElapsedTime(due).TotalMilliseconds;
                 }
             }

@@ -52,12 +52,12 @@ internal sealed class RawConnection : IDisposable
         int end;
         while ((end = _buffer.AsSpan(0, _filled).IndexOf(HeadEnd)) < 0) Fill();
         var body = end + HeadEnd.Length;
-        var head = Encoding.ASCII.GetString(_buffer, 0, end);
-        status = int.Parse(head.AsSpan(9, 3), System.Globalization.CultureInfo.InvariantCulture);
+        var head = _buffer.AsSpan(0, end);
+        status = int.Parse(head.Slice(9, 3), System.Globalization.CultureInfo.InvariantCulture);
         if (status == 204) return default;
-        if (Field(head, "content-length") is { } length)
+        if (ContentLength(head) is { } length)
         {
-            var wanted = body + int.Parse(length, System.Globalization.CultureInfo.InvariantCulture);
+            var wanted = body + length;
             while (_filled < wanted) Fill();
             return _buffer.AsSpan(body, wanted - body);
         }
@@ -67,11 +67,12 @@ internal sealed class RawConnection : IDisposable
         return _buffer.AsSpan(body, _filled - body);
     }
 
-    private static string? Field(string head, string name)
+    private static int? ContentLength(ReadOnlySpan<byte> head)
     {
-        foreach (var line in head.Split("\r\n"))
-            if (line.StartsWith(name + ":", StringComparison.OrdinalIgnoreCase))
-                return line[(name.Length + 1)..].Trim();
+        var name = "content-length:"u8;
+        foreach (var range in head.Split((byte)'\n'))
+            if (head[range] is var line && line.Length > name.Length && Ascii.EqualsIgnoreCase(line[..name.Length], name))
+                return int.Parse(line[name.Length..], System.Globalization.CultureInfo.InvariantCulture);
         return null;
     }
 

@@ -34,6 +34,32 @@ internal static class RivalsPart
             text.Append($"| {row.Title} | {string.Join(" | ", Others.Select(Cell))} | {Cell("ours")} | {N(ours / Others.Max(Rate))} | {N(limit)} ({row.LimitTitle}) | {ours / limit:p0} |\n");
         }
 
-        static string N(double? value) => MainTable.Number(value, "");
+        if (summary.All.Any(result => result.Delay is not null)) WriteDelays(text, summary);
     }
+
+    private static void WriteDelays(StringBuilder text, Summary summary)
+    {
+        text.Append("""
+
+            Delays in milliseconds: p50 / p99 / p99.9. The bare pair only takes bytes from a socket, syncs each request, and passes it on to a second sync. It is
+            measured like the others, so it shows the machine's own part. The second node is asked again after each tenth of a millisecond. Requests at 60 % are
+            due at fixed times, so a stall counts for every request that it holds up.
+
+            | Delay | Original | MariaDB Galera | PostgreSQL | This system | Bare pair | Its part of our p50 |
+            |---|---|---|---|---|---|---|
+
+            """);
+        foreach (var row in DelayRow.All)
+        {
+            double? Of(string system, Func<DelayFigures, double?> figure) =>
+                Summary.Median(summary.Last(Kinds.Rival, row.Name, system).Select(result => result.Delay).OfType<DelayFigures>().Select(figure).OfType<double>());
+            double? Middle(string system) => Of(system, delay => delay.Times.P50);
+            string Cell(string system) => $"{N(Middle(system))} / {N(Of(system, delay => delay.Times.P99))} / {N(Of(system, delay => delay.Times.P999))}"
+                + (Of(system, delay => delay.PerSecond) is { } rate ? $" at {N(rate)}/s" : "");
+            var bare = BarePair.System.Id;
+            text.Append($"| {row.Title} | {string.Join(" | ", Others.Select(Cell))} | {Cell("ours")} | {Cell(bare)} | {Middle(bare) / Middle("ours"):p0} |\n");
+        }
+    }
+
+    private static string N(double? value) => MainTable.Number(value, "");
 }

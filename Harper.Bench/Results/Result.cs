@@ -36,6 +36,8 @@ internal sealed record Result(string Run, string Kind, string Row, string System
 
     public RivalFigures? Rival { get; init; }
 
+    public DelayFigures? Delay { get; init; }
+
     public Movement? Movement { get; init; }
 
     public double? Ceiling { get; init; }
@@ -60,6 +62,9 @@ internal sealed record RestFigures(double PerSecond, double CpuMicroseconds, Per
 /// <summary>A load that other databases get too.</summary>
 /// <param name="CpuMicroseconds">CPU of both nodes per record.</param>
 internal sealed record RivalFigures(double PerSecond, double CpuMicroseconds, double CpuOfLoad, Percentiles Answers);
+
+/// <param name="PerSecond">The rate at which requests were due; null: each came alone.</param>
+internal sealed record DelayFigures(Percentiles Times, double? PerSecond);
 
 /// <summary>The kinds of lines in <c>results.jsonl</c>.</summary>
 internal static class Kinds

@@ -26,18 +26,18 @@ internal sealed class GaleraPair(SystemUnderTest system, string parent) : SqlPai
 
     public override string Parameter(int place) => "?";
 
-    public override Func<LoadClient> Prepared(string statement, object[][] values) => () =>
+    public override Func<RowClient> Prepared(int node, string statement, object[][] values) => () =>
     {
-        var connection = Open(0);
+        var connection = Open(node);
         var command = connection.CreateCommand();
         command.CommandText = statement;
         foreach (var value in values[0]) command.Parameters[command.Parameters.Add(command.CreateParameter())].Value = value;
         command.Prepare();
-        return new LoadClient(connection, number =>
+        return new RowClient(connection, number =>
         {
             for (var place = 0; place < values[number].Length; place++) command.Parameters[place].Value = values[number][place];
             using var answer = command.ExecuteReader();
-            if (!answer.Read() && answer.RecordsAffected != 1) throw new BenchFailure($"no row for: {statement}");
+            return answer.Read() || answer.RecordsAffected == 1;
         });
     };
 

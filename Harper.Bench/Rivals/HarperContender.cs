@@ -24,6 +24,8 @@ internal sealed class HarperContender(BenchPair pair) : IContender
         public Func<LoadClient> Reads(IReadOnlyList<string> keys) =>
             LoadClient.OverHttp(pair.A.Operations, [.. keys.Select(key => RawConnection.Request(table.Read([key])))]);
 
+        public RowClient Watch(IReadOnlyList<string> keys) => RowClient.OverHttp(pair.B.Operations, table, keys);
+
         public void WaitFor(string key) => pair.WaitForLast(table, key);
 
         public void Verify(int records) => pair.Verify(table, records);

@@ -13,18 +13,25 @@ internal interface IContender : IDisposable
     IContenderTable MakeTable(bool indexed);
 }
 
-/// <summary>A table of a contender, for the records of <see cref="BenchRecords"/>.</summary>
-internal interface IContenderTable
+/// <summary>A table on two nodes, for the records of <see cref="BenchRecords"/>.</summary>
+internal interface IReplicatedTable
 {
     /// <summary>Prepares inserts of consecutive records, and returns how to open a connection that sends them.</summary>
     Func<LoadClient> Inserts(int records, int batch);
 
-    /// <summary>The same for reads of whole records by these keys.</summary>
+    /// <summary>Opens a connection that asks the second node for these keys.</summary>
+    RowClient Watch(IReadOnlyList<string> keys);
+
+    /// <summary>Fails unless both nodes come to hold exactly this many records.</summary>
+    void Verify(int records);
+}
+
+/// <summary>A table of a contender.</summary>
+internal interface IContenderTable : IReplicatedTable
+{
+    /// <summary>Prepares reads of whole records by these keys, and returns how to open a connection that sends them.</summary>
     Func<LoadClient> Reads(IReadOnlyList<string> keys);
 
     /// <summary>Returns when the second node has this record.</summary>
     void WaitFor(string key);
-
-    /// <summary>Fails unless both nodes hold exactly this many records.</summary>
-    void Verify(int records);
 }

@@ -29,13 +29,13 @@ internal sealed class PostgresPair(SystemUnderTest system, string parent) : SqlP
 
     public override string Parameter(int place) => $"${place + 1}";
 
-    public override Func<LoadClient> Prepared(string statement, object[][] values)
+    public override Func<RowClient> Prepared(int node, string statement, object[][] values)
     {
         var texts = Array.ConvertAll(values, row => Array.ConvertAll(row, value => $"{value}"));
         return () =>
         {
-            var prepared = new PostgresStatement($"host={Addresses[0]} port={Port} user=postgres sslmode=disable gssencmode=disable", statement);
-            return new LoadClient(prepared, number => prepared.Run(texts[number]));
+            var prepared = new PostgresStatement($"host={Addresses[node]} port={Port} user=postgres sslmode=disable gssencmode=disable", statement);
+            return new RowClient(prepared, number => prepared.Run(texts[number]));
         };
     }
 

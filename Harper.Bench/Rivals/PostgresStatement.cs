@@ -20,17 +20,19 @@ internal sealed partial class PostgresStatement : IDisposable
         Check(PQprepare(_connection, "load", statement, 0, 0));
     }
 
-    /// <exception cref="BenchFailure">The statement failed, or a query did not find its row.</exception>
-    public void Run(string[] values) => Check(PQexecPrepared(_connection, "load", values.Length, values, 0, 0, 0));
+    /// <summary>False: a query found no row.</summary>
+    /// <exception cref="BenchFailure">The statement failed.</exception>
+    public bool Run(string[] values) => Check(PQexecPrepared(_connection, "load", values.Length, values, 0, 0, 0));
 
     public void Dispose() => PQfinish(_connection);
 
-    private void Check(nint result)
+    private bool Check(nint result)
     {
         var (status, rows) = (PQresultStatus(result), PQntuples(result));
         PQclear(result);
-        if ((status, rows) is not ((CommandOk, _) or (TuplesOk, 1)))
+        if ((status, rows) is not ((CommandOk, _) or (TuplesOk, <= 1)))
             throw new BenchFailure($"PostgreSQL answered with status {status} and {rows} rows: {Marshal.PtrToStringUTF8(PQerrorMessage(_connection))}");
+        return status == CommandOk || rows == 1;
     }
 
     [LibraryImport(Library, StringMarshalling = StringMarshalling.Utf8)]

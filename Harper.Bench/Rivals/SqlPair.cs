@@ -36,8 +36,8 @@ internal abstract class SqlPair(string parent, string stopSignal) : IContender
     /// <summary>How a statement names its parameter at this place, counted from 0.</summary>
     public abstract string Parameter(int place);
 
-    /// <summary>Clients of the first node that run a statement which writes or finds one row, with the values of each request.</summary>
-    public abstract Func<LoadClient> Prepared(string statement, object[][] values);
+    /// <summary>Clients of a node that run a statement which writes or finds one row, with the values of each request.</summary>
+    public abstract Func<RowClient> Prepared(int node, string statement, object[][] values);
 
     public SqlPair Start()
     {

@@ -19,7 +19,7 @@ internal sealed class SqlTable(SqlPair pair, string name) : IContenderTable
     {
         var rows = Enumerable.Range(0, records).Select(BenchRecords.Values).ToArray();
         if (batch == 1)
-            return pair.Prepared($"insert into {name} values ({string.Join(',', rows[0].Select((_, place) => pair.Parameter(place)))})", rows);
+            return ForLoad(pair.Prepared(0, $"insert into {name} values ({string.Join(',', rows[0].Select((_, place) => pair.Parameter(place)))})", rows));
         var statements = rows.Chunk(batch).Select(chunk => $"insert into {name} values {string.Join(',', chunk.Select(Literal))}").ToArray();
         return () =>
         {
@@ -28,14 +28,20 @@ internal sealed class SqlTable(SqlPair pair, string name) : IContenderTable
         };
     }
 
-    public Func<LoadClient> Reads(IReadOnlyList<string> keys) =>
-        pair.Prepared($"select * from {name} where id = {pair.Parameter(0)}", [.. keys.Select(key => new object[] { key })]);
+    public Func<LoadClient> Reads(IReadOnlyList<string> keys) => ForLoad(Select(0, "*", keys));
+
+    public RowClient Watch(IReadOnlyList<string> keys) => Select(1, "id", keys)();
 
     public void WaitFor(string key) =>
         Wait.Until($"the last row of {name} is on the other node", Deadline, () => pair.Ask(1, $"select 1 from {name} where id = '{key}'") is not null, pauseMs: 5);
 
     public void Verify(int records) => Wait.Until(
         $"both nodes count {records} rows of {name}", Deadline, () => Enumerable.Range(0, 2).All(node => (long?)pair.Ask(node, $"select count(*) from {name}") == records), pauseMs: 200);
+
+    private Func<RowClient> Select(int node, string columns, IReadOnlyList<string> keys) =>
+        pair.Prepared(node, $"select {columns} from {name} where id = {pair.Parameter(0)}", [.. keys.Select(key => new object[] { key })]);
+
+    private static Func<LoadClient> ForLoad(Func<RowClient> connect) => () => connect().ForLoad();
 
     private static string Literal(object[] row) => $"({string.Join(',', row.Select(value => value is string ? $"'{value}'" : value))})";
 }

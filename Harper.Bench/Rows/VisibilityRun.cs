@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Text;
 using Harper.Bench.Load;
 using Harper.Bench.Measure;
 using Harper.Bench.Results;
@@ -14,22 +13,30 @@ internal static class VisibilityRun
 
     public static void Run(BenchPair pair, int samples, RoundFigures figures)
     {
-        var table = pair.MakeTable();
-        using var a = new RawConnection(pair.A.Operations);
-        using var b = new RawConnection(pair.B.Operations);
-        var (acknowledged, visible) = (new List<double>(samples), new List<double>(samples));
+        var (table, keys) = (pair.MakeTable(), Keys(samples));
+        var inserts = LoadClient.OverHttp(pair.A.Operations, ThroughputRun.Requests(table, 0, keys.Count, 1, BenchRecords.SequentialKey));
+        (figures.Acknowledged, figures.Visible) = Measure(inserts, () => RowClient.OverHttp(pair.B.Operations, table, keys), keys.Count);
+        pair.Verify(table, keys.Count);
+    }
+
+    /// <summary>The keys of so many samples, and of the inserts before them.</summary>
+    public static List<string> Keys(int samples) => [.. Enumerable.Range(0, WarmUp + samples).Select(number => BenchRecords.SequentialKey(number))];
+
+    public static (Percentiles Acknowledged, Percentiles Visible) Measure(Func<LoadClient> inserts, Func<RowClient> watch, int keys)
+    {
+        var writer = inserts();
+        using var closing = writer.Connection;
+        using var watcher = watch();
+        var (acknowledged, visible) = (new List<double>(keys), new List<double>(keys));
         var random = new Random(11);
-        for (var i = 0; i < WarmUp + samples; i++)
+        for (var i = 0; i < keys; i++)
         {
-            var key = BenchRecords.SequentialKey(i);
-            var (insert, find, sought) = (RawConnection.Request(table.Insert(i, 1, BenchRecords.SequentialKey)), RawConnection.Request(table.Find(key)), Encoding.ASCII.GetBytes(key));
             var started = Stopwatch.GetTimestamp();
-            a.Send(insert);
+            writer.Send(i);
             var answered = Stopwatch.GetElapsedTime(started);
-            while (b.Send(find).IndexOf(sought) < 0)
+            while (!watcher.Finds(i))
             {
-                if (Stopwatch.GetElapsedTime(started) > TimeSpan.FromSeconds(30))
-                    throw new BenchFailure($"{pair.System.Id}: a record was not seen on the other node within 30 s");
+                if (Stopwatch.GetElapsedTime(started) > TimeSpan.FromSeconds(30)) throw new BenchFailure("a record was not seen on the other node within 30 s");
                 // Asking without a pause would take the cores that the nodes need.
                 ShortSleep.For(0.1);
             }
@@ -38,13 +45,11 @@ internal static class VisibilityRun
             if (i < WarmUp) continue;
             acknowledged.Add(answered.TotalMilliseconds);
             visible.Add(seen.TotalMilliseconds);
-
             // The pause is random, so that the inserts do not fall into step with what the node does at fixed intervals.
             Thread.Sleep(random.Next(5));
         }
 
-        pair.Verify(table, WarmUp + samples);
-        (figures.Acknowledged, figures.Visible) = (Percentiles.Of(acknowledged), Percentiles.Of(visible));
+        return (Percentiles.Of(acknowledged), Percentiles.Of(visible));
     }
 
     /// <summary>Counts how often each node syncs per acknowledged single insert.</summary>
