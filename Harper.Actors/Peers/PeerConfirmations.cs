@@ -18,8 +18,8 @@ public sealed class PeerConfirmations(IClusterMembers members, TimeSpan deadline
     private readonly ConcurrentDictionary<Waiter, DatabaseName> _waiting = new();
     private long _awaitedUntil;
 
-    /// <summary>Whether a write asked for confirmations within the last second.</summary>
-    internal bool AreAwaited => Environment.TickCount64 < Volatile.Read(ref _awaitedUntil);
+    /// <summary>Whether a write asked for confirmations within the last second, or still waits for them.</summary>
+    internal bool AreAwaited => Environment.TickCount64 < Volatile.Read(ref _awaitedUntil) || !_waiting.IsEmpty;
 
     /// <summary>Takes a confirmation: the peer has stored durably everything up to this position of this node's log.</summary>
     public void Report(DatabaseName database, NodeName peer, double position)

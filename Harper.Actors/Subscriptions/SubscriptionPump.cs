@@ -381,6 +381,7 @@ internal sealed class SubscriptionPump
 
         _changes.Flush(_messages);
         _pace = isOurs && Confirmations is not { AreAwaited: true } ? _pace.After(selected.Send.Length, records, drained, _settled()) : default;
+        _changes.TellPatience(_pace, _messages);
         // After a start the log may end beyond its last entry, and settlement waits until that end is confirmed.
         var waited = stretch.Transactions.IsEmpty
             ? _unstated || (!isOurs && selected.Passed > _after)

@@ -101,7 +101,7 @@ internal static class ReceivingData
         }
 
         // The end of a copy is always confirmed, even when its position was confirmed before, and it is confirmed before this node asks for anything else.
-        if ((confirmed ?? (ends ? state.Confirmed : null)) is { } durable && !isSilent) step.Send(new ControlFrame.CommittedUpdate(durable));
+        if ((confirmed ?? (ends ? state.Confirmed : null)) is { } durable && !isSilent) ReceivingConfirmations.OnDurable(step, durable, ends);
         if (ends) step.Add(ReceivingEffect.CopyEnded.Instance);
         if (ends && state.CopyWanted) ReceivingTurns.AskForCopy(step, state.WidenedFrom);
         else if (ends && state.AwaitsReread) ReceivingTurns.Request(step, copy: false, OriginalClock.RereadFrom(step));

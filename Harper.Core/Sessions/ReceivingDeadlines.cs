@@ -9,6 +9,7 @@ internal static class ReceivingDeadlines
 {
     public static void OnTick(ReceivingSteps step)
     {
+        ReceivingConfirmations.TellOwed(step);
         RelayedOrigins.OnTick(step);
         V5Origins.OnTick(step);
         V5Positions.OnTick(step);

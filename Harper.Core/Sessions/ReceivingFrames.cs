@@ -24,6 +24,7 @@ internal static class ReceivingFrames
             case ControlFrame.BlobChunk chunk: ReceivingBlobs.OnChunk(step, chunk); break;
             case ControlFrame.CopyStart start: ReceivingData.OnCopyStart(step, start); break;
             case ControlFrame.CopyComplete complete: ReceivingData.OnCopyComplete(step, complete); break;
+            case ControlFrame.Patience patience when step.State.IsOurs: ReceivingConfirmations.OnPatience(step, patience); break;
             case ControlFrame.TraceParent trace: step.Add(new ReceivingEffect.ContinueTrace(trace)); break;
             case ControlFrame.OperationRequest request: step.Add(new ReceivingEffect.RunOperation(request)); break;
             case ControlFrame.OperationResponse answer:

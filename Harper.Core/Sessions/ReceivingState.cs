@@ -150,6 +150,11 @@ public sealed record ReceivingState
 
     public double? Confirmed { get; init; }
 
+    internal ConfirmingPace Confirming { get; init; }
+
+    /// <summary>A durable position that the peer was not told yet. Only while it streams, because a source takes the next confirmation for the end of its copy (rule 20).</summary>
+    public double? Owed => Confirming.IsOwed && Phase == ReceivingPhase.Streaming ? Confirmed : null;
+
     public double LastReceived { get; init; }
 
     public double? LastReceivedAt { get; init; }

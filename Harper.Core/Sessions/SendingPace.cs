@@ -19,6 +19,12 @@ public readonly record struct SendingPace(int PauseMs, int Overtaken)
     /// <summary>One late confirmation is chance. This many in a row mean that transactions come faster than the peer confirms them.</summary>
     private const int Streak = 3;
 
+    /// <summary>How long the peer may wait between confirmations while the stream gathers. A confirmation costs both nodes half as much as a message.</summary>
+    public const int PatienceMs = 100;
+
+    /// <summary>Whether the peer may confirm rarely at this pace. Pauses in between change nothing, so that it is not told something else with each message.</summary>
+    public bool IsPatient(bool was) => PauseMs == LongestPauseMs || (was && PauseMs > 0);
+
     /// <summary>The pace after a stretch of the log was sent.</summary>
     /// <param name="drained">The stretch reached the end of the log.</param>
     /// <param name="settled">The peer had confirmed everything before the stretch.</param>

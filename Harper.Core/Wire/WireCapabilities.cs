@@ -27,6 +27,9 @@ public static class WireCapabilities
     /// <summary>A transaction that belongs to a trace is preceded by TRACE_PARENT.</summary>
     public const string Traces = "traces-1";
 
+    /// <summary>The sender says with PATIENCE when few confirmations are enough.</summary>
+    public const string Patience = "patience-1";
+
     /// <summary>Everything that this version announces.</summary>
-    public static readonly System.Collections.Immutable.ImmutableArray<string> All = [Batches, Parts, Credit, Vectors, Held, Traces, Holders];
+    public static readonly System.Collections.Immutable.ImmutableArray<string> All = [Batches, Parts, Credit, Vectors, Held, Traces, Holders, Patience];
 }

@@ -199,6 +199,7 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
 
     private void OnClose(ConnectionProtocol.Close close)
     {
+        if (_state.Owed is { } durable) _shell.Writer.Send(new ControlFrame.CommittedUpdate(durable));
         if (close.ForGood) _shell.Writer.Send(ControlFrame.Disconnect.Instance);
         End(ConnectionEndKind.Asked, close.Code, close.Reason);
     }

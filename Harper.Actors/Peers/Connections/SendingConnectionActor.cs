@@ -73,7 +73,7 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
         _changes = new OutgoingChanges(
             services.Self, capabilities.Contains(WireCapabilities.Batches), capabilities.Contains(WireCapabilities.Parts), held: capabilities.Contains(WireCapabilities.Held))
         {
-            CarriesTraces = capabilities.Contains(WireCapabilities.Traces),
+            CarriesTraces = capabilities.Contains(WireCapabilities.Traces), CarriesPatience = capabilities.Contains(WireCapabilities.Patience),
         };
         _credit = new CreditGate(capabilities.Contains(WireCapabilities.Credit));
         var isReplicated = services.Replicated().Includes(name) || !connection.Sends.IsNone;

@@ -26,4 +26,5 @@ public enum ControlCommand : byte
     TraceParent = 193,
     HolderRequest = 194,
     HolderResponse = 195,
+    Patience = 196,
 }

@@ -40,6 +40,7 @@ internal static class ControlFrameReader
             ControlCommand.CopyStart => SubscriptionFrames.CopyStart(ref reader, ref left),
             ControlCommand.CopyComplete => SubscriptionFrames.CopyComplete(ref reader, ref left),
             ControlCommand.ByteCredit => new ByteCredit(Integer(ref reader, ref left, "the credit", 0)),
+            ControlCommand.Patience => new Patience((int)Math.Min(Integer(ref reader, ref left, "the patience", 0), int.MaxValue)),
             ControlCommand.TraceParent => Trace(ref reader, ref left),
             ControlCommand.HolderRequest => new HolderRequest(Integer(ref reader, ref left, "the request id"), Bytes(ref reader, ref left, "the question")),
             ControlCommand.HolderResponse => new HolderResponse(

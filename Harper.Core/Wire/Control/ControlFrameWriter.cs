@@ -54,6 +54,10 @@ internal static class ControlFrameWriter
                 to.Message(ControlCommand.ByteCredit, 1);
                 to.Integer(credit.UpTo);
                 break;
+            case Patience patience:
+                to.Message(ControlCommand.Patience, 1);
+                to.Integer(patience.Milliseconds);
+                break;
             case TraceParent trace:
                 to.Message(ControlCommand.TraceParent, 3);
                 to.Number(trace.Stamp.Version);

@@ -49,6 +49,8 @@ public sealed class OutgoingChanges(NodeName self, bool batches, bool parts, lon
     private readonly List<int> _copiedStarts = [];
     private ImmutableHashSet<string> _renamed = [];
     private Stamp _copied;
+    private bool? _isPatient = false;
+    private bool _wasEverPatient;
     private object? _droppedOf;
     private TableFilter _dropped = TableFilter.None;
 
@@ -92,6 +94,7 @@ public sealed class OutgoingChanges(NodeName self, bool batches, bool parts, lon
     public void BeginStream()
     {
         _dictionary.Doubt();
+        if (_wasEverPatient) _isPatient = null;
         _batch.Drop();
         _entries.ResetWrittenCount();
         _copiedStarts.Clear();
@@ -156,6 +159,18 @@ public sealed class OutgoingChanges(NodeName self, bool batches, bool parts, lon
 
     /// <summary>Both sides announced <see cref="WireCapabilities.Traces"/>.</summary>
     public bool CarriesTraces { get; init; }
+
+    /// <summary>Both sides announced <see cref="WireCapabilities.Patience"/>.</summary>
+    public bool CarriesPatience { get; init; }
+
+    /// <summary>Adds PATIENCE to the messages if the peer was told otherwise, or may have been by a stream that was stopped.</summary>
+    public void TellPatience(Sessions.SendingPace pace, List<byte[]> messages)
+    {
+        var isPatient = CarriesPatience && pace.IsPatient(was: _isPatient == true);
+        if (isPatient == _isPatient) return;
+        (_isPatient, _wasEverPatient) = (isPatient, true);
+        messages.Add(ControlFrameCodec.Encode(new ControlFrame.Patience(isPatient ? Sessions.SendingPace.PatienceMs : 0)));
+    }
 
     /// <summary>Appends a transaction that was set aside here, for a copy (rule 24).</summary>
     public void AppendHeld(HeldTransaction transaction, ICollection<byte[]> messages)

@@ -224,6 +224,7 @@ public sealed class ControlFrameSpecs
             ["COPY_COMPLETE"] = new ControlFrame.CopyComplete(),
             ["COPY_COMPLETE of ours"] = new ControlFrame.CopyComplete(1795418215493.6653),
             ["COPY_COMPLETE of ours with its vector"] = new ControlFrame.CopyComplete(1795418215493.6653, vector),
+            ["PATIENCE"] = new ControlFrame.Patience(100),
             ["BYTE_CREDIT"] = new ControlFrame.ByteCredit(1L << 40),
             ["TRACE_PARENT"] = new ControlFrame.TraceParent(new(1795418215493.6653, a), "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"),
         };
