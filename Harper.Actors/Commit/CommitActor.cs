@@ -10,8 +10,8 @@ using Harper.Core.Storage;
 namespace Harper.Actors.Commit;
 
 /// <summary>
-/// ③ Owns the only writer of a database, and runs it on a thread of its own. While one group is written the next one fills. A client's
-/// own thread may run the idle writer for one group; failures come here all the same. Child of DatabaseActor. After a failed write that the engine can recover
+/// ③ Owns the only writer of a database, and runs it on a thread of its own. While one group is written the next one fills. The thread of a
+/// client or a peer may run the idle writer for one group; failures come here all the same. Child of DatabaseActor. After a failed write that the engine can recover
 /// from, the database refuses writes until the store can write again. Any other failure goes up to the node and stops it: a lost store is a lost node.
 /// </summary>
 internal sealed class CommitActor : DescribedActor, IWithTimers

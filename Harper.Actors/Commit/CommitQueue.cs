@@ -14,6 +14,7 @@ namespace Harper.Actors.Commit;
 internal sealed class CommitQueue(CommitSettings settings, LocalWriteGate? gate = null)
 {
     private const int SmallBytes = 16 << 10;
+    private const int SmallMessageBytes = 64 << 10;
 
     /// <summary>The writer answers this many clients of a group itself. With more, the threads of the pool are awake anyway, and the next group should begin.</summary>
     private const int MostInWritersTurn = 8;
@@ -32,6 +33,7 @@ internal sealed class CommitQueue(CommitSettings settings, LocalWriteGate? gate 
     private CommitResult.Rejected? _closed;
     private Action? _wake;
     private Action? _writeHere;
+    private Action<bool>? _errand;
     private Gathering? _gathering;
 
     public long WaitingLocalBytes => Interlocked.Read(ref _localBytes);
@@ -73,12 +75,12 @@ internal sealed class CommitQueue(CommitSettings settings, LocalWriteGate? gate 
             Interlocked.Decrement(ref _entering);
         }
         // The writer's thread takes large transactions, so that the memory for them is used by one thread only.
-        Wake(here: CallersThread.IsCurrent && !WritersTurn.IsCurrent && request is CommitRequest.Local { Bytes: <= SmallBytes });
+        if (!IsLeftAsErrand(request)) Wake(here: CallersThread.IsCurrent && !WritersTurn.IsCurrent && IsSmallWrite(request));
         return pending.Task;
     }
 
     /// <summary>Sets how the writer is woken, and wakes it at once for requests that wait already.</summary>
-    /// <param name="writeHere">Does the idle writer's work on a <see cref="CallersThread"/> instead of waking it, which saves two changes of thread.</param>
+    /// <param name="writeHere">Does the idle writer's work on a <see cref="CallersThread"/>, or among <see cref="Errands"/>, which saves two changes of thread.</param>
     public void Attach(Action wake, Action? writeHere = null)
     {
         _gathering = new Gathering(() => Wake(here: false));
@@ -88,6 +90,12 @@ internal sealed class CommitQueue(CommitSettings settings, LocalWriteGate? gate 
         wake();
         if (gate is not null) gate.Released += () => Wake(here: false);
     }
+
+    private static bool IsSmallWrite(CommitRequest request) => request is CommitRequest.Local { Bytes: <= SmallBytes };
+
+    private bool IsLeftAsErrand(CommitRequest request) => request is CommitRequest.Remote && Errands.OfThread is { } errands && errands.TryAdd(_errand ??= WakeForMessage);
+
+    private void WakeForMessage(bool isIdle) => Wake(here: isIdle && WaitingRemoteBytes <= SmallMessageBytes);
 
     private void Wake(bool here)
     {
@@ -108,7 +116,7 @@ internal sealed class CommitQueue(CommitSettings settings, LocalWriteGate? gate 
     {
         var clients = _local.Count;
         foreach (var pending in group)
-            if (pending.Request is CommitRequest.Local { Bytes: <= SmallBytes }) clients++;
+            if (IsSmallWrite(pending.Request)) clients++;
         _gathering?.Synced(clients, started);
     }
 

@@ -24,6 +24,9 @@ public sealed record PeerDial(
     /// </summary>
     public bool ShowsCertificate { get; init; } = true;
 
+    /// <summary>Transactions of users will come over this socket, so it is worth a thread of its own.</summary>
+    internal bool BringsData { get; init; }
+
     /// <summary>A node that is named after a loopback address dials from it, as the original does for 127.0.x.x.</summary>
     public static IPAddress? LocalAddressOf(string nodeName) =>
         nodeName.StartsWith("127.", StringComparison.Ordinal) && IPAddress.TryParse(nodeName, out var address) ? address : null;

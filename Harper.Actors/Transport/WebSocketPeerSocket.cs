@@ -18,6 +18,7 @@ internal sealed class WebSocketPeerSocket : IPeerSocket
 
     private readonly WebSocket _socket;
     private readonly PeerStream _stream;
+    private readonly ThreadStream? _below;
     private readonly PeerSocketSettings _settings;
     private readonly bool _dialled;
     private readonly SendQueue _queue;
@@ -35,9 +36,10 @@ internal sealed class WebSocketPeerSocket : IPeerSocket
     private volatile bool _receiving;
     private PeerClose? _closing, _told;
 
-    private WebSocketPeerSocket(Stream inner, bool dialled, string description, PeerSocketSettings settings)
+    private WebSocketPeerSocket(Stream inner, bool dialled, string description, PeerSocketSettings settings, ThreadStream? below)
     {
         Description = description;
+        _below = below;
         _settings = settings;
         _dialled = dialled;
         _identified = dialled;
@@ -67,8 +69,9 @@ internal sealed class WebSocketPeerSocket : IPeerSocket
         _queue.Bytes, Since(Math.Max(_stream.LastReadTicks, _stream.LastWrittenTicks)));
 
     /// <summary>Takes over a connection that has been upgraded to a WebSocket.</summary>
-    public static IPeerSocket Over(Stream connection, bool dialled, string description, PeerSocketSettings settings) =>
-        new WebSocketPeerSocket(connection, dialled, description, settings);
+    /// <param name="below">What lies below the connection, if a thread of its own reads it.</param>
+    public static IPeerSocket Over(Stream connection, bool dialled, string description, PeerSocketSettings settings, ThreadStream? below = null) =>
+        new WebSocketPeerSocket(connection, dialled, description, settings, below);
 
     public async ValueTask SendAsync(ReadOnlyMemory<byte> message, CancellationToken cancellation, bool more = false)
     {
@@ -242,6 +245,7 @@ internal sealed class WebSocketPeerSocket : IPeerSocket
             return;
         }
         // Silence counts only while a receive is running: a receiver that has paused does not mean that the peer is dead.
+        if (_below is { IsOnErrand: true }) _stream.HearFromNow();
         if (_receiving && now - _stream.LastReadTicks > _settings.PingTimeout.TotalMilliseconds)
         {
             End(new PeerClose(PeerClose.Abnormal, $"nothing was heard for {_settings.PingTimeout.TotalSeconds:0.#} s"));

@@ -14,13 +14,10 @@ namespace Harper.Actors.Transport;
 public sealed class WebSocketTransport(IPeerTls? tls = null) : IPeerTransport, IDisposable
 {
     public const string SubProtocol = "harperdb-replication-v1";
-    private static readonly HttpRequestOptionsKey<IPAddress?> LocalAddress = new("local address");
+    /// <summary>How many sockets may be a <see cref="ThreadStream"/>. Further ones share the pool.</summary>
+    internal const int OwnThreads = 16;
 
-    private readonly HttpMessageInvoker _http = CreateClient(async (context, cancellation) =>
-    {
-        context.InitialRequestMessage.Options.TryGetValue(LocalAddress, out var local);
-        return await ConnectAsync(context.DnsEndPoint, local, cancellation);
-    });
+    private readonly SemaphoreSlim _threads = new(OwnThreads);
 
     public async Task<IPeerSocket> DialAsync(PeerDial dial, CancellationToken cancellation)
     {
@@ -31,15 +28,14 @@ public sealed class WebSocketTransport(IPeerTls? tls = null) : IPeerTransport, I
         deadline.CancelAfter(dial.Deadline);
         try
         {
-            var description = $"{dial.LocalAddress?.ToString() ?? "any"} to {dial.Url.Authority}";
-            if (dial.Url.Scheme == "wss") return await DialSecureAsync(tls!, dial, description, deadline.Token);
-            return WebSocketPeerSocket.Over(await UpgradeAsync(_http, dial, deadline.Token), dialled: true, description, dial.Settings);
+            var plain = await ConnectAsync(dial, deadline.Token);
+            return await (dial.Url.Scheme == "ws" ? OpenAsync(plain, plain, dial, deadline.Token) : OpenSecureAsync(tls!, plain, dial, deadline.Token));
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
             throw new PeerTransportException(PeerTransportFailure.TimedOut, $"{dial.Url} did not answer within {dial.Deadline.TotalSeconds:0.#} s");
         }
-        catch (Exception fault) when (fault is HttpRequestException or SocketException or IOException)
+        catch (Exception fault) when (fault is HttpRequestException or SocketException or IOException or ArgumentException or NotSupportedException)
         {
             throw new PeerTransportException(PeerTransportFailure.Unreachable, $"{dial.Url} cannot be reached: {Reason(Innermost(fault), dial.Url.Host)}", fault);
         }
@@ -75,31 +71,48 @@ public sealed class WebSocketTransport(IPeerTls? tls = null) : IPeerTransport, I
             stream, dialled: false, $"{connection.LocalIpAddress}:{connection.LocalPort} from {connection.RemoteIpAddress}", settings);
     }
 
-    public void Dispose() => _http.Dispose();
-
-    /// <summary>
-    /// Dials over TLS, with an HTTP client of its own. A shared client may use a connection that was opened for one request for another, and a connection whose
-    /// other end was not verified must never serve a dial that asks for verification.
-    /// </summary>
-    private static async Task<IPeerSocket> DialSecureAsync(IPeerTls tls, PeerDial dial, string description, CancellationToken cancellation)
+    /// <summary>Does nothing, since each socket owns what it needs. Programs that call it go on compiling.</summary>
+    public void Dispose()
     {
-        var plain = await ConnectAsync(new DnsEndPoint(dial.Url.IdnHost.Trim('[', ']'), dial.Url.Port), dial.LocalAddress, cancellation);
-        var secured = await tls.SecureAsync(plain, dial, cancellation);
-        var taken = 0;
-        var http = CreateClient((_, _) => Interlocked.Exchange(ref taken, 1) == 0
-            ? new ValueTask<Stream>(secured.Stream)
-            : throw new IOException("the other end closed the connection instead of answering"));
+    }
+
+    private static async Task<IPeerSocket> OpenSecureAsync(IPeerTls tls, Stream plain, PeerDial dial, CancellationToken cancellation)
+    {
         try
         {
-            var socket = WebSocketPeerSocket.Over(await UpgradeAsync(http, dial, cancellation), dialled: true, description, dial.Settings);
-            _ = socket.Ended.ContinueWith(_ => http.Dispose(), TaskScheduler.Default);
+            var secured = await tls.SecureAsync(plain, dial, cancellation);
+            var socket = await OpenAsync(secured.Stream, plain, dial, cancellation);
             tls.Watch(socket, dial, secured.Shown);
             return socket;
         }
         catch
         {
+            await plain.DisposeAsync();
+            throw;
+        }
+    }
+
+    /// <summary>
+    /// Upgrades with an HTTP client of its own. A shared client may use a connection that was opened for one request for another, and a connection whose other
+    /// end was not verified must never serve a dial that asks for verification.
+    /// </summary>
+    private static async Task<IPeerSocket> OpenAsync(Stream connection, Stream plain, PeerDial dial, CancellationToken cancellation)
+    {
+        var taken = 0;
+        var http = CreateClient((_, _) => Interlocked.Exchange(ref taken, 1) == 0
+            ? new ValueTask<Stream>(connection)
+            : throw new IOException("the other end closed the connection instead of answering"));
+        try
+        {
+            var description = $"{dial.LocalAddress?.ToString() ?? "any"} to {dial.Url.Authority}";
+            var socket = WebSocketPeerSocket.Over(await UpgradeAsync(http, dial, cancellation), dialled: true, description, dial.Settings, plain as ThreadStream);
+            _ = socket.Ended.ContinueWith(_ => http.Dispose(), TaskScheduler.Default);
+            return socket;
+        }
+        catch
+        {
             http.Dispose();
-            await secured.Stream.DisposeAsync();
+            await connection.DisposeAsync();
             throw;
         }
     }
@@ -111,7 +124,6 @@ public sealed class WebSocketTransport(IPeerTls? tls = null) : IPeerTransport, I
         {
             Version = HttpVersion.Version11, VersionPolicy = HttpVersionPolicy.RequestVersionExact,
         };
-        request.Options.Set(LocalAddress, dial.LocalAddress);
         request.Headers.Connection.Add("Upgrade");
         request.Headers.Upgrade.Add(new ProductHeaderValue("websocket"));
         request.Headers.TryAddWithoutValidation("Sec-WebSocket-Version", "13");
@@ -140,8 +152,9 @@ public sealed class WebSocketTransport(IPeerTls? tls = null) : IPeerTransport, I
         UseProxy = false, UseCookies = false, AllowAutoRedirect = false, PooledConnectionLifetime = TimeSpan.Zero, ConnectCallback = connect,
     });
 
-    private static async Task<Stream> ConnectAsync(DnsEndPoint target, IPAddress? local, CancellationToken cancellation)
+    private async Task<Stream> ConnectAsync(PeerDial dial, CancellationToken cancellation)
     {
+        var (target, local) = (new DnsEndPoint(dial.Url.IdnHost.Trim('[', ']'), dial.Url.Port), dial.LocalAddress);
         var socket = local is null
             ? new Socket(SocketType.Stream, ProtocolType.Tcp)
             : new Socket(local.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
@@ -149,6 +162,7 @@ public sealed class WebSocketTransport(IPeerTls? tls = null) : IPeerTransport, I
         {
             socket.NoDelay = true;
             if (local is not null) socket.Bind(new IPEndPoint(local, 0));
+            if (dial.BringsData && await _threads.WaitAsync(0, cancellation)) return await ThreadStream.ConnectAsync(socket, target, _threads, cancellation);
             await socket.ConnectAsync(target, cancellation);
             return new NetworkStream(socket, ownsSocket: true);
         }

@@ -1,4 +1,5 @@
 using Harper.Actors.Commit;
+using Harper.Actors.Dispatch;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Records;
@@ -152,6 +153,25 @@ public sealed class CommitQueueSpecs
             _ = _queue.Enqueue(Local(1));
             await Wait.UntilAsync(() => Volatile.Read(ref _wakes) == round, "the writer is woken once");
         }
+    }
+
+    [Theory]
+    [InlineData(100, true, "here 2")]
+    [InlineData(100, false, "writer 2")]
+    [InlineData(100_000, true, "writer 2")]
+    public async Task The_thread_of_a_socket_should_commit_a_whole_message_itself_only_if_it_is_small_and_no_other_waits(long bytes, bool isIdle, string expected)
+    {
+        List<string> turns = [];
+        _queue.Attach(() => turns.Add($"writer {_queue.WaitingRemote}"), () => turns.Add($"here {_queue.WaitingRemote}"));
+        _queue.Rest();
+        await Task.Factory.StartNew(() =>
+        {
+            var errands = Errands.Begin();
+            _ = _queue.Enqueue(Remote(bytes));
+            _ = _queue.Enqueue(Remote(bytes));
+            errands.Run(isIdle);
+        }, TestContext.Current.CancellationToken, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        Assert.Equal(["writer 0", expected], turns);
     }
 
     private List<PendingCommit> Take()

@@ -178,8 +178,10 @@ public abstract class PeerTransportSpecBase : IAsyncLifetime
         Assert.Null(await accepted.ReceiveAsync(Cancellation));
     }
 
-    protected static PeerDial Dial(Uri url, PeerSocketSettings? settings = null, IPAddress? local = null) =>
-        new(url, local, [], Soon, settings ?? new PeerSocketSettings());
+    protected virtual bool BringsData => false;
+
+    protected PeerDial Dial(Uri url, PeerSocketSettings? settings = null, IPAddress? local = null) =>
+        new(url, local, [], Soon, settings ?? new PeerSocketSettings()) { BringsData = BringsData };
 
     protected async Task<(IPeerSocket Dialled, IPeerSocket Accepted)> ConnectAsync(PeerSocketSettings? settings = null, bool identified = true)
     {

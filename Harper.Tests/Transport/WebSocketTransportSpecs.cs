@@ -12,7 +12,7 @@ using Xunit;
 namespace Harper.Tests.Transport;
 
 /// <summary>The sockets over Kestrel and TCP, and what only a network shows: addresses, other servers, other clients. Proves R-IP-04.</summary>
-public sealed class WebSocketTransportSpecs : PeerTransportSpecBase
+public class WebSocketTransportSpecs : PeerTransportSpecBase
 {
     private readonly WebSocketTransport _transport = new();
     private readonly List<WebApplication> _servers = [];
@@ -24,6 +24,7 @@ public sealed class WebSocketTransportSpecs : PeerTransportSpecBase
     {
         foreach (var server in _servers) await server.DisposeAsync();
         _transport.Dispose();
+        GC.SuppressFinalize(this);
     }
 
     protected override Task<Uri> ListenAsync(PeerSocketSettings settings, Func<IPeerSocket, Task> accepted) => ServeAsync(async context =>
