@@ -51,6 +51,7 @@ internal static class RivalsCommand
 
     private static void RunLoads(IContender contender, RivalRow[] rows, double scale, Action<Result> add, Action<string> say)
     {
+        DelayRow.WarmUp(() => contender.MakeTable(indexed: false), scale);
         foreach (var row in RivalRow.WarmUp) row.Run(contender, scale);
         foreach (var row in rows)
         {

@@ -10,6 +10,7 @@ namespace Harper.Bench.Rivals;
 internal sealed record DelayRow(string Name, string Title, Func<Func<IReplicatedTable>, double, DelayFigures> Run)
 {
     private const int Samples = 2000;
+    private const int WarmUpSamples = 5000;
     private const int Connections = 4;
     private const int RecordsForHighest = 10_000;
     private const double ShareOfHighest = 0.6;
@@ -20,6 +21,12 @@ internal sealed record DelayRow(string Name, string Title, Func<Func<IReplicated
         new("visible", "a lone insert, until the other node shows it", Visible),
         new("steady", "answers at 60 % of a system's own highest rate, 4 connections", Steady),
     ];
+
+    /// <summary>
+    /// Lone inserts, each of which is a message between the nodes. Under load those are few, and the code for them would be compiled in the middle of a measured
+    /// row: this system does that after 4,096 calls.
+    /// </summary>
+    public static void WarmUp(Func<IReplicatedTable> makeTable, double scale) => Visible(makeTable, scale * WarmUpSamples / Samples);
 
     private static DelayFigures Visible(Func<IReplicatedTable> makeTable, double scale)
     {
