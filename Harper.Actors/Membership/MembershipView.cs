@@ -68,7 +68,7 @@ public sealed class MembershipView(MembershipSettings settings) : IClusterMember
         var presence = _presence.ByName;
         return [.. Current.Records.All
             .Where(record => record.Name != Settings.Self && record.IsUsable)
-            .Select(record => presence.GetValueOrDefault(record.Name) ?? new MemberPresence(record.Name, null, false))];
+            .Select(record => presence.GetValueOrDefault(record.Name)?.For(database) ?? new MemberPresence(record.Name, null, false))];
     }
 
     internal void Report(MemberPresence presence) => _presence = new StrongPresence(_presence.ByName.SetItem(presence.Name, presence));

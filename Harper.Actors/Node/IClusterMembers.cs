@@ -15,7 +15,13 @@ public interface IClusterMembers
 
 /// <param name="AwaySinceMs">Since when there has been no connection, in milliseconds since 1970; null while there is one.</param>
 /// <param name="InStep">True while this node receives from the member and has everything that the member had when it was last heard.</param>
-public sealed record MemberPresence(NodeName Name, double? AwaySinceMs, bool InStep);
+public sealed record MemberPresence(NodeName Name, double? AwaySinceMs, bool InStep)
+{
+    /// <summary>The databases in which a record of the member waits for its blobs. A tombstone that beats the record must stay until it is applied.</summary>
+    internal ImmutableArray<DatabaseName> AwaitingBlobs { get; init; } = [];
+
+    internal MemberPresence For(DatabaseName database) => AwaitingBlobs.Contains(database) ? this with { InStep = false } : this;
+}
 
 /// <summary>The members of a node without a cluster: none.</summary>
 public sealed class NoMembers : IClusterMembers

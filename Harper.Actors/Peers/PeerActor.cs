@@ -294,7 +294,7 @@ public sealed class PeerActor : DescribedActor, IWithTimers
     {
         var status = new PeerStatus(_plan.Peer, _plan, _databases.ToImmutableSortedDictionary(pair => pair.Key, pair => pair.Value.Status, StringComparer.Ordinal));
         _services.Board.Show(status);
-        _services.View.Report(new MemberPresence(_plan.Peer, status.AwaySinceMs, status.IsInStep));
+        _services.View.Report(status.Presence);
     }
 
     private static string Text(PeerPlan plan) => plan.Record is { } record ? System.Text.Encoding.UTF8.GetString(record.ToJson().Span) : "";

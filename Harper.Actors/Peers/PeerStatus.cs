@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Harper.Actors.Node;
 using Harper.Actors.Transport;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
@@ -17,6 +18,11 @@ public sealed record PeerStatus(NodeName Peer, PeerPlan Plan, ImmutableSortedDic
 
     /// <summary>Since when no socket has been open, in milliseconds since 1970; null while one is open.</summary>
     public double? AwaySinceMs => IsReachable ? null : Databases.Values.Max(database => database.DisconnectedSinceMs);
+
+    internal MemberPresence Presence => new(Peer, AwaySinceMs, IsInStep)
+    {
+        AwaitingBlobs = [.. Databases.Values.Where(link => link is { Connected: true, Receiving.AwaitsBlobs: true }).Select(link => link.Database)],
+    };
 }
 
 /// <summary>The connections with one peer for one database, whether they are open or lost.</summary>

@@ -90,11 +90,13 @@ public sealed class V5BlobSpecs : ClusterSpecBase
         var engine = node.Databases.Find(DatabaseName.Data)!.Engine;
         Assert.Empty(engine.Positions.Cursors);
 
-        // A peer that lags holds settlement back, which would pass over the waiting record (rule 33).
-        await Wait.UntilAsync(() => node.Board.Find(source.Name)!.Databases["data"].Receiving is { Copying: false, LagMs: > 0 }, "v5 is not in step");
+        // The waiting record is no lag, and keeps only its own database from being settled.
+        await Wait.UntilAsync(() => IsInStep(DatabaseName.System), "v5 is in step for other databases");
+        Assert.False(IsInStep(DatabaseName.Data));
 
         await source.Sockets.Keys.Single().SendAsync(Piece("20", "te", true, "9"));
         await Wait.UntilAsync(() => node.Has("dog", 3) && engine.Positions.Cursors.ContainsKey(source.Name), "the last row and the position are here");
+        await Wait.UntilAsync(() => IsInStep(DatabaseName.Data), "v5 is in step");
         Assert.Equal("abcdef abcdef late", $"{await PictureAsync(node, 1)} {await PictureAsync(node, 2)} {await PictureAsync(node, 3)}");
         Assert.Equal(0, engine.Statistics.QuarantinedTransactions);
 
@@ -103,6 +105,8 @@ public sealed class V5BlobSpecs : ClusterSpecBase
         await dialled.AskAsync(0);
         await Wait.UntilAsync(() => dialled.All<ControlFrame.CopyComplete>().Any(), "the rows are copied on");
         Assert.Equal(3, dialled.All<ControlFrame.BlobChunk>().DistinctBy(chunk => chunk.FileId).Count());
+
+        bool IsInStep(DatabaseName database) => node.Board.Find(source.Name)!.Presence.For(database).InStep;
 
         void Add(int key, string file, params ControlFrame.BlobChunk[] pieces) => source.RowsWithBlobs.Add((Row(source, key, file), pieces));
     }

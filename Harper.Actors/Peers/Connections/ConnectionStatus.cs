@@ -67,6 +67,9 @@ public sealed record ConnectionStatus
     /// <summary>How far the receiving end is behind the sending one, in milliseconds; 0 when it has everything.</summary>
     public double LagMs { get; init; }
 
+    /// <summary>A received record waits for the content of its blobs, while later changes pass it.</summary>
+    internal bool AwaitsBlobs { get; init; }
+
     public long PendingTransactions { get; init; }
 
     public long PendingBytes { get; init; }

@@ -45,6 +45,7 @@ internal static class ReceivingStatus
                 ? new CopyProgress(copy.Table, copy.Rows, copy.Bytes, state.CopyMeasure?.TotalRows) { Since = state.CopyMeasure?.Since }
                 : null,
             LagMs = Lag(state, now),
+            AwaitsBlobs = !state.Awaiting.IsEmpty,
             PendingTransactions = state.Pending,
             PendingBytes = state.PendingBytes,
             BytesIn = traffic.BytesReceived,
@@ -70,8 +71,6 @@ internal static class ReceivingStatus
     /// </summary>
     private static double Lag(ReceivingState state, double now)
     {
-        // Later changes pass a record that waits for its blobs, so nothing may be settled meanwhile (rule 33).
-        if (!state.Awaiting.IsEmpty) return Math.Max(1, now - state.Awaiting[0].Since);
         if (state.Phase is not (ReceivingPhase.Streaming or ReceivingPhase.Copying) || state.LastReceivedAt is not { } at || state.LastReceived <= 0) return 0;
         var behind = Math.Max(0, at - state.LastReceived);
         if (state.Pending > 0) return Math.Max(behind, now - at);

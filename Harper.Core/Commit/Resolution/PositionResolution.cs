@@ -22,6 +22,9 @@ internal static class PositionResolution
     public static CommitResult Forget(CommitGroup group, NodeName peer)
     {
         var positions = group.Positions;
+
+        // A relay may yet bring a record that waited for its blobs beyond the cursor (rule 33).
+        if (positions.Cursors.TryGetValue(peer, out var cursor)) positions = RepeatedChanges.KeepCursor(positions, peer, cursor);
         group.Positions = positions with
         {
             Cursors = positions.Cursors.Remove(peer),
@@ -129,8 +132,7 @@ internal static class PositionResolution
         var positions = group.Positions;
         group.Positions = update switch
         {
-            PositionUpdate.Cursor cursor => cursor.Position > 0
-                ? positions with { Cursors = positions.Cursors.SetItem(cursor.Issuer, cursor.Position) } : positions,
+            PositionUpdate.Cursor cursor => RemoteResolution.WithCursor(positions, cursor.Issuer, cursor.Position),
             PositionUpdate.Confirmed confirmed => positions with
             {
                 Confirmed = positions.Confirmed.SetItem(confirmed.Peer, Math.Max(confirmed.Position, positions.Confirmed.GetValueOrDefault(confirmed.Peer))),

@@ -1,4 +1,5 @@
 using Harper.Core.Membership;
+using Harper.Core.Positions;
 using Harper.Core.Records;
 using Harper.Core.Transactions;
 
@@ -49,7 +50,7 @@ internal static class RemoteResolution
         DynamicAttributes.Add(group, changes);
         var logged = changes.ApplyAll(transaction.Stamp, out var changed);
         var inOrder = !double.IsNaN(previous);
-        if (!inOrder) RepeatedChanges.OnUnordered(group, changes, transaction.Stamp, request);
+        RepeatedChanges.OnApplied(group, changes, transaction.Stamp, request, inOrder, changed);
         if (inOrder || changed) group.Log(transaction.Stamp, previous, transaction.User, logged);
         if (inOrder) AdvanceThrough(group, transaction.Stamp, request?.Under);
         else if (changed) Saw(group, transaction.Stamp);
@@ -79,11 +80,14 @@ internal static class RemoteResolution
             group.Positions = positions with { Seen = positions.Seen.SetItem(stamp.Origin, stamp.Version) };
     }
 
-    public static void MoveCursor(CommitGroup group, Identity.NodeName issuer, double? position)
+    public static void MoveCursor(CommitGroup group, Identity.NodeName issuer, double? position) => group.Positions = WithCursor(group.Positions, issuer, position);
+
+    public static ReplicationPositions WithCursor(ReplicationPositions positions, Identity.NodeName issuer, double? position)
     {
         // No cursor until the sender states a position above 0 (rule 14).
-        if (position is not > 0) return;
-        group.Positions = group.Positions with { Cursors = group.Positions.Cursors.SetItem(issuer, position.Value) };
+        if (position is not > 0) return positions;
+        if (position < positions.Cursors.GetValueOrDefault(issuer)) positions = RepeatedChanges.WentBack(positions, issuer);
+        return positions with { Cursors = positions.Cursors.SetItem(issuer, position.Value) };
     }
 
     /// <summary>

@@ -1,13 +1,15 @@
 using Harper.Core.Identity;
 using Harper.Core.Positions;
 using Harper.Core.Records;
+using Harper.Core.Storage;
+using Harper.Core.Storage.Layout;
 using Harper.Core.Transactions;
 
 namespace Harper.Core.Commit;
 
 /// <summary>
 /// Knows a change that comes again after its row has forgotten it, because a tombstone was removed or a counter added up (rule 33). What came in order is known
-/// by the vector of the last settlement. A relay may leave changes out, so each that it brings gets a receipt.
+/// by the vector of the last settlement. Other changes are known only by their receipts. In doubt a change is applied: a loss is worse.
 /// </summary>
 internal static class RepeatedChanges
 {
@@ -21,17 +23,30 @@ internal static class RepeatedChanges
 
         // A base decides exactly about puts and deletes. Node records come in any order, and keep their tombstones.
         if ((kind != ChangeKind.Patch && row.Current is { } current && current.Base != default) || group.State.Name.IsSystem) return false;
-        return (request is not null && WasSettled(group.Positions, request, row.Table.Name)) || group.Receipts.Has(stamp, row);
+        return (request is not null && WasSettled(group, request, row.Table.Name)) || group.Receipts.Has(stamp, row);
     }
 
-    /// <summary>Gives receipts for changes that came without order, also for those that lost: the tombstone that beat them will go.</summary>
-    public static void OnUnordered(CommitGroup group, TransactionChanges changes, Stamp stamp, CommitRequest.Remote? request)
+    /// <summary>Gives receipts for changes that the vector will not vouch for, also for those that lost: the tombstone that beat them will go.</summary>
+    public static void OnApplied(CommitGroup group, TransactionChanges changes, Stamp stamp, CommitRequest.Remote? request, bool inOrder, bool changed)
     {
-        if (group.State.Name.IsSystem || (request is not null && !MayHaveGaps(request))) return;
+        var mayWait = request is { HasBlobs: true } && (request.FromOriginal || group.Positions.Cursors.ContainsKey(stamp.Origin));
+        if ((inOrder && !mayWait) || group.State.Name.IsSystem) return;
         var isPassed = stamp.Version <= group.Positions.Through.GetValueOrDefault(stamp.Origin);
+        var isLate = isPassed && changed;
+        if (isLate && request is { FromOriginal: true, HasBlobs: false } && request.Via == stamp.Origin) group.Positions = WentBack(group.Positions, stamp.Origin);
         for (var i = 0; i < changes.Count; i++)
-            if (changes.Row(i) is { } row && !(isPassed && IsCovered(group.Positions, stamp, row.Table.Name))) group.Receipts.Add(stamp, row);
+        {
+            if (changes.Row(i) is not { } row) continue;
+            if (request is null || mayWait || isLate || (MayHaveGaps(request) && !(isPassed && VectorVouches(group, request, row.Table.Name))))
+                group.Receipts.Add(stamp, row);
+        }
     }
+
+    /// <summary>Notes that an original's clock may have been set back, so that new changes of it may lie below the vector.</summary>
+    public static ReplicationPositions WentBack(ReplicationPositions positions, NodeName origin) => KeepCursor(positions, origin, positions.Through.GetValueOrDefault(origin));
+
+    public static ReplicationPositions KeepCursor(ReplicationPositions positions, NodeName origin, double cursor) =>
+        positions with { Settled = positions.Settled.SetItem(origin, positions.Settled.GetValueOrDefault(origin).WithCursor(cursor)) };
 
     /// <summary>Gives receipts for the additions that a full counter adds up early. Those that stay keep their order.</summary>
     public static void OnFullCounter(CommitGroup group, PendingRow row, Row next, Stamp stamp)
@@ -52,19 +67,16 @@ internal static class RepeatedChanges
     {
         var positions = group.Positions;
         var (settled, settledTo) = (positions.Settled, Math.Max(positions.SettledTo, upTo));
-        foreach (var (origin, through) in positions.CopyVector)
+        foreach (var (origin, through) in Reached(positions))
         {
-            var before = settled.GetValueOrDefault(origin);
-            settled = settled.SetItem(origin, before with
-            {
-                Through = Math.Min(through, Math.Max(before.Through, upTo)), Cursor = positions.Cursors.GetValueOrDefault(origin, double.PositiveInfinity),
-            });
+            var before = settled.GetValueOrDefault(origin).WithCursor(positions.Cursors.GetValueOrDefault(origin));
+            settled = settled.SetItem(origin, before with { Through = Math.Min(through, Math.Max(before.Through, upTo)) });
         }
 
         foreach (var origin in group.Receipts.Origins())
         {
             var known = settled.GetValueOrDefault(origin);
-            var needless = positions.Covers.ContainsKey(origin) ? 0 : known.Through;
+            var needless = positions.Covers.ContainsKey(origin) || !IsOurs(group, origin) ? 0 : known.Through;
             var removed = group.Receipts.Remove(origin, Math.Max(needless, Math.Min(upTo, group.Now - ReceiptMs)));
             if (removed > Math.Max(needless, known.Aged)) settled = settled.SetItem(origin, known with { Aged = removed });
         }
@@ -72,14 +84,44 @@ internal static class RepeatedChanges
         group.Positions = positions with { Settled = settled, SettledTo = settledTo };
     }
 
-    private static bool WasSettled(ReplicationPositions positions, CommitRequest.Remote request, TableName table)
+    /// <summary>A copy from 4.7 brings no vector, so the cursor stands in for it until the node's first change comes, if all tables were taken.</summary>
+    private static IEnumerable<KeyValuePair<NodeName, double>> Reached(ReplicationPositions positions) => positions.CopyVector.Concat(positions.Cursors
+        .Where(cursor => positions.Copy is null && !positions.Through.ContainsKey(cursor.Key) && !positions.Taken.ContainsKey(cursor.Key))
+        .Select(cursor => KeyValuePair.Create(cursor.Key, Math.BitDecrement(cursor.Value))));
+
+    private static bool WasSettled(CommitGroup group, CommitRequest.Remote request, TableName table)
     {
         var stamp = request.Transaction.Stamp;
-        var settled = positions.Settled.GetValueOrDefault(stamp.Origin);
-        var wasHere = stamp.Version <= settled.Through && IsCovered(positions, stamp, table);
+        var settled = group.Positions.Settled.GetValueOrDefault(stamp.Origin);
+        var isBeyondCursor = stamp.Version >= settled.Cursor;
+
+        // The vector passes a record that waits for its blobs, but the cursor does not.
+        var wasHere = stamp.Version <= settled.Through && !(request.HasBlobs && isBeyondCursor) && VectorVouches(group, request, table);
 
         // What the origin itself sends from below its cursor is new: its clock was set back, or its commit took long.
-        return request.Via == stamp.Origin ? wasHere && stamp.Version >= settled.Cursor : wasHere || (stamp.Version <= settled.Aged && MayHaveGaps(request));
+        if (request.Via == stamp.Origin) return wasHere && isBeyondCursor;
+        return wasHere || (stamp.Version <= settled.Aged && MayHaveGaps(request) && IsCovered(group.Positions, stamp, table));
+    }
+
+    /// <summary>Whether a version below the vector shows that the change was applied here.</summary>
+    private static bool VectorVouches(CommitGroup group, CommitRequest.Remote request, TableName table)
+    {
+        var stamp = request.Transaction.Stamp;
+
+        // One of ours logs an original's change without order when it found it to be new, perhaps long after later ones.
+        var mayBeLate = !request.FromOriginal && MayHaveGaps(request) && !IsOurs(group, stamp.Origin);
+        return !mayBeLate && IsCovered(group.Positions, stamp, table) && !IsSetAside(group, stamp);
+    }
+
+    private static bool IsOurs(CommitGroup group, NodeName origin) =>
+        origin == group.State.Self || group.Positions.PeerIncarnations.GetValueOrDefault(origin) != Incarnations.OfOriginal;
+
+    private static bool IsSetAside(CommitGroup group, Stamp stamp)
+    {
+        if (group.State.Quarantine.Transactions == 0) return false;
+        var key = new ByteBuilder(32);
+        QuarantineCodec.WriteKey(key, stamp, group.State.Origins, null);
+        return group.State.Store.TryGet(Family.Quarantine, key.Written, group.Scratch.Value.Clear());
     }
 
     private static bool MayHaveGaps(CommitRequest.Remote request) =>

@@ -1,6 +1,8 @@
+using System.Collections.Immutable;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
+using Harper.Core.Positions;
 using Harper.Core.Records;
 using Harper.Core.Storage;
 using Harper.Core.Transactions;
@@ -97,13 +99,94 @@ public sealed class ReplayedChangeSpecs : IDisposable
         }
     }
 
-    [Fact]
-    public void An_original_whose_clock_was_set_back_should_still_be_heard()
+    [Theory]
+    [InlineData(901, true, "own")]
+    [InlineData(901, false, "own")]
+    [InlineData(200, false, "own")]
+    [InlineData(901, false, "relayed")]
+    [InlineData(901, false, "position")]
+    public void An_original_whose_clock_was_set_back_should_still_be_heard(double cursor, bool settlesBefore, string firstSign)
     {
-        _database.Commit(TestDatabase.FromOriginal(Origin, Origin, 900, 901, One));
+        _database.Commit(By("origin", 900, One) with { IssuerPosition = cursor });
+        if (settlesBefore) Settle();
+        if (firstSign == "position") Move(new PositionUpdate.Cursor(Origin, 501));
+        else _database.Commit(TestDatabase.FromOriginal(firstSign == "own" ? Origin : Other, Origin, 500, 501, Put("first")));
         Settle();
-        foreach (var version in (double[])[500, 600]) _database.Commit(TestDatabase.FromOriginal(Origin, Origin, version, version + 1, One));
-        Assert.Equal("id=sum n=3", _database.Read("sum"));
+        _database.Commit(By("origin", 600, One) with { IssuerPosition = 601 });
+        Assert.Equal("id=sum n=2", _database.Read("sum"));
+    }
+
+    /// <summary>The bridge sends such an entry again on each connection.</summary>
+    [Theory]
+    [InlineData("blob")]
+    [InlineData("clock")]
+    [InlineData("quarantine")]
+    public void What_a_bridge_took_late_should_count_once_behind_it(string cause)
+    {
+        using var bridge = new TestDatabase(self: Relay);
+        var late = By("origin", 500, One);
+        if (cause == "quarantine") bridge.Commit(new CommitRequest.Quarantine(late.Transaction, Other, "too early", null, bridge.Now + 1) { FromOriginal = true });
+        bridge.Commit(By("origin", 900, One));
+        PassOn();
+        bridge.Now += 2;
+        bridge.Commit(cause == "quarantine" ? new CommitRequest.ReleaseQuarantine() : late with { HasBlobs = cause == "blob" });
+        for (var connection = 0; connection < 2; connection++)
+        {
+            Settle();
+            PassOn();
+            Assert.Equal("id=sum n=2", _database.Read("sum"));
+        }
+
+        void PassOn()
+        {
+            foreach (var entry in bridge.Log())
+                _database.Commit(TestDatabase.Remote(Origin, entry.Stamp.Version, entry.Previous, [.. entry.Changes.Select(each => each.Change)]) with { Via = Relay });
+        }
+    }
+
+    [Theory]
+    [InlineData("origin")]
+    [InlineData("relay")]
+    public void A_record_that_was_passed_while_it_waited_for_its_blob_should_count_once(string way)
+    {
+        _database.Commit(By("origin", 900, One) with { HasBlobs = true });
+        if (way == "relay") _database.Commit(new CommitRequest.ForgetPeer(Origin));
+        for (var replay = 0; replay < 2; replay++)
+        {
+            Settle();
+            foreach (var version in (double[])[500, 900]) _database.Commit(By(way, version, One) with { HasBlobs = true });
+            Assert.Equal("id=sum n=2", _database.Read("sum"));
+        }
+    }
+
+    [Fact]
+    public void What_was_set_aside_should_count_once_when_it_comes_readable()
+    {
+        _database.Commit(new CommitRequest.Quarantine(By("origin", 500, One).Transaction, Origin, "unreadable", 501, null) { FromOriginal = true });
+        for (var replay = 0; replay < 2; replay++)
+        {
+            Settle();
+            _database.Commit(By("relay", 500, One));
+            Assert.Equal("id=sum n=1", _database.Read("sum"));
+        }
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_copy_from_4_7_should_hold_its_changes_below_the_cursor_unless_it_was_filtered(bool isFiltered)
+    {
+        var copy = new CopyCursor(Origin, Incarnations.OfOriginal, ImmutableDictionary<NodeName, double>.Empty, 0, null, default, 0, 0, true)
+        {
+            Filter = isFiltered ? TableFilter.AllBut([TestDatabase.Dogs]) : TableFilter.All,
+        };
+        _database.Commit(new CommitRequest.CopyChunk(isFiltered ? [] : [new CopiedChange(Remove("gone"), new Stamp(600, Origin))], copy));
+        _database.Commit(new CommitRequest.CopyComplete(copy, 700));
+        Settle();
+        _database.Commit(By("relay", 500, Put("gone")));
+        _database.Commit(By("relay", 700, One));
+        _database.Commit(By("origin", 650, One));
+        Assert.Equal(("id=sum n=2", isFiltered ? "id=gone" : null), (_database.Read("sum"), _database.Read("gone")));
     }
 
     [Fact]
@@ -122,20 +205,24 @@ public sealed class ReplayedChangeSpecs : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Receipts_should_go_when_the_origin_has_caught_up_or_they_are_old(bool catchesUp)
+    public void Receipts_should_go_when_an_origin_of_ours_has_caught_up_or_they_are_old(bool catchesUp)
     {
         _database.Commit(By("relay", 500, One));
         Assert.True(HasReceipts());
+        Move(new PositionUpdate.PeerIncarnation(Origin, Guid.NewGuid()));
         if (catchesUp) _database.Commit(By("ours", 500, One));
         else _database.Now += 4 * 86_400_000.0;
         Settle();
         _database.Commit(By("relay", 500, One));
+        _database.Commit(By("ours", 500, One) with { Via = Other, Previous = double.NaN });
         Assert.Equal(("id=sum n=1", false), (_database.Read("sum"), HasReceipts()));
     }
 
     /// <summary>The position lies before the change, as after v5 has relayed something last.</summary>
     private static CommitRequest.Remote By(string way, double version, params Change[] changes) =>
         way == "ours" ? TestDatabase.Remote(Origin, version, 0, changes) : TestDatabase.FromOriginal(Origin, new NodeName(way), version, 200, changes);
+
+    private void Move(PositionUpdate update) => _database.Commit(new CommitRequest.Positions([update]));
 
     private void Settle()
     {
