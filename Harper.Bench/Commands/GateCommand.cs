@@ -11,7 +11,7 @@ namespace Harper.Bench.Commands;
 /// </summary>
 internal static class GateCommand
 {
-    private static readonly string[] Usual = ["dynamic-1000", "typed-1000", "single-4", RowNames.Visible];
+    private static readonly string[] Usual = ["dynamic-1000", "typed-1000", "single-4", RowNames.Visible, RowNames.Start, RowNames.MemoryIdle, RowNames.Memory200K, RowNames.Copy];
 
     public static int Execute(BenchSettings settings, string before, string after, IReadOnlyList<string> names, int rounds)
     {
@@ -23,7 +23,11 @@ internal static class GateCommand
         var recorder = Recording.Begin(settings, "gate", $"{builds[0].Version} against {builds[1].Version}, {rounds} rounds{settings}", builds, [], rounds * 2 * rows.Count);
         for (var round = 1; round <= rounds; round++)
             foreach (var build in round % 2 == 1 ? builds : [.. builds.Reverse()])
+            {
                 RunCommand.RatesOf(recorder, options, build, round, Kinds.GateRow);
+                RunCommand.VolumeOf(recorder, options, build, round, Kinds.GateRow);
+            }
+
         var movements = Movements([.. recorder.Log.All.Where(result => result.Run == recorder.RunName && result.Kind == Kinds.GateRow)]).ToList();
         foreach (var movement in movements)
         {
@@ -47,6 +51,10 @@ internal static class GateCommand
         if (Of("acknowledged p50, ms", false, RowNames.Visible, result => result.Others?.Acknowledged?.P50) is { } acknowledged) yield return acknowledged;
         if (Of("visible p50, ms", false, RowNames.Visible, result => result.Others?.Visible?.P50) is { } visible) yield return visible;
         if (Of("visible p99, ms", false, RowNames.Visible, result => result.Others?.Visible?.P99) is { } tail) yield return tail;
+        if (Of("first start, s", false, RowNames.Start, result => result.Others?.FirstStartSeconds) is { } start) yield return start;
+        if (Of("memory when idle, MB", false, RowNames.MemoryIdle, result => result.Others?.IdleMegabytes) is { } idle) yield return idle;
+        if (Of("memory after 200,000 records, MB", false, RowNames.Memory200K, result => result.Others?.MegabytesAfter200K) is { } used) yield return used;
+        if (Of("copied records/s", true, RowNames.Copy, result => result.Others?.CopyRate) is { } copy) yield return copy;
 
         Movement? Of(string figure, bool moreIsBetter, string row, Func<Result, double?> pick)
         {

@@ -25,7 +25,7 @@ internal static class RunCommand
         foreach (var block in blocks)
         {
             RatesOf(recorder, options, block.System, block.Round, Kinds.Row);
-            VolumeOf(recorder, options, block.System, block.Round);
+            if (block.Round == 1) VolumeOf(recorder, options, block.System, block.Round, Kinds.Row);
         }
 
         if (options.Includes(RowNames.BuildStart))
@@ -78,13 +78,13 @@ internal static class RunCommand
         return figures.Describe();
     }
 
-    private static void VolumeOf(RunRecorder recorder, RunOptions options, SystemUnderTest system, int round)
+    public static void VolumeOf(RunRecorder recorder, RunOptions options, SystemUnderTest system, int round, string kind)
     {
-        var names = After(options, round).Where(name => name != RowNames.Syncs).ToList();
-        var missing = names.Where(name => !recorder.Log.Has(recorder.RunName, Kinds.Row, name, system.Id, round)).ToHashSet();
+        var names = RowNames.Volume.Where(options.Includes).ToList();
+        var missing = names.Where(name => !recorder.Log.Has(recorder.RunName, kind, name, system.Id, round)).ToHashSet();
         foreach (var done in names.Except(missing)) recorder.Skip($"{system.Id}: {done}");
         if (missing.Count == 0) return;
         using var volume = new VolumeRun(system, options, missing);
-        foreach (var part in volume.Parts()) recorder.Step(part.Title, Kinds.Row, part.Row, system, round, part.Limit, volume.Break, part.Work);
+        foreach (var part in volume.Parts()) recorder.Step(part.Title, kind, part.Row, system, round, part.Limit, volume.Break, part.Work);
     }
 }
