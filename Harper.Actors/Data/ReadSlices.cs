@@ -12,7 +12,7 @@ internal sealed class ReadSlices(OperationSettings settings, CancellationToken c
 {
     private const int LookEvery = 32;
 
-    private long _since = Stopwatch.GetTimestamp();
+    private long _since = settings.ReadClock.GetTimestamp();
     private readonly long _slice = (long)(settings.ReadSlice.TotalSeconds * Stopwatch.Frequency);
     private long _yieldAt = Stopwatch.GetTimestamp() + (long)(settings.ReadSlice.TotalSeconds * Stopwatch.Frequency);
     private int _steps;
@@ -24,11 +24,11 @@ internal sealed class ReadSlices(OperationSettings settings, CancellationToken c
     public void CheckDeadline()
     {
         cancellation.ThrowIfCancellationRequested();
-        if (Stopwatch.GetElapsedTime(_since) >= settings.ReadDeadline)
+        if (settings.ReadClock.GetElapsedTime(_since) >= settings.ReadDeadline)
             throw new OperationError(504, $"The search took longer than {settings.ReadDeadline.TotalSeconds:0} s: search for less, or page with limit and offset");
     }
 
-    public void RenewDeadline() => _since = Stopwatch.GetTimestamp();
+    public void RenewDeadline() => _since = settings.ReadClock.GetTimestamp();
 
     public async ValueTask PauseAsync()
     {

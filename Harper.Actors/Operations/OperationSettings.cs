@@ -11,6 +11,9 @@ public sealed record OperationSettings
     /// <summary>The longest time that one search may hold its snapshot.</summary>
     public TimeSpan ReadDeadline { get; init; } = TimeSpan.FromSeconds(30);
 
+    /// <summary>The clock by which <see cref="ReadDeadline"/> passes.</summary>
+    internal TimeProvider ReadClock { get; init; } = TimeProvider.System;
+
     /// <summary>How long a scan runs before it yields its thread.</summary>
     public TimeSpan ReadSlice { get; init; } = TimeSpan.FromMilliseconds(10);
 

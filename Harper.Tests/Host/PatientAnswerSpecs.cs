@@ -1,3 +1,4 @@
+using System.Runtime.ExceptionServices;
 using Harper.Host.Http;
 using Harper.Tests.Support;
 using Xunit;
@@ -9,10 +10,19 @@ public sealed class PatientAnswerSpecs : IDisposable
 {
     private readonly TemporaryFolder _folder = new();
     private readonly byte[] _answer = new byte[3_000_000];
+    private volatile bool _isFileRefused;
 
-    public PatientAnswerSpecs() => new Random(7).NextBytes(_answer);
+    public PatientAnswerSpecs()
+    {
+        new Random(7).NextBytes(_answer);
+        AppDomain.CurrentDomain.FirstChanceException += NoteRefusal;
+    }
 
-    public void Dispose() => _folder.Dispose();
+    public void Dispose()
+    {
+        AppDomain.CurrentDomain.FirstChanceException -= NoteRefusal;
+        _folder.Dispose();
+    }
 
     [Fact]
     public async Task An_answer_should_be_made_while_its_reader_takes_nothing_and_arrive_whole_when_it_does()
@@ -54,12 +64,20 @@ public sealed class PatientAnswerSpecs : IDisposable
         await using (answer)
         {
             var writing = answer.WriteAsync(_answer, TestContext.Current.CancellationToken).AsTask();
-            Assert.NotEqual(writing, await Task.WhenAny(writing, Task.Delay(200, TestContext.Current.CancellationToken)));
+            await Wait.UntilAsync(() => _isFileRefused, "the answer has tried to make its file");
+            Assert.False(writing.IsCompleted);
             reader.Take();
             await writing;
+            Assert.Equal(_answer.Length, reader.Length);
             await answer.FinishAsync();
         }
         Assert.Equal(_answer, reader.Taken);
+    }
+
+    /// <summary>An answer catches the refusal of its file and shows no other sign of it.</summary>
+    private void NoteRefusal(object? sender, FirstChanceExceptionEventArgs thrown)
+    {
+        if (thrown.Exception is IOException refusal && refusal.Message.Contains(_folder.Path, StringComparison.Ordinal)) _isFileRefused = true;
     }
 
     private PatientAnswer Answer(SlowReader reader, TimeSpan patience) => new(reader, _folder.Path, patience, TestContext.Current.CancellationToken);

@@ -26,8 +26,8 @@ public sealed class SubscriptionSpecs
 
         using var ended = new CancellationTokenSource();
         var written = new List<string> { "first" };
-        var writing = WriteAsync(one, other, written, ended.Token);
         var seen = new List<string>();
+        var writing = WriteAsync(one, other, written, seen, ended.Token);
         string? place = null;
         for (var move = 0; move < Moves; move++)
         {
@@ -103,14 +103,14 @@ public sealed class SubscriptionSpecs
         return JsonNode.Parse(Encoding.UTF8.GetString(buffer, 0, received.Count))!;
     }
 
-    private static async Task WriteAsync(RestNode one, RestNode other, List<string> written, CancellationToken ended)
+    private static async Task WriteAsync(RestNode one, RestNode other, List<string> written, List<string> seen, CancellationToken ended)
     {
         for (var number = 0; !ended.IsCancellationRequested; number++)
         {
             var key = $"k{number}";
             await (number % 3 == 0 ? other : one).DoAsync("PUT", $"/Dog/{key}", $"{{\"age\":{number}}}");
             written.Add(key);
-            if (number % 10 == 0) await Task.Delay(10, CancellationToken.None);
+            if (number % 10 == 0) await Wait.UntilAsync(() => written.Count - seen.Count < 100 || ended.IsCancellationRequested, "the subscriber follows");
         }
     }
 }

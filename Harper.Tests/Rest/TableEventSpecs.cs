@@ -49,13 +49,14 @@ public sealed class TableEventSpecs : IDisposable
         await _node.DoAsync("""{"operation":"create_table","table":"dog","primary_key":"id"}""");
         await _node.DoAsync(JsonSerializer.Serialize(new { operation = "insert", table = "dog", records = Enumerable.Range(0, 100).Select(id => new { id }) }));
         var table = _node.Databases.Find(DatabaseName.Data)!.Engine.Catalog.Find(new TableName("dog"))!;
-        var settings = new OperationSettings { ReadDeadline = TimeSpan.FromSeconds(1) };
+        var clock = new HandMovedTime();
+        var settings = new OperationSettings { ReadClock = clock, ReadSlice = TimeSpan.Zero };
         using var session = new DataAccess(_node.Databases, settings).Open(OperationNode.Admin);
         var request = new ResourceRequest { Method = "GET", Target = new ResourceTarget("", ""), Data = session, Body = GivenBody.Empty };
         var cancellation = TestContext.Current.CancellationToken;
         await using var events = new TableResource(DatabaseName.Data, table).SubscribeAsync(request, null, cancellation).GetAsyncEnumerator(cancellation);
         Assert.Equal("0 put", await NextAsync(events));
-        await Task.Delay(settings.ReadDeadline, cancellation);
+        clock.Move(settings.ReadDeadline);
         for (var id = 1; id < 100; id++) Assert.Equal($"{id} put", await NextAsync(events));
     }
 
