@@ -121,11 +121,14 @@ internal sealed class OriginalNode : NodeProcess
         var shortKeys = Path.Combine(Repository.Root, "Harper.Tests", "Original", "short-keys.cjs");
         var start = new ProcessStartInfo(Path.Combine(Installation, "node-20"), ["--require", shortKeys, Path.Combine(Installation, "node_modules", "harperdb", "bin", "harperdb.js")]);
         foreach (var (key, value) in _environment) start.Environment[key] = value;
+        // Worker threads get this variable, but not the arguments.
+        start.Environment["NODE_OPTIONS"] = $"--require \"{Path.Combine(Repository.Root, "Harper.Tests", "Original", "code-cache.cjs")}\"";
+        start.Environment["ORIGINAL_INSTALLATION"] = Installation;
         if (ClockAhead != TimeSpan.Zero)
         {
             var script = Path.Combine(Folder, "clock.js");
             File.WriteAllText(script, $"const now = Date.now; Date.now = () => now() + {(long)ClockAhead.TotalMilliseconds};");
-            start.Environment["NODE_OPTIONS"] = $"--require {script}";
+            start.Environment["NODE_OPTIONS"] += $" --require {script}";
         }
 
         return start;
