@@ -11,7 +11,7 @@ namespace Harper.Tests.Support;
 /// <summary>Starts the folders with the longest classes first, so that none of them runs alone at the end. The order is the same in every run.</summary>
 internal sealed class RunOrder : ITestCollectionOrderer
 {
-    private static readonly string[] Longest = [".Cluster.", ".Components.", ".Installing.", ".Interop.", ".WebConsole."];
+    private static readonly string[] Longest = [".Cluster.", ".Components.", ".Installing.", ".Interop.", ".V5.", ".WebConsole."];
 
     public IReadOnlyCollection<TTestCollection> OrderTestCollections<TTestCollection>(IReadOnlyCollection<TTestCollection> testCollections)
         where TTestCollection : Xunit.Sdk.ITestCollection =>
