@@ -30,7 +30,7 @@ public sealed class ClockSpecs : ClusterSpecBase
     public async Task Rows_that_are_held_back_by_a_clock_should_be_named_until_they_are_there()
     {
         var right = await StartAsync(2, 0);
-        var fast = await StartAsync(3, 66_000);
+        var fast = await StartAsync(3, 600_000);
         await fast.CallAsync(new { operation = "add_node", hostname = right.Name, authorization = Credentials });
         await right.InsertAsync("dog", 1, "in time");
         await Wait.UntilAsync(() => fast.Has("dog", 1), "it arrives");
@@ -49,11 +49,13 @@ public sealed class ClockSpecs : ClusterSpecBase
             Assert.Contains("waits here until", verdict.GetProperty("error").GetString(), StringComparison.Ordinal);
         }
 
-        foreach (var (node, words) in new[] { (right, "127.0.0.3 is 66 s ahead of the clock of this node (127.0.0.2)"), (fast, "127.0.0.2 is 66 s behind the clock of this node (127.0.0.3)") })
+        foreach (var (node, words) in new[] { (right, "127.0.0.3 is 10 min ahead of the clock of this node (127.0.0.2)"), (fast, "127.0.0.2 is 10 min behind the clock of this node (127.0.0.3)") })
             await Wait.UntilAsync(
                 async () => (await node.CallAsync(new { operation = "cluster_status" })).TryGetProperty("alarms", out var alarms)
                     && alarms.EnumerateArray().Any(alarm => alarm.GetString()!.Contains(words, StringComparison.Ordinal)), "the clock is named");
 
+        // A row may be a minute ahead.
+        right.MoveClock(540_000);
         await Wait.UntilAsync(() => right.Has("dog", 2), "its time has come");
         Assert.Equal("equal", (await right.CallAsync(new { operation = "verify_database" })).GetProperty("tables")[0].GetProperty("state").GetString());
     }

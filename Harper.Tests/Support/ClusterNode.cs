@@ -50,6 +50,7 @@ public sealed class ClusterNode : IAsyncDisposable
     private readonly ClusterNodeOptions _options;
     private readonly CancellationTokenSource _stopping = new();
     private ActorSystem _system = null!;
+    private long _clockMovedMs;
     private ClusterFeature _cluster = null!;
     private ControlFeature? _control;
     private OperationDispatcher _dispatcher = null!;
@@ -126,6 +127,8 @@ public sealed class ClusterNode : IAsyncDisposable
         await CallAsync(new { operation = "insert", database, table, records = new[] { new { id } } });
     }
 
+    public void MoveClock(long byMs) => Interlocked.Add(ref _clockMovedMs, byMs);
+
     /// <summary>A row of <c>data</c> can be read here.</summary>
     public bool Has(string table, int id) => Has("data", table, id);
 
@@ -192,7 +195,7 @@ public sealed class ClusterNode : IAsyncDisposable
     {
         _system = ActorSystem.Create("harper", OurConfig);
         var loggers = LoggerFactory.Create(builder => builder.AddProvider(Log).SetMinimumLevel(LogLevel.Debug));
-        var clock = new WallClock(_options.ClockAheadMs);
+        var clock = new WallClock(() => _options.ClockAheadMs + Interlocked.Read(ref _clockMovedMs));
         var sockets = new PeerSocketSettings();
         var view = new Harper.Actors.Membership.MembershipView(new MembershipSettings
         {
@@ -264,9 +267,9 @@ public sealed class ClusterNode : IAsyncDisposable
             }, endpoint.HandleAsync, loggers, default);
     }
 
-    private sealed class WallClock(double aheadMs) : IClock
+    private sealed class WallClock(Func<double> aheadMs) : IClock
     {
-        public double NowMs => (DateTime.UtcNow - DateTime.UnixEpoch).TotalMilliseconds + aheadMs;
+        public double NowMs => (DateTime.UtcNow - DateTime.UnixEpoch).TotalMilliseconds + aheadMs();
     }
 
     private sealed class OneAdministrator : IPeerCredentials
