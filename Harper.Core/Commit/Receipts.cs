@@ -47,12 +47,20 @@ internal sealed class Receipts(CommitGroup group)
     /// <summary>Removes the stored receipts of an origin up to a version. Returns the newest version among them; 0 when there are none.</summary>
     public double Remove(NodeName origin, double upTo)
     {
+        var newest = Newest(origin, upTo);
+        if (newest > 0) group.Batch.DeleteRange(Family.Index, StartOf(origin).Written.ToArray(), StartOf(origin).Double(Math.BitIncrement(newest)).Written);
+        return newest;
+    }
+
+    /// <summary>The newest version of an origin, up to the given one, that has a stored receipt; 0 when there is none.</summary>
+    public double Newest(NodeName origin, double upTo)
+    {
+        if (upTo <= 0) return 0;
         var start = StartOf(origin).Written.ToArray();
         var end = StartOf(origin).Double(Math.BitIncrement(upTo)).Written;
         using var cursor = group.State.Store.Cursor(Family.Index);
         cursor.SeekForPrevious(end);
         if (!cursor.Valid || !cursor.Key.StartsWith(start)) return 0;
-        group.Batch.DeleteRange(Family.Index, start, end);
         return BinaryPrimitives.ReadDoubleBigEndian(cursor.Key[start.Length..]);
     }
 

@@ -103,6 +103,7 @@ internal static class MaintenanceResolution
     public static CommitResult Trim(CommitGroup group, CommitRequest.TrimLog request)
     {
         group.State.Blobs.Clean(group, request.UpTo);
+        RepeatedChanges.OnTrimmed(group, request.UpTo);
         using var cursor = group.State.Store.Cursor(Family.Log);
         var floor = group.Positions.Floor;
         var trimmed = 0L;

@@ -84,6 +84,22 @@ internal static class RepeatedChanges
         group.Positions = positions with { Settled = settled, SettledTo = settledTo };
     }
 
+    /// <summary>Removes old receipts with the log, because nothing is settled while a member does not confirm.</summary>
+    public static void OnTrimmed(CommitGroup group, double upTo)
+    {
+        var old = Math.Min(upTo, group.Now - ReceiptMs);
+        foreach (var origin in group.Receipts.Origins())
+        {
+            var positions = group.Positions;
+            var known = positions.Settled.GetValueOrDefault(origin);
+            var aged = group.Receipts.Remove(origin, Math.Min(old, positions.SettledTo));
+            if (aged > known.Aged) group.Positions = positions with { Settled = positions.Settled.SetItem(origin, known with { Aged = aged }) };
+
+            // The newest version keeps its receipts, so that a later settlement learns from them how far the others have aged.
+            group.Receipts.Remove(origin, Math.BitDecrement(group.Receipts.Newest(origin, old)));
+        }
+    }
+
     /// <summary>A copy from 4.7 brings no vector, so the cursor stands in for it until the node's first change comes, if all tables were taken.</summary>
     private static IEnumerable<KeyValuePair<NodeName, double>> Reached(ReplicationPositions positions) => positions.CopyVector.Concat(positions.Cursors
         .Where(cursor => positions.Copy is null && !positions.Through.ContainsKey(cursor.Key) && !positions.Taken.ContainsKey(cursor.Key))

@@ -36,7 +36,7 @@ public sealed class IncomingChanges(FrameLimits limits, ShapeCache? shapes = nul
     /// <summary>More parts of a message are to come.</summary>
     public bool IsPuttingTogether => _parts.IsOpen;
 
-    /// <summary>Returns the next piece of a transaction. Only the last piece states the previous version and the position.</summary>
+    /// <summary>Returns the next piece of a transaction. Only the last piece states the position.</summary>
     public ReceivedTransaction ReadRest()
     {
         var piece = ReadPiece(_rest ?? throw new InvalidOperationException("The transaction was given whole."));
@@ -149,7 +149,7 @@ public sealed class IncomingChanges(FrameLimits limits, ShapeCache? shapes = nul
         var isPiece = !entries.AtEnd;
         _rest = isPiece ? section with { Entries = entries.Rest } : null;
         return new ReceivedTransaction(
-            new Stamp(section.Version, _dictionary.Origin(section.OriginId)), _user.Read(section.User.Span), isPiece ? double.NaN : section.Previous, isPiece ? null : section.Position, false,
+            new Stamp(section.Version, _dictionary.Origin(section.OriginId)), _user.Read(section.User.Span), section.Previous, isPiece ? null : section.Position, false,
             changes.DrainToImmutable()) { IsPiece = isPiece };
     }
 }

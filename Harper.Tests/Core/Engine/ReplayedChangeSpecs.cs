@@ -6,6 +6,10 @@ using Harper.Core.Positions;
 using Harper.Core.Records;
 using Harper.Core.Storage;
 using Harper.Core.Transactions;
+using Harper.Core.Wire;
+using Harper.Core.Wire.Control;
+using Harper.Core.Wire.Data;
+using Harper.Core.Wire.Dictionaries;
 using Harper.Storage.Rocks;
 using Harper.Tests.Support;
 using Xunit;
@@ -208,14 +212,63 @@ public sealed class ReplayedChangeSpecs : IDisposable
     public void Receipts_should_go_when_an_origin_of_ours_has_caught_up_or_they_are_old(bool catchesUp)
     {
         _database.Commit(By("relay", 500, One));
-        Assert.True(HasReceipts());
+        Assert.Equal(1, CountReceipts());
         Move(new PositionUpdate.PeerIncarnation(Origin, Guid.NewGuid()));
         if (catchesUp) _database.Commit(By("ours", 500, One));
         else _database.Now += 4 * 86_400_000.0;
         Settle();
         _database.Commit(By("relay", 500, One));
         _database.Commit(By("ours", 500, One) with { Via = Other, Previous = double.NaN });
-        Assert.Equal(("id=sum n=1", false), (_database.Read("sum"), HasReceipts()));
+        Assert.Equal(("id=sum n=1", 0), (_database.Read("sum"), CountReceipts()));
+    }
+
+    [Fact]
+    public void Old_receipts_should_go_with_the_log_where_nothing_is_settled()
+    {
+        const int Additions = Counter.MaxAdds + 2000;
+        _database.Engine.Commit([.. Enumerable.Range(500, Additions).Select(version => By("ours", version, One))], _database.Now);
+        Trim(afterDays: 0);
+        Assert.Equal(Additions, CountReceipts());
+        Trim(afterDays: 4);
+        Assert.Equal(1, CountReceipts());
+        _database.Commit(By("relay", 400, One));
+        Assert.Equal($"id=sum n={Additions + 1}", _database.Read("sum"));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_settled_change_should_count_once_although_its_receipt_went_with_the_log(bool settlesBefore)
+    {
+        foreach (var version in (double[])[500, 600]) _database.Commit(By("relay", version, One));
+        if (settlesBefore) Settle();
+        Trim(afterDays: 4);
+        if (!settlesBefore) Settle();
+        _database.Commit(By("relay", 500, One));
+        Assert.Equal("id=sum n=2", _database.Read("sum"));
+    }
+
+    [Fact]
+    public void Pieces_of_a_transaction_that_comes_in_order_should_need_no_receipts()
+    {
+        using var sender = new TestDatabase(self: Relay);
+        sender.Commit(By("ours", 500, [One, .. Enumerable.Range(0, 200).Select(id => Put($"row {id}"))]));
+        var (outgoing, incoming) = (new OutgoingChanges(Relay, batches: true, parts: true), new IncomingChanges(FrameLimits.Default) { WholeBytes = 4096 });
+        List<byte[]> messages = [outgoing.OriginMap([Origin], [Origin])];
+        outgoing.Append(sender.Log()[^1], sender.Engine.Catalog, null, messages);
+        outgoing.Flush(messages);
+        foreach (var frame in messages[..^1]) incoming.Learn(ControlFrameCodec.Decode(frame, FrameLimits.Default));
+        List<ReceivedTransaction> pieces = [];
+        incoming.Read(messages[^1], pieces);
+        while (incoming.HasRest) pieces.Add(incoming.ReadRest());
+        Assert.True(pieces[0].IsPiece);
+        for (var replay = 0; replay < 2; replay++)
+        {
+            foreach (var piece in pieces)
+                _database.Commit(By("ours", 500, [.. piece.Changes.Select(change => change.Change)]) with { Via = Relay, Previous = piece.Previous, IsPiece = piece.IsPiece });
+            Assert.Equal(("id=sum n=1", 0), (_database.Read("sum"), CountReceipts()));
+            Settle();
+        }
     }
 
     /// <summary>The position lies before the change, as after v5 has relayed something last.</summary>
@@ -230,10 +283,18 @@ public sealed class ReplayedChangeSpecs : IDisposable
         _database.Reopen();
     }
 
-    private bool HasReceipts()
+    private void Trim(int afterDays)
+    {
+        _database.Now += afterDays * 86_400_000.0;
+        _database.Commit(new CommitRequest.TrimLog(_database.Engine.Positions.Head));
+        _database.Reopen();
+    }
+
+    private int CountReceipts()
     {
         using var cursor = _database.Store.Cursor(Family.Index);
-        cursor.Seek([0x7F]);
-        return cursor.Valid;
+        var count = 0;
+        for (cursor.Seek([0x7F]); cursor.Valid; cursor.Next()) count++;
+        return count;
     }
 }
