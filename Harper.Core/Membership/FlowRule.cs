@@ -31,6 +31,14 @@ public sealed record FlowRule(
     /// <summary>The tables of a database that the stating node takes from <paramref name="peer"/>.</summary>
     public TableFilter ReceivesFor(NodeName peer, DatabaseName database) => Match(Receives, ReceivesFrom, peer, database);
 
+    /// <summary>The rule without its entries for other nodes, which <see cref="Mirror"/> would turn into permissions.</summary>
+    public FlowRule Between(params NodeName[] ends)
+    {
+        return this with { SendsTo = SendsTo?.RemoveAll(IsForOther), ReceivesFrom = ReceivesFrom?.RemoveAll(IsForOther) };
+
+        bool IsForOther(FlowEntry entry) => entry.Peer is { } named && !ends.Contains(named);
+    }
+
     /// <summary>
     /// The same rule as the other node of the link sees it: what one node sends, the other receives. The entries name no peer, because the mirrored rule is
     /// already about one peer.
@@ -66,6 +74,17 @@ public sealed record FlowRule(
         return sendsTo is null && receivesFrom is null ? null : new FlowRule(false, false, sendsTo, receivesFrom);
     }
 
+    /// <summary>Reads the lists of <c>add_node_back</c>. v5 swaps them without changing their entries, so either field may name the node.</summary>
+    public static FlowRule? ParseSwappedLists(JsonElement? sendsToList, JsonElement? receivesFromList)
+    {
+        return ParseLists(sendsToList, receivesFromList) is { } rule
+            ? rule with { SendsTo = Named(rule.SendsTo, sendsToList, "source"), ReceivesFrom = Named(rule.ReceivesFrom, receivesFromList, "target") }
+            : null;
+
+        static ImmutableArray<FlowEntry>? Named(ImmutableArray<FlowEntry>? entries, JsonElement? list, string otherField) =>
+            entries?.Zip(ParseEntries(list, otherField) ?? [], (entry, other) => entry.Peer is null ? other : entry).ToImmutableArray();
+    }
+
     public void WriteTo(Utf8JsonWriter writer)
     {
         if (!IsDirectional)
@@ -91,7 +110,10 @@ public sealed record FlowRule(
     public void WriteList(Utf8JsonWriter writer, string name, NodeName peer)
     {
         var (flag, entries, peerField) = name == "sendsTo" ? (Sends, SendsTo, "target") : (Receives, ReceivesFrom, "source");
-        WriteEntries(writer, name, peerField, entries ?? (flag ? [new FlowEntry(peer, null, [])] : []));
+        var list = entries ?? (flag ? [new FlowEntry(peer, null, [])] : []);
+
+        // v5 applies the excluded tables of an entry without a name to the opposite direction.
+        WriteEntries(writer, name, peerField, [.. list.Select(entry => entry with { Peer = entry.Peer ?? peer })]);
     }
 
     private static TableFilter Match(bool flag, ImmutableArray<FlowEntry>? entries, NodeName peer, DatabaseName database)

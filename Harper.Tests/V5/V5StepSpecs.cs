@@ -1,7 +1,9 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Harper.Actors.Cluster;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
+using Harper.Core.Membership;
 using Harper.Core.Sessions;
 using Harper.Core.Wire.Control;
 using Harper.Tests.Cluster;
@@ -273,28 +275,45 @@ public sealed class V5StepSpecs : ClusterSpecBase
     }
 
     /// <summary>The lists of v5's <c>add_node_back</c> are the caller's own side; what the operator here said is told back.</summary>
-    [Fact]
-    public async Task Directions_of_an_introduction_by_us_should_reach_v5_in_the_lists_that_it_reads()
+    [Theory]
+    [InlineData(V5)]
+    [InlineData("127.0.0.6")]
+    public async Task Directions_of_an_introduction_by_us_should_reach_v5_in_the_lists_that_it_reads(string dialled)
     {
         JsonElement heard = default;
-        var peer = new V5Node(V5) { Operation = (operation, body) => operation != "add_node_back" ? null : Keep(body) }.Listen(Network);
+        var peer = new V5Node(dialled) { Operation = (operation, body) => operation != "add_node_back" ? null : Keep(body) }.Listen(Network);
         var node = await StartAsync(new ClusterNodeOptions(Here) { Network = Network, Databases = ["data"] });
-        var answer = await node.CallAsync(new { operation = "add_node", hostname = V5, authorization = Credentials, sendsTo = new[] { new { database = "data" } } });
-        Assert.Equal($"Successfully added 'ws://{V5}:9933' to cluster", answer.GetProperty("message").GetString());
+        var answer = await node.CallAsync(new { operation = "add_node", hostname = dialled, authorization = Credentials, sendsTo = new[] { new { database = "data" } } });
+        Assert.Equal($"Successfully added 'ws://{dialled}:9933' to cluster", answer.GetProperty("message").GetString());
         Assert.Equal($"{Here} sends 'data' to {V5}, and receives nothing from it", answer.GetProperty("directions").GetString());
-        Assert.Equal("""[{"database":"data"}]""", heard.GetProperty("sendsTo").GetRawText());
+        Assert.Equal($$"""[{"target":"{{V5}}","database":"data"}]""", heard.GetProperty("sendsTo").GetRawText());
         Assert.Equal("[]", heard.GetProperty("receivesFrom").GetRawText());
 
         // As v5 means it: the lists are the other node's, which shows where this node is the target.
-        answer = await node.CallAsync(new { operation = "add_node", hostname = V5, sendsTo = new[] { new { target = Here, database = "data" } } });
+        answer = await node.CallAsync(new { operation = "add_node", hostname = dialled, sendsTo = new[] { new { target = Here, database = "data" }, new { target = Other, database = "secret" } } });
         Assert.Equal($"{Here} sends nothing to {V5}, and receives 'data' from it", answer.GetProperty("directions").GetString());
-        Assert.Equal("""[{"database":"data"}]""", heard.GetProperty("receivesFrom").GetRawText());
+        Assert.Equal($$"""[{"source":"{{V5}}","database":"data"}]""", heard.GetProperty("receivesFrom").GetRawText());
 
         object Keep(JsonElement body)
         {
             heard = body.Clone();
             return new { nodeName = V5 };
         }
+    }
+
+    /// <summary>For <c>add_node_back</c>, v5 swaps the operator's lists and leaves their entries as they are.</summary>
+    [Theory]
+    [InlineData("add_node", "source", Here)]
+    [InlineData("add_node_back", "source", Here)]
+    [InlineData("add_node_back", "source", "alias")]
+    [InlineData("add_node_back", "target", V5)]
+    public void Directions_for_a_third_node_should_allow_the_peer_nothing(string operation, string field, string end)
+    {
+        using var body = JsonDocument.Parse($$"""
+            {"hostname":"{{V5}}","target_hostname":"alias","receivesFrom":[{"{{field}}":"{{end}}","database":"data"},{"{{field}}":"{{Other}}","database":"secret"}]}
+            """);
+        var flow = NodeChange.Parse(body.RootElement, operation, new MembershipSettings { Self = new NodeName(Here), Url = null }).Flow!;
+        Assert.Equal(["data"], (operation == "add_node" ? flow : flow.Mirror()).SendsTo!.Value.Select(entry => entry.Database.ToString()));
     }
 
     [Fact]

@@ -30,12 +30,11 @@ internal sealed record NodeChange(
     public static NodeChange Parse(JsonElement body, string operation, MembershipSettings settings)
     {
         var target = NodeValidation.Target(body, operation, settings);
-        var lists = FlowRule.ParseLists(Find(body, "sendsTo"), Find(body, "receivesFrom"));
         return new NodeChange(
             target,
             TemporaryCredentials.ToHeader(Find(body, "authorization")),
             SubscriptionsOf(body),
-            operation == "add_node_back" ? lists ?? FlowOf(body) : OwnSide(lists, target.Name, settings.Self) ?? FlowOf(body),
+            operation == "add_node_back" ? CallersSide(body, target.Name, settings.Self) : OwnSide(body, target.Name, settings.Self) ?? FlowOf(body),
             RevokedOf(body),
             ShardOf(body),
             NodeValidation.StartTime(body),
@@ -63,14 +62,19 @@ internal sealed record NodeChange(
     /// Returns the lists of a call as this node's side of the link. In v5 they are the other node's side. An entry whose <c>target</c> or <c>source</c> is this
     /// node can only be meant that way, so the lists are then mirrored.
     /// </summary>
-    private static FlowRule? OwnSide(FlowRule? lists, NodeName peer, NodeName self)
+    private static FlowRule? OwnSide(JsonElement body, NodeName peer, NodeName self)
     {
-        if (lists is null) return null;
+        if (FlowRule.ParseLists(Find(body, "sendsTo"), Find(body, "receivesFrom")) is not { } lists) return null;
         var named = (lists.SendsTo ?? []).Concat(lists.ReceivesFrom ?? []).Select(entry => entry.Peer).OfType<NodeName>().ToHashSet();
         if (!named.Contains(self)) return lists;
         if (named.Contains(peer)) throw OperationError.Bad($"the entries of 'sendsTo' and 'receivesFrom' name both {self} and {peer}: name one of them, or none for this node's own side");
-        return lists.Mirror();
+        return lists.Between(self).Mirror();
     }
+
+    /// <summary>Returns what <c>add_node_back</c> says about this link. The caller may know this node only by the name that it dialled.</summary>
+    private static FlowRule? CallersSide(JsonElement body, NodeName caller, NodeName self) =>
+        (FlowRule.ParseSwappedLists(Find(body, "sendsTo"), Find(body, "receivesFrom")) ?? FlowOf(body))
+        ?.Between(caller, self, Text(body, "target_hostname") is { } dialled ? new NodeName(dialled) : self);
 
     /// <summary>
     /// The attributes to write to the other node's record. Attributes that the call did not name stay, except that an introduction clears explicit
@@ -106,7 +110,8 @@ internal sealed record NodeChange(
     /// <summary>The <c>add_node_back</c> request to the other node.</summary>
     /// <param name="csr">The certificate request that the other node is to sign; null: none.</param>
     /// <param name="ownAuthority">The authority of this node's certificate; null: not sent.</param>
-    public ReadOnlyMemory<byte> ToAddNodeBack(MembershipSettings self, string? csr, string? ownAuthority, bool removed, bool emptied)
+    /// <param name="ownName">The name that the other node gives itself; null: not known yet.</param>
+    public ReadOnlyMemory<byte> ToAddNodeBack(MembershipSettings self, string? csr, string? ownAuthority, bool removed, bool emptied, NodeName? ownName = null)
     {
         var buffer = new ArrayBufferWriter<byte>(256);
         using var writer = new Utf8JsonWriter(buffer);
@@ -134,8 +139,8 @@ internal sealed record NodeChange(
             // v5 reads only lists, and it too takes them as the caller's side.
             if (flow.IsDirectional)
             {
-                flow.WriteList(writer, "sendsTo", Target.Name);
-                flow.WriteList(writer, "receivesFrom", Target.Name);
+                flow.WriteList(writer, "sendsTo", ownName ?? Target.Name);
+                flow.WriteList(writer, "receivesFrom", ownName ?? Target.Name);
             }
         }
         writer.WriteEndObject();

@@ -45,8 +45,8 @@ internal sealed partial class NodeIntroduction(
     public async Task<Introduced> AddAsync(JsonElement body, CancellationToken cancellation)
     {
         var change = NodeChange.Parse(body, "add_node", Settings);
-        var url = await IntroduceAsync(change, cancellation).ConfigureAwait(false);
-        return new Introduced($"Successfully added '{url}' to cluster", change.Directions(Settings.Self, change.Target.Name));
+        var (url, peer) = await IntroduceAsync(change, cancellation).ConfigureAwait(false);
+        return new Introduced($"Successfully added '{url}' to cluster", change.Directions(Settings.Self, peer));
     }
 
     public async Task<Introduced> UpdateAsync(JsonElement body, CancellationToken cancellation)
@@ -61,8 +61,8 @@ internal sealed partial class NodeIntroduction(
             var agreed = membership.View.Current.Records.Find(Settings.Self)?.TermsWith(change.Target.Name);
             if (change.Subscriptions is null && change.Flow is null && !body.TryGetProperty("subscriptions", out _))
                 change = change with { Subscriptions = agreed?.Subscriptions, Flow = agreed?.Flow };
-            var url = await IntroduceAsync(change, cancellation).ConfigureAwait(false);
-            return new Introduced($"Successfully updated '{url}'", change.Directions(Settings.Self, change.Target.Name));
+            var (url, peer) = await IntroduceAsync(change, cancellation).ConfigureAwait(false);
+            return new Introduced($"Successfully updated '{url}'", change.Directions(Settings.Self, peer));
         }
         var fields = change.ToFields(change.Target, known, full: false, null, null);
         await membership.WriteAsync(change.Target.Name, fields, cancellation).ConfigureAwait(false);
@@ -133,7 +133,7 @@ internal sealed partial class NodeIntroduction(
 
     private MembershipSettings Settings => membership.View.Current.Settings;
 
-    private async Task<string> IntroduceAsync(NodeChange change, CancellationToken cancellation)
+    private async Task<(string Url, NodeName Peer)> IntroduceAsync(NodeChange change, CancellationToken cancellation)
     {
         try
         {
@@ -172,7 +172,7 @@ internal sealed partial class NodeIntroduction(
     }
 
     /// <exception cref="PeerCallException">The introduction failed. The message is the operation's answer.</exception>
-    private async Task<string> MeetAsync(NodeChange change, CancellationToken cancellation)
+    private async Task<(string Url, NodeName Peer)> MeetAsync(NodeChange change, CancellationToken cancellation)
     {
         if (Settings.Url is null) throw OperationError.Bad("replication url is missing from harperdb-config.yaml");
         var url = PeerAddress.Write(change.Target.Url);
@@ -193,6 +193,11 @@ internal sealed partial class NodeIntroduction(
                 await ForgetAsync(change).ConfigureAwait(false);
                 answer = await CallAsync(emptied: false).ConfigureAwait(false);
             }
+
+            // v5 passes over directions that name it otherwise than it names itself.
+            var ownName = TargetOf(answer, change.Target).Name;
+            if (ownName != change.Target.Name && change.Flow is { IsDirectional: true } && FlagOf(answer, "emptied") is null)
+                answer = await CallAsync(emptied: false, ownName).ConfigureAwait(false);
 
             await CompleteAsync(answer, joining, cancellation).ConfigureAwait(false);
         }
@@ -216,11 +221,11 @@ internal sealed partial class NodeIntroduction(
         if (IsBridge(known) && !isBridge) fields = known!.With(fields.AsSpan()).Fields.RemoveAll(field => field.Name == SystemTables.UpdatedTime);
         await membership.IntroduceAsync(target.Name, fields, change.TermsWith(target.Name) with { IsBridge = isBridge }, cancellation).ConfigureAwait(false);
         LogAdded(target.Name, url);
-        return url;
+        return (url, target.Name);
 
-        Task<JsonElement> CallAsync(bool emptied) => calls.CallAsync(
+        Task<JsonElement> CallAsync(bool emptied, NodeName? ownName = null) => calls.CallAsync(
             change.Target.Url, change.Authorization,
-            change.ToAddNodeBack(Settings, joining?.Csr, joining?.OwnAuthority, wasRemoved, emptied),
+            change.ToAddNodeBack(Settings, joining?.Csr, joining?.OwnAuthority, wasRemoved, emptied, ownName),
             CallDeadline, cancellation, change.VerifiesTls);
 
         // An answer without "emptied" comes from an original. If it could not be reached when it was removed, it still has this node's row, with a link that
