@@ -144,7 +144,12 @@ internal sealed class SubscriptionPump
     private SubscriptionBatch ReadRound(ControlFrame.CopyStart start, ImmutableArray<CopiedChange> rows)
     {
         _messages.Add(ControlFrameCodec.Encode(start));
-        return ReadRows(new CopyChunkRead(rows, null, 0, 0), EndRound);
+        return ReadRows(new CopyChunkRead(rows, null, 0, 0), () =>
+        {
+            // v5 takes a socket for stalled when no position follows its last row. The log is sent up to here, so v5 may confirm it.
+            _messages.Add(OutgoingChanges.PositionOnly(_after));
+            return EndRound();
+        });
     }
 
     private SubscriptionBatch EndRound() => new([.. _messages, ControlFrameCodec.Encode(new ControlFrame.CopyComplete())]);

@@ -41,6 +41,9 @@ internal sealed class V5Receiving(V5Node node, NodeName peer, IPeerSocket socket
     /// <summary>How the socket ended.</summary>
     public Task<PeerClose> Ended => socket.Ended;
 
+    /// <summary>No position has followed the last row. v5 ends a socket that rests in this state.</summary>
+    public bool AwaitsPosition { get; private set; }
+
     public int Messages { get; private set; }
 
     public IReadOnlyList<ControlFrame> Frames
@@ -128,6 +131,7 @@ internal sealed class V5Receiving(V5Node node, NodeName peer, IPeerSocket socket
         foreach (var transaction in transactions)
         {
             foreach (var change in transaction.Changes) Apply(change);
+            AwaitsPosition = transaction.Position is null;
             if (transaction.Position is { } position) await ReachedAsync(position);
         }
     }

@@ -144,6 +144,7 @@ public sealed class V5RecoverySpecs : ClusterSpecBase
             await dialled.AskAsync(cursor);
             await UntilRowAsync(peer, 1, """{"b":2,"id":1,"n":5}""");
             await UntilRowAsync(peer, 2, """{"b":2,"id":2,"n":5}""");
+            await Wait.UntilAsync(() => !dialled.AwaitsPosition, "a position follows the rows");
             again = dialled.All<ControlFrame.CopyStart>().Last();
         }
 
