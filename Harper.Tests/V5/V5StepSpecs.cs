@@ -317,6 +317,26 @@ public sealed class V5StepSpecs : ClusterSpecBase
     }
 
     [Fact]
+    public async Task A_table_that_was_named_in_a_refused_read_should_be_known_by_its_number()
+    {
+        var node = await StartAsync();
+        await node.CallAsync(new { operation = "create_table", database = "data", table = "cat", primary_key = "id", replicate = false });
+        await using var socket = await DialAsync(new V5Node(V5));
+        _ = socket.ListenAsync();
+        var answers = () => socket.All<ControlFrame.GetRecordResponse>().Select(answer => answer.Record is not null).ToList();
+        await socket.SendAsync(new ControlFrame.PeerName(new NodeName(V5), DatabaseName.Data, []));
+        await socket.SendAsync(new ControlFrame.GetRecord(1, 5, KeyCodec.FromNumber(1), new TableName("cat")));
+        await Wait.UntilAsync(() => answers().Count == 1, "it is refused");
+        await node.CallAsync(new { operation = "drop_table", database = "data", table = "cat" });
+        await node.CallAsync(new { operation = "create_table", database = "data", table = "cat", primary_key = "id" });
+        await node.InsertAsync("cat", 1, "row");
+        await socket.SendAsync(new ControlFrame.GetRecord(2, 5, KeyCodec.FromNumber(1), null));
+        await Wait.UntilAsync(() => answers().Count == 2, "it is answered");
+        Assert.Equal([false, true], answers());
+        Assert.Equal(5, socket.All<ControlFrame.TableFixedStructure>().Single().TableId);
+    }
+
+    [Fact]
     public async Task The_record_of_a_leader_should_stay_on_its_node_while_its_rows_reach_all()
     {
         var leader = new V5Node(V5) { Operation = (operation, _) => operation == "add_node_back" ? new { nodeName = V5 } : null }.Listen(Network);

@@ -19,21 +19,23 @@ internal sealed class RecordServing(IPeerSocket socket, ConnectionWriter writer,
 
     /// <summary>A request may name its table only the first time, and give the asker's own number for it after that.</summary>
     private readonly Dictionary<int, TableName?> _tables = [];
+    private readonly HashSet<int> _described = [];
 
     /// <param name="streams">Changes were sent on this socket. The asker keeps its own numbers of tables and those of the stream in one list, so they would clash.</param>
     /// <returns>A refusal for the caller to send; null: the answer will be sent from here.</returns>
     public ControlFrame? Start(IDatabaseHandle? database, SendingEffect.ServeRecord serve, bool streams, CancellationToken ended)
     {
         var request = serve.Request;
+        if (request.Table is not null && _tables.Count < MostTables) _tables[request.TableId] = request.Table;
         if (streams) return Refusal("Single records are served on a socket without a subscription");
         if (database is null || (request.Table ?? _tables.GetValueOrDefault(request.TableId)) is not { } table || !LocalTables.MayPass(database.Engine.Catalog, table, serve.Filter))
             return Refusal("This node sends no such table");
         if (_answers.IsFull || _tables.Count >= MostTables) return Refusal("Too much is asked for at once");
 
         // An original reads no record of a table that was not described to it, even one whose names are written out.
-        if (!_tables.ContainsKey(request.TableId) && !writer.Send(new ControlFrame.TableFixedStructure(request.TableId, table, TableStructures.Empty)))
+        if (!_described.Contains(request.TableId) && !writer.Send(new ControlFrame.TableFixedStructure(request.TableId, table, TableStructures.Empty)))
             return Refusal("The peer does not read");
-        _tables[request.TableId] = table;
+        _described.Add(request.TableId);
         var described = writer.Sent;
         _answers.Start(() => AnswerAsync(described, database, table, request, ended), ended);
         return null;
