@@ -24,6 +24,7 @@ public sealed class ForgottenOriginalSpecs : IAsyncDisposable
     private readonly ConcurrentBag<IPeerSocket> _sockets = [];
     private ClusterNode? _node;
     private bool _isOurs;
+    private bool _refusesStrangers;
 
     public async ValueTask DisposeAsync()
     {
@@ -32,9 +33,10 @@ public sealed class ForgottenOriginalSpecs : IAsyncDisposable
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task An_original_that_was_removed_while_it_was_cut_off_should_forget_this_node_before_it_is_added_again(bool isOurs)
+    [InlineData(false, true)]
+    [InlineData(false, false)]
+    [InlineData(true, true)]
+    public async Task An_original_that_was_removed_while_it_was_cut_off_should_forget_this_node_before_it_is_added_again(bool isOurs, bool hasCredentials)
     {
         _isOurs = isOurs;
         Listen();
@@ -49,7 +51,8 @@ public sealed class ForgottenOriginalSpecs : IAsyncDisposable
         _told.Clear();
 
         Listen();
-        await _node.CallAsync(add);
+        _refusesStrangers = !hasCredentials;
+        await _node.CallAsync(hasCredentials ? add : (object)new { operation = "add_node", hostname = Original });
         string[] expected = isOurs
             ? ["add_node_back removed"]
             : ["add_node_back removed", $"remove_node_back {Original}", $"remove_node_back {Self}", "add_node_back removed"];
@@ -87,6 +90,12 @@ public sealed class ForgottenOriginalSpecs : IAsyncDisposable
     private async Task AnswerAsync(IPeerSocket socket)
     {
         _sockets.Add(socket);
+        if (_refusesStrangers && _told.LastOrDefault() == $"remove_node_back {Self}")
+        {
+            await socket.CloseAsync(new PeerClose(PeerClose.Policy, "Unauthorized"));
+            return;
+        }
+
         socket.Identified();
         while (await socket.ReceiveAsync(default) is { } message)
         {

@@ -76,7 +76,7 @@ public sealed class SocketOperationSpecs(MixedPair pair) : IClassFixture<MixedPa
         await pair.Ours.CallAsync(new { operation = "remove_node", hostname = pair.Original.Address });
         await pair.Cluster.UntilAsync("neither is connected", async () =>
             !await MixedCluster.ConnectedAsync(pair.Original, pair.Ours) && !await MixedCluster.ConnectedAsync(pair.Ours, pair.Original));
-        await MixedCluster.IntroduceAsync(pair.Ours, pair.Original);
+        await pair.Ours.CallAsync(new { operation = "add_node", url = $"ws://{pair.Original.Address}:9933" });
         await pair.Cluster.UntilMeshedAsync("system", "data");
     }
 }

@@ -190,8 +190,7 @@ internal sealed partial class NodeIntroduction(
             }
             else if (wasRemoved && FlagOf(answer, "emptied") is null)
             {
-                await ForgetAsync(change).ConfigureAwait(false);
-                answer = await CallAsync(emptied: false).ConfigureAwait(false);
+                answer = await ForgetAndCallAsync().ConfigureAwait(false);
             }
 
             // v5 passes over directions that name it otherwise than it names itself.
@@ -224,25 +223,32 @@ internal sealed partial class NodeIntroduction(
         return (url, target.Name);
 
         Task<JsonElement> CallAsync(bool emptied, NodeName? ownName = null) => calls.CallAsync(
-            change.Target.Url, change.Authorization,
-            change.ToAddNodeBack(Settings, joining?.Csr, joining?.OwnAuthority, wasRemoved, emptied, ownName),
-            CallDeadline, cancellation, change.VerifiesTls);
+            change.Target.Url, change.Authorization, Request(emptied, ownName), CallDeadline, cancellation, change.VerifiesTls);
+
+        ReadOnlyMemory<byte> Request(bool emptied, NodeName? ownName) => change.ToAddNodeBack(Settings, joining?.Csr, joining?.OwnAuthority, wasRemoved, emptied, ownName);
 
         // An answer without "emptied" comes from an original. If it could not be reached when it was removed, it still has this node's row, with a link that
         // has ended for good, and adding it again would change nothing. So it is told now what the removal would have told it.
-        async Task ForgetAsync(NodeChange original)
+        async Task<JsonElement> ForgetAndCallAsync()
         {
-            foreach (var name in (NodeName[])[original.Target.Name, Settings.Self])
+            ReadOnlyMemory<byte>[] removals = [NodeRemoval.Back(change.Target.Name), NodeRemoval.Back(Settings.Self)];
+
+            // Without its row and without credentials, this node would be a stranger on a new socket.
+            if (change.Authorization is null)
+                return await calls.CallInTurnAsync(change.Target.Url, null, [.. removals, Request(false, null)], CallDeadline, change.VerifiesTls, cancellation).ConfigureAwait(false);
+            foreach (var removal in removals)
             {
                 try
                 {
-                    await calls.CallAsync(original.Target.Url, null, NodeRemoval.Back(name), CallDeadline, cancellation, original.VerifiesTls).ConfigureAwait(false);
+                    await calls.CallAsync(change.Target.Url, null, removal, CallDeadline, cancellation, change.VerifiesTls).ConfigureAwait(false);
                 }
                 catch (PeerCallException unknown) when (unknown.Answered)
                 {
                     // The original has no such row, so there is nothing to forget.
                 }
             }
+
+            return await CallAsync(emptied: false).ConfigureAwait(false);
         }
     }
 

@@ -25,8 +25,13 @@ public sealed class PeerCalls(IPeerTransport transport, NodeName self, PeerSocke
     /// <param name="verifiesTls">False: any node that answers over TLS is trusted.</param>
     /// <returns>The answer as an object, <c>requestId</c> included.</returns>
     /// <exception cref="PeerCallException">The peer cannot be reached, refuses, or answers with an error.</exception>
-    public async Task<JsonElement> CallAsync(
-        Uri url, string? authorization, ReadOnlyMemory<byte> operation, TimeSpan deadline, CancellationToken cancellation, bool verifiesTls = true)
+    public Task<JsonElement> CallAsync(
+        Uri url, string? authorization, ReadOnlyMemory<byte> operation, TimeSpan deadline, CancellationToken cancellation, bool verifiesTls = true) =>
+        CallInTurnAsync(url, authorization, [operation], deadline, verifiesTls, cancellation);
+
+    /// <summary>Runs operations one after the other on one socket. Only the answer to the last one counts, also if it is an error.</summary>
+    internal async Task<JsonElement> CallInTurnAsync(
+        Uri url, string? authorization, ReadOnlyMemory<byte>[] operations, TimeSpan deadline, bool verifiesTls, CancellationToken cancellation)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         limit.CancelAfter(deadline);
@@ -38,7 +43,7 @@ public sealed class PeerCalls(IPeerTransport transport, NodeName self, PeerSocke
                 Peer = PeerAddress.NameOf(url), VerifiesTls = verifiesTls, ShowsCertificate = authorization is null,
             };
             var socket = await transport.DialAsync(dial, limit.Token).ConfigureAwait(false);
-            await using (socket.ConfigureAwait(false)) return await ExchangeAsync(socket, operation, secure: url.Scheme == "wss", limit.Token).ConfigureAwait(false);
+            await using (socket.ConfigureAwait(false)) return await ExchangeAsync(socket, operations, secure: url.Scheme == "wss", limit.Token).ConfigureAwait(false);
         }
         catch (PeerTransportException error)
         {
@@ -58,10 +63,19 @@ public sealed class PeerCalls(IPeerTransport transport, NodeName self, PeerSocke
     internal Task<IPeerSocket> DialAsync(NodeName peer, Uri url, ImmutableArray<KeyValuePair<string, string>> headers) => transport.DialAsync(
         new PeerDial(url, PeerDial.LocalAddressOf(self.Value), headers, DialDeadline, sockets) { Peer = peer }, CancellationToken.None);
 
-    private static async Task<JsonElement> ExchangeAsync(IPeerSocket socket, ReadOnlyMemory<byte> operation, bool secure, CancellationToken cancellation)
+    private static async Task<JsonElement> ExchangeAsync(IPeerSocket socket, ReadOnlyMemory<byte>[] operations, bool secure, CancellationToken cancellation)
     {
         socket.Identified();
-        const long requestId = 1;
+        for (var i = 0; i < operations.Length - 1; i++) await AskAsync(socket, i + 1, operations[i], secure, cancellation).ConfigureAwait(false);
+        var response = await AskAsync(socket, operations.Length, operations[^1], secure, cancellation).ConfigureAwait(false);
+        await socket.CloseAsync(new PeerClose(PeerClose.Normal, "")).ConfigureAwait(false);
+        if (response.Error is { } error) throw new PeerCallException(Plain(error), answered: true);
+        using var document = JsonDocument.Parse(response.Json);
+        return WithRequestId(document.RootElement, operations.Length);
+    }
+
+    private static async Task<ControlFrame.OperationResponse> AskAsync(IPeerSocket socket, long requestId, ReadOnlyMemory<byte> operation, bool secure, CancellationToken cancellation)
+    {
         try
         {
             await socket.SendAsync(ControlFrameCodec.Encode(new ControlFrame.OperationRequest(requestId, operation)), cancellation).ConfigureAwait(false);
@@ -74,11 +88,7 @@ public sealed class PeerCalls(IPeerTransport transport, NodeName self, PeerSocke
         {
             if (!ControlFrameCodec.IsControl(message.Span)) continue;
             if (ControlFrameCodec.Decode(message.Span, FrameLimits.Default) is not ControlFrame.OperationResponse response) continue;
-            if (response.RequestId != requestId) continue;
-            await socket.CloseAsync(new PeerClose(PeerClose.Normal, "")).ConfigureAwait(false);
-            if (response.Error is { } error) throw new PeerCallException(Plain(error), answered: true);
-            using var document = JsonDocument.Parse(response.Json);
-            return WithRequestId(document.RootElement, requestId);
+            if (response.RequestId == requestId) return response;
         }
         var close = await socket.Ended.ConfigureAwait(false);
         throw new PeerCallException(close.Reason.Length > 0
