@@ -165,7 +165,7 @@ public sealed class PeerActor : DescribedActor, IWithTimers
         }
         database.Dial = database.Dial.Opened(_services.Clock.NowMs);
         var number = ++_number;
-        var connection = ReceivingConnection.Of(_plan, link, handle, number, dialled.Socket);
+        var connection = ReceivingConnection.Of(_plan, link, handle, number, dialled.Socket) with { Before = database.Handover };
         database.ReceivingFilter = link.Receives;
         database.Receiving = Context.Watch(Context.ActorOf(_connections.Receiving(connection), ReceivingConnectionActor.NameOf(database.Name, number)));
         if (database.TakesUpResync()) database.Receiving.Tell(ConnectionProtocol.Resync.Instance);
@@ -225,7 +225,7 @@ public sealed class PeerActor : DescribedActor, IWithTimers
             Show();
         }
         if (!connection.Equals(database.Receiving)) return;
-        database.Receiving = null;
+        (database.Receiving, database.Handover) = (null, end.Handover ?? database.Handover);
         Lost(database, database.EndOf(connection, end.Kind), end.MadeProgress, new PeerConnectionError($"{end.Code}", end.Reason, _services.Clock.NowMs));
     }
 

@@ -32,6 +32,8 @@ internal sealed class PeerDatabase(DatabaseName name)
     /// </summary>
     public int? Resyncing { get; set; }
 
+    public V5Handover Handover { get; set; } = V5Handover.None;
+
     public IActorRef? Sending { get; set; }
 
     public ConnectionStatus? SendingStatus { get; set; }

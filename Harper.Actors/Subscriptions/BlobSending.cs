@@ -26,13 +26,15 @@ internal sealed class BlobSending(IDatabaseHandle database, OutgoingChanges chan
     public Change Add(Change change, Stamp of) => change with { Value = BlobValue.RenameEach(change.Value, file => Add(file, of)) };
 
     /// <summary>Equal contents have one name here. An original would keep one file for them too, and delete it with the first of their rows.</summary>
-    private string Add(string file, Stamp of)
+    private string? Add(string file, Stamp of)
     {
         var isKnown = _files.Any(known => known.File == file);
-        if (isKnown && toOurs) return file;
+        if (isKnown && toOurs) return null;
         var name = isKnown ? $"{file}-{_files.Count}" : file;
         _files.Enqueue((file, name, of));
-        return name;
+
+        // A reference to missing content is still its sender's. It may name a transfer, under which v5 would wait for ever.
+        return isKnown || (!toOurs && !BlobValue.IsDigest(file)) ? name : null;
     }
 
     public void Read(int maxBytes, ICollection<byte[]> messages)

@@ -6,7 +6,13 @@ using Harper.Core.Wire.Data;
 namespace Harper.Core.Sessions;
 
 /// <summary>How much of a blob's content has come.</summary>
-public readonly record struct BlobProgress(long Bytes, bool IsFinished);
+public readonly record struct BlobProgress(long Bytes, bool IsFinished)
+{
+    internal bool HasFailed { get; init; }
+
+    /// <summary>When the content is asked for again (<see cref="V5BlobRetries"/>).</summary>
+    internal double? RetryAt { get; init; }
+}
 
 /// <summary>A transaction of an original that waits until the content of its blobs is here.</summary>
 public sealed record AwaitingBlobs(ReceivedTransaction Transaction, ImmutableArray<string> Files, bool IsCopied, long Bytes, double Since);
@@ -19,6 +25,7 @@ public sealed record AwaitingBlobs(ReceivedTransaction Transaction, ImmutableArr
 internal static class ReceivingBlobs
 {
     private const int MaxBlobs = 1024;
+    private const int MaxTaken = 64;
     private const int MaxAwaiting = 1000;
     private const long MaxAwaitingBytes = 8L << 20;
 
@@ -64,16 +71,19 @@ internal static class ReceivingBlobs
         var blobs = step.State.Blobs;
         var known = blobs.GetValueOrDefault(chunk.FileId);
         if (known.IsFinished) known = default;
-        var piece = new BlobPiece(chunk.FileId, known.Bytes, chunk.Finished, chunk.Error, chunk.Bytes);
+        var piece = new BlobPiece(chunk.FileId, known.Bytes, chunk.Finished, chunk.Error, chunk.Bytes) { IsRepeated = chunk.Finished && WasTaken(step, chunk.FileId) };
+        var retryAt = chunk.Finished && !piece.IsRepeated ? V5BlobRetries.OnEnd(step, chunk) : null;
+        var progress = retryAt is null ? new BlobProgress(known.Bytes + bytes, chunk.Finished) { HasFailed = chunk.Error is not null } : new BlobProgress { RetryAt = retryAt };
         step.State = step.State with
         {
             BlobFailures = step.State.BlobFailures + (chunk.Error is null ? 0 : 1), BlobFailureAt = chunk.Error is null ? step.State.BlobFailureAt : step.Moment.Now,
-            Blobs = blobs.SetItem(chunk.FileId, new BlobProgress(known.Bytes + bytes, chunk.Finished)), BlobAt = step.Moment.Now, ProgressAt = step.Moment.Now,
+            Blobs = blobs.SetItem(chunk.FileId, progress), BlobAt = step.Moment.Now, ProgressAt = step.Moment.Now,
         };
         step.Apply(new CommitRequest.LooseBlob(state.Context.Peer, piece), null, bytes);
         if (!chunk.Finished) return;
         foreach (var waiting in step.State.Awaiting.Where(waiting => waiting.Files.Contains(chunk.FileId)))
             if (HaveCome(step.State, waiting.Files)) Land(step, waiting);
+        if (piece.IsRepeated) Take(step, chunk.FileId);
     }
 
     /// <summary>
@@ -82,7 +92,7 @@ internal static class ReceivingBlobs
     public static bool Await(ReceivingSteps step, ReceivedTransaction transaction, bool isCopied, long bytes)
     {
         if (step.State.IsOurs) return false;
-        var files = FilesOf(transaction);
+        var files = FilesOf(transaction).RemoveAll(file => !step.State.Blobs.ContainsKey(file) && WasTaken(step, file));
         if (files.IsEmpty || HaveCome(step.State, files)) return false;
         var size = transaction.Changes.Sum(change => (long)change.Raw.Length + change.Change.Value.Values.Length);
         var waiting = new AwaitingBlobs(transaction, files, isCopied, size, step.Moment.Now);
@@ -90,7 +100,8 @@ internal static class ReceivingBlobs
         if (bytes > 0) step.Apply(null, null, bytes);
 
         // When too much waits, the oldest transactions wait no longer.
-        while (step.State.Awaiting.Count > MaxAwaiting || step.State.Awaiting.Sum(each => each.Bytes) > MaxAwaitingBytes) Land(step, step.State.Awaiting[0]);
+        while (step.State.Awaiting.Count > MaxAwaiting || step.State.Awaiting.Sum(each => each.Bytes) > MaxAwaitingBytes)
+            Land(step, step.State.Awaiting.Find(each => !V5BlobRetries.Holds(step.State, each)) ?? step.State.Awaiting[0]);
         return true;
     }
 
@@ -108,16 +119,27 @@ internal static class ReceivingBlobs
     {
         var deadline = step.Moment.Now - step.Context.Deadlines.Blobs;
         if (step.State.BlobAt > deadline) return;
-        foreach (var waiting in step.State.Awaiting.Where(waiting => waiting.Since < deadline)) Land(step, waiting);
+        foreach (var waiting in step.State.Awaiting.Where(waiting => waiting.Since < deadline && !V5BlobRetries.Holds(step.State, waiting))) Land(step, waiting);
     }
 
-    /// <summary>The files of a transaction's blobs. What has come of them belongs to this transaction from now on.</summary>
+    /// <summary>The files of a transaction's blobs. They count as taken, unless another transaction waits for them.</summary>
     public static IReadOnlyList<string>? Claim(ReceivingSteps step, ReceivedTransaction transaction)
     {
         if (FilesOf(transaction) is not { IsEmpty: false } files) return null;
-        step.State = step.State with { Blobs = step.State.Blobs.RemoveRange(files) };
+        foreach (var file in files) Take(step, file);
         return files;
     }
+
+    private static void Take(ReceivingSteps step, string file)
+    {
+        var state = step.State;
+        if (!state.Blobs.TryGetValue(file, out var blob) || state.Awaiting.Exists(waiting => waiting.Files.Contains(file))) return;
+        var taken = blob is { IsFinished: true, HasFailed: false } ? state.TakenBlobs.Add((file, step.Moment.Now)) : state.TakenBlobs;
+        step.State = state with { Blobs = state.Blobs.Remove(file), TakenBlobs = taken.Count > MaxTaken ? taken.RemoveAt(0) : taken };
+    }
+
+    private static bool WasTaken(ReceivingSteps step, string file) =>
+        step.State.TakenBlobs.Exists(taken => taken.File == file && step.Moment.Now - taken.At < step.Context.Deadlines.Blobs);
 
     private static CommitRequest.BlobRows RowOf(ReceivingSteps step, ReceivedTransaction row) =>
         new([.. row.Changes.Select(change => new CopiedChange(change.Change, change.Stamp))], step.Context.Peer);
@@ -128,6 +150,8 @@ internal static class ReceivingBlobs
     private static void Land(ReceivingSteps step, AwaitingBlobs waiting)
     {
         if (!HaveCome(step.State, waiting.Files)) step.State = step.State with { BlobFailures = step.State.BlobFailures + 1, BlobFailureAt = step.Moment.Now };
+        // On an earlier connection the name may have stood for another content.
+        if (step.State.BlobAt == 0) step.Apply(new CommitRequest.DropLooseBlobs(step.Context.Peer), null);
         step.State = step.State with { Awaiting = step.State.Awaiting.Remove(waiting) };
         var withheld = step.State.Awaiting.IsEmpty ? step.State.Withheld : null;
         if (withheld is not null) step.State = step.State with { Withheld = null };

@@ -12,6 +12,8 @@ public sealed record ReceivingContext(
 {
     /// <summary>The same for a database that is still empty, whichever peer it is copied from.</summary>
     public double? FirstStartTime { get; init; }
+
+    public V5Handover Before { get; init; } = V5Handover.None;
 }
 
 /// <summary>How long a session waits, in milliseconds.</summary>

@@ -58,7 +58,7 @@ internal static class ReceivingData
             if (rows.Count > 0) CopyRows(step, rows, rowBytes);
             rows.Clear();
             rowBytes = 0;
-            if (!step.State.AwaitsReread) Stream(step, transaction, transactionBytes);
+            if (step.State is { AwaitsReread: false, Leaving: null }) Stream(step, transaction, transactionBytes);
         }
 
         if (rows.Count > 0) CopyRows(step, rows, rowBytes);

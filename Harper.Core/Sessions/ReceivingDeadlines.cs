@@ -23,6 +23,7 @@ internal static class ReceivingDeadlines
 
         ReceivingData.FollowRest(step);
         ReceivingBlobs.OnTick(step);
+        if (V5BlobRetries.Redials(step)) return;
         if (GivesUpSetup(step, idle) || PassesTurn(step, idle) || AsksTurnAgain(step, idle) || EndsEmptyCopy(step, idle) || ClosesStalled(step, idle)) return;
         if (step.State is not { Phase: ReceivingPhase.Streaming, Pending: 0 } || CopiesLostWrites(step) || TakesOverCopy(step)) return;
         EndWaitForOwnWrites(step, idle);
@@ -41,6 +42,7 @@ internal static class ReceivingDeadlines
     private static bool PassesTurn(ReceivingSteps step, double idle)
     {
         if (step.State is not { Phase: ReceivingPhase.Requested, CopyTurn: true } || idle <= step.Context.Deadlines.CopyAnswer) return false;
+        if (V5Redial.Leaves(step, "the copy did not begin")) return true;
         step.Send(new ControlFrame.SubscriptionRequest([]));
         step.State = step.State with { Phase = ReceivingPhase.Waiting, ProgressAt = step.Moment.Now, Origins = [] };
         step.Add(ReceivingEffect.PassTurn.Instance);
@@ -50,7 +52,7 @@ internal static class ReceivingDeadlines
     /// <summary>A session that let others try is asked again when another copy ends. There may be no other copy, so it also asks by itself.</summary>
     private static bool AsksTurnAgain(ReceivingSteps step, double idle)
     {
-        if (step.State.Phase != ReceivingPhase.Waiting || idle <= step.Context.Deadlines.CopyAnswer) return false;
+        if (step.State is not { Phase: ReceivingPhase.Waiting, Leaving: null } || idle <= step.Context.Deadlines.CopyAnswer) return false;
         step.State = step.State with { ProgressAt = step.Moment.Now };
         ReceivingTurns.AskTurn(step);
         return true;

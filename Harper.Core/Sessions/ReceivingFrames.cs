@@ -100,7 +100,7 @@ internal static class ReceivingFrames
             return;
         }
 
-        if (position <= 0 || step.State is { Phase: ReceivingPhase.Copying, CopyEnding: false } or { AwaitsReread: true }) return;
+        if (position <= 0 || step.State is { Phase: ReceivingPhase.Copying, CopyEnding: false } or { AwaitsReread: true } or { Leaving: not null }) return;
         if (ReceivingBlobs.Reached(step, position) is not { } reached) return;
         var cursor = new PositionUpdate.Cursor(step.Context.Peer, V5Positions.Cursor(step, position)!.Value);
         step.Apply(new CommitRequest.Positions(ImmutableArray.Create<PositionUpdate>(cursor)), reached);

@@ -216,6 +216,15 @@ public sealed record ReceivingState
     /// <summary>Blobs of originals whose content has begun to come, and that no record has taken yet.</summary>
     public ImmutableDictionary<string, BlobProgress> Blobs { get; init; } = ImmutableDictionary<string, BlobProgress>.Empty;
 
+    /// <summary>The last contents that records took, and when. An original does not send a file for a record while it sends it for another.</summary>
+    internal ImmutableList<(string File, double At)> TakenBlobs { get; init; } = [];
+
+    /// <inheritdoc cref="V5Handover.BlobTries"/>
+    internal ImmutableDictionary<string, int> BlobTries { get; init; } = ImmutableDictionary<string, int>.Empty;
+
+    /// <summary>Why the socket is about to be dialled anew (<see cref="V5Redial"/>); null while it stays.</summary>
+    internal string? Leaving { get; init; }
+
     /// <summary>When the last piece of any blob came.</summary>
     public double BlobAt { get; init; }
 
@@ -242,7 +251,11 @@ public sealed record ReceivingState
     /// <summary>A write that is made at the peer now would come here at once.</summary>
     public bool IsFlowing => Phase == ReceivingPhase.Streaming && CatchUpTo is null;
 
-    public static ReceivingState Start(ReceivingContext context) => new() { Context = context, Passing = PassingTables.All.Taking(context.Filter) };
+    public static ReceivingState Start(ReceivingContext context) => new()
+    {
+        Context = context, Passing = PassingTables.All.Taking(context.Filter),
+        CopyWanted = context.Before.WantsCopy, ResyncWanted = context.Before.WantsResync, BlobTries = context.Before.BlobTries,
+    };
 
     public ReceivingStep On(ReceivingEvent happened, in SessionMoment moment)
     {
@@ -268,6 +281,7 @@ public sealed record ReceivingState
             case ReceivingEvent.Tick: ReceivingDeadlines.OnTick(step); break;
         }
 
+        V5Redial.CloseWhenDue(step);
         return step.Done();
     }
 }

@@ -1,6 +1,4 @@
 using System.Collections.Immutable;
-using System.Globalization;
-using System.Text;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
@@ -15,10 +13,13 @@ internal static class ReceivingTurns
 {
     private const int MaxRepeats = 5;
 
+    /// <summary>The id of the one request on a socket to v5, as a text in MessagePack.</summary>
+    private static readonly byte[] SetupId = [0xA1, (byte)'1'];
+
     public static void AskTurn(ReceivingSteps step)
     {
         var state = step.State;
-        if (state.IsAbsentThere) return;
+        if (state.IsAbsentThere || state.Leaving is not null) return;
         var copy = state.CopyWanted || RecoversFromV5(step) || (!state.HasCopied && RequestPlanner.NeedsCopy(
             state.Context.Self, state.Context.Peer, state.Theirs, step.Moment.Positions, state.Context.Filter, state.Context.StartTime, step.Moment.Now));
         step.Add(new ReceivingEffect.AskTurn(copy));
@@ -39,7 +40,7 @@ internal static class ReceivingTurns
     /// <summary>Stops, because another session copies. Data that is on its way still counts; an empty request stops the rest.</summary>
     public static void OnYield(ReceivingSteps step)
     {
-        if (step.State.Phase is not (ReceivingPhase.Requested or ReceivingPhase.Streaming)) return;
+        if (step.State.Phase is not (ReceivingPhase.Requested or ReceivingPhase.Streaming) || V5Redial.Leaves(step, "another node is copied from")) return;
         step.Send(new ControlFrame.SubscriptionRequest([]));
         step.State = step.State with { Phase = ReceivingPhase.Waiting, Origins = [] };
         AskTurn(step);
@@ -106,7 +107,7 @@ internal static class ReceivingTurns
         var state = step.State;
         var onlyWidens = widenedFrom is not null && (!state.CopyWanted || state.WidenedFrom is not null);
         step.State = state with { CopyWanted = true, WidenedFrom = onlyWidens ? widenedFrom!.And(state.WidenedFrom ?? TableFilter.All) : null };
-        if (step.State.Phase is ReceivingPhase.Naming or ReceivingPhase.Copying) return;
+        if (step.State.Phase is ReceivingPhase.Naming or ReceivingPhase.Copying || V5Redial.Leaves(step, "a copy is wanted")) return;
         if (step.State.Phase != ReceivingPhase.Waiting) step.Send(new ControlFrame.SubscriptionRequest([]));
         step.State = step.State with { Phase = ReceivingPhase.Waiting };
         AskTurn(step);
@@ -114,12 +115,12 @@ internal static class ReceivingTurns
 
     /// <summary>
     /// Handles a message that could not be read. When it only had a name that no message 141 or 132 explained, this node asks again from what is durable, on
-    /// the same socket (rule 19). Nothing of the message was taken.
+    /// the same socket unless the peer is of v5 (rule 19). Nothing of the message was taken.
     /// </summary>
     public static void OnUndecodable(ReceivingSteps step, ReceivingEvent.Undecodable undecodable)
     {
         var state = step.State;
-        var isName = undecodable.Code is FrameErrorCode.UnknownOrigin or FrameErrorCode.UnknownTable;
+        var isName = state.Kind != PeerKind.Original5 && undecodable.Code is FrameErrorCode.UnknownOrigin or FrameErrorCode.UnknownTable;
         // Data that was under way before the last request may need the same name.
         if (isName && state.Phase is ReceivingPhase.Waiting or ReceivingPhase.Requested) return;
         if (!isName || state.Repeats >= MaxRepeats || state.Phase is ReceivingPhase.Naming)
@@ -137,6 +138,7 @@ internal static class ReceivingTurns
     /// <param name="from">An original is asked for its own changes alone, from this position instead of the stored one.</param>
     public static void Request(ReceivingSteps step, bool copy, double? from = null)
     {
+        if (V5Redial.Leaves(step, "the request has changed")) return;
         var (state, context, moment) = (step.State, step.Context, step.Moment);
         // 4.7 copies no rows when a request lists tables. So a copy of listed tables is asked for by excluding all others, and rows that are not wanted are
         // dropped here.
@@ -155,21 +157,16 @@ internal static class ReceivingTurns
             : RequestPlanner.ForOriginal(
                 context.Self, context.Peer, moment.Positions, stated, direct, state.Kind == PeerKind.Original5 ? null : RelayedOrigins.Of(state), copy, context.StartTime, moment.Now);
         if (from is { } start) request = request with { Entries = [request.Entries[0] with { StartTime = start }] };
-        var setups = state.Setups;
-        if (state.V5 is { SubscriptionSetupAck: true })
-        {
-            setups++;
-            request = request with { SetupRequestId = SetupId(setups) };
-        }
+        if (state.V5 is { SubscriptionSetupAck: true }) request = request with { SetupRequestId = SetupId };
 
         if (copy && state.Kind == PeerKind.Original4) OriginalClock.Ask(step);
-        var asksV5 = state is { Kind: PeerKind.Original5, HasRequested: false } && !copy;
+        var asksV5 = state.Kind == PeerKind.Original5 && !copy;
         if (asksV5) V5OwnWrites.Ask(step);
         step.Send(request);
         step.State = step.State with
         {
             AwaitedSetup = request.SetupRequestId,
-            Setups = setups,
+            Setups = request.SetupRequestId.IsEmpty ? 0 : 1,
             Phase = ReceivingPhase.Requested,
             Origins = [.. request.Entries.Select(entry => entry.Name)],
             Excluded = [.. request.ExcludedNodes],
@@ -194,13 +191,6 @@ internal static class ReceivingTurns
 
         // 4.7 sends no marker: what follows a request from 0 is the copy.
         if (copy && state.Kind == PeerKind.Original4) ReceivingData.BeginCopy(step, null);
-    }
-
-    /// <summary>The id as a short text in MessagePack.</summary>
-    private static byte[] SetupId(int number)
-    {
-        var text = Encoding.ASCII.GetBytes(number.ToString(CultureInfo.InvariantCulture));
-        return [(byte)(0xA0 | text.Length), .. text];
     }
 
     /// <summary>

@@ -63,8 +63,9 @@ public readonly record struct BlobValue(string? Type, long? Size, ReadOnlyMemory
         blob.File is { } file && names.TryGetValue(file, out var known) ? output => WriteReference(output, blob.Type, known.Size, known.File) : null);
 
     /// <summary>The record with a name for each single blob, also where two have the same file.</summary>
-    public static EncodedRecord RenameEach(in EncodedRecord record, Func<string, string> nameOf) => Replace(record, blob =>
-        blob.File is { } file && nameOf(file) is var name && name != file ? output => WriteReference(output, blob.Type, blob.Size ?? 0, name) : null);
+    /// <param name="nameOf">Null leaves a reference as it is. Any other is written anew, with no properties but type and size.</param>
+    public static EncodedRecord RenameEach(in EncodedRecord record, Func<string, string?> nameOf) => Replace(record, blob =>
+        blob.File is { } file && nameOf(file) is { } name ? output => WriteReference(output, blob.Type, blob.Size, name) : null);
 
     /// <summary>The record with stored texts in place of their blobs, for readers of JSON.</summary>
     /// <param name="read">Reads the content of a file; null: the blob stays.</param>
@@ -158,20 +159,24 @@ public readonly record struct BlobValue(string? Type, long? Size, ReadOnlyMemory
         }
     }
 
-    private static void WriteReference(RecordBuffer output, string? type, long size, string file)
+    private static void WriteReference(RecordBuffer output, string? type, long? size, string file)
     {
         var content = new RecordBuffer(128);
         content.BeginRecord();
         var writer = new ValueWriter(content);
-        writer.Raw([0x93, Token.Map16, 0, (byte)(type is null ? 1 : 2)]);
+        writer.Raw([0x93, Token.Map16, 0, (byte)((type is null ? 0 : 1) + (size is null ? 0 : 1))]);
         if (type is not null)
         {
             writer.Text("type"u8);
             writer.Text(type.AsSpan());
         }
 
-        writer.Text("size"u8);
-        writer.Number((double)size);
+        if (size is not null)
+        {
+            writer.Text("size"u8);
+            writer.Number((double)size);
+        }
+
         writer.Raw([0]);
         writer.Text(file.AsSpan());
         WriteExtension(content.EndRecord().Span, output);

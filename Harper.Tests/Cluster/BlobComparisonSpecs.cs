@@ -95,7 +95,7 @@ public sealed class BlobComparisonSpecs : ClusterSpecBase
     {
         var database = node.Databases.Find(DatabaseName.Data)!;
         if (content is not null) await database.CommitAsync(new CommitRequest.LooseBlob(Gone, new BlobPiece("1f", 0, true, null, Encoding.ASCII.GetBytes(content))) { IsCompared = !isCopied });
-        byte[] blob = [0x93, 0xDE, 0, 1, 0xA4, .. "type"u8, 0xAA, .. "text/plain"u8, 0, 0xA2, .. "1f"u8];
+        byte[] blob = [0x93, 0xDE, 0, 1, 0xA4, .. "type"u8, 0xAA, .. "text/plain"u8, 0, 0xA2, .. content is null ? "20"u8 : "1f"u8];
         var change = new Change(new TableName("dog"), KeyCodec.FromNumber(id), ChangeKind.Put, Records.Record(("id", id), ("pic", (byte[])[0xC7, (byte)blob.Length, 0x0B, .. blob])));
         var row = new CopiedChange(change, new Stamp(1_700_000_000_000 + id, Gone));
         await database.CommitAsync(isCopied ? new CommitRequest.BlobRows([row], Gone) : new CommitRequest.MergeRows([row], Gone));

@@ -18,10 +18,7 @@ public sealed class V5BlobSpecs : ClusterSpecBase
     [Fact]
     public async Task Contents_should_come_from_v5_be_read_here_and_go_on_to_v5_in_copies_and_streams()
     {
-        var source = new V5Node(V5).Listen(Network);
-        source.Put("dog", 1, new JsonObject { ["id"] = 1 });
-        var node = await StartAsync(new ClusterNodeOptions(Here) { Network = Network, Databases = ["data"] }.With(V5, Second));
-        await Wait.UntilAsync(() => node.Has("dog", 1) && node.Connected.Contains(V5), "the copy is here");
+        var (source, node) = await StreamingAsync();
 
         await SendAsync(source, 2, "1f", "abc", "def");
         await Wait.UntilAsync(() => node.Has("dog", 2), "the row is here once its content is");
@@ -37,7 +34,7 @@ public sealed class V5BlobSpecs : ClusterSpecBase
 
         // Content that v5 cannot read is counted, and its row comes all the same.
         await SendAsync(source, 4, "21");
-        await source.Sockets.Keys.Single().SendAsync(new ControlFrame.BlobChunk("21", null, true, "Error: ENOENT", default));
+        await source.Sockets.Keys.Single().SendAsync(new ControlFrame.BlobChunk("21", null, true, "Error: ENOENT", default, ErrorCode: "ENOENT"));
         await Wait.UntilAsync(
             async () => node.Has("dog", 4) && (await node.CallAsync(new { operation = "cluster_status" })).GetRawText() is var status
                 && ((string[])["\"blobReplicationFailures\":1", "lastBlobFailure", "lastLiveness"]).All(status.Contains),
@@ -48,15 +45,39 @@ public sealed class V5BlobSpecs : ClusterSpecBase
         await Wait.UntilAsync(() => dialled.Cursor > end, "v5 passes the content that is missing");
     }
 
+    [Fact]
+    public async Task One_transfer_should_serve_all_records_that_name_its_file()
+    {
+        var (source, node) = await StreamingAsync();
+        foreach (var key in (int[])[2, 2, 3]) await SendAsync(source, key, "1f");
+        source.Put("dog", 9, new JsonObject { ["id"] = 9 });
+        await Wait.UntilAsync(() => node.Has("dog", 9), "the records wait");
+
+        // The last record was read while the file was being sent, and leaves after its end.
+        source.Log(Row(source, 4, "1f") with { Pieces = () => [Piece("1f", "abc", true, "7")] });
+        await Wait.UntilAsync(() => node.Has("dog", 4), "all are here");
+        for (var key = 2; key <= 4; key++) Assert.Equal("abc", await PictureAsync(node, key));
+    }
+
+    [Fact]
+    public async Task A_content_that_v5_cannot_read_yet_should_be_asked_for_again()
+    {
+        var (source, node) = await StreamingAsync();
+        var reads = 0;
+        var pending = new ControlFrame.BlobChunk("1f", null, true, "BlobReadError: pending", default) { ErrorStatus = 503 };
+        source.Log(Row(source, 2, "1f") with { Pieces = () => [reads++ == 0 ? pending : Piece("1f", "abc", true, "7")] });
+        source.Put("dog", 3, new JsonObject { ["id"] = 3 });
+        await Wait.UntilAsync(() => node.Has("dog", 2) && node.Has("dog", 3), "the rows are here");
+        Assert.Equal((2, 1), (reads, source.Copies));
+        Assert.Equal("abc", await PictureAsync(node, 2));
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
     public async Task A_stream_that_begins_anew_within_a_content_should_finish_it_or_end_the_socket(bool isInTime)
     {
-        var source = new V5Node(V5).Listen(Network);
-        source.Put("dog", 1, new JsonObject { ["id"] = 1 });
-        var node = await StartAsync(new ClusterNodeOptions(Here) { Network = Network, Databases = ["data"], Connections = isInTime ? null : Impatient }.With(V5, Second));
-        await Wait.UntilAsync(() => node.Has("dog", 1) && node.Connected.Contains(V5), "the copy is here");
+        var (source, node) = await StreamingAsync(new(Here) { Connections = isInTime ? null : Impatient });
         var (target, disk) = (new V5Node(Second), new TaskCompletionSource());
         await using var dialled = new V5Receiving(target, new NodeName(Here), await Network.DialAsync(Second, Here)) { Disk = disk.Task };
         await dialled.AskAsync(0);
@@ -109,6 +130,15 @@ public sealed class V5BlobSpecs : ClusterSpecBase
         bool IsInStep(DatabaseName database) => node.Board.Find(source.Name)!.Presence.For(database).InStep;
 
         void Add(int key, string file, params ControlFrame.BlobChunk[] pieces) => source.RowsWithBlobs.Add((Row(source, key, file), pieces));
+    }
+
+    private async Task<(V5Node Source, ClusterNode Node)> StreamingAsync(ClusterNodeOptions? options = null)
+    {
+        var source = new V5Node(V5).Listen(Network);
+        source.Put("dog", 1, new JsonObject { ["id"] = 1 });
+        var node = await StartAsync(((options ?? new(Here)) with { Network = Network, Databases = ["data"] }).With(V5, Second));
+        await Wait.UntilAsync(() => node.Has("dog", 1) && node.Connected.Contains(V5), "the copy is here");
+        return (source, node);
     }
 
     private static PeerConnections Impatient(ConnectionServices services) => new(

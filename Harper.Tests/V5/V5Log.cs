@@ -3,6 +3,7 @@ using System.Buffers.Binary;
 using System.Text.Json.Nodes;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
+using Harper.Core.Wire.Control;
 
 namespace Harper.Tests.V5;
 
@@ -12,6 +13,9 @@ internal sealed record V5Change(double Version, NodeName Origin, V5Table Table, 
 {
     /// <summary>In front of the value, as they are sent: bytes of a record that needs blobs or the like.</summary>
     public byte[]? Raw { get; init; }
+
+    /// <summary>Reads its blobs, each time that it is streamed.</summary>
+    public Func<ControlFrame.BlobChunk[]>? Pieces { get; init; }
 
     /// <summary>The nodes that hold the record; null: all.</summary>
     public string[]? Holders { get; init; }

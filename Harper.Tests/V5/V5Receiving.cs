@@ -126,6 +126,9 @@ internal sealed class V5Receiving(V5Node node, NodeName peer, IPeerSocket socket
     private async Task TakeAsync(ReadOnlyMemory<byte> message)
     {
         Messages++;
+
+        // v5 awaits such a content under the id of its transfer, which no piece of ours has.
+        _hasBlobGap |= message.Span.IndexOf("replicationTransferId"u8) >= 0;
         var transactions = new List<ReceivedTransaction>();
         _changes.Read(message, transactions);
         foreach (var transaction in transactions)

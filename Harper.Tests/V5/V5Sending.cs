@@ -23,6 +23,12 @@ internal sealed class V5Sending(V5Node node, IPeerSocket socket)
     /// <summary>4.7 sends no exclusions: then only the log of the last origin that is named is read.</summary>
     private NodeName? _only;
 
+    /// <summary>v5 opens its logs once for each socket. Later requests go on from where the reading stands, whatever start they name.</summary>
+    private (Dictionary<NodeName, Queue<V5Change>> Heads, NodeName Named, double Start)? _reading;
+
+    /// <summary>Makes the stream stand still with a change that is read and not sent, and is completed then.</summary>
+    public TaskCompletionSource? Congestion { get; set; }
+
     public DatabaseName Database { get; private set; }
 
     public ControlFrame.SubscriptionRequest? Request { get; private set; }
@@ -128,7 +134,6 @@ internal sealed class V5Sending(V5Node node, IPeerSocket socket)
             {
                 _excluded.Clear();
                 _excluded.UnionWith(request.ExcludedNodes.IsDefault ? [] : request.ExcludedNodes);
-                _at.Clear();
             }
 
             await SendAsync(new ControlFrame.DbSchema(Announced, Database, request.SetupRequestId));
@@ -192,19 +197,21 @@ internal sealed class V5Sending(V5Node node, IPeerSocket socket)
     private async Task StreamAsync(NodeName named, double start, CancellationToken cancellation)
     {
         var message = new V5Message();
-        var heads = new Dictionary<NodeName, Queue<V5Change>>();
+        var reading = _reading ??= ([], named, start);
         while (true)
         {
             var written = node.Written;
             var position = 0.0;
             var time = 0.0;
-            while (Next(heads, named, start) is { } change)
+            while (Next(reading.Heads, reading.Named, reading.Start) is { } change)
             {
                 cancellation.ThrowIfCancellationRequested();
                 if (change.Version != time && !message.IsEmpty) await SendAsync(message.End(null));
                 if (message.IsEmpty) message.Begin(change.Version);
                 time = position = change.Version;
                 await AddAsync(message, change);
+                foreach (var piece in change.Pieces?.Invoke() ?? []) await SendAsync(piece);
+                if (Congestion?.TrySetResult() is true) await Support.Wait.ForeverAsync(cancellation);
             }
 
             if (!message.IsEmpty) await SendAsync(message.End(position));

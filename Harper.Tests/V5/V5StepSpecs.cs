@@ -108,6 +108,7 @@ public sealed class V5StepSpecs : ClusterSpecBase
         peer.Put("dog", 2, new JsonObject { ["id"] = 2, ["name"] = "of a node that is gone" }, old, "127.0.0.77");
         var node = await StartAsync(new ClusterNodeOptions(Here) { Network = Network, Databases = ["data"] }.With(V5, Other));
         await Wait.UntilAsync(() => node.Has("dog", 1) && node.Has("dog", 2), "the copy is here");
+        await Wait.UntilAsync(() => Positions(node).Cursors.TryGetValue(peer.Name, out var start) && peer.Sockets.Keys.Single().Confirmed == start, "its start is confirmed");
         await node.InsertAsync("dog", 3, "own");
         for (var round = 0; round < 10; round++)
         {
@@ -135,6 +136,41 @@ public sealed class V5StepSpecs : ClusterSpecBase
             Assert.Equal(peer.Name, request.Entries.Single().Name);
             Assert.Contains(new NodeName(Here), request.ExcludedNodes);
         });
+    }
+
+    [Fact]
+    public async Task A_backlog_that_yields_to_a_copy_from_another_node_should_lose_nothing_and_need_no_copy()
+    {
+        var (peer, other) = (new V5Node(V5).Listen(Network), new V5Node(Other).Listen(Network));
+        peer.Put("dog", 1, new JsonObject { ["id"] = 1 });
+        other.Put("dog", 9, new JsonObject { ["id"] = 9 });
+        var node = await StartAsync();
+        await Wait.UntilAsync(() => peer.Sockets.Keys.Any(socket => socket.Confirmed > 0), "the copy is confirmed");
+        var congestion = peer.Sockets.Keys.Single().Congestion = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        for (var id = 2; id <= 4; id++) peer.Put("dog", id, new JsonObject { ["id"] = id });
+        await Wait.UntilAsync(() => congestion.Task.IsCompleted, "a change is read and not sent");
+
+        await node.WriteNodeRecordAsync($$"""{"name":"{{Other}}","url":"ws://{{Other}}:9933","replicates":true}""");
+        await Wait.UntilAsync(() => node.Has("dog", 9) && node.Has("dog", 4), "the copy and the end of the backlog are here");
+        Assert.True(node.Has("dog", 2) && node.Has("dog", 3));
+        Assert.Equal((1, 1), (peer.Copies, other.Copies));
+    }
+
+    [Fact]
+    public async Task A_copy_that_v5_begins_unasked_should_be_asked_for_once_on_the_next_socket()
+    {
+        var peer = new V5Node(V5).Listen(Network);
+        peer.Put("dog", 1, new JsonObject { ["id"] = 1 });
+        var node = await StartAsync();
+        await Wait.UntilAsync(() => peer.Sockets.Keys.Any(socket => socket.Confirmed > 0), "the copy is confirmed");
+        var first = peer.Sockets.Keys.Single();
+        first.Congestion = new();
+        peer.Put("dog", 2, new JsonObject { ["id"] = 2 });
+        peer.Purge(peer.Put("dog", 3, new JsonObject { ["id"] = 3 }));
+        await first.CutAsync();
+
+        await Wait.UntilAsync(() => node.Has("dog", 2), "the row that the log has lost is copied");
+        Assert.Equal([true, false, true], peer.All<ControlFrame.SubscriptionRequest>().Select(request => request.Entries is [{ StartTime: 0 }]));
     }
 
     [Fact]

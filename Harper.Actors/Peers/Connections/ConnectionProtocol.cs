@@ -67,4 +67,8 @@ public static class ConnectionProtocol
 
 /// <param name="Code">WebSocket close code; 0 when the connection broke without one.</param>
 /// <param name="MadeProgress">Whether something durable came of the connection; then the reconnect delay starts over.</param>
-public sealed record ConnectionEnd(ConnectionEndKind Kind, int Code, string Reason, bool MadeProgress);
+public sealed record ConnectionEnd(ConnectionEndKind Kind, int Code, string Reason, bool MadeProgress)
+{
+    /// <summary>For the next receiving connection; null when this one failed and could not say it.</summary>
+    internal V5Handover? Handover { get; init; }
+}

@@ -25,6 +25,8 @@ public sealed record ReceivingConnection(
     /// <summary>The start time when the database is still empty here. It holds for the first copy, whichever peer that comes from.</summary>
     public double? FirstStartTime { get; init; }
 
+    internal V5Handover Before { get; init; } = V5Handover.None;
+
     /// <summary>Makes the connection that the plan wants. There is never a start time for <c>system</c> (R-SYN-07).</summary>
     public static ReceivingConnection Of(PeerPlan plan, DatabaseLink link, IDatabaseHandle database, int number, IPeerSocket socket)
     {
@@ -73,7 +75,7 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
                 settings.NameDeadline.TotalMilliseconds, settings.ProgressDeadline.TotalMilliseconds,
                 settings.ProgressDeadlineOfOriginals.TotalMilliseconds, settings.SilentCopy.TotalMilliseconds, Copy: settings.CopyTimeout.TotalMilliseconds, Blobs: settings.BlobTimeout.TotalMilliseconds))
         {
-            FirstStartTime = connection.FirstStartTime,
+            FirstStartTime = connection.FirstStartTime, Before = connection.Before,
         });
         Receive<ReaderProtocol.DataArrived>(data => On(new ReceivingEvent.DataReceived(data.Transactions, data.Bytes)));
         Receive<ReaderProtocol.FrameArrived>(frame =>
@@ -212,7 +214,7 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
         _state = _state with { Phase = ReceivingPhase.Ended };
         _shell.Close(code, reason);
         Context.Parent.Tell(new ConnectionProtocol.Ended(
-            Status() with { Connected = false, State = "closed" }, new ConnectionEnd(kind, code, reason, _state.MadeProgress)));
+            Status() with { Connected = false, State = "closed" }, new ConnectionEnd(kind, code, reason, _state.MadeProgress) { Handover = V5Handover.Of(_state) }));
         Context.Stop(Self);
     }
 

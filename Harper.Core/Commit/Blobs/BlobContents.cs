@@ -58,6 +58,7 @@ internal sealed class BlobContents(DatabaseState state)
     private const int MaxPieceBytes = 256 * 1024;
 
     private readonly Dictionary<(NodeName Via, string File), IncomingBlob> _incoming = [];
+    private readonly Dictionary<NodeName, AdoptedFiles> _adopted = [];
     private readonly Dictionary<string, KnownBlob> _changed = [];
     private readonly Dictionary<(int Table, string Digest), long> _tables = [];
 
@@ -114,6 +115,7 @@ internal sealed class BlobContents(DatabaseState state)
         }
 
         if (piece.IsLast) known.End();
+        if (piece.IsRepeated && Find(known.Digest!) is not null) _ = Adopt(group, via, piece.File);
         return new CommitResult.Applied(true);
     }
 
@@ -121,6 +123,7 @@ internal sealed class BlobContents(DatabaseState state)
     public CommitResult DropAll(CommitGroup group, NodeName via)
     {
         foreach (var name in _incoming.Keys.Where(name => name.Via == via).ToList()) Drop(group, name);
+        _adopted.Remove(via);
         return HeldBlobs.DropLoose(group, via);
     }
 
@@ -221,9 +224,9 @@ internal sealed class BlobContents(DatabaseState state)
 
     private (string Digest, long Length)? Adopt(CommitGroup group, NodeName via, string file)
     {
-        if (_incoming.TryGetValue((via, file), out var came))
+        if (_incoming.TryGetValue((via, file), out var came) && came.Digest is { } digest)
         {
-            if (came.Digest is not { } digest) return null;
+            if (file != digest) (_adopted.GetValueOrDefault(via) ?? (_adopted[via] = new())).Add(file, digest);
             _incoming.Remove((via, file));
             group.Batch.Delete(Family.Blobs, BlobKeys.LooseKey(came.Id));
             if (Find(digest) is null) _changed[digest] = new KnownBlob(came.Id, came.Length, 0, 0);
@@ -232,7 +235,8 @@ internal sealed class BlobContents(DatabaseState state)
             return (digest, came.Length);
         }
 
-        return BlobValue.IsDigest(file) && Find(file) is { } known ? (file, known.Length) : null;
+        var name = _adopted.GetValueOrDefault(via)?.DigestOf(file) ?? file;
+        return BlobValue.IsDigest(name) && Find(name) is { } known ? (name, known.Length) : null;
     }
 
     private void Refer(int table, string digest, long difference)

@@ -11,4 +11,7 @@ public sealed record BlobPiece(string File, long Offset, bool IsLast, string? Er
 {
     /// <summary>The transaction that refers to the blob; default while that is not known.</summary>
     public Records.Stamp Of { get; init; }
+
+    /// <summary>Comes with the last piece: a record has taken this file just before, so none may be left to take it again.</summary>
+    internal bool IsRepeated { get; init; }
 }

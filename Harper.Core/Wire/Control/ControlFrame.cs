@@ -105,7 +105,11 @@ public abstract record ControlFrame
     /// <summary>146, A to D: a piece of a blob's content.</summary>
     public sealed record BlobChunk(
         string FileId, long? Size, bool Finished, string? Error, ReadOnlyMemory<byte> Bytes, string? TransferId = null,
-        string? ErrorCode = null) : ControlFrame;
+        string? ErrorCode = null) : ControlFrame
+    {
+        /// <summary>The kind of the error as a status of HTTP. Only v5 sends it.</summary>
+        public long? ErrorStatus { get; init; }
+    }
 
     /// <summary>147, D to A, v5 and ours: changes which origins the request excludes. A list that is missing counts as empty.</summary>
     public sealed record SubscriptionUpdate(ImmutableArray<NodeName> ExcludeNodes, ImmutableArray<NodeName> IncludeNodes) : ControlFrame;

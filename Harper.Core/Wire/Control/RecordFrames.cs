@@ -51,7 +51,7 @@ internal static class RecordFrames
         Require(ref reader, ref left, "the description of a blob");
         string? file = null, transfer = null, error = null, errorCode = null;
         var finished = false;
-        long? size = null;
+        long? size = null, status = null;
         for (var count = reader.MapHeader("the description of a blob"); count > 0; count--)
         {
             var member = reader.MapKey();
@@ -65,12 +65,13 @@ internal static class RecordFrames
                 case "finished": finished = reader.Boolean(member); break;
                 case "error" when reader.Next == ControlToken.Text: error = reader.Text(member); break;
                 case "errorCode" when reader.Next == ControlToken.Text: errorCode = reader.Text(member); break;
+                case "errorStatus" when reader.Next == ControlToken.Number: status = reader.Integer(member); break;
                 default: reader.Skip(); break;
             }
         }
         if (file is null) throw reader.Wrong("the file id of a blob");
         var bytes = TakeElement(ref reader, ref left) ? reader.Bytes("the bytes of a blob").ToArray() : [];
-        return new BlobChunk(file, size, finished, error, bytes, transfer, errorCode);
+        return new BlobChunk(file, size, finished, error, bytes, transfer, errorCode) { ErrorStatus = status };
     }
 
     public static void Write(ControlWriter to, GetRecord frame)
@@ -109,13 +110,14 @@ internal static class RecordFrames
     {
         to.Message(ControlCommand.BlobChunk, 2);
         to.Map(1 + (frame.Size is null ? 0 : 1) + (frame.Finished ? 1 : 0) + (frame.Error is null ? 0 : 1) +
-            (frame.TransferId is null ? 0 : 1) + (frame.ErrorCode is null ? 0 : 1));
+            (frame.TransferId is null ? 0 : 1) + (frame.ErrorCode is null ? 0 : 1) + (frame.ErrorStatus is null ? 0 : 1));
         to.Member("fileId", frame.FileId);
         if (frame.Size is { } size) to.Member("size", size);
         if (frame.Finished) to.Member("finished", true);
         if (frame.Error is not null) to.Member("error", frame.Error);
         if (frame.TransferId is not null) to.Member("transferId", frame.TransferId);
         if (frame.ErrorCode is not null) to.Member("errorCode", frame.ErrorCode);
+        if (frame.ErrorStatus is { } status) to.Member("errorStatus", status);
         to.Bytes(frame.Bytes.Span);
     }
 }

@@ -73,6 +73,19 @@ public sealed class BlobContentSpecs : IDisposable
     }
 
     [Fact]
+    public void A_file_should_serve_later_rows_of_its_connection_and_leave_nothing_when_it_comes_again()
+    {
+        var again = new CommitRequest.LooseBlob(A, new BlobPiece("1", 0, true, null, "abc"u8.ToArray()) { IsRepeated = true });
+        CommitRequest[] all = [Piece("1", 0, "abc", isLast: true), Row(500, "k", "1"), Row(501, "l", "1"), again];
+        foreach (var request in all) _database.Commit(request);
+        Assert.Equal(("abc", 1), (Read("l"), Contents()));
+
+        _database.Commit(new CommitRequest.DropLooseBlobs(A));
+        _database.Commit(Row(502, "m", "1"));
+        Assert.Null(Read("m"));
+    }
+
+    [Fact]
     public void A_row_whose_content_never_came_should_be_there_without_it()
     {
         foreach (var request in new[] { Piece("2a", 0, "abc"), Row(500, "k", "2a") }) _database.Commit(request);

@@ -1,0 +1,34 @@
+using System.Collections.Immutable;
+
+namespace Harper.Core.Sessions;
+
+/// <summary>What a receiving session with v5 leaves to the next one, because no stored position says it.</summary>
+public sealed record V5Handover
+{
+    public static readonly V5Handover None = new();
+
+    internal bool WantsCopy { get; init; }
+
+    internal bool WantsResync { get; init; }
+
+    /// <summary>The next copy repeats one in which v5 could not read a content yet.</summary>
+    internal bool RepeatsCopy { get; init; }
+
+    /// <summary>The files that v5 could not read yet, and on how many sockets.</summary>
+    internal ImmutableDictionary<string, int> BlobTries { get; init; } = ImmutableDictionary<string, int>.Empty;
+
+    public static V5Handover Of(ReceivingState ended)
+    {
+        var before = ended.Context.Before;
+        if (ended.Kind != PeerKind.Original5) return ended.Kind == PeerKind.Unknown ? before : None;
+        var open = ended.HasCopied ? None : before;
+        var lostRows = ended.Awaiting.FindAll(waiting => waiting.IsCopied && (ended.HasCopied || ended.CopyEnding));
+        return new V5Handover
+        {
+            WantsCopy = ended.CopyWanted || open.WantsCopy || !lostRows.IsEmpty,
+            WantsResync = ended.ResyncWanted || open.WantsResync || (before.WantsResync && !lostRows.IsEmpty),
+            RepeatsCopy = open.RepeatsCopy || lostRows.Exists(row => V5BlobRetries.Holds(ended, row)),
+            BlobTries = ended.BlobTries,
+        };
+    }
+}
