@@ -193,8 +193,8 @@ internal static class ReceivingData
         // Tables that were dropped at the source meanwhile did not come in full.
         if (step.State.Passing.Dropped is { IsNone: false } dropped)
             cursor = cursor with { Covers = Both(cursor.Covers, cursor.Vector.Keys.ToImmutableDictionary(origin => origin, _ => TableFilter.All.Without(dropped))) };
-        step.State = step.State with { CopyEnding = true, CursorAt = 0, AwaitsReread = step.State.Kind == PeerKind.Original4 && position == 0 };
         var stated = step.State.IsOurs ? null : ReceivingBlobs.Reached(step, position > 0 ? position : null);
+        step.State = step.State with { CopyEnding = true, CursorAt = stated ?? 0, AwaitsReread = step.State.Kind == PeerKind.Original4 && position == 0 };
         var issuer = stated ?? (position == 0 ? OriginalClock.PositionAfterCopy(step.State) : null);
         step.Apply(new CommitRequest.CopyComplete(cursor, issuer) { Rest = rest }, step.State.IsOurs ? cursor.StartPosition : stated);
     }

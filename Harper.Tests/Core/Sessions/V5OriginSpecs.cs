@@ -38,6 +38,14 @@ public sealed class V5OriginSpecs
         Assert.Equal(new PositionUpdate.Cursor(Peer, drive.Now - 60_005), drive.Commits<CommitRequest.Positions>().Single().Updates.Single());
     }
 
+    [Fact]
+    public void An_old_change_that_comes_before_the_end_of_a_copy_is_stored_should_not_take_the_cursor_back()
+    {
+        var drive = new ReceivingDrive(Receiving(), Empty).Streaming(OriginalNamed(Peer) with { V5 = new V5Capabilities(false, null) });
+        drive.Frame(new ControlFrame.CopyStart(Now, 1)).Frame(new ControlFrame.CopyComplete()).Data(Transaction(Third, 500, position: 500));
+        Assert.Equal(Now, drive.Commits<CommitRequest.Remote>().Single().IssuerPosition);
+    }
+
     private static ControlFrame.SubscriptionUpdate Edit(ReceivingDrive drive) =>
         Assert.IsType<ControlFrame.SubscriptionUpdate>(Assert.Single(drive.Last.OfType<ReceivingEffect.Send>()).Frame);
 }
