@@ -34,7 +34,8 @@ public abstract class ScriptedPeerSpecBase : ClusterSpecBase
     {
         var source = new ScriptedSource(await DialledAsync());
         await source.UntilAsync<ControlFrame.PeerName>(_ => true);
-        await source.SendAsync(new ControlFrame.PeerName(new NodeName(peer), database ?? DatabaseName.Data, [], capabilities));
+        await source.SendAsync(new ControlFrame.PeerName(
+            new NodeName(peer), database ?? DatabaseName.Data, capabilities is null ? [] : [new AnnouncedTable(new TableName("dog"), false, [])], capabilities));
         return source;
     }
 

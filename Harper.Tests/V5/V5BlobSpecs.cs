@@ -132,6 +132,22 @@ public sealed class V5BlobSpecs : ClusterSpecBase
         void Add(int key, string file, params ControlFrame.BlobChunk[] pieces) => source.RowsWithBlobs.Add((Row(source, key, file), pieces));
     }
 
+    [Fact]
+    public async Task A_row_whose_content_comes_after_the_copy_should_reach_a_node_that_copied_from_here_meanwhile()
+    {
+        var source = new V5Node(V5).Listen(Network);
+        source.Put("dog", 1, new JsonObject { ["id"] = 1 });
+        source.RowsWithBlobs.Add((Row(source, 2, "20"), [Piece("20", "la", false, "9")]));
+        var node = await StartAsync(new ClusterNodeOptions(Here) { Network = Network, Databases = ["data"] }.With(V5, Second));
+        await Wait.UntilAsync(() => node.Has("dog", 1) && node.Databases.Find(DatabaseName.Data)!.Engine.Positions.Copy is null, "the copy has ended");
+        var behind = await StartAsync(new ClusterNodeOptions(Second) { Network = Network, Databases = ["data"] }.With(Here));
+        await Wait.UntilAsync(() => behind.Has("dog", 1) && behind.Databases.Find(DatabaseName.Data)!.Engine.Positions.Copy is null, "it is copied on");
+
+        await source.Sockets.Keys.Single().SendAsync(Piece("20", "te", true, "9"));
+        await Wait.UntilAsync(() => behind.Has("dog", 2), "the late row follows");
+        Assert.Equal("late", await PictureAsync(behind, 2));
+    }
+
     private async Task<(V5Node Source, ClusterNode Node)> StreamingAsync(ClusterNodeOptions? options = null)
     {
         var source = new V5Node(V5).Listen(Network);

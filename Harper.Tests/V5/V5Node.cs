@@ -33,6 +33,9 @@ internal sealed class V5Node(string name)
     /// <summary>The one database in which it has tables.</summary>
     public DatabaseName Database { get; init; } = DatabaseName.Data;
 
+    /// <summary>Completes when the database exists. Until then no request is answered.</summary>
+    public Task Made { get; init; } = Task.CompletedTask;
+
     /// <summary>As 5.3: it sends no copy to a peer that does not promise <c>safeCopyAudit</c>.</summary>
     public bool CopiesOnlyToSafePeers { get; init; }
 

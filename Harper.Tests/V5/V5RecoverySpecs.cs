@@ -69,6 +69,7 @@ public sealed class V5RecoverySpecs : ClusterSpecBase
     public async Task An_addition_that_a_copy_brought_should_not_come_again_on_the_next_socket()
     {
         var peer = new V5Node(V5).Listen(Network);
+        peer.Table("dog");
         var node = await StartAsync(V5);
         await node.InsertAsync("dog", 1, "own");
         await PatchAsync(node, new { id = 1, n = new { __op__ = "add", value = 5 } });
@@ -246,6 +247,7 @@ public sealed class V5RecoverySpecs : ClusterSpecBase
         await Wait.UntilAsync(() => second.Has("dog", 1), "the row is in no log of the second");
 
         var peer = new V5Node(V5).Listen(Network);
+        peer.Table("dog");
         var node = await StartAsync(V5);
         await node.InsertAsync("dog", 2, "own");
         var cursor = await CopyAsync(node, peer);
@@ -348,7 +350,7 @@ public sealed class V5RecoverySpecs : ClusterSpecBase
         var peer = new V5Node(V5).Listen(Network);
         peer.Put("dog", 1, new JsonObject { ["id"] = 1 });
         var node = await StartAsync(new ClusterNodeOptions(Here) { Network = Network, Databases = ["data", "system"] }.With(V5));
-        await Wait.UntilAsync(() => node.Has("dog", 1) && peer.Sockets.Keys.Count(socket => socket.Request is not null) == 2, "both databases are asked for");
+        await Wait.UntilAsync(() => node.Has("dog", 1) && peer.Sockets.Keys.Count(socket => socket.Confirmed > 0) == 2 && peer.Sockets.Count == 2, "both databases are copied");
         var (system, data) = (peer.Sockets.Keys.Single(socket => socket.Database.IsSystem), peer.Sockets.Keys.Single(socket => !socket.Database.IsSystem));
 
         if (!isLate) await DisconnectAsync();

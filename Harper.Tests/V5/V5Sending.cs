@@ -20,6 +20,9 @@ internal sealed class V5Sending(V5Node node, IPeerSocket socket)
     private bool _isSafe;
     private Task _streaming = Task.CompletedTask;
 
+    /// <summary>v5 looks the tables up once for each socket, so a copy is empty on one that is older than the database.</summary>
+    private readonly bool _seesTables = node.Made.IsCompleted;
+
     /// <summary>4.7 sends no exclusions: then only the log of the last origin that is named is read.</summary>
     private NodeName? _only;
 
@@ -136,6 +139,7 @@ internal sealed class V5Sending(V5Node node, IPeerSocket socket)
                 _excluded.UnionWith(request.ExcludedNodes.IsDefault ? [] : request.ExcludedNodes);
             }
 
+            await node.Made.WaitAsync(cancellation);
             await SendAsync(new ControlFrame.DbSchema(Announced, Database, request.SetupRequestId));
             if (Database != node.Database)
             {
@@ -168,7 +172,7 @@ internal sealed class V5Sending(V5Node node, IPeerSocket socket)
         var start = node.Tick();
         await SendAsync(new ControlFrame.CopyStart(start, 1));
         var message = new V5Message();
-        foreach (var table in Database == node.Database ? node.Tables : [])
+        foreach (var table in Database == node.Database && _seesTables ? node.Tables : [])
         {
             foreach (var (key, row) in node.Rows(table.Name))
             {

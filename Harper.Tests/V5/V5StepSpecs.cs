@@ -81,7 +81,7 @@ public sealed class V5StepSpecs : ClusterSpecBase
         {
             await using var source = new ScriptedSource(socket);
             await source.UntilAsync<ControlFrame.PeerName>(_ => true);
-            await source.SendAsync(new ControlFrame.PeerName(new NodeName(slow), DatabaseName.Data, [], new V5Capabilities(true, 150_000)));
+            await source.SendAsync(new ControlFrame.PeerName(new NodeName(slow), DatabaseName.Data, [new V5Table(1, "dog").Announced], new V5Capabilities(true, 150_000)));
             var request = await source.RequestAsync();
             await source.SendAsync(new ControlFrame.DbSchema([], DatabaseName.Data, request.SetupRequestId));
             await source.SendAsync(new ControlFrame.CopyStart(V5Node.Now, 1));
@@ -171,6 +171,27 @@ public sealed class V5StepSpecs : ClusterSpecBase
 
         await Wait.UntilAsync(() => node.Has("dog", 2), "the row that the log has lost is copied");
         Assert.Equal([true, false, true], peer.All<ControlFrame.SubscriptionRequest>().Select(request => request.Entries is [{ StartTime: 0 }]));
+    }
+
+    [Fact]
+    public async Task A_database_that_v5_makes_later_should_come_whole_and_stop_no_other_stream_meanwhile()
+    {
+        var made = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var (peer, late) = (new V5Node(V5).Listen(Network), new V5Node(Other) { Made = made.Task }.Listen(Network));
+        peer.Put("dog", 1, new JsonObject { ["id"] = 1 });
+        var node = await StartAsync();
+        await Wait.UntilAsync(() => peer.Sockets.Keys.Any(socket => socket.Confirmed > 0), "the copy is confirmed");
+        await node.WriteNodeRecordAsync($$"""{"name":"{{Other}}","url":"ws://{{Other}}:9933","replicates":true}""");
+        await Wait.UntilAsync(() => late.All<ControlFrame.SubscriptionRequest>().Any(), "the other is asked");
+        peer.Put("dog", 2, new JsonObject { ["id"] = 2 });
+        await Wait.UntilAsync(() => node.Has("dog", 2), "the first streams on");
+        Assert.Single(peer.All<ControlFrame.PeerName>());
+        await Wait.UntilAsync(() => node.Connected.Contains(Other), "a database that is not there is no lost connection");
+
+        late.Put("dog", 3, new JsonObject { ["id"] = 3 });
+        made.SetResult();
+        await Wait.UntilAsync(() => node.Has("dog", 3), "the row from before the answer is here");
+        Assert.Equal((1, 0), (late.Copies, late.Forced));
     }
 
     [Fact]

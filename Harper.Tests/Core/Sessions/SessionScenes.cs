@@ -52,6 +52,9 @@ internal static class SessionScenes
 
     public static ControlFrame.PeerName OriginalNamed(NodeName name) => new(name, DatabaseName.Data, []);
 
+    public static ControlFrame.PeerName V5Named(NodeName name, bool acknowledges = false) =>
+        new(name, DatabaseName.Data, [new AnnouncedTable(Dog, false, [new AnnouncedAttribute("id", null, true)])], new V5Capabilities(acknowledges, null));
+
     public static Change Put(int key, string table = "dog") =>
         new(new TableName(table), KeyCodec.FromNumber(key), ChangeKind.Put, new EncodedRecord(new Shape(["id"]), new byte[] { (byte)key }));
 

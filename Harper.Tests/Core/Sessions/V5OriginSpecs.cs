@@ -15,7 +15,7 @@ public sealed class V5OriginSpecs
     public void A_member_that_stays_away_should_be_included_and_excluded_again_when_it_is_back()
     {
         var member = new NodeName("member");
-        var drive = new ReceivingDrive(Receiving(), WithHistory with { Cursors = Vector((Peer, Now)) }).Streaming(OriginalNamed(Peer) with { V5 = new V5Capabilities(false, null) });
+        var drive = new ReceivingDrive(Receiving(), WithHistory with { Cursors = Vector((Peer, Now)) }).Streaming(V5Named(Peer));
         Assert.Equal(member, Assert.Single(Edit(drive.On(new ReceivingEvent.MembersChanged([Peer, member]))).ExcludeNodes));
         Assert.Empty(drive.On(ReceivingEvent.Tick.Instance).Last.OfType<ReceivingEffect.Send>());
 
@@ -27,7 +27,7 @@ public sealed class V5OriginSpecs
     [Fact]
     public void A_position_that_is_a_day_old_should_be_replaced_by_the_time_of_v5()
     {
-        var drive = new ReceivingDrive(Receiving(), WithHistory with { Cursors = Vector((Peer, Now)) }).Streaming(OriginalNamed(Peer) with { V5 = new V5Capabilities(false, null) });
+        var drive = new ReceivingDrive(Receiving(), WithHistory with { Cursors = Vector((Peer, Now)) }).Streaming(V5Named(Peer));
         drive.Applied(drive.State.Pending).Now += 23 * 3_600_000;
         Assert.Empty(drive.On(ReceivingEvent.Tick.Instance).Last.OfType<ReceivingEffect.Send>());
 
@@ -41,7 +41,7 @@ public sealed class V5OriginSpecs
     [Fact]
     public void An_old_change_that_comes_before_the_end_of_a_copy_is_stored_should_not_take_the_cursor_back()
     {
-        var drive = new ReceivingDrive(Receiving(), Empty).Streaming(OriginalNamed(Peer) with { V5 = new V5Capabilities(false, null) });
+        var drive = new ReceivingDrive(Receiving(), Empty).Streaming(V5Named(Peer));
         drive.Frame(new ControlFrame.CopyStart(Now, 1)).Frame(new ControlFrame.CopyComplete()).Data(Transaction(Third, 500, position: 500));
         Assert.Equal(Now, drive.Commits<CommitRequest.Remote>().Single().IssuerPosition);
     }

@@ -1,4 +1,5 @@
 using Harper.Core.Commit;
+using Harper.Core.Identity;
 using Harper.Core.Membership;
 using Harper.Core.Sessions;
 using Harper.Core.Wire;
@@ -70,11 +71,60 @@ public sealed class V5RedialSpecs
         Assert.Single(Copy(Dial(Later(first))).Frame(Pending).Commits<CommitRequest.BlobRows>());
     }
 
-    private static ReceivingDrive Dial(ReceivingDrive? ended = null)
+    [Theory]
+    [InlineData(true, true)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    public void A_database_that_v5_does_not_serve_should_take_no_turn_until_v5_answers(bool wasEmpty, bool getsTables)
+    {
+        var named = V5Named(Peer, acknowledges: true);
+        var (before, after) = (wasEmpty ? named with { Tables = [] } : named, getsTables ? named : named with { Tables = [] });
+        var drive = Dial().On(ReceivingEvent.ResyncAsked.Instance);
+        if (!wasEmpty) drive = Later(Next(drive).Named(before).Turn());
+
+        drive = Next(drive).Named(before);
+        Assert.Empty(drive.Last.OfType<ReceivingEffect.AskTurn>());
+        Assert.Empty(Later(drive).Last);
+
+        drive = Next(Later(drive)).Named(before);
+        Assert.True(drive.Request.Entries[0].StartTime > drive.Now);
+        drive.Frame(new ControlFrame.DbSchema(after.Tables, DatabaseName.Data, drive.Request.SetupRequestId));
+        Assert.Equal(0, Next(drive).Named(after).Turn().Request.Entries[0].StartTime);
+    }
+
+    [Fact]
+    public void An_unreadable_content_of_the_stream_should_not_discard_the_copy_before_it()
+    {
+        var streamed = Transaction(Peer, Now + 9, position: Now + 9, changes: WithBlob.Changes[0] with { BlobFiles = ["2b"] });
+        var drive = Copy(Dial(Dial().On(ReceivingEvent.ResyncAsked.Instance))).Data(streamed).Frame(Pending with { FileId = "2b" });
+        Assert.Null(Later(drive.Applied(drive.State.Pending)).State.End);
+        Assert.Equal(Now + 2, StoredCursor(drive.Frame(Pending with { Error = null })));
+        Assert.Null(Later(drive).State.End);
+        Assert.False(Dial(Later(drive.Applied(drive.State.Pending, Now + 2))).State.CopyTurn);
+    }
+
+    [Fact]
+    public void The_last_content_of_a_copy_should_store_its_start() =>
+        Assert.Equal(Now + 2, StoredCursor(Copy(Dial(Dial().On(ReceivingEvent.ResyncAsked.Instance))).Frame(Pending with { Error = null })));
+
+    [Fact]
+    public void A_kill_before_the_last_content_of_a_resync_should_repeat_the_copy()
+    {
+        var drive = Dial(Dial().On(ReceivingEvent.ResyncAsked.Instance)).Frame(new ControlFrame.CopyStart(Now + 2, 1)).Data(WithBlob);
+        var stored = WithHistory with { Cursors = Vector((Peer, StoredCursor(drive.Frame(new ControlFrame.CopyComplete())) ?? Now)) };
+        Assert.True(new ReceivingDrive(Receiving(), stored).Streaming(V5Named(Peer)).State.CopyTurn);
+    }
+
+    private static double? StoredCursor(ReceivingDrive drive) =>
+        drive.Commits<CommitRequest.Positions>().SelectMany(request => request.Updates).OfType<PositionUpdate.Cursor>().LastOrDefault()?.Position;
+
+    private static ReceivingDrive Dial(ReceivingDrive? ended = null) => Next(ended).Streaming(V5Named(Peer));
+
+    private static ReceivingDrive Next(ReceivingDrive? ended)
     {
         if (ended is not null) Assert.Equal(ConnectionEndKind.Resume, ended.State.End?.Kind);
         var context = Receiving() with { Filter = TableFilter.AllBut([new("cat")]), Before = ended is null ? V5Handover.None : V5Handover.Of(ended.State) };
-        return new ReceivingDrive(context, WithHistory with { Cursors = Vector((Peer, Now)) }).Streaming(OriginalNamed(Peer) with { V5 = new V5Capabilities(false, null) });
+        return new ReceivingDrive(context, WithHistory with { Cursors = Vector((Peer, Now)) });
     }
 
     private static ReceivingDrive Copy(ReceivingDrive drive) =>
