@@ -156,14 +156,18 @@ internal static class ReceivingBlobs
         var withheld = step.State.Awaiting.IsEmpty ? step.State.Withheld : null;
         if (withheld is not null) step.State = step.State with { Withheld = null };
         var files = Claim(step, waiting.Transaction);
-        var cursor = V5Positions.Cursor(step, withheld);
+        var start = V5Positions.StartReachedBy(step.State, waiting);
+        var cursor = V5Positions.Cursor(step, withheld) ?? start;
         var (transaction, peer) = (waiting.Transaction, step.Context.Peer);
         var intake = Intake.Of(step.Context, step.Moment.Catalog, transaction);
         step.Apply(
             waiting.IsCopied ? RowOf(step, transaction)
             : intake.Problem is null ? new CommitRequest.Remote(intake.Transaction, transaction.Previous, peer, true, cursor) { Under = step.State.Passing.Under(transaction.Stamp.Origin), HasBlobs = true }
-            : Intake.SetAside(step.Context, transaction, cursor, isOurs: false) with { BlobFiles = files }, withheld);
-        if (waiting.IsCopied && cursor is { } position) step.Apply(new CommitRequest.Positions([new PositionUpdate.Cursor(step.Context.Peer, position)]), null);
+            : Intake.SetAside(step.Context, transaction, cursor, isOurs: false) with { BlobFiles = files }, start is null ? withheld : null);
+
+        // A copy of v5 is confirmed with its cursor, because the socket may be left as soon as it is confirmed.
+        if (waiting.IsCopied && cursor is { } position)
+            step.Apply(new CommitRequest.Positions([new PositionUpdate.Cursor(peer, position)]), start is null ? null : withheld ?? start);
     }
 
     private static bool TryBegin(ReceivingSteps step, string file)

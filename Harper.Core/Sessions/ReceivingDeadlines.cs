@@ -42,6 +42,7 @@ internal static class ReceivingDeadlines
     private static bool PassesTurn(ReceivingSteps step, double idle)
     {
         if (step.State is not { Phase: ReceivingPhase.Requested, CopyTurn: true } || idle <= step.Context.Deadlines.CopyAnswer) return false;
+        if (!step.State.AwaitedSetup.IsEmpty) step.State = step.State with { Probe = ProbeState.Unanswered };
         if (V5Redial.Leaves(step, "the copy did not begin")) return true;
         step.Send(new ControlFrame.SubscriptionRequest([]));
         step.State = step.State with { Phase = ReceivingPhase.Waiting, ProgressAt = step.Moment.Now, Origins = [] };

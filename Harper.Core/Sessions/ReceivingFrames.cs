@@ -109,7 +109,7 @@ internal static class ReceivingFrames
     /// <summary>A schema (145) or a map of origins (141) answers a request: the source streams now. A copy begins with its own marker instead.</summary>
     private static void Answered(ReceivingSteps step)
     {
-        if (step.State.Phase != ReceivingPhase.Requested || step.State.CopyTurn || !step.State.AwaitedSetup.IsEmpty) return;
+        if (step.State.Phase != ReceivingPhase.Requested || step.State.CopyTurn || !step.State.AwaitedSetup.IsEmpty || V5Probe.Ends(step)) return;
         step.State = step.State with
         {
             Phase = ReceivingPhase.Streaming, ProgressAt = step.Moment.Now, OwnWritesAskedAt = step.State.OwnWritesAskedAt is null ? null : step.Moment.Now,

@@ -49,7 +49,7 @@ public sealed record ReceivingState
     /// <summary>Members that do not send directly, and since when. Kept only towards v5.</summary>
     public ImmutableDictionary<NodeName, double> AwaySince { get; init; } = ImmutableDictionary<NodeName, double>.Empty;
 
-    /// <summary>The highest position of a v5 peer that was handed to the writer; 0 when there was none.</summary>
+    /// <summary>The highest position of a v5 peer that was handed to the writer, or will be with the last row of its copy; 0 when there was none.</summary>
     public double CursorAt { get; init; }
 
     /// <summary>The tables that the last request excluded because they are local to this node.</summary>
@@ -225,6 +225,8 @@ public sealed record ReceivingState
     /// <summary>Why the socket is about to be dialled anew (<see cref="V5Redial"/>); null while it stays.</summary>
     internal string? Leaving { get; init; }
 
+    internal ProbeState Probe { get; init; }
+
     /// <summary>When the last piece of any blob came.</summary>
     public double BlobAt { get; init; }
 
@@ -247,6 +249,9 @@ public sealed record ReceivingState
     /// peer closes the socket when the database appears there, and this node dials again.
     /// </summary>
     public bool IsAbsentThere => Theirs is { } theirs && theirs.Incarnation == Incarnations.Absent;
+
+    /// <summary>The socket is open, and the peer will say when it has the database. A v5 that names tables and does not answer may be stuck instead.</summary>
+    public bool AwaitsDatabase => this is { Phase: ReceivingPhase.Waiting, IsAbsentThere: true } or { Phase: ReceivingPhase.Requested, Probe: ProbeState.Unanswered, WasEmpty: true };
 
     /// <summary>A write that is made at the peer now would come here at once.</summary>
     public bool IsFlowing => Phase == ReceivingPhase.Streaming && CatchUpTo is null;

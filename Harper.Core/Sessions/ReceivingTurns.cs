@@ -22,6 +22,7 @@ internal static class ReceivingTurns
         if (state.IsAbsentThere || state.Leaving is not null) return;
         var copy = state.CopyWanted || RecoversFromV5(step) || (!state.HasCopied && RequestPlanner.NeedsCopy(
             state.Context.Self, state.Context.Peer, state.Theirs, step.Moment.Positions, state.Context.Filter, state.Context.StartTime, step.Moment.Now));
+        if (copy && V5Probe.Begins(step)) return;
         step.Add(new ReceivingEffect.AskTurn(copy));
     }
 

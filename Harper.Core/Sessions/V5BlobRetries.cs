@@ -44,10 +44,14 @@ internal static class V5BlobRetries
     public static bool Redials(ReceivingSteps step)
     {
         var state = step.State;
-        if (state.Phase == ReceivingPhase.Copying || !state.Awaiting.Exists(waiting => DueAt(state, waiting) <= step.Moment.Now)) return false;
+        if (state.Phase == ReceivingPhase.Copying || !state.Awaiting.Exists(waiting => DueAt(state, waiting) <= step.Moment.Now) || FinishesCopy(state)) return false;
         step.Close(SessionClose.Resume("a blob could not be read yet, and is asked for again"));
         return true;
     }
+
+    /// <summary>The last contents of a copy or its cursor are on their way. A copied row that a retry holds needs the copy again in any case.</summary>
+    private static bool FinishesCopy(ReceivingState state) =>
+        state is { HasCopied: true, Confirmed: null } && !state.Awaiting.Exists(waiting => waiting.IsCopied && Holds(state, waiting));
 
     private static double? DueAt(ReceivingState state, AwaitingBlobs waiting) => waiting.Files.Min(file => state.Blobs.GetValueOrDefault(file).RetryAt);
 }

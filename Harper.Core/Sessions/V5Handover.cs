@@ -14,6 +14,12 @@ public sealed record V5Handover
     /// <summary>The next copy repeats one in which v5 could not read a content yet.</summary>
     internal bool RepeatsCopy { get; init; }
 
+    /// <summary>v5 left the request unanswered, so it may not serve the database (<see cref="V5Probe"/>).</summary>
+    internal bool WasUnanswered { get; init; }
+
+    /// <summary>v5 has answered although the database has no tables there.</summary>
+    internal bool ServesNoTables { get; init; }
+
     /// <summary>The files that v5 could not read yet, and on how many sockets.</summary>
     internal ImmutableDictionary<string, int> BlobTries { get; init; } = ImmutableDictionary<string, int>.Empty;
 
@@ -28,6 +34,8 @@ public sealed record V5Handover
             WantsCopy = ended.CopyWanted || open.WantsCopy || !lostRows.IsEmpty,
             WantsResync = ended.ResyncWanted || open.WantsResync || (before.WantsResync && !lostRows.IsEmpty),
             RepeatsCopy = open.RepeatsCopy || lostRows.Exists(row => V5BlobRetries.Holds(ended, row)),
+            WasUnanswered = ended.Probe == ProbeState.Unanswered,
+            ServesNoTables = ended is { Probe: ProbeState.Answered, TheirTables.IsEmpty: true },
             BlobTries = ended.BlobTries,
         };
     }

@@ -11,7 +11,7 @@ internal static class ReceivingStatus
     public static string Words(ReceivingState state) => state.Phase switch
     {
         ReceivingPhase.Naming => "handshaking",
-        ReceivingPhase.Waiting when state.IsAbsentThere => "waiting for the peer to have the database",
+        _ when state.AwaitsDatabase => "waiting for the peer to have the database",
         ReceivingPhase.Waiting => "waiting for a copy to end",
         ReceivingPhase.Requested => "asking",
         ReceivingPhase.Copying => "copying",
@@ -31,7 +31,7 @@ internal static class ReceivingStatus
             State = Words(state),
             PeerKind = state.Kind,
             // When the peer has no such database, there is nothing that could cross. The peer says at once when that changes.
-            Connected = state.Phase is ReceivingPhase.Copying or ReceivingPhase.Streaming || (state.Phase == ReceivingPhase.Waiting && state.IsAbsentThere),
+            Connected = state.Phase is ReceivingPhase.Copying or ReceivingPhase.Streaming || state.AwaitsDatabase,
             CopiesCompleted = state.CopiesCompleted,
             OwnWritesAsked = state.OwnWritesAsked,
             LatencyMs = connection.Socket.Latency?.TotalMilliseconds,
