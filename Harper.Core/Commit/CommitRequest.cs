@@ -56,7 +56,11 @@ public abstract record CommitRequest
     public sealed record CopyChunk(ImmutableArray<CopiedChange> Changes, CopyCursor Cursor) : CommitRequest;
 
     /// <summary>Rows of a copy that refer to blobs. They are merged once the content is here, which <paramref name="Via"/> sent under its own names.</summary>
-    public sealed record BlobRows(ImmutableArray<CopiedChange> Changes, NodeName Via) : CommitRequest;
+    public sealed record BlobRows(ImmutableArray<CopiedChange> Changes, NodeName Via) : CommitRequest
+    {
+        /// <summary>The copy has ended, so others may have copied from here without these rows. They get them by the log.</summary>
+        internal bool IsLate { get; init; }
+    }
 
     /// <summary>Rows of a peer that a comparison found to differ from ours. They are merged like rows of a copy, but no copy is running (rule 28).</summary>
     public sealed record MergeRows(ImmutableArray<CopiedChange> Changes, NodeName From) : CommitRequest

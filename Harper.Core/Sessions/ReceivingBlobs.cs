@@ -142,7 +142,10 @@ internal static class ReceivingBlobs
         step.State.TakenBlobs.Exists(taken => taken.File == file && step.Moment.Now - taken.At < step.Context.Deadlines.Blobs);
 
     private static CommitRequest.BlobRows RowOf(ReceivingSteps step, ReceivedTransaction row) =>
-        new([.. row.Changes.Select(change => new CopiedChange(change.Change, change.Stamp))], step.Context.Peer);
+        new([.. row.Changes.Select(change => new CopiedChange(change.Change, change.Stamp))], step.Context.Peer)
+        {
+            IsLate = step.State is { Kind: PeerKind.Original5 } and ({ HasCopied: true } or { CopyEnding: true }),
+        };
 
     /// <summary>
     /// Applies a transaction whose content is here or will not come. If it will not come, the row is stored without it and the failure is counted.

@@ -10,8 +10,8 @@ using Harper.Core.Values;
 namespace Harper.Core.Commit;
 
 /// <summary>
-/// Merges the rows of a copy by their own stamps. They are not logged, except for node records. The cursor of the copy is committed with them (rules 9, 21,
-/// 22).
+/// Merges the rows of a copy by their own stamps. They are not logged, except for node records and late rows. The cursor of the copy is committed with
+/// them (rules 9, 21, 22).
 /// </summary>
 internal static class CopyResolution
 {
@@ -30,7 +30,7 @@ internal static class CopyResolution
         var rows = ImmutableArray.CreateBuilder<CopiedChange>(request.Changes.Length);
         foreach (ref readonly var copied in request.Changes.AsSpan()) rows.Add(copied with { Change = group.State.Blobs.Adopt(group, request.Via, copied.Change) });
         var completed = rows.Count(copied => Complete(group, copied));
-        return new CommitResult.Applied(completed + MergeAll(group, rows.MoveToImmutable(), request.Via) > 0);
+        return new CommitResult.Applied(completed + MergeAll(group, rows.MoveToImmutable(), request.Via, isLate: request.IsLate) > 0);
     }
 
     /// <summary>
@@ -91,7 +91,7 @@ internal static class CopyResolution
 
     private static bool IsThinned(CommitGroup group, TableName name) => group.State.Tables.TryGetValue(name, out var table) && table.Definition.IsThinned;
 
-    private static long MergeAll(CommitGroup group, ImmutableArray<CopiedChange> changes, NodeName source, bool takeBack = false)
+    private static long MergeAll(CommitGroup group, ImmutableArray<CopiedChange> changes, NodeName source, bool takeBack = false, bool isLate = false)
     {
         var changed = 0L;
         var newest = new Dictionary<NodeName, double>();
@@ -106,7 +106,7 @@ internal static class CopyResolution
 
             try
             {
-                if (Merge(group, copied)) changed++;
+                if (Merge(group, copied, isLate)) changed++;
                 if (group.State.Tables.TryGetValue(copied.Change.Table, out var table) && table.Definition.Replicate == false) continue;
                 newest[copied.Stamp.Origin] = Math.Max(newest.GetValueOrDefault(copied.Stamp.Origin), copied.Stamp.Version);
             }
@@ -128,7 +128,7 @@ internal static class CopyResolution
         return changed;
     }
 
-    public static bool Merge(CommitGroup group, in CopiedChange copied)
+    public static bool Merge(CommitGroup group, in CopiedChange copied, bool isLate = false)
     {
         if (TableChanges.FindOrMake(group, copied.Change.Table) is not { } table) return false;
         ImmutableArray<string>.Builder? added = null;
@@ -139,8 +139,8 @@ internal static class CopyResolution
 
         // Node records are few, and every node must get them. Originals take no further copy from this node after their first, so the log has these records
         // too.
-        if (changed && group.State.Name.IsSystem)
-            group.Log(copied.Stamp, RemoteResolution.Unordered, null, [new LoggedChange(copied.Change, false)]);
+        if (changed && (isLate || group.State.Name.IsSystem))
+            group.Log(copied.Stamp, RemoteResolution.Unordered, null, [new LoggedChange(copied.Change, false, Held: TransactionChanges.HeldOf(group, copied.Change))]);
 
         // The clock is never behind a version that was taken in (rule 8).
         group.Head = Math.Max(group.Head, copied.Stamp.Version);

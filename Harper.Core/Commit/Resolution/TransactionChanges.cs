@@ -73,13 +73,13 @@ internal sealed class TransactionChanges
             var row = _rows[i];
             var changed = row is not null && _group.Apply(row, change, stamp);
             anyChanged |= changed;
-            logged.Add(changed || row is null || (row.Current is { } current && Holds(current, stamp)) ? new LoggedChange(change, false, HeldOf(change)) : Stub(change));
+            logged.Add(changed || row is null || (row.Current is { } current && Holds(current, stamp)) ? new LoggedChange(change, false, HeldOf(_group, change)) : Stub(change));
         }
 
         return logged.MoveToImmutable();
     }
 
-    private HeldKind HeldOf(in Change change) => _group.State.Blobs.Any && Values.BlobValue.Files(change.Value) is not null ? HeldKind.WithBlobs : HeldKind.None;
+    public static HeldKind HeldOf(CommitGroup group, in Change change) => group.State.Blobs.Any && Values.BlobValue.Files(change.Value) is not null ? HeldKind.WithBlobs : HeldKind.None;
 
     private static bool Holds(Row row, Stamp stamp)
     {
