@@ -430,7 +430,15 @@ public sealed class V5StepSpecs : ClusterSpecBase
 
     private Task<ClusterNode> StartAsync() => StartAsync(new ClusterNodeOptions(Here) { Network = Network, Databases = ["data"] }.With(V5));
 
-    private async Task<V5Receiving> DialAsync(V5Node peer) => new(peer, new NodeName(Here), await Network.DialAsync(V5, Here));
+    /// <summary>A plan that is older than the database may close the socket, and unlike v5 these specs do not dial again.</summary>
+    private async Task<V5Receiving> DialAsync(V5Node peer)
+    {
+        var node = Nodes.Single(each => each.Name == Here);
+        await Wait.UntilAsync(
+            () => node.Databases.Find(DatabaseName.Data) is null || node.Board.All.Any(status => status.Peer == peer.Name && status.Plan.Links.ContainsKey(DatabaseName.Data)),
+            "the plan knows the database");
+        return new V5Receiving(peer, new NodeName(Here), await Network.DialAsync(V5, Here));
+    }
 
     private static Harper.Core.Positions.ReplicationPositions Positions(ClusterNode node) => node.Databases.Find(DatabaseName.Data)!.Engine.Positions;
 
