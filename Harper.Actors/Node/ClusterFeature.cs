@@ -220,7 +220,7 @@ public sealed class ClusterFeature
             Operations = _operations,
             Clock = _parts.Clock,
             Settings = _parts.Connections,
-            IsRemoved = name => View.Current.Records.Removed.Contains(name),
+            Removed = () => View.Current.Records.Removed,
             Budget = new InboundBudget(_parts.Connections.InboundBytesOfProcess),
             Coordinator = coordinator,
             Replicated = () => View.Current.Settings.Databases,

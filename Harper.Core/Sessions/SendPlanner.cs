@@ -182,7 +182,7 @@ public static class SendPlanner
         var copied = resumed ?? Math.Min(start, positions.CopiedTo.GetValueOrDefault(peer).Start);
         foreach (var (origin, floor) in positions.Floor)
             if (origin != self && origin != peer && !excluded.Contains(origin) && request.Entries.All(entry => entry.Name != origin)
-                && (start < floor || (context.IsRemoved(origin) ? start : copied) < positions.CopiedAt.GetValueOrDefault(origin)))
+                && (start < floor || (context.Removed.Contains(origin) ? start : copied) < positions.CopiedAt.GetValueOrDefault(origin)))
                 return $"it relies on this node for changes of {origin} that are not in the log";
         return null;
     }

@@ -15,8 +15,8 @@ namespace Harper.Core.Sessions;
 public sealed record SendingContext(
     NodeName Self, Guid NodeId, NodeName Peer, DatabaseName Database, bool Exists, bool IsReplicated, TableFilter Filter)
 {
-    /// <summary>Towards v5: whether a node was removed from the cluster.</summary>
-    public Predicate<NodeName> IsRemoved { get; init; } = static _ => false;
+    /// <summary>Towards v5: the nodes that were removed from the cluster.</summary>
+    public ImmutableHashSet<NodeName> Removed { get; init; } = [];
 }
 
 /// <summary>

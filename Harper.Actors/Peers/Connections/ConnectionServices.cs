@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Akka.Actor;
 using Harper.Actors.Databases;
 using Harper.Actors.Residency;
@@ -29,8 +30,8 @@ public sealed record ConnectionServices
     /// <summary>Null: no table is spread.</summary>
     public SpreadTables? Spread { get; init; }
 
-    /// <summary>Whether a node was removed from the cluster, as of now.</summary>
-    internal Predicate<NodeName> IsRemoved { get; init; } = static _ => false;
+    /// <summary>The nodes that were removed from the cluster, as of now.</summary>
+    internal Func<ImmutableHashSet<NodeName>> Removed { get; init; } = () => [];
 
     public required InboundBudget Budget { get; init; }
 

@@ -78,7 +78,7 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
         _credit = new CreditGate(capabilities.Contains(WireCapabilities.Credit));
         var isReplicated = services.Replicated().Includes(name) || !connection.Sends.IsNone;
         _state = SendingState.Start(new SendingContext(
-            services.Self, services.NodeId, connection.Peer, name, _database is not null, isReplicated, connection.Sends) { IsRemoved = services.IsRemoved });
+            services.Self, services.NodeId, connection.Peer, name, _database is not null, isReplicated, connection.Sends));
         Receive<WriterPassed>(_ => Begin());
         Receive<ReaderProtocol.FrameArrived>(frame =>
         {
@@ -139,6 +139,7 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
     {
         var before = _state.Phase;
         if (_database is null && happened is SendingEvent.SchemaChanged) _database = _services.Databases.Find(_connection.First.Database);
+        if (_state.Kind == PeerKind.Original5) _state = _state with { Context = _state.Context with { Removed = _services.Removed() } };
         var (next, effects) = _state.On(happened, Moment(), _services.Clock.NowMs);
         if (next.Confirmed != _state.Confirmed && next.Confirmed is { } confirmed)
         {
