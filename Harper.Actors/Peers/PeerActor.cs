@@ -130,7 +130,7 @@ public sealed class PeerActor : DescribedActor, IWithTimers
             if (recordChanged) database.Dial = database.Dial.Encouraged();
             if (database.Dial.Phase == DialPhase.Idle) Dial(database);
         }
-        var sends = _plan.SendsFor(database.Name);
+        var sends = _services.SendsTo(_plan, database.Name);
         if (database.SendingFilter == sends) return;
         database.SendingFilter = sends;
         foreach (var sending in database.Sockets) sending.Tell(new ConnectionProtocol.FilterChanged(sends));

@@ -126,9 +126,7 @@ public sealed class PeersActor : DescribedActor
     private void OnAccepted(PeerProtocol.SocketAccepted accepted)
     {
         var snapshot = _services.View.Current;
-        var database = _services.Databases.Find(accepted.First.Database) is { } handle
-            ? LocalDatabase.Of(handle.Engine.Catalog)
-            : new LocalDatabase(accepted.First.Database, []);
+        var database = _services.Local(accepted.First.Database);
         var known = snapshot.Plan.Find(accepted.Peer);
         var plan = known ?? (accepted.AsUser ? DialPlanner.PlanGuest(snapshot.Settings, accepted.Peer, [database]) : null);
         if (plan is null || Find(plan, guest: known is null) is not { } actor)
@@ -137,10 +135,7 @@ public sealed class PeersActor : DescribedActor
             _ = accepted.Socket.CloseAsync(plan is null ? new PeerClose(PeerClose.Policy, "No longer subscribed") : NotNow);
             return;
         }
-        var sends = known is null
-            ? plan.SendsFor(database.Name)
-            : snapshot.LinkWith(accepted.Peer, database).Sends;
-        actor.Tell(new PeerProtocol.ServeSocket(accepted.First, sends, accepted.Socket));
+        actor.Tell(new PeerProtocol.ServeSocket(accepted.First, _services.SendsTo(plan, database.Name), accepted.Socket));
     }
 
     /// <summary>

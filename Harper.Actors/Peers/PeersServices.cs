@@ -57,6 +57,12 @@ public sealed record PeersServices
     public Func<double> Chance { get; init; } = Random.Shared.NextDouble;
 
     public NodeName Self => View.Settings.Self;
+
+    /// <summary>The tables that may go to a peer now. Its plan does not say that of a database that is younger than the plan, or not here yet.</summary>
+    internal TableFilter SendsTo(PeerPlan plan, DatabaseName database) =>
+        View.Current is var now && now.Plan.Find(plan.Peer) is null ? plan.SendsFor(database) : now.LinkWith(plan.Peer, Local(database)).Sends;
+
+    internal LocalDatabase Local(DatabaseName name) => Databases.Find(name) is { } handle ? LocalDatabase.Of(handle.Engine.Catalog) : new LocalDatabase(name, []);
 }
 
 /// <summary>How PeerActor makes the actors of its connections: the real ones in production, others in specs.</summary>

@@ -120,6 +120,7 @@ internal sealed class CommitGroup(DatabaseState state, CommitScratch scratch, do
     public void Log(Stamp stamp, double previous, string? user, ImmutableArray<LoggedChange> changes)
     {
         Head = Math.Max(NextVersion, stamp.Version);
+        if (double.IsNaN(previous)) Positions = Positions with { UnorderedTo = Head };
         var transaction = new LoggedTransaction(Head, stamp, previous, user, changes);
         LogEntryCodec.Write(scratch.Entry.Begin(Batch, Head), transaction, FindInLog, State.Origins);
         var bytes = scratch.Entry.End();

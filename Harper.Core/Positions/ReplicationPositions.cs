@@ -129,6 +129,9 @@ public sealed record ReplicationPositions
     /// <summary>The head when the database was opened, and the first position after that. This log never stood between them. Not stored.</summary>
     internal (double After, double? Before)? Skipped { get; init; }
 
+    /// <summary>No entry beyond this position was logged out of order. Not stored: it begins at the head when the database is opened.</summary>
+    internal double UnorderedTo { get; init; }
+
     /// <summary>Positions in the logs of originals, by issuer (rule 14).</summary>
     public ImmutableDictionary<NodeName, double> Cursors { get; init; } = ImmutableDictionary<NodeName, double>.Empty;
 

@@ -49,10 +49,10 @@ internal static class OriginalClock
 
     /// <summary>
     /// From where to ask for the original's log after a copy that it ended without a position. Null when the original did not say its time, or when the copy
-    /// may be incomplete: it brought no row (perhaps it is slow, and repeating it costs nothing), or some of its rows still wait for the content of blobs.
+    /// may be incomplete: it brought no row (perhaps it is slow, and repeating it costs nothing).
     /// </summary>
     public static double? PositionAfterCopy(ReceivingState state) =>
-        state is { Kind: PeerKind.Original4, WasEmpty: false, Copy.Rows: > 0, Awaiting.IsEmpty: true } && state.ClockAtCopy - MarginMs is { } position and > 0 ? position : null;
+        state is { Kind: PeerKind.Original4, WasEmpty: false, Copy.Rows: > 0 } && state.ClockAtCopy - MarginMs is { } position and > 0 ? position : null;
 
     /// <summary>
     /// From where the log is asked for as soon as a copy has ended. By itself 4.7 goes on from the newest row that it has copied, so it never sends what was

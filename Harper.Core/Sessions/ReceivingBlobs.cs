@@ -144,7 +144,7 @@ internal static class ReceivingBlobs
     private static CommitRequest.BlobRows RowOf(ReceivingSteps step, ReceivedTransaction row) =>
         new([.. row.Changes.Select(change => new CopiedChange(change.Change, change.Stamp))], step.Context.Peer)
         {
-            IsLate = step.State is { Kind: PeerKind.Original5 } and ({ HasCopied: true } or { CopyEnding: true }),
+            IsLate = LateRows.ComeNow(step.State),
         };
 
     /// <summary>
@@ -159,7 +159,7 @@ internal static class ReceivingBlobs
         var withheld = step.State.Awaiting.IsEmpty ? step.State.Withheld : null;
         if (withheld is not null) step.State = step.State with { Withheld = null };
         var files = Claim(step, waiting.Transaction);
-        var start = V5Positions.StartReachedBy(step.State, waiting);
+        var start = LateRows.StartReachedBy(step.State, waiting);
         var cursor = V5Positions.Cursor(step, withheld) ?? start;
         var (transaction, peer) = (waiting.Transaction, step.Context.Peer);
         var intake = Intake.Of(step.Context, step.Moment.Catalog, transaction);
@@ -168,7 +168,7 @@ internal static class ReceivingBlobs
             : intake.Problem is null ? new CommitRequest.Remote(intake.Transaction, transaction.Previous, peer, true, cursor) { Under = step.State.Passing.Under(transaction.Stamp.Origin), HasBlobs = true }
             : Intake.SetAside(step.Context, transaction, cursor, isOurs: false) with { BlobFiles = files }, start is null ? withheld : null);
 
-        // A copy of v5 is confirmed with its cursor, because the socket may be left as soon as it is confirmed.
+        // A copy is confirmed with its cursor, because a socket to v5 may be left as soon as it is confirmed.
         if (waiting.IsCopied && cursor is { } position)
             step.Apply(new CommitRequest.Positions([new PositionUpdate.Cursor(peer, position)]), start is null ? null : withheld ?? start);
     }

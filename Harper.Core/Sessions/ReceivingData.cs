@@ -195,8 +195,9 @@ internal static class ReceivingData
             cursor = cursor with { Covers = Both(cursor.Covers, cursor.Vector.Keys.ToImmutableDictionary(origin => origin, _ => TableFilter.All.Without(dropped))) };
         var stated = step.State.IsOurs ? null : ReceivingBlobs.Reached(step, position > 0 ? position : null);
         step.State = step.State with { CopyEnding = true, AwaitsReread = step.State.Kind == PeerKind.Original4 && position == 0 };
-        V5Positions.OnCopyEnd(step, cursor.StartPosition);
-        var issuer = stated ?? (position == 0 ? OriginalClock.PositionAfterCopy(step.State) : null);
+        var start = position == 0 ? OriginalClock.PositionAfterCopy(step.State) : position;
+        LateRows.OnCopyEnd(step, start);
+        var issuer = step.State.Awaiting.IsEmpty ? start : null;
         step.Apply(new CommitRequest.CopyComplete(cursor, issuer) { Rest = rest }, step.State.IsOurs ? cursor.StartPosition : stated);
     }
 

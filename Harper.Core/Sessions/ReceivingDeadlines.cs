@@ -41,7 +41,8 @@ internal static class ReceivingDeadlines
     /// <summary>Nodes that copy from each other in a circle would wait for ever, so this session lets another one try.</summary>
     private static bool PassesTurn(ReceivingSteps step, double idle)
     {
-        if (step.State is not { Phase: ReceivingPhase.Requested, CopyTurn: true } || idle <= step.Context.Deadlines.CopyAnswer) return false;
+        if (step.State is not { Phase: ReceivingPhase.Requested, CopyTurn: true } || idle <= step.Context.Deadlines.CopyAnswer * step.Context.Before.Patience) return false;
+        if (step.State.ResyncAsked) step.State = step.State with { CopyWanted = true, ResyncWanted = true };
         if (!step.State.AwaitedSetup.IsEmpty) step.State = step.State with { Probe = ProbeState.Unanswered };
         if (V5Redial.Leaves(step, "the copy did not begin")) return true;
         step.Send(new ControlFrame.SubscriptionRequest([]));

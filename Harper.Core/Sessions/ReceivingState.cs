@@ -49,7 +49,7 @@ public sealed record ReceivingState
     /// <summary>Members that do not send directly, and since when. Kept only towards v5.</summary>
     public ImmutableDictionary<NodeName, double> AwaySince { get; init; } = ImmutableDictionary<NodeName, double>.Empty;
 
-    /// <summary>The highest position of a v5 peer that was handed to the writer, or will be with the last row of its copy; 0 when there was none.</summary>
+    /// <summary>Where an original's last copy began, or the highest position of v5 that was handed to the writer since; 0 when there was none.</summary>
     public double CursorAt { get; init; }
 
     /// <summary>The tables that the last request excluded because they are local to this node.</summary>
@@ -105,6 +105,9 @@ public sealed record ReceivingState
     /// <summary>An operator asked for the copy. It brings everything, even what earlier copies left out.</summary>
     public bool ResyncWanted { get; init; }
 
+    /// <summary>The last request was for such a copy.</summary>
+    internal bool ResyncAsked { get; init; }
+
     /// <summary>The copy that was asked for leaves out rows that did not change after this time.</summary>
     public double? Since { get; init; }
 
@@ -135,7 +138,7 @@ public sealed record ReceivingState
     public int? HandshakeLeft { get; init; }
 
     /// <summary>The peer was asked whether it has changes of this node that are lost here, and its answer is stored (rule 16).</summary>
-    public bool OwnWritesAsked => HandshakeLeft <= 0 && (IsOurs || (Phase is ReceivingPhase.Streaming or ReceivingPhase.Copying && OwnWritesAskedAt is null));
+    public bool OwnWritesAsked => HandshakeLeft <= 0 && (IsOurs || ((Phase is ReceivingPhase.Streaming or ReceivingPhase.Copying || AwaitsDatabase) && OwnWritesAskedAt is null));
 
     /// <summary>
     /// When an original was asked for writes of this node that are lost here. Null when it was not asked, has answered (v5), or has had enough time to begin to

@@ -35,7 +35,9 @@ internal static class ReceivingTurns
 
     public static void OnTurn(ReceivingSteps step, bool copy)
     {
-        if (step.State.Phase == ReceivingPhase.Waiting) Request(step, copy);
+        // A session may have asked twice, for different things. The coordinator goes by the second wish, and stops all others for a copy.
+        if (step.State.Phase == ReceivingPhase.Waiting && (copy || !step.State.CopyWanted)) Request(step, copy);
+        else if (copy && !step.State.CopyTurn) OnYield(step);
     }
 
     /// <summary>Stops, because another session copies. Data that is on its way still counts; an empty request stops the rest.</summary>
@@ -184,6 +186,7 @@ internal static class ReceivingTurns
             ResumedFrom = resumed,
             Since = since,
             ResyncWanted = false,
+            ResyncAsked = state.ResyncWanted,
             ProgressAt = moment.Now,
             Drained = false,
         };

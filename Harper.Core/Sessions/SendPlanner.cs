@@ -30,7 +30,7 @@ public static class SendPlanner
         var agreed = Agreed(context, request);
         ImmutableHashSet<NodeName> excluded = request.ExcludedNodes.IsDefault ? [] : [.. request.ExcludedNodes];
         return kind == PeerKind.Ours
-            ? ForOurs(self, request, agreed, excluded, positions, copy, added)
+            ? ForOurs(self, peer, request, agreed, excluded, positions, copy, added)
             : ForOriginal(context, peer, kind, request, agreed, excluded, positions, copy);
     }
 
@@ -46,7 +46,7 @@ public static class SendPlanner
     }
 
     private static SendAnswer ForOurs(
-        NodeName self, ControlFrame.SubscriptionRequest request, TableFilter filter, ImmutableHashSet<NodeName> excluded, ReplicationPositions positions,
+        NodeName self, NodeName peer, ControlFrame.SubscriptionRequest request, TableFilter filter, ImmutableHashSet<NodeName> excluded, ReplicationPositions positions,
         string? copy, TableFilter? added)
     {
         var starts = request.Entries.ToImmutableDictionary(entry => entry.Name, entry => entry.StartTime);
@@ -56,9 +56,10 @@ public static class SendPlanner
 
         var plan = new SendPlan(0, starts, ByVersion: true, OnlyStarts: false, excluded, NoEnds, filter);
         var since = resume?.Since ?? 0;
+        var confirmed = positions.Confirmed.GetValueOrDefault(peer, positions.Head);
         if ((resume is null ? added : resume.Only?.Or(added ?? TableFilter.None)) is { } only && !BelowFloor(plan, positions, out _))
         {
-            var then = plan with { After = ScanStart(plan, positions) };
+            var then = plan with { After = ScanStart(plan, positions, confirmed) };
             return new SendAnswer.Copy(
                 new CopyPlan(CopyPlace.Beginning, positions.CopyVector, positions.Head, then, then.After) { Since = since, Only = only.And(filter) },
                 copy ?? "it takes more tables than before");
@@ -72,7 +73,7 @@ public static class SendPlanner
             var onwards = plan with { Starts = RequestPlanner.Smaller(starts, positions.CopyVector) };
             if (!BelowFloor(onwards, positions, out _))
             {
-                onwards = onwards with { After = ScanStart(onwards, positions) };
+                onwards = onwards with { After = ScanStart(onwards, positions, resume.StartTime) };
                 var place = new CopyPlace(resume.Table, resume.After);
                 return new SendAnswer.Copy(
                     new CopyPlan(place, positions.CopyVector, resume.StartTime, onwards, onwards.After) { Since = since }, "it goes on where it was cut");
@@ -82,7 +83,7 @@ public static class SendPlanner
         if (resume is not null) return FullCopy(plan, positions, "the peer asked for it", self, since);
         if (BelowFloor(plan, positions, out var origin))
             return FullCopy(plan, positions, $"the log of {origin} does not reach back to {starts.GetValueOrDefault(origin):R}", self);
-        return new SendAnswer.Stream(plan with { After = ScanStart(plan, positions) });
+        return new SendAnswer.Stream(plan with { After = ScanStart(plan, positions, confirmed) });
     }
 
     private static SendAnswer ForOriginal(
@@ -197,7 +198,7 @@ public static class SendPlanner
         {
             // What waits in quarantine is not in the rows. It lies before the head in the log, so the stream must begin early enough to bring it.
             then = plan with { Starts = vector };
-            then = then with { After = ScanStart(then, positions) };
+            then = then with { After = ScanStart(then, positions, positions.Head) };
         }
 
         return new SendAnswer.Copy(new CopyPlan(CopyPlace.Beginning, vector, positions.Head, then, then.After) { Since = since }, reason);
@@ -220,9 +221,10 @@ public static class SendPlanner
     /// The position after which the log is read. No entry's version is above its position (rule 11), so what an origin wrote after a version lies after that
     /// position. An origin does not set the start back when the peer has all of it that is here.
     /// </summary>
-    private static double ScanStart(SendPlan plan, ReplicationPositions positions)
+    /// <param name="passed">The position up to which the peer has the entries that were logged out of order, which no vector shows.</param>
+    private static double ScanStart(SendPlan plan, ReplicationPositions positions, double passed)
     {
-        var after = positions.Head;
+        var after = passed < positions.UnorderedTo ? passed : positions.Head;
         foreach (var (origin, through) in positions.Through)
         {
             if (!plan.Wants(origin)) continue;

@@ -313,7 +313,7 @@ internal static class SendingTurns
 
         var why = state.IsCopyAsked ? "somebody asked for it here" : V5OwedCopy.Reason(state, request);
         var answer = logHasRest ? SendPlanner.Rest(context, state.Named, request) : SendPlanner.Plan(
-            context, state.Named, state.Kind, request, moment.Positions, why ?? (more ? "it may have more tables than before" : null),
+            context, state.Named, state.Kind, request, WithConfirmed(moment.Positions, state), why ?? (more ? "it may have more tables than before" : null),
             more && why is null ? offered.Without(before) : null);
         if (answer is SendAnswer.OwnWritesAhead ahead)
         {
@@ -358,6 +358,10 @@ internal static class SendingTurns
                 break;
         }
     }
+
+    /// <summary>A confirmation is stored with the next tick, but the peer may ask again at once.</summary>
+    private static ReplicationPositions WithConfirmed(ReplicationPositions positions, SendingState state) =>
+        state.Confirmed > positions.Confirmed.GetValueOrDefault(state.Named) ? positions with { Confirmed = positions.Confirmed.SetItem(state.Named, state.Confirmed.Value) } : positions;
 
     private static void Wait(SendingSteps step, ControlFrame.SubscriptionRequest request)
     {

@@ -7,6 +7,8 @@ public sealed record V5Handover
 {
     public static readonly V5Handover None = new();
 
+    private const int MaxPatience = 16;
+
     internal bool WantsCopy { get; init; }
 
     internal bool WantsResync { get; init; }
@@ -19,6 +21,9 @@ public sealed record V5Handover
 
     /// <summary>v5 has answered although the database has no tables there.</summary>
     internal bool ServesNoTables { get; init; }
+
+    /// <summary>How many times the usual wait v5 has to begin a copy. A slow node would otherwise be left on every socket.</summary>
+    internal int Patience { get; init; } = 1;
 
     /// <summary>The files that v5 could not read yet, and on how many sockets.</summary>
     internal ImmutableDictionary<string, int> BlobTries { get; init; } = ImmutableDictionary<string, int>.Empty;
@@ -36,6 +41,7 @@ public sealed record V5Handover
             RepeatsCopy = open.RepeatsCopy || lostRows.Exists(row => V5BlobRetries.Holds(ended, row)),
             WasUnanswered = ended.Probe == ProbeState.Unanswered,
             ServesNoTables = ended is { Probe: ProbeState.Answered, TheirTables.IsEmpty: true },
+            Patience = ended is { CopyTurn: true, Copy: null } ? Math.Min(2 * open.Patience, MaxPatience) : open.Patience,
             BlobTries = ended.BlobTries,
         };
     }

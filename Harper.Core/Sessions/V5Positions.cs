@@ -36,19 +36,6 @@ internal static class V5Positions
         step.Apply(new CommitRequest.Positions([new PositionUpdate.Cursor(step.Context.Peer, Cursor(step, time, step.Context.Peer)!.Value)]), null);
     }
 
-    /// <summary>While copied rows wait for contents, an earlier cursor is made too old to ask from, so that a kill repeats the copy.</summary>
-    public static void OnCopyEnd(ReceivingSteps step, double start)
-    {
-        if (step.State.Kind != PeerKind.Original5) return;
-        step.State = step.State with { CursorAt = start };
-        if (!step.State.Awaiting.IsEmpty && step.Moment.Positions.Cursors.ContainsKey(step.Context.Peer))
-            step.Apply(new CommitRequest.Positions([new PositionUpdate.Cursor(step.Context.Peer, RequestPlanner.AllRetained)]), null);
-    }
-
-    /// <summary>The start of the copy that has ended, when this was its last waiting row. Streamed records that still wait come again from there.</summary>
-    public static double? StartReachedBy(ReceivingState state, AwaitingBlobs landed) =>
-        landed.IsCopied && state.CursorAt > 0 && (state.HasCopied || state.CopyEnding) && !state.Awaiting.Exists(waiting => waiting.IsCopied) ? state.CursorAt : null;
-
     /// <summary>
     /// The position from which to ask for the peer's log after this one. It is never before a position that was reached already. Only positions of v5 are
     /// changed.

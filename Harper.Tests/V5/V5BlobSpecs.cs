@@ -132,8 +132,11 @@ public sealed class V5BlobSpecs : ClusterSpecBase
         void Add(int key, string file, params ControlFrame.BlobChunk[] pieces) => source.RowsWithBlobs.Add((Row(source, key, file), pieces));
     }
 
-    [Fact]
-    public async Task A_row_whose_content_comes_after_the_copy_should_reach_a_node_that_copied_from_here_meanwhile()
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public async Task A_row_whose_content_comes_after_the_copy_should_reach_a_node_that_copied_from_here_meanwhile(bool isAway, bool restarts)
     {
         var source = new V5Node(V5).Listen(Network);
         source.Put("dog", 1, new JsonObject { ["id"] = 1 });
@@ -141,9 +144,14 @@ public sealed class V5BlobSpecs : ClusterSpecBase
         var node = await StartAsync(new ClusterNodeOptions(Here) { Network = Network, Databases = ["data"] }.With(V5, Second));
         await Wait.UntilAsync(() => node.Has("dog", 1) && node.Databases.Find(DatabaseName.Data)!.Engine.Positions.Copy is null, "the copy has ended");
         var behind = await StartAsync(new ClusterNodeOptions(Second) { Network = Network, Databases = ["data"] }.With(Here));
-        await Wait.UntilAsync(() => behind.Has("dog", 1) && behind.Databases.Find(DatabaseName.Data)!.Engine.Positions.Copy is null, "it is copied on");
+        await Wait.UntilAsync(() => node.Databases.Find(DatabaseName.Data)!.Engine.Positions.Confirmed.ContainsKey(new NodeName(Second)), "it is copied on");
+        if (isAway) await behind.DisposeAsync();
 
         await source.Sockets.Keys.Single().SendAsync(Piece("20", "te", true, "9"));
+        await Wait.UntilAsync(() => node.Databases.Find(DatabaseName.Data)!.Engine.Positions.Cursors.ContainsKey(source.Name), "the late row is stored");
+        if (restarts) await RestartAsync(node);
+        if (isAway) behind = await RestartAsync(behind);
+
         await Wait.UntilAsync(() => behind.Has("dog", 2), "the late row follows");
         Assert.Equal("late", await PictureAsync(behind, 2));
     }

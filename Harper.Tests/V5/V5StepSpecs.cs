@@ -1,6 +1,8 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Akka.Actor;
 using Harper.Actors.Cluster;
+using Harper.Actors.Peers;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Membership;
@@ -428,17 +430,26 @@ public sealed class V5StepSpecs : ClusterSpecBase
         }
     }
 
+    [Fact]
+    public async Task A_plan_that_is_older_than_the_database_should_not_close_its_socket()
+    {
+        var (node, peer) = (await StartAsync(), new V5Node(V5));
+        await node.InsertAsync("dog", 1, "first");
+        await using var socket = await DialAsync(peer);
+        await socket.AskAsync(0);
+        await Wait.UntilAsync(() => socket.Cursor > 0 && node.Board.Find(peer.Name)!.Plan.Links.ContainsKey(DatabaseName.Data), "the copy ends");
+
+        var plan = node.Board.Find(peer.Name)!.Plan;
+        new ActorSelection(node.Running.Root, $"peers/{V5}").Tell(new PeerProtocol.PlanChanged(plan with { Links = plan.Links.Remove(DatabaseName.Data) }));
+        await Wait.UntilAsync(() => !ReferenceEquals(node.Board.Find(peer.Name)!.Plan, plan), "the plan is followed");
+        await node.InsertAsync("dog", 2, "second");
+
+        await Wait.UntilAsync(() => peer.Row("dog", 2) is not null, "the socket goes on");
+    }
+
     private Task<ClusterNode> StartAsync() => StartAsync(new ClusterNodeOptions(Here) { Network = Network, Databases = ["data"] }.With(V5));
 
-    /// <summary>A plan that is older than the database may close the socket, and unlike v5 these specs do not dial again.</summary>
-    private async Task<V5Receiving> DialAsync(V5Node peer)
-    {
-        var node = Nodes.Single(each => each.Name == Here);
-        await Wait.UntilAsync(
-            () => node.Databases.Find(DatabaseName.Data) is null || node.Board.All.Any(status => status.Peer == peer.Name && status.Plan.Links.ContainsKey(DatabaseName.Data)),
-            "the plan knows the database");
-        return new V5Receiving(peer, new NodeName(Here), await Network.DialAsync(V5, Here));
-    }
+    private async Task<V5Receiving> DialAsync(V5Node peer) => new(peer, new NodeName(Here), await Network.DialAsync(V5, Here));
 
     private static Harper.Core.Positions.ReplicationPositions Positions(ClusterNode node) => node.Databases.Find(DatabaseName.Data)!.Engine.Positions;
 

@@ -70,6 +70,21 @@ public sealed class ReceivingBlobSpecs
         Assert.Equal(3, drive.Of<ReceivingEffect.Apply>().Bytes);
     }
 
+    [Fact]
+    public void A_copy_from_4_7_should_have_no_position_until_its_last_content_and_log_the_row_that_waited()
+    {
+        var named = OriginalNamed(Peer) with { Tables = [new AnnouncedTable(Dog, false, [])] };
+        var drive = new ReceivingDrive(Receiving(), WithHistory with { Cursors = Vector((Peer, Now)) }).Streaming(named).On(ReceivingEvent.ResyncAsked.Instance).Turn();
+        drive.Frame(new ControlFrame.OperationResponse(1, """{"time":{"current":1764000000000}}"""u8.ToArray())).Data(WithBlob(20, position: 0));
+
+        var killed = WithHistory with { Cursors = Vector((Peer, drive.StoredCursor ?? Now)) };
+        Assert.True(new ReceivingDrive(Receiving(), killed).Named(named).Of<ReceivingEffect.AskTurn>().Copy);
+
+        drive.Applied(drive.State.Pending, copyCompleted: true).Frame(Chunk(3, last: true));
+        Assert.True(drive.Commits<CommitRequest.BlobRows>().Single().IsLate);
+        Assert.Equal(Now - OriginalClock.MarginMs, drive.StoredCursor);
+    }
+
     private static ReceivedTransaction WithBlob(double version, double position) => Transaction(
         Peer, version, position: position, changes: new ReceivedChange(ReceivedKind.Blobs, Put(1), new(version, Peer)) { BlobFiles = ["2a"] });
 

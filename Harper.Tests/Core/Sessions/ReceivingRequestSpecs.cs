@@ -360,4 +360,31 @@ public sealed class ReceivingRequestSpecs
 
         Assert.Equal(dogs, drive.Commits<CommitRequest.CopyComplete>().Single().Cursor.Filter);
     }
+
+    [Fact]
+    public void A_turn_to_stream_should_not_undo_a_wish_for_a_copy_that_came_since_it_was_asked_for()
+    {
+        var drive = new ReceivingDrive(Receiving(), WithHistory).Named(OursNamed(Peer)).On(ReceivingEvent.ResyncAsked.Instance);
+
+        Assert.Empty(drive.On(new ReceivingEvent.TurnGiven(false)).Last);
+        Assert.NotNull(drive.On(new ReceivingEvent.TurnGiven(true)).Request.Entries[0].CopyResume);
+    }
+
+    [Fact]
+    public void A_turn_to_copy_that_finds_the_session_streaming_should_be_answered_because_the_others_wait_for_it()
+    {
+        var drive = new ReceivingDrive(Receiving(), WithHistory).Streaming(OursNamed(Peer));
+
+        Assert.Single(drive.On(new ReceivingEvent.TurnGiven(true)).Last.OfType<ReceivingEffect.AskTurn>());
+    }
+
+    [Fact]
+    public void A_resync_should_outlive_a_turn_that_is_passed_on()
+    {
+        var drive = new ReceivingDrive(Receiving(), WithHistory).Streaming(OursNamed(Peer)).On(ReceivingEvent.ResyncAsked.Instance).Turn();
+        drive.Now += 6_000;
+        Assert.Contains(ReceivingEffect.PassTurn.Instance, drive.On(ReceivingEvent.Tick.Instance).Last);
+
+        Assert.True(drive.On(ReceivingEvent.AskAgain.Instance).Of<ReceivingEffect.AskTurn>().Copy);
+    }
 }

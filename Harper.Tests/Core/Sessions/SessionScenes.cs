@@ -106,5 +106,7 @@ internal sealed class ReceivingDrive(ReceivingContext context, ReplicationPositi
 
     public ControlFrame.SubscriptionRequest Request => Sent<ControlFrame.SubscriptionRequest>();
 
+    public double? StoredCursor => Commits<CommitRequest.Positions>().SelectMany(request => request.Updates).OfType<PositionUpdate.Cursor>().LastOrDefault()?.Position;
+
     public T[] Commits<T>() where T : CommitRequest => [.. Last.OfType<ReceivingEffect.Apply>().Select(apply => apply.Request).OfType<T>()];
 }

@@ -98,25 +98,41 @@ public sealed class V5RedialSpecs
         var streamed = Transaction(Peer, Now + 9, position: Now + 9, changes: WithBlob.Changes[0] with { BlobFiles = ["2b"] });
         var drive = Copy(Dial(Dial().On(ReceivingEvent.ResyncAsked.Instance))).Data(streamed).Frame(Pending with { FileId = "2b" });
         Assert.Null(Later(drive.Applied(drive.State.Pending)).State.End);
-        Assert.Equal(Now + 2, StoredCursor(drive.Frame(Pending with { Error = null })));
+        Assert.Equal(Now + 2, drive.Frame(Pending with { Error = null }).StoredCursor);
         Assert.Null(Later(drive).State.End);
         Assert.False(Dial(Later(drive.Applied(drive.State.Pending, Now + 2))).State.CopyTurn);
     }
 
     [Fact]
     public void The_last_content_of_a_copy_should_store_its_start() =>
-        Assert.Equal(Now + 2, StoredCursor(Copy(Dial(Dial().On(ReceivingEvent.ResyncAsked.Instance))).Frame(Pending with { Error = null })));
+        Assert.Equal(Now + 2, Copy(Dial(Dial().On(ReceivingEvent.ResyncAsked.Instance))).Frame(Pending with { Error = null }).StoredCursor);
 
     [Fact]
     public void A_kill_before_the_last_content_of_a_resync_should_repeat_the_copy()
     {
         var drive = Dial(Dial().On(ReceivingEvent.ResyncAsked.Instance)).Frame(new ControlFrame.CopyStart(Now + 2, 1)).Data(WithBlob);
-        var stored = WithHistory with { Cursors = Vector((Peer, StoredCursor(drive.Frame(new ControlFrame.CopyComplete())) ?? Now)) };
+        var stored = WithHistory with { Cursors = Vector((Peer, drive.Frame(new ControlFrame.CopyComplete()).StoredCursor ?? Now)) };
         Assert.True(new ReceivingDrive(Receiving(), stored).Streaming(V5Named(Peer)).State.CopyTurn);
     }
 
-    private static double? StoredCursor(ReceivingDrive drive) =>
-        drive.Commits<CommitRequest.Positions>().SelectMany(request => request.Updates).OfType<PositionUpdate.Cursor>().LastOrDefault()?.Position;
+    [Fact]
+    public void A_v5_without_the_database_should_hold_local_writes_only_until_it_has_told_its_status()
+    {
+        var drive = new ReceivingDrive(Receiving(), WithHistory).Named(V5Named(Peer, acknowledges: true) with { Tables = [] });
+        var asked = drive.Sent<ControlFrame.OperationRequest>().RequestId;
+
+        Assert.False(drive.State.OwnWritesAsked);
+        Assert.True(drive.Frame(new ControlFrame.OperationResponse(asked, "{}"u8.ToArray())).State.OwnWritesAsked);
+    }
+
+    [Fact]
+    public void A_v5_that_is_slow_to_begin_a_copy_should_get_more_time_on_each_socket()
+    {
+        var drive = Dial().On(ReceivingEvent.ResyncAsked.Instance);
+        for (var socket = 0; socket < 4; socket++) drive = Later(Dial(drive));
+
+        Assert.Equal(ReceivingPhase.Streaming, Copy(drive).State.Phase);
+    }
 
     private static ReceivingDrive Dial(ReceivingDrive? ended = null) => Next(ended).Streaming(V5Named(Peer));
 
