@@ -23,6 +23,11 @@ public interface IPeerSocket : IAsyncDisposable
     /// <summary>Called when the peer is known: from then on messages up to the full limit are taken, and the identity deadline no longer applies.</summary>
     void Identified();
 
+    /// <summary>Called when the peer is refused: a message above the limit for strangers is then answered with this close, and not as too long.</summary>
+    void Refused(PeerClose close)
+    {
+    }
+
     /// <summary>
     /// Sends the waiting messages, then the close with its reason (at most 123 bytes), then ends. When that takes longer than the close time-out, the
     /// connection is cut. Idempotent.

@@ -34,7 +34,7 @@ internal sealed class WebSocketPeerSocket : IPeerSocket
     private long _bytesReceived, _bytesSent, _messagesReceived, _messagesSent;
     private volatile bool _identified;
     private volatile bool _receiving;
-    private PeerClose? _closing, _told;
+    private PeerClose? _closing, _told, _refusal;
 
     private WebSocketPeerSocket(Stream inner, bool dialled, string description, PeerSocketSettings settings, ThreadStream? below)
     {
@@ -101,7 +101,7 @@ internal sealed class WebSocketPeerSocket : IPeerSocket
         catch (PeerTransportException fault)
         {
             _receiving = false;
-            await CloseAsync(new PeerClose(fault.Message.StartsWith("text", StringComparison.Ordinal) ? PeerClose.ProtocolError : PeerClose.TooBig, fault.Message));
+            await CloseAsync(_refusal ?? new PeerClose(fault.Message.StartsWith("text", StringComparison.Ordinal) ? PeerClose.ProtocolError : PeerClose.TooBig, fault.Message));
             return null;
         }
         catch (Exception fault) when (fault is WebSocketException or IOException or OperationCanceledException or ObjectDisposedException)
@@ -120,6 +120,8 @@ internal sealed class WebSocketPeerSocket : IPeerSocket
         _identified = true;
         _stream.HearFromNow();
     }
+
+    public void Refused(PeerClose close) => _refusal = close;
 
     public async Task CloseAsync(PeerClose close)
     {

@@ -147,6 +147,8 @@ public sealed class FaultyTransport(IPeerTransport inner, TransportFaults faults
 
         public void Identified() => inner.Identified();
 
+        public void Refused(PeerClose close) => inner.Refused(close);
+
         public Task CloseAsync(PeerClose close) => inner.CloseAsync(close);
 
         public ValueTask DisposeAsync() => inner.DisposeAsync();

@@ -101,6 +101,8 @@ public sealed partial class PeerAcceptor(
     private async Task RefuseAsync(IPeerSocket socket, IPAddress remote, string reason, string remedy, CancellationToken stopping)
     {
         if (_refusals.Count(remote) is { } unsaid) LogRefused(Admission.Normalize(remote), reason, remedy, RefusalLog.More(unsaid));
+        // The first message of an original lists all its tables, so it is often too long for a stranger.
+        socket.Refused(new PeerClose(PeerClose.Policy, Admission.Cut(reason)));
         var receiving = socket.ReceiveAsync(stopping).AsTask();
         var spoke = await Task.WhenAny(receiving, Task.Delay(RefusedDeadline, stopping)).ConfigureAwait(false) == receiving;
         var first = spoke ? await receiving.ConfigureAwait(false) : null;
