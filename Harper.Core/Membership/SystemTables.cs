@@ -14,6 +14,9 @@ public static class SystemTables
 
     public static readonly TableName Nodes = new(NodeRecord.Table);
 
+    /// <summary>Originals store these attributes of node records without declaring them, and log an error for each that a peer announces.</summary>
+    internal static readonly ImmutableArray<string> UndeclaredOnOriginals = ["shard", "start_time", "replicateByDefault", "isLeader"];
+
     public static readonly ImmutableArray<TableSpec> All =
     [
         Table(NodeRecord.Table, NodeRecord.Key, replicate: null,

@@ -36,13 +36,19 @@ public static class SchemaAnnouncement
         return edits.DrainToImmutable();
     }
 
+    /// <summary>The attributes of a table, under the names that they have on originals.</summary>
+    internal static ImmutableArray<AnnouncedAttribute> ForOriginals(TableDefinition table) =>
+    [
+        .. table.Attributes.Where(attribute => table.Name != SystemTables.Nodes || !SystemTables.UndeclaredOnOriginals.Contains(attribute.Name))
+            .Select(attribute => new AnnouncedAttribute(PrototypeNames.ThereOf(attribute.Name), attribute.Type, attribute.IsPrimaryKey)),
+    ];
+
     private static AnnouncedTable Of(TableDefinition table, bool withOptions) => new(
         table.Name, table.SchemaDefined,
+        !withOptions ? ForOriginals(table) :
         [
-            .. table.Attributes.Select(attribute => withOptions
-                ? new AnnouncedAttribute(
-                    attribute.Name, attribute.Type, attribute.IsPrimaryKey, attribute.Indexed, attribute.Nullable, (int)attribute.Assigned, attribute.Elements) { Born = attribute.Born }
-                : new AnnouncedAttribute(PrototypeNames.ThereOf(attribute.Name), attribute.Type, attribute.IsPrimaryKey)),
+            .. table.Attributes.Select(attribute => new AnnouncedAttribute(
+                attribute.Name, attribute.Type, attribute.IsPrimaryKey, attribute.Indexed, attribute.Nullable, (int)attribute.Assigned, attribute.Elements) { Born = attribute.Born }),
         ],
         withOptions
             ? new AnnouncedOptions(

@@ -51,7 +51,8 @@ public sealed class OutgoingTable(TableDefinition definition)
         MustBeAnnounced = false;
         return new ControlFrame.TableFixedStructure(
             Definition.Id, Definition.Name, new TableStructures([], [.. _shared]),
-            [.. Definition.Attributes.Select(attribute => new AnnouncedAttribute(toOriginal ? PrototypeNames.ThereOf(attribute.Name) : attribute.Name, attribute.Type, attribute.IsPrimaryKey))],
+            toOriginal ? Sessions.SchemaAnnouncement.ForOriginals(Definition)
+                : [.. Definition.Attributes.Select(attribute => new AnnouncedAttribute(attribute.Name, attribute.Type, attribute.IsPrimaryKey))],
             Definition.SchemaDefined);
     }
 
