@@ -49,6 +49,10 @@ internal sealed class OriginalNode : NodeProcess
     /// <summary>The folder of the installation. There is no run without it: a spec that is skipped proves nothing.</summary>
     public static string Installation { get; } = Find();
 
+    /// <summary>Another release that runs in its place, and the Node.js that it needs (docs/developing.md).</summary>
+    private static (string Node, string Program)? Other { get; } =
+        Environment.GetEnvironmentVariable("HARPER_ORIGINAL") is { Length: > 0 } program ? (Environment.GetEnvironmentVariable("HARPER_ORIGINAL_NODE") ?? "node", program) : null;
+
     /// <summary>Puts a component where the node finds it at its start.</summary>
     public void AddComponent(string name, params (string File, string Text)[] files)
     {
@@ -119,7 +123,8 @@ internal sealed class OriginalNode : NodeProcess
     protected override ProcessStartInfo Command()
     {
         var shortKeys = Path.Combine(Repository.Root, "Harper.Tests", "Original", "short-keys.cjs");
-        var start = new ProcessStartInfo(Path.Combine(Installation, "node-20"), ["--require", shortKeys, Path.Combine(Installation, "node_modules", "harperdb", "bin", "harperdb.js")]);
+        var (node, program) = Other ?? (Path.Combine(Installation, "node-20"), Path.Combine(Installation, "node_modules", "harperdb", "bin", "harperdb.js"));
+        var start = new ProcessStartInfo(node, ["--require", shortKeys, program]);
         foreach (var (key, value) in _environment) start.Environment[key] = value;
         // Worker threads get this variable, but not the arguments.
         start.Environment["NODE_OPTIONS"] = $"--require \"{Path.Combine(Repository.Root, "Harper.Tests", "Original", "code-cache.cjs")}\"";
