@@ -75,7 +75,7 @@ internal sealed class SubscriptionActor : DescribedActor, IWithTimers
             Rounds = _work.Kind == PeerKind.Original5 && _work.Plan.Starts.ContainsKey(_parts.Self) ? new V5Rounds(_parts, _work) : null,
         };
         _stop = pump.Stop;
-        Func<ValueTask>? listens = _work.Kind != PeerKind.Original4 ? null
+        Func<ValueTask>? listens = !_work.MayNotListen ? null
             : () => _parts.Listening.ReachAsync(_parts.Socket, _work.Copy is null && _work.Plan.Starts.ContainsKey(_parts.Self) ? _work.Plan.After : 0, _parts.Settings.ProgressDeadlineOfOriginals, _cancelled.Token);
         var stream = SubscriptionStream.Create(
             pump, new SubscriptionSending(_parts.Socket, _parts.Credit, listens, _parts.Progress, () => self.Tell(SubscriptionProtocol.CopySent.Instance)), _cancelled.Token);

@@ -1,6 +1,6 @@
 namespace Harper.Core.Sessions;
 
-/// <summary>What kind of node is at the other end of a connection, as its NODE_NAME tells.</summary>
+/// <summary>What kind of node is at the other end of a connection, as its NODE_NAME tells. An original without capabilities shows it by its version or its request.</summary>
 public enum PeerKind : byte
 {
     Unknown,
@@ -8,9 +8,9 @@ public enum PeerKind : byte
     /// <summary>A node of this system. It knows vectors, batches and gap detection.</summary>
     Ours,
 
-    /// <summary>An original that announces no more than 4.7.29 does.</summary>
+    /// <summary>An original that behaves as 4.7.29 does.</summary>
     Original4,
 
-    /// <summary>An original that announces what v5 does: copy markers, exclusion lists, and the true origins in copies.</summary>
+    /// <summary>An original of v5: it has copy markers, exclusion lists, and the true origins in copies.</summary>
     Original5,
 }

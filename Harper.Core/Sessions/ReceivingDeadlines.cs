@@ -10,6 +10,7 @@ internal static class ReceivingDeadlines
     public static void OnTick(ReceivingSteps step)
     {
         ReceivingConfirmations.TellOwed(step);
+        OriginalVersion.OnTick(step);
         RelayedOrigins.OnTick(step);
         V5Origins.OnTick(step);
         V5Positions.OnTick(step);

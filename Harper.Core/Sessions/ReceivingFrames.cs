@@ -30,6 +30,7 @@ internal static class ReceivingFrames
             case ControlFrame.OperationResponse answer:
                 OriginalClock.OnAnswer(step, answer);
                 V5OwnWrites.OnAnswer(step, answer);
+                OriginalVersion.OnAnswer(step, answer);
                 break;
             case ControlFrame.Disconnect:
                 step.Close(new SessionClose(ConnectionEndKind.ForGood, 1000, "the peer said DISCONNECT"));

@@ -50,7 +50,8 @@ internal static class ReceivingHandshake
         if (step.State.IsAbsentThere) return;
         if (theirs is not null) Compare(step, theirs);
         step.State = step.State with { HandshakeLeft = step.State.Pending };
-        ReceivingTurns.AskTurn(step);
+        if (step.State.Kind == PeerKind.Original4) OriginalVersion.Ask(step);
+        else ReceivingTurns.AskTurn(step);
     }
 
     /// <summary>What this node announces of itself.</summary>

@@ -29,6 +29,9 @@ public sealed record ReceivingState
     /// <summary>What a v5 node announced of itself.</summary>
     public V5Capabilities? V5 { get; init; }
 
+    /// <summary>Since when an original without capabilities is asked for its version. Until it answers, <see cref="Kind"/> is a guess.</summary>
+    internal double? VersionAskedAt { get; init; }
+
     /// <summary>The id that the answer to the last request must carry, when the peer promised that. Empty: any answer counts.</summary>
     public ReadOnlyMemory<byte> AwaitedSetup { get; init; }
 
@@ -255,6 +258,8 @@ public sealed record ReceivingState
 
     /// <summary>The socket is open, and the peer will say when it has the database. A v5 that names tables and does not answer may be stuck instead.</summary>
     public bool AwaitsDatabase => this is { Phase: ReceivingPhase.Waiting, IsAbsentThere: true } or { Phase: ReceivingPhase.Requested, Probe: ProbeState.Unanswered, WasEmpty: true };
+
+    public bool AwaitsVersion => VersionAskedAt is not null;
 
     /// <summary>A write that is made at the peer now would come here at once.</summary>
     public bool IsFlowing => Phase == ReceivingPhase.Streaming && CatchUpTo is null;

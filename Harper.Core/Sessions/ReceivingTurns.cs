@@ -19,7 +19,7 @@ internal static class ReceivingTurns
     public static void AskTurn(ReceivingSteps step)
     {
         var state = step.State;
-        if (state.IsAbsentThere || state.Leaving is not null) return;
+        if (state.IsAbsentThere || state.Leaving is not null || state.AwaitsVersion) return;
         var copy = state.CopyWanted || RecoversFromV5(step) || (!state.HasCopied && RequestPlanner.NeedsCopy(
             state.Context.Self, state.Context.Peer, state.Theirs, step.Moment.Positions, state.Context.Filter, state.Context.StartTime, step.Moment.Now));
         if (copy && V5Probe.Begins(step)) return;

@@ -16,6 +16,8 @@ internal static class SendingFrames
         {
             case ControlFrame.PeerName name: OnName(step, name); break;
             case ControlFrame.SubscriptionRequest request:
+                // Before 5.2.1 v5 announces no capabilities. It shows by its list of exclusions, which 4.7 never sends.
+                if (step.State is { Kind: PeerKind.Original4, Request: null } && !request.ExcludedNodes.IsDefault) step.State = step.State with { Kind = PeerKind.Original5 };
                 if (step.State.Kind == PeerKind.Original5) SendingToV5.OnRequest(step, request);
                 SendingTurns.OnRequest(step, request);
                 break;

@@ -31,7 +31,7 @@ public sealed record V5Handover
     public static V5Handover Of(ReceivingState ended)
     {
         var before = ended.Context.Before;
-        if (ended.Kind != PeerKind.Original5) return ended.Kind == PeerKind.Unknown ? before : None;
+        if (ended.Kind != PeerKind.Original5) return ended.Kind == PeerKind.Unknown || ended.AwaitsVersion ? before : None;
         var open = ended.HasCopied ? None : before;
         var lostRows = ended.Awaiting.FindAll(waiting => waiting.IsCopied && (ended.HasCopied || ended.CopyEnding));
         return new V5Handover

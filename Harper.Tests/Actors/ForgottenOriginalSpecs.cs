@@ -113,8 +113,8 @@ public sealed class ForgottenOriginalSpecs : IAsyncDisposable
     {
         using var document = JsonDocument.Parse(json);
         var operation = document.RootElement.GetProperty("operation").GetString()!;
-        // With a copy an original is asked for its time, whenever its socket comes to that.
-        if (operation == "system_information") return "{}";
+        // An original is asked for its version, and with a copy for its time, whenever its socket comes to that.
+        if (operation is "registration_info" or "system_information") return "{}";
         var about = operation == "remove_node_back" ? $" {document.RootElement.GetProperty("name").GetString()}"
             : document.RootElement.TryGetProperty("removed", out _) ? " removed" : "";
         _told.Enqueue(operation + about);

@@ -164,6 +164,7 @@ public sealed class OriginalPeerSpecs : IAsyncDisposable
             _heard.Enqueue(frame);
             if (frame is ControlFrame.PeerName { Database.Value: "wiredb" }) await socket.SendAsync(frames[0], default);
             else if (frame is ControlFrame.PeerName other) await socket.SendAsync(new ControlFrame.PeerName(new NodeName(Original), other.Database, []));
+            else if (ScriptedSource.VersionAnswer(frame) is { } version) await socket.SendAsync(version);
             else if (frame is ControlFrame.SubscriptionRequest { Entries: [{ StartTime: <= RequestPlanner.AllRetained }, ..] })
                 foreach (var recorded in frames.Skip(1)) await socket.SendAsync(recorded, default);
         }

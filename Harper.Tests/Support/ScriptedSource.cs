@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Harper.Actors.Transport;
 using Harper.Core.Wire;
 using Harper.Core.Wire.Control;
@@ -20,9 +21,17 @@ internal sealed class ScriptedSource(IPeerSocket socket) : IAsyncDisposable
         while (true)
         {
             var message = await socket.ReceiveAsync(deadline.Token) ?? throw new InvalidOperationException($"closed: {(await socket.Ended).Reason}");
-            if (ControlFrameCodec.Decode(message.Span, FrameLimits.Default) is T frame && wanted(frame)) return frame;
+            var heard = ControlFrameCodec.Decode(message.Span, FrameLimits.Default);
+            if (VersionAnswer(heard) is { } answer) await SendAsync(answer);
+            else if (heard is T frame && wanted(frame)) return frame;
         }
     }
+
+    /// <summary>What an original answers when this frame asks for its version; null when it is another frame.</summary>
+    public static ControlFrame.OperationResponse? VersionAnswer(ControlFrame frame, string version = "4.7.29") =>
+        frame is ControlFrame.OperationRequest request && request.Json.Span.IndexOf("registration_info"u8) >= 0
+            ? new ControlFrame.OperationResponse(request.RequestId, JsonSerializer.SerializeToUtf8Bytes(new { version }))
+            : null;
 
     public async Task CloseAsync(int code, string reason) => await socket.CloseAsync(new PeerClose(code, reason));
 

@@ -39,6 +39,11 @@ internal sealed class V5Node(string name)
     /// <summary>As 5.3: it sends no copy to a peer that does not promise <c>safeCopyAudit</c>.</summary>
     public bool CopiesOnlyToSafePeers { get; init; }
 
+    /// <summary>As the releases before 5.2.1: it announces no capabilities and no setup ids, so its NODE_NAME is that of 4.7.</summary>
+    public bool IsEarly { get; init; }
+
+    public V5Capabilities? Capabilities => IsEarly ? null : new V5Capabilities(true, 150_000);
+
     public static double Now => (DateTime.UtcNow - DateTime.UnixEpoch).TotalMilliseconds;
 
     /// <summary>Everything that was asked of it, on all sockets.</summary>

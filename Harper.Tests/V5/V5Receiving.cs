@@ -63,7 +63,7 @@ internal sealed class V5Receiving(V5Node node, NodeName peer, IPeerSocket socket
     {
         Cursor = cursor;
         _reading = ReadAsync();
-        await SendAsync(new ControlFrame.PeerName(node.Name, database ?? DatabaseName.Data, [.. node.Tables.Select(table => table.Announced)], new V5Capabilities(true, 150_000)));
+        await SendAsync(new ControlFrame.PeerName(node.Name, database ?? DatabaseName.Data, [.. node.Tables.Select(table => table.Announced)], node.Capabilities));
         return await RequestAsync(cursor, resume, origin, excluded);
     }
 
@@ -72,7 +72,7 @@ internal sealed class V5Receiving(V5Node node, NodeName peer, IPeerSocket socket
 
     public async Task<byte[]> RequestAsync(double cursor, CopyResume? resume = null, NodeName? origin = null, params string[] excluded)
     {
-        byte[] id = [(byte)++_setups];
+        byte[] id = node.IsEarly ? [] : [(byte)++_setups];
         await SendAsync(new ControlFrame.SubscriptionRequest(
             [new SubscriptionEntry(origin ?? peer, cursor, IsLeader: false, CopyResume: resume)], [node.Name, .. excluded.Select(name => new NodeName(name))], id));
         return id;

@@ -85,7 +85,7 @@ internal sealed class V5Sending(V5Node node, IPeerSocket socket)
         {
             case ControlFrame.PeerName name:
                 (Database, _isSafe) = (name.Database, name.V5 is { SafeCopyAudit: true });
-                await SendAsync(new ControlFrame.PeerName(node.Name, name.Database, Announced, new V5Capabilities(true, 150_000)));
+                await SendAsync(new ControlFrame.PeerName(node.Name, name.Database, Announced, node.Capabilities));
                 break;
             case ControlFrame.SubscriptionRequest request:
                 await _stream.CancelAsync();
@@ -104,7 +104,7 @@ internal sealed class V5Sending(V5Node node, IPeerSocket socket)
                 break;
             case ControlFrame.GetRecord asked: await SendAsync(await RecordAsync(asked)); break;
             case ControlFrame.CommittedUpdate committed: Confirmed = committed.Position; break;
-            case ControlFrame.OperationRequest operation: await SendAsync(Answer(operation)); break;
+            case ControlFrame.OperationRequest operation: await SendAsync(Support.ScriptedSource.VersionAnswer(operation, node.IsEarly ? "5.1.14" : "5.2.4") ?? Answer(operation)); break;
         }
     }
 

@@ -101,10 +101,12 @@ public sealed class V5StepSpecs : ClusterSpecBase
         Assert.NotNull(Positions(node).Copy);
     }
 
-    [Fact]
-    public async Task Requests_should_name_the_peer_alone_and_exclude_this_node_and_no_reconnect_or_change_of_members_should_make_a_copy()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Requests_should_name_the_peer_alone_and_exclude_this_node_and_no_reconnect_or_change_of_members_should_make_a_copy(bool isEarly)
     {
-        var peer = new V5Node(V5).Listen(Network);
+        var peer = new V5Node(V5) { IsEarly = isEarly }.Listen(Network);
         var old = V5Node.Now - (5 * 86_400_000.0);
         peer.Put("dog", 1, new JsonObject { ["id"] = 1, ["name"] = "old" }, old);
         peer.Put("dog", 2, new JsonObject { ["id"] = 2, ["name"] = "of a node that is gone" }, old, "127.0.0.77");
@@ -140,10 +142,12 @@ public sealed class V5StepSpecs : ClusterSpecBase
         });
     }
 
-    [Fact]
-    public async Task A_backlog_that_yields_to_a_copy_from_another_node_should_lose_nothing_and_need_no_copy()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_backlog_that_yields_to_a_copy_from_another_node_should_lose_nothing_and_need_no_copy(bool isEarly)
     {
-        var (peer, other) = (new V5Node(V5).Listen(Network), new V5Node(Other).Listen(Network));
+        var (peer, other) = (new V5Node(V5) { IsEarly = isEarly }.Listen(Network), new V5Node(Other).Listen(Network));
         peer.Put("dog", 1, new JsonObject { ["id"] = 1 });
         other.Put("dog", 9, new JsonObject { ["id"] = 9 });
         var node = await StartAsync();
@@ -226,10 +230,12 @@ public sealed class V5StepSpecs : ClusterSpecBase
     }
 
     /// <summary>After six closes v5 waits 30 s before each dial.</summary>
-    [Fact]
-    public async Task One_socket_should_be_served_when_its_database_appears_and_after_a_copy_to_here()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task One_socket_should_be_served_when_its_database_appears_and_after_a_copy_to_here(bool isEarly)
     {
-        var (node, peer) = (await StartAsync(), new V5Node(V5));
+        var (node, peer) = (await StartAsync(), new V5Node(V5) { IsEarly = isEarly });
         await using var socket = await DialAsync(peer);
         await socket.AskAsync(0);
         await Wait.UntilAsync(() => socket.All<ControlFrame.PeerName>().Any(), "it is answered");
@@ -445,6 +451,35 @@ public sealed class V5StepSpecs : ClusterSpecBase
         await node.InsertAsync("dog", 2, "second");
 
         await Wait.UntilAsync(() => peer.Row("dog", 2) is not null, "the socket goes on");
+    }
+
+    /// <summary>v5 logs an error for each attribute that its own table of node records lacks.</summary>
+    [Fact]
+    public async Task Node_records_should_be_announced_with_no_attribute_that_v5_does_not_declare()
+    {
+        string[] declared = ["name", "subscriptions", "system_info", "url", "routes", "ca", "ca_info", "replicates", "revoked_certificates", "__createdtime__", "__updatedtime__"];
+        await StartAsync(new ClusterNodeOptions(Here) { Network = Network }.With(V5));
+        await using var socket = await DialAsync(new V5Node(V5) { Database = DatabaseName.System });
+        await socket.AskAsync(0, database: DatabaseName.System);
+        await Wait.UntilAsync(() => socket.All<ControlFrame.TableFixedStructure>().Any(), "a node record comes");
+
+        Assert.Empty(socket.All<ControlFrame.DbSchema>().SelectMany(schema => schema.Tables).SelectMany(table => table.Attributes)
+            .Concat(socket.All<ControlFrame.TableFixedStructure>().SelectMany(table => table.Attributes)).Select(attribute => attribute.Name).Except(declared));
+    }
+
+    [Fact]
+    public async Task A_stranger_should_be_told_what_is_missing_however_many_tables_its_first_message_lists()
+    {
+        await StartAsync();
+        var stranger = new V5Node("127.0.0.66");
+        for (var table = 0; table < 200; table++) stranger.Table($"table{table}");
+        await using var socket = new V5Receiving(stranger, new NodeName(Here), await Network.DialAsync(stranger.Name.Value, Here));
+        _ = socket.ListenAsync();
+        await socket.SendAsync(new ControlFrame.PeerName(stranger.Name, DatabaseName.Data, [.. stranger.Tables.Select(table => table.Announced)], stranger.Capabilities));
+
+        var close = await socket.Ended.WaitAsync(Wait.Deadline);
+        Assert.Equal(1008, close.Code);
+        Assert.Contains("no hdb_nodes entry", close.Reason, StringComparison.Ordinal);
     }
 
     private Task<ClusterNode> StartAsync() => StartAsync(new ClusterNodeOptions(Here) { Network = Network, Databases = ["data"] }.With(V5));

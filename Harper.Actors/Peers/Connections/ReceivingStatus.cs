@@ -11,6 +11,7 @@ internal static class ReceivingStatus
     public static string Words(ReceivingState state) => state.Phase switch
     {
         ReceivingPhase.Naming => "handshaking",
+        ReceivingPhase.Waiting when state.AwaitsVersion => "asking for its version",
         _ when state.AwaitsDatabase => "waiting for the peer to have the database",
         ReceivingPhase.Waiting => "waiting for a copy to end",
         ReceivingPhase.Requested => "asking",

@@ -139,7 +139,8 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
     {
         var before = _state.Phase;
         if (_database is null && happened is SendingEvent.SchemaChanged) _database = _services.Databases.Find(_connection.First.Database);
-        if (_state.Kind == PeerKind.Original5) _state = _state with { Context = _state.Context with { Removed = _services.Removed() } };
+        if (_state.Kind == PeerKind.Original5 || happened is SendingEvent.FrameReceived { Frame: ControlFrame.SubscriptionRequest })
+            _state = _state with { Context = _state.Context with { Removed = _services.Removed() } };
         var (next, effects) = _state.On(happened, Moment(), _services.Clock.NowMs);
         if (next.Confirmed != _state.Confirmed && next.Confirmed is { } confirmed)
         {
@@ -173,8 +174,8 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
             case SendingEffect.Send send: Send(send.Frame); break;
             case SendingEffect.AnnounceDatabases announce: Announce(announce.Only); break;
             case SendingEffect.SendOriginMap map: SendOrigins(map); break;
-            case SendingEffect.Stream stream: Start(new SubscriptionWork(stream.Plan, null, _state.Kind, _state.Named)); break;
-            case SendingEffect.Copy copy: Start(new SubscriptionWork(copy.Plan.Then, copy.Plan, _state.Kind, _state.Named)); break;
+            case SendingEffect.Stream stream: Start(Work(stream.Plan, null)); break;
+            case SendingEffect.Copy copy: Start(Work(copy.Plan.Then, copy.Plan)); break;
             case SendingEffect.StopStream: StopStream(); break;
             case SendingEffect.AskConfirmation ask: _shell.Writer.Send(OutgoingChanges.PositionOnly(ask.Position)); break;
             case SendingEffect.Credit credit: _credit.Grant(credit.UpTo); break;
@@ -192,6 +193,9 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
             case SendingEffect.Close close: End(close.Reason.Kind, close.Reason.Code, close.Reason.Reason); break;
         }
     }
+
+    private SubscriptionWork Work(SendPlan plan, CopyPlan? copy) =>
+        new(plan, copy, _state.Kind, _state.Named) { MayNotListen = _state.Kind != PeerKind.Ours && _connection.First.V5 is null };
 
     /// <summary>Lets the writer judge what the peer says about changes of this node. If the database stops meanwhile, the peer asks again.</summary>
     private void Judge(SendingEffect.Claim claim) => _database!.CommitAsync(claim.Request).PipeTo(

@@ -88,7 +88,9 @@ internal sealed class ReceivingDrive(ReceivingContext context, ReplicationPositi
 
     public ReceivingDrive Data(params ReceivedTransaction[] transactions) => On(new ReceivingEvent.DataReceived([.. transactions], 100));
 
-    public ReceivingDrive Named(ControlFrame.PeerName name) => On(ReceivingEvent.Opened.Instance).Frame(name);
+    /// <summary>An original that is asked for its version says that it is 4.7.</summary>
+    public ReceivingDrive Named(ControlFrame.PeerName name) =>
+        On(ReceivingEvent.Opened.Instance).Frame(name).State.AwaitsVersion ? Frame(Support.ScriptedSource.VersionAnswer(Sent<ControlFrame.OperationRequest>())!) : this;
 
     /// <summary>The coordinator gives what was asked for.</summary>
     public ReceivingDrive Turn() => On(new ReceivingEvent.TurnGiven(Of<ReceivingEffect.AskTurn>().Copy));
