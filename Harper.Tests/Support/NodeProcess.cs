@@ -72,7 +72,7 @@ internal abstract class NodeProcess : IAsyncDisposable
             using var request = new HttpRequestMessage(HttpMethod.Get, "health");
             request.Headers.Authorization = Basic(user, password);
             using var answer = await Client.SendAsync(request);
-            return answer.IsSuccessStatusCode;
+            return answer.IsSuccessStatusCode && IsReady;
         }
         catch (Exception failure) when (failure is HttpRequestException or TaskCanceledException)
         {
@@ -80,6 +80,8 @@ internal abstract class NodeProcess : IAsyncDisposable
             return false;
         }
     }, $"the node {Address} answers", seconds: 120);
+
+    protected virtual bool IsReady => true;
 
     /// <summary>Waits for the process to end by itself.</summary>
     public async Task<int> EndAsync(int seconds = 60)

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Net;
+using System.Net.NetworkInformation;
 using System.Text;
 using System.Text.Json;
 using Xunit;
@@ -119,6 +120,9 @@ internal sealed class OriginalNode : NodeProcess
         await WaitUntilAnsweringAsync();
         return this;
     }
+
+    /// <summary>v5 answers operations before its worker takes connections of nodes.</summary>
+    protected override bool IsReady => Other is null || IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Contains(IPEndPoint.Parse($"{Address}:9933"));
 
     protected override ProcessStartInfo Command()
     {
