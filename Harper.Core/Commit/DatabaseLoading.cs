@@ -27,7 +27,10 @@ internal static class DatabaseLoading
         state.Blobs.Load();
         state.UnreadablePositions = unreadable.Count;
         PositionMending.Mend(state, unreadable);
-        state.Positions = state.Positions with { Skipped = (state.Positions.Head, null), UnorderedTo = state.Positions.Head };
+        state.Positions = state.Positions with
+        {
+            Skipped = (state.Positions.Head, null), UnorderedTo = state.Positions.Head, CopiedUpTo = OriginalCopies.Runs(state.Positions) ? double.PositiveInfinity : 0,
+        };
         if (state.Positions.Incarnation != Guid.Empty) return;
 
         // The incarnation could not be read. With a new one, all vectors that peers hold of this database are void (rule 17).

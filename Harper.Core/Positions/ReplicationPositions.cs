@@ -132,6 +132,12 @@ public sealed record ReplicationPositions
     /// <summary>No entry beyond this position was logged out of order. Not stored: it begins at the head when the database is opened.</summary>
     internal double UnorderedTo { get; init; }
 
+    /// <summary>
+    /// The highest version of the rows that copies from originals have changed since the last one ended. Not stored: it is infinite when the database is opened
+    /// within such a copy.
+    /// </summary>
+    internal double CopiedUpTo { get; init; }
+
     /// <summary>Positions in the logs of originals, by issuer (rule 14).</summary>
     public ImmutableDictionary<NodeName, double> Cursors { get; init; } = ImmutableDictionary<NodeName, double>.Empty;
 

@@ -10,7 +10,7 @@ using Harper.Core.Values;
 namespace Harper.Core.Commit;
 
 /// <summary>
-/// Merges the rows of a copy by their own stamps. They are not logged, except for node records and late rows. The cursor of the copy is committed with
+/// Merges the rows of a copy by their own stamps. They are not logged, except for node records, late rows and crossed ones. The cursor of the copy is committed with
 /// them (rules 9, 21, 22).
 /// </summary>
 internal static class CopyResolution
@@ -18,7 +18,7 @@ internal static class CopyResolution
     public static CommitResult Resolve(CommitGroup group, CommitRequest.CopyChunk request)
     {
         CopySweep.Run(group, request);
-        var changed = MergeAll(group, request.Changes, request.Cursor.Source);
+        var changed = MergeAll(group, request.Changes, request.Cursor.Source, request.Cursor.SourceIncarnation == Incarnations.OfOriginal);
         var isBehind = request.Cursor.Table is not null && group.Positions.Copy is { IsBehindClaim: true };
         group.Positions = group.Positions with { Copy = request.Cursor with { IsBehindClaim = isBehind } };
         return new CommitResult.Applied(changed > 0);
@@ -30,7 +30,7 @@ internal static class CopyResolution
         var rows = ImmutableArray.CreateBuilder<CopiedChange>(request.Changes.Length);
         foreach (ref readonly var copied in request.Changes.AsSpan()) rows.Add(copied with { Change = group.State.Blobs.Adopt(group, request.Via, copied.Change) });
         var completed = rows.Count(copied => Complete(group, copied));
-        return new CommitResult.Applied(completed + MergeAll(group, rows.MoveToImmutable(), request.Via, isLate: request.IsLate) > 0);
+        return new CommitResult.Applied(completed + MergeAll(group, rows.MoveToImmutable(), request.Via, request.IsLate || OriginalCopies.Runs(group.Positions), isLate: request.IsLate) > 0);
     }
 
     /// <summary>
@@ -62,7 +62,7 @@ internal static class CopyResolution
         }
 
         foreach (ref readonly var copied in changes.AsSpan()) MakeRoom(group, copied);
-        return new CommitResult.Maintained(completed + MergeAll(group, changes, request.From, takeBack: true));
+        return new CommitResult.Maintained(completed + MergeAll(group, changes, request.From, fromOriginal: false, takeBack: true));
     }
 
     /// <summary>Replaces a row whose blobs lack content by the peer's equal row that has all of it. Returns whether it did.</summary>
@@ -91,10 +91,11 @@ internal static class CopyResolution
 
     private static bool IsThinned(CommitGroup group, TableName name) => group.State.Tables.TryGetValue(name, out var table) && table.Definition.IsThinned;
 
-    private static long MergeAll(CommitGroup group, ImmutableArray<CopiedChange> changes, NodeName source, bool takeBack = false, bool isLate = false)
+    private static long MergeAll(CommitGroup group, ImmutableArray<CopiedChange> changes, NodeName source, bool fromOriginal, bool takeBack = false, bool isLate = false)
     {
-        var changed = 0L;
+        var (changed, changedUpTo) = (0L, 0.0);
         var newest = new Dictionary<NodeName, double>();
+        var mayCross = fromOriginal && group.Positions.CopiedTo.ContainsKey(source);
         foreach (ref readonly var copied in changes.AsSpan())
         {
             if (copied.Stamp.Version > group.Now + group.State.Settings.MaxClockAheadMs)
@@ -106,9 +107,9 @@ internal static class CopyResolution
 
             try
             {
-                if (Merge(group, copied, isLate)) changed++;
+                if (Merge(group, copied, out var stamp, isLate, mayCross)) (changed, changedUpTo) = (changed + 1, Math.Max(changedUpTo, stamp.Version));
                 if (group.State.Tables.TryGetValue(copied.Change.Table, out var table) && table.Definition.Replicate == false) continue;
-                newest[copied.Stamp.Origin] = Math.Max(newest.GetValueOrDefault(copied.Stamp.Origin), copied.Stamp.Version);
+                newest[stamp.Origin] = Math.Max(newest.GetValueOrDefault(stamp.Origin), stamp.Version);
             }
             catch (Exception malformed) when (MalformedChange.Is(malformed))
             {
@@ -116,7 +117,11 @@ internal static class CopyResolution
             }
         }
 
-        foreach (var (origin, version) in newest) RemoteResolution.Saw(group, new Stamp(version, origin));
+        if (fromOriginal && !isLate && changed > 0) OriginalCopies.Changed(group, source, changedUpTo);
+
+        // v5 may give a row the version of one node and the name of another, which would then believe that it has lost a write.
+        foreach (var (origin, version) in newest)
+            if (!fromOriginal || origin == source) RemoteResolution.Saw(group, new Stamp(version, origin));
 
         // The rows have changes of this node that no stored position covers. Peers may miss them too (rule 16).
         if (newest.TryGetValue(group.State.Self, out var own) && own > PeerMarks.Known(group.Positions, group.State.Self))
@@ -128,19 +133,24 @@ internal static class CopyResolution
         return changed;
     }
 
-    public static bool Merge(CommitGroup group, in CopiedChange copied, bool isLate = false)
+    /// <param name="stamp">The stamp under which the change counts here (<see cref="MergedRows"/>).</param>
+    /// <param name="mayCross">The change comes from a node of v5 that was copied to from here.</param>
+    public static bool Merge(CommitGroup group, in CopiedChange copied, out Stamp stamp, bool isLate = false, bool mayCross = false)
     {
+        stamp = copied.Stamp;
         if (TableChanges.FindOrMake(group, copied.Change.Table) is not { } table) return false;
         ImmutableArray<string>.Builder? added = null;
         DynamicAttributes.Add(group, table, copied.Change, ref added);
-        var changed = group.Apply(group.Find(table, copied.Change.Key), copied.Change, copied.Stamp);
+        var row = group.Find(table, copied.Change.Key);
+        stamp = group.StampOf(row, copied.Change.Kind, stamp);
+        var changed = group.Apply(row, copied.Change, stamp);
         group.State.Records++;
         if (changed) group.State.MergedChanges++;
 
         // Node records are few, and every node must get them. Originals take no further copy from this node after their first, so the log has these records
-        // too.
-        if (changed && (isLate || group.State.Name.IsSystem))
-            group.Log(copied.Stamp, RemoteResolution.Unordered, null, [new LoggedChange(copied.Change, false, Held: TransactionChanges.HeldOf(group, copied.Change))]);
+        // too. A row of v5 that lands below newer patches differs from what v5 was given, and the log is where CrossedRows finds it.
+        if (changed && (isLate || group.State.Name.IsSystem || (mayCross && stamp.Origin != group.State.Self && row.Current!.Latest > stamp)))
+            group.Log(stamp, RemoteResolution.Unordered, null, [new LoggedChange(copied.Change, false, Held: TransactionChanges.HeldOf(group, copied.Change))]);
 
         // The clock is never behind a version that was taken in (rule 8).
         group.Head = Math.Max(group.Head, copied.Stamp.Version);
@@ -166,7 +176,7 @@ internal static class CopyResolution
         // An original states the position of its own log, and nothing about other origins.
         var isOriginal = cursor.SourceIncarnation == Incarnations.OfOriginal;
         if (isOriginal) positions = Covering(group, positions, cursor, cursor.Source, Math.Max(cursor.StartPosition, positions.Through.GetValueOrDefault(cursor.Source)));
-        if (isOriginal && cursor.StartPosition > 0) positions = Raise(group, positions, cursor.Source, cursor.StartPosition);
+        if (isOriginal) positions = Raise(group, positions with { CopiedUpTo = 0 }, cursor.Source, OriginalCopies.Floor(group, cursor));
         if (!isOriginal && !(isBehind && PeerMarks.HasLostOf(positions, cursor.Source))) positions = positions with { PeerIncarnations = positions.PeerIncarnations.SetItem(cursor.Source, cursor.SourceIncarnation) };
 
         // An original has no incarnation. The entry only said that it had changes of this node that were lost here, and the copy has brought them.
@@ -181,7 +191,8 @@ internal static class CopyResolution
         positions = positions with { Rest = request.Rest is { } rest && !rest.IsReachedBy(positions.Through, self) ? rest : earlier };
         // A copy without a start time also brings what an earlier one left out.
         group.Positions = positions with { Since = cursor.Since, Taken = PositionResolution.Restricted(positions.Taken, cursor.Source, cursor.Filter) };
-        if (!isOriginal) group.Positions = SetBack.Healed(group.Positions);
+        if (isOriginal) OriginalCopies.PassTo(group, cursor.Source, cursor.StartPosition);
+        else group.Positions = SetBack.Healed(group.Positions);
         RemoteResolution.MoveCursor(group, cursor.Source, request.IssuerPosition);
         return new CommitResult.Applied(true);
     }

@@ -154,6 +154,7 @@ public sealed class CopyAndPositionSpecs : IDisposable
     public void A_copy_from_an_original_should_end_with_its_position_as_cursor_and_floor()
     {
         var cursor = new CopyCursor(Old, Guid.Empty, ImmutableDictionary<NodeName, double>.Empty, 900, null, default, 0, 0, false);
+        _database.Commit(new CommitRequest.CopyChunk([Copied(Old, 920, Put("k", ("x", 1)))], cursor));
         _database.Commit(new CommitRequest.CopyComplete(cursor, 950));
         Assert.Equal(950, _database.Engine.Positions.Cursors[Old]);
         Assert.Equal(900, _database.Engine.Positions.Floor[Old]);
