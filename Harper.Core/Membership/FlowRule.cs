@@ -74,12 +74,23 @@ public sealed record FlowRule(
         return sendsTo is null && receivesFrom is null ? null : new FlowRule(false, false, sendsTo, receivesFrom);
     }
 
-    /// <summary>Reads the lists of <c>add_node_back</c>. v5 swaps them without changing their entries, so either field may name the node.</summary>
+    /// <summary>
+    /// Reads the lists of <c>add_node_back</c>. v5 swaps them without changing their entries, so either field may name the node. It also applies the excluded
+    /// tables of an entry without a name to the opposite direction. This node must know that, or it would not fetch these tables when the direction opens.
+    /// </summary>
     public static FlowRule? ParseSwappedLists(JsonElement? sendsToList, JsonElement? receivesFromList)
     {
-        return ParseLists(sendsToList, receivesFromList) is { } rule
-            ? rule with { SendsTo = Named(rule.SendsTo, sendsToList, "source"), ReceivesFrom = Named(rule.ReceivesFrom, receivesFromList, "target") }
-            : null;
+        if (ParseLists(sendsToList, receivesFromList) is not { } rule) return null;
+        var (sends, receives) = (Named(rule.SendsTo, sendsToList, "source"), Named(rule.ReceivesFrom, receivesFromList, "target"));
+        return rule with { SendsTo = Narrowed(sends, receives), ReceivesFrom = Narrowed(receives, sends) };
+
+        static ImmutableArray<FlowEntry>? Narrowed(ImmutableArray<FlowEntry>? entries, ImmutableArray<FlowEntry>? opposite) => entries?.Select(entry => entry with
+        {
+            ExcludeTables =
+            [
+                .. entry.ExcludeTables.Union((opposite ?? []).Where(other => other.Peer is null && (other.Database is null || other.Database == entry.Database)).SelectMany(other => other.ExcludeTables)),
+            ],
+        }).ToImmutableArray();
 
         static ImmutableArray<FlowEntry>? Named(ImmutableArray<FlowEntry>? entries, JsonElement? list, string otherField) =>
             entries?.Zip(ParseEntries(list, otherField) ?? [], (entry, other) => entry.Peer is null ? other : entry).ToImmutableArray();
