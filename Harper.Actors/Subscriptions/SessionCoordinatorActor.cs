@@ -109,7 +109,7 @@ public sealed class SessionCoordinatorActor : DescribedActor
     private void OnMembers()
     {
         foreach (var (actor, session) in _sessions)
-            if (session.Receives) actor.Tell(new ReceivingEvent.MembersChanged([.. _members(session.Database)]));
+            actor.Tell(session.Receives ? new ReceivingEvent.MembersChanged([.. _members(session.Database)]) : Reach(session.Database));
     }
 
     private void OnTerminated(IActorRef gone)
@@ -129,8 +129,11 @@ public sealed class SessionCoordinatorActor : DescribedActor
         Tell(other => !other.Receives && other.Database == session.Database, Reach(session.Database));
     }
 
-    private SendingEvent.ReachChanged Reach(DatabaseName database) =>
-        new(_members(database).Except(Of(database).Sessions.Values.Where(session => session.State == TurnState.Streaming).Select(session => session.Peer)).Any());
+    private SendingEvent.ReachChanged Reach(DatabaseName database)
+    {
+        var away = _members(database).Except(Of(database).Sessions.Values.Where(session => session.State == TurnState.Streaming).Select(session => session.Peer)).ToImmutableHashSet();
+        return new SendingEvent.ReachChanged(!away.IsEmpty) { Away = away };
+    }
 
     private void Run(DatabaseName database, CoordinationEffect effect)
     {

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Streams;
 using Harper.Actors.Databases;
@@ -15,7 +16,11 @@ namespace Harper.Actors.Subscriptions;
 /// <summary>What a <see cref="SubscriptionActor"/> works with.</summary>
 internal sealed record SubscriptionParts(
     NodeName Self, IDatabaseHandle Database, IPeerSocket Socket, OutgoingChanges Changes, CreditGate Credit, OriginalListening Listening,
-    SubscriptionProgress Progress, ConnectionSettings Settings, PeerConfirmations? Confirmations = null, (SpreadTables Tables, NodeName Peer)? Spread = null);
+    SubscriptionProgress Progress, ConnectionSettings Settings, PeerConfirmations? Confirmations = null, (SpreadTables Tables, NodeName Peer)? Spread = null)
+{
+    /// <summary>The members that do not stream to this node now. Called from any thread.</summary>
+    public Func<ImmutableHashSet<NodeName>> Away { get; init; } = () => [];
+}
 
 /// <summary>
 /// ⑤ Answers one subscription request: runs the stream from the log, or from a copy first, to the socket. While a copy is sent it keeps the log from being

@@ -29,6 +29,9 @@ public sealed class CrossedRows(NodeName self, NodeName peer, TableFilter filter
     /// <summary>A socket that lives so long after a round has delivered it.</summary>
     private const double DeliveredMs = 120_000;
 
+    /// <summary>How long v5 may need to read from a member that is back: it waits up to 30 s before it dials.</summary>
+    private const double ReturnTakesMs = 40_000;
+
     private readonly Dictionary<(TableName Table, RecordKey Key), Watched> _rows = [];
     private double _read = stored.Open ?? 0;
 
@@ -40,6 +43,11 @@ public sealed class CrossedRows(NodeName self, NodeName peer, TableFilter filter
 
     /// <summary>The last round stopped at a limit, and the next need not wait.</summary>
     public bool HasMore { get; private set; }
+
+    /// <summary>
+    /// The members that do not stream to this node. v5 may lack their last additions, and would add them to a row that holds them. So such a row waits for them.
+    /// </summary>
+    public ImmutableHashSet<NodeName> Away { get; set; } = [];
 
     public void CopyBegins() => Given = Given with { Round = Given.Round + 1 };
 
@@ -127,13 +135,20 @@ public sealed class CrossedRows(NodeName self, NodeName peer, TableFilter filter
         }
     }
 
-    private static CopiedChange? Take(IReadView view, TableName name, RecordKey key, Watched watched, double streamed, V5Raise raise)
+    private CopiedChange? Take(IReadView view, TableName name, RecordKey key, Watched watched, double streamed, V5Raise raise)
     {
         watched.DueAt = null;
         if (view.Catalog.Find(name) is not { } table || view.ReadRow(table, key) is not { } row || Referral.Is(row.Value)) return null;
         if (row.Latest.Version > Math.Min(streamed, view.Now - watched.Quiet))
         {
             watched.DueAt = row.Latest.Version + watched.Quiet;
+            return null;
+        }
+
+        if (row.OpenAdds.Any(add => add.Stamp.Origin != peer && Away.Contains(add.Stamp.Origin))) watched.HeldUntil = view.Now + ReturnTakesMs;
+        if (view.Now < watched.HeldUntil)
+        {
+            watched.DueAt = view.Now + QuietMs;
             return null;
         }
 
@@ -148,6 +163,8 @@ public sealed class CrossedRows(NodeName self, NodeName peer, TableFilter filter
         public double? DueAt { get; set; } = 0;
 
         public double SentAt { get; set; }
+
+        public double HeldUntil { get; set; }
 
         public double Quiet { get; set; } = QuietMs;
     }

@@ -267,7 +267,7 @@ public sealed record ReceivingState
     public static ReceivingState Start(ReceivingContext context) => new()
     {
         Context = context, Passing = PassingTables.All.Taking(context.Filter),
-        CopyWanted = context.Before.WantsCopy, ResyncWanted = context.Before.WantsResync, BlobTries = context.Before.BlobTries,
+        CopyWanted = context.Before.WantsCopy, ResyncWanted = context.Before.WantsResync, BlobTries = context.Before.BlobTries, AwaySince = context.Before.AwaySince,
     };
 
     public ReceivingStep On(ReceivingEvent happened, in SessionMoment moment)

@@ -19,7 +19,11 @@ public abstract record SendingEvent
     public sealed record SourcesChanged(ImmutableHashSet<NodeName> Peers) : SendingEvent;
 
     /// <param name="IsApart">Some member whose changes of the database should come here does not stream them.</param>
-    public sealed record ReachChanged(bool IsApart) : SendingEvent;
+    public sealed record ReachChanged(bool IsApart) : SendingEvent
+    {
+        /// <summary>The members that do not stream to this node.</summary>
+        public ImmutableHashSet<NodeName> Away { get; init; } = [];
+    }
 
     /// <summary>This node began to copy the database from another node, or the copy ended.</summary>
     public sealed record OwnCopyChanged(bool Copying) : SendingEvent;

@@ -55,6 +55,7 @@ internal static class SendingFrames
             Named = name.Node,
             Incarnation = step.Moment?.Positions.Incarnation ?? Incarnations.Absent,
             Theirs = theirs,
+            HasTables = !name.Tables.IsDefaultOrEmpty,
             OwesCopy = step.Moment?.Positions.CopiedTo.GetValueOrDefault(name.Node).IsOwed == true,
             Kind = theirs is not null ? PeerKind.Ours : name.V5 is not null ? PeerKind.Original5 : PeerKind.Original4,
             Confirmed = step.Moment?.Positions.Confirmed.TryGetValue(name.Node, out var confirmed) == true ? confirmed : null,

@@ -66,6 +66,9 @@ public sealed record SendingState
 
     public PeerAnnouncement? Theirs { get; init; }
 
+    /// <summary>The peer named tables of the database, so it may have rows of its own.</summary>
+    internal bool HasTables { get; init; }
+
     /// <summary>The incarnation of the database, as it was announced to the peer.</summary>
     public Guid Incarnation { get; init; }
 
@@ -142,6 +145,9 @@ public sealed record SendingState
     /// <summary>Some member does not stream to this node.</summary>
     internal bool IsApart { get; init; }
 
+    /// <inheritdoc cref="SendingEvent.ReachChanged.Away"/>
+    public ImmutableHashSet<NodeName> Away { get; init; } = [];
+
     public SessionClose? End { get; init; }
 
     public static SendingState Start(SendingContext context) => new() { Context = context };
@@ -154,7 +160,7 @@ public sealed record SendingState
         {
             case SendingEvent.FrameReceived received: SendingFrames.On(step, received.Frame); break;
             case SendingEvent.SourcesChanged sources: step.State = this with { Sources = sources.Peers }; break;
-            case SendingEvent.ReachChanged reach: step.State = this with { IsApart = reach.IsApart }; break;
+            case SendingEvent.ReachChanged reach: step.State = this with { IsApart = reach.IsApart, Away = reach.Away }; break;
             case SendingEvent.OwnCopyChanged copy: SendingTurns.OnOwnCopy(step, copy.Copying); break;
             case SendingEvent.SchemaChanged schema: SendingTurns.OnSchema(step, schema.Database); break;
             case SendingEvent.DatabaseOpened opened: SendingTurns.OnOpened(step, opened.Database); break;

@@ -20,12 +20,15 @@ internal static class V5Copies
     /// <summary>A round states a start so far ahead of the stream, so that its raised rows lie below it (<see cref="V5Raise.Below"/>).</summary>
     private const double RoundLeadMs = 1_000;
 
-    /// <summary>Whether a copy to a peer that this node reads from still waits for what the peer and the other members wrote before it was asked for.</summary>
+    /// <summary>Whether a copy still waits for what the peer and the other members wrote before it was asked for.</summary>
     public static bool AwaitsItsChanges(SendingSteps step)
     {
         var (state, positions) = (step.State, step.Moment!.Value.Positions);
-        if (state.Kind != PeerKind.Original5 || !positions.Cursors.ContainsKey(state.Named)) return false;
+        if (state.Kind != PeerKind.Original5) return false;
         var since = state.WaitingSince ?? step.Now;
+
+        // Two nodes that have just met dial each other at once. The copy from v5 gets the time to begin, and the one to v5 then waits for its end.
+        if (!positions.Cursors.ContainsKey(state.Named)) return state.HasTables && positions.HasHistory && !step.Context.Database.IsSystem && step.Now - since < QuietMs;
         var through = positions.Through.Where(origin => origin.Key != state.Context.Self).Sum(origin => Math.Min(origin.Value, since));
         if (state.Heard.At < since || state.Heard.Through != through || (state.IsApart && step.Now - since < ApartMs)) step.State = state with { Heard = (through, step.Now) };
         return step.Now - step.State.Heard.At < QuietMs;

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Harper.Core.Identity;
 
 namespace Harper.Core.Sessions;
 
@@ -25,6 +26,9 @@ public sealed record V5Handover
     /// <summary>How many times the usual wait v5 has to begin a copy. A slow node would otherwise be left on every socket.</summary>
     internal int Patience { get; init; } = 1;
 
+    /// <inheritdoc cref="ReceivingState.AwaySince"/>
+    internal ImmutableDictionary<NodeName, double> AwaySince { get; init; } = ImmutableDictionary<NodeName, double>.Empty;
+
     /// <summary>The files that v5 could not read yet, and on how many sockets.</summary>
     internal ImmutableDictionary<string, int> BlobTries { get; init; } = ImmutableDictionary<string, int>.Empty;
 
@@ -42,6 +46,7 @@ public sealed record V5Handover
             WasUnanswered = ended.Probe == ProbeState.Unanswered,
             ServesNoTables = ended is { Probe: ProbeState.Answered, TheirTables.IsEmpty: true },
             Patience = ended is { CopyTurn: true, Copy: null } ? Math.Min(2 * open.Patience, MaxPatience) : open.Patience,
+            AwaySince = ended.AwaySince,
             BlobTries = ended.BlobTries,
         };
     }

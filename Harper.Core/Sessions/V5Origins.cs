@@ -6,8 +6,8 @@ namespace Harper.Core.Sessions;
 
 /// <summary>
 /// Decides whose changes a node of v5 relays (rule 18). v5 sends the changes of every node that the request neither names nor excludes, each from the beginning
-/// of what it has of them. So this node excludes all members, as v5 does itself. It includes a member again when that member has not sent directly for some
-/// time. Both go as edits (147), because for a new request v5 would check again whether its log reaches back.
+/// of what it has of them. So this node excludes all members, as v5 does itself. It includes a member again when that member is removed, or has not sent directly
+/// for some time. An exclusion goes as an edit (147). An inclusion takes a new socket, because v5 accepts that edit without opening the member's log.
 /// </summary>
 internal static class V5Origins
 {
@@ -41,10 +41,8 @@ internal static class V5Origins
         var away = state.Members.Except(state.Direct).Except(state.Distrusted).Remove(step.Context.Peer).Remove(step.Context.Self);
         var since = state.AwaySince.RemoveRange(state.AwaySince.Keys.Where(name => !away.Contains(name)));
         step.State = state = state with { AwaySince = since.AddRange(away.Where(name => !since.ContainsKey(name)).Select(name => KeyValuePair.Create(name, now))) };
-        var lost = state.Phase == ReceivingPhase.Streaming ? state.Excluded.Intersect(Lost(state, now)) : [];
-        if (lost.IsEmpty) return;
-        step.Send(new ControlFrame.SubscriptionUpdate([], [.. lost.Order()]));
-        step.State = state with { Excluded = state.Excluded.Except(lost) };
+        if (state.Phase == ReceivingPhase.Streaming && !state.Excluded.Remove(step.Context.Self).IsSubsetOf(Excluded(state, now)))
+            V5Redial.Leaves(step, "the changes of a node that is away are wanted");
     }
 
     private static IEnumerable<NodeName> Lost(ReceivingState state, double now) => state.AwaySince.Where(away => now - away.Value >= Patience).Select(away => away.Key);

@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
+using Harper.Core.Membership;
 using Harper.Core.Sessions;
 using Harper.Core.Wire.Control;
 using Harper.Tests.Cluster;
@@ -298,6 +299,70 @@ public sealed class V5RecoverySpecs : ClusterSpecBase
         Assert.Equal("""{"a":1,"b":2,"c":4,"id":1}""", Sorted(peer.Row("dog", 1)!));
     }
 
+    /// <summary>v5 asks at once. Either its own copy comes in time to be merged first, or the row goes to it once more.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Two_nodes_that_meet_with_the_same_row_should_end_equal(bool isReachable)
+    {
+        var (peer, node) = (new V5Node(V5), await StartAsync(V5));
+        await node.InsertAsync("dog", 1, "own");
+        peer.Put("dog", 1, new JsonObject { ["id"] = 1, ["y"] = 1 }, Engine(node).Positions.Head + 0.5);
+        await Wait.UntilAsync(() => V5Node.Now > Engine(node).Positions.Head + 1, "the clock has passed the row of v5");
+        await PatchAsync(node, new { id = 1, z = 1 });
+        var known = new V5Node(V5);
+        known.Merge(new V5Change(peer.Rows(new("dog"))[0].Row.Version, known.Name, known.Table("dog"), V5Node.KeyOf(1), 0x11, peer.Row("dog", 1)));
+
+        // The walk of v5 has read its row before the one from here is stored, so two scripted nodes stand for it.
+        await using var dialled = await DialAsync(known);
+        await dialled.AskAsync(0);
+        if (!isReachable) await UntilRowAsync(known, 1, """{"id":1,"name":"own","z":1}""");
+        peer.Listen(Network);
+
+        await UntilRowAsync(known, 1, """{"id":1,"y":1,"z":1}""");
+        Assert.Equal("""{"id":1,"y":1,"z":1}""", Sorted(JsonNode.Parse(Text(node))!.AsObject()));
+    }
+
+    [Fact]
+    public async Task Changes_that_only_v5_has_of_a_member_that_stays_away_should_come()
+    {
+        var peer = new V5Node(V5).Listen(Network);
+        peer.Put("dog", 1, new JsonObject { ["id"] = 1 });
+        var node = await StartAsync(V5, Second);
+        await Wait.UntilAsync(() => node.Has("dog", 1) && node.Connected.Contains(V5), "the copy is here");
+        peer.Put("dog", 2, new JsonObject { ["id"] = 2 }, origin: Second);
+
+        await Wait.UntilAsync(() =>
+        {
+            if (peer.All<ControlFrame.SubscriptionRequest>().Count() == 1 && node.Connected.Contains(V5)) node.MoveClock(1_000);
+            return node.Has("dog", 2);
+        }, "v5 relays it");
+        Assert.Equal(1, peer.Copies);
+    }
+
+    [Fact]
+    public async Task Two_of_ours_that_copied_from_an_idle_v5_should_not_copy_from_each_other_when_it_goes()
+    {
+        var peer = new V5Node(V5).Listen(Network);
+        peer.Put("dog", 1, new JsonObject { ["id"] = 1 });
+        var first = await StartAsync(V5);
+        await Wait.UntilAsync(() => first.Has("dog", 1) && first.Connected.Contains(V5), "the first has its copy");
+        var second = await StartAsync(Options(Second).With(V5));
+        await Wait.UntilAsync(() => second.Has("dog", 1) && second.Connected.Contains(V5), "the second has its copy");
+        var (here, there) = (Engine(first).Positions, Engine(second).Positions);
+        Assert.True(here.Through[peer.Name] < there.Through[peer.Name]);
+
+        var request = RequestPlanner.ForOurs(new(Here), new(Second), here, TableFilter.All, [], null, copy: false, null);
+        var context = new SendingContext(new(Second), Guid.Empty, new(Here), DatabaseName.Data, true, true, TableFilter.All);
+        var plan = Assert.IsType<SendAnswer.Stream>(SendPlanner.Plan(context, new(Here), PeerKind.Ours, request, there)).Plan;
+
+        peer.Put("dog", 2, new JsonObject { ["id"] = 2 });
+        await Wait.UntilAsync(() => second.Has("dog", 2), "v5 writes again");
+        var selected = new LogSelection(plan, new(Second)).Select(Engine(second).ReadLog(plan.After, int.MaxValue), Engine(second).Catalog, there.Floor, drained: true);
+        Assert.Null(selected.Gap);
+        Assert.Single(selected.Send.SelectMany(transaction => transaction.Changes));
+    }
+
     /// <summary>What <c>safeCopyAudit</c> promises: without it 5.3 looks every row up here before it sends a copy.</summary>
     [Fact]
     public async Task What_is_here_already_should_be_neither_logged_nor_sent_on_when_it_is_copied_again()
@@ -430,7 +495,7 @@ public sealed class V5RecoverySpecs : ClusterSpecBase
 
     private static Harper.Core.Commit.IDatabaseEngine Engine(ClusterNode node) => node.Databases.Find(DatabaseName.Data)!.Engine;
 
-    private static int Logged(ClusterNode node) => Engine(node).ReadLog(0, int.MaxValue).Transactions.Length;
+    private static int Logged(ClusterNode node) => Engine(node).ReadLog(0, int.MaxValue).Transactions.Sum(transaction => transaction.Changes.Length);
 
     private static string Text(ClusterNode node)
     {

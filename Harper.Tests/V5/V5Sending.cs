@@ -95,12 +95,8 @@ internal sealed class V5Sending(V5Node node, IPeerSocket socket)
                 if (!request.Entries.IsEmpty) _streaming = ServeAsync(request, _stream.Token);
                 break;
             case ControlFrame.SubscriptionUpdate update:
-                lock (_excluded)
-                {
-                    _excluded.UnionWith(update.ExcludeNodes);
-                    foreach (var included in update.IncludeNodes)
-                        if (_excluded.Remove(included)) _at.Remove(included);
-                }
+                // v5 does not open the log of an origin that is included this way.
+                lock (_excluded) _excluded.UnionWith(update.ExcludeNodes);
                 break;
             case ControlFrame.GetRecord asked: await SendAsync(await RecordAsync(asked)); break;
             case ControlFrame.CommittedUpdate committed: Confirmed = committed.Position; break;

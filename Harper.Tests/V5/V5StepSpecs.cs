@@ -116,9 +116,8 @@ public sealed class V5StepSpecs : ClusterSpecBase
         await node.InsertAsync("dog", 3, "own");
         for (var round = 0; round < 10; round++)
         {
-            await Wait.UntilAsync(() => node.Connected.Contains(V5) && !peer.Sockets.IsEmpty, "it is connected");
-            var sockets = peer.Sockets.Keys.ToList();
-            Assert.Single(sockets);
+            V5Sending[] sockets = [];
+            await Wait.UntilAsync(() => node.Connected.Contains(V5) && (sockets = [.. peer.Sockets.Keys]).Length == 1, "it is connected by one socket");
 
             // Who comes and goes is a member that was never there, and one that is.
             await node.WriteNodeRecordAsync($$"""{"name":"127.0.0.{{100 + round}}","url":"ws://127.0.0.{{100 + round}}:9933","replicates":true}""");
@@ -379,6 +378,21 @@ public sealed class V5StepSpecs : ClusterSpecBase
             """);
         var flow = NodeChange.Parse(body.RootElement, operation, new MembershipSettings { Self = new NodeName(Here), Url = null }).Flow!;
         Assert.Equal(["data"], (operation == "add_node" ? flow : flow.Mirror()).SendsTo!.Value.Select(entry => entry.Database.ToString()));
+    }
+
+    [Theory]
+    [InlineData("", false)]
+    [InlineData($"\"source\":\"{Here}\",", true)]
+    public void A_table_that_v5_excludes_without_naming_a_node_should_be_known_to_stop_both_ways(string name, bool flowsBack)
+    {
+        using var body = JsonDocument.Parse($$"""
+            {"hostname":"{{V5}}","receivesFrom":[{{{name}}"database":"data","excludeTables":["cat"]}],"sendsTo":[{"database":"data"},{"database":"other"}]}
+            """);
+        var flow = NodeChange.Parse(body.RootElement, "add_node_back", new MembershipSettings { Self = new NodeName(Here), Url = null }).Flow!.Mirror();
+
+        Assert.False(flow.SendsFor(new(V5), DatabaseName.Data).Allows(new("cat")));
+        Assert.Equal(flowsBack, flow.ReceivesFor(new(V5), DatabaseName.Data).Allows(new("cat")));
+        Assert.True(flow.ReceivesFor(new(V5), new("other")).Allows(new("cat")));
     }
 
     [Fact]

@@ -61,6 +61,20 @@ public sealed class CrossedRowSpecs : IDisposable
     }
 
     [Fact]
+    public void A_row_with_an_addition_of_a_member_that_is_away_should_wait_until_v5_can_have_it_too()
+    {
+        Receive(Other, Patch("k", ("n", Add(5))));
+        Receive(V5, Patch("l", ("y", 2)));
+        _crossed.Away = [Other, V5];
+        Assert.Equal(Put("l").Key, Assert.Single(After(3_000)).Change.Key);
+        Assert.Empty(After(600_000));
+
+        _crossed.Away = [];
+        Assert.Empty(After(30_000));
+        Assert.Equal(Put("k").Key, Assert.Single(After(11_000)).Change.Key);
+    }
+
+    [Fact]
     public void A_table_that_may_not_be_sent_should_stay_here()
     {
         _crossed = new CrossedRows(TestDatabase.Self, V5, TableFilter.AllBut([TestDatabase.Dogs]), _crossed.Given);

@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
@@ -20,8 +21,28 @@ public sealed class V5OriginSpecs
         Assert.Empty(drive.On(ReceivingEvent.Tick.Instance).Last.OfType<ReceivingEffect.Send>());
 
         drive.Now += 30_000;
-        Assert.Equal(member, Assert.Single(Edit(drive.On(ReceivingEvent.Tick.Instance)).IncludeNodes));
-        Assert.Equal(member, Assert.Single(Edit(drive.On(new ReceivingEvent.DirectChanged([member]))).ExcludeNodes));
+        Assert.NotNull(drive.On(ReceivingEvent.Tick.Instance).State.End);
+        var next = new ReceivingDrive(Receiving() with { Before = V5Handover.Of(drive.State) }, drive.Positions) { Now = drive.Now };
+        Assert.DoesNotContain(member, next.On(new ReceivingEvent.MembersChanged([Peer, member])).Streaming(V5Named(Peer)).State.Excluded);
+        Assert.Null(next.On(ReceivingEvent.Tick.Instance).State.End);
+        Assert.Equal(member, Assert.Single(Edit(next.On(new ReceivingEvent.DirectChanged([member]))).ExcludeNodes));
+    }
+
+    [Fact]
+    public void A_member_that_is_removed_should_be_included_because_v5_may_have_its_last_changes()
+    {
+        var drive = new ReceivingDrive(Receiving(), WithHistory with { Cursors = Vector((Peer, Now)) }).Streaming(V5Named(Peer));
+        Assert.Null(drive.On(new ReceivingEvent.MembersChanged([Peer, Third])).On(ReceivingEvent.Tick.Instance).State.End);
+        Assert.NotNull(drive.On(new ReceivingEvent.MembersChanged([Peer])).On(ReceivingEvent.Tick.Instance).State.End);
+    }
+
+    [Fact]
+    public void A_quiet_v5_should_be_asked_for_its_time_before_the_log_of_a_lost_member_is()
+    {
+        var drive = new ReceivingDrive(Receiving(), WithHistory with { Cursors = Vector((Peer, Now)) }).Streaming(V5Named(Peer));
+        drive.Applied(drive.State.Pending).On(new ReceivingEvent.MembersChanged([Peer, Third])).Now += 600_000;
+
+        Assert.Contains("system_information", Encoding.UTF8.GetString(drive.On(ReceivingEvent.Tick.Instance).Sent<ControlFrame.OperationRequest>().Json.Span), StringComparison.Ordinal);
     }
 
     [Fact]
