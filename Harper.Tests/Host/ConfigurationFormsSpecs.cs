@@ -72,6 +72,34 @@ public sealed class ConfigurationFormsSpecs : IDisposable
 
     /// <summary>What is valid YAML means what YAML says; the help for files without indentation begins only where a file makes no sense otherwise.</summary>
     [Fact]
+    public void Keys_that_tune_version_5_should_be_accepted_without_a_warning()
+    {
+        const string file = """
+            replication:
+              receiveQueueHighWaterMark: 33554432
+              receiveEventHighWaterMark: 100
+              receiveYieldInterval: 100
+              copyCheckpointRecords: 1000
+              copyCheckpointMaxIntervalMs: 5000
+              copyCursorFlushBytes: 67108864
+              copyCursorFlushIntervalMs: 5000
+              subscriptionResolveTimeout: 60000
+              pauseStallTimeout: 1800000
+              blobGapReconnectMs: 900000
+              leadingDuplicateSkip: true
+              replayTimeout: 60000
+              failover: true
+            storage:
+              randomAccessFields: false
+            deployment:
+              payloadRetention:
+                maxSize: 1048576
+            """;
+        Good(file);
+        Assert.Empty(Load(file).Warnings);
+    }
+
+    [Fact]
     public void An_empty_section_should_not_swallow_the_next_one()
     {
         var config = Good("node:\n  hostname: a\nreplication:\n#  port: 9933\n#  routes:\ndatabases:\n  data:\n    path: /srv/data\nlogging:\n  level: debug\n");

@@ -56,6 +56,14 @@ public sealed class CopyOverPatchesSpecs : IAsyncDisposable
         await UpdateAsync(new { id = "x", b = 3 });
         await _cluster.UntilReadsAsync(original, "data", "patched", "x", "b", 3);
 
+        // The original copies a row under its own name, with the version of the last addition from here.
+        await UpdateAsync(new { id = "x", b = new { __op__ = "add", value = 1 } });
+        await _cluster.UntilReadsAsync(original, "data", "patched", "x", "b", 4);
+        var taken = await MixedCluster.FigureAsync(ours, "copiesCompleted");
+        await ours.CallAsync(new { operation = "resync_database", database = "data", from = original.Address });
+        await _cluster.UntilAsync("it was copied from", async () => await MixedCluster.FigureAsync(ours, "copiesCompleted") > taken);
+        Assert.Equal(4, (await MixedCluster.ReadAsync(ours, "data", "patched", "x"))!.Value.GetProperty("b").GetInt32());
+
         async Task AssertMergedAsync()
         {
             foreach (var node in _cluster.Nodes)

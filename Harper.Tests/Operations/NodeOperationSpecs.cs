@@ -83,6 +83,9 @@ public sealed class NodeOperationSpecs(SharedNode shared) : IClassFixture<Shared
         Assert.DoesNotContain("PRIVATE", shown, StringComparison.Ordinal);
         Assert.Contains("""[{"name":"mine","host":"mine.example.org","hostname":"example.org"}]""", shown, StringComparison.Ordinal);
 
+        await _node.DoAsync("""{"operation":"set_ssh_known_hosts","known_hosts":"other.example.org ssh-ed25519 BBBB"}""");
+        Assert.Equal("other.example.org ssh-ed25519 BBBB", ((string?)(await _node.DoAsync("""{"operation":"get_ssh_known_hosts"}"""))["known_hosts"])?.Trim());
+
         // A host with a line of its own could have ssh run a command.
         add["name"] = "other";
         add["host"] = "x\nProxyCommand touch /tmp/x";

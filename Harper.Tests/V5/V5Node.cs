@@ -42,6 +42,15 @@ internal sealed class V5Node(string name)
     /// <summary>As the releases before 5.2.1: it announces no capabilities and no setup ids, so its NODE_NAME is that of 4.7.</summary>
     public bool IsEarly { get; init; }
 
+    /// <summary>As 5.3: one more element at the end of its requests and of the start of its copies.</summary>
+    public byte[]? Added { get; init; }
+
+    public byte[] Encode(ControlFrame frame)
+    {
+        var bytes = ControlFrameCodec.Encode(frame);
+        return Added is not null && frame is (ControlFrame.CopyStart or ControlFrame.SubscriptionRequest) ? [(byte)(bytes[0] + 1), .. bytes[1..], .. Added] : bytes;
+    }
+
     public V5Capabilities? Capabilities => IsEarly ? null : new V5Capabilities(true, 150_000);
 
     public static double Now => (DateTime.UtcNow - DateTime.UnixEpoch).TotalMilliseconds;

@@ -44,6 +44,25 @@ public sealed class V5OperatorSpecs : IAsyncLifetime
         Assert.StartsWith("HdbError", await ForwardAsync(new { operation = "list_users" }), StringComparison.Ordinal);
         await HistoryIsReadAsync(id);
         await FailedPeersCountOnRequestAsync();
+        await RefusedDeploymentsDoNotFailAsync();
+        await RollingRestartsAreFollowedAsync();
+    }
+
+    private async Task RefusedDeploymentsDoNotFailAsync()
+    {
+        var deployment = new { operation = "deploy_component", project = "site", install_command = "true", _deploymentId = Guid.NewGuid(), ignore_replication_errors = false };
+        var answer = JsonNode.Parse(await ForwardAsync(deployment))!;
+        Assert.True((bool)answer["skipped"]!);
+        Assert.StartsWith("Nothing was done here: 'install_command' is not taken", $"{answer["message"]}", StringComparison.Ordinal);
+        Assert.Equal("failed", $"{(await _node.DoAsync(new { operation = "get_deployment", deployment_id = deployment._deploymentId }))["status"]}");
+        Assert.StartsWith("HdbError", await ForwardAsync(deployment with { _deploymentId = Guid.NewGuid(), ignore_replication_errors = true }), StringComparison.Ordinal);
+    }
+
+    /// <summary>v5 asks for the job until it is complete, and then goes on to the next node.</summary>
+    private async Task RollingRestartsAreFollowedAsync()
+    {
+        var id = $"{JsonNode.Parse(await ForwardAsync(new { operation = "restart_service", service = "http_workers" }))!["job_id"]}";
+        await Wait.UntilAsync(async () => $"{JsonNode.Parse(await ForwardAsync(new { operation = "get_job", id }))!["results"]![0]!["status"]}" == "COMPLETE", "the job is complete");
     }
 
     private async Task FailedPeersCountOnRequestAsync()

@@ -46,6 +46,8 @@ internal sealed class V5Receiving(V5Node node, NodeName peer, IPeerSocket socket
 
     public int Messages { get; private set; }
 
+    public int Changes { get; private set; }
+
     public IReadOnlyList<ControlFrame> Frames
     {
         get
@@ -56,7 +58,7 @@ internal sealed class V5Receiving(V5Node node, NodeName peer, IPeerSocket socket
 
     public IEnumerable<T> All<T>() where T : ControlFrame => Frames.OfType<T>();
 
-    public ValueTask SendAsync(ControlFrame frame) => socket.SendAsync(ControlFrameCodec.Encode(frame), default);
+    public ValueTask SendAsync(ControlFrame frame) => socket.SendAsync(node.Encode(frame), default);
 
     /// <summary>Names itself and asks; the id is echoed when the request is accepted.</summary>
     public async Task<byte[]> AskAsync(double cursor, CopyResume? resume = null, NodeName? origin = null, DatabaseName? database = null, params string[] excluded)
@@ -134,6 +136,7 @@ internal sealed class V5Receiving(V5Node node, NodeName peer, IPeerSocket socket
         foreach (var transaction in transactions)
         {
             foreach (var change in transaction.Changes) Apply(change);
+            Changes += transaction.Changes.Length;
             AwaitsPosition = transaction.Position is null;
             if (transaction.Position is { } position) await ReachedAsync(position);
         }

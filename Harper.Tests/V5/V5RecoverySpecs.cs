@@ -14,7 +14,7 @@ namespace Harper.Tests.V5;
 /// <summary>What one side lost or never had comes back from the other, and what both have makes no noise (rules 14, 16, 18, 23 towards v5).</summary>
 public sealed class V5RecoverySpecs : ClusterSpecBase
 {
-    private const string V5 = "127.0.0.5", Second = "127.0.0.6", Here = "127.0.0.9";
+    private const string V5 = "127.0.0.5", Second = "127.0.0.6", Third = "127.0.0.7", Here = "127.0.0.9";
 
     /// <summary>After a power cut the log here ends before what v5 has of it: v5 says so when asked, and in its own request.</summary>
     [Theory]
@@ -241,7 +241,7 @@ public sealed class V5RecoverySpecs : ClusterSpecBase
     [InlineData(false)]
     public async Task Old_rows_that_were_copied_here_should_reach_a_v5_that_relies_on_this_node_once(bool resumes)
     {
-        var first = await StartAsync(Options("127.0.0.7"));
+        var first = await StartAsync(Options(Third));
         var second = await StartAsync(Options(Second).With(first.Name, Here));
         await first.InsertAsync("dog", 1, "old");
         await KnowAsync(first, Second);
@@ -374,14 +374,20 @@ public sealed class V5RecoverySpecs : ClusterSpecBase
             second.Put("dog", id, (JsonObject)row.DeepClone(), first.Put("dog", id, row), V5);
         }
 
-        var node = await StartAsync(V5);
+        var node = await StartAsync(V5, Third);
         await Wait.UntilAsync(() => node.Has("dog", 20) && node.Connected.Contains(V5), "the copy is here");
         var before = Logged(node);
+        await using var follower = await DialAsync(new V5Node(Third));
+        await follower.AskAsync(0);
+        await Wait.UntilAsync(() => Engine(node).Positions.Confirmed.ContainsKey(new NodeName(Third)), "a node that relies on this one has its copy");
+        var copied = follower.Changes;
         await KnowAsync(node, Second);
         await Wait.UntilAsync(() => second.Copies == 1 && node.Connected.Contains(Second), "the other is copied from too");
         second.Put("dog", 21, new JsonObject { ["id"] = 21 });
         await Wait.UntilAsync(() => node.Has("dog", 21), "it streams");
         Assert.Equal(before + 1, Logged(node));
+        await Wait.UntilAsync(() => follower.Cursor >= Engine(node).Positions.Head, "the follower stands at the head");
+        Assert.Equal(copied + 1, follower.Changes);
         Assert.All(first.All<ControlFrame.PeerName>(), name => Assert.True(name.V5!.SafeCopyAudit));
     }
 
@@ -403,8 +409,26 @@ public sealed class V5RecoverySpecs : ClusterSpecBase
         peer.Put("dog", 2, new JsonObject { ["id"] = 2 });
         await Wait.UntilAsync(() => node.Has("dog", 2), "the socket goes on");
         Assert.True(node.Has("dog", 1));
-        await Wait.UntilAsync(
-            async () => (await node.CallAsync(new { operation = "cluster_status" })).GetRawText().Contains("\"unknownMessages\":5", StringComparison.Ordinal), "the status says so");
+        await UntilUnknownAsync(node, 5);
+    }
+
+    /// <summary>5.3 has a map of its own behind the start of a copy, where ours describe its source, and behind a request.</summary>
+    [Theory]
+    [InlineData(new byte[] { 0x81, 0xA1, (byte)'a', 0x01 })]
+    [InlineData(new byte[] { 0x91, 0x01 })]
+    public async Task What_5_3_adds_to_a_copy_and_to_a_request_should_be_passed_over_and_counted(byte[] element)
+    {
+        var peer = new V5Node(V5) { Added = element }.Listen(Network);
+        peer.Put("dog", 1, new JsonObject { ["id"] = 1 });
+        var node = await StartAsync(V5);
+        await Wait.UntilAsync(() => node.Has("dog", 1) && node.Connected.Contains(V5), "the copy is here");
+        await UntilUnknownAsync(node, 1);
+
+        await node.InsertAsync("dog", 2, "own");
+        await using var dialled = await DialAsync(peer);
+        await dialled.AskAsync(0);
+        await Wait.UntilAsync(() => peer.Row("dog", 2) is not null, "the request is served");
+        await UntilUnknownAsync(node, 2);
     }
 
     [Theory]
@@ -433,6 +457,9 @@ public sealed class V5RecoverySpecs : ClusterSpecBase
             await Wait.UntilAsync(() => !peer.Sockets.ContainsKey(data), "the socket is gone");
         }
     }
+
+    private static Task UntilUnknownAsync(ClusterNode node, int count) => Wait.UntilAsync(
+        async () => (await node.CallAsync(new { operation = "cluster_status" })).GetRawText().Contains($"\"unknownMessages\":{count}", StringComparison.Ordinal), "the status says so");
 
     private static object Status(double received) =>
         new { connections = new[] { new { name = Here, database_sockets = new[] { new { database = "data", lastReceivedVersion = received } } } } };

@@ -41,7 +41,7 @@ internal sealed class V5Sending(V5Node node, IPeerSocket socket)
 
     private ImmutableArray<AnnouncedTable> Announced => Database == node.Database ? [.. node.Tables.Select(table => table.Announced)] : [];
 
-    public ValueTask SendAsync(ControlFrame frame) => SendAsync(ControlFrameCodec.Encode(frame));
+    public ValueTask SendAsync(ControlFrame frame) => SendAsync(node.Encode(frame));
 
     public async ValueTask SendAsync(byte[] message)
     {

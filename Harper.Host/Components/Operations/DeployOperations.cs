@@ -39,12 +39,27 @@ internal sealed class DeployOperations(
     {
         var check = new FieldCheck(call.Fields);
         var needsAll = check.Flag("ignore_replication_errors") == false;
-        var answer = await DeployAndRecordAsync(call, check, cancellation).ConfigureAwait(false);
+        Answer answer;
+        try
+        {
+            answer = await DeployAndRecordAsync(call, check, cancellation).ConfigureAwait(false);
+        }
+        catch (OperationError refusal) when (refusal.Status is 400 or 403 or 413 && FailsAtV5(call))
+        {
+            return new Answer($"Nothing was done here: {refusal.Message}") { Skipped = true };
+        }
+
         string[] failed = [.. (answer.Replicated ?? []).Where(peer => $"{peer["status"]}" == DeploymentRecord.Failed).Select(peer => $"{peer["node"]} ({peer["reason"]})")];
         return needsAll && failed is not []
             ? throw new OperationError(500, $"Deployment {answer.DeploymentId} runs on this node, but not on {string.Join(", ", failed)}. Deploy again when that is mended")
             : answer;
     }
+
+    /// <summary>
+    /// v5 fails a deployment as a whole when one node answers with an error, although it runs on the others by then. That helps where a second try would, but
+    /// not for a version that this node will never take.
+    /// </summary>
+    private static bool FailsAtV5(OperationCall call) => call.Caller.Node is not null && call.Fields.Has("_deploymentId") && !call.Fields.Flag("ignore_replication_errors");
 
     private async Task<Answer> DeployAndRecordAsync(OperationCall call, FieldCheck check, CancellationToken cancellation)
     {
@@ -180,6 +195,8 @@ internal sealed class DeployOperations(
         public Guid? DeploymentId { get; init; }
 
         public string? Version { get; init; }
+
+        public bool? Skipped { get; init; }
 
         public IReadOnlyList<string>? Warnings { get; init; }
 
