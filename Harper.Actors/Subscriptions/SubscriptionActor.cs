@@ -18,8 +18,8 @@ internal sealed record SubscriptionParts(
     NodeName Self, IDatabaseHandle Database, IPeerSocket Socket, OutgoingChanges Changes, CreditGate Credit, OriginalListening Listening,
     SubscriptionProgress Progress, ConnectionSettings Settings, PeerConfirmations? Confirmations = null, (SpreadTables Tables, NodeName Peer)? Spread = null)
 {
-    /// <summary>The members that do not stream to this node now. Called from any thread.</summary>
-    public Func<ImmutableHashSet<NodeName>> Away { get; init; } = () => [];
+    /// <summary>Reads <see cref="SendingState.AwayUntil"/>, from any thread.</summary>
+    public Func<ImmutableDictionary<NodeName, double>> AwayUntil { get; init; } = () => ImmutableDictionary<NodeName, double>.Empty;
 }
 
 /// <summary>

@@ -320,7 +320,7 @@ internal sealed class SubscriptionPump
         // Read the positions after the entries, so that they show everything that the entries lack. If missing changes were copied here since, the floor has
         // risen, which the checks below find.
         var positions = _database.Engine.Positions;
-        var floor = positions.Floor;
+        var floor = _work.Plan.ByVersion ? SendPlanner.FloorForOurs(positions, _self) : positions.Floor;
         var selected = _selection.Select(stretch, catalog, floor, drained);
         var lost = selected.Gap ?? _selection.LostBelow(floor, OwnSentTo(selected.Passed));
         if (lost is not null) throw new LogGapException(lost, selected.OwnSeen);

@@ -48,7 +48,7 @@ internal sealed class V5Rounds(SubscriptionParts parts, SubscriptionWork work)
     private (ControlFrame.CopyStart, ImmutableArray<CopiedChange>)? NextRound(CrossedRows crossed, double streamed)
     {
         using var view = new SpreadView(_database.OpenView(), _database, parts.Spread?.Tables);
-        crossed.Away = parts.Away();
+        crossed.AwayUntil = parts.AwayUntil();
         var round = crossed.NextRound(view, after => _database.ReadLog(after, 2 * parts.Settings.StretchBytes), streamed, parts.Settings.CopyChunkBytes);
         _nextAt = Environment.TickCount64 + (crossed.HasMore ? 0 : (long)CrossedRows.QuietMs);
         return round;

@@ -52,7 +52,11 @@ public static class LogReplay
             }
 
             // A transaction that waited for its time is logged after its version was counted, and would be taken for a duplicate.
-            var previous = entry.Stamp.Version <= database.Positions.Through.GetValueOrDefault(entry.Stamp.Origin) ? RemoteResolution.Unordered : entry.Previous;
+            var through = database.Positions.Through.GetValueOrDefault(entry.Stamp.Origin);
+            var previous = entry.Stamp.Version <= through ? RemoteResolution.Unordered : entry.Previous;
+
+            // The empty entry after a copy from v5 follows the floor. Obstacle has found that the rows up to there are in the backup.
+            if (entry.Changes.IsEmpty && previous > through) previous = through;
             var under = later.Positions.Covers.GetValueOrDefault(entry.Stamp.Origin);
             Commit(database, new CommitRequest.Remote(transaction, previous, Via, FromOriginal: false, null) { HasBlobs = hasBlobs, Under = under }, entry.Position);
             if (entry.Changes.Any(change => !change.IsApplied && !change.IsStub)) setAside++;

@@ -96,22 +96,22 @@ internal sealed class CommitGroup(DatabaseState state, CommitScratch scratch, do
         return row;
     }
 
-    /// <summary>The stamp under which a change counts for this row (<see cref="MergedRows"/>).</summary>
-    public Stamp StampOf(PendingRow row, ChangeKind kind, Stamp stamp) =>
-        kind == ChangeKind.Put && row.Current is { } current && IsBesideOriginals ? MergedRows.StampOfPut(current, stamp) : stamp;
-
-    private bool IsBesideOriginals => !Positions.Cursors.IsEmpty || OriginalCopies.Runs(Positions);
+    /// <summary>Whether the row follows <see cref="MergedRows"/>. A spread row does not, because its values are found on its holders by their stamps.</summary>
+    public bool IsBesideOriginals(PendingRow row) => (!Positions.Cursors.IsEmpty || OriginalCopies.Runs(Positions)) && row.Table.Definition.Residency is null;
 
     public bool Apply(PendingRow row, in Change change, Stamp stamp)
     {
-        if (change.Kind == ChangeKind.Patch && row.Current is { } current && MergedRows.Holds(current, stamp) && IsBesideOriginals)
+        if (row.Current is { } current && IsBesideOriginals(row))
         {
-            // Under the patch's stamp the put replaces that patch on every node that it is copied to.
-            Replace(row, current with { Base = stamp });
-            return true;
+            if (change.Kind == ChangeKind.Patch && MergedRows.Holds(current, stamp))
+            {
+                Replace(row, MergedRows.Under(current, stamp));
+                return true;
+            }
+
+            if (change.Kind == ChangeKind.Put) stamp = MergedRows.StampOfPut(current, stamp);
         }
 
-        stamp = StampOf(row, change.Kind, stamp);
         var result = row.Table.Definition.Residency is null
             ? RowMerge.Apply(row.Current, change, stamp, row.Table.ExpirationMs)
             : Referral.Merge(row.Current, change, stamp, row.Table.ExpirationMs, State.Self);

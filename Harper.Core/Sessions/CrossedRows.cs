@@ -45,9 +45,10 @@ public sealed class CrossedRows(NodeName self, NodeName peer, TableFilter filter
     public bool HasMore { get; private set; }
 
     /// <summary>
-    /// The members that do not stream to this node. v5 may lack their last additions, and would add them to a row that holds them. So such a row waits for them.
+    /// See <see cref="SendingState.AwayUntil"/>. v5 may lack the additions of a member that was away, and would add them to a row that holds them. So such a
+    /// row waits.
     /// </summary>
-    public ImmutableHashSet<NodeName> Away { get; set; } = [];
+    public ImmutableDictionary<NodeName, double> AwayUntil { get; set; } = ImmutableDictionary<NodeName, double>.Empty;
 
     public void CopyBegins() => Given = Given with { Round = Given.Round + 1 };
 
@@ -145,8 +146,7 @@ public sealed class CrossedRows(NodeName self, NodeName peer, TableFilter filter
             return null;
         }
 
-        if (row.OpenAdds.Any(add => add.Stamp.Origin != peer && Away.Contains(add.Stamp.Origin))) watched.HeldUntil = view.Now + ReturnTakesMs;
-        if (view.Now < watched.HeldUntil)
+        if (row.OpenAdds.Any(add => add.Stamp.Origin != peer && view.Now < AwayUntil.GetValueOrDefault(add.Stamp.Origin) + ReturnTakesMs))
         {
             watched.DueAt = view.Now + QuietMs;
             return null;
@@ -163,8 +163,6 @@ public sealed class CrossedRows(NodeName self, NodeName peer, TableFilter filter
         public double? DueAt { get; set; } = 0;
 
         public double SentAt { get; set; }
-
-        public double HeldUntil { get; set; }
 
         public double Quiet { get; set; } = QuietMs;
     }

@@ -44,7 +44,7 @@ internal static class ReceivingDeadlines
     {
         if (step.State is not { Phase: ReceivingPhase.Requested, CopyTurn: true } || idle <= step.Context.Deadlines.CopyAnswer * step.Context.Before.Patience) return false;
         if (step.State.ResyncAsked) step.State = step.State with { CopyWanted = true, ResyncWanted = true };
-        if (!step.State.AwaitedSetup.IsEmpty) step.State = step.State with { Probe = ProbeState.Unanswered };
+        if (step.State is { AwaitedSetup.IsEmpty: false } or { Kind: PeerKind.Original5, V5: null }) step.State = step.State with { Probe = ProbeState.Unanswered };
         if (V5Redial.Leaves(step, "the copy did not begin")) return true;
         step.Send(new ControlFrame.SubscriptionRequest([]));
         step.State = step.State with { Phase = ReceivingPhase.Waiting, ProgressAt = step.Moment.Now, Origins = [] };

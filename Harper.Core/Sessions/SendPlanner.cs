@@ -45,10 +45,22 @@ public static class SendPlanner
         return context.Filter.And(new TableFilter(asked.ReplicateByDefault, [.. asked.Tables]));
     }
 
+    /// <summary>
+    /// The floor for a peer that asks by vector. A trimmed entry that was out of order may have put the floor above the vector here, which no copy could reach.
+    /// </summary>
+    public static ImmutableDictionary<NodeName, double> FloorForOurs(ReplicationPositions positions, NodeName self)
+    {
+        var floors = positions.Floor;
+        foreach (var (origin, floor) in positions.Floor)
+            if (origin != self && positions.Through.GetValueOrDefault(origin) is var through && floor > through) floors = floors.SetItem(origin, through);
+        return floors;
+    }
+
     private static SendAnswer ForOurs(
         NodeName self, NodeName peer, ControlFrame.SubscriptionRequest request, TableFilter filter, ImmutableHashSet<NodeName> excluded, ReplicationPositions positions,
         string? copy, TableFilter? added)
     {
+        positions = positions with { Floor = FloorForOurs(positions, self) };
         var starts = request.Entries.ToImmutableDictionary(entry => entry.Name, entry => entry.StartTime);
         var resume = request.Entries[0].CopyResume;
         if (resume is null && starts.GetValueOrDefault(self) > PeerMarks.Known(positions, self))

@@ -145,8 +145,8 @@ public sealed record SendingState
     /// <summary>Some member does not stream to this node.</summary>
     internal bool IsApart { get; init; }
 
-    /// <inheritdoc cref="SendingEvent.ReachChanged.Away"/>
-    public ImmutableHashSet<NodeName> Away { get; init; } = [];
+    /// <summary>Member → when it last began to stream to this node; infinity while it does not.</summary>
+    public ImmutableDictionary<NodeName, double> AwayUntil { get; init; } = ImmutableDictionary<NodeName, double>.Empty;
 
     public SessionClose? End { get; init; }
 
@@ -160,7 +160,7 @@ public sealed record SendingState
         {
             case SendingEvent.FrameReceived received: SendingFrames.On(step, received.Frame); break;
             case SendingEvent.SourcesChanged sources: step.State = this with { Sources = sources.Peers }; break;
-            case SendingEvent.ReachChanged reach: step.State = this with { IsApart = reach.IsApart, Away = reach.Away }; break;
+            case SendingEvent.ReachChanged reach: step.State = this with { IsApart = reach.IsApart, AwayUntil = V5Copies.AwayUntil(AwayUntil, reach.Away, now) }; break;
             case SendingEvent.OwnCopyChanged copy: SendingTurns.OnOwnCopy(step, copy.Copying); break;
             case SendingEvent.SchemaChanged schema: SendingTurns.OnSchema(step, schema.Database); break;
             case SendingEvent.DatabaseOpened opened: SendingTurns.OnOpened(step, opened.Database); break;

@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+using Harper.Core.Identity;
 using Harper.Core.Wire.Control;
 
 namespace Harper.Core.Sessions;
@@ -33,6 +35,10 @@ internal static class V5Copies
         if (state.Heard.At < since || state.Heard.Through != through || (state.IsApart && step.Now - since < ApartMs)) step.State = state with { Heard = (through, step.Now) };
         return step.Now - step.State.Heard.At < QuietMs;
     }
+
+    /// <inheritdoc cref="SendingState.AwayUntil"/>
+    public static ImmutableDictionary<NodeName, double> AwayUntil(ImmutableDictionary<NodeName, double> before, ImmutableHashSet<NodeName> away, double now) =>
+        before.ToImmutableDictionary(member => member.Key, member => Math.Min(member.Value, now)).SetItems(away.Select(member => KeyValuePair.Create(member, double.PositiveInfinity)));
 
     /// <summary>Begins a round of <see cref="CrossedRows"/> at this position of the stream.</summary>
     public static ControlFrame.CopyStart StartOfRound(double streamed) => new(streamed + RoundLeadMs, RoundOrder);

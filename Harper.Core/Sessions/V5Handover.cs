@@ -45,7 +45,7 @@ public sealed record V5Handover
             RepeatsCopy = open.RepeatsCopy || lostRows.Exists(row => V5BlobRetries.Holds(ended, row)),
             WasUnanswered = ended.Probe == ProbeState.Unanswered,
             ServesNoTables = ended is { Probe: ProbeState.Answered, TheirTables.IsEmpty: true },
-            Patience = ended is { CopyTurn: true, Copy: null } ? Math.Min(2 * open.Patience, MaxPatience) : open.Patience,
+            Patience = ended is { CopyTurn: true, Copy: null, Leaving: not null } ? Math.Min(2 * open.Patience, MaxPatience) : open.Patience,
             AwaySince = ended.AwaySince,
             BlobTries = ended.BlobTries,
         };

@@ -25,7 +25,7 @@ internal static class V5Positions
         var (state, now) = (step.State, step.Moment.Now);
         if (state is not { Kind: PeerKind.Original5, Phase: ReceivingPhase.Streaming, Pending: 0, Awaiting.IsEmpty: true } || now - state.QuietAskedAt < AskEveryMs) return;
 
-        // The log of a member that is away is asked for soon. If v5 has no older log, a position from before that one brings a copy too.
+        // The request that includes a lost member is due soon. v5 answers it with a copy if all its logs begin after the position.
         var old = state.AwaySince.IsEmpty ? OldMs : QuietMs + OriginalClock.MarginMs;
         if (now - (state.LastReceivedAt ?? 0) < QuietMs || !step.Moment.Positions.Cursors.TryGetValue(step.Context.Peer, out var cursor) || now - cursor < old) return;
         step.State = state with { QuietAskedAt = now };

@@ -209,7 +209,7 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
             _services.Self, _database!, _connection.Socket, _changes, _credit, _listening, _progress, _services.Settings, _services.Confirmations,
             _services.Spread is { } spread ? (spread, _connection.Peer) : null)
         {
-            Away = () => Volatile.Read(ref _state).Away,
+            AwayUntil = () => Volatile.Read(ref _state).AwayUntil,
         };
         _subscription = Context.ActorOf(SubscriptionActor.Props(parts, work), $"subscription-{++_subscriptions}");
         Context.WatchWith(_subscription, new SubscriptionStopped(_subscription));

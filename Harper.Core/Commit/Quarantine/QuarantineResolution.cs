@@ -87,6 +87,7 @@ internal static class QuarantineResolution
         var entry = new QuarantinedTransaction(
             new Transaction(copied.Stamp, null, [copied.Change]), source, $"a row of a copy: {reason}", group.Now, releaseAt);
         Put(group, new StoredQuarantine(entry, RemoteResolution.Unordered, true), copied.Change.Key);
+        OriginalCopies.ChangedAny(group);
     }
 
     /// <summary>

@@ -18,6 +18,9 @@ internal static class CopyResolution
     public static CommitResult Resolve(CommitGroup group, CommitRequest.CopyChunk request)
     {
         CopySweep.Run(group, request);
+
+        // The copy before this one was cut, and may have had another source.
+        if (request is { Changes.IsEmpty: true, Cursor.Rows: 0 } && group.Positions.CopiedUpTo > 0) OriginalCopies.ChangedAny(group);
         var changed = MergeAll(group, request.Changes, request.Cursor.Source, request.Cursor.SourceIncarnation == Incarnations.OfOriginal);
         var isBehind = request.Cursor.Table is not null && group.Positions.Copy is { IsBehindClaim: true };
         group.Positions = group.Positions with { Copy = request.Cursor with { IsBehindClaim = isBehind } };
@@ -30,6 +33,7 @@ internal static class CopyResolution
         var rows = ImmutableArray.CreateBuilder<CopiedChange>(request.Changes.Length);
         foreach (ref readonly var copied in request.Changes.AsSpan()) rows.Add(copied with { Change = group.State.Blobs.Adopt(group, request.Via, copied.Change) });
         var completed = rows.Count(copied => Complete(group, copied));
+        if (completed > 0) OriginalCopies.ChangedAny(group);
         return new CommitResult.Applied(completed + MergeAll(group, rows.MoveToImmutable(), request.Via, request.IsLate || OriginalCopies.Runs(group.Positions), isLate: request.IsLate) > 0);
     }
 
@@ -107,8 +111,12 @@ internal static class CopyResolution
 
             try
             {
-                if (Merge(group, copied, out var stamp, isLate, mayCross)) (changed, changedUpTo) = (changed + 1, Math.Max(changedUpTo, stamp.Version));
+                var stamp = copied.Stamp;
+                if (Merge(group, copied, out var wasHere, isLate, mayCross)) (changed, changedUpTo) = (changed + 1, Math.Max(changedUpTo, stamp.Version));
                 if (group.State.Tables.TryGetValue(copied.Change.Table, out var table) && table.Definition.Replicate == false) continue;
+
+                // v5 may give a row the version of one node and the name of another. The named node must not be told that it has lost that write.
+                if (stamp.Origin != source && (wasHere || (fromOriginal && stamp.Origin != group.State.Self))) continue;
                 newest[stamp.Origin] = Math.Max(newest.GetValueOrDefault(stamp.Origin), stamp.Version);
             }
             catch (Exception malformed) when (MalformedChange.Is(malformed))
@@ -117,11 +125,9 @@ internal static class CopyResolution
             }
         }
 
-        if (fromOriginal && !isLate && changed > 0) OriginalCopies.Changed(group, source, changedUpTo);
-
-        // v5 may give a row the version of one node and the name of another, which would then believe that it has lost a write.
-        foreach (var (origin, version) in newest)
-            if (!fromOriginal || origin == source) RemoteResolution.Saw(group, new Stamp(version, origin));
+        // A subscriber that has seen a crossed row in the log must still be below the floor.
+        if (fromOriginal && !isLate && changed > 0) OriginalCopies.Changed(group, source, mayCross ? Math.BitIncrement(changedUpTo) : changedUpTo);
+        foreach (var (origin, version) in newest) RemoteResolution.Saw(group, new Stamp(version, origin));
 
         // The rows have changes of this node that no stored position covers. Peers may miss them too (rule 16).
         if (newest.TryGetValue(group.State.Self, out var own) && own > PeerMarks.Known(group.Positions, group.State.Self))
@@ -133,16 +139,16 @@ internal static class CopyResolution
         return changed;
     }
 
-    /// <param name="stamp">The stamp under which the change counts here (<see cref="MergedRows"/>).</param>
+    /// <param name="wasHere">The row had a change of this version already, perhaps under another origin (<see cref="MergedRows"/>).</param>
     /// <param name="mayCross">The change comes from a node of v5 that was copied to from here.</param>
-    public static bool Merge(CommitGroup group, in CopiedChange copied, out Stamp stamp, bool isLate = false, bool mayCross = false)
+    public static bool Merge(CommitGroup group, in CopiedChange copied, out bool wasHere, bool isLate = false, bool mayCross = false)
     {
-        stamp = copied.Stamp;
+        wasHere = false;
         if (TableChanges.FindOrMake(group, copied.Change.Table) is not { } table) return false;
         ImmutableArray<string>.Builder? added = null;
         DynamicAttributes.Add(group, table, copied.Change, ref added);
-        var row = group.Find(table, copied.Change.Key);
-        stamp = group.StampOf(row, copied.Change.Kind, stamp);
+        var (row, stamp) = (group.Find(table, copied.Change.Key), copied.Stamp);
+        wasHere = row.Current is { } current && group.IsBesideOriginals(row) && MergedRows.StampAt(current, stamp.Version) != default;
         var changed = group.Apply(row, copied.Change, stamp);
         group.State.Records++;
         if (changed) group.State.MergedChanges++;

@@ -21,11 +21,17 @@ internal static class OriginalCopies
         group.Positions = positions with { CopiedUpTo = Math.Max(before, version) };
     }
 
+    /// <summary>Notes a change that no version describes, if a copy from an original runs. The floor then rises to its start.</summary>
+    public static void ChangedAny(CommitGroup group)
+    {
+        if (Runs(group.Positions)) group.Positions = group.Positions with { CopiedUpTo = double.PositiveInfinity };
+    }
+
     /// <summary>The version up to which the log may lack changes of the source after this copy.</summary>
     public static double Floor(CommitGroup group, CopyCursor cursor)
     {
-        // Rows that were set aside may be of this copy. And a start in the far future must not go into the log, whose clock would follow it.
-        if (group.State.Quarantine.Transactions > 0 || cursor.StartPosition > group.Now + group.State.Settings.MaxClockAheadMs) return cursor.StartPosition;
+        // A start in the far future must not go into the log, whose clock would follow it.
+        if (cursor.StartPosition > group.Now + group.State.Settings.MaxClockAheadMs) return cursor.StartPosition;
         return Math.Min(cursor.StartPosition, Math.Max(group.Positions.CopiedUpTo, group.Positions.Seen.GetValueOrDefault(cursor.Source)));
     }
 

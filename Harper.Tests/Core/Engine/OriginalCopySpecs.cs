@@ -1,8 +1,10 @@
 using System.Collections.Immutable;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
+using Harper.Core.Membership;
 using Harper.Core.Positions;
 using Harper.Core.Records;
+using Harper.Core.Sessions;
 using Harper.Core.Transactions;
 using Harper.Tests.Support;
 using Xunit;
@@ -35,6 +37,30 @@ public sealed class OriginalCopySpecs : IDisposable
     }
 
     [Fact]
+    public void An_addition_that_counted_twice_before_should_go_when_it_comes_again()
+    {
+        _database.Receive(Original, 600, 0, Put("k", ("n", 11)));
+        _database.Receive(Writer, 600, double.NaN, Patch("k", ("n", Add(1))));
+        Copy(900);
+        _database.Receive(Writer, 600, 0, Patch("k", ("n", Add(1))));
+
+        Assert.Equal("id=k n=11", _database.Read("k"));
+    }
+
+    [Fact]
+    public void A_late_row_that_was_trimmed_should_not_keep_a_follower_copying_for_ever()
+    {
+        Copy(0);
+        _database.Commit(new CommitRequest.BlobRows([Copied(Original, 500, Put("k", ("x", 1)))], Original) { IsLate = true });
+        _database.Commit(new CommitRequest.TrimLog(Positions.Head));
+        var request = RequestPlanner.ForOurs(Writer, _database.Name, Positions, TableFilter.All, [], null, copy: false, null);
+        var context = new SendingContext(_database.Name, Guid.Empty, Writer, DatabaseName.Data, true, true, TableFilter.All);
+
+        var plan = Assert.IsType<SendAnswer.Stream>(SendPlanner.Plan(context, Writer, PeerKind.Ours, request, Positions)).Plan;
+        Assert.Null(new LogSelection(plan, _database.Name).LostBelow(SendPlanner.FloorForOurs(Positions, _database.Name), plan.After));
+    }
+
+    [Fact]
     public void Without_originals_a_patch_should_follow_a_put_of_the_same_version_by_its_origin()
     {
         _database.Receive(new("b"), 600, 0, Put("k", ("n", 11)));
@@ -49,7 +75,7 @@ public sealed class OriginalCopySpecs : IDisposable
         var self = _database.Name;
         _database.Receive(Writer, 600, 0, Patch("k", ("x", 1)));
 
-        Copy(900, Copied(self, 600, Put("k", ("x", 1))), Copied(Writer, 700, Put("l", ("x", 1))));
+        foreach (var start in (double[])[900, 950]) Copy(start, Copied(self, 600, Put("k", ("x", 1))), Copied(Writer, 700, Put("l", ("x", 1))));
 
         Assert.Equal((0, 600), (PeerMarks.Known(Positions, self), PeerMarks.Of(Positions, Writer)));
     }
@@ -73,12 +99,14 @@ public sealed class OriginalCopySpecs : IDisposable
         Assert.True(Positions.Floor[Original] > 900);
     }
 
-    [Fact]
-    public void Rows_of_a_copy_that_a_restart_cut_should_count_for_the_next_one()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Rows_of_a_copy_that_was_cut_should_count_for_the_next_one(bool restarts)
     {
         Copy(900);
         _database.Commit(new CommitRequest.CopyChunk([Copied(Writer, 500, Put("k", ("x", 1)))], Cursor(920)));
-        _database.Reopen();
+        if (restarts) _database.Reopen();
         Copy(950, Copied(Writer, 500, Put("k", ("x", 1))));
 
         Assert.Equal(950, Positions.Floor[Original]);

@@ -60,18 +60,27 @@ public sealed class CrossedRowSpecs : IDisposable
         Assert.NotEqual(Assert.Single(After(3_000)).Change.Key, Assert.Single(After(0)).Change.Key);
     }
 
-    [Fact]
-    public void A_row_with_an_addition_of_a_member_that_is_away_should_wait_until_v5_can_have_it_too()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_row_with_an_addition_of_a_member_that_was_away_should_wait_until_v5_can_have_it_too(bool cameBefore)
     {
-        Receive(Other, Patch("k", ("n", Add(5))));
-        Receive(V5, Patch("l", ("y", 2)));
-        _crossed.Away = [Other, V5];
-        Assert.Equal(Put("l").Key, Assert.Single(After(3_000)).Change.Key);
-        Assert.Empty(After(600_000));
+        var session = SendingState.Start(new SendingContext(TestDatabase.Self, Guid.Empty, V5, DatabaseName.Data, true, true, TableFilter.All));
+        Away(Other, V5);
+        if (cameBefore) Receive(Other, Patch("k", ("n", Add(5))));
+        Receive(V5, Patch("l", ("n", Add(2))));
+        Assert.Equal(Put("l").Key, Assert.Single(After(45_000)).Change.Key);
 
-        _crossed.Away = [];
+        Away();
+        if (!cameBefore) Receive(Other, Patch("k", ("n", Add(5))));
         Assert.Empty(After(30_000));
         Assert.Equal(Put("k").Key, Assert.Single(After(11_000)).Change.Key);
+
+        void Away(params NodeName[] members)
+        {
+            session = session.On(new SendingEvent.ReachChanged(members.Length > 0) { Away = [.. members] }, null, _database.Now).State;
+            _crossed.AwayUntil = session.AwayUntil;
+        }
     }
 
     [Fact]
