@@ -10,7 +10,7 @@ public sealed class PeerClocks
 {
     private readonly ConcurrentDictionary<NodeName, ClockReading> _readings = new();
 
-    public ImmutableArray<(NodeName Peer, ClockReading Reading)> All => [.. _readings.OrderBy(pair => pair.Key).Select(pair => (pair.Key, pair.Value))];
+    public ImmutableArray<(NodeName Peer, ClockReading Reading)> All => [.. _readings.ToArray().OrderBy(pair => pair.Key).Select(pair => (pair.Key, pair.Value))];
 
     /// <summary>Null when the peer was not asked yet, or did not tell its time.</summary>
     public ClockReading? Find(NodeName peer) => _readings.TryGetValue(peer, out var reading) ? reading : null;

@@ -23,7 +23,7 @@ internal sealed class RowBorrowing(SpreadTable table, TableDefinition definition
     /// <summary>Why rows stayed partial, beginning with the original's words (R-SHD-12).</summary>
     public OperationError Failure => new(502, _failures.IsEmpty
         ? $"A record of {table} is whole on no node that this one knows: 'residency_status' says more"
-        : $"No connection to any other nodes are available: {string.Join(", ", _failures.OrderBy(each => each.Key).Select(each => $"{each.Key} ({each.Value})"))}");
+        : $"No connection to any other nodes are available: {string.Join(", ", _failures.ToArray().OrderBy(each => each.Key).Select(each => $"{each.Key} ({each.Value})"))}");
 
     /// <summary>Tries several times, because values may move from a node that was not asked yet to one that was. Loans that cannot be met stay open.</summary>
     public async Task ForReaderAsync(IReadOnlyList<RowLoan> loans, ReferredHolders referred, CancellationToken cancellation)

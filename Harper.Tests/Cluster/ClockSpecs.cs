@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Harper.Actors.Peers;
 using Harper.Core.Identity;
 using Harper.Core.Time;
 using Harper.Tests.Support;
@@ -24,6 +25,25 @@ public sealed class ClockSpecs : ClusterSpecBase
 
         // An answer that took half a minute proves little.
         Assert.Equal(Math.Abs(ahead) > 40_000, new ClockReading(1_000_000_000, 1_000_070_000, 1_000_035_000 + ahead).IsWorthAWord);
+    }
+
+    /// <summary>OrderBy counts a concurrent dictionary and then copies it, which fails when it has grown in between.</summary>
+    [Fact]
+    public async Task Readings_should_be_listed_while_others_are_added()
+    {
+        var clocks = new PeerClocks();
+        var changing = Task.Run(() =>
+        {
+            for (var round = 0; round < 300_000; round++)
+            {
+                clocks.Show(Peer, default);
+                clocks.Forget(Peer);
+            }
+        }, TestContext.Current.CancellationToken);
+        clocks.Show(Self, default);
+
+        while (!changing.IsCompleted) Assert.Equal(Self, clocks.All[0].Peer);
+        await changing;
     }
 
     [Fact]
