@@ -31,11 +31,12 @@ internal sealed class OutgoingBacklog
         var outgoing = status?.Sending is { Connected: true } sending
             ? new Backlog(sending.LagMs, sending.PendingTransactions, sending.PendingBytes)
             : database is null ? null : Of(database, peer, status?.Sending?.LastCommitConfirmed, now);
-        if (incoming is null && outgoing is null) return null;
+        var early = held.FirstOrDefault(changes => changes.Origin == peer);
+        if (incoming is null && outgoing is null && early is null) return null;
         var both = incoming.GetValueOrDefault().With(outgoing.GetValueOrDefault());
         // A change from before the two nodes met has been waiting only since then.
         both = both with { LagMs = Math.Min(both.LagMs, Math.Max(0, now - (status?.MetAtMs ?? 0))) };
-        return held.FirstOrDefault(changes => changes.Origin == peer) is { } early ? both.With(new Backlog(now - early.SinceMs, early.Transactions, 0)) : both;
+        return early is null ? both : both.With(new Backlog(now - early.SinceMs, early.Transactions, 0));
     }
 
     /// <summary>Null: the peer never confirmed anything, so what it lacks is unknown.</summary>
