@@ -299,24 +299,23 @@ public sealed class V5RecoverySpecs : ClusterSpecBase
         Assert.Equal("""{"a":1,"b":2,"c":4,"id":1}""", Sorted(peer.Row("dog", 1)!));
     }
 
-    /// <summary>v5 asks at once. Either its own copy comes in time to be merged first, or the row goes to it once more.</summary>
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task Two_nodes_that_meet_with_the_same_row_should_end_equal(bool isReachable)
+    [Fact]
+    public async Task Two_nodes_that_meet_with_the_same_row_should_end_equal_also_when_the_copy_from_v5_comes_last()
     {
         var (peer, node) = (new V5Node(V5), await StartAsync(V5));
         await node.InsertAsync("dog", 1, "own");
         peer.Put("dog", 1, new JsonObject { ["id"] = 1, ["y"] = 1 }, Engine(node).Positions.Head + 0.5);
         await Wait.UntilAsync(() => V5Node.Now > Engine(node).Positions.Head + 1, "the clock has passed the row of v5");
         await PatchAsync(node, new { id = 1, z = 1 });
+        await Wait.UntilAsync(() => V5Node.Now > Engine(node).Positions.Head + 2, "the patch is too old to cross the copy");
+        await node.InsertAsync("dog", 2, "later");
         var known = new V5Node(V5);
         known.Merge(new V5Change(peer.Rows(new("dog"))[0].Row.Version, known.Name, known.Table("dog"), V5Node.KeyOf(1), 0x11, peer.Row("dog", 1)));
 
         // The walk of v5 has read its row before the one from here is stored, so two scripted nodes stand for it.
         await using var dialled = await DialAsync(known);
         await dialled.AskAsync(0);
-        if (!isReachable) await UntilRowAsync(known, 1, """{"id":1,"name":"own","z":1}""");
+        await UntilRowAsync(known, 1, """{"id":1,"name":"own","z":1}""");
         peer.Listen(Network);
 
         await UntilRowAsync(known, 1, """{"id":1,"y":1,"z":1}""");

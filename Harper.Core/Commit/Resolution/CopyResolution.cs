@@ -10,8 +10,8 @@ using Harper.Core.Values;
 namespace Harper.Core.Commit;
 
 /// <summary>
-/// Merges the rows of a copy by their own stamps. They are not logged, except for node records, late rows and crossed ones. The cursor of the copy is committed with
-/// them (rules 9, 21, 22).
+/// Merges the rows of a copy by their own stamps. They are not logged, except for node records, late rows and crossed ones. The cursor of the copy is
+/// committed with them (rules 9, 21, 22).
 /// </summary>
 internal static class CopyResolution
 {

@@ -11,6 +11,7 @@ namespace Harper.Tests.Core.Sessions;
 public sealed class V5CopySpecs
 {
     private SendingState _state = SendingState.Start(new SendingContext(Self, Ours, Peer, DatabaseName.Data, true, true, TableFilter.All));
+    private bool _hasMet = true;
 
     [Theory]
     [InlineData(false, 5_000)]
@@ -27,9 +28,22 @@ public sealed class V5CopySpecs
         Assert.Single(On(SendingEvent.Tick.Instance, after, Now + 3).OfType<SendingEffect.Copy>());
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_first_copy_should_wait_for_the_one_from_v5_to_begin_unless_v5_has_no_tables(bool hasTables)
+    {
+        _hasMet = false;
+        On(new SendingEvent.FrameReceived(hasTables ? V5Named(Peer) : V5Named(Peer) with { Tables = [] }), 0, 0);
+        var asked = On(new SendingEvent.FrameReceived(new ControlFrame.SubscriptionRequest([new SubscriptionEntry(Self, 0, true, [])], [Peer])), 0, 0);
+
+        Assert.Equal(!hasTables, asked.OfType<SendingEffect.Copy>().Any());
+        Assert.Equal(hasTables, On(SendingEvent.Tick.Instance, 3_000, 0).OfType<SendingEffect.Copy>().Any());
+    }
+
     private SendingEffect[] On(SendingEvent happened, double after, double through)
     {
-        var positions = WithHistory with { Cursors = Vector((Peer, Now - 900)), Through = Vector((Third, through)) };
+        var positions = WithHistory with { Cursors = _hasMet ? Vector((Peer, Now - 900)) : Vector(), Through = Vector((Third, through)) };
         (_state, var effects) = _state.On(happened, At(positions, Now + after), Now + after);
         return [.. effects];
     }
