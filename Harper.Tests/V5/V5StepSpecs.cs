@@ -358,6 +358,9 @@ public sealed class V5StepSpecs : ClusterSpecBase
         Assert.Equal($"{Here} sends nothing to {V5}, and receives 'data' from it", answer.GetProperty("directions").GetString());
         Assert.Equal($$"""[{"source":"{{V5}}","database":"data"}]""", heard.GetProperty("receivesFrom").GetRawText());
 
+        answer = await node.CallAsync(new { operation = "configure_cluster", connections = new[] { new { hostname = V5, url = $"ws://{dialled}:9933", sendsTo = new[] { new { database = "data" } } } } });
+        Assert.Equal($"{Here} sends 'data' to {V5}, and receives nothing from it", answer.GetProperty("connections")[0].GetProperty("directions").GetString());
+
         object Keep(JsonElement body)
         {
             heard = body.Clone();

@@ -65,31 +65,33 @@ internal sealed class ClusterOperations(
         var leaving = removal.Peers.Where(peer => !targets.Contains(peer)).ToList();
         await removal.RefuseLastHoldersAsync(leaving, call.Body, stop).ConfigureAwait(false);
         foreach (var peer in leaving) await removal.RemoveAsync(peer, stop).ConfigureAwait(false);
-        var results = new List<(string Field, string Text)>();
+        var results = new List<(string Field, string Text, string? Directions)>();
         foreach (var connection in connections)
         {
             try
             {
-                results.Add(("response", (await introduction.AddAsync(connection, stop).ConfigureAwait(false)).Message));
+                var added = await introduction.AddAsync(connection, stop).ConfigureAwait(false);
+                results.Add(("response", added.Message, added.Directions));
             }
             catch (OperationError error)
             {
-                results.Add(("error", error.Message));
+                results.Add(("error", error.Message, null));
             }
         }
         if (results.Count > 0 && results.All(result => result.Field == "error")) throw new OperationError(500, results[0].Text);
         return new OperationAnswer(200, writer => WriteConfigured(writer, results));
     }
 
-    private static void WriteConfigured(Utf8JsonWriter writer, List<(string Field, string Text)> results)
+    private static void WriteConfigured(Utf8JsonWriter writer, List<(string Field, string Text, string? Directions)> results)
     {
         writer.WriteStartObject();
         writer.WriteString("message", "Configure cluster complete.");
         writer.WriteStartArray("connections");
-        foreach (var (field, text) in results)
+        foreach (var (field, text, directions) in results)
         {
             writer.WriteStartObject();
             writer.WriteString(field, text);
+            if (directions is not null) writer.WriteString("directions", directions);
             writer.WriteEndObject();
         }
         writer.WriteEndArray();
