@@ -16,6 +16,9 @@ public sealed class OperationError(int status, string message) : Exception(messa
     /// <summary>Seconds after which the same call may succeed; sent as Retry-After.</summary>
     public int? RetryAfterSeconds { get; init; }
 
+    /// <summary>The same call may succeed later, although the status says that it is the caller's fault.</summary>
+    public bool IsTransient { get; init; }
+
     /// <summary>The original's name for this kind of error, which REST puts before the message; null: the name that belongs to the status.</summary>
     public string? Kind { get; init; }
 

@@ -45,6 +45,7 @@ public sealed class V5OperatorSpecs : IAsyncLifetime
         await HistoryIsReadAsync(id);
         await FailedPeersCountOnRequestAsync();
         await RefusedDeploymentsDoNotFailAsync();
+        await FilesComeWithoutWhatIsTooLargeAsync();
         await RollingRestartsAreFollowedAsync();
     }
 
@@ -56,6 +57,16 @@ public sealed class V5OperatorSpecs : IAsyncLifetime
         Assert.StartsWith("Nothing was done here: 'install_command' is not taken", $"{answer["message"]}", StringComparison.Ordinal);
         Assert.Equal("failed", $"{(await _node.DoAsync(new { operation = "get_deployment", deployment_id = deployment._deploymentId }))["status"]}");
         Assert.StartsWith("HdbError", await ForwardAsync(deployment with { _deploymentId = Guid.NewGuid(), ignore_replication_errors = true }), StringComparison.Ordinal);
+    }
+
+    private async Task FilesComeWithoutWhatIsTooLargeAsync()
+    {
+        var deployment = new { operation = "deploy_component", project = "heavy", _deploymentId = Guid.NewGuid() };
+        Assert.Contains("Successfully deployed: heavy", await ForwardAsync(deployment), StringComparison.Ordinal);
+        Assert.Equal("200 light", await _node.AskAsync("/heavy.txt"));
+
+        // An installation that fails may work next time, so v5 is told.
+        Assert.StartsWith("HdbError: npm install ended with", await ForwardAsync(deployment with { project = "uninstallable", _deploymentId = Guid.NewGuid() }), StringComparison.Ordinal);
     }
 
     /// <summary>v5 asks for the job until it is complete, and then goes on to the next node.</summary>
@@ -95,7 +106,7 @@ public sealed class V5OperatorSpecs : IAsyncLifetime
             (new { operation = "delete_ssh_key", name = "k" }, "Nothing was done here"),
             (new { operation = "get_analytics", metric = "of-v5" }, "{\"results\":[]"),
             (Cors, "replication.operationsFromPeers: all"),
-            (ReadLog, "replication.operationsFromPeers: all"),
+            (ReadLog, "\"level\":\"info\",\"message\":\"The log may name data"),
         ];
         foreach (var (operation, answer) in calls) Assert.Contains(answer, await ForwardAsync(operation), StringComparison.Ordinal);
         Assert.Equal($$"""200 [{"node":"{{V5}}","count":7}]""", await _node.TryAsync(new { operation = "get_analytics", metric = "of-v5", replicated = true }));
@@ -129,6 +140,10 @@ public sealed class V5OperatorSpecs : IAsyncLifetime
     {
         "add_node_back" => new { nodeName = V5 },
         "package_component" when body.GetProperty("project").GetString() == "site" => new { project = "site", payload = _payload },
+        "package_component" when body.GetProperty("project").GetString() == "heavy" && body.GetProperty("skip_node_modules").GetBoolean() =>
+            new { payload = Application.Saying("heavy", "light").Pack() },
+        "package_component" when body.GetProperty("project").GetString() == "uninstallable" =>
+            new { payload = new Application { ["package.json"] = """{"dependencies": {"missing": "file:missing.tgz"}}""" }.Pack() },
         "deploy_component" when body.GetProperty("project").GetString() == "site" => new { message = "Successfully deployed: site" },
         "get_analytics" => new { results = new[] { new { node = V5, count = 7 } } },
         _ => null,

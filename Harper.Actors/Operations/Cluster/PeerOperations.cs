@@ -41,6 +41,8 @@ public sealed class PeerOperations : IPeerOperations, IPeerCallOperations
         try
         {
             var body = await ReadAsync(answer, cancellation).ConfigureAwait(false);
+            if (answer.Status == 403 && caller.Node is not null && fields.Text("operation") == "read_log")
+                return new ControlFrame.OperationResponse(request.RequestId, LogLine(ErrorIn(body)));
             return answer.Status < 400
                 ? new ControlFrame.OperationResponse(request.RequestId, AsObject(body))
                 : Failed(request, ErrorIn(body));
@@ -68,6 +70,9 @@ public sealed class PeerOperations : IPeerOperations, IPeerCallOperations
             ["message"] = $"Nothing was done here: {reason}", ["skipped"] = true,
         });
     }
+
+    /// <summary>An original asks every node for its log unless it is told not to, and would show a refusal as an error each time. So the reason goes as a plain line.</summary>
+    private static byte[] LogLine(string message) => JsonSerializer.SerializeToUtf8Bytes(new { results = new[] { new { timestamp = DateTime.UtcNow, level = "info", message } }, skipped = true });
 
     private static async Task<ReadOnlyMemory<byte>> ReadAsync(OperationAnswer answer, CancellationToken cancellation)
     {

@@ -44,7 +44,7 @@ internal sealed class DeployOperations(
         {
             answer = await DeployAndRecordAsync(call, check, cancellation).ConfigureAwait(false);
         }
-        catch (OperationError refusal) when (refusal.Status is 400 or 403 or 413 && FailsAtV5(call))
+        catch (OperationError refusal) when (refusal is { Status: 400 or 403 or 413, IsTransient: false } && FailsAtV5(call))
         {
             return new Answer($"Nothing was done here: {refusal.Message}") { Skipped = true };
         }
@@ -134,19 +134,25 @@ internal sealed class DeployOperations(
         return restart == Restart.None ? answer : answer with { Message = answer.Message + ", restarting HarperDB" };
     }
 
-    /// <summary>Originals forward the address of a package, and v5 only the id of a row that never comes here. The sender has the files by then.</summary>
+    /// <summary>
+    /// Originals forward the address of a package, and v5 only the id of a row that never comes here. The sender has the files by then. If they are too many
+    /// with all that it has installed, this node installs that by itself.
+    /// </summary>
     private async Task<byte[]> AskSenderAsync(NodeName sender, string project, bool skipNodeModules, CancellationToken cancellation)
     {
         try
         {
             var request = new { operation = "package_component", project, skipNodeModules, skipSymlinks = true };
             var answer = await others.CallAsync(sender, request, PeerDeadline, cancellation).ConfigureAwait(false);
-            return Convert.FromBase64String(answer.Member("payload").Text() ?? "");
+            var payload = Convert.FromBase64String(answer.Member("payload").Text() ?? "");
+            if (skipNodeModules || payload.Length <= ComponentArchive.MaxPackedBytes) return payload;
         }
         catch (Exception failure) when (failure is PeerCallException or FormatException)
         {
-            throw new OperationError(502, $"The deployment came without its files, and {sender} did not give them: {failure.Message}");
+            if (skipNodeModules) throw new OperationError(502, $"The deployment came without its files, and {sender} did not give them: {failure.Message}");
         }
+
+        return await AskSenderAsync(sender, project, skipNodeModules: true, cancellation).ConfigureAwait(false);
     }
 
     /// <summary>A forwarded deployment keeps the id that its first node gave it, be that of v5 or of this system.</summary>

@@ -9,7 +9,7 @@ namespace Harper.Host.Components.Packages;
 internal static class ComponentArchive
 {
     /// <summary>As base64 an archive must fit into one message between nodes.</summary>
-    private const int MaxPackedBytes = 64 << 20;
+    public const int MaxPackedBytes = 64 << 20;
 
     public static byte[] Pack(FileTree tree)
     {

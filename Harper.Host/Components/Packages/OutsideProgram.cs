@@ -23,7 +23,7 @@ internal sealed class OutsideProgram(string sshFolder, TimeSpan deadline)
             var words = await Task.WhenAll(EndOfAsync(process.StandardOutput, late.Token), EndOfAsync(process.StandardError, late.Token)).ConfigureAwait(false);
             await process.WaitForExitAsync(late.Token).ConfigureAwait(false);
             if (process.ExitCode != 0)
-                throw OperationError.Bad($"{program} {arguments[0]} ended with {process.ExitCode}: {PackageAddress.WithoutSecrets(string.Concat(words).Trim())}");
+                throw new OperationError(400, $"{program} {arguments[0]} ended with {process.ExitCode}: {PackageAddress.WithoutSecrets(string.Concat(words).Trim())}") { IsTransient = true };
         }
         catch (OperationCanceledException)
         {
