@@ -1,6 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
-using Akka.Configuration;
 using Harper.Host.CommandLine;
 using Harper.Tests.Interop;
 using Harper.Tests.Support;
@@ -47,8 +46,7 @@ public sealed class SecureProcessSpecs : IAsyncDisposable
         var made = (await b.CallAsync(new { operation = "list_certificates" })).EnumerateArray().First(row => row.GetProperty("name").GetString() == b.Address);
         using (var certificate = X509Certificate2.CreateFromPem(made.GetProperty("certificate").GetString()))
         using (var publicKey = certificate.GetRSAPublicKey()!)
-            Assert.Equal(KeyBits(AppContext.BaseDirectory), publicKey.KeySize);
-        Assert.Equal(4096, KeyBits(Repository.Root));
+            Assert.Equal(4096, publicKey.KeySize);
         var key = Path.Combine(b.Root, "keys", "privateKey.pem");
         if (!OperatingSystem.IsWindows()) Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(key));
         var keyLine = File.ReadAllLines(key)[5];
@@ -133,7 +131,4 @@ public sealed class SecureProcessSpecs : IAsyncDisposable
     {
         foreach (var node in _nodes) await node.DisposeAsync();
     }
-
-    /// <summary>The nodes of the specs make shorter keys than those that are shipped (Harper.Tests.csproj).</summary>
-    private static int KeyBits(string folder) => ConfigurationFactory.ParseString(File.ReadAllText(Path.Combine(folder, "harper.hocon"))).GetInt("harper.certificates.key-bits");
 }
