@@ -13,9 +13,6 @@ namespace Harper.Core.Sessions;
 /// </summary>
 internal static class OriginalClock
 {
-    /// <summary>Tells the answer from the one to <see cref="V5OwnWrites"/>, which asks on the same sockets.</summary>
-    private const long RequestId = 1;
-
     /// <summary>
     /// How far before the original's time its log is read from, in milliseconds. More than <see cref="AnswerWithinMs"/> and the longest commit together.
     /// </summary>
@@ -24,20 +21,18 @@ internal static class OriginalClock
     /// <summary>An answer that takes longer says nothing about when the copy began.</summary>
     public const double AnswerWithinMs = 10_000;
 
-    private static readonly byte[] Question = """{"operation":"system_information","attributes":["time"]}"""u8.ToArray();
-
     /// <summary>Asks the peer for its time. For a copy this is sent right before the request.</summary>
     public static void Ask(ReceivingSteps step)
     {
         step.State = step.State with { ClockAskedAt = step.Moment.Now, ClockAtCopy = null };
-        step.Send(new ControlFrame.OperationRequest(RequestId, Question));
+        OriginalQuestion.Time.Ask(step);
     }
 
     public static void OnAnswer(ReceivingSteps step, ControlFrame.OperationResponse answer)
     {
-        if (answer.RequestId != RequestId || step.State.ClockAskedAt is not { } asked) return;
+        if (!OriginalQuestion.Time.IsAnsweredBy(answer) || step.State.ClockAskedAt is not { } asked) return;
         step.State = step.State with { ClockAskedAt = null };
-        if (answer.Error is not null || step.Moment.Now - asked > AnswerWithinMs || TimeIn(answer.Json) is not { } time) return;
+        if (step.Moment.Now - asked > AnswerWithinMs || OriginalQuestion.Read(answer, TimeIn) is not { } time) return;
         if (step.State.Kind == PeerKind.Original5)
         {
             V5Positions.OnTime(step, Math.Min(time, asked) - MarginMs);
@@ -61,18 +56,7 @@ internal static class OriginalClock
     public static double RereadFrom(ReceivingSteps step) => Math.Max(
         step.State.Since ?? RequestPlanner.AllRetained, step.State.ClockAtCopy - MarginMs ?? step.Moment.Positions.Cursors.GetValueOrDefault(step.Context.Peer));
 
-    private static double? TimeIn(ReadOnlyMemory<byte> json)
-    {
-        try
-        {
-            using var document = JsonDocument.Parse(json);
-            return document.RootElement.ValueKind == JsonValueKind.Object && document.RootElement.TryGetProperty("time", out var time)
-                && time.ValueKind == JsonValueKind.Object && time.TryGetProperty("current", out var current)
-                && current.ValueKind == JsonValueKind.Number && current.TryGetDouble(out var milliseconds) && double.IsFinite(milliseconds) ? milliseconds : null;
-        }
-        catch (JsonException)
-        {
-            return null;
-        }
-    }
+    private static double? TimeIn(JsonElement answer) =>
+        answer.TryGetProperty("time", out var time) && time.ValueKind == JsonValueKind.Object && time.TryGetProperty("current", out var current)
+        && current.ValueKind == JsonValueKind.Number && current.TryGetDouble(out var milliseconds) && double.IsFinite(milliseconds) ? milliseconds : null;
 }

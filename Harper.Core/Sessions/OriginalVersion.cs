@@ -10,23 +10,19 @@ namespace Harper.Core.Sessions;
 /// </summary>
 internal static class OriginalVersion
 {
-    private const long RequestId = 3;
-
-    private static readonly byte[] Question = """{"operation":"registration_info"}"""u8.ToArray();
-
     /// <summary>From this release on v5 marks the start and the end of a copy.</summary>
     private static readonly Version MarksCopies = new(5, 1);
 
     public static void Ask(ReceivingSteps step)
     {
         step.State = step.State with { VersionAskedAt = step.Moment.Now };
-        step.Send(new ControlFrame.OperationRequest(RequestId, Question));
+        OriginalQuestion.Registration.Ask(step);
     }
 
     public static void OnAnswer(ReceivingSteps step, ControlFrame.OperationResponse answer)
     {
-        if (answer.RequestId != RequestId || step.State.Kind != PeerKind.Original4) return;
-        var version = answer.Error is null ? VersionIn(answer.Json) : null;
+        if (!OriginalQuestion.Registration.IsAnsweredBy(answer) || step.State.Kind != PeerKind.Original4) return;
+        var version = OriginalQuestion.Read(answer, VersionIn);
         if (version >= MarksCopies) step.State = step.State with { Kind = PeerKind.Original5 };
         else if (version?.Major == 5) step.Alarm($"{step.Context.Peer} runs Harper {version}, which may leave changes out when it is asked anew: upgrade it to {MarksCopies} or later");
 
@@ -46,16 +42,5 @@ internal static class OriginalVersion
         ReceivingTurns.AskTurn(step);
     }
 
-    private static Version? VersionIn(ReadOnlyMemory<byte> json)
-    {
-        try
-        {
-            using var document = JsonDocument.Parse(json);
-            return document.RootElement.ValueKind == JsonValueKind.Object && Version.TryParse(Text(document.RootElement, "version")?.Split('-')[0], out var version) ? version : null;
-        }
-        catch (JsonException)
-        {
-            return null;
-        }
-    }
+    private static Version? VersionIn(JsonElement answer) => Version.TryParse(Text(answer, "version")?.Split('-')[0], out var version) ? version : null;
 }

@@ -13,46 +13,34 @@ namespace Harper.Core.Sessions;
 /// </summary>
 internal static class V5OwnWrites
 {
-    private const long RequestId = 2;
-
-    private static readonly byte[] Question = """{"operation":"cluster_status"}"""u8.ToArray();
-
     /// <summary>Asks in front of the first request of a connection. A request for a copy needs no question, because the copy would bring the changes.</summary>
-    public static void Ask(ReceivingSteps step) => step.Send(new ControlFrame.OperationRequest(RequestId, Question));
+    public static void Ask(ReceivingSteps step) => OriginalQuestion.Status.Ask(step);
 
     public static void OnAnswer(ReceivingSteps step, ControlFrame.OperationResponse answer)
     {
-        if (answer.RequestId != RequestId || step.State.Kind != PeerKind.Original5) return;
+        if (!OriginalQuestion.Status.IsAnsweredBy(answer) || step.State.Kind != PeerKind.Original5) return;
         step.State = step.State with { OwnWritesAskedAt = null };
         var (context, positions) = (step.Context, step.Moment.Positions);
-        if (answer.Error is not null || ReceivedOf(context, answer.Json) is not { } received || !PeerMarks.IsOfLostLog(positions, context.Self, received)) return;
+        if (OriginalQuestion.Read(answer, status => ReceivedOf(context, status)) is not { } received || !PeerMarks.IsOfLostLog(positions, context.Self, received)) return;
         step.Alarm($"{context.Peer} has writes of this node up to {received:R}, which are not in the log here: they are fetched back");
         step.Apply(new CommitRequest.OwnWritesAhead(received, context.Peer), null);
         step.State = step.State with { HandshakeLeft = step.State.Pending };
     }
 
-    private static double? ReceivedOf(ReceivingContext context, ReadOnlyMemory<byte> json)
+    private static double? ReceivedOf(ReceivingContext context, JsonElement status)
     {
-        try
+        foreach (var connection in Members(status, "connections"))
         {
-            using var document = JsonDocument.Parse(json);
-            foreach (var connection in Members(document.RootElement, "connections"))
-            {
-                if (Text(connection, "name") != context.Self.Value) continue;
-                foreach (var socket in Members(connection, "database_sockets"))
-                    if (Text(socket, "database") == context.Database.Value && socket.TryGetProperty("lastReceivedVersion", out var version) && version.ValueKind == JsonValueKind.Number)
-                        return version.GetDouble();
-            }
+            if (Text(connection, "name") != context.Self.Value) continue;
+            foreach (var socket in Members(connection, "database_sockets"))
+                if (Text(socket, "database") == context.Database.Value && socket.TryGetProperty("lastReceivedVersion", out var version) && version.ValueKind == JsonValueKind.Number)
+                    return version.GetDouble();
+        }
 
-            return null;
-        }
-        catch (JsonException)
-        {
-            return null;
-        }
+        return null;
     }
 
     private static IEnumerable<JsonElement> Members(JsonElement holder, string name) =>
-        holder.ValueKind == JsonValueKind.Object && holder.TryGetProperty(name, out var list) && list.ValueKind == JsonValueKind.Array
+        holder.TryGetProperty(name, out var list) && list.ValueKind == JsonValueKind.Array
             ? list.EnumerateArray().Where(item => item.ValueKind == JsonValueKind.Object) : [];
 }
