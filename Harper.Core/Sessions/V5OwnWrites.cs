@@ -33,8 +33,7 @@ internal static class V5OwnWrites
         {
             if (Text(connection, "name") != context.Self.Value) continue;
             foreach (var socket in Members(connection, "database_sockets"))
-                if (Text(socket, "database") == context.Database.Value && socket.TryGetProperty("lastReceivedVersion", out var version) && version.ValueKind == JsonValueKind.Number)
-                    return version.GetDouble();
+                if (Text(socket, "database") == context.Database.Value && Number(socket, "lastReceivedVersion") is { } version) return version;
         }
 
         return null;
