@@ -146,7 +146,7 @@ internal sealed partial class HarperHost : IAsyncDisposable
         var listening = Task.Run(() => ListenAsync(security, loggers, cancellation), cancellation);
         var credentials = new LateCredentials();
         var starting = NodeComposition.StartAsync(
-            Config, root.NodeId, stores, security, credentials, loggers, reason => _lost.TrySetResult(reason), cancellation);
+            Config, root.NodeId, stores, security, credentials, loggers, loader.Clock, reason => _lost.TrySetResult(reason), cancellation);
         _undo.Push(() => StopNodeAsync(starting, log));
         _undo.Push(() => _components?.DisposeAsync() ?? ValueTask.CompletedTask);
         _undo.Push(() => StopListeningAsync(listening));

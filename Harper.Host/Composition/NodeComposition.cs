@@ -15,6 +15,7 @@ using Harper.Core.Identity;
 using Harper.Core.Membership;
 using Harper.Core.Memory;
 using Harper.Core.Storage;
+using Harper.Core.Time;
 using Harper.Host.Configuration;
 using Harper.Host.Logging;
 using Harper.Storage.Rocks;
@@ -51,7 +52,7 @@ internal sealed class NodeComposition
 
     public static async Task<NodeComposition> StartAsync(
         HarperConfig config, Guid nodeId, Task<RocksStoreFactory> loadingStores, SecurityComposition security, IPeerCredentials credentials, ILoggerFactory loggers,
-        Action<string> fail, CancellationToken cancellation)
+        IClock clock, Action<string> fail, CancellationToken cancellation)
     {
         var transport = new WebSocketTransport(security.Certificates.Tls);
         AkkaLogBridge.Loggers = loggers;
@@ -63,7 +64,6 @@ internal sealed class NodeComposition
         {
             var memory = ProcessMemory.Plan;
             var self = new NodeName(config.NodeName);
-            var clock = new SystemClock();
             var cluster = new ClusterFeature(new ClusterParts
             {
                 Membership = security.Membership.Settings,

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Harper.Core.Configuration;
+using Harper.Core.Time;
 using Harper.Host.Composition;
 using Harper.Host.Embedding;
 
@@ -17,6 +18,9 @@ internal sealed class HarperConfigLoader(IReadOnlyDictionary<string, string> env
 
     /// <summary>The program that gives the settings instead of an operator; null: none. The file does not keep them, so that what leaves the code is gone.</summary>
     public EmbeddingProgram? Embedding { get; init; }
+
+    /// <summary>The clock of the node's data: versions, expiry and the times in records. Specs give one that they move.</summary>
+    public IClock Clock { get; init; } = new SystemClock();
 
     public static HarperConfigLoader OfThisProcess(IReadOnlyList<string> arguments)
     {
