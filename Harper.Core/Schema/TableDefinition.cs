@@ -82,7 +82,7 @@ public sealed record TableDefinition
 
     public required ImmutableArray<AttributeDefinition> Attributes { get; init; }
 
-    private AttributeNames Names { get; } = new();
+    private AttributeLookup Names { get; } = new();
 
     public AttributeDefinition? Find(string attribute) => Names.Find(Attributes, attribute);
 

@@ -7,7 +7,7 @@ namespace Harper.Core.Schema;
 /// is only a cache, so all instances count as equal. A definition that is made from another one shares the instance, and the dictionary is built anew when the
 /// attributes differ. Safe for any thread.
 /// </summary>
-internal sealed class AttributeNames : IEquatable<AttributeNames>
+internal sealed class AttributeLookup : IEquatable<AttributeLookup>
 {
     /// <summary>Up to this number, comparing name by name is faster.</summary>
     private const int Few = 16;
@@ -28,9 +28,9 @@ internal sealed class AttributeNames : IEquatable<AttributeNames>
         return null;
     }
 
-    public bool Equals(AttributeNames? other) => other is not null;
+    public bool Equals(AttributeLookup? other) => other is not null;
 
-    public override bool Equals(object? obj) => obj is AttributeNames;
+    public override bool Equals(object? obj) => obj is AttributeLookup;
 
     public override int GetHashCode() => 0;
 
