@@ -2,58 +2,68 @@ using System.Formats.Tar;
 using System.IO.Compression;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Harper.Tests.Components;
 using Harper.Tests.Support;
 using Xunit;
 
 namespace Harper.Tests.Host;
 
-/// <summary>What released builds stored opens, and gives the answers that it gave there. Each archive holds the databases of such a node, questions, and what it answered.</summary>
-public sealed class ReleasedFolderSpecs : IAsyncDisposable
+/// <summary>
+/// What released builds stored opens, and gives the answers that it gave there. Each archive holds the root folder of such a node, questions to its operations
+/// API or its REST port, and what it answered.
+/// </summary>
+public sealed class ReleasedFolderSpecs
 {
-    private static readonly string[] Changing = ["__createdtime__", "__updatedtime__", "db_audit_size", "db_size", "last_updated_record", "table_size"];
+    private static readonly string[] Changing =
+        ["__createdtime__", "__updatedtime__", "birthtime", "db_audit_size", "db_size", "last_updated_record", "mtime", "table_size"];
 
-    private readonly HostProcess _node = new("127.0.56.1");
+    private static string Folder => Path.Combine(Repository.Root, "Harper.Tests", "Storage", "Released");
 
-    public ValueTask DisposeAsync() => _node.DisposeAsync();
+    public static TheoryData<string> Archives() => [.. Directory.EnumerateFiles(Folder, "*.tar.gz").Select(path => Path.GetFileName(path))];
 
-    [Fact]
-    public async Task A_folder_of_a_released_build_should_give_the_same_answers()
+    [Theory]
+    [MemberData(nameof(Archives))]
+    public async Task A_folder_of_a_released_build_should_give_the_same_answers(string archive)
     {
-        Directory.CreateDirectory(_node.Root);
-        foreach (var archive in Directory.EnumerateFiles(Path.Combine(Repository.Root, "Harper.Tests", "Storage", "Released"), "*.tar.gz"))
-        {
-            await using (var packed = File.OpenRead(archive))
-            await using (var unpacked = new GZipStream(packed, CompressionMode.Decompress))
-                await TarFile.ExtractToDirectoryAsync(unpacked, _node.Root, overwriteFiles: true, TestContext.Current.CancellationToken);
-            using var recorded = JsonDocument.Parse(await File.ReadAllBytesAsync(Path.Combine(_node.Root, "answers.json"), TestContext.Current.CancellationToken));
-            await _node.StartAndWaitAsync();
-            await CompareAsync(recorded, archive);
+        await using var node = new ComponentNode($"{Loopback.TakePrefix()}.1");
+        var root = Directory.CreateDirectory(node.Folder.Below("hdb")).FullName;
+        await using (var packed = File.OpenRead(Path.Combine(Folder, archive)))
+        await using (var unpacked = new GZipStream(packed, CompressionMode.Decompress))
+            await TarFile.ExtractToDirectoryAsync(unpacked, root, overwriteFiles: true, TestContext.Current.CancellationToken);
+        using var recorded = JsonDocument.Parse(await File.ReadAllBytesAsync(Path.Combine(root, "answers.json"), TestContext.Current.CancellationToken));
+        await CompareAsync(await node.StartAsync(), recorded);
 
-            // Once more from the files that this build has written.
-            await _node.StopAsync();
-            await _node.StartAgainAsync();
-            await CompareAsync(recorded, archive);
-        }
+        // Once more from the files that this build has written.
+        await CompareAsync(await node.StartAsync(), recorded);
     }
 
-    private async Task CompareAsync(JsonDocument recorded, string archive)
+    private static async Task CompareAsync(ComponentNode node, JsonDocument recorded)
     {
         foreach (var question in recorded.RootElement.EnumerateArray())
         {
-            var (operation, answer) = (question.GetProperty("operation"), Rows(question.GetProperty("answer")));
-            var given = Rows(await _node.CallAsync(operation));
-            Assert.True(answer.SequenceEqual(given), $"{Path.GetFileName(archive)}, {operation}: {answer.Count} rows became {given.Count}\n{string.Join('\n', answer.Except(given).Take(3))}\n{string.Join('\n', given.Except(answer).Take(3))}");
+            var isRest = question.TryGetProperty("path", out var asked);
+            if (!isRest) asked = question.GetProperty("operation");
+            var text = await (isRest ? node.AskAsync(asked.GetString()!) : node.TryAsync(asked));
+            Assert.True(text.StartsWith("200 ", StringComparison.Ordinal), $"{asked}: {text}");
+            using var body = JsonDocument.Parse(text[4..]);
+            var (answer, given) = (Rows(question.GetProperty("answer")), Rows(body.RootElement));
+            Assert.True(answer.SequenceEqual(given), $"{asked}: {answer.Count} rows became {given.Count}\n{Some(answer, given)}\n{Some(given, answer)}");
         }
+
+        static string Some(List<string> rows, List<string> without) => string.Join('\n', rows.Except(without).Take(3));
     }
 
     /// <summary>The rows without times and sizes, in an order of their own: so they were recorded.</summary>
     private static List<string> Rows(JsonElement answer) =>
-        [.. (answer.ValueKind == JsonValueKind.Array ? answer.EnumerateArray() : Enumerable.Repeat(answer, 1)).Select(row => Plain(row)?.ToJsonString() ?? "null").Order(StringComparer.Ordinal)];
+    [
+        .. (answer.ValueKind == JsonValueKind.Array ? answer.EnumerateArray() : Enumerable.Repeat(answer, 1))
+            .Select(row => Plain(row)?.ToJsonString() ?? "null").Order(StringComparer.Ordinal),
+    ];
 
     private static JsonNode? Plain(JsonElement value) => value.ValueKind switch
     {
-        JsonValueKind.Object => new JsonObject(value.EnumerateObject().Where(member => !Changing.Contains(member.Name)).OrderBy(member => member.Name, StringComparer.Ordinal)
-            .Select(member => KeyValuePair.Create(member.Name, Plain(member.Value)))),
+        JsonValueKind.Object => new JsonObject(value.EnumerateObject().Where(member => !Changing.Contains(member.Name))
+            .OrderBy(member => member.Name, StringComparer.Ordinal).Select(member => KeyValuePair.Create(member.Name, Plain(member.Value)))),
         JsonValueKind.Array => new JsonArray([.. value.EnumerateArray().Select(Plain).OrderBy(part => part?.ToJsonString(), StringComparer.Ordinal)]),
         _ => JsonNode.Parse(value.GetRawText()),
     };
