@@ -31,6 +31,7 @@ internal static class RunCommand
         // Closing the terminal sends SIGHUP, and Ctrl-\ sends SIGQUIT. Without these handlers both would end the process at once.
         using var hangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, OnSignal);
         using var quit = PosixSignalRegistration.Create(PosixSignal.SIGQUIT, OnSignal);
+        NativeHeap.Configure();
         using var service = ServiceManager.Of(Environment.GetEnvironmentVariable, errors);
         try
         {
@@ -40,6 +41,7 @@ internal static class RunCommand
                 var host = await HarperHost.StartAsync(HarperConfigLoader.OfThisProcess(flags), output, errors, starting.Token).ConfigureAwait(false);
                 await using (host.ConfigureAwait(false))
                 {
+                    using var trimming = QuietTrim.Start();
                     service?.Serves(host.AnswersWithinAsync);
                     var ended = await Task.WhenAny(stop.Task, host.Lost, host.RestartAsked).ConfigureAwait(false);
                     service?.Ends(startsAgain: ended == host.RestartAsked);

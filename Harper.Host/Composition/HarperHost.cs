@@ -72,8 +72,6 @@ internal sealed partial class HarperHost : IAsyncDisposable
     /// <exception cref="HostStartException">The node cannot start, for a reason that its operator can fix.</exception>
     public static async Task<HarperHost> StartAsync(HarperConfigLoader loader, TextWriter output, TextWriter errors, CancellationToken cancellation)
     {
-        if (loader.Embedding is null) NativeHeap.Configure();
-
         // Loading the store's library takes as long as everything else, so it runs in parallel.
         var stores = Task.Run(() => new RocksStoreFactory(RocksSettings.Default), CancellationToken.None);
         _ = Task.Run(HoconOverlay.Prepare, CancellationToken.None);
@@ -172,11 +170,7 @@ internal sealed partial class HarperHost : IAsyncDisposable
         Serve(node, operations, authentication, security, loggers);
         LogPhase(log, "serving");
         if (Leader.Of(loader, Config, []) is { } leader) await JoinAsync(leader, loader, operations, security.Membership, hashing is null ? null : users, username!, log, output, cancellation).ConfigureAwait(false);
-        if (loader.Embedding is null)
-        {
-            Undo(QuietTrim.Start().Dispose);
-            root.WritePid();
-        }
+        if (loader.Embedding is null) root.WritePid();
         _started = node;
         log.Log(LogLevel.Information, LogSeverity.Notify, "Node {Name} (Harper {Version}) is running: {Addresses}", Config.NodeName, Version.Text, Addresses());
         if (!Config.Logging.StdStreams) await GreetAsync(report.Warnings.Concat(problems), output).ConfigureAwait(false);
