@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Installs the console's tools, once per lock file, and runs a script of package.json if one is named: build, check, test or screenshots.
+# Installs the console's tools, once per lock file, and runs a script of package.json if one is named: build, check, test, screenshots, or one of lint.sh.
 set -euo pipefail
 cd "$(dirname "$0")"
 

@@ -1,0 +1,2 @@
+// boot.js hands each script of an isolate the functions of the host.
+declare const host: Record<string, any>;
