@@ -2,34 +2,32 @@
 # Builds everything with warnings as errors and runs every spec. Installs what it needs on a bare Debian machine with the .NET SDK.
 #
 #   ./test.sh            the whole run
+#   ./test.sh --quick    the specs that start no process, built without analyzers; needs only the SDK
 #   ./test.sh --long     the soaks too (a million histories, 100 kills, ...): hours
 #   ./test.sh -- ARGS    ARGS go to the test runner, for example -- --filter-class '*RowMergeSpecs'
 #
-# Ends with a line "N passed, N failed" and a non-zero exit when anything failed or was skipped.
+# Ends with the slowest classes, a line "N passed, N failed" and a non-zero exit when anything failed or was skipped.
 set -uo pipefail
 cd "$(dirname "$0")"
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 MSBUILDDISABLENODEREUSE=1
 # These two settings make short-lived .NET processes cheaper, and a run consists of such.
 export DOTNET_TieredPGO=0 DOTNET_EnableWriteXorExecute=0
 
-long=0
+quick=0
 while [ $# -gt 0 ]; do case $1 in
-  --long) long=1; shift;;
+  --quick) quick=1; shift;;
+  --long) export HARPER_LONG=1; shift;;
   --) shift; break;;
   *) echo "unknown argument $1; see the head of $0" >&2; exit 2;;
 esac; done
-[ $long = 1 ] && export HARPER_LONG=1
 
 # Installs the programs that specs need beside the SDK. If all are there, the package manager is not called.
-missing=()
-command -v "${CHROMIUM:-chromium}" >/dev/null || missing+=(chromium)
-command -v curl >/dev/null || missing+=(curl)
-command -v git >/dev/null || missing+=(git)
-command -v npm >/dev/null || missing+=(npm)
-command -v openssl >/dev/null || missing+=(openssl)
 install() {
+  local missing=() program
+  command -v "${CHROMIUM:-chromium}" >/dev/null || missing+=(chromium)
+  for program in curl git npm openssl; do command -v $program >/dev/null || missing+=($program); done
   if [ ${#missing[@]} -gt 0 ]; then
-    command -v apt-get >/dev/null || { echo "please install: ${missing[*]}" >&2; return 1; }
+    [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null || { echo "please install: ${missing[*]}" >&2; return 1; }
     (apt-get update -qq && apt-get install -y -qq --no-install-recommends "${missing[@]}") >/dev/null || { echo "could not install ${missing[*]}" >&2; return 1; }
   fi
   # The original is installed once, into a cache folder. Many specs put it into one cluster with this system. Without it those specs fail and say why.
@@ -37,43 +35,57 @@ install() {
   Harper.Tests/ObjectStore/install.sh >/dev/null || echo "the server for the specs of S3 could not be installed" >&2
   Harper.Console/run.sh >/dev/null || echo "the tools for the specs of the console could not be installed" >&2
 }
-install & installing=$!
 
-dotnet tool restore >/dev/null || echo "the generator of clients could not be installed" >&2
-# Compiling ahead pays for a whole run only.
-[ $# = 0 ] && ahead=true || ahead=false
-dotnet build harper.sln -c Release -warnaserror -p:CompileAhead=$ahead; built=$?
-wait $installing && [ $built = 0 ] || { echo "0 passed, 1 failed"; exit 1; }
-
-log=$(mktemp)
-trap 'rm -f "$log"' EXIT
-# run ARGS: runs specs, sets code, passed, failed, skipped, and names those that failed (a theory without its arguments).
-run() {
-  dotnet Harper.Tests/bin/Release/net10.0/Harper.Tests.dll --ansi off "$@" 2>&1 | tee "$log"
-  code=${PIPESTATUS[0]}
-  passed=$(count succeeded); failed=$(count failed); skipped=$(count skipped)
-  mapfile -t names < <(sed -n 's/^failed \(Harper\.Tests\.[A-Za-z0-9_.+]*\).*/\1/p' "$log" | sort -u)
+build() {
+  [ $quick = 0 ] || { dotnet build Harper.Tests -c Release -warnaserror -p:RunAnalyzers=false; return; }
+  install & local installing=$!
+  dotnet tool restore >/dev/null || echo "the generator of clients could not be installed" >&2
+  # Compiling ahead pays for a whole run only.
+  dotnet build harper.sln -c Release -warnaserror -p:CompileAhead=$([ $# = 0 ] && echo true || echo false); local built=$?
+  wait $installing && return $built
 }
-count() { local n; n=$(sed -n "s/^ *$1: *\([0-9]*\).*/\1/p" "$log" | tail -n 1); echo "${n:-0}"; }
 
-run "$@"
-# Runs up to three failed specs once more, by themselves, because on a busy machine a missed deadline need not be a fault. A spec that fails twice has failed.
-# Those that failed the first time are named in any case, so that they are looked into.
-if [ "$failed" -gt 0 ] && [ "$failed" -le 3 ] && [ ${#names[@]} -gt 0 ] && [ $# = 0 ]; then
-  first=("${names[@]}"); total=$((passed + failed)); missed=$skipped
-  filters=(); for name in "${names[@]}"; do filters+=(--filter-method "$name"); done
-  echo; echo "once more, by themselves: ${names[*]}"
-  run "${filters[@]}"
-  [ "$code" = 0 ] && [ "$passed" != 0 ] || [ "$failed" != 0 ] || failed=1
-  passed=$((total - failed)); skipped=$((missed + skipped))
-  echo "failed the first time: ${first[*]}"
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+# run ARGS: runs specs. Sets code, and leaves a line for each spec in $work/specs: result, seconds, class, method, type of the exception.
+run() {
+  : > "$work/report.xml"
+  dotnet Harper.Tests/bin/Release/net10.0/Harper.Tests.dll --ansi off --results-directory "$work" --report-xunit-xml --report-xunit-xml-filename report.xml "$@" \
+    2>&1 | tee -a "$work/log"
+  code=${PIPESTATUS[0]}
+  awk -v RS='<' '
+    function value(name) { return match($0, " " name "=\"[^\"]*") ? substr($0, RSTART + length(name) + 3, RLENGTH - length(name) - 3) : "-" }
+    /^test / { printf "%s%s %s %s %s", end, value("result"), value("time"), value("type"), value("method"); end = "\n" }
+    /^failure / && end { printf " %s", value("exception-type") }
+    END { printf "%s", end }' "$work/report.xml" > "$work/specs"
+}
+count() { grep -c "^$1 " "$work/specs"; }
+failures() { awk '$1 == "Fail" { print $3 "." $4 }' "$work/specs" | sort -u; }
+
+build "$@" || { echo "0 passed, 1 failed"; exit 1; }
+built=$SECONDS
+[ $quick = 0 ] && selection=() || selection=(--filter-not-trait Starts=Processes)
+run "${selection[@]}" "$@"
+total=$(wc -l < "$work/specs"); passed=$(count Pass); failed=$(count Fail)
+slowest=$(awk '{ sub(/^Harper.Tests./, "", $3); time[$3] += $2 } END { for (class in time) printf "%6.1f s  %s\n", time[class], class }' "$work/specs" | sort -rn | head -n 20)
+
+# On a busy machine a missed deadline need not be a fault, so up to three such specs run once more, by themselves. A wrong value gets no second try.
+late=$(grep -cE '^Fail .* (Harper.Tests.Support.MissedDeadlineException|System.TimeoutException)$' "$work/specs")
+if [ "$late" -gt 0 ] && [ "$late" -le 3 ] && [ "$late" = "$failed" ] && [ $# = 0 ]; then
+  first=$(failures)
+  echo; echo "once more, by themselves:" $first
+  run $(printf -- '--filter-method %s ' $first)
+  [ "$code" != 0 ] || passed=$((passed + late))
 fi
+
 # The reasons stand at the end once more, where a shortened log still has them.
-grep -A 6 '^failed Harper' "$log" | cut -c 1-300 | head -n 80
-[ ${#names[@]} = 0 ] || echo "failed: ${names[*]}"
-# A run has failed, whatever it counted, when the runner failed or when no spec ran.
+grep -A 6 '^failed Harper' "$work/log" | cut -c 1-300 | head -n 80
+printf '\nThe slowest classes:\n%s\n\n' "$slowest"
+[ -z "${first:-}" ] || echo "missed a deadline the first time:" $first
+[ -z "$(failures)" ] || echo "failed:" $(failures)
+echo "$built s for the build, $((SECONDS - built)) s for the specs"
+# A skipped spec proves nothing, so it counts as failed. A run has also failed when the runner failed or when no spec ran.
+failed=$((total - passed))
 [ "$code" = 0 ] && [ "$passed" != 0 ] || [ "$failed" != 0 ] || failed=1
-# A skipped spec proves nothing: it counts as failed.
-failed=$((failed + skipped))
 echo "$passed passed, $failed failed"
 [ "$failed" = 0 ]

@@ -41,6 +41,12 @@ public sealed partial class SourceShapeSpecs
     }
 
     [Fact]
+    public void A_spec_should_start_a_process_only_through_the_class_Processes() => Assert.Equal(
+        ["Harper.Tests/Support/Processes.cs"],
+        Repository.Sources().Where(file => ProcessStart().IsMatch(File.ReadAllText(file))).Select(Repository.Relative)
+            .Where(file => file.StartsWith("Harper.Tests/", StringComparison.Ordinal)));
+
+    [Fact]
     public void A_document_should_name_only_paths_that_exist()
     {
         var missing =
@@ -72,6 +78,9 @@ public sealed partial class SourceShapeSpecs
 
         static string Read(string document) => File.ReadAllText(Path.Combine(Repository.Root, document));
     }
+
+    [GeneratedRegex(@"(?<!(?<!Diagnostics)\.|\w)Process\.Start\(")]
+    private static partial Regex ProcessStart();
 
     [GeneratedRegex(@"\bR-[A-Z0-9]{3}-\d+|\bD\d+\b")]
     private static partial Regex Entry();

@@ -64,7 +64,7 @@ public sealed class ScheduledBackupSpecs
         Assert.Equal("", await AlarmsAsync());
     }
 
-    [Fact]
+    [Fact, StartsProcesses]
     public async Task A_dropped_table_should_come_back_as_of_a_time_after_the_last_backup_and_a_damaged_backup_be_told()
     {
         using var place = new TemporaryFolder();

@@ -73,9 +73,8 @@ public sealed class ProvidedCertificateSpecs : IAsyncDisposable
         {
             var issued = Authority.Issue("web", new Issuing { Names = [named] });
             var tls = JsonSerializer.Serialize(new { tls = new { certificate = issued.Pem, privateKey = issued.KeyPem, certificateAuthority = Authority.Pem } });
-            await using var node = new HostProcess(name, ("REPLICATION_PORT", ""), ("HARPER_CONFIG", tls));
-            Directory.CreateDirectory(Path.Combine(node.Root, "keys"));
-            await File.WriteAllTextAsync(Path.Combine(node.Root, "keys", "privateKey.pem"), SecureNode.NewKey(), TestContext.Current.CancellationToken);
+            await using var node = new LocalNode(name, ("REPLICATION_PORT", ""), ("HARPER_CONFIG", tls));
+            node.GiveKey();
             node.Start();
             await Wait.UntilAsync(() => node.Output.Contains("[warn]", StringComparison.Ordinal) && node.Output.Contains("certificate web " + expected, StringComparison.Ordinal), "it says so");
         }

@@ -22,10 +22,9 @@ public sealed class SecureListenerSpecs
             tls = new { certificate = web.Pem, privateKey = web.KeyPem, certificateAuthority = authority.Pem, uses = new[] { "https" } },
             operationsApi = new { tls = new { certificate = operations.Pem, privateKey = operations.KeyPem } },
         });
-        await using var node = new HostProcess(
+        await using var node = new LocalNode(
             "127.0.37.1", ("REPLICATION_PORT", ""), ("OPERATIONSAPI_NETWORK_SECUREPORT", "9943"), ("HTTP_SECUREPORT", "9944"), ("HARPER_CONFIG", config));
-        Directory.CreateDirectory(Path.Combine(node.Root, "keys"));
-        await File.WriteAllTextAsync(Path.Combine(node.Root, "keys", "privateKey.pem"), SecureNode.NewKey(), TestContext.Current.CancellationToken);
+        node.GiveKey();
         await node.StartAndWaitAsync();
 
         var (status, shown) = await AskAsync("https://127.0.37.1:9943/", authority);
@@ -50,7 +49,7 @@ public sealed class SecureListenerSpecs
         Assert.NotEqual(before, await SerialAsync(node));
     }
 
-    private static async Task<string?> SerialAsync(HostProcess node) => (await node.CallAsync(new { operation = "list_certificates" })).EnumerateArray()
+    private static async Task<string?> SerialAsync(LocalNode node) => (await node.CallAsync(new { operation = "list_certificates" })).EnumerateArray()
         .First(row => row.GetProperty("name").GetString() == node.Address).GetProperty("details").GetProperty("serial_number").GetString();
 
     /// <summary>Until a handshake comes about: a node that just started may not have its certificates yet, and a busy one cuts whoever takes long.</summary>

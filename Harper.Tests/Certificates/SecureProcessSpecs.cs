@@ -11,17 +11,18 @@ namespace Harper.Tests.Certificates;
 /// Processes as an operator starts them, with no replication port configured: secured by default, and a cluster by one call (R-CFG-16, R-P2P-05, R-SEC-11, 12, R-XGN-05, 06),
 /// beside an original as well: we are signed by it, it is signed by us (R-XGN-03, 04, R-GOS-09).
 /// </summary>
+[StartsProcesses]
 public sealed class SecureProcessSpecs : IAsyncDisposable
 {
     private const string Secret = "Only-Once-7f3a!";
-    private readonly List<NodeProcess> _nodes = [];
+    private readonly List<TestNode> _nodes = [];
 
     [Fact]
     public async Task Temporary_credentials_should_be_in_no_file_no_log_and_no_answer()
     {
         var a = Keep(new HostProcess("127.0.31.1", ("REPLICATION_PORT", ""), ("HDB_ADMIN_PASSWORD", Secret), ("LOGGING_LEVEL", "trace")));
         var b = Keep(new HostProcess("127.0.31.2", ("REPLICATION_PORT", ""), ("LOGGING_LEVEL", "trace")));
-        GiveKey(a);
+        a.GiveKey();
         a.Start();
         b.Start();
         await Task.WhenAll(a.WaitUntilAnsweringAsync("admin", Secret), b.WaitUntilAnsweringAsync());
@@ -63,8 +64,8 @@ public sealed class SecureProcessSpecs : IAsyncDisposable
     public async Task An_original_and_this_node_should_sign_each_other_and_stay_a_cluster_over_restarts_of_both()
     {
         var original = Keep(new OriginalNode("127.0.31.11", Secured("127.0.31.11")));
-        var ours = Keep(new HostProcess("127.0.31.12", ("REPLICATION_PORT", "")));
-        foreach (var node in _nodes) GiveKey(node);
+        var ours = Keep(new LocalNode("127.0.31.12", ("REPLICATION_PORT", "")));
+        foreach (var node in _nodes) node.GiveKey();
         foreach (var node in _nodes) node.Start();
         foreach (var node in _nodes) await node.WaitUntilAnsweringAsync();
         await ours.CallAsync(Join(original));
@@ -99,20 +100,13 @@ public sealed class SecureProcessSpecs : IAsyncDisposable
         return true;
     }, "everybody is connected with everybody over TLS");
 
-    private static async Task<string> IssuerAsync(NodeProcess node) => (await node.CallAsync(new { operation = "list_certificates" })).EnumerateArray()
+    private static async Task<string> IssuerAsync(TestNode node) => (await node.CallAsync(new { operation = "list_certificates" })).EnumerateArray()
         .First(row => row.GetProperty("name").GetString() == $"{node.Address}-replication").GetProperty("details").GetProperty("issuer").GetString()!;
 
-    private static object Join(NodeProcess target, bool sign = false) => new
+    private static object Join(TestNode target, bool sign = false) => new
     {
         operation = "add_node", hostname = target.Address, verify_tls = false, force_signing = sign, authorization = new { username = "admin", password = "Abc1234!" },
     };
-
-    /// <summary>Either kind takes the key that it finds; making one takes the original half a minute on a busy machine.</summary>
-    private static void GiveKey(NodeProcess node)
-    {
-        Directory.CreateDirectory(Path.Combine(node.Root, "keys"));
-        File.WriteAllText(Path.Combine(node.Root, "keys", "privateKey.pem"), SecureNode.NewKey());
-    }
 
     private static (string, string)[] Secured(string address) =>
         [("REPLICATION_SECUREPORT", $"{address}:9933"), ("REPLICATION_PORT", "null"), ("REPLICATION_URL", $"wss://{address}:9933")];
@@ -121,7 +115,7 @@ public sealed class SecureProcessSpecs : IAsyncDisposable
 
     private static bool Contains(string file, string text) => File.ReadAllBytes(file).AsSpan().IndexOf(Encoding.UTF8.GetBytes(text)) >= 0;
 
-    private T Keep<T>(T node) where T : NodeProcess
+    private T Keep<T>(T node) where T : TestNode
     {
         _nodes.Add(node);
         return node;

@@ -58,7 +58,7 @@ public sealed class TlsHandshakeSpecs : IAsyncLifetime
         }
     }
 
-    [Fact]
+    [Fact, StartsProcesses]
     public async Task Versions_before_1_2_should_be_refused_to_a_client_that_speaks_them()
     {
         foreach (var version in (string[])["-tls1", "-tls1_1"])
@@ -70,7 +70,7 @@ public sealed class TlsHandshakeSpecs : IAsyncLifetime
     }
 
     /// <summary>R-CFG-27: the suites of the certificate that is shown and no others, in the versions of TLS that they are for.</summary>
-    [Theory]
+    [Theory, StartsProcesses]
     [InlineData("ECDHE-ECDSA-AES256-GCM-SHA384", "-tls1_2", "ECDHE-ECDSA-AES128-GCM-SHA256:ECDHE-ECDSA-AES256-GCM-SHA384", "ECDHE-ECDSA-AES256-GCM-SHA384")]
     [InlineData("ECDHE-ECDSA-AES256-GCM-SHA384", "-tls1_2", "ECDHE-ECDSA-AES128-GCM-SHA256", "(NONE)")]
     [InlineData("ECDHE-ECDSA-AES256-GCM-SHA384", "-tls1_3", null, "(NONE)")]
@@ -87,7 +87,7 @@ public sealed class TlsHandshakeSpecs : IAsyncLifetime
         Assert.Contains($"Cipher is {expected}", said, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [Fact, StartsProcesses]
     public async Task Nothing_should_be_negotiated_again_on_an_open_connection()
     {
         var said = await OpensslAsync("R\n", "-tls1_2", "-legacy_renegotiation");
@@ -97,7 +97,7 @@ public sealed class TlsHandshakeSpecs : IAsyncLifetime
         Assert.DoesNotContain("verify", after, StringComparison.Ordinal);
     }
 
-    [Theory]
+    [Theory, StartsProcesses]
     [InlineData("-tls1_2")]
     [InlineData("-tls1_3")]
     public async Task A_session_of_a_certificate_that_was_taken_back_should_not_be_resumed(string version)
@@ -144,7 +144,7 @@ public sealed class TlsHandshakeSpecs : IAsyncLifetime
         {
             RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true,
         };
-        using var client = Process.Start(start)!;
+        using var client = Processes.Start(start);
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         patience.CancelAfter(Wait.Deadline);
         var said = new StringBuilder();

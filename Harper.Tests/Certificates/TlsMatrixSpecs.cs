@@ -83,14 +83,14 @@ public sealed class TlsMatrixSpecs : IAsyncLifetime
         await Assert.ThrowsAsync<PeerTransportException>(() => plain.DialAsync(Dial("ws", null), TestContext.Current.CancellationToken));
     }
 
-    [Fact]
+    [Fact, StartsProcesses]
     public async Task A_session_should_not_be_resumed_by_whoever_was_let_in_once()
     {
         var start = new ProcessStartInfo("openssl", ["s_client", "-connect", $"{_node.Name}:9933", "-tls1_2", "-reconnect"])
         {
             RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true,
         };
-        using var client = Process.Start(start)!;
+        using var client = Processes.Start(start);
         client.StandardInput.Close();
         var said = await client.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken);
         Assert.Contains("New, TLSv1.2", said, StringComparison.Ordinal);

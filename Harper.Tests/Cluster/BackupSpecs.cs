@@ -4,13 +4,14 @@ using Xunit;
 namespace Harper.Tests.Cluster;
 
 /// <summary>Backups of nodes that are being written to, and where they are put back.</summary>
+[StartsProcesses]
 public sealed class BackupSpecs : IAsyncDisposable
 {
     private const string Table = "dog";
     private static readonly string[] All = ["*"];
     private readonly TemporaryFolder _folder = new();
-    private readonly HostProcess _node = Node("127.0.55.1", "127.0.55.2");
-    private readonly HostProcess _peer = Node("127.0.55.2", "127.0.55.1");
+    private readonly LocalNode _node = Node("127.0.55.1", "127.0.55.2");
+    private readonly LocalNode _peer = Node("127.0.55.2", "127.0.55.1");
 
     public async ValueTask DisposeAsync()
     {
@@ -57,7 +58,7 @@ public sealed class BackupSpecs : IAsyncDisposable
         await UntilEqualAsync(written - 2);
 
         // A new node, which knows nobody: its users, too, are those of the backup.
-        await using var alone = new HostProcess("127.0.55.3", ("HDB_ADMIN_USERNAME", ""), ("HDB_ADMIN_PASSWORD", ""), ("REPLICATION_PORT", "null"));
+        await using var alone = new LocalNode("127.0.55.3", ("HDB_ADMIN_USERNAME", ""), ("HDB_ADMIN_PASSWORD", ""), ("REPLICATION_PORT", "null"));
         (code, output, error) = await HarperCommand.RunAsync(alone.Root, "restore", file);
         Assert.True(code == 0, output + error);
         await alone.StartAndWaitAsync();
@@ -88,7 +89,7 @@ public sealed class BackupSpecs : IAsyncDisposable
         Assert.Single(await RowsAsync(_node));
     }
 
-    private static HostProcess Node(string address, string route) => new(address, ("REPLICATION_ROUTES", $"[\"{route}\"]"));
+    private static LocalNode Node(string address, string route) => new(address, ("REPLICATION_ROUTES", $"[\"{route}\"]"));
 
     private async Task UntilEqualAsync(int rows)
     {
@@ -100,7 +101,7 @@ public sealed class BackupSpecs : IAsyncDisposable
         }, $"both hold the same {rows} rows", seen: () => $"{left.Length} and {right.Length} rows");
     }
 
-    private static async Task<string[]> RowsAsync(HostProcess node)
+    private static async Task<string[]> RowsAsync(LocalNode node)
     {
         var (status, rows) = await node.RunAsync(new { operation = "search_by_value", table = Table, attribute = "id", value = "*", get_attributes = All });
         return status == 200 ? [.. rows.EnumerateArray().Select(row => row.GetRawText()).Order(StringComparer.Ordinal)] : [];

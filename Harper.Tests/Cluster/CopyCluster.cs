@@ -19,6 +19,7 @@ internal sealed class CopyCluster : IAsyncDisposable
 
     public CopyCluster(int nodes)
     {
+        Processes.AssertAnnounced();
         var prefix = Loopback.TakePrefix();
         string[] addresses = [.. Enumerable.Range(2, nodes).Select(i => $"{prefix}.{i}")];
         Nodes = [.. addresses.Select((address, i) => new DemoNode($"n{i}", address, _folder, "Abc1234!", new Dictionary<string, string>

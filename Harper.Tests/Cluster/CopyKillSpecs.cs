@@ -11,6 +11,7 @@ namespace Harper.Tests.Cluster;
 /// Proves R-SYN-09: a copy whose source or receiver is killed goes on where it stopped, and next to nothing travels twice. A few kills in every run, many over
 /// two gigabytes with <c>--long</c>.
 /// </summary>
+[StartsProcesses]
 public sealed class CopyKillSpecs
 {
     private static readonly int Rows = 20_000;
@@ -56,6 +57,7 @@ public sealed class CopyKillSpecs
         TestContext.Current.TestOutputHelper?.WriteLine(
             $"{kills} kills over {whole / 1e6:0} MB, {sent / 1e6:0.0} MB travelled, {100 * (sent - whole) / whole:0.0} % again; "
             + $"peaks of memory {PeakMemory(source):0} and {PeakMemory(receiver):0} MB");
+        Assert.True(perRow > RowBytes, $"cluster_status never showed the copy, or rows of {perRow} bytes");
         Assert.True(kills > Kills / 2, $"only {kills} kills");
         Assert.InRange(sent, whole * 0.95, whole * 1.05);
         Assert.InRange(PeakMemory(receiver), 1, 400);

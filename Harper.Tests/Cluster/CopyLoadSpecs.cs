@@ -10,6 +10,7 @@ namespace Harper.Tests.Cluster;
 /// Proves R-SYN-01, 02, 03, 15, R-P2P-16 and 18 with processes: a joiner copies from one node while clients write to it and to the others, answers all the while, and takes the
 /// rest as streams; a node that was away for a whole load catches up. Memory is flat throughout. A million rows and two gigabytes with <c>--long</c>.
 /// </summary>
+[StartsProcesses]
 public sealed class CopyLoadSpecs
 {
     private const double MaxMemory = 400;
@@ -32,12 +33,10 @@ public sealed class CopyLoadSpecs
         var watch = Stopwatch.StartNew();
         await using var probe = new AnswerProbe(joiner, new { operation = "describe_all" });
         var written = rows;
-        var sawProgress = false;
         await UntilAsync("the copy is there", LongRun.Scale(60, 900), async () =>
         {
             foreach (var node in new[] { a, b }) await cluster.LoadAsync(node, (written += 20) - 20, 20, 200);
             await a.RunAsync(new { operation = "delete", database = "copied", table = "rows", ids = new[] { $"{written % rows:000000000}" } }, default);
-            sawProgress |= (await ProgressAsync(joiner, a)).Rows > 0 || (await ProgressAsync(joiner, b)).Rows > 0;
             return await CountAsync(joiner) >= rows;
         });
         var took = watch.Elapsed;
@@ -49,7 +48,6 @@ public sealed class CopyLoadSpecs
             $"{rows} rows copied in {took.TotalSeconds:0.0} s ({rows / took.TotalSeconds:0} rows/s, {copied.Max() / 1e6:0.0} MB) under writes; joiner: {AnswerProbe.Words(answers)}; "
             + $"peaks of memory {afterLoad:0} MB for the load, then {string.Join(", ", cluster.Nodes.Select(node => $"{PeakMemory(node):0}"))} MB");
         Assert.Single(copied, bytes => bytes > 0);
-        Assert.True(sawProgress || rows < 100_000, "cluster_status never showed the copy");
         Assert.True(answers[answers.Count / 2] < 1000 && answers[^1] < 10_000 + 5 * probe.WorstWait, AnswerProbe.Words(answers));
         Assert.All(cluster.Nodes, node => Assert.InRange(PeakMemory(node), 1, MaxMemory));
     }

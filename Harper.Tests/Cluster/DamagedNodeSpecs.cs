@@ -4,13 +4,14 @@ using Xunit;
 namespace Harper.Tests.Cluster;
 
 /// <summary>Nodes whose files were damaged while they were down: with a peer they hold everything again, alone they do not start before somebody has decided.</summary>
+[StartsProcesses]
 public sealed class DamagedNodeSpecs : IAsyncDisposable
 {
     private const string Table = "dog";
     private const int Rows = 60;
     private static readonly string[] All = ["*"];
-    private readonly HostProcess _node = Node("127.0.53.1", "127.0.53.2");
-    private readonly HostProcess _peer = Node("127.0.53.2", "127.0.53.1");
+    private readonly HostProcess _node = new("127.0.53.1", ("REPLICATION_ROUTES", "[\"127.0.53.2\"]"));
+    private readonly LocalNode _peer = new("127.0.53.2", ("REPLICATION_ROUTES", "[\"127.0.53.1\"]"));
 
     public async ValueTask DisposeAsync()
     {
@@ -66,9 +67,7 @@ public sealed class DamagedNodeSpecs : IAsyncDisposable
         Assert.Equal(19, (await RowsAsync(alone)).Length);
     }
 
-    private static HostProcess Node(string address, string route) => new(address, ("REPLICATION_ROUTES", $"[\"{route}\"]"));
-
-    private static async Task InsertAsync(HostProcess node, int id) =>
+    private static async Task InsertAsync(TestNode node, int id) =>
         await node.CallAsync(new { operation = "insert", table = Table, records = new[] { new { id, text = new string('x', 100 + id) } } });
 
     private async Task UntilEqualAsync(int rows)
@@ -81,7 +80,7 @@ public sealed class DamagedNodeSpecs : IAsyncDisposable
         }, $"both hold the same {rows} rows", seen: () => $"{left.Length} and {right.Length} rows");
     }
 
-    private static async Task<string[]> RowsAsync(HostProcess node)
+    private static async Task<string[]> RowsAsync(TestNode node)
     {
         var (status, rows) = await node.RunAsync(new { operation = "search_by_value", table = Table, attribute = "id", value = "*", get_attributes = All });
         return status == 200 ? [.. rows.EnumerateArray().Select(row => row.GetRawText()).Order(StringComparer.Ordinal)] : [];

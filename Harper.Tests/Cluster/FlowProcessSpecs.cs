@@ -3,7 +3,7 @@ using Xunit;
 
 namespace Harper.Tests.Cluster;
 
-/// <summary>Proves R-FLO-01..08, 11, R-CFG-10, 22, 33, R-SEL-02 between processes that read the example of the documentation from their files.</summary>
+/// <summary>Proves R-FLO-01..08, 11, R-CFG-10, 22, 33, R-SEL-02 between nodes that read the example of the documentation from their files.</summary>
 public sealed class FlowProcessSpecs : IAsyncDisposable
 {
     private const string Local = "127.0.51.1", Two = "127.0.51.2", Three = "127.0.51.3";
@@ -24,7 +24,7 @@ public sealed class FlowProcessSpecs : IAsyncDisposable
                 receives: false
         """;
 
-    private readonly List<HostProcess> _nodes = [];
+    private readonly List<LocalNode> _nodes = [];
 
     public async ValueTask DisposeAsync()
     {
@@ -38,7 +38,7 @@ public sealed class FlowProcessSpecs : IAsyncDisposable
         var (local, two, three) = (New(Local), New(Two), New(Three));
         await Task.WhenAll(_nodes.Select(node => node.StartAndWaitAsync()));
         foreach (var (node, id) in new[] { (local, 1), (two, 2), (three, 3) }) await WriteAsync(node, id);
-        foreach (var node in _nodes) await StopAsync(node);
+        foreach (var node in _nodes) await node.StopAsync();
 
         Configure(local, Example);
         Configure(two, Neighbour);
@@ -57,7 +57,7 @@ public sealed class FlowProcessSpecs : IAsyncDisposable
         await WaitForStatusAsync(two, "Unauthorized database subscription to data");
 
         // A changed file counts from the next start on.
-        await StopAsync(local);
+        await local.StopAsync();
         Configure(local, Example.Replace("sends: true", "sends: false", StringComparison.Ordinal));
         await local.StartAndWaitAsync();
         await WriteAsync(two, 21);
@@ -75,7 +75,7 @@ public sealed class FlowProcessSpecs : IAsyncDisposable
             - {Local}
         """;
 
-    private static void Configure(HostProcess node, string yaml)
+    private static void Configure(LocalNode node, string yaml)
     {
         Directory.CreateDirectory(node.Root);
         File.WriteAllText(
@@ -83,34 +83,28 @@ public sealed class FlowProcessSpecs : IAsyncDisposable
             yaml.Replace("node-two", Two, StringComparison.Ordinal).Replace("node-three", Three, StringComparison.Ordinal));
     }
 
-    private HostProcess New(string address)
+    private LocalNode New(string address)
     {
-        var node = new HostProcess(address);
+        var node = new LocalNode(address);
         _nodes.Add(node);
         return node;
     }
 
-    private static async Task StopAsync(HostProcess node)
-    {
-        node.Terminate();
-        await node.EndAsync();
-    }
-
-    private static async Task WriteAsync(HostProcess node, int id)
+    private static async Task WriteAsync(LocalNode node, int id)
     {
         await node.RunAsync(new { operation = "create_table", table = "dog", primary_key = "id" });
         Assert.Equal(200, (await node.RunAsync(new { operation = "insert", table = "dog", records = new[] { new { id } } })).Status);
     }
 
-    private static async Task<int[]> IdsAsync(HostProcess node)
+    private static async Task<int[]> IdsAsync(LocalNode node)
     {
         var (status, rows) = await node.RunAsync(new { operation = "search_by_value", table = "dog", attribute = "id", value = "*", get_attributes = new[] { "id" } });
         return status == 200 ? [.. rows.EnumerateArray().Select(row => row.GetProperty("id").GetInt32()).Order()] : [];
     }
 
-    private static Task UntilAsync(HostProcess node, params int[] ids) =>
+    private static Task UntilAsync(LocalNode node, params int[] ids) =>
         Wait.UntilAsync(async () => ids.All((await IdsAsync(node)).Contains), $"{node.Address} has {string.Join(", ", ids)}");
 
-    private static Task WaitForStatusAsync(HostProcess node, string text) => Wait.UntilAsync(
+    private static Task WaitForStatusAsync(LocalNode node, string text) => Wait.UntilAsync(
         async () => (await node.RunAsync(new { operation = "cluster_status" })).Body.GetRawText().Contains(text, StringComparison.Ordinal), $"{node.Address} says '{text}'");
 }

@@ -18,6 +18,7 @@ internal sealed class KillCluster : IAsyncDisposable
 
     public KillCluster()
     {
+        Processes.AssertAnnounced();
         var prefix = Loopback.TakePrefix();
         string[] addresses = [.. Enumerable.Range(2, 3).Select(i => $"{prefix}.{i}")];
         Nodes = [.. addresses.Select((address, i) => new DemoNode($"n{i}", address, _folder, "Abc1234!", new Dictionary<string, string>

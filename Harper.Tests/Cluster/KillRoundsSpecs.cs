@@ -8,6 +8,7 @@ namespace Harper.Tests.Cluster;
 /// Invariants 1 to 5 under SIGKILL: a random node is killed while clients write to all three, started again, and in the end every acknowledged row is on every
 /// node and all digests are equal. A few rounds in every run, a hundred with <c>--long</c>.
 /// </summary>
+[StartsProcesses]
 public sealed class KillRoundsSpecs
 {
     private static readonly int Rounds = LongRun.Scale(3, 100);

@@ -9,6 +9,7 @@ namespace Harper.Tests.Cluster;
 /// Proves R-TXN-04 and rule 27 with processes: the largest transactions that are accepted reach the other node, by the stream and by a copy, and what is too large is refused at
 /// once with 413.
 /// </summary>
+[StartsProcesses]
 public sealed class LargeTransactionSpecs
 {
     private static readonly int ValueMegabytes = LongRun.Scale(16, 63);

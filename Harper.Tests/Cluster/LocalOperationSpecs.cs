@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.IO.Compression;
 using System.Text.Json;
 using Harper.Tests.Revocation;
@@ -8,14 +7,15 @@ using Xunit;
 namespace Harper.Tests.Cluster;
 
 /// <summary>
-/// Proves R-NRP-04, 10, 11, 13, R-BLK-02, 03, R-BLK-08 (deleting by age), R-TXN-06, 07, R-JOB-04, R-LOG-02, R-MGT-04, R-SYS-02, R-MON-09, R-IP-05 and R-CFG-44 with two processes: what is a node's own stays on it, and what is asked
+/// Proves R-NRP-04, 10, 11, 13, R-BLK-02, 03, R-BLK-08 (deleting by age), R-TXN-06, 07, R-JOB-04, R-LOG-02, R-MGT-04, R-SYS-02, R-MON-09, R-IP-05 and R-CFG-44 with two nodes: what is a node's own stays on it, and what is asked
 /// of all reaches all.
 /// </summary>
+[StartsProcesses]
 public sealed class LocalOperationSpecs : IAsyncDisposable
 {
     private static readonly string[] All = ["*"];
-    private readonly HostProcess _a = Node("127.0.76.1", "127.0.76.2", ("BULKLOAD_ALLOWEDNETWORKS", "[\"127.0.76.9\"]"), ("HARPER_DEFAULT_CONFIG", "{\"logging\":{\"level\":\"info\"}}"));
-    private readonly HostProcess _b = Node("127.0.76.2", "127.0.76.1", ("OPERATIONSAPI_ORIGINALSYSINFO", "true"));
+    private readonly LocalNode _a = Node("127.0.76.1", "127.0.76.2", ("BULKLOAD_ALLOWEDNETWORKS", "[\"127.0.76.9\"]"), ("HARPER_DEFAULT_CONFIG", "{\"logging\":{\"level\":\"info\"}}"));
+    private readonly LocalNode _b = Node("127.0.76.2", "127.0.76.1", ("OPERATIONSAPI_ORIGINALSYSINFO", "true"));
     private double _from;
 
     public async ValueTask DisposeAsync()
@@ -28,7 +28,7 @@ public sealed class LocalOperationSpecs : IAsyncDisposable
     public async Task What_is_a_nodes_own_should_stay_on_it()
     {
         await Task.WhenAll(_a.StartAndWaitAsync(), _b.StartAndWaitAsync());
-        foreach (var node in (HostProcess[])[_a, _b])
+        foreach (var node in (LocalNode[])[_a, _b])
         {
             await Wait.UntilAsync(() => node.Output.Contains("never expose it to a public network", StringComparison.Ordinal), "it warns of the plain port");
             Assert.True((await node.CallAsync(new { operation = "get_configuration" })).GetProperty("replication").GetProperty("copyTablesToCatchUp").GetBoolean());
@@ -71,7 +71,7 @@ public sealed class LocalOperationSpecs : IAsyncDisposable
         await _b.CallAsync(new { operation = "insert", table = "dog", records = new[] { new { id = 9, name = "Nine" } } });
         Assert.Contains("Nine", await RowsAsync(_b, "data", "dog", "name"));
         await _b.CallAsync(new { operation = "drop_table", table = "dog" });
-        foreach (var node in (HostProcess[])[_a, _b]) Assert.Equal(404, (await node.RunAsync(new { operation = "describe_table", table = "dog" })).Status);
+        foreach (var node in (LocalNode[])[_a, _b]) Assert.Equal(404, (await node.RunAsync(new { operation = "describe_table", table = "dog" })).Status);
     }
 
     /// <summary>What the log says of each transaction, between which times and how many; trimming it on one node leaves that of the other.</summary>
@@ -131,7 +131,7 @@ public sealed class LocalOperationSpecs : IAsyncDisposable
     {
         const string operation = "csv_file_load";
         var (pipe, link) = (folder.Below("pipe"), folder.Below("link"));
-        using (var made = Process.Start("mkfifo", pipe)) await made.WaitForExitAsync(TestContext.Current.CancellationToken);
+        using (var made = Processes.Start("mkfifo", pipe)) await made.WaitForExitAsync(TestContext.Current.CancellationToken);
         File.CreateSymbolicLink(link, "/dev/zero");
         var (key, linked) = (Path.Combine(_a.Root, "keys", "key.csv"), folder.Below("keys"));
         await File.WriteAllTextAsync(key, "id\n99\n", TestContext.Current.CancellationToken);
@@ -203,7 +203,7 @@ public sealed class LocalOperationSpecs : IAsyncDisposable
         foreach (var bad in (Dictionary<string, string>[])[new() { ["Host"] = "x" }, new() { ["a b"] = "x" }, new() { ["a"] = "x\r\nb: y" }, new() { ["content-length"] = "5" }])
             Assert.Equal(400, (await _a.RunAsync(new { operation, table = "dog", csv_url = url, passthrough_headers = bad })).Status);
 
-        async Task<(string?, string?)> LoadAsync(object call, HostProcess? node = null)
+        async Task<(string?, string?)> LoadAsync(object call, LocalNode? node = null)
         {
             node ??= _a;
             var id = (await node.CallAsync(call)).GetProperty("job_id").GetString()!;
@@ -244,7 +244,7 @@ public sealed class LocalOperationSpecs : IAsyncDisposable
         var set = await _a.CallAsync(new { operation = "set_configuration", logging_level = "warn", replicated = true });
         var there = Assert.Single(set.GetProperty("replicated").EnumerateArray());
         Assert.Equal("127.0.76.2", there.GetProperty("node").GetString());
-        foreach (var node in (HostProcess[])[_a, _b])
+        foreach (var node in (LocalNode[])[_a, _b])
             Assert.Equal("warn", (await node.CallAsync(new { operation = "get_configuration" })).GetProperty("logging").GetProperty("level").GetString());
 
         // What says who is let in is set on each node by itself.
@@ -270,23 +270,23 @@ public sealed class LocalOperationSpecs : IAsyncDisposable
         Assert.Matches(@"^[\d-]{10} [\d:]{8}$", information.GetProperty("harperdb_processes").GetProperty("core")[0].GetProperty("started").GetString());
     }
 
-    private static async Task JobAsync(HostProcess node, string id) => await UntilAsync("the job is done", async () =>
+    private static async Task JobAsync(LocalNode node, string id) => await UntilAsync("the job is done", async () =>
     {
         var job = (await node.CallAsync(new { operation = "get_job", id }))[0];
         Assert.NotEqual("ERROR", job.GetProperty("status").GetString());
         return job.GetProperty("status").GetString() == "COMPLETE";
     });
 
-    private async Task<double[]> TimesAsync(HostProcess node, double? from = null, double to = 1e15, int limit = 1000) =>
+    private async Task<double[]> TimesAsync(LocalNode node, double? from = null, double to = 1e15, int limit = 1000) =>
         [.. (await LogAsync(node, from, to, limit)).Select(entry => entry.GetProperty("timestamp").GetDouble())];
 
-    private async Task<JsonElement[]> LogAsync(HostProcess node, double? from = null, double to = 1e15, int limit = 1000)
+    private async Task<JsonElement[]> LogAsync(LocalNode node, double? from = null, double to = 1e15, int limit = 1000)
     {
         var (status, body) = await node.RunAsync(new { operation = "read_transaction_log", database = "data", table = "dog", from = from ?? _from, to, limit });
         return status == 200 ? [.. body.EnumerateArray()] : [];
     }
 
-    private static async Task<string[]> RowsAsync(HostProcess node, string database, string table, string attribute)
+    private static async Task<string[]> RowsAsync(LocalNode node, string database, string table, string attribute)
     {
         var (status, rows) = await node.RunAsync(new { operation = "search_by_value", database, table, search_attribute = database == "system" ? attribute : "id", search_value = "*", get_attributes = All });
         return status == 200 ? [.. rows.EnumerateArray().Select(row => row.GetProperty(attribute).ToString())] : [];
@@ -294,6 +294,6 @@ public sealed class LocalOperationSpecs : IAsyncDisposable
 
     private static Task UntilAsync(string what, Func<Task<bool>> condition) => Wait.UntilAsync(condition, what);
 
-    private static HostProcess Node(string address, string other, params (string Key, string Value)[] more) =>
+    private static LocalNode Node(string address, string other, params (string Key, string Value)[] more) =>
         new(address, [("REPLICATION_ROUTES", $"[\"{other}\"]"), ("REPLICATION_COPYTABLESTOCATCHUP", "true"), .. more]);
 }

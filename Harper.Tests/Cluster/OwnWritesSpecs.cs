@@ -6,14 +6,15 @@ using Xunit;
 
 namespace Harper.Tests.Cluster;
 
-/// <summary>Proves rule 16 and R-SYN-13 with processes: a node whose disk was set back gets its own writes from its peers before it takes new ones.</summary>
+/// <summary>Proves rule 16 and R-SYN-13: a node whose disk was set back gets its own writes from its peers before it takes new ones.</summary>
+[StartsProcesses]
 public sealed class OwnWritesSpecs : IAsyncDisposable
 {
     private const string Table = "dog";
     private static readonly string[] All = ["*"];
     private readonly TemporaryFolder _folder = new();
-    private readonly HostProcess _node = Node("127.0.52.1", "127.0.52.2");
-    private readonly HostProcess _peer = Node("127.0.52.2", "127.0.52.1");
+    private readonly LocalNode _node = new("127.0.52.1", ("REPLICATION_ROUTES", "[\"127.0.52.2\"]"));
+    private readonly HostProcess _peer = new("127.0.52.2", ("REPLICATION_ROUTES", "[\"127.0.52.1\"]"));
 
     public async ValueTask DisposeAsync()
     {
@@ -111,13 +112,11 @@ public sealed class OwnWritesSpecs : IAsyncDisposable
         return true;
     }
 
-    private static async Task<bool> IsConnectedAsync(HostProcess node) => (await node.CallAsync(new { operation = "cluster_status" }))
+    private static async Task<bool> IsConnectedAsync(TestNode node) => (await node.CallAsync(new { operation = "cluster_status" }))
         .GetProperty("connections")[0].GetProperty("database_sockets").EnumerateArray()
         .Any(socket => socket.GetProperty("database").GetString() == "data" && socket.GetProperty("connected").GetBoolean());
 
-    private static HostProcess Node(string address, string route) => new(address, ("REPLICATION_ROUTES", $"[\"{route}\"]"));
-
-    private static async Task InsertAsync(HostProcess node, int first, int last) => await node.CallAsync(new
+    private static async Task InsertAsync(TestNode node, int first, int last) => await node.CallAsync(new
     {
         operation = "insert", table = Table, records = Enumerable.Range(first, last - first + 1).Select(id => new { id, age = 0 }),
     });
@@ -132,7 +131,7 @@ public sealed class OwnWritesSpecs : IAsyncDisposable
         }, $"both hold the same {rows} rows", seen: () => $"{left.Length} and {right.Length} rows");
     }
 
-    private static async Task<string[]> RowsAsync(HostProcess node)
+    private static async Task<string[]> RowsAsync(TestNode node)
     {
         var (status, rows) = await node.RunAsync(new { operation = "search_by_value", table = Table, attribute = "id", value = "*", get_attributes = All });
         return status == 200 ? [.. rows.EnumerateArray().Select(row => row.GetRawText()).Order(StringComparer.Ordinal)] : [];

@@ -17,6 +17,7 @@ internal sealed class RecordedCluster : IAsyncDisposable
 
     public RecordedCluster()
     {
+        Processes.AssertAnnounced();
         var prefix = Loopback.TakePrefix();
         Add("a", $"{prefix}.2", route: $"{prefix}.3");
         Add("b", $"{prefix}.3", route: $"{prefix}.2");

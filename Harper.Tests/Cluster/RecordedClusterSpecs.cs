@@ -1,3 +1,4 @@
+using Harper.Tests.Support;
 using Harper.Tests.Support.Transcripts;
 using Xunit;
 
@@ -7,6 +8,7 @@ namespace Harper.Tests.Cluster;
 /// Proves R-OPS, R-SCH, R-DAT, R-SRC, R-JOB, R-USR, R-CLU and R-MON against the recorded cluster: every request in its order, sent to three processes. What differs is
 /// exactly what <c>Transcripts/expected-mismatches.json</c> says.
 /// </summary>
+[StartsProcesses]
 public sealed class RecordedClusterSpecs
 {
     [Fact]

@@ -9,6 +9,7 @@ namespace Harper.Tests.Cluster;
 /// Proves R-SYN-04, 08, 10, 11, 12, 13, R-P2P-18 and 19 with three processes: both sides hold rows when they meet; deletes made meanwhile stay deleted; a lost disk, an
 /// old disk and a trimmed log are made whole by whoever is there; the origin of what was missed may be gone.
 /// </summary>
+[StartsProcesses]
 public sealed class RejoinSpecs
 {
     private readonly CopyCluster _cluster = new(nodes: 3);

@@ -6,6 +6,7 @@ using Xunit;
 namespace Harper.Tests.Cluster;
 
 /// <summary>Proves that loads and exports go on after a node was killed (R-TXN-08, R-BLK-04), under their id and with every record once.</summary>
+[StartsProcesses]
 public sealed class ResumedJobSpecs : IAsyncDisposable
 {
     private const int Records = 60_000;

@@ -8,6 +8,7 @@ namespace Harper.Tests.Cluster;
 /// Proves rule 27 for nodes with little memory, with processes: what a node cannot take in is refused with cause and remedy while it goes on, and a large node's transaction arrives
 /// whatever its size.
 /// </summary>
+[StartsProcesses]
 public sealed class SmallHeapSpecs
 {
     /// <summary>In hexadecimal, as the runtime reads it: 120 MB.</summary>
@@ -17,7 +18,7 @@ public sealed class SmallHeapSpecs
     public async Task A_node_with_little_memory_should_refuse_what_it_cannot_take_and_take_in_what_a_large_peer_has_taken()
     {
         var records = LongRun.Scale(50_000, 90_000);
-        await using var large = new HostProcess("127.0.67.2", ("REPLICATION_ROUTES", "[\"127.0.67.3\"]"));
+        await using var large = new LocalNode("127.0.67.2", ("REPLICATION_ROUTES", "[\"127.0.67.3\"]"));
         await using var small = new HostProcess("127.0.67.3", ("REPLICATION_ROUTES", "[\"127.0.67.2\"]"), ("DOTNET_GCHeapHardLimit", SmallHeap));
         await Task.WhenAll(large.StartAndWaitAsync(), small.StartAndWaitAsync());
         await large.CallAsync(new { operation = "create_table", table = "rows", primary_key = "id" });
@@ -38,7 +39,7 @@ public sealed class SmallHeapSpecs
         Assert.Equal(records + 2000, await CountAsync(small));
     }
 
-    private static async Task<int> CountAsync(HostProcess node)
+    private static async Task<int> CountAsync(TestNode node)
     {
         var (status, table) = await node.RunAsync(new { operation = "describe_table", table = "rows" });
         return status == 200 ? table.GetProperty("record_count").GetInt32() : -1;

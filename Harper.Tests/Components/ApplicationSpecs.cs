@@ -98,7 +98,7 @@ public sealed partial class ApplicationSpecs(OneNode fixture) : IClassFixture<On
         Assert.Equal("200 \"closed\"", await _node.AskAsync("/Reader/a"));
     }
 
-    [Fact]
+    [Fact, StartsProcesses]
     public async Task Dependencies_should_be_installed_except_the_original_itself()
     {
         const string description = """{"dependencies": {"harperdb": "file:absent.tgz", "word": "file:word"}}""";

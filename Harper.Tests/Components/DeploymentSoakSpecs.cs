@@ -6,13 +6,14 @@ using Xunit;
 namespace Harper.Tests.Components;
 
 /// <summary>Proves R-SYS-01 on processes: deployments and rolling restarts under a client, and with an original.</summary>
+[StartsProcesses]
 public sealed class DeploymentSoakSpecs
 {
     [Fact]
     public async Task A_client_that_tries_one_other_node_should_never_fail()
     {
         await using var cluster = new MixedCluster();
-        var nodes = Enumerable.Range(1, LongRun.Scale(2, 3)).Select(last => new NodeAt(cluster.Ours(last).Address)).ToArray();
+        var nodes = Enumerable.Range(1, LongRun.Scale(2, 3)).Select(last => new NodeAt(cluster.OurProcess(last).Address)).ToArray();
         await cluster.StartAsync();
         foreach (var node in nodes[1..]) await node.JoinAsync(nodes[0]);
         foreach (var node in nodes) await node.UntilInStepAsync(nodes.Length - 1);
@@ -70,8 +71,7 @@ public sealed class DeploymentSoakSpecs
         using var folder = new TemporaryFolder();
         var secured = cluster.Original(1, [], ("REPLICATION_SECUREPORT", $"{cluster.At(1)}:9933"), ("REPLICATION_PORT", "null"), ("REPLICATION_URL", $"wss://{cluster.At(1)}:9933"));
         var (original, ours) = (new NodeAt(secured.Address), new NodeAt(cluster.Ours(2, [], ("REPLICATION_PORT", "")).Address));
-        // Making a key takes the original long.
-        new Application { ["keys/privateKey.pem"] = SecureNode.NewKey() }.WriteTo(secured.Root);
+        foreach (var node in cluster.Nodes) node.GiveKey();
         await cluster.StartAsync();
         await ours.DoAsync(new { operation = "add_node", hostname = original.Address, verify_tls = false, authorization = new { username = "admin", password = SecuredNode.Password } });
         await ours.UntilInStepAsync(1);
@@ -90,7 +90,7 @@ public sealed class DeploymentSoakSpecs
     }
 
     /// <summary>The times from each stop to the next start, as the node has logged them. All nodes have the same clock.</summary>
-    private static IEnumerable<(DateTimeOffset From, DateTimeOffset To)> Outages(NodeProcess node)
+    private static IEnumerable<(DateTimeOffset From, DateTimeOffset To)> Outages(TestNode node)
     {
         return TimesOf(": Stopping").Zip(TimesOf(") is running").Skip(1));
 

@@ -165,12 +165,12 @@ public sealed class DeploymentSpecs(OneNode fixture) : IClassFixture<OneNode>
         foreach (var path in (string[])["", "some/route", ".env", "a.map", "..%2Fconfig.yaml"]) Assert.Equal("200 home", await _node.AskAsync("/spa/" + path));
     }
 
-    [Fact]
+    [Fact, StartsProcesses]
     public async Task A_component_should_come_from_a_folder_a_repository_an_archive_or_bytes()
     {
         var folder = Application.Saying("source", "tagged").WriteTo(_node.Folder.Below("source"));
         const string commit = "git init -q && git add . && git -c user.name=spec -c user.email=spec@localhost commit -qm one && git tag v1";
-        using (var git = Process.Start(new ProcessStartInfo("sh", ["-c", commit]) { WorkingDirectory = folder })!) await git.WaitForExitAsync();
+        using (var git = Processes.Start(new ProcessStartInfo("sh", ["-c", commit]) { WorkingDirectory = folder })) await git.WaitForExitAsync();
         Application.Saying("source", "edited").WriteTo(folder);
         var packed = (string)(await _node.DoAsync(new { operation = "deploy_component", package = folder }))["version"]!;
         await File.WriteAllBytesAsync(folder + ".tgz", Convert.FromBase64String((string)(await _node.DoAsync(new { operation = "package_component", project = "source" }))["payload"]!));

@@ -8,7 +8,7 @@ using Xunit;
 namespace Harper.Tests.Host;
 
 /// <summary>Sends operations in CBOR to a node and reads answers in every type (R-OPS-09): what JSON cannot carry must come back as it was.</summary>
-internal sealed class ContentTypeCarrier(HostProcess node)
+internal sealed class ContentTypeCarrier(LocalNode node)
 {
     private const long Above53Bits = (1L << 53) + 1;
     private static readonly BigInteger Huge = BigInteger.Pow(3, 100);
@@ -122,7 +122,7 @@ internal sealed class ContentTypeCarrier(HostProcess node)
         using var request = new HttpRequestMessage(HttpMethod.Post, "") { Content = new ByteArrayContent(body) };
         request.Content.Headers.ContentType = new MediaTypeHeaderValue(type);
         request.Headers.Accept.ParseAdd(accept);
-        request.Headers.Authorization = HostProcess.Basic("admin", "Abc1234!");
+        request.Headers.Authorization = TestNode.Basic("admin", "Abc1234!");
         using var answer = await node.Client.SendAsync(request);
         return ((int)answer.StatusCode, answer.Content.Headers.ContentType?.MediaType, await answer.Content.ReadAsByteArrayAsync());
     }

@@ -1,39 +1,30 @@
-using System.Diagnostics;
 using Harper.Tests.Support;
 using Xunit;
 
 namespace Harper.Tests.Host;
 
 /// <summary>A node on a small disk of its own that fills up, or turns read-only: it is read all the time, says what is the matter, and goes on by itself.</summary>
+[StartsProcesses]
 public sealed class FullDiskSpecs : IAsyncDisposable
 {
     private const string Table = "dog";
     private static readonly string[] All = ["*"];
-    private readonly TemporaryFolder _folder = new();
-    private readonly string _disk;
+    private readonly SmallDisk _disk = new(megabytes: 100);
     private HostProcess? _node;
-
-    public FullDiskSpecs()
-    {
-        _disk = _folder.Below("disk");
-        Directory.CreateDirectory(_disk);
-    }
 
     public async ValueTask DisposeAsync()
     {
         if (_node is not null) await _node.DisposeAsync();
-        Run("umount", "-l", _disk);
-        _folder.Dispose();
+        _disk.Dispose();
     }
 
     [Fact]
     public async Task A_node_on_a_full_disk_should_be_readable_and_take_writes_again_when_there_is_room()
     {
-        if (!OperatingSystem.IsLinux() || Run("mount", "-t", "tmpfs", "-o", "size=100m", "tmpfs", _disk) != 0) Assert.Skip("mounting a disk needs privileges");
-        _node = await new HostProcess("127.0.54.1", ("ROOTPATH", Path.Combine(_disk, "root"))).StartAndWaitAsync();
+        _node = await new HostProcess("127.0.54.1", ("ROOTPATH", Path.Combine(_disk.Path, "root"))) { Launcher = _disk.Inside }.StartAndWaitAsync();
         foreach (var table in (string[])[Table, "old"]) await _node.CallAsync(new { operation = "create_table", table, primary_key = "id" });
         for (var id = 0; id < 20; id++) await _node.CallAsync(Insert(id));
-        var ballast = Path.Combine(_disk, "ballast");
+        var ballast = Path.Combine(_disk.PathFromOutside, "ballast");
         // Writes while the disk fills up: one of them meets its end within the store.
         var written = 20;
         var filling = Task.Run(() => Fill(ballast), TestContext.Current.CancellationToken);
@@ -66,8 +57,10 @@ public sealed class FullDiskSpecs : IAsyncDisposable
         Assert.InRange(await CountAsync(), written + 1, written + 2);
         await _node.StopAsync();
 
-        Assert.Equal(0, Run("mount", "-o", "remount,ro", _disk));
-        var (code, _, error) = await HarperCommand.RunAsync(Path.Combine(_disk, "root"));
+        _disk.MakeReadOnly();
+        var before = _node.Output.Length;
+        _node.Start();
+        var (code, error) = (await _node.EndAsync(), _node.Output[before..]);
         Assert.True(code == 77 && error.Contains("Read-only file system", StringComparison.Ordinal), error);
         Assert.DoesNotContain("another node", error, StringComparison.Ordinal);
     }
@@ -92,12 +85,5 @@ public sealed class FullDiskSpecs : IAsyncDisposable
                 // Full.
             }
         }
-    }
-
-    private static int Run(string command, params string[] arguments)
-    {
-        using var process = Process.Start(new ProcessStartInfo(command, arguments) { RedirectStandardError = true })!;
-        process.WaitForExit();
-        return process.ExitCode;
     }
 }

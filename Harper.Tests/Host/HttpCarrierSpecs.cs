@@ -10,7 +10,7 @@ namespace Harper.Tests.Host;
 /// <summary>Proves R-OPS-01..09, 12 and the carrier's part of R-USR-01 over a real node: what an HTTP client of the operations port sees.</summary>
 public sealed class HttpCarrierSpecs : IAsyncLifetime
 {
-    private readonly HostProcess _node = new("127.0.40.71");
+    private readonly LocalNode _node = new("127.0.40.71");
 
     public async ValueTask InitializeAsync() => await _node.StartAndWaitAsync();
 
@@ -126,13 +126,13 @@ public sealed class HttpCarrierSpecs : IAsyncLifetime
         using var nobody = await _node.Client.GetAsync("admin/actors");
         Assert.Equal(HttpStatusCode.Unauthorized, nobody.StatusCode);
         using var request = new HttpRequestMessage(HttpMethod.Get, "admin/actors");
-        request.Headers.Authorization = HostProcess.Basic("admin", "Abc1234!");
+        request.Headers.Authorization = TestNode.Basic("admin", "Abc1234!");
         using var answer = await _node.Client.SendAsync(request);
         using var tree = JsonDocument.Parse(await answer.Content.ReadAsStringAsync());
         Assert.Equal("NodeActor", tree.RootElement.GetProperty("kind").GetString());
 
         using var listen = new HttpRequestMessage(HttpMethod.Get, "admin/events");
-        listen.Headers.Authorization = HostProcess.Basic("admin", "Abc1234!");
+        listen.Headers.Authorization = TestNode.Basic("admin", "Abc1234!");
         using var events = await _node.Client.SendAsync(listen, HttpCompletionOption.ResponseHeadersRead);
         using var lines = new StreamReader(await events.Content.ReadAsStreamAsync());
         Assert.StartsWith(": ", await lines.ReadLineAsync(), StringComparison.Ordinal);
@@ -174,7 +174,7 @@ public sealed class HttpCarrierSpecs : IAsyncLifetime
     {
         using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         await socket.ConnectAsync(IPAddress.Parse(_node.Address), 9925);
-        var credentials = HostProcess.Basic("admin", "Abc1234!").ToString();
+        var credentials = TestNode.Basic("admin", "Abc1234!").ToString();
         await socket.SendAsync(Encoding.ASCII.GetBytes(
             $"POST / HTTP/1.1\r\nHost: x\r\nConnection: close\r\nAuthorization: {credentials}\r\nContent-Type: application/json\r\nContent-Length: 2000000000\r\n\r\n{{"));
         var answer = await ReadAllAsync(socket);
@@ -194,7 +194,7 @@ public sealed class HttpCarrierSpecs : IAsyncLifetime
     private static HttpRequestMessage Request(HttpContent content)
     {
         var request = new HttpRequestMessage(HttpMethod.Post, "") { Content = content };
-        request.Headers.Authorization = HostProcess.Basic("admin", "Abc1234!");
+        request.Headers.Authorization = TestNode.Basic("admin", "Abc1234!");
         return request;
     }
 

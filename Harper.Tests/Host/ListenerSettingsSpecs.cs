@@ -14,7 +14,7 @@ public sealed class ListenerSettingsSpecs
     [Fact]
     public async Task Only_pages_that_the_operator_named_should_be_answered_and_none_where_that_is_turned_off()
     {
-        await using var node = new HostProcess("127.0.40.61", ("OPERATIONSAPI_NETWORK_CORSACCESSLIST", $"[\"{Named}\"]"), ("HTTP_CORS", "false"));
+        await using var node = new LocalNode("127.0.40.61", ("OPERATIONSAPI_NETWORK_CORSACCESSLIST", $"[\"{Named}\"]"), ("HTTP_CORS", "false"));
         await node.StartAndWaitAsync();
         foreach (var method in (HttpMethod[])[HttpMethod.Options, HttpMethod.Post])
         {
@@ -41,7 +41,7 @@ public sealed class ListenerSettingsSpecs
     [Fact]
     public async Task A_local_caller_should_be_let_in_by_clients_ports_when_the_operator_allows_it_and_never_by_the_one_of_nodes()
     {
-        await using var node = new HostProcess("127.0.40.62", ("AUTHENTICATION_AUTHORIZELOCAL", "true"));
+        await using var node = new LocalNode("127.0.40.62", ("AUTHENTICATION_AUTHORIZELOCAL", "true"));
         await node.StartAndWaitAsync();
         using var asked = new StringContent("""{"operation":"list_users"}""", Encoding.UTF8, "application/json");
         using var operations = await node.Client.PostAsync(new Uri($"http://{node.Address}:9925/"), asked, TestContext.Current.CancellationToken);

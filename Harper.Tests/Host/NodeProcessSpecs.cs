@@ -8,6 +8,7 @@ using Xunit;
 namespace Harper.Tests.Host;
 
 /// <summary>Proves R-CFG-47, R-CFG-53, R-USR-08 and what an operator sees of a process that starts, cannot start, and stops.</summary>
+[StartsProcesses]
 public sealed class NodeProcessSpecs
 {
     [Fact]

@@ -33,7 +33,7 @@ public sealed class CompletionSpecs
         Assert.Equal("table=dog", await CompleteAsync("harper describe_table database=pets table=d"));
     }
 
-    [Fact]
+    [Fact, StartsProcesses]
     public async Task Bash_should_complete_what_follows_an_equals_sign() => Assert.Equal("warn\n", await Shell.RunAsync(Shell.Built, """
         source <(./harper completion bash)
         COMP_LINE='./harper set_configuration logging_level=w' COMP_WORDBREAKS=' ='

@@ -15,7 +15,7 @@ public sealed class Packages : IAsyncLifetime
     public string Feed => Folder.Below("packages");
 
     public async ValueTask InitializeAsync() => await Shell.RunAsync(Folder.Path, $"""
-        dotnet pack '{Repository.Root}/harper.sln' -c {Shell.Configuration} --no-build -o packages -p:PublishDir="$PWD/publish/"
+        dotnet pack '{Repository.Root}/harper.sln' -c {Shell.Configuration} --no-build -m:1 -o packages -p:PublishDir="$PWD/publish/"
         dotnet tool install harper --source packages --tool-path tools
         # A key of the real length takes each node seconds to make.
         sed -i 's/key-bits = 4096/key-bits = {LongRun.Scale(2048, 4096)}/' $(find tools -name harper.hocon)
@@ -29,6 +29,7 @@ public sealed class Packages : IAsyncLifetime
 }
 
 /// <summary>Each package does its main job where a user has installed it. The long run also builds them from a clone.</summary>
+[StartsProcesses]
 public sealed partial class PackageSpecs(Packages packages) : IClassFixture<Packages>
 {
     public static TheoryData<string> Sources => LongRun.IsOn ? ["package", "clone"] : ["package"];

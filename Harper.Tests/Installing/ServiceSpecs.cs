@@ -23,7 +23,7 @@ public sealed class ServiceSpecs : IDisposable
         _folder.Dispose();
     }
 
-    [Fact]
+    [Fact, StartsProcesses]
     public async Task A_node_should_report_its_states_and_reload_only_a_good_configuration()
     {
         await using var node = new HostProcess("127.17.5.2", ("NOTIFY_SOCKET", _folder.Below("notify")), ("WATCHDOG_USEC", "4000000"));
@@ -90,7 +90,7 @@ public sealed class ServiceSpecs : IDisposable
         await Wait.UntilAsync(async () => (await AskAsync()).StartsWith("200", StringComparison.Ordinal), "it is ready", ask: AskAsync);
     }
 
-    [Theory]
+    [Theory, StartsProcesses]
     [InlineData("first", "false", "none")]
     [InlineData("first", "true", "wss://second:9933")]
     [InlineData("third", "true", "wss://first:9933")]
@@ -102,7 +102,7 @@ public sealed class ServiceSpecs : IDisposable
             """));
 
     /// <summary>The long run packs the program as a release does, compiled ahead and with its runtime.</summary>
-    [Fact]
+    [Fact, StartsProcesses]
     public async Task The_Debian_package_should_hold_a_program_that_runs_and_a_private_file_for_the_password()
     {
         var output = await Shell.RunAsync(_folder.Path, $"""

@@ -23,7 +23,7 @@ internal static class Shell
     {
         Directory.CreateDirectory(folder);
         var start = new ProcessStartInfo("bash", ["-c", Beginning + script]) { WorkingDirectory = folder, RedirectStandardOutput = true };
-        using var shell = Process.Start(start)!;
+        using var shell = Processes.Start(start);
         using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(minutes));
         await using var killing = deadline.Token.Register(() => shell.Kill(entireProcessTree: true));
         var output = await shell.StandardOutput.ReadToEndAsync();

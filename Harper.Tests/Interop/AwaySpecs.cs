@@ -4,6 +4,7 @@ using Xunit;
 namespace Harper.Tests.Interop;
 
 /// <summary>Proves R-SYN-04 and R-P2P-16: an original that is away while 64 MB are loaded (2 GB with <c>--long</c>) gets everything, and this node's memory stays flat.</summary>
+[StartsProcesses]
 public sealed class AwaySpecs : IAsyncDisposable
 {
     private const int RowBytes = 32_000;
@@ -15,7 +16,7 @@ public sealed class AwaySpecs : IAsyncDisposable
     [Fact]
     public async Task An_original_that_is_away_during_a_load_should_get_all_of_it_and_memory_here_stay_flat()
     {
-        var (original, ours) = (_cluster.Original(1), _cluster.Ours(2));
+        var (original, ours) = (_cluster.Original(1), _cluster.OurProcess(2));
         await _cluster.StartAsync();
         await MixedCluster.IntroduceAsync(original, ours);
         await _cluster.UntilMeshedAsync("system");

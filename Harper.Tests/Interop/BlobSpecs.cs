@@ -9,6 +9,7 @@ using Xunit;
 namespace Harper.Tests.Interop;
 
 /// <summary>Proves rule 24 with blobs of a running original: a row with one is a row here, its content is kept, sent on to ours and to another original, and none lies in quarantine.</summary>
+[StartsProcesses]
 public sealed class BlobSpecs : IAsyncDisposable
 {
     /// <summary>Three that go in pieces, and one that 4.7 writes into the record.</summary>
@@ -58,14 +59,14 @@ public sealed class BlobSpecs : IAsyncDisposable
         await _cluster.StartAsync();
         await near.CallAsync(new { operation = "add_node", url = CuttableLinks.UrlOf(original.Address), authorization = new { username = "admin", password = "Abc1234!" } });
         await far.CallAsync(new { operation = "add_node", url = CuttableLinks.UrlOf(near.Address), authorization = new { username = "admin", password = "Abc1234!" } });
-        foreach (var node in (NodeProcess[])[near, far]) await _cluster.UntilAsync($"{node.Address} has the table", async () => await MixedCluster.CountAsync(node, "data", "picture") >= 0);
+        foreach (var node in (TestNode[])[near, far]) await _cluster.UntilAsync($"{node.Address} has the table", async () => await MixedCluster.CountAsync(node, "data", "picture") >= 0);
         await DrawAsync(original, "first", 0);
-        foreach (var node in (NodeProcess[])[near, far]) await _cluster.UntilReadsAsync(node, "data", "picture", "first", "name", "row first");
+        foreach (var node in (TestNode[])[near, far]) await _cluster.UntilReadsAsync(node, "data", "picture", "first", "name", "row first");
 
         foreach (var size in Sizes) await DrawAsync(original, $"of {size}", size);
         await DrawAsync(original, "twin", Sizes[0]);
         await DrawAsync(original, "last", 0);
-        foreach (var node in (NodeProcess[])[near, far])
+        foreach (var node in (TestNode[])[near, far])
         {
             await _cluster.UntilReadsAsync(node, "data", "picture", "last", "name", "row last");
             await _cluster.UntilCountsAsync(node, "picture", Sizes.Length + 3);
@@ -100,7 +101,7 @@ public sealed class BlobSpecs : IAsyncDisposable
     private static string Digest(int size) => Convert.ToHexString(SHA256.HashData([.. Enumerable.Range(0, size).Select(i => (byte)((i * 7) + size))]));
 
     /// <summary>Length and digest of every content that a row speaks of.</summary>
-    private static List<string> Kept(HostProcess node)
+    private static List<string> Kept(LocalNode node)
     {
         using var rocks = new RocksStoreFactory(RocksSettings.Default);
         using var store = rocks.Open(Path.Combine(node.Root, "database", "data"));

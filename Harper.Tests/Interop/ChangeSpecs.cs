@@ -8,9 +8,10 @@ namespace Harper.Tests.Interop;
 /// Proves R-DAT-01…04, R-TXN, R-NRP-01…12 and rules 2, 3, 4, 10 between both kinds of node: every way to change a record, transactions over several tables,
 /// schema, users, and concurrent writes on both.
 /// </summary>
+[StartsProcesses]
 public sealed class ChangeSpecs(MixedPair pair) : IClassFixture<MixedPair>
 {
-    private static Task<JsonElement> ChangeAsync(NodeProcess node, string operation, string table, params object[] records) =>
+    private static Task<JsonElement> ChangeAsync(TestNode node, string operation, string table, params object[] records) =>
         node.CallAsync(new { operation, database = "data", table, records });
 
     [Theory]
@@ -169,7 +170,7 @@ public sealed class ChangeSpecs(MixedPair pair) : IClassFixture<MixedPair>
     public async Task Schema_should_appear_on_the_other_side_and_drops_users_and_roles_should_stay_where_they_were_made()
     {
         var cluster = pair.Cluster;
-        foreach (var (writer, reader, mark) in new (NodeProcess, NodeProcess, string)[] { (pair.Original, pair.Ours, "theirs"), (pair.Ours, pair.Original, "ours") })
+        foreach (var (writer, reader, mark) in new (TestNode, TestNode, string)[] { (pair.Original, pair.Ours, "theirs"), (pair.Ours, pair.Original, "ours") })
         {
             await writer.CallAsync(new { operation = "create_database", database = $"{mark}db" });
             await writer.CallAsync(new { operation = "create_table", database = $"{mark}db", table = "things", primary_key = "key" });
@@ -215,7 +216,7 @@ public sealed class ChangeSpecs(MixedPair pair) : IClassFixture<MixedPair>
             await Task.WhenAll(pair.Cluster.Nodes.Select(node => Task.Run(async () =>
             {
                 // Each in an order of its own, so that most keys are written at different moments and some at the same.
-                var order = new Random((now * 2) + (node is HostProcess ? 1 : 0));
+                var order = new Random((now * 2) + (node is LocalNode ? 1 : 0));
                 foreach (var ids in Enumerable.Range(0, keys).OrderBy(_ => order.Next()).Chunk(250).ToList())
                     await ChangeAsync(node, "upsert", table, [.. ids.Select(id => new { id, by = node.Address, round = now, value = order.Next() })]);
             })));
@@ -235,7 +236,7 @@ public sealed class ChangeSpecs(MixedPair pair) : IClassFixture<MixedPair>
             var now = round;
             await Task.WhenAll(pair.Cluster.Nodes.Select(node => Task.Run(async () =>
             {
-                var order = new Random((now * 2) + (node is HostProcess ? 1 : 0));
+                var order = new Random((now * 2) + (node is LocalNode ? 1 : 0));
                 foreach (var ids in Enumerable.Range(0, keys).OrderBy(_ => order.Next()).Chunk(20).ToList())
                 {
                     await node.CallAsync(new { operation = "delete", database = "data", table, ids });
@@ -253,12 +254,12 @@ public sealed class ChangeSpecs(MixedPair pair) : IClassFixture<MixedPair>
 
     private async Task<long> NumberAsync(string table) => (await MixedCluster.ReadAsync(pair.Ours, "data", table, "1"))!.Value.GetProperty("n").GetInt64();
 
-    private static async Task<List<string>> AttributesAsync(NodeProcess node, string database)
+    private static async Task<List<string>> AttributesAsync(TestNode node, string database)
     {
         var described = await node.CallAsync(new { operation = "describe_table", database, table = "things" });
         return [.. described.GetProperty("attributes").EnumerateArray().Select(attribute => attribute.GetProperty("attribute").GetString()!)];
     }
 
-    private static async Task<List<string>> NamesAsync(NodeProcess node, string operation, string name) =>
+    private static async Task<List<string>> NamesAsync(TestNode node, string operation, string name) =>
         [.. (await node.CallAsync(new { operation })).EnumerateArray().Select(each => each.GetProperty(name).GetString()!)];
 }

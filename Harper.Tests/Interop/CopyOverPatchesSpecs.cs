@@ -4,6 +4,7 @@ using Xunit;
 namespace Harper.Tests.Interop;
 
 /// <summary>Proves rule 22 towards an original: a copy adds to what it has, also to a row that it has patched itself since.</summary>
+[StartsProcesses]
 public sealed class CopyOverPatchesSpecs : IAsyncDisposable
 {
     private readonly CuttableLinks _links = new();

@@ -8,6 +8,7 @@ namespace Harper.Tests.Interop;
 /// Proves R-SYN-01, 03, 04, 08, 09, 10, 13 and rules 14, 15, 21, 22 with an original at the other end: 20,000 rows each way with writes meanwhile, kills of either in the middle of
 /// the copy, deletes that stay deleted, memory that stays flat, and catching up after a kill of either.
 /// </summary>
+[StartsProcesses]
 public sealed class CopySpecs : IAsyncDisposable
 {
     private static readonly int Rows = LongRun.Scale(20_000, 200_000);
@@ -27,7 +28,7 @@ public sealed class CopySpecs : IAsyncDisposable
     public async Task A_joiner_should_copy_take_what_is_written_meanwhile_and_catch_up_after_kills(bool fromOriginal)
     {
         var original = _cluster.Original(fromOriginal ? 1 : 3, [], _cluster.Behind(fromOriginal ? 1 : 3));
-        var ours = _cluster.Ours(fromOriginal ? 2 : 4, [], _cluster.Behind(fromOriginal ? 2 : 4));
+        var ours = _cluster.OurProcess(fromOriginal ? 2 : 4, _cluster.Behind(fromOriginal ? 2 : 4));
         foreach (var node in _cluster.Nodes) _links.Open(node.Address);
         var (source, joiner) = fromOriginal ? ((NodeProcess)original, (NodeProcess)ours) : (ours, original);
         await _cluster.StartAsync();
@@ -130,7 +131,7 @@ public sealed class CopySpecs : IAsyncDisposable
     private static string Differences(List<string>[] all) =>
         string.Join('\n', [.. all.Select(rows => $"{rows.Count} rows"), .. all[0].Except(all[1]).Take(3), .. all[1].Except(all[0]).Take(3)]);
 
-    private static async Task<List<string>> AllAsync(NodeProcess node)
+    private static async Task<List<string>> AllAsync(TestNode node)
     {
         var rows = await node.CallAsync(new { operation = "search_by_value", database = "copied", table = "rows", search_attribute = "id", search_value = "*", get_attributes = new[] { "id", "n", "text" } });
         return [.. rows.EnumerateArray().Select(row => $"{row.GetProperty("id")} {row.GetProperty("n")} {row.GetProperty("text")}").Order(StringComparer.Ordinal)];

@@ -12,6 +12,7 @@ namespace Harper.Tests.Interop;
 /// Proves R-SYN-08, 12, R-P2P-19 and rules 13, 14, 15 with a running original: a position that it presents though it never had it, one of ours that a bad disk altered, one that is older than
 /// what it keeps of its log, and a database that was made again on either side.
 /// </summary>
+[StartsProcesses]
 public sealed class DamagedCursorSpecs : IAsyncDisposable
 {
     private readonly MixedCluster _cluster = new();
@@ -90,7 +91,7 @@ public sealed class DamagedCursorSpecs : IAsyncDisposable
         await EqualAsync();
     }
 
-    private async Task<(OriginalNode Original, HostProcess Ours)> StartAsync()
+    private async Task<(OriginalNode Original, LocalNode Ours)> StartAsync()
     {
         var (original, ours) = (_cluster.Original(1), _cluster.Ours(2));
         await _cluster.StartAsync();
@@ -104,7 +105,7 @@ public sealed class DamagedCursorSpecs : IAsyncDisposable
     }
 
     /// <summary>Two rows more, and one less.</summary>
-    private async Task WriteAsync(NodeProcess node, int deleted)
+    private async Task WriteAsync(TestNode node, int deleted)
     {
         await MixedCluster.InsertAsync(node, "dog", _next, 2);
         await node.CallAsync(new { operation = "delete", database = "data", table = "dog", ids = new[] { deleted } });

@@ -8,6 +8,7 @@ namespace Harper.Tests.Interop;
 /// Proves R-P2P-01, R-P2P-04 and R-DAT-01…04 between both kinds of node, in both directions: what one writes the other reads, value by value. 20,400 generated records of
 /// every kind of value, in tables that grow, are created with attributes or declared with types; keys of every form, records up to 8 MB, large transactions (rule 27).
 /// </summary>
+[StartsProcesses]
 public sealed class DataSpecs(MixedPair pair) : IClassFixture<MixedPair>
 {
     private const int Batch = 1000;

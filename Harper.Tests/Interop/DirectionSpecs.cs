@@ -1,8 +1,10 @@
+using Harper.Tests.Support;
 using Xunit;
 
 namespace Harper.Tests.Interop;
 
 /// <summary>Proves R-FLO-02, 05, 08, R-CLU-07 and rule 20 towards an original, which has no such gate: our side holds alone.</summary>
+[StartsProcesses]
 public sealed class DirectionSpecs : IAsyncDisposable
 {
     private readonly MixedCluster _cluster = new();
@@ -34,7 +36,7 @@ public sealed class DirectionSpecs : IAsyncDisposable
         await _cluster.UntilReadsAsync(original, "data", "dog", 20, "name", "row 20");
     }
 
-    private static async Task WriteAsync(Harper.Tests.Support.NodeProcess node, int id)
+    private static async Task WriteAsync(TestNode node, int id)
     {
         await node.RunAsync(new { operation = "create_table", database = "data", table = "dog", primary_key = "id" });
         await node.CallAsync(new { operation = "insert", database = "data", table = "dog", records = new[] { new { id, name = $"row {id}" } } });

@@ -4,6 +4,7 @@ using Xunit;
 namespace Harper.Tests.Interop;
 
 /// <summary>Proves rules 14, 23 and 26 with originals: what one of them lacks is shown and given back on demand, what we lost is fetched from one, and an idle one is not copied from again.</summary>
+[StartsProcesses]
 public sealed class HealingSpecs : IAsyncDisposable
 {
     private readonly MixedCluster _cluster = new();
@@ -47,7 +48,7 @@ public sealed class HealingSpecs : IAsyncDisposable
         Assert.Contains("give either --from NODE", (await HarperCommand.RunAsync(ours.Root, "resync", "data")).Error, StringComparison.Ordinal);
         Assert.Equal(400, (await ours.RunAsync(new { operation = "resync_database", database = "data", from = first.Address, to = first.Address })).Status);
 
-        async Task LoseAsync(NodeProcess node)
+        async Task LoseAsync(TestNode node)
         {
             await node.CallAsync(new { operation = "drop_table", database = "data", table = "dog" });
             await node.RunAsync(new { operation = "create_table", database = "data", table = "dog", primary_key = "id" });
@@ -58,7 +59,7 @@ public sealed class HealingSpecs : IAsyncDisposable
     public async Task An_idle_original_should_not_be_copied_from_again_and_nothing_of_it_be_missed()
     {
         var original = _cluster.Original(11);
-        var ours = _cluster.Ours(12);
+        var ours = _cluster.OurProcess(12);
         await _cluster.StartAsync();
         await _cluster.Nodes[0].CallAsync(new { operation = "create_table", database = "data", table = "dog", primary_key = "id" });
         await MixedCluster.InsertAsync(original, "dog", 0, 200);

@@ -4,6 +4,7 @@ using Xunit;
 namespace Harper.Tests.Interop;
 
 /// <summary>Proves R-GOS-01…05, R-CLU-01, 02, 09, R-P2P-01, 03, 06, 09, R-MON-03…07 with nodes of both kinds: every way in, every mixture of three.</summary>
+[StartsProcesses]
 public sealed class JoiningSpecs : IAsyncDisposable
 {
     private readonly MixedCluster _cluster = new();
@@ -14,7 +15,7 @@ public sealed class JoiningSpecs : IAsyncDisposable
     public async Task An_original_that_adds_us_should_be_a_full_peer_and_both_should_tell_when_the_other_is_gone()
     {
         var original = _cluster.Original(1);
-        var ours = _cluster.Ours(2);
+        var ours = _cluster.OurProcess(2);
         await _cluster.StartAsync();
         await MixedCluster.IntroduceAsync(original, ours);
         await _cluster.UntilMeshedAsync("system");

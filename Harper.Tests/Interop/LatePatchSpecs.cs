@@ -9,6 +9,7 @@ namespace Harper.Tests.Interop;
 /// Rule 2 between both kinds: patches, deletes and puts that reach the other side after newer ones, because the link was cut meanwhile. Where the original itself depends on the
 /// order of arrival, what it ends with is shown beside what we do.
 /// </summary>
+[StartsProcesses]
 public sealed class LatePatchSpecs : IAsyncDisposable
 {
     private static readonly string[] Attributes = ["id", "a", "b", "c"];
@@ -76,7 +77,7 @@ public sealed class LatePatchSpecs : IAsyncDisposable
         await InsertAsync(ours, new { id = "200", a = 0 });
         await InsertAsync(original, new { id = "201", a = 0 });
         _links.Mend(original.Address, ours.Address);
-        foreach (var (node, last) in ((NodeProcess, string)[])[(original, "200"), (ours, "201")])
+        foreach (var (node, last) in ((TestNode, string)[])[(original, "200"), (ours, "201")])
             await _cluster.UntilAsync("what was written last has crossed", async () => await MixedCluster.ReadAsync(node, "data", "late", last) is not null);
 
         // id a b c
@@ -123,13 +124,13 @@ public sealed class LatePatchSpecs : IAsyncDisposable
 
     private static string Without(string rows, params char[] ids) => string.Concat(rows.Split('\n', StringSplitOptions.RemoveEmptyEntries).Where(row => !ids.Contains(row[0])).Select(row => row + '\n'));
 
-    private static async Task<string> RowsAsync(NodeProcess node) =>
+    private static async Task<string> RowsAsync(TestNode node) =>
         string.Concat((await MixedCluster.RowsAsync(node, "late", Attributes)).Split('\n', StringSplitOptions.RemoveEmptyEntries).Where(row => row[2] == '"').Select(row => row.Replace("\"", "") + '\n'));
 
     /// <summary>An original takes its time from a clock of its process, which runs some milliseconds beside that of the machine: what is to be later is written later than that.</summary>
     private static readonly TimeSpan Apart = TimeSpan.FromMilliseconds(25);
 
-    private static async Task PatchAsync(NodeProcess node, object record)
+    private static async Task PatchAsync(TestNode node, object record)
     {
         await Wait.PassAsync(Apart);
         await (node is OriginalNode original ? RestAsync(original, record) : node.CallAsync(new { operation = "update", database = "data", table = "late", records = new[] { record } }));
@@ -143,13 +144,13 @@ public sealed class LatePatchSpecs : IAsyncDisposable
         return node.RestAsync(HttpMethod.Patch, $"/late/{id}", fields);
     }
 
-    private static async Task InsertAsync(NodeProcess node, object record)
+    private static async Task InsertAsync(TestNode node, object record)
     {
         await Wait.PassAsync(Apart);
         await node.CallAsync(new { operation = "insert", database = "data", table = "late", records = new[] { record } });
     }
 
-    private static async Task DeleteAsync(NodeProcess node, string id)
+    private static async Task DeleteAsync(TestNode node, string id)
     {
         await Wait.PassAsync(Apart);
         await node.CallAsync(new { operation = "delete", database = "data", table = "late", ids = new[] { id } });

@@ -4,6 +4,7 @@ using Xunit;
 namespace Harper.Tests.Interop;
 
 /// <summary>Proves R-CLU-15, 18 and rule 25 with two of ours and an original: ours go on without it, it is out whether it hears of it or not, and it may come back.</summary>
+[StartsProcesses]
 public sealed class LeavingSpecs : IAsyncDisposable
 {
     private readonly MixedCluster _cluster = new();
@@ -52,13 +53,13 @@ public sealed class LeavingSpecs : IAsyncDisposable
 
         async Task UntilOutAsync()
         {
-            foreach (var node in (NodeProcess[])[first, second])
+            foreach (var node in (TestNode[])[first, second])
                 await _cluster.UntilAsync($"{node.Address} lists {original.Address} no more", async () => await MixedCluster.SocketsAsync(node, original) is null);
             await _cluster.UntilAsync("ours have each other", async () => await MixedCluster.ConnectedAsync(first, second, "data") && await MixedCluster.ConnectedAsync(second, first, "data"));
         }
     }
 
-    private async Task CrossAsync(int id, params NodeProcess[] nodes)
+    private async Task CrossAsync(int id, params TestNode[] nodes)
     {
         for (var i = 0; i < nodes.Length; i++) await MixedCluster.InsertAsync(nodes[i], "dog", id + i);
         foreach (var node in nodes)

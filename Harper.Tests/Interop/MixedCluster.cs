@@ -4,16 +4,16 @@ using Xunit;
 
 namespace Harper.Tests.Interop;
 
-/// <summary>Processes of both kinds on one prefix of loopback addresses, and what every spec about them asks.</summary>
+/// <summary>Nodes of both kinds on one prefix of loopback addresses, and what every spec about them asks.</summary>
 internal sealed class MixedCluster : IAsyncDisposable
 {
     /// <summary>How long a wait may take: the machine may be busy, and an original stalls for seconds while it takes much in.</summary>
     public const int Patience = 120;
 
-    private readonly List<NodeProcess> _nodes = [];
-    private readonly string _prefix = Loopback.TakePrefix();
+    private readonly List<TestNode> _nodes = [];
+    private readonly string _prefix = Loopback.TakePrefixForOriginals();
 
-    public IReadOnlyList<NodeProcess> Nodes => _nodes;
+    public IReadOnlyList<TestNode> Nodes => _nodes;
 
     public string At(int last) => $"{_prefix}.{last}";
 
@@ -25,10 +25,12 @@ internal sealed class MixedCluster : IAsyncDisposable
     public OriginalNode Original(int last, int[] routes, params (string, string)[] settings) =>
         Keep(new OriginalNode(At(last), [.. Routes(routes), .. settings]));
 
-    public HostProcess Ours(int last, params int[] routes) => Ours(last, routes, []);
+    public LocalNode Ours(int last, params int[] routes) => Ours(last, routes, []);
 
-    public HostProcess Ours(int last, int[] routes, params (string, string)[] settings) =>
-        Keep(new HostProcess(At(last), [.. Routes(routes), .. settings]));
+    public LocalNode Ours(int last, int[] routes, params (string, string)[] settings) => Keep(new LocalNode(At(last), [.. Routes(routes), .. settings]));
+
+    /// <summary>One of ours that the spec can kill, or whose memory it measures.</summary>
+    public HostProcess OurProcess(int last, params (string, string)[] settings) => Keep(new HostProcess(At(last), settings));
 
     public async Task StartAsync()
     {
@@ -37,7 +39,7 @@ internal sealed class MixedCluster : IAsyncDisposable
     }
 
     /// <summary>The one call that makes two nodes one cluster.</summary>
-    public static Task<JsonElement> IntroduceAsync(NodeProcess who, NodeProcess target) => who.CallAsync(new
+    public static Task<JsonElement> IntroduceAsync(TestNode who, TestNode target) => who.CallAsync(new
     {
         operation = "add_node", url = $"ws://{target.Address}:9933", authorization = new { username = "admin", password = "Abc1234!" },
     });
@@ -52,13 +54,13 @@ internal sealed class MixedCluster : IAsyncDisposable
     });
 
     /// <summary>What the status of a node says about another: every socket connected, those of the databases named among them.</summary>
-    public static async Task<bool> ConnectedAsync(NodeProcess node, NodeProcess other, params string[] databases)
+    public static async Task<bool> ConnectedAsync(TestNode node, TestNode other, params string[] databases)
     {
         if (await SocketsAsync(node, other) is not { } sockets) return false;
         return databases.All(sockets.ContainsKey) && sockets.Count > 0 && sockets.Values.All(connected => connected);
     }
 
-    public static async Task<Dictionary<string, bool>?> SocketsAsync(NodeProcess node, NodeProcess other)
+    public static async Task<Dictionary<string, bool>?> SocketsAsync(TestNode node, TestNode other)
     {
         var status = await node.CallAsync(new { operation = "cluster_status" });
         foreach (var connection in status.GetProperty("connections").EnumerateArray())
@@ -86,7 +88,7 @@ internal sealed class MixedCluster : IAsyncDisposable
         Wait.UntilAsync(condition, $"{what} (nodes {_prefix}.*)", seconds, ask: detail);
 
     /// <summary>A row can be read on a node, and an attribute of it says this.</summary>
-    public Task UntilReadsAsync(NodeProcess node, string database, string table, object id, string attribute, object? value)
+    public Task UntilReadsAsync(TestNode node, string database, string table, object id, string attribute, object? value)
     {
         JsonElement? seen = null;
         return UntilAsync($"{node.Address} reads {table} {id}: {attribute} = {value}", async () =>
@@ -96,38 +98,38 @@ internal sealed class MixedCluster : IAsyncDisposable
         }, () => Task.FromResult($"It reads {seen?.GetRawText() ?? "no such row"}"));
     }
 
-    public static async Task<JsonElement?> ReadAsync(NodeProcess node, string database, string table, object id)
+    public static async Task<JsonElement?> ReadAsync(TestNode node, string database, string table, object id)
     {
         var (status, rows) = await node.RunAsync(new { operation = "search_by_id", database, table, ids = new[] { id }, get_attributes = new[] { "*" } });
         return status == 200 && rows.ValueKind == JsonValueKind.Array && rows.GetArrayLength() == 1 && rows[0].ValueKind == JsonValueKind.Object ? rows[0] : null;
     }
 
     /// <summary>Rows of a table, or -1 where the table is not there yet.</summary>
-    public static async Task<long> CountAsync(NodeProcess node, string database, string table)
+    public static async Task<long> CountAsync(TestNode node, string database, string table)
     {
         var (status, body) = await node.RunAsync(new { operation = "describe_table", database, table, exact_count = true });
         return status == 200 && body.TryGetProperty("record_count", out var count) ? count.GetInt64() : -1;
     }
 
     /// <summary>A table of any database, on every node.</summary>
-    public async Task CreateTableAsync(NodeProcess on, string table, string database = "data")
+    public async Task CreateTableAsync(TestNode on, string table, string database = "data")
     {
         await on.CallAsync(new { operation = "create_table", database, table, primary_key = "id" });
         foreach (var node in _nodes) await UntilAsync($"{node.Address} has {table}", async () => await CountAsync(node, database, table) >= 0);
     }
 
-    public static Task InsertAsync(NodeProcess on, string table, int first, int count = 1) => on.CallAsync(new
+    public static Task InsertAsync(TestNode on, string table, int first, int count = 1) => on.CallAsync(new
     {
         operation = "insert", database = "data", table, records = Enumerable.Range(first, count).Select(id => new { id, name = $"row {id}" }),
     });
 
-    public Task UntilHasAsync(NodeProcess node, string table, int id) => UntilReadsAsync(node, "data", table, id, "name", $"row {id}");
+    public Task UntilHasAsync(TestNode node, string table, int id) => UntilReadsAsync(node, "data", table, id, "name", $"row {id}");
 
-    public Task UntilCountsAsync(NodeProcess node, string table, long rows, int seconds = Patience) =>
+    public Task UntilCountsAsync(TestNode node, string table, long rows, int seconds = Patience) =>
         UntilAsync($"{node.Address} has {rows} rows of {table}", async () => await CountAsync(node, "data", table) == rows, seconds);
 
     /// <summary>A line for each row of a table of <c>data</c>: what specs write into it, whatever else the node adds.</summary>
-    public static async Task<string> RowsAsync(NodeProcess node, string table, params string[] attributes)
+    public static async Task<string> RowsAsync(TestNode node, string table, params string[] attributes)
     {
         string[] names = attributes.Length > 0 ? attributes : ["id", "name", "age"];
         var (status, rows) = await node.RunAsync(new { operation = "search_by_value", database = "data", table, search_attribute = "id", search_value = "*", get_attributes = new[] { "*" } });
@@ -136,7 +138,7 @@ internal sealed class MixedCluster : IAsyncDisposable
     }
 
     /// <summary>One figure of all sockets that a node of ours dialled, summed up.</summary>
-    public static async Task<long> FigureAsync(NodeProcess node, string figure)
+    public static async Task<long> FigureAsync(TestNode node, string figure)
     {
         var status = await node.CallAsync(new { operation = "cluster_status" });
         return status.GetProperty("connections").EnumerateArray().SelectMany(connection => connection.GetProperty("database_sockets").EnumerateArray())
@@ -145,7 +147,7 @@ internal sealed class MixedCluster : IAsyncDisposable
 
     public async ValueTask DisposeAsync() => await Task.WhenAll(_nodes.Select(node => node.DisposeAsync().AsTask()));
 
-    private T Keep<T>(T node) where T : NodeProcess
+    private T Keep<T>(T node) where T : TestNode
     {
         _nodes.Add(node);
         return node;

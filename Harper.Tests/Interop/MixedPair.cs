@@ -19,7 +19,7 @@ public sealed class MixedPair : IAsyncLifetime
 
     internal OriginalNode Original { get; }
 
-    internal HostProcess Ours { get; }
+    internal LocalNode Ours { get; }
 
     public async ValueTask InitializeAsync()
     {
@@ -33,10 +33,10 @@ public sealed class MixedPair : IAsyncLifetime
     public ValueTask DisposeAsync() => Cluster.DisposeAsync();
 
     /// <summary>The writer and the reader of a direction.</summary>
-    internal (NodeProcess Writer, NodeProcess Reader) Direction(bool fromOriginal) => fromOriginal ? (Original, Ours) : (Ours, Original);
+    internal (TestNode Writer, TestNode Reader) Direction(bool fromOriginal) => fromOriginal ? (Original, Ours) : (Ours, Original);
 
     /// <summary>A table that both have.</summary>
-    internal async Task<string> CreateTableAsync(NodeProcess on, string name, params string[] attributes)
+    internal async Task<string> CreateTableAsync(TestNode on, string name, params string[] attributes)
     {
         await on.CallAsync(attributes.Length == 0
             ? new { operation = "create_table", database = "data", table = name, primary_key = "id" }
@@ -46,11 +46,11 @@ public sealed class MixedPair : IAsyncLifetime
         return name;
     }
 
-    internal static Task WriteAsync(NodeProcess node, string operation, string table, IEnumerable<Dictionary<string, object?>> records) =>
+    internal static Task WriteAsync(TestNode node, string operation, string table, IEnumerable<Dictionary<string, object?>> records) =>
         node.CallAsync(CborValue.Encode(new Dictionary<string, object?> { ["operation"] = operation, ["database"] = "data", ["table"] = table, ["records"] = records.ToList() }), "application/cbor");
 
     /// <summary>Rows by key, without the times that the writing node added.</summary>
-    internal static async Task<List<Dictionary<string, object?>>> ReadAsync(NodeProcess node, string table, IEnumerable<object>? ids = null)
+    internal static async Task<List<Dictionary<string, object?>>> ReadAsync(TestNode node, string table, IEnumerable<object>? ids = null)
     {
         var request = new Dictionary<string, object?> { ["database"] = "data", ["table"] = table, ["get_attributes"] = new[] { "*" } };
         if (ids is null) (request["operation"], request["search_attribute"], request["search_value"]) = ("search_by_value", "id", "*");

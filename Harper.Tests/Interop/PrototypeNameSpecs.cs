@@ -6,6 +6,7 @@ using Xunit;
 namespace Harper.Tests.Interop;
 
 /// <summary>Names that every object of JavaScript has: an original that is sent an attribute of such a name stops taking in the database.</summary>
+[StartsProcesses]
 public sealed class PrototypeNameSpecs(MixedPair pair) : IClassFixture<MixedPair>
 {
     [Fact]

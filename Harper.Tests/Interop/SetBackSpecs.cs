@@ -7,6 +7,7 @@ namespace Harper.Tests.Interop;
 /// Proves rules 13, 15, 16 and R-SYN-08, 10, 12, 13, R-P2P-19 with an original as the only other member: a disk of ours that is set back, a log of ours that no longer reaches
 /// back, an original whose clock says that it needs nothing; with <c>--long</c> disks of either that are lost, and one of the original's that is set back.
 /// </summary>
+[StartsProcesses]
 public sealed class SetBackSpecs : IAsyncDisposable
 {
     private readonly MixedCluster _cluster = new();
@@ -23,7 +24,7 @@ public sealed class SetBackSpecs : IAsyncDisposable
     {
         // With fail-over 4.7 asks for its own changes too.
         var original = _cluster.Original(1, [], ("REPLICATION_FAILOVER", "true"));
-        var ours = _cluster.Ours(2);
+        var ours = _cluster.OurProcess(2);
         await _cluster.StartAsync();
         await MixedCluster.IntroduceAsync(original, ours);
         await _cluster.UntilMeshedAsync("system");
@@ -111,9 +112,9 @@ public sealed class SetBackSpecs : IAsyncDisposable
         await CrossAsync(500);
     }
 
-    private static Task DeleteAsync(NodeProcess node, params int[] ids) => node.CallAsync(new { operation = "delete", database = "data", table = "dog", ids });
+    private static Task DeleteAsync(TestNode node, params int[] ids) => node.CallAsync(new { operation = "delete", database = "data", table = "dog", ids });
 
-    private async Task SetBackAsync(NodeProcess node, string kept)
+    private async Task SetBackAsync(TestNode node, string kept)
     {
         await node.StopAsync();
         Directory.Delete(node.Root, recursive: true);

@@ -5,6 +5,7 @@ using Xunit;
 namespace Harper.Tests.Interop;
 
 /// <summary>Proves R-NRP-09, R-CLU-09, 15, 18 between both kinds: operations that travel over replication sockets.</summary>
+[StartsProcesses]
 public sealed class SocketOperationSpecs(MixedPair pair) : IClassFixture<MixedPair>
 {
     [Theory]

@@ -6,6 +6,7 @@ namespace Harper.Tests.Interop;
 
 /// <summary>Proves R-SYN-05, R-CLU-06 and rule 15 between both kinds: a time at which the first copy begins, whichever of the two gives it. The request of an
 /// original does not tell such a time from the minute before its own that it asks from when it sees no leader in us: it gets everything.</summary>
+[StartsProcesses]
 public sealed class StartTimeSpecs : IAsyncDisposable
 {
     private readonly MixedCluster _cluster = new();
@@ -23,9 +24,9 @@ public sealed class StartTimeSpecs : IAsyncDisposable
     {
         var original = _cluster.Original(weAdd ? 1 : 3);
         var ours = _cluster.Ours(weAdd ? 2 : 4);
-        var (joiner, source) = weAdd ? ((NodeProcess)ours, (NodeProcess)original) : (original, ours);
-        foreach (var node in (NodeProcess[])[original, ours]) node.Start();
-        foreach (var node in (NodeProcess[])[original, ours]) await node.WaitUntilAnsweringAsync();
+        var (joiner, source) = weAdd ? ((TestNode)ours, (TestNode)original) : (original, ours);
+        foreach (var node in (TestNode[])[original, ours]) node.Start();
+        foreach (var node in (TestNode[])[original, ours]) await node.WaitUntilAnsweringAsync();
         await source.CallAsync(new { operation = "create_table", database = "data", table = "dog", primary_key = "id" });
         await MixedCluster.InsertAsync(source, "dog", 0, 20);
         await Wait.PassAsync(TimeSpan.FromMilliseconds(50));

@@ -1,8 +1,10 @@
+using Harper.Tests.Support;
 using Xunit;
 
 namespace Harper.Tests.Interop;
 
 /// <summary>Proves R-SUB-01, 02, 03, 05, 09 towards an original: its table in its directions and nothing else, enforced here whatever the original would take or send.</summary>
+[StartsProcesses]
 public sealed class SubscriptionSpecs : IAsyncDisposable
 {
     private readonly MixedCluster _cluster = new();

@@ -7,6 +7,7 @@ namespace Harper.Tests.Interop;
 /// Proves R-P2P-04 and rule 15 between both kinds: transactions of several records that follow each other at once and have records in common. An original loses such transactions whole when they
 /// come in one message (about one in a hundred was seen); so they come record by record.
 /// </summary>
+[StartsProcesses]
 public sealed class SuccessionSpecs(MixedPair pair) : IClassFixture<MixedPair>
 {
     private static readonly int Rounds = LongRun.Scale(500, 5_000);
@@ -61,7 +62,7 @@ public sealed class SuccessionSpecs(MixedPair pair) : IClassFixture<MixedPair>
         await pair.AssertEqualAsync(table, 4);
     }
 
-    private async Task<string> TableAsync(NodeProcess on, string name)
+    private async Task<string> TableAsync(TestNode on, string name)
     {
         var table = await pair.CreateTableAsync(on, name, "n");
         await UpsertAsync(pair.Ours, table, "hot", 0);
@@ -79,7 +80,7 @@ public sealed class SuccessionSpecs(MixedPair pair) : IClassFixture<MixedPair>
         }),
     });
 
-    private static Task UpsertAsync(NodeProcess node, string table, string id, int n) => node.CallAsync(new { operation = "upsert", database = "data", table, records = new[] { new { id, n } } });
+    private static Task UpsertAsync(TestNode node, string table, string id, int n) => node.CallAsync(new { operation = "upsert", database = "data", table, records = new[] { new { id, n } } });
 
     /// <summary>What is written last on each side is there on the other.</summary>
     private async Task CrossAsync(string table)

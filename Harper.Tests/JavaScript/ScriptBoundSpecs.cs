@@ -10,7 +10,7 @@ namespace Harper.Tests.JavaScript;
 /// <summary>Code that runs wild costs its own caller the answer, and nobody else. The application is in <c>Applications/wild</c>.</summary>
 public sealed class ScriptBoundSpecs
 {
-    [Fact]
+    [Fact, StartsProcesses]
     public async Task An_endless_loop_should_end_for_its_caller_alone()
     {
         await using var node = await ScriptNode.StartAsync("127.12.2.1", "wild", ("JAVASCRIPT_MAXISOLATES", "1"), ("JAVASCRIPT_MAXRUNTIME", "1500"));
@@ -24,7 +24,7 @@ public sealed class ScriptBoundSpecs
         Assert.Equal("\"released\"", await bystander);
     }
 
-    [Fact]
+    [Fact, StartsProcesses]
     public async Task Memory_should_be_bounded_and_a_busy_isolate_should_get_a_second()
     {
         await using var node = await ScriptNode.StartAsync("127.12.2.2", "wild", ("JAVASCRIPT_MAXMEMORY", "48M"), ("JAVASCRIPT_MAXRUNTIME", "50s"));

@@ -11,6 +11,7 @@ using Xunit;
 namespace Harper.Tests.JavaScript;
 
 /// <summary>What the code of an application can do, seen over HTTP. The application is in <c>Applications/shop</c>.</summary>
+[StartsProcesses]
 public sealed class ScriptSpecs(Shop shop) : IClassFixture<Shop>
 {
     private RestNode Node => shop.Node;

@@ -1,10 +1,12 @@
 using System.Text.Json.Nodes;
 using Harper.Tests.Rest;
+using Harper.Tests.Support;
 using Xunit;
 
 namespace Harper.Tests.JavaScript;
 
 /// <summary>Replays requests that the original 4.7.29 answered for <c>Applications/probe</c>. An entry with <c>ours</c> says where and why this system differs.</summary>
+[StartsProcesses]
 public sealed class ScriptTranscriptSpecs
 {
     [Fact]

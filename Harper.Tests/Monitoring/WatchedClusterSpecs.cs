@@ -7,6 +7,7 @@ using static Harper.Core.Metrics.MetricCatalogue;
 namespace Harper.Tests.Monitoring;
 
 /// <summary>Two node processes as their monitoring sees them. They need processes of their own, because tracing is set up for a whole process.</summary>
+[StartsProcesses]
 public sealed class WatchedClusterSpecs : IAsyncDisposable
 {
     private const string A = "127.15.2.1", B = "127.15.2.2", CollectorUrl = "http://127.15.2.9:4318/";

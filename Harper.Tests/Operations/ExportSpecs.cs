@@ -73,7 +73,7 @@ public sealed class ExportSpecs : IAsyncDisposable
         Assert.Equal((false, Text(expected)), (job.IsComplete, job.Message));
     }
 
-    [Fact]
+    [Fact, StartsProcesses]
     public async Task Objects_should_go_out_and_come_back()
     {
         await _objects.StartAsync();

@@ -7,6 +7,7 @@ using Xunit;
 namespace Harper.Tests.Residency;
 
 /// <summary>Proves R-CFG-40, R-SHD-02, 04, 06, 07 and 13 with four processes. The soak has a million rows, or as many as <c>HARPER_ROWS</c> says.</summary>
+[StartsProcesses]
 public sealed class LostNodeSpecs : IAsyncDisposable
 {
     private const string Schema = """

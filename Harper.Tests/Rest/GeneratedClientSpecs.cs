@@ -8,6 +8,7 @@ using Xunit;
 namespace Harper.Tests.Rest;
 
 /// <summary>Generates a C# client from the description that a node gives of its tables, compiles it, and reads and writes records with it.</summary>
+[StartsProcesses]
 public sealed class GeneratedClientSpecs : IDisposable
 {
     private const string Schema = "type Dog @table @export {\n  id: ID @primaryKey\n  name: String @indexed\n  age: Int\n}\n";
@@ -62,7 +63,7 @@ public sealed class GeneratedClientSpecs : IDisposable
             WorkingDirectory = Repository.Root, RedirectStandardOutput = true, RedirectStandardError = true,
         };
         start.Environment["KIOTA_CLI_TELEMETRY_OPTOUT"] = "1";
-        using var kiota = Process.Start(start)!;
+        using var kiota = Processes.Start(start);
         var (said, failed) = (kiota.StandardOutput.ReadToEndAsync(), kiota.StandardError.ReadToEndAsync());
         await kiota.WaitForExitAsync(TestContext.Current.CancellationToken);
         Assert.True(kiota.ExitCode == 0, $"kiota ends with {kiota.ExitCode} (dotnet tool restore installs it): {await said}{await failed}");

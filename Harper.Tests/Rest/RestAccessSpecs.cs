@@ -1,8 +1,10 @@
+using Harper.Tests.Support;
 using Xunit;
 
 namespace Harper.Tests.Rest;
 
 /// <summary>What roles may do on the data port, and what log-ins hold there.</summary>
+[StartsProcesses]
 public sealed class RestAccessSpecs
 {
     [Fact]

@@ -6,6 +6,7 @@ using Xunit;
 namespace Harper.Tests.Rest;
 
 /// <summary>The page docs/rest.md as a new user takes it: its schema, and its lines pasted into a shell one after the other.</summary>
+[StartsProcesses]
 public sealed partial class RestDocumentSpecs
 {
     [Fact]
@@ -17,7 +18,7 @@ public sealed partial class RestDocumentSpecs
         var start = new ProcessStartInfo("bash") { RedirectStandardOutput = true, RedirectStandardError = true };
         start.ArgumentList.Add("-c");
         start.ArgumentList.Add(Regex.Replace(lines, "(?m)^curl", "echo; curl -sS"));
-        using var shell = Process.Start(start)!;
+        using var shell = Processes.Start(start);
         var errors = shell.StandardError.ReadToEndAsync(TestContext.Current.CancellationToken);
         var output = await shell.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken);
 

@@ -1,9 +1,11 @@
 using System.Text;
+using Harper.Tests.Support;
 using Xunit;
 
 namespace Harper.Tests.Rest;
 
 /// <summary>Proves R-DAT-07 between paths and operations: what one of them names, the other finds.</summary>
+[StartsProcesses]
 public sealed class RestKeySpecs
 {
     private const string Schema = """

@@ -5,6 +5,7 @@ using Xunit;
 namespace Harper.Tests.Rest;
 
 /// <summary>Conditions (RFC 9110, 13), bodies and roles on the data port. The specs share a node, and each has records of its own.</summary>
+[StartsProcesses]
 public sealed class RestRequestSpecs(RestRequestSpecs.SharedNode shared) : IClassFixture<RestRequestSpecs.SharedNode>
 {
     /// <summary>Each method, with the operation that needs the same rights (<see cref="RoleKinds"/>).</summary>

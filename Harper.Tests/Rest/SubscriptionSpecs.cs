@@ -7,6 +7,7 @@ using Xunit;
 namespace Harper.Tests.Rest;
 
 /// <summary>What a subscriber sees of a table: the records, then each change of each node once, also when it goes on at another node.</summary>
+[StartsProcesses]
 public sealed class SubscriptionSpecs
 {
     private const string Schema = "type Dog @table @export { id: ID @primaryKey name: String @indexed age: Int }";

@@ -12,6 +12,7 @@ namespace Harper.Tests.Revocation;
 /// Responders asked in the handshakes between nodes, and about sockets that are open: R-VER-02, 06, 08, 10 and R-CFG-41, against the responder of openssl, with answers that
 /// are good, revoked, over, late, garbage and missing.
 /// </summary>
+[StartsProcesses]
 public sealed class OcspClusterSpecs : IAsyncDisposable
 {
     private readonly RevocationAuthority _authority = new("Answering Authority");

@@ -80,7 +80,7 @@ internal sealed class RevocationAuthority : IDisposable
     public Process Respond(int port)
     {
         var start = Start("ocsp", "-index", "index.txt", "-CA", "ca.pem", "-rsigner", "ca.pem", "-rkey", "ca.key", "-port", port.ToString(CultureInfo.InvariantCulture), "-nmin", "5", "-ignore_err");
-        var process = Process.Start(start)!;
+        var process = Processes.Start(start);
         // Connecting to see whether it is there would be its first client, and it serves one at a time.
         var ready = new TaskCompletionSource();
         void Look(object sender, DataReceivedEventArgs line)
@@ -117,7 +117,7 @@ internal sealed class RevocationAuthority : IDisposable
 
     private void Run(params string[] arguments)
     {
-        using var process = Process.Start(Start(arguments))!;
+        using var process = Processes.Start(Start(arguments));
         var output = process.StandardOutput.ReadToEndAsync();
         var errors = process.StandardError.ReadToEnd();
         process.WaitForExit();

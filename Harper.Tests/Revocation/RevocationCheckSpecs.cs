@@ -12,6 +12,7 @@ using Xunit;
 namespace Harper.Tests.Revocation;
 
 /// <summary>Proves R-VER-01..11 and 14 against a responder of openssl and an HTTP server: good, revoked, expired, slow, garbage, absent, forged, elsewhere.</summary>
+[StartsProcesses]
 public sealed class RevocationCheckSpecs : IDisposable
 {
     private const string Address = "127.0.42.1";

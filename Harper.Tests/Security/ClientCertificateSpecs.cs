@@ -14,6 +14,7 @@ namespace Harper.Tests.Security;
 /// Proves R-VER-13 and R-OPS-05 for clients that show certificates, with real TLS clients: whom a certificate stands for, who is believed, and what authorities take back, on
 /// connections that stay open too.
 /// </summary>
+[StartsProcesses]
 public sealed class ClientCertificateSpecs : IAsyncLifetime
 {
     private const string Address = "127.0.45.1";

@@ -12,6 +12,7 @@ namespace Harper.Tests.Security;
 /// replicate. Each run has a small form of this, and the soak the full size. Proves invariants 6 and 7.
 /// </summary>
 [Collection<Alone>]
+[StartsProcesses]
 public sealed class FloodSpecs : IAsyncLifetime
 {
     private const string Node = "127.0.43.41", Peer = "127.0.43.42";
@@ -31,6 +32,8 @@ public sealed class FloodSpecs : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
+        _node.GiveKey();
+        _peer.GiveKey();
         await Task.WhenAll(_node.StartAndWaitAsync(), _peer.StartAndWaitAsync());
         await _node.CallAsync(new { operation = "create_table", table = "dog", primary_key = "id" });
         await WriteAsync(1);

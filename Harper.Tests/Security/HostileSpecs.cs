@@ -10,6 +10,7 @@ namespace Harper.Tests.Security;
 /// A real node against clients and peers who mean harm: bombs of depth and size in every form of a body, messages without an end, frames that lie, those who never
 /// finish. The process lives, answers others meanwhile, and its memory stays where it was. Invariants 6 and 9.
 /// </summary>
+[StartsProcesses]
 public sealed class HostileSpecs : IAsyncLifetime
 {
     private const string Stranger = "127.0.42.44";

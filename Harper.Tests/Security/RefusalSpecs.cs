@@ -9,6 +9,7 @@ namespace Harper.Tests.Security;
 /// Proves what a caller costs that comes again and again and is refused each time, on the plain and on the secure port: two lines of the log, and processor
 /// time, which is published.
 /// </summary>
+[StartsProcesses]
 public sealed class RefusalSpecs : IAsyncLifetime
 {
     private const string Node = "127.0.43.91", Stranger = "127.0.43.92";
@@ -17,7 +18,11 @@ public sealed class RefusalSpecs : IAsyncLifetime
 
     private readonly HostProcess _node = new(Node, ("REPLICATION_SECUREPORT", "9943"), ("LOGGING_LEVEL", "warn"));
 
-    public async ValueTask InitializeAsync() => await _node.StartAndWaitAsync();
+    public async ValueTask InitializeAsync()
+    {
+        _node.GiveKey();
+        await _node.StartAndWaitAsync();
+    }
 
     public ValueTask DisposeAsync() => _node.DisposeAsync();
 

@@ -34,7 +34,8 @@ public sealed class SchemaBombSpecs
         var (before, watch) = (GC.GetAllocatedBytesForCurrentThread(), Stopwatch.StartNew());
         var schema = new GraphQlSchemaReader().Read(text);
         var cost = GC.GetAllocatedBytesForCurrentThread() - before;
-        Assert.True(schema.Problems.Length > 0 || schema.Tables.IsEmpty, what);
+        Assert.Empty(schema.Tables);
+        Assert.Matches(@"^line \d+", Assert.Single(schema.Problems));
         Assert.True(cost < (32L << 20) + (200L * text.Length), $"{what}: {text.Length} characters cost {cost} bytes");
         Assert.True(watch.Elapsed.TotalSeconds < 20, $"{what}: {watch.Elapsed}");
         Assert.All(schema.Problems, problem => Assert.True(problem.Length < 1000, problem[..Math.Min(200, problem.Length)]));

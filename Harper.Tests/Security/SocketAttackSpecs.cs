@@ -9,6 +9,7 @@ namespace Harper.Tests.Security;
 /// Sends frames of WebSockets and heads of HTTP that no decent client sends, over real sockets, as a stranger and as a member. Proves that each connection ends
 /// or is answered with a refusal, that the node lives and needs no more memory, and that other members go on.
 /// </summary>
+[StartsProcesses]
 public sealed class SocketAttackSpecs : IAsyncLifetime
 {
     private const string Node = "127.0.43.31", Peer = "127.0.43.32", Stranger = "127.0.43.33", Member = "127.0.43.34";
@@ -16,7 +17,7 @@ public sealed class SocketAttackSpecs : IAsyncLifetime
 
     private readonly Stopwatch _watch = Stopwatch.StartNew();
     private readonly HostProcess _node = new(Node, ("REPLICATION_ROUTES", $"[\"ws://{Peer}:9933\",\"ws://{Member}:9933\"]"), ("OPERATIONSAPI_NETWORK_HEADERSTIMEOUT", "2000"), ("REPLICATION_PINGINTERVAL", "5000"), ("LOGGING_LEVEL", "error"));
-    private readonly HostProcess _peer = new(Peer, ("REPLICATION_ROUTES", $"[\"ws://{Node}:9933\"]"), ("LOGGING_LEVEL", "error"));
+    private readonly LocalNode _peer = new(Peer, ("REPLICATION_ROUTES", $"[\"ws://{Node}:9933\"]"), ("LOGGING_LEVEL", "error"));
 
     public async ValueTask InitializeAsync()
     {
@@ -125,8 +126,9 @@ public sealed class SocketAttackSpecs : IAsyncLifetime
                 using var connection = await HostileConnection.OpenAsync(Stranger, Node, port);
                 await connection.TrySendAsync(Encoding.Latin1.GetBytes(head));
                 var answer = await connection.ReadToEndAsync();
-                // Whoever begins with HTTP/2 is refused in HTTP/2.
-                Assert.True(answer is null or "" || answer.StartsWith("HTTP/1.1 4", StringComparison.Ordinal) || answer.StartsWith("HTTP/1.1 5", StringComparison.Ordinal) || answer[0] == '\0', $"{what} on {port}: {answer}");
+                // RFC 9110 has a status for an unknown version. Whoever begins with HTTP/2 is refused in HTTP/2.
+                var refusal = what == "another version" ? "HTTP/1.1 505" : "HTTP/1.1 4";
+                Assert.True(answer is null or "" || answer.StartsWith(refusal, StringComparison.Ordinal) || answer[0] == '\0', $"{what} on {port}: {answer}");
                 Assert.False(answer is null, $"{what} on {port}: still open");
             }
         }));

@@ -12,7 +12,7 @@ internal static class HarperCommand
         {
             RedirectStandardOutput = true, RedirectStandardError = true, Environment = { ["ROOTPATH"] = root },
         };
-        using var command = Process.Start(start)!;
+        using var command = Processes.Start(start);
         using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(120));
         var error = command.StandardError.ReadToEndAsync(deadline.Token);
         var output = await command.StandardOutput.ReadToEndAsync(deadline.Token);

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Text.Json;
 
 namespace Harper.Tests.Support;
 
@@ -9,42 +8,36 @@ internal sealed class HostProcess : NodeProcess
     private readonly Dictionary<string, string> _environment;
 
     public HostProcess(string address, params (string Key, string Value)[] environment)
-        : base(address)
+        : base(address) => _environment = EnvironmentOf(this, environment);
+
+    /// <summary>
+    /// What stands before the program on its command line. A run under <c>nohup</c> or in the background hands down signals as ignored, so they are reset.
+    /// </summary>
+    public string[] Launcher { get; init; } = ["env", "--default-signal"];
+
+    /// <summary>The settings that every node of ours has in specs, with changes. An empty value removes a setting.</summary>
+    public static Dictionary<string, string> EnvironmentOf(TestNode node, (string Key, string Value)[] changes)
     {
-        _environment = new Dictionary<string, string>
+        var environment = new Dictionary<string, string>
         {
-            ["ROOTPATH"] = Root, ["HDB_ADMIN_USERNAME"] = "admin", ["HDB_ADMIN_PASSWORD"] = "Abc1234!", ["NODE_HOSTNAME"] = address,
+            ["ROOTPATH"] = node.Root, ["HDB_ADMIN_USERNAME"] = "admin", ["HDB_ADMIN_PASSWORD"] = "Abc1234!", ["NODE_HOSTNAME"] = node.Address,
             ["REPLICATION_PORT"] = "9933", ["LOGGING_STDSTREAMS"] = "true",
         };
-        foreach (var (key, value) in environment)
-            if (value.Length == 0) _environment.Remove(key);
-            else _environment[key] = value;
+        foreach (var (key, value) in changes)
+            if (value.Length == 0) environment.Remove(key);
+            else environment[key] = value;
+        return environment;
     }
 
     public async Task<HostProcess> StartAndWaitAsync()
     {
-        Start();
-        await WaitUntilAnsweringAsync();
+        await StartAgainAsync();
         return this;
-    }
-
-    protected override async Task<string> ActorsAsync()
-    {
-        if (!IsRunning) return "";
-        using var tree = JsonDocument.Parse(await AdminAsync("actors"));
-        return Lines(tree.RootElement);
-    }
-
-    private static string Lines(JsonElement actor)
-    {
-        string Text(string name) => actor.TryGetProperty(name, out var value) ? value.GetRawText() : "";
-        var line = $"  {Text("path")} {Text("state")} queued {Text("queued")} {Text("figures")}\n";
-        return actor.TryGetProperty("children", out var children) ? line + string.Concat(children.EnumerateArray().Select(Lines)) : line;
     }
 
     protected override ProcessStartInfo Command()
     {
-        var start = new ProcessStartInfo("dotnet", [typeof(Harper.Host.HostStartException).Assembly.Location]);
+        var start = new ProcessStartInfo(Launcher[0], [.. Launcher[1..], "dotnet", typeof(Harper.Host.HostStartException).Assembly.Location]);
         foreach (var (key, value) in _environment) start.Environment[key] = value;
         return start;
     }

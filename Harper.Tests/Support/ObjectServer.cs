@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Net.Sockets;
-using Xunit;
 
 namespace Harper.Tests.Support;
 
@@ -19,14 +18,14 @@ internal sealed class ObjectServer(string address) : IAsyncDisposable
 
     public async Task StartAsync()
     {
-        var (script, node) = (Find("ObjectStore"), Find("Original"));
+        var (script, node) = (Processes.InstallationOf("ObjectStore"), OriginalNode.Installation);
         var start = new ProcessStartInfo(
             Path.Combine(node, "node-20"),
             [Path.Combine(script, "node_modules", "s3rver", "bin", "s3rver.js"), "-s", "-d", _folder.Path, "-a", address, "-p", $"{Port}", "--configure-bucket", Bucket])
         {
             RedirectStandardOutput = true, RedirectStandardError = true,
         };
-        _process = Process.Start(start)!;
+        _process = Processes.Start(start);
         _process.BeginOutputReadLine();
         _process.BeginErrorReadLine();
         await Wait.UntilAsync(async () =>
@@ -53,15 +52,5 @@ internal sealed class ObjectServer(string address) : IAsyncDisposable
         }
         _process?.Dispose();
         _folder.Dispose();
-    }
-
-    private static string Find(string name)
-    {
-        using var install = Process.Start(new ProcessStartInfo(Path.Combine(Repository.Root, "Harper.Tests", name, "install.sh")) { RedirectStandardOutput = true, RedirectStandardError = true })!;
-        var said = install.StandardError.ReadToEndAsync();
-        var folder = install.StandardOutput.ReadToEnd().Trim();
-        install.WaitForExit();
-        if (install.ExitCode != 0) Assert.Fail($"Harper.Tests/{name}/install.sh says: {said.Result}");
-        return folder;
     }
 }

@@ -47,8 +47,8 @@ internal sealed class OriginalNode : NodeProcess
         foreach (var (key, value) in environment) _environment[key] = value;
     }
 
-    /// <summary>The folder of the installation. There is no run without it: a spec that is skipped proves nothing.</summary>
-    public static string Installation { get; } = Find();
+    /// <summary>The folder of the installation.</summary>
+    public static string Installation { get; } = Processes.InstallationOf("Original");
 
     /// <summary>Another release that runs in its place, and the Node.js that it needs (docs/developing.md).</summary>
     private static (string Node, string Program)? Other { get; } =
@@ -108,7 +108,7 @@ internal sealed class OriginalNode : NodeProcess
             }
             console.log(changed);
             """);
-        using var node = Process.Start(new ProcessStartInfo(Path.Combine(Installation, "node-20"), [script, Path.Combine(Root, "database", database + ".mdb")]) { RedirectStandardOutput = true })!;
+        using var node = Processes.Start(new ProcessStartInfo(Path.Combine(Installation, "node-20"), [script, Path.Combine(Root, "database", database + ".mdb")]) { RedirectStandardOutput = true });
         var said = await node.StandardOutput.ReadToEndAsync();
         await node.WaitForExitAsync();
         return int.Parse(said, System.Globalization.CultureInfo.InvariantCulture);
@@ -123,6 +123,8 @@ internal sealed class OriginalNode : NodeProcess
 
     /// <summary>v5 answers operations before its worker takes connections of nodes.</summary>
     protected override bool IsReady => Other is null || IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Contains(IPEndPoint.Parse($"{Address}:9933"));
+
+    protected override Task<string> ActorsAsync() => Task.FromResult("");
 
     protected override ProcessStartInfo Command()
     {
@@ -141,16 +143,5 @@ internal sealed class OriginalNode : NodeProcess
         }
 
         return start;
-    }
-
-    private static string Find()
-    {
-        var script = Path.Combine(Repository.Root, "Harper.Tests", "Original", "install.sh");
-        using var install = Process.Start(new ProcessStartInfo(script) { RedirectStandardOutput = true, RedirectStandardError = true })!;
-        var said = install.StandardError.ReadToEndAsync();
-        var folder = install.StandardOutput.ReadToEnd().Trim();
-        install.WaitForExit();
-        if (install.ExitCode != 0) Assert.Fail($"The original is not installed. Harper.Tests/Original/install.sh says: {said.Result}");
-        return folder;
     }
 }

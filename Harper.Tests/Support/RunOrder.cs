@@ -2,8 +2,8 @@ using Harper.Tests.Support;
 using Xunit;
 using Xunit.v3;
 
-// Nodes wait much, so three classes at a time keep two cores busy.
-[assembly: Parallelization(MaxThreads = 3)]
+// Nodes wait much, so it takes five classes at a time to keep two cores busy.
+[assembly: Parallelization(MaxThreads = 5)]
 [assembly: TestCollectionOrderer(typeof(RunOrder))]
 
 namespace Harper.Tests.Support;

@@ -31,7 +31,8 @@ public static class Wait
     /// <param name="ask">The same, from whoever must be asked for it.</param>
     public static async Task UntilAsync(Func<Task<bool>> condition, string what, int seconds = Seconds, Func<string>? seen = null, Func<Task<string>>? ask = null)
     {
-        if (!await TryUntilAsync(condition, seconds)) Assert.Fail($"Not within {seconds} s: {what}\n{seen?.Invoke()}{(ask is null ? "" : await SayAsync(ask))}\n{await SayAsync()}");
+        if (await TryUntilAsync(condition, seconds)) return;
+        throw new MissedDeadlineException($"Not within {seconds} s: {what}\n{seen?.Invoke()}{(ask is null ? "" : await SayAsync(ask))}\n{await SayAsync()}");
     }
 
     /// <summary>False: not in time.</summary>
@@ -56,8 +57,8 @@ public static class Wait
     public static Task PassAsync(TimeSpan time, params Task[] unless) => Task.WhenAny([.. unless, Task.Delay(time, Cancellation)]);
 
     /// <summary>
-    /// For specs whose subject is a short time-out: a busy machine may stop everybody for longer than that, which says nothing. So they are given more time, twice, before
-    /// they count as failed.
+    /// For specs whose subject is a short time-out. A busy machine may stop everybody for longer than that, so an attempt that ends with a
+    /// <see cref="MissedDeadlineException"/> gets more time, twice. Any other failure counts at once.
     /// </summary>
     public static async Task AtSomePaceAsync(TimeSpan pace, Func<TimeSpan, Task> attempt)
     {
@@ -68,7 +69,7 @@ public static class Wait
                 await attempt(pace);
                 return;
             }
-            catch (Exception failure) when (failure is not OperationCanceledException || !Cancellation.IsCancellationRequested)
+            catch (MissedDeadlineException failure)
             {
                 TestContext.Current.TestOutputHelper?.WriteLine($"With {pace.TotalSeconds} s: {failure.Message}");
             }

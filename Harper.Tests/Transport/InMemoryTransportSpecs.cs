@@ -38,6 +38,7 @@ public sealed class InMemoryTransportSpecs : PeerTransportSpecBase
         var listening = accepted.ReceiveAsync(Cancellation).AsTask();
         await accepted.SendAsync(new byte[] { 1 }, Cancellation);
         await Wait.PassAsync(timeout * 4, dialled.Ended, accepted.Ended);
+        await AssertOpenAsync(dialled, accepted);
         Assert.Equal(1, (await NextAsync(dialled)).Span[0]);
         Assert.False(listening.IsCompleted);
     });

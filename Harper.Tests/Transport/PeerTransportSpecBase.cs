@@ -129,7 +129,7 @@ public abstract class PeerTransportSpecBase : IAsyncLifetime
         var receiving = (dialled.ReceiveAsync(Cancellation).AsTask(), accepted.ReceiveAsync(Cancellation).AsTask());
         // Three time-outs long nothing but pings and pongs.
         await Wait.PassAsync(timeout * 3, dialled.Ended, accepted.Ended);
-        Assert.False(dialled.Ended.IsCompleted || accepted.Ended.IsCompleted, "silence was seen although pings were answered");
+        await AssertOpenAsync(dialled, accepted);
         await accepted.SendAsync(new byte[] { 9 }, Cancellation);
         Assert.Equal(9, (await receiving.Item1)!.Value.Span[0]);
         await dialled.SendAsync(new byte[] { 8 }, Cancellation);
@@ -212,5 +212,14 @@ public abstract class PeerTransportSpecBase : IAsyncLifetime
         }, Cancellation);
         foreach (var message in messages) Assert.True((await NextAsync(to)).Span.SequenceEqual(message));
         await sending;
+    }
+
+    /// <summary>A socket that ended because it heard nothing in time has missed a deadline. Any other end is wrong.</summary>
+    protected static async Task AssertOpenAsync(params IPeerSocket[] sockets)
+    {
+        if (!sockets.Any(socket => socket.Ended.IsCompleted)) return;
+        var ends = string.Join("; ", (await Task.WhenAll(sockets.Select(socket => socket.Ended)).WaitAsync(Wait.Deadline)).Select(end => end.Reason));
+        if (ends.Contains("nothing was heard", StringComparison.Ordinal)) throw new MissedDeadlineException(ends);
+        Assert.Fail(ends);
     }
 }

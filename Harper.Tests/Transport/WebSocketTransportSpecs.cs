@@ -104,6 +104,7 @@ public class WebSocketTransportSpecs : PeerTransportSpecBase
         var receiving = client.ReceiveAsync(buffer.AsMemory(), Cancellation).AsTask();
         // Longer than its keep-alive time-out: it lives only because its pings were answered.
         await Wait.PassAsync(timeout * 3, receiving);
+        if (client.State == WebSocketState.Aborted) throw new MissedDeadlineException("The client has waited for a pong in vain.");
         Assert.Equal(WebSocketState.Open, client.State);
         await client.SendAsync(new byte[] { 1, 2 }, WebSocketMessageType.Binary, endOfMessage: false, Cancellation);
         await client.SendAsync(new byte[] { 3 }, WebSocketMessageType.Binary, endOfMessage: true, Cancellation);

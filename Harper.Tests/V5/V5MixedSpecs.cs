@@ -6,7 +6,8 @@ using Xunit;
 
 namespace Harper.Tests.V5;
 
-/// <summary>One cluster of a running 4.7.29, a process of ours and a scripted v5 node: each is spoken to in its own dialect, and all end with the same rows (rules 14, 18).</summary>
+/// <summary>One cluster of a running 4.7.29, a node of ours and a scripted v5 node: each is spoken to in its own dialect, and all end with the same rows (rules 14, 18).</summary>
+[StartsProcesses]
 public sealed class V5MixedSpecs : IAsyncDisposable
 {
     private readonly MixedCluster _cluster = new();

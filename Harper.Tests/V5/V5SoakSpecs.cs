@@ -9,7 +9,7 @@ using Xunit;
 namespace Harper.Tests.V5;
 
 /// <summary>
-/// A process of ours takes changes of a scripted v5 node in shapes that nobody could list, over links that are cut at any moment: every row ends equal, nothing is set aside, nothing is copied after the first time
+/// A node of ours takes changes of a scripted v5 node in shapes that nobody could list, over links that are cut at any moment: every row ends equal, nothing is set aside, nothing is copied after the first time
 /// (rules 13, 14, 24). <c>./test.sh --long</c> makes it a million.
 /// </summary>
 public sealed class V5SoakSpecs : IAsyncDisposable
@@ -17,7 +17,7 @@ public sealed class V5SoakSpecs : IAsyncDisposable
     private const string V5 = "127.0.87.5", Ours = "127.0.87.9";
     private const int Keys = 5_000;
 
-    private readonly HostProcess _ours = new(
+    private readonly LocalNode _ours = new(
         Ours, ("REPLICATION_ROUTES", $"[\"ws://{V5}:9933\"]"), ("REPLICATION_DATABASES", "[\"data\"]"));
 
     public ValueTask DisposeAsync() => _ours.DisposeAsync();

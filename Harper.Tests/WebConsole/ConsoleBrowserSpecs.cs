@@ -5,6 +5,7 @@ using Xunit;
 namespace Harper.Tests.WebConsole;
 
 /// <summary>Runs the checks of Harper.Console, which are written in JavaScript because they drive a browser.</summary>
+[StartsProcesses]
 public sealed class ConsoleBrowserSpecs
 {
     [Fact]
@@ -20,7 +21,7 @@ public sealed class ConsoleBrowserSpecs
             RedirectStandardOutput = true, RedirectStandardError = true,
             Environment = { ["HARPER_DLL"] = typeof(Harper.Host.HostStartException).Assembly.Location, ["NO_COLOR"] = "1" },
         };
-        using var process = Process.Start(start)!;
+        using var process = Processes.Start(start);
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         deadline.CancelAfter(TimeSpan.FromMinutes(10));
         await using var ending = deadline.Token.Register(() => process.Kill(entireProcessTree: true));
