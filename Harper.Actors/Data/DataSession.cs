@@ -28,6 +28,7 @@ public sealed class DataSession : IDisposable, IQueryScope
     private readonly RoleChecks _roles;
     private readonly IComputedValues? _computed;
     private ReadSlices? _ticks;
+    private CancellationToken _reading;
     private readonly Dictionary<DatabaseName, IReadView> _views = [];
     private readonly Dictionary<DatabaseName, (WriteList Writes, IDatabaseHandle Database)> _writes = [];
 
@@ -63,6 +64,7 @@ public sealed class DataSession : IDisposable, IQueryScope
     public ValueTask<VisibleRecord?> FindAsync(TableAccess table, KeyName key, CancellationToken cancellation = default)
     {
         cancellation.ThrowIfCancellationRequested();
+        (_ticks, _reading) = (null, cancellation);
         var view = ViewOf(table);
         if (view is SpreadView spread) return table.CountedAsync(spread.FindAsync(DefinitionOf(table), key, cancellation));
         if (!view.TryRead(DefinitionOf(table), key, out var record)) return default;
@@ -81,7 +83,9 @@ public sealed class DataSession : IDisposable, IQueryScope
         var attributes = (query.Condition?.Attributes ?? []).Concat(query.Sort.Select(term => term.Path[0])).ToList();
         if (attributes.Exists(attribute => !table.MayRead(attribute)))
             throw Hidden(table.DatabaseName, table.Definition.Name, attributes);
-        return LastSearch = new RecordStream(ViewOf(table), SearchPlanner.Plan(DefinitionOf(table), query), query, _settings, cancellation) { Counts = table.Counts };
+        _ticks = Slices(cancellation);
+        var plan = SearchPlanner.Plan(DefinitionOf(table), query) with { Watch = new ScanWatch(((IQueryScope)this).Tick) };
+        return LastSearch = new RecordStream(ViewOf(table), plan, query, _settings, cancellation) { Counts = table.Counts };
     }
 
     /// <summary>Adds writes to the transaction; <see cref="CommitAsync"/> commits them.</summary>
@@ -200,11 +204,14 @@ public sealed class DataSession : IDisposable, IQueryScope
 
     void IQueryScope.Tick()
     {
-        if ((_ticks ??= Slices(default)).IsDue()) _ticks.CheckDeadline();
+        if ((_ticks ??= Slices(_reading)).IsDue()) _ticks.CheckDeadline();
     }
 
-    ReadOnlyMemory<byte> IQueryScope.Compute(TableDefinition table, DerivedAttribute attribute, in EncodedRecord record) =>
-        _computed is null ? default : _computed.Compute(table, attribute, record);
+    ReadOnlyMemory<byte> IQueryScope.Compute(TableDefinition table, DerivedAttribute attribute, in EncodedRecord record)
+    {
+        (_ticks ??= Slices(_reading)).CheckDeadline();
+        return _computed is null ? default : _computed.Compute(table, attribute, record);
+    }
 
     private OperationError Hidden(DatabaseName database, TableName table, IEnumerable<string> attributes) =>
         _roles.Check(Caller, AccessDemand.Of(database, table, Grants.Read, attributes)) ?? OperationError.Forbidden("The query looks at attributes that are never shown");

@@ -1,12 +1,13 @@
 using System.Text.Json;
 using Harper.Core.Json;
 using Harper.Core.Keys;
+using Harper.Core.Queries;
 using Harper.Core.Schema;
 
 namespace Harper.Actors.Data;
 
 /// <summary>Writes the records of the given keys, in the order of the keys, and leaves out missing ones (R-SRC-01). Then it closes the session.</summary>
-internal sealed class KeyRead(DataSession session, TableAccess table, List<KeyName> keys, Func<TableDefinition, JsonSelection?> select)
+internal sealed class KeyRead(DataSession session, TableAccess table, List<KeyName> keys, Func<TableDefinition, JsonSelection?> select, SelectionWriter? derived)
 {
     public async ValueTask WriteAsync(Utf8JsonWriter json, CancellationToken cancellation)
     {
@@ -21,7 +22,7 @@ internal sealed class KeyRead(DataSession session, TableAccess table, List<KeyNa
             if (slices.IsDue()) await slices.PauseAsync().ConfigureAwait(false);
             var finding = spread is null ? session.FindAsync(table, key, cancellation) : table.CountedAsync(spread.NextAsync(cancellation));
             if (await finding.ConfigureAwait(false) is not { } record) continue;
-            RecordOutput.Write(record, texts, selection, json);
+            RecordOutput.Write(record, texts, selection, json, derived);
             await RecordOutput.FlushIfFullAsync(json, cancellation).ConfigureAwait(false);
         }
         json.WriteEndArray();

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Harper.Core.Json;
+using Harper.Core.Queries;
 using Harper.Core.Reading;
 
 namespace Harper.Actors.Data;
@@ -10,10 +11,12 @@ internal static class RecordOutput
     private const int FlushBytes = 64 * 1024;
 
     /// <param name="texts">The view to read long texts from, which are stored beside their records; null: the database has none.</param>
-    public static void Write(in VisibleRecord found, IReadView? texts, JsonSelection? selection, Utf8JsonWriter json)
+    /// <param name="derived">Writes the record in place of <paramref name="selection"/>, with computed attributes and related records.</param>
+    public static void Write(in VisibleRecord found, IReadView? texts, JsonSelection? selection, Utf8JsonWriter json, SelectionWriter? derived = null)
     {
         var record = texts is null ? found : texts.WithTexts(found);
-        if (selection is null) JsonRecordWriter.Write(record.Record, json);
+        if (derived is not null) derived.Write(record, json);
+        else if (selection is null) JsonRecordWriter.Write(record.Record, json);
         else JsonRecordWriter.Write(record.Record, selection, json);
     }
 

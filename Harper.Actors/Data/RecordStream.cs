@@ -21,6 +21,7 @@ public sealed class RecordStream : IDisposable
     private readonly SpreadView? _spread;
     private readonly CancellationToken _cancellation;
     private readonly SearchSort? _sort;
+    private readonly IndexOrder? _order;
     private readonly MemoryLease? _lease;
     private IEnumerator<VisibleRecord>? _sorted;
     private VisibleRecord _current;
@@ -36,7 +37,13 @@ public sealed class RecordStream : IDisposable
         _left = query.Limit ?? int.MaxValue;
         int? keep = query.Limit is { } limit ? (int)Math.Min((long)limit + query.Offset, int.MaxValue) : null;
         if (!plan.SortInMemory.IsEmpty) (_sort, _lease) = (new SearchSort(plan.SortInMemory, keep, MaxSortBytes, query.MissingLast), new MemoryLease(settings.Memory));
-        _cursor = SearchCursor.Open(_spread ?? view, plan);
+        if (plan.Order is { } order)
+        {
+            _lease = new MemoryLease(settings.Memory);
+            _order = new IndexOrder(_spread ?? view, plan, order, () => new SearchSort(order.Terms, keep, MaxSortBytes, query.MissingLast));
+        }
+
+        _cursor = _order ?? SearchCursor.Open(_spread ?? view, plan);
     }
 
     private enum Step { Found, End, Pause }
@@ -115,18 +122,36 @@ public sealed class RecordStream : IDisposable
     private Step NextWanted()
     {
         Step step;
-        while ((step = Walk()) == Step.Found)
+        while ((step = _order is null ? Walk() : WalkInOrder(_order)) == Step.Found)
         {
             if (_skip > 0)
             {
                 _skip--;
                 continue;
             }
-            _current = _cursor.Current;
+
+            if (_order is null) _current = _cursor.Current;
             _left--;
             return step;
         }
+
         return step;
+    }
+
+    private Step WalkInOrder(IndexOrder order)
+    {
+        if (_slices.IsDue()) return Step.Pause;
+        while (!order.TryTake(out _current))
+        {
+            if (order.HasEnded) return Step.End;
+            var step = Walk();
+            if (step == Step.Pause) return step;
+            if (step == Step.End) order.End();
+            else order.Add(_cursor.Current);
+            _lease!.Need(order.Bytes);
+        }
+
+        return Step.Found;
     }
 
     /// <summary>Moves to the next record that matches the condition.</summary>

@@ -83,6 +83,8 @@ public sealed record CreateTableArguments(DatabaseName Database, TableSpec Table
         var (type, elements) = AttributeTypes.Parse(Text(item, "type"));
         if (Text(item, "elements") is { } given) elements = given;
         if (AttributeTypes.Problem(name ?? "", type, elements) is { } unknown) check.Problem(unknown);
+        if (Find(item, "indexed") is { ValueKind: JsonValueKind.Object } indexed && Find(indexed, "type") is { } kind)
+            check.Problem($"'attributes[{index}].indexed' asks for an index of type {kind}, which is not available on this node: there are only ordered indexes");
         return name is null ? null : new AttributeDefinition(
             0, name, type, Set(item, "indexed") ?? false, Set(item, "is_primary_key") ?? Set(item, "isPrimaryKey") ?? false,
             Set(item, "nullable") ?? true, Times(item, name), elements);

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Text.Json;
+using Harper.Core.Json;
 using Harper.Core.Operations;
 using Harper.Core.Search;
 
@@ -12,58 +13,112 @@ namespace Harper.Core.Queries;
 public static class JsonQueryReader
 {
     private const int MaxDepth = 32;
+    private const int MaxTests = 100_000;
+
+    /// <summary>With the members that name the operation and its table, so that the body of <c>search_by_conditions</c> can be sent as it is.</summary>
+    private static readonly string[] OfQuery =
+        ["conditions", "operator", "select", "get_attributes", "selectAsArray", "sort", "reverse", "limit", "offset", "operation", "database", "schema", "table"];
+
+    private static readonly string[] OfGroup = ["conditions", "operator"];
+    private static readonly string[] OfTest = ["attribute", "comparator", "value", "search_attribute", "search_type", "search_value", "urlType", "operator"];
+    private static readonly string[] OfSort = ["attribute", "descending", "next"];
+    private static readonly string[] OfSelected = ["name", "select", "selectAsArray"];
 
     /// <exception cref="OperationError">400: the JSON is not a query.</exception>
     public static RecordQuery Read(JsonElement query)
     {
-        if (query.ValueKind == JsonValueKind.Array) return new RecordQuery { Condition = Group(query, null, "conditions", 0) };
+        if (query.ValueKind == JsonValueKind.Array) return new RecordQuery { Condition = Outermost(query, null) };
         if (query.ValueKind != JsonValueKind.Object) throw OperationError.Bad("A query is an object with 'conditions', 'select', 'sort', 'limit' or 'offset'");
+        CheckMembers(query, OfQuery, "A query");
         return new RecordQuery
         {
-            Condition = Find(query, "conditions") is { } conditions ? Group(conditions, Text(query, "operator"), "conditions", 0) : null,
+            Condition = Find(query, "conditions") is { } conditions ? Outermost(conditions, Word(query, "operator")) : null,
             Select = (Find(query, "select") ?? Find(query, "get_attributes")) is { } select ? Selected(select, query, 0) : null,
-            Sort = Find(query, "sort") is { } sort ? [.. Sorts(sort)] : [],
+            Sort = Find(query, "sort") is { } sort ? Sorts(sort) : [],
+            Reverse = Flag(query, "reverse"),
             Limit = Whole(query, "limit"),
             Offset = Whole(query, "offset") ?? 0,
         };
     }
 
-    private static QueryCondition? Group(JsonElement conditions, string? operation, string label, int depth)
+    /// <summary>Reads a list of at least one condition.</summary>
+    internal static QueryCondition Conditions(JsonElement conditions, string? operation)
+    {
+        var tests = 0;
+        return Group(conditions, operation, "conditions", 0, ref tests);
+    }
+
+    /// <summary>Reads an order: an object that names the next one, or a list of them.</summary>
+    internal static ImmutableArray<QuerySort> Sorts(JsonElement sort)
+    {
+        if (sort.ValueKind == JsonValueKind.Array) return [.. sort.EnumerateArray().SelectMany(term => Sorts(term))];
+        if (sort.ValueKind == JsonValueKind.Null) return [];
+        if (sort.ValueKind != JsonValueKind.Object) throw OperationError.Bad("'sort' must be an object with 'attribute', and perhaps 'descending' and 'next'");
+        CheckMembers(sort, OfSort, "'sort'");
+        var path = ConditionParser.Path(Find(sort, "attribute")) ?? throw OperationError.Bad("'sort.attribute' is required");
+        return [new QuerySort(path, Flag(sort, "descending")), .. Find(sort, "next") is { } next ? Sorts(next) : []];
+    }
+
+    /// <summary>Without conditions a query finds every record. An empty choice would find none, and is mostly a list that came out empty.</summary>
+    private static QueryCondition? Outermost(JsonElement conditions, string? operation) =>
+        conditions.ValueKind == JsonValueKind.Array && conditions.GetArrayLength() == 0 && IsAll(operation) ? null : Conditions(conditions, operation);
+
+    private static bool IsAll(string? operation) => operation?.ToUpperInvariant() switch
+    {
+        null or "AND" => true,
+        "OR" => false,
+        _ => throw OperationError.Bad("'operator' must be one of [and, or]"),
+    };
+
+    private static QueryCondition Group(JsonElement conditions, string? operation, string label, int depth, ref int tests)
     {
         if (depth > MaxDepth) throw OperationError.Bad($"'{label}' is nested deeper than {MaxDepth} levels");
         if (conditions.ValueKind != JsonValueKind.Array) throw OperationError.Bad($"'{label}' must be an array");
-        var parts = conditions.EnumerateArray().Select((item, index) => One(item, $"{label}[{index}]", depth)).ToImmutableArray();
-        if (parts.Length < 2) return parts.IsEmpty ? null : parts[0];
-        return (operation ?? "and").ToUpperInvariant() switch
-        {
-            "AND" => new QueryCondition.All(parts),
-            "OR" => new QueryCondition.Any(parts),
-            _ => throw OperationError.Bad("'operator' must be one of [and, or]"),
-        };
+        if (conditions.GetArrayLength() == 0) throw OperationError.Bad($"'{label}' must contain at least 1 items");
+        var (isAll, parts) = (IsAll(operation), ImmutableArray.CreateBuilder<QueryCondition>());
+        foreach (var item in conditions.EnumerateArray()) parts.Add(One(item, $"{label}[{parts.Count}]", depth, ref tests));
+        return parts.Count == 1 ? parts[0] : isAll ? new QueryCondition.All(parts.ToImmutable()) : new QueryCondition.Any(parts.ToImmutable());
     }
 
-    private static QueryCondition One(JsonElement item, string label, int depth)
+    private static QueryCondition One(JsonElement item, string label, int depth, ref int tests)
     {
         if (item.ValueKind != JsonValueKind.Object) throw OperationError.Bad($"'{label}' must be of type object");
-        if (Find(item, "conditions") is { } nested)
-            return Group(nested, Text(item, "operator"), $"{label}.conditions", depth + 1) ?? throw OperationError.Bad($"'{label}.conditions' must contain at least 1 items");
+        if (JsonMembers.Find(item, "conditions") is { } nested)
+        {
+            CheckMembers(item, OfGroup, $"The group '{label}'");
+            return Group(nested, Word(item, "operator"), $"{label}.conditions", depth + 1, ref tests);
+        }
+
+        if (++tests > MaxTests) throw OperationError.Bad($"A query has at most {MaxTests} comparisons");
+        CheckMembers(item, OfTest, $"'{label}'");
+        if (Word(item, "operator")?.ToUpperInvariant() is not (null or "AND" or "OR"))
+            throw OperationError.Bad($"'{label}.operator' joins conditions: say how to compare with 'comparator'");
         var path = ConditionParser.Path(Find(item, "attribute") ?? Find(item, "search_attribute")) ?? throw OperationError.Bad($"'{label}.attribute' is required");
+        var comparator = Comparators.Parse(Word(item, "comparator") ?? Word(item, "search_type"));
         var value = Find(item, "value") ?? Find(item, "search_value") ?? throw OperationError.Bad($"'{label}.value' is required");
         // A value that came from a URL is a text until the attribute's type says what it means.
         QueryValue operand = Text(item, "urlType") is { } type && value.ValueKind == JsonValueKind.String
             ? new QueryValue.Text(value.GetString()!, type.Length == 0 ? null : type) : new QueryValue.Json(value);
-        return new QueryCondition.Test(path, Comparators.Parse(Text(item, "comparator") ?? Text(item, "search_type")), operand);
+        return new QueryCondition.Test(path, comparator, operand);
     }
 
-    private static IEnumerable<QuerySort> Sorts(JsonElement sort)
+    /// <summary>A member that is not understood would be left out, and the search would answer another question. A null asks for nothing.</summary>
+    private static void CheckMembers(JsonElement item, string[] known, string what)
     {
-        if (sort.ValueKind == JsonValueKind.Array) return sort.EnumerateArray().SelectMany(Sorts);
-        var terms = new List<QuerySort>();
-        for (JsonElement? next = sort; next is { ValueKind: JsonValueKind.Object } term && terms.Count < MaxDepth; next = Find(term, "next"))
-            terms.Add(new QuerySort(
-                ConditionParser.Path(Find(term, "attribute")) ?? throw OperationError.Bad("'sort.attribute' is required"), Find(term, "descending") is { ValueKind: JsonValueKind.True }));
-        return terms;
+        foreach (var member in item.EnumerateObject())
+        {
+            if (member.Value.ValueKind == JsonValueKind.Null || known.Contains(member.Name)) continue;
+            throw OperationError.Bad(member.Name is "target" or "distance"
+                ? $"{what} has '{member.Name}', but the search for near vectors is not available on this node"
+                : $"{what} cannot have '{member.Name[..Math.Min(member.Name.Length, 60)]}': its members are {string.Join(", ", known)}");
+        }
     }
+
+    /// <summary>The member as a text, whatever its type, so that a wrong one is refused like a wrong word.</summary>
+    private static string? Word(JsonElement item, string name) => JsonMembers.Find(item, name)?.ToString();
+
+    private static bool Flag(JsonElement item, string name) =>
+        Word(item, name) is { } word && (Spelled.Truth(word) ?? throw OperationError.Bad($"'{name}' must be true or false"));
 
     private static Selection Selected(JsonElement select, JsonElement owner, int depth)
     {
@@ -73,9 +128,15 @@ public static class JsonQueryReader
         return new Selection([.. select.EnumerateArray().Select(item => item.ValueKind switch
         {
             JsonValueKind.String => new SelectedAttribute(item.GetString()!),
-            JsonValueKind.Object when Text(item, "name") is { } name => new SelectedAttribute(name, Find(item, "select") is { } inner ? Selected(inner, item, depth + 1) : null),
+            JsonValueKind.Object when Text(item, "name") is { } name => Nested(name, item, depth),
             _ => throw OperationError.Bad("'select' has names, or objects with 'name' and 'select'"),
         })], Find(owner, "selectAsArray") is { ValueKind: JsonValueKind.True } ? SelectionForm.List : SelectionForm.Object);
+    }
+
+    private static SelectedAttribute Nested(string name, JsonElement item, int depth)
+    {
+        CheckMembers(item, OfSelected, "An object in 'select'");
+        return new SelectedAttribute(name, Find(item, "select") is { } inner ? Selected(inner, item, depth + 1) : null);
     }
 
     private static int? Whole(JsonElement query, string name) => Find(query, name) is not { } value || value.ValueKind == JsonValueKind.Null ? null

@@ -23,6 +23,11 @@ public sealed record RecordQuery
 
     /// <summary>The id of the event after which a subscription resumes; null: it begins anew.</summary>
     public string? After { get; init; }
+
+    /// <summary>Whether the whole order is reversed.</summary>
+    internal bool Reverse { get; init; }
+
+    internal QueryRules Rules { get; init; } = QueryRules.OfRest;
 }
 
 /// <param name="Path">An attribute, or the way to one through relationships and nested objects.</param>

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Harper.Core.Rest;
 
 namespace Harper.Core.Queries;
 
@@ -46,7 +45,7 @@ internal ref struct SelectionParser
         {
             var start = _at;
             while (_at < _text.Length && _text[_at] is not (',' or '{' or '}' or '[' or ']' or '(' or ')')) _at++;
-            var name = ResourceTarget.Decode(_text[start.._at].Trim());
+            var name = QueryText.Decode(_text[start.._at].Trim().Trim('+'));
             Selection? inner = null;
             if (_at < _text.Length && _text[_at] is '{' or '[')
             {

@@ -4,6 +4,7 @@ using System.Text.Json;
 using Harper.Core.Identity;
 using Harper.Core.Json;
 using Harper.Core.Keys;
+using Harper.Core.Operations;
 using Harper.Core.Reading;
 using Harper.Core.Schema;
 using Harper.Core.Search;
@@ -17,6 +18,9 @@ namespace Harper.Core.Queries;
 /// </summary>
 public sealed class SelectionWriter
 {
+    /// <summary>A record is written as a whole before it is sent, and each level of related records can multiply its size.</summary>
+    private const long MaxRelatedBytes = 32L << 20;
+
     private readonly SelectionForm _form;
     private readonly ImmutableArray<Part> _parts;
     private readonly JsonSelection? _plain;
@@ -24,10 +28,20 @@ public sealed class SelectionWriter
     private readonly TableDefinition _table;
     private readonly IQueryScope _scope;
 
+    /// <summary>Null in the writers of related records.</summary>
+    private readonly Shared? _shared;
+
     /// <param name="readable">The attributes of the table that the caller may read; null: all.</param>
     public SelectionWriter(Selection? selection, DatabaseName database, TableDefinition table, ImmutableArray<string>? readable, IQueryScope scope)
+        : this(selection, database, table, readable, scope, outer: null)
+    {
+    }
+
+    private SelectionWriter(
+        Selection? selection, DatabaseName database, TableDefinition table, ImmutableArray<string>? readable, IQueryScope scope, Shared? outer)
     {
         (_table, _scope) = (table, scope);
+        var shared = outer ?? (_shared = selection is null ? null : new Shared());
         _form = selection?.Form ?? SelectionForm.Object;
         if (selection is null || selection is { Form: SelectionForm.Object, Attributes: [{ Name: "*" }] })
         {
@@ -35,13 +49,17 @@ public sealed class SelectionWriter
             _plain = readable is { } names ? new JsonSelection(names, absentAsNull: false) : null;
             return;
         }
-        _parts = [.. selection.Attributes.SelectMany(attribute => attribute.Name == "*" ? All(readable) : [attribute]).Select(attribute => Part.Of(attribute, database, table, scope))
+        _parts = [.. selection.Attributes.SelectMany(attribute => attribute.Name == "*" ? All(readable) : [attribute]).Select(attribute => Part.Of(attribute, database, table, scope, shared!))
             .Where(part => part is not null).Select(part => part!)];
         if (_form == SelectionForm.Object && _parts.All(part => part.IsPlain)) _plain = new JsonSelection([.. _parts.Select(part => part.Name)], absentAsNull: false);
     }
 
+    /// <summary>Whether a selected attribute that a record lacks is written as null, in a selection with a derived attribute.</summary>
+    internal bool AbsentAsNull { get; init; }
+
     public void Write(in VisibleRecord record, Utf8JsonWriter json)
     {
+        _shared?.Start = json.BytesCommitted + json.BytesPending;
         if (_isWhole) JsonRecordWriter.Write(record.Record, json);
         else if (_plain is not null) JsonRecordWriter.Write(record.Record, _plain, json);
         else if (_form == SelectionForm.Value)
@@ -58,17 +76,28 @@ public sealed class SelectionWriter
         else
         {
             json.WriteStartObject();
-            foreach (var part in _parts) part.TryWrite(record, record.Record, [], part.JsonName, json);
+            foreach (var part in _parts)
+                if (!part.TryWrite(record, record.Record, [], part.JsonName, json) && AbsentAsNull) json.WriteNull(part.JsonName);
             json.WriteEndObject();
         }
     }
 
     /// <summary>Writes the value of one attribute. Returns false and writes nothing if the record does not have it.</summary>
     public static bool TryWriteOne(in VisibleRecord record, string name, DatabaseName database, TableDefinition table, IQueryScope scope, Utf8JsonWriter json) =>
-        Part.Of(new SelectedAttribute(name), database, table, scope)?.TryWrite(record, record.Record, [], null, json) == true;
+        Part.Of(new SelectedAttribute(name), database, table, scope, new Shared { Start = json.BytesCommitted + json.BytesPending })
+            ?.TryWrite(record, record.Record, [], null, json) == true;
 
     private IEnumerable<SelectedAttribute> All(ImmutableArray<string>? readable) =>
         (readable ?? [.. _table.Attributes.Select(attribute => attribute.Name)]).Select(name => new SelectedAttribute(name));
+
+    /// <summary>What the writers of a record and of its related records have in common.</summary>
+    private sealed class Shared
+    {
+        public NoteRoom Room { get; } = new();
+
+        /// <summary>Where the record begins in the answer.</summary>
+        public long Start { get; set; }
+    }
 
     /// <summary>A selected attribute. It is looked up in its table only once.</summary>
     private sealed class Part(SelectedAttribute selected, TableDefinition table, IQueryScope scope)
@@ -78,25 +107,27 @@ public sealed class SelectionWriter
         private DerivedAttribute? _derived;
         private RelatedTable? _related;
         private SelectionWriter? _inner;
+        private Shared? _shared;
 
         public string Name => selected.Name;
 
         public JsonEncodedText JsonName { get; } = JsonEncodedText.Encode(selected.Name, Encoder);
 
-        public bool IsPlain => _derived is null && selected.Inner is null && Name[0] != '$';
+        public bool IsPlain => _derived is null && selected.Inner is null && !Name.StartsWith('$');
 
         /// <summary>Returns null if the attribute is left out.</summary>
-        public static Part? Of(SelectedAttribute selected, DatabaseName database, TableDefinition table, IQueryScope scope)
+        public static Part? Of(SelectedAttribute selected, DatabaseName database, TableDefinition table, IQueryScope scope, Shared shared)
         {
             if (selected.Name is "$id" or "$updatedtime") return new Part(selected, table, scope);
             if (!scope.MayRead(database, table, selected.Name)) return null;
             var part = new Part(selected, table, scope) { _derived = table.Derived.Find(selected.Name) };
             if (part._derived?.Relationship is not { } relationship) return part;
             if (scope.Find(relationship.Database, relationship.Table) is not { } other) return null;
-            part._related = new RelatedTable(relationship, table, other, scope) { OwnerDatabase = database };
+            part._related = new RelatedTable(relationship, table, other, scope) { OwnerDatabase = database, Room = shared.Room };
+            part._shared = shared;
             ImmutableArray<string>? readable = other.Attributes.All(attribute => scope.MayRead(relationship.Database, other, attribute.Name))
                 ? null : [.. other.Attributes.Select(attribute => attribute.Name).Where(name => scope.MayRead(relationship.Database, other, name))];
-            part._inner = new SelectionWriter(selected.Inner, relationship.Database, other, readable, scope);
+            part._inner = new SelectionWriter(selected.Inner, relationship.Database, other, readable, scope, shared);
             return part;
         }
 
@@ -138,8 +169,16 @@ public sealed class SelectionWriter
             return true;
         }
 
+        private void Tick(Utf8JsonWriter json)
+        {
+            scope.Tick();
+            if (json.BytesCommitted + json.BytesPending - _shared!.Start > MaxRelatedBytes)
+                throw new OperationError(413, $"One record with its related records has at most {MaxRelatedBytes >> 20} MiB: search the related table instead");
+        }
+
         private bool TryWriteRelated(in VisibleRecord record, JsonEncodedText? name, Utf8JsonWriter json)
         {
+            Tick(json);
             var related = _related!.Shown(record.Record);
             if (!_derived!.IsList)
             {
@@ -152,7 +191,7 @@ public sealed class SelectionWriter
             json.WriteStartArray();
             foreach (var one in related)
             {
-                scope.Tick();
+                Tick(json);
                 if (one is { } present) _inner!.Write(present, json);
                 else json.WriteNullValue();
             }

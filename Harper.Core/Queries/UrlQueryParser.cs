@@ -45,7 +45,7 @@ public ref struct UrlQueryParser
             if (Peek() is '(' or '[')
             {
                 var close = _text[_at++] == '(' ? ')' : ']';
-                if (Group(close, depth + 1) is { } group) parts.Add(group);
+                parts.Add(Group(close, depth + 1) ?? throw Wrong("a group has no condition", start + 1));
             }
             else if (One(depth) is { } test) parts.Add(test);
             var next = Peek();
@@ -86,15 +86,28 @@ public ref struct UrlQueryParser
         if (++_tests > MaxTests) throw Wrong($"a query has {MaxTests} comparisons at most", start + 1);
         var (comparator, mayBeTyped, mayHaveStar) = Operator();
         start = _at;
-        while (_at < _text.Length && _text[_at] is not ('&' or '|' or ')' or ']')) _at++;
+        SkipValue();
         var text = _text[start.._at];
         if (mayHaveStar && text.IndexOf('*') is var star and >= 0)
         {
             if (star < text.Length - 1)
                 throw Wrong("'*' stands at the end of what a text begins with: for others use =ew= (ends with) or =ct= (contains), and %2A for an asterisk", start + star + 1);
-            return new QueryCondition.Test(Path(name), Comparator.StartsWith, new QueryValue.Text(ResourceTarget.Decode(text[..star]), "string"));
+            return new QueryCondition.Test(Path(name), Comparator.StartsWith, new QueryValue.Text(QueryText.Decode(text[..star]), "string"));
         }
-        return new QueryCondition.Test(Path(name), comparator, mayBeTyped ? Typed(text) : new QueryValue.Text(ResourceTarget.Decode(text)));
+        return new QueryCondition.Test(Path(name), comparator, mayBeTyped ? Typed(text) : new QueryValue.Text(QueryText.Decode(text)));
+    }
+
+    /// <summary>A bracket that closes one of the value belongs to the value, because encodeURIComponent leaves parentheses as they are.</summary>
+    private void SkipValue()
+    {
+        var (parentheses, brackets) = (0, 0);
+        for (; _at < _text.Length; _at++)
+        {
+            var sign = _text[_at];
+            if (sign == '(') parentheses++;
+            else if (sign == '[') brackets++;
+            else if (sign is '&' or '|' || (sign == ')' && --parentheses < 0) || (sign == ']' && --brackets < 0)) return;
+        }
     }
 
     private (Comparator Comparator, bool MayBeTyped, bool MayHaveStar) Operator()
@@ -110,6 +123,8 @@ public ref struct UrlQueryParser
         {
             case '<' or '>':
                 return (Ordered(sign == '<'), true, false);
+            case '[':
+                throw Wrong("unexpected '['", _at);
             case '!':
                 if (Peek() != '=') throw Wrong("'!' is followed by '='", _at);
                 _at++;
@@ -134,8 +149,8 @@ public ref struct UrlQueryParser
     {
         var colon = text.IndexOf(':');
         return colon >= 0 && text[..colon] is "number" or "string" or "boolean" or "date"
-            ? new QueryValue.Text(ResourceTarget.Decode(text[(colon + 1)..]), text[..colon].ToString())
-            : new QueryValue.Text(ResourceTarget.Decode(text));
+            ? new QueryValue.Text(QueryText.Decode(text[(colon + 1)..]), text[..colon].ToString())
+            : new QueryValue.Text(QueryText.Decode(text));
     }
 
     private void Call(ReadOnlySpan<char> name, int start)
@@ -175,7 +190,7 @@ public ref struct UrlQueryParser
         var terms = ImmutableArray.CreateBuilder<QuerySort>();
         foreach (var range in arguments.Split(','))
         {
-            var term = ResourceTarget.Decode(arguments[range]).AsSpan().Trim();
+            var term = QueryText.Decode(arguments[range]).AsSpan().Trim();
             if (term.IsEmpty) continue;
             var descending = term[0] == '-';
             terms.Add(new QuerySort([.. term[(term[0] is '-' or '+' ? 1 : 0)..].ToString().Split('.')], descending));
@@ -186,7 +201,7 @@ public ref struct UrlQueryParser
     private static ImmutableArray<string> Path(ReadOnlySpan<char> name)
     {
         var path = ImmutableArray.CreateBuilder<string>();
-        foreach (var range in name.Split('.')) path.Add(ResourceTarget.Decode(name[range]));
+        foreach (var range in name.Split('.')) path.Add(QueryText.Decode(name[range]));
         return path.ToImmutable();
     }
 

@@ -114,6 +114,8 @@ public readonly record struct IndexRange(
 {
     /// <summary>A scan goes on after this place; null: it begins with the range.</summary>
     public IndexPlace? After { get; init; }
+
+    internal ScanWatch? Watch { get; init; }
 }
 
 /// <summary>A record as readers see it. Its memory is valid until the cursor that gave it moves, or the view is disposed.</summary>

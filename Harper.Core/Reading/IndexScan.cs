@@ -12,6 +12,9 @@ namespace Harper.Core.Reading;
 /// </summary>
 internal sealed class IndexScan : IRecordCursor
 {
+    /// <summary>From this size on a list is worth a note: reading it again at each of its elements would cost the square of its length.</summary>
+    private const int LongListBytes = 64;
+
     private readonly ReadView _view;
     private readonly IStoreCursor _cursor;
     private readonly TableDefinition _table;
@@ -22,6 +25,7 @@ internal sealed class IndexScan : IRecordCursor
     private readonly ByteBuilder _value = new(256);
     private readonly ByteBuilder _elements = new(256);
     private readonly List<(int Start, int Length)> _found = [];
+    private KeyNotes<byte[]>? _firstOfLongLists;
     private VisibleRecord _current;
     private bool _started;
 
@@ -38,12 +42,16 @@ internal sealed class IndexScan : IRecordCursor
     {
         while (Step())
         {
-            var key = IndexKeys.Split(_cursor.Key, _value);
+            _range.Watch?.Tick();
+            var stored = IndexKeys.Split(_cursor.Key, _value);
             if (IsBeyond(_value.Written)) return false;
             var mayBeCut = _value.Length == IndexKeys.MaxValueBytes;
             if (!mayBeCut && !IsIn(_range, _value.Written)) continue;
-            if (!_view.TryRead(_table, new RecordKey(key.ToArray()), out _current)) continue;
-            if (IsTheEntryOf(_current.Record, mayBeCut)) return true;
+            var key = new RecordKey(stored.ToArray());
+            if (_range.Watch?.Known?.Has(key) == true) continue;
+            if (_firstOfLongLists is not null && _firstOfLongLists.TryGet(key, out var first) && !_value.Written.SequenceEqual(first)) continue;
+            if (!_view.TryRead(_table, key, out _current)) continue;
+            if (IsTheEntryOf(_current, mayBeCut)) return true;
         }
 
         return false;
@@ -109,18 +117,21 @@ internal sealed class IndexScan : IRecordCursor
     }
 
     /// <summary>Whether the scan returns the record at this entry, and not at that of another element.</summary>
-    private bool IsTheEntryOf(in EncodedRecord record, bool mayBeCut)
+    private bool IsTheEntryOf(in VisibleRecord record, bool mayBeCut)
     {
-        if (!RecordReader.TryFind(record, _attribute.Name, out var value)) return false;
-        if (!mayBeCut && new ValueReader(value).Kind != ValueKind.Array) return true;
-        return TryFirst(value, _range, _descending, _elements, _found, out var first) && first.SequenceEqual(_value.Written);
+        if (!RecordReader.TryFind(record.Record, _attribute.Name, out var value)) return false;
+        var isList = new ValueReader(value).Kind == ValueKind.Array;
+        if (!mayBeCut && !isList) return true;
+        var isInRange = TryFirst(value, _range, _descending, _elements, _found, out var first);
+        if (isList && value.Length >= LongListBytes) (_firstOfLongLists ??= new(new NoteRoom())).TryAdd(record.Key, first.ToArray(), first.Length);
+        return isInRange && first.SequenceEqual(_value.Written);
     }
 
     /// <summary>Finds the first entry of a value that a scan of the range meets, as far as the index holds it.</summary>
     internal static bool TryFirst(
         ReadOnlySpan<byte> value, scoped in IndexRange range, bool descending, ByteBuilder elements, List<(int Start, int Length)> found, out ReadOnlySpan<byte> first)
     {
-        IndexKeys.Collect(value, elements, found);
+        IndexKeys.Collect(value, elements, found, Math.Max(range.From?.Length ?? 0, range.To?.Length ?? 0));
         first = default;
         var any = false;
         foreach (var (start, length) in found)

@@ -30,6 +30,16 @@ internal static class AttributePath
         return found;
     }
 
+    /// <summary>The value at a path, given the value of its first attribute; empty: there is none.</summary>
+    public static ReadOnlyMemory<byte> Within(ReadOnlyMemory<byte> first, ImmutableArray<string> path)
+    {
+        if (first.IsEmpty || path.Length == 1) return first;
+        var reader = new ValueReader(first.Span);
+        for (var step = 1; step < path.Length; step++)
+            if (!Enter(ref reader, path[step])) return default;
+        return reader.ReadRaw().ToArray();
+    }
+
     /// <summary>Moves from an object to the value of one of its attributes.</summary>
     public static bool Enter(ref ValueReader reader, string name)
     {

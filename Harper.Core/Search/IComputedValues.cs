@@ -7,6 +7,6 @@ namespace Harper.Core.Search;
 public interface IComputedValues
 {
     /// <summary>The encoded value; empty: undefined.</summary>
-    /// <exception cref="Operations.OperationError">500: the expression failed.</exception>
+    /// <exception cref="Operations.OperationError">422: the expression passed a limit of its work.</exception>
     ReadOnlyMemory<byte> Compute(TableDefinition table, DerivedAttribute attribute, in EncodedRecord record);
 }

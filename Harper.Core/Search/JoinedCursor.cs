@@ -5,12 +5,15 @@ using Harper.Core.Values;
 namespace Harper.Core.Search;
 
 /// <summary>
-/// Walks the related records that match a condition, and returns the records that they belong to. A record to which several of them belong is returned only
-/// with the first of these by key. So the cursor need not remember what it has returned.
+/// Walks the related records that match a condition, and returns the records that they belong to, each once. When there is no room to remember more of them,
+/// a record is returned only with the first of its related records by key.
 /// </summary>
 internal sealed class JoinedCursor(AccessPath.Joined joined) : IRecordCursor
 {
-    private readonly IRecordCursor _related = SearchCursor.Open(joined.Table.Scope.View(joined.Table.Relationship.Database), joined.Related);
+    private readonly IRecordCursor _related = SearchCursor.Open(
+        joined.Table.Scope.View(joined.Table.Relationship.Database), joined.Related with { Watch = new ScanWatch(joined.Table.Scope.Tick) });
+
+    private readonly KeyNotes<bool> _returned = new(joined.Table.Room);
     private readonly SearchCondition _condition = joined.Related.Filter!;
     private IEnumerator<VisibleRecord>? _owners;
     private RecordKey _at;
@@ -22,7 +25,7 @@ internal sealed class JoinedCursor(AccessPath.Joined joined) : IRecordCursor
         while (true)
         {
             while (_owners is not null && _owners.MoveNext())
-                if (joined.Table.FirstOf(_owners.Current.Record, _condition) == _at) return true;
+                if (IsNew(_owners.Current)) return true;
             _owners?.Dispose();
             _owners = null;
             do
@@ -34,7 +37,7 @@ internal sealed class JoinedCursor(AccessPath.Joined joined) : IRecordCursor
             var related = _related.Current;
             _at = new RecordKey(related.Key.Bytes.ToArray());
             // The values are copied, because their memory belongs to the cursor, and the search for the owners still uses them.
-            _owners = joined.Table.OwnersOf(related.Record with { Values = related.Record.Values.ToArray() }).GetEnumerator();
+            _owners = joined.Table.OwnersOf(related.Record with { Values = related.Record.Values.ToArray() }, _returned).GetEnumerator();
         }
     }
 
@@ -43,4 +46,7 @@ internal sealed class JoinedCursor(AccessPath.Joined joined) : IRecordCursor
         _owners?.Dispose();
         _related.Dispose();
     }
+
+    private bool IsNew(in VisibleRecord owner) =>
+        !_returned.Has(owner.Key) && (_returned.TryAdd(owner.Key, true) || joined.Table.FirstOf(owner.Record, _condition) == _at);
 }

@@ -1,40 +1,48 @@
 using Harper.Core.Reading;
-using Harper.Core.Schema;
 using Harper.Core.Storage.Layout;
 using Harper.Core.Values;
 
 namespace Harper.Core.Search;
 
-/// <summary>Returns all records in the order of an indexed attribute. Records that are not in the index come last, in the order of their keys.</summary>
-internal sealed class OrderedCursor(IReadView view, TableDefinition table, AttributeDefinition attribute, bool descending) : IRecordCursor
+/// <summary>
+/// Returns records in the order of an indexed attribute. Those whose value is not in the index follow, and then those without a value, each in the order of
+/// their keys.
+/// </summary>
+internal sealed class OrderedCursor(IReadView view, SearchPlan plan, AccessPath.Ordered path) : IRecordCursor
 {
     private readonly ByteBuilder _scratch = new(64);
     private readonly List<(int Start, int Length)> _found = [];
-    private IRecordCursor _cursor = view.ScanIndex(table, attribute, ValueRanges.All, descending);
-    private bool _isOnRest;
+    private IRecordCursor _cursor = view.ScanIndex(plan.Table, path.Attribute, ValueRanges.All with { Watch = plan.Watch }, plan.Descending);
+    private SortPlace _part;
+    private bool _hasMissing;
 
     public VisibleRecord Current => _cursor.Current;
 
     public bool MoveNext()
     {
-        if (!_isOnRest)
+        while (true)
         {
-            if (_cursor.MoveNext()) return true;
+            while (_cursor.MoveNext())
+            {
+                if (_part == SortPlace.Single || PartOf(_cursor.Current.Record) == _part) return true;
+                plan.Watch?.Tick();
+            }
+
+            if (_part == SortPlace.Missing || (_part == SortPlace.Other && (path.OnlyValues || !_hasMissing))) return false;
             _cursor.Dispose();
-            _cursor = view.Scan(table);
-            _isOnRest = true;
+            _cursor = view.Scan(plan.Table, null, plan.Order?.KeysDescend ?? false);
+            _part++;
         }
-        while (_cursor.MoveNext())
-            if (!IsIndexed(_cursor.Current.Record)) return true;
-        return false;
     }
 
     public void Dispose() => _cursor.Dispose();
 
-    private bool IsIndexed(in EncodedRecord record)
+    private SortPlace PartOf(in EncodedRecord record)
     {
-        if (!RecordReader.TryFind(record, attribute.Name, out var value)) return false;
+        var part = RecordReader.TryFind(record, path.Attribute.Name, out var value) ? SortPlaces.Of(value) : SortPlace.Missing;
+        _hasMissing |= part == SortPlace.Missing;
+        if (part != SortPlace.Other) return part;
         IndexKeys.Collect(value, _scratch, _found);
-        return _found.Count > 0;
+        return _found.Count > 0 ? SortPlace.Single : SortPlace.Other;
     }
 }

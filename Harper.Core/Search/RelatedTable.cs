@@ -11,6 +11,13 @@ namespace Harper.Core.Search;
 /// <param name="Owner">The table that declares the relationship as an attribute.</param>
 public sealed record RelatedTable(Relationship Relationship, TableDefinition Owner, TableDefinition Other, IQueryScope Scope)
 {
+    private ValueFinder? _ofOther;
+    private ValueFinder? _ofOwner;
+    private (IReadView View, SearchCondition Condition, KeyNotes<bool> ByValue)? _matches;
+
+    /// <summary>All relationships of a query share it.</summary>
+    internal NoteRoom Room { get; init; } = new();
+
     private AttributeDefinition? From => Relationship.From is { } from ? Owner.Find(from) : null;
 
     private AttributeDefinition? To => Relationship.To is { } to ? Other.Find(to) : null;
@@ -21,7 +28,8 @@ public sealed record RelatedTable(Relationship Relationship, TableDefinition Own
     /// <summary>
     /// The related records of a record, each once, in the order of the values that refer to them. Values to which no record belongs are left out.
     /// </summary>
-    public IEnumerable<VisibleRecord> Of(EncodedRecord record) => Values(ValueOf(record, Relationship.From, Owner)).SelectMany(value => Named(value, Relationship.To, To, Other));
+    public IEnumerable<VisibleRecord> Of(EncodedRecord record) =>
+        Values(ValueOf(record, Relationship.From, Owner)).SelectMany(value => Named(value, ofOwner: false, known: null));
 
     /// <summary>The related records as clients see them: a value to which no record belongs gives a null in its place.</summary>
     public IEnumerable<VisibleRecord?> Shown(EncodedRecord record) => Relationship.To is null || Relationship.To == Other.PrimaryKey
@@ -35,7 +43,7 @@ public sealed record RelatedTable(Relationship Relationship, TableDefinition Own
         foreach (var related in Of(record))
         {
             if (!condition.Matches(related.Record) || first is { } known && known.CompareTo(related.Key) <= 0) continue;
-            first = related.Key;
+            first = new RecordKey(related.Key.Span.ToArray());
             // If a single value refers to all of them, they come in the order of keys.
             if (!IsList(record)) break;
         }
@@ -43,31 +51,45 @@ public sealed record RelatedTable(Relationship Relationship, TableDefinition Own
     }
 
     /// <summary>The owners of a related record.</summary>
-    public IEnumerable<VisibleRecord> OwnersOf(EncodedRecord related) =>
-        Values(ValueOf(related, Relationship.To, Other)).SelectMany(value => Named(value, Relationship.From, From, Owner));
+    public IEnumerable<VisibleRecord> OwnersOf(EncodedRecord related) => OwnersOf(related, known: null);
+
+    /// <param name="known">Owners that may be left out.</param>
+    internal IEnumerable<VisibleRecord> OwnersOf(EncodedRecord related, KeyNotes<bool>? known) =>
+        Values(ValueOf(related, Relationship.To, Other)).SelectMany(value => Named(value, ofOwner: true, known));
+
+    /// <summary>Whether a related record matches. The outcome is noted, because a path that goes back and forth would multiply the work at each step.</summary>
+    internal bool HasMatch(in EncodedRecord record, SearchCondition condition)
+    {
+        var view = Scope.View(Relationship.Database);
+        if (_matches?.View != view || !ReferenceEquals(_matches?.Condition, condition)) _matches = (view, condition, new KeyNotes<bool>(Room));
+        var (notes, value) = (_matches!.Value.ByValue, new RecordKey(ValueOf(record, Relationship.From, Owner)));
+        if (notes.TryGet(value, out var isMatch)) return isMatch;
+        isMatch = Of(record).Any(related => condition.Matches(related.Record));
+        notes.TryAdd(value, isMatch);
+        return isMatch;
+    }
 
     private bool IsList(in EncodedRecord record) =>
         new ValueReader(ValueOf(record, Relationship.From, Owner).Span).Kind == ValueKind.Array;
 
-    /// <summary>The records whose attribute has the value. Without an attribute, the record whose key is the value.</summary>
-    private IEnumerable<VisibleRecord> Named(ReadOnlyMemory<byte> value, string? name, AttributeDefinition? attribute, TableDefinition table)
+    /// <summary>The records of one of the two tables whose side of the relationship has the value.</summary>
+    private IEnumerable<VisibleRecord> Named(ReadOnlyMemory<byte> value, bool ofOwner, KeyNotes<bool>? known)
     {
-        var view = Scope.View(ReferenceEquals(table, Other) ? Relationship.Database : OwnerDatabase);
+        Scope.Tick();
+        var (table, name, attribute) = ofOwner ? (Owner, Relationship.From, From) : (Other, Relationship.To, To);
+        var view = Scope.View(ofOwner ? OwnerDatabase : Relationship.Database);
         if (name is null || name == table.PrimaryKey)
-        {
-            if (KeyOf(value, table) is { } key && view.TryRead(table, key, out var one)) yield return one;
-            yield break;
-        }
-        var equal = new SearchCondition.Comparison([name], Comparator.Equals, SearchOperand.Of(value.Span, attribute?.Elements ?? attribute?.Type));
-        if (attribute is { Indexed: true } && equal.Operand.IndexKey is { } indexed)
-        {
-            using var found = view.ScanIndex(table, attribute, new IndexRange(indexed, true, indexed, true));
-            while (found.MoveNext()) yield return found.Current;
-            yield break;
-        }
-        using var all = view.Scan(table);
-        while (all.MoveNext())
-            if (equal.Matches(all.Current.Record)) yield return all.Current;
+            return KeyOf(value, table) is { } key && known?.Has(key.Key) != true && view.TryRead(table, key, out var one) ? [one] : [];
+
+        var type = attribute?.Elements ?? attribute?.Type;
+        var sought = SearchOperand.Of(value.Span, type);
+        // The other table's type makes a number and its digits the same, so an owner without a type may hold either.
+        if (ofOwner && type is null or "Any" && SearchOperand.Of(value.Span, sought.Class == ValueClass.Text ? "Float" : "ID") is var spelled
+            && spelled.Class != sought.Class)
+            sought = sought.Or(spelled);
+        ref var finder = ref ofOwner ? ref _ofOwner : ref _ofOther;
+        if (finder?.View != view) finder = new ValueFinder(view, table, name, Scope.Tick, Room);
+        return finder!.Find(sought, known);
     }
 
     private static KeyName? KeyOf(ReadOnlyMemory<byte> value, TableDefinition table)
@@ -105,12 +127,12 @@ public sealed record RelatedTable(Relationship Relationship, TableDefinition Own
             reader.Skip();
             Add(value[start..reader.Position], values);
         }
-        return values;
+
+        return [.. values.DistinctBy(element => new RecordKey(element))];
     }
 
     private static void Add(ReadOnlyMemory<byte> value, List<ReadOnlyMemory<byte>> values)
     {
-        if (new ValueReader(value.Span).Kind is ValueKind.Null or ValueKind.Undefined) return;
-        if (!values.Exists(known => known.Span.SequenceEqual(value.Span))) values.Add(value);
+        if (new ValueReader(value.Span).Kind is not (ValueKind.Null or ValueKind.Undefined)) values.Add(value);
     }
 }

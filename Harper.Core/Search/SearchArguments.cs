@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Text.Json;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
+using Harper.Core.Queries;
 
 namespace Harper.Core.Search;
 
@@ -72,7 +73,7 @@ public sealed record SearchArguments(SearchKind Kind, DatabaseName Database, Tab
         return Common(SearchKind.ByConditions, check, database, table) with
         {
             Value = check.Fields.Element("conditions") ?? default,
-            Operator = check.Fields.Text("operator"),
+            Operator = check.Fields.IsNull("operator") ? null : check.Fields.Element("operator")?.ToString(),
         };
     }
 
@@ -103,21 +104,6 @@ public sealed record SearchArguments(SearchKind Kind, DatabaseName Database, Tab
         return null;
     }
 
-    private static ImmutableArray<SortTerm> SortOf(FieldCheck check)
-    {
-        const int mostTerms = 16;
-        if (!check.Fields.Has("sort")) return [];
-        var terms = ImmutableArray.CreateBuilder<SortTerm>();
-        for (var sort = check.Fields.Element("sort"); sort is { ValueKind: JsonValueKind.Object } term && terms.Count < mostTerms;)
-        {
-            if (ConditionParser.Path(term.TryGetProperty("attribute", out var attribute) ? attribute : null) is not { } path)
-            {
-                check.Problem("'sort.attribute' is required");
-                break;
-            }
-            terms.Add(new SortTerm(path, term.TryGetProperty("descending", out var down) && down.ValueKind == JsonValueKind.True));
-            sort = term.TryGetProperty("next", out var next) ? next : null;
-        }
-        return terms.ToImmutable();
-    }
+    private static ImmutableArray<SortTerm> SortOf(FieldCheck check) =>
+        check.Fields.Element("sort") is { } sort ? [.. JsonQueryReader.Sorts(sort).Select(term => new SortTerm(term.Path, term.Descending))] : [];
 }

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Harper.Core.Json;
 using Harper.Core.Operations;
+using Harper.Core.Queries;
 using Harper.Core.Schema;
 
 namespace Harper.Core.Search;
@@ -10,23 +11,55 @@ namespace Harper.Core.Search;
 /// </summary>
 public static class SearchBinding
 {
+    /// <summary>The search, if it names stored attributes only.</summary>
     public static SearchQuery Query(SearchArguments arguments, TableDefinition table)
     {
-        var condition = arguments.Kind == SearchKind.ByValue
-            ? ConditionParser.OfValue(arguments.Attribute, arguments.Value, table)
-            : ConditionParser.Parse(arguments.Value, arguments.Operator, table);
-        CheckAttributes(arguments, table, arguments.Attribute.Take(1).Concat(condition?.Attributes ?? []));
-        return new SearchQuery(condition)
+        var condition = Read(arguments, table with { Derived = DerivedAttributes.None }).Condition;
+        return new SearchQuery(condition is null ? null : ConditionParser.Bind(condition, table))
         {
             Sort = arguments.Sort, Reverse = arguments.Reverse, Limit = arguments.Limit, Offset = arguments.Offset,
         };
     }
 
+    /// <summary>The search as a query, for <see cref="QueryBinding"/>.</summary>
+    internal static RecordQuery Read(SearchArguments arguments, TableDefinition table)
+    {
+        var condition = ConditionParser.Read(arguments);
+        CheckAttributes(arguments, table, arguments.Attribute.Take(1).Concat(ConditionParser.Attributes(condition)));
+        return new RecordQuery
+        {
+            Condition = condition,
+            Sort = [.. arguments.Sort.Select(term => new QuerySort(term.Path, term.Descending))],
+            Reverse = arguments.Reverse,
+            Limit = arguments.Limit,
+            Offset = arguments.Offset,
+            Select = Wanted(arguments),
+            Rules = QueryRules.OfOperations,
+        };
+    }
+
+    /// <summary>Whether the answer shall have a computed attribute or related records.</summary>
+    internal static bool WantsDerived(SearchArguments arguments, TableDefinition table) =>
+        arguments.Wanted?.Any(name => table.Derived.Find(name) is not null) == true;
+
+    /// <summary>The writer for a search that <see cref="WantsDerived"/>.</summary>
+    /// <exception cref="OperationError">403: the caller may not read a related table.</exception>
+    internal static SelectionWriter Writer(SearchArguments arguments, TableDefinition table, IQueryScope scope)
+    {
+        foreach (var name in arguments.Wanted ?? [])
+            if (table.Derived.Find(name)?.Relationship is { } related) scope.Table(related.Database, related.Table);
+        return new SelectionWriter(Wanted(arguments), arguments.Database, table, null, scope) { AbsentAsNull = true };
+    }
+
+    private static Selection? Wanted(SearchArguments arguments) =>
+        arguments.Wanted is { } wanted ? new Selection([.. wanted.Select(name => new SelectedAttribute(name))]) : null;
+
     /// <summary>Throws if the search names attributes that the table does not have or that no caller may read.</summary>
     public static void CheckAttributes(SearchArguments arguments, TableDefinition table, IEnumerable<string> searched)
     {
         var unknown = searched.Concat(arguments.Sort.Select(term => term.Path[0])).Concat(arguments.Wanted ?? [])
-            .Where(name => table.Find(name) is null || SecretAttributes.IsSecret(arguments.Database, table.Name, name)).Distinct().ToList();
+            .Where(name => (table.Find(name) is null && table.Derived.Find(name) is null) || SecretAttributes.IsSecret(arguments.Database, table.Name, name))
+            .Distinct().ToList();
         if (unknown.Count == 0) return;
         var names = unknown.Count == 1 ? unknown[0] : $"{string.Join(", ", unknown[..^1])} and {unknown[^1]}";
         throw new OperationError(arguments.ErrorStatus, $"unknown attribute '{names}'");

@@ -15,6 +15,9 @@ public abstract record SearchCondition
     /// <summary>The names of the top-level attributes that the condition looks at.</summary>
     public abstract IEnumerable<string> Attributes { get; }
 
+    /// <summary>A group calls it for each of its parts, because so many may test one record that the deadline passes meanwhile.</summary>
+    internal Action? Tick { get; init; }
+
     /// <summary>
     /// Joins conditions that must all hold. A lower and an upper bound for the same attribute become one range, as with <c>between</c>: in a list, one element
     /// must lie within both bounds.
@@ -22,25 +25,35 @@ public abstract record SearchCondition
     public static SearchCondition All(IEnumerable<SearchCondition> conditions)
     {
         var parts = new List<SearchCondition>();
+        var alone = new Dictionary<(string Path, bool IsLower), Queue<int>>();
         foreach (var condition in conditions)
         {
-            var other = condition is Comparison bound ? parts.FindIndex(part => part is Comparison earlier && earlier.Path.SequenceEqual(bound.Path) && Stretch(earlier, bound) is not null) : -1;
-            if (other < 0) parts.Add(condition);
-            else parts[other] = Stretch((Comparison)parts[other], (Comparison)condition)!;
+            if (condition is Comparison { Comparator: >= Comparator.LessThan and <= Comparator.GreaterThanEqual } bound)
+            {
+                var (path, isLower) = (string.Concat(bound.Path.Select(name => $"{name.Length}:{name}")), bound.Comparator >= Comparator.GreaterThan);
+                if (alone.TryGetValue((path, !isLower), out var waiting) && waiting.TryDequeue(out var other))
+                {
+                    parts[other] = isLower ? Stretch(bound, (Comparison)parts[other]) : Stretch((Comparison)parts[other], bound);
+                    continue;
+                }
+
+                if (!alone.TryGetValue((path, isLower), out waiting)) alone[(path, isLower)] = waiting = new Queue<int>();
+                waiting.Enqueue(parts.Count);
+            }
+
+            parts.Add(condition);
         }
+
         return parts.Count == 1 ? parts[0] : new And([.. parts]);
     }
 
-    private static Comparison? Stretch(Comparison one, Comparison another)
+    private static Comparison Stretch(Comparison low, Comparison high) => low with
     {
-        var (low, high) = one.Comparator is Comparator.GreaterThan or Comparator.GreaterThanEqual ? (one, another) : (another, one);
-        return low.Comparator is Comparator.GreaterThan or Comparator.GreaterThanEqual && high.Comparator is Comparator.LessThan or Comparator.LessThanEqual
-            ? low with
-            {
-                Comparator = Comparator.Between, High = high.Operand, IsOpenBelow = low.Comparator == Comparator.GreaterThan, IsOpenAbove = high.Comparator == Comparator.LessThan,
-            }
-            : null;
-    }
+        Comparator = Comparator.Between,
+        High = high.Operand,
+        IsOpenBelow = low.Comparator == Comparator.GreaterThan,
+        IsOpenAbove = high.Comparator == Comparator.LessThan,
+    };
 
     /// <param name="Path">An attribute, or the path to one inside nested objects.</param>
     /// <param name="High">The upper value of <c>between</c>.</param>
@@ -69,7 +82,9 @@ public abstract record SearchCondition
     {
         public override IEnumerable<string> Attributes => [Name];
 
-        public override bool Matches(in EncodedRecord record) => ValueMatch.Matches(Value(record).Span, Test);
+        public override bool Matches(in EncodedRecord record) => Value(record) is { IsEmpty: false } value
+            ? ValueMatch.MatchesFrom(value.Span, Test)
+            : !Test.IsStored && ValueMatch.MatchesFrom(AttributePath.Undefined, Test);
     }
 
     /// <summary>Finds records with a related record that matches the inner condition.</summary>
@@ -77,7 +92,7 @@ public abstract record SearchCondition
     {
         public override IEnumerable<string> Attributes => [Name];
 
-        public override bool Matches(in EncodedRecord record) => Table.FirstOf(record, Inner) is not null;
+        public override bool Matches(in EncodedRecord record) => Table.HasMatch(record, Inner);
     }
 
     public sealed record And(ImmutableArray<SearchCondition> Parts) : SearchCondition
@@ -87,7 +102,11 @@ public abstract record SearchCondition
         public override bool Matches(in EncodedRecord record)
         {
             foreach (var part in Parts)
+            {
+                Tick?.Invoke();
                 if (!part.Matches(record)) return false;
+            }
+
             return true;
         }
     }
@@ -99,7 +118,11 @@ public abstract record SearchCondition
         public override bool Matches(in EncodedRecord record)
         {
             foreach (var part in Parts)
+            {
+                Tick?.Invoke();
                 if (part.Matches(record)) return true;
+            }
+
             return false;
         }
     }

@@ -7,19 +7,17 @@ namespace Harper.Core.Search;
 /// <summary>Opens a cursor over the records that a plan's access path gives.</summary>
 public static class SearchCursor
 {
-    public static IRecordCursor Open(IReadView view, SearchPlan plan) => Open(view, plan.Table, plan.Path, plan.Descending);
-
-    private static IRecordCursor Open(IReadView view, TableDefinition table, AccessPath path, bool descending) => path switch
+    public static IRecordCursor Open(IReadView view, SearchPlan plan) => plan.Path switch
     {
-        AccessPath.ByKey one => new OneRecord(view, table, one),
+        AccessPath.ByKey one => new OneRecord(view, plan.Table, one),
         AccessPath.KeyScan scan when IsEmpty(scan.Range) => NoRecords.Instance,
-        AccessPath.KeyScan scan => new KeyRangeCursor(view, table, scan.Range, descending),
+        AccessPath.KeyScan scan => new KeyRangeCursor(view, plan.Table, scan.Range, plan.Descending),
         AccessPath.IndexScan scan when IsEmpty(scan.Range) => NoRecords.Instance,
-        AccessPath.IndexScan scan => view.ScanIndex(table, scan.Attribute, scan.Range, descending),
-        AccessPath.Ordered ordered => new OrderedCursor(view, table, ordered.Attribute, descending),
+        AccessPath.IndexScan scan => view.ScanIndex(plan.Table, scan.Attribute, scan.Range with { Watch = plan.Watch }, plan.Descending),
+        AccessPath.Ordered ordered => new OrderedCursor(view, plan, ordered),
         AccessPath.Joined joined => new JoinedCursor(joined),
-        AccessPath.Union union => new UnionCursor(view, table, union, descending, Open),
-        _ => throw new InvalidOperationException($"No cursor for {path.GetType().Name}."),
+        AccessPath.Union union => new UnionCursor(view, plan, union),
+        _ => throw new InvalidOperationException($"No cursor for {plan.Path.GetType().Name}."),
     };
 
     private static bool IsEmpty(IndexRange range)
@@ -96,41 +94,6 @@ public static class SearchCursor
             var order = key.Span.SequenceCompareTo(end.Span);
             if (descending) order = -order;
             return order > 0 || (order == 0 && !_endInclusive);
-        }
-    }
-
-    private sealed class UnionCursor(
-        IReadView view, TableDefinition table, AccessPath.Union union, bool descending,
-        Func<IReadView, TableDefinition, AccessPath, bool, IRecordCursor> open) : IRecordCursor
-    {
-        private IRecordCursor? _branch;
-        private int _index = -1;
-
-        public VisibleRecord Current => _branch!.Current;
-
-        public bool MoveNext()
-        {
-            while (true)
-            {
-                while (_branch is not null && _branch.MoveNext())
-                    if (IsOwn(_branch.Current)) return true;
-                _branch?.Dispose();
-                _branch = null;
-                if (++_index >= union.Branches.Length) return false;
-                _branch = open(view, table, union.Branches[_index].Path, descending);
-            }
-        }
-
-        public void Dispose() => _branch?.Dispose();
-
-        /// <summary>
-        /// Whether the record matches this branch and none before it. So each record is returned once, without remembering the ones returned before.
-        /// </summary>
-        private bool IsOwn(in VisibleRecord record)
-        {
-            for (var earlier = 0; earlier < _index; earlier++)
-                if (union.Branches[earlier].Condition.Matches(record.Record)) return false;
-            return union.Branches[_index].Condition.Matches(record.Record);
         }
     }
 }

@@ -96,6 +96,9 @@ public sealed class SearchOperand
         return new SearchOperand(value.Written.ToArray());
     }
 
+    /// <summary>The operand with one more form.</summary>
+    internal SearchOperand Or(SearchOperand other) => new(_value) { Others = [.. Others, other.Alone()] };
+
     /// <summary>The operand without its other forms.</summary>
     internal SearchOperand Alone() => new(_value);
 

@@ -26,7 +26,11 @@ public abstract record AccessPath
     public sealed record IndexScan(AttributeDefinition Attribute, IndexRange Range) : AccessPath;
 
     /// <summary>All records in the order of an attribute: first those in its index, then those without a value for it.</summary>
-    public sealed record Ordered(AttributeDefinition Attribute) : AccessPath;
+    public sealed record Ordered(AttributeDefinition Attribute) : AccessPath
+    {
+        /// <summary>Records without a value are left out.</summary>
+        internal bool OnlyValues { get; init; }
+    }
 
     /// <summary>The owners of the related records that a plan for the other table finds.</summary>
     public sealed record Joined(RelatedTable Table, SearchPlan Related) : AccessPath;
@@ -40,4 +44,10 @@ public abstract record AccessPath
 /// <param name="Descending">Walk the path backwards.</param>
 /// <param name="SortInMemory">The order in which the records must be sorted; empty: the path gives the wanted order.</param>
 public sealed record SearchPlan(
-    TableDefinition Table, AccessPath Path, SearchCondition? Filter, bool Descending, ImmutableArray<SortTerm> SortInMemory);
+    TableDefinition Table, AccessPath Path, SearchCondition? Filter, bool Descending, ImmutableArray<SortTerm> SortInMemory)
+{
+    /// <summary>Null: no index gives an order that the search asked for.</summary>
+    internal WantedOrder? Order { get; init; }
+
+    internal ScanWatch? Watch { get; init; }
+}

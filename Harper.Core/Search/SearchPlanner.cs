@@ -14,7 +14,8 @@ public static class SearchPlanner
     /// <summary>How few records a path is expected to read, the fewest first. Among equals, the first candidate wins.</summary>
     private enum Rank { Key, Value, Stretch, HalfOpen, Branches, WholeIndex, Everything }
 
-    private readonly record struct Candidate(Rank Rank, AccessPath Path, string? OrderedBy);
+    /// <param name="Proven">A condition that the path tests by itself.</param>
+    private readonly record struct Candidate(Rank Rank, AccessPath Path, string? OrderedBy, SearchCondition? Proven = null);
 
     public static SearchPlan Plan(TableDefinition table, SearchQuery query)
     {
@@ -26,13 +27,23 @@ public static class SearchPlanner
         // The path may give the records in the wanted order already.
         var byItself = query.Sort.IsEmpty || (query.Sort is [{ Path: [var only] }] && only == candidate.OrderedBy);
         var descending = query.Reverse ^ (byItself && !query.Sort.IsEmpty && query.Sort[0].Descending);
-        return byItself
-            ? new SearchPlan(table, candidate.Path, query.Condition, descending, [])
-            : new SearchPlan(table, candidate.Path, query.Condition, false, Turned(query.Sort, query.Reverse));
+        var filter = Without(query.Condition, candidate.Proven);
+        if (!byItself) return new SearchPlan(table, candidate.Path, filter, false, Turned(table, query));
+        var index = query.Sort.IsEmpty ? null : (candidate.Path as AccessPath.IndexScan)?.Attribute ?? (candidate.Path as AccessPath.Ordered)?.Attribute;
+        return new SearchPlan(table, candidate.Path, filter, descending, [])
+        {
+            Order = index is null ? null : new WantedOrder(index, Turned(table, query), query.Reverse),
+        };
     }
 
-    private static ImmutableArray<SortTerm> Turned(ImmutableArray<SortTerm> sort, bool reverse) =>
-        reverse ? [.. sort.Select(term => term with { Descending = !term.Descending })] : sort;
+    /// <summary>Records with the same values come in the order of their keys, which a reversed search reverses too.</summary>
+    private static ImmutableArray<SortTerm> Turned(TableDefinition table, SearchQuery query) => !query.Reverse ? query.Sort
+        : [.. query.Sort.Select(term => term with { Descending = !term.Descending }), new SortTerm([table.PrimaryKey], Descending: true) { IsKey = true }];
+
+    private static SearchCondition? Without(SearchCondition? condition, SearchCondition? proven) => ReferenceEquals(condition, proven) ? null
+        : proven is not null && condition is SearchCondition.And all
+            ? all with { Parts = [.. all.Parts.Select(part => Without(part, proven)).OfType<SearchCondition>()] }
+            : condition;
 
     private static Candidate Choose(TableDefinition table, SearchCondition? condition) => condition switch
     {
@@ -64,10 +75,12 @@ public static class SearchPlanner
         if (comparison.Operand.Class == ValueClass.Other) return OfList(table, attribute, comparison);
         if (!others.IsEmpty && range is not null) return new Candidate(rank, Forms(attribute, comparison), null);
         if (range is { } values) return new Candidate(rank, new AccessPath.IndexScan(attribute, values), attribute.Name);
-        // Like the index, every comparison but "equals null" leaves out records without the attribute. The answer comes in the order of the index.
-        return comparison.Operand.Class == ValueClass.Null && comparison.Comparator == Comparator.Equals
-            ? Everything(table)
-            : new Candidate(Rank.WholeIndex, new AccessPath.IndexScan(attribute, ValueRanges.All), attribute.Name);
+        if (comparison.Operand.Class == ValueClass.Null)
+            return comparison.Comparator == Comparator.NotEqual
+                ? new Candidate(Rank.WholeIndex, new AccessPath.Ordered(attribute) { OnlyValues = true }, attribute.Name) : Everything(table);
+
+        // Like the index, a comparison with a single value leaves out objects and records without the attribute. The answer comes in the order of the index.
+        return new Candidate(Rank.WholeIndex, new AccessPath.IndexScan(attribute, ValueRanges.All), attribute.Name);
     }
 
     /// <summary>An index holds no lists and objects, but it holds the elements of lists. So a list is found by one of its elements.</summary>
@@ -101,6 +114,6 @@ public static class SearchPlanner
         var branches = or.Parts.Select(part => (Candidate: Choose(table, part), Condition: part)).ToArray();
         return Array.Exists(branches, branch => branch.Candidate.Rank >= Rank.WholeIndex)
             ? Everything(table)
-            : new Candidate(Rank.Branches, new AccessPath.Union([.. branches.Select(branch => (branch.Candidate.Path, branch.Condition))]), null);
+            : new Candidate(Rank.Branches, new AccessPath.Union([.. branches.Select(branch => (branch.Candidate.Path, branch.Condition))]), null, or);
     }
 }

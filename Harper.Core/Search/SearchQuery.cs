@@ -8,6 +8,9 @@ public sealed record SortTerm(ImmutableArray<string> Path, bool Descending)
 {
     /// <summary>Computes the encoded value to sort by; null: the record holds it.</summary>
     public Func<EncodedRecord, ReadOnlyMemory<byte>>? Value { get; init; }
+
+    /// <summary>The term is the primary key, so records are compared as the table orders them.</summary>
+    internal bool IsKey { get; init; }
 }
 
 /// <summary>A search whose conditions are parsed for its table. Without a condition it finds every record.</summary>

@@ -60,16 +60,17 @@ public sealed class SearchSort(ImmutableArray<SortTerm> terms, int? keep, long m
     {
         for (var index = 0; index < terms.Length; index++)
         {
+            if (terms[index].IsKey) return left.Record.Key.CompareTo(right.Record.Key) * (terms[index].Descending ? -1 : 1);
             var one = ValueOf(left, index);
             var other = ValueOf(right, index);
-            if (missingLast && IsMissing(one) != IsMissing(other)) return IsMissing(one) ? 1 : -1;
+            var (first, second) = (SortPlaces.Of(one), SortPlaces.Of(other));
+            // An index does not say whether there are lists or objects, so it could give no order in which they come first.
+            if (first != second && (missingLast || (first != SortPlace.Missing && second != SortPlace.Missing))) return first < second ? -1 : 1;
             var order = ValueComparison.Compare(one, other);
             if (order != 0) return terms[index].Descending ? -order : order;
         }
         return left.Record.Key.CompareTo(right.Record.Key);
     }
-
-    private static bool IsMissing(ReadOnlySpan<byte> value) => SearchOperand.ClassOf(value) == ValueClass.Null;
 
     private ReadOnlySpan<byte> ValueOf(in Entry entry, int index)
     {

@@ -11,10 +11,13 @@ internal static class ValueMatch
     public static bool Matches(in EncodedRecord record, SearchCondition.Comparison comparison)
     {
         if (!RecordReader.TryFind(record, comparison.Path[0], out var value)) return !comparison.IsStored && Matches(AttributePath.Undefined, comparison);
-        if (comparison.Path.Length == 1) return Matches(value, comparison);
-        // The same reader walks the whole path, since nested objects may refer to names that were defined earlier in the value.
-        return MatchesWithin(new ValueReader(value), 1, comparison);
+        return MatchesFrom(value, comparison);
     }
+
+    /// <param name="value">The value of the first attribute of the condition's path.</param>
+    public static bool MatchesFrom(ReadOnlySpan<byte> value, SearchCondition.Comparison comparison) =>
+        // The same reader walks the whole path, since nested objects may refer to names that were defined earlier in the value.
+        comparison.Path.Length == 1 ? Matches(value, comparison) : MatchesWithin(new ValueReader(value), 1, comparison);
 
     private static bool MatchesWithin(ValueReader reader, int step, SearchCondition.Comparison comparison)
     {
@@ -31,7 +34,7 @@ internal static class ValueMatch
         return AttributePath.Enter(ref reader, comparison.Path[step]) ? MatchesWithin(reader, step + 1, comparison) : Matches(AttributePath.Undefined, comparison);
     }
 
-    public static bool Matches(ReadOnlySpan<byte> value, SearchCondition.Comparison comparison)
+    private static bool Matches(ReadOnlySpan<byte> value, SearchCondition.Comparison comparison)
     {
         var reader = new ValueReader(value);
         if (reader.Kind != ValueKind.Array) return MatchesOne(value, comparison);
@@ -54,6 +57,8 @@ internal static class ValueMatch
     {
         var operand = comparison.Operand;
         var kind = SearchOperand.ClassOf(value);
+        // No index holds NaN, so it is compared with no number.
+        if (kind == ValueClass.Number && SortPlaces.Of(value) == SortPlace.Other) kind = ValueClass.Other;
         return comparison.Comparator switch
         {
             Comparator.Equals => Equal(value, kind, operand),
@@ -65,6 +70,7 @@ internal static class ValueMatch
             Comparator.GreaterThanEqual => kind == operand.Class && Compare(value, operand) >= 0,
             Comparator.Between => kind == operand.Class && Compare(value, operand) >= (comparison.IsOpenBelow ? 1 : 0)
                 && kind == comparison.High!.Class && Compare(value, comparison.High) <= (comparison.IsOpenAbove ? -1 : 0),
+            _ when operand.Class != ValueClass.Text => false,
             Comparator.StartsWith => kind == ValueClass.Text && new ValueReader(value).ReadText().StartsWith(operand.Sought.Text),
             Comparator.EndsWith => ValueText.Of(value, stackalloc byte[ValueText.MaxBytes]).EndsWith(operand.Sought.Text) && kind is not (ValueClass.Null or ValueClass.Other),
             _ => kind is not (ValueClass.Null or ValueClass.Other) && operand.Sought.IsIn(ValueText.Of(value, stackalloc byte[ValueText.MaxBytes])),

@@ -1,3 +1,5 @@
+using System.Text;
+using Harper.Core.Keys;
 using Harper.Core.Reading;
 
 namespace Harper.Core.Search;
@@ -22,15 +24,32 @@ internal static class ValueRanges
         return comparison.Comparator switch
         {
             Comparator.Equals => new IndexRange(key, true, key, true),
-            Comparator.LessThan => new IndexRange(ClassFrom(operand.Class), true, key, false),
-            Comparator.LessThanEqual => new IndexRange(ClassFrom(operand.Class), true, key, true),
-            Comparator.GreaterThan => new IndexRange(key, false, ClassTo(operand.Class), false),
-            Comparator.GreaterThanEqual => new IndexRange(key, true, ClassTo(operand.Class), false),
-            Comparator.Between when comparison.High!.IndexKey is { } high => new IndexRange(key, !comparison.IsOpenBelow, high, !comparison.IsOpenAbove),
+            Comparator.LessThan => Below(new IndexRange(ClassFrom(operand.Class)), operand, false),
+            Comparator.LessThanEqual => Below(new IndexRange(ClassFrom(operand.Class)), operand, true),
+            Comparator.GreaterThan => Above(new IndexRange(null, true, ClassTo(operand.Class), false), operand, false),
+            Comparator.GreaterThanEqual => Above(new IndexRange(null, true, ClassTo(operand.Class), false), operand, true),
+            Comparator.Between when comparison.High!.IndexKey is not null =>
+                Below(Above(All, operand, !comparison.IsOpenBelow), comparison.High, !comparison.IsOpenAbove),
             Comparator.StartsWith when operand.Class == ValueClass.Text => Prefix(operand.Text, key),
             _ => null,
         };
     }
+
+    /// <summary>
+    /// Where a text has its first control character that keys escape; -1: it has none. Only short texts are escaped, so from there on the order of keys need
+    /// not be that of the texts.
+    /// </summary>
+    public static int FirstEscaped(ReadOnlySpan<byte> text) => text.IndexOfAnyInRange((byte)0, OrderedText.Escape);
+
+    private static IndexRange Above(IndexRange range, SearchOperand low, bool inclusive) => FirstEscaped(low.Text) is var at and >= 0
+        ? range with { From = KeyOf(low.Text[..at]), FromInclusive = true }
+        : range with { From = low.IndexKey, FromInclusive = inclusive };
+
+    private static IndexRange Below(IndexRange range, SearchOperand high, bool inclusive) => FirstEscaped(high.Text) is var at and >= 0
+        ? range with { To = KeyOf([.. high.Text[..at], OrderedText.Escape + 1]), ToInclusive = false }
+        : range with { To = high.IndexKey, ToInclusive = inclusive };
+
+    private static byte[] KeyOf(ReadOnlySpan<byte> text) => SearchOperand.Of(Encoding.UTF8.GetString(text)).IndexKey!;
 
     /// <summary>
     /// The range of the texts with a prefix. Whether control characters are escaped in a key depends on the text's length, so a prefix with such characters

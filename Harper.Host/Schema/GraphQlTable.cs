@@ -80,8 +80,13 @@ internal static class GraphQlTable
             : GraphQlDirectives.Has(field, "expiresAt") ? AssignedTime.ExpiresAt
             : AssignedTime.None;
         return new AttributeDefinition(
-            0, name, typeName, GraphQlDirectives.Has(field, "indexed"), GraphQlDirectives.Has(field, "primaryKey"), nullable, assigned, elements);
+            0, name, typeName, GraphQlDirectives.Has(field, "indexed") && IndexType(field) is null,
+            GraphQlDirectives.Has(field, "primaryKey"), nullable, assigned, elements);
     }
+
+    /// <summary>The special kind of index that a field asks for, such as HNSW; null: none. This node has only ordered indexes.</summary>
+    public static string? IndexType(GraphQLFieldDefinition field) =>
+        GraphQlDirectives.Find(field, "indexed") is { } indexed ? GraphQlDirectives.Text(indexed, "type") : null;
 
     public static (string Type, string? Elements, bool Nullable) TypeOf(GraphQLType type) => type switch
     {

@@ -23,20 +23,32 @@ internal sealed class PlaneShapes : IShapes
     public bool Meet(string one, string other) => With(one, other, (a, b) => RelateNG.Relate(a, b, RelatePredicate.Intersects()));
 
     public string? Difference(string whole, string removed) => With(whole, removed, (a, b) =>
-        !a.IsValid || !b.IsValid ? throw new FormatException("a shape crosses itself")
+        !a.IsValid || !b.IsValid ? throw new BadShapeException(a.IsValid ? 1 : 0, "a shape crosses itself")
         : OverlayNGRobust.Overlay(a, b, SpatialFunction.Difference) is { IsEmpty: false } rest ? JsonSerializer.Serialize(rest.Normalized(), GeoJson) : null);
 
     private T With<T>(string one, string other, Func<Geometry, Geometry, T> relate)
     {
+        var (a, b) = (Read(one, 0), Read(other, 1));
         try
         {
-            var (a, b) = (JsonSerializer.Deserialize<Geometry>(one, GeoJson)!, JsonSerializer.Deserialize<Geometry>(other, GeoJson)!);
             return (long)a.NumPoints * b.NumPoints <= MaxPairsOfPoints ? relate(a, b)
                 : throw new FormatException($"the numbers of points of the two shapes, multiplied, may be at most {MaxPairsOfPoints}: simplify one");
         }
         catch (Exception error) when (error is JsonException or ArgumentException or InvalidOperationException or NotSupportedException or TopologyException)
         {
             throw new FormatException($"a shape is not valid GeoJSON: {error.Message}");
+        }
+    }
+
+    private Geometry Read(string shape, int argument)
+    {
+        try
+        {
+            return JsonSerializer.Deserialize<Geometry>(shape, GeoJson)!;
+        }
+        catch (Exception error) when (error is JsonException or ArgumentException or InvalidOperationException or NotSupportedException)
+        {
+            throw new BadShapeException(argument, $"a shape is not valid GeoJSON: {error.Message}");
         }
     }
 }

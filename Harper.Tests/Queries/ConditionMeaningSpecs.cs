@@ -107,6 +107,13 @@ public sealed class ConditionMeaningSpecs(ConditionMeaningSpecs.Pantry pantry) :
     }
 
     [Fact]
+    public async Task A_description_should_have_the_computed_attributes_if_it_is_asked_for_them()
+    {
+        var table = await _node.Sql.Node.DoAsync("""{"operation":"describe_table","table":"Jar","include_computed":true}""");
+        Assert.Contains("""{"attribute":"kilos","type":"Float","computed":true}""", table.ToJsonString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task An_unknown_kind_of_index_should_be_refused_by_name()
     {
         var answer = await _node.Sql.Node.CallAsync("""

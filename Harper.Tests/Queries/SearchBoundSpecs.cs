@@ -41,7 +41,7 @@ public sealed class SearchBoundSpecs
             var finding = node.UrlAsync("T", query.Replace("HALF", $"{size / 2}", StringComparison.Ordinal));
             work.Add(GC.GetAllocatedBytesForCurrentThread() - before);
             Assert.True(finding.IsCompleted);
-            Assert.DoesNotMatch("^[45]0. ", await finding);
+            Assert.DoesNotMatch("[A-Za-z]{3}", await finding);
         }
 
         Assert.InRange(work[2], 1, 15 * work[1]);
@@ -86,6 +86,14 @@ public sealed class SearchBoundSpecs
         Assert.Equal("400 A path has at most 64 steps", await node.UrlAsync("T", $"{path}.id=0"));
         Assert.Equal("400 A path has at most 64 steps", await node.UrlAsync("T", $"sort({path}.id)"));
         Assert.Equal("400 A sort has at most 32 attributes", await node.UrlAsync("T", $"sort({string.Join(',', Enumerable.Repeat('k', 33))})"));
+    }
+
+    [Fact]
+    public async Task A_record_whose_related_records_multiply_should_be_refused()
+    {
+        using var node = await StartAsync(50);
+        await node.FillAsync("T", $"[{{'id':99,'bossId':0,'name':'{new string('n', 1 << 20)}'}}]");
+        Assert.StartsWith("413 One record with its related", await node.UrlAsync("T", "id=0&select(staff{boss{staff{name}}})"), StringComparison.Ordinal);
     }
 
     [Fact]

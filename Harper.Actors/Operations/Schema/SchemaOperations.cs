@@ -97,28 +97,28 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
         return OperationAnswer.Message($"successfully deleted attribute '{arguments.Attribute}'");
     }
 
-    private Action<Utf8JsonWriter> DescribeAll(bool exactCount, RolePermission sight) => writer =>
+    private Action<Utf8JsonWriter> DescribeAll(bool exactCount, RolePermission sight, bool computed) => writer =>
     {
         writer.WriteStartObject();
         foreach (var database in databases.All.Where(database => !database.Name.IsSystem && sight.Sees(database.Name)).OrderBy(database => database.Name.Value, StringComparer.Ordinal))
         {
             writer.WritePropertyName(database.Name.Value);
-            TableDescription.WriteAll(writer, database, sight, exactCount);
+            TableDescription.WriteAll(writer, database, sight, exactCount, computed);
         }
         writer.WriteEndObject();
     };
 
-    private Action<Utf8JsonWriter> DescribeDatabase(DatabaseArguments arguments, RolePermission sight)
+    private Action<Utf8JsonWriter> DescribeDatabase(DatabaseArguments arguments, RolePermission sight, bool computed)
     {
         var database = databases.Require(arguments.Database, 404);
-        return writer => TableDescription.WriteAll(writer, database, sight, exactCount: false);
+        return writer => TableDescription.WriteAll(writer, database, sight, exactCount: false, computed);
     }
 
-    private Action<Utf8JsonWriter> DescribeTable(TableArguments arguments, RolePermission sight)
+    private Action<Utf8JsonWriter> DescribeTable(TableArguments arguments, RolePermission sight, bool computed)
     {
         var database = databases.Require(arguments.Database, 404);
         database.Require(arguments.Table, 404);
-        return writer => TableDescription.WriteOne(writer, database, arguments.Table, sight, arguments.ExactCount);
+        return writer => TableDescription.WriteOne(writer, database, arguments.Table, sight, arguments.ExactCount, computed);
     }
 
     private static Task EditAsync(IDatabaseHandle database, SchemaEdit edit) =>
@@ -130,8 +130,8 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
 
     private static OperationEntry Description<TArguments>(
         string name, Func<OperationFields, TArguments> parse, Func<TArguments, AccessDemand> demand,
-        Func<TArguments, RolePermission, Action<Utf8JsonWriter>> describe) =>
+        Func<TArguments, RolePermission, bool, Action<Utf8JsonWriter>> describe) =>
         OperationEntry.OfRole(
             name, call => parse(call.Fields), demand,
-            (arguments, call, _) => ValueTask.FromResult(new OperationAnswer(200, describe(arguments, call.Caller.Sight))));
+            (arguments, call, _) => ValueTask.FromResult(new OperationAnswer(200, describe(arguments, call.Caller.Sight, call.Fields.Flag("include_computed")))));
 }

@@ -16,27 +16,27 @@ internal static class TableDescription
     /// <summary>How far back the log is read for the last change of a table without an index on its updated time.</summary>
     private const int LogLookBackBytes = 1 << 20;
 
-    public static void WriteAll(Utf8JsonWriter json, IDatabaseHandle database, RolePermission sight, bool exactCount)
+    public static void WriteAll(Utf8JsonWriter json, IDatabaseHandle database, RolePermission sight, bool exactCount, bool computed)
     {
         using var view = database.OpenView();
         json.WriteStartObject();
         foreach (var table in view.Catalog.Tables.Values.Where(table => sight.Sees(database.Name, table.Name)).OrderBy(table => table.Id))
         {
             json.WritePropertyName(table.Name.Value);
-            Write(json, database, view, table, sight, exactCount);
+            Write(json, database, view, table, sight, exactCount, computed);
         }
         json.WriteEndObject();
     }
 
-    public static void WriteOne(Utf8JsonWriter json, IDatabaseHandle database, TableName name, RolePermission sight, bool exactCount)
+    public static void WriteOne(Utf8JsonWriter json, IDatabaseHandle database, TableName name, RolePermission sight, bool exactCount, bool computed)
     {
         using var view = database.OpenView();
         var table = view.Catalog.Find(name) ?? throw OperationError.NotFound($"Table '{database.Name}.{name}' does not exist");
-        Write(json, database, view, table, sight, exactCount);
+        Write(json, database, view, table, sight, exactCount, computed);
     }
 
     private static void Write(
-        Utf8JsonWriter json, IDatabaseHandle database, IReadView view, TableDefinition table, RolePermission sight, bool exactCount)
+        Utf8JsonWriter json, IDatabaseHandle database, IReadView view, TableDefinition table, RolePermission sight, bool exactCount, bool computed)
     {
         var statistics = database.Engine.Statistics;
         json.WriteStartObject();
@@ -51,6 +51,8 @@ internal static class TableDescription
         var permission = sight.On(database.Name, table.Name);
         foreach (var attribute in table.Attributes)
             if (permission.Knows(attribute.Name, attribute.IsPrimaryKey)) WriteAttribute(json, attribute);
+        foreach (var attribute in computed ? table.Derived.Items : [])
+            if (attribute.Relationship is null && permission.Knows(attribute.Name, false)) WriteComputed(json, attribute);
         json.WriteEndArray();
         json.WriteNumber("db_size", statistics.Bytes);
         if (table.Replicate is { } replicate) json.WriteBoolean("replicate", replicate);
@@ -88,6 +90,16 @@ internal static class TableDescription
         if (attribute.Assigned == AssignedTime.Updated && attribute.Name != CreateTableArguments.UpdatedTime) json.WriteBoolean("assigned_updated_time", true);
         if (attribute.Assigned == AssignedTime.Created && attribute.Name != CreateTableArguments.CreatedTime) json.WriteBoolean("assigned_created_time", true);
         if (attribute.Assigned == AssignedTime.ExpiresAt) json.WriteBoolean("expires_at", true);
+        json.WriteEndObject();
+    }
+
+    private static void WriteComputed(Utf8JsonWriter json, DerivedAttribute attribute)
+    {
+        json.WriteStartObject();
+        json.WriteString("attribute", attribute.Name);
+        json.WriteString("type", attribute.IsList ? AttributeTypes.Array : attribute.Type);
+        if (attribute.IsList) json.WriteString("elements", attribute.Type);
+        json.WriteBoolean("computed", true);
         json.WriteEndObject();
     }
 

@@ -4,8 +4,10 @@ using Harper.Actors.Databases;
 using Harper.Actors.Operations.Prepared;
 using Harper.Actors.Resources;
 using Harper.Core.Json;
+using Harper.Core.Operations;
 using Harper.Core.Operations.Writes;
 using Harper.Core.Permissions;
+using Harper.Core.Queries;
 using Harper.Core.Schema;
 using Harper.Core.Search;
 
@@ -45,7 +47,8 @@ public sealed class SearchOperations(DataAccess data) : IOperationFamily
         if (data.Bind(arguments.Database, arguments.Table) is not { } table) return null;
         arguments = ForRole(arguments, new TableAccess(table.Database, table.Definition, call.Caller.On(arguments.Database, arguments.Table)));
         SearchBinding.CheckAttributes(arguments, table.Definition, []);
-        return new PreparedKeyRead(table, SearchBinding.Selection(arguments, table.Definition), arguments.ErrorStatus);
+        return SearchBinding.WantsDerived(arguments, table.Definition)
+            ? null : new PreparedKeyRead(table, SearchBinding.Selection(arguments, table.Definition), arguments.ErrorStatus);
     }
 
     /// <summary>Finds every mistake in the request before the first byte is written.</summary>
@@ -56,16 +59,20 @@ public sealed class SearchOperations(DataAccess data) : IOperationFamily
         var access = session.Table(arguments.Database, arguments.Table, Grants.Read);
         var table = access.Definition;
         arguments = ForRole(arguments, access);
+        var derived = SearchBinding.WantsDerived(arguments, table) ? SearchBinding.Writer(arguments, table, session) : null;
         if (arguments.Kind == SearchKind.ById)
         {
             SearchBinding.CheckAttributes(arguments, table, []);
             var keys = RecordKeys.ReadNames(arguments.Ids, table.KeyType, arguments.ErrorStatus);
-            return OperationAnswer.Streamed(new KeyRead(session, access, keys, Selection).WriteAsync);
+            return OperationAnswer.Streamed(new KeyRead(session, access, keys, Selection, derived).WriteAsync);
         }
-        var query = SearchBinding.Query(arguments, table);
-        return OperationAnswer.Streamed(new SearchRead(session, access, query, Selection).WriteAsync) with
+        var query = SearchBinding.Read(arguments, table);
+        var search = new QueryBinding(arguments.Database, table, session).Bind(query);
+        return OperationAnswer.Streamed(new SearchRead(session, access, search, Selection, derived).WriteAsync) with
         {
-            Events = (after, cancellation) => TableEvents.OfSearch(session, access, query, arguments.Wanted, after).ReadAsync(cancellation),
+            Events = (after, cancellation) => query is { Limit: null, Offset: 0, Sort: [] }
+                ? new TableEvents(session, access, query, onlyKey: null, after).ReadAsync(cancellation)
+                : throw OperationError.Bad("A subscription takes no 'sort', 'limit' or 'offset'"),
         };
 
         // Attributes that were added while the request was on its way are written too.

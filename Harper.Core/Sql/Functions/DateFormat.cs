@@ -14,6 +14,7 @@ internal static partial class DateFormat
     private static string Part(DateTimeOffset time, string token) => token switch
     {
         ['[', .. var literal, ']'] => literal,
+        ['%' or 'y', ..] => throw new FormatException($"{token} belongs to another notation: write as in 'YYYY-MM-DD HH:mm:ss', and other text in [brackets]"),
         "MMMM" or "MMM" or "dddd" or "ddd" => time.ToString(token, CultureInfo.InvariantCulture),
         "dd" => Part(time, "ddd")[..2],
         "Do" => time.Day + (time.Day is >= 11 and <= 13 ? "th" : (time.Day % 10) switch { 1 => "st", 2 => "nd", 3 => "rd", _ => "th" }),
@@ -46,6 +47,6 @@ internal static partial class DateFormat
 
     private static string Padded(long number, int digits) => number.ToString(CultureInfo.InvariantCulture).PadLeft(digits, '0');
 
-    [GeneratedRegex(@"\[[^\]]*\]|YYYY|YY?|GGGG|M{1,4}|Do|D{1,4}|d{1,4}|WW?|HH?|hh?|mm?|ss?|S{1,9}|ZZ?|[QEAaXx]")]
+    [GeneratedRegex(@"\[[^\]]*\]|%[A-Za-z]|y{2,4}|YYYY|YY?|GGGG|M{1,4}|Do|D{1,4}|d{1,4}|WW?|HH?|hh?|mm?|ss?|S{1,9}|ZZ?|[QEAaXx]")]
     private static partial Regex Tokens();
 }

@@ -7,6 +7,9 @@ namespace Harper.Core.Sql.Functions;
 /// <summary>Functions of times, all in UTC. A time is a date, a text in ISO 8601 or milliseconds since 1970.</summary>
 internal static class DateFunctions
 {
+    /// <summary>The name of <see cref="AsTime"/> as a function. No statement can spell it.</summary>
+    public const string AsTimeName = "(time)";
+
     private const string Iso = "YYYY-MM-DDTHH:mm:ss.SSSZZ";
 
     /// <summary>The years 1 to 9999, less a day at each end for offsets.</summary>
@@ -21,6 +24,7 @@ internal static class DateFunctions
     public static IEnumerable<SqlFunction> All =>
     [
         new("NOW GETDATE CURRENT_TIMESTAMP", 0, 0, (_, run) => (double)run.Host.Now.ToUnixTimeMilliseconds()),
+        new(AsTimeName, 1, 1, (values, _) => AsTime(values[0])),
         new("CURRENT_DATE", 0, 0, (_, run) => DateFormat.Of(run.Host.Now, "YYYY-MM-DD")),
         new("CURRENT_TIME", 0, 0, (_, run) => DateFormat.Of(run.Host.Now, "HH:mm:ss.SSS")),
         new("GET_SERVER_TIME", 0, 0, (_, run) => DateFormat.Of(run.Host.Now, Iso)),
@@ -34,6 +38,10 @@ internal static class DateFunctions
         OfTime("DAYOFWEEK", 1, 1, (time, _) => (double)time.DayOfWeek),
         .. Units.Select(unit => OfTime(unit.Name.ToUpperInvariant(), 1, 1, (time, _) => Numeric(DateFormat.Of(time, unit.Format)))),
     ];
+
+    /// <summary>The milliseconds of a text in ISO 8601. Other values stay as they are.</summary>
+    public static object? AsTime(object? value) =>
+        value is string { Length: <= 100 } text and [>= '0' and <= '9', _, _, _, '-', ..] && TypedValue.TryDate(text, out var since) ? since : value;
 
     public static DateTimeOffset? TimeOf(object? value)
     {

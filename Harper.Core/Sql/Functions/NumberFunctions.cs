@@ -9,6 +9,7 @@ internal static class NumberFunctions
     public static IEnumerable<SqlFunction> All =>
     [
         new("+", 2, 2, (values, run) => values[0] is string || values[1] is string ? TextFunctions.Join("", values, run) : Add(values[0], values[1])),
+        new("+x", 1, 1, (values, _) => Numeric(values[0]) ?? values[0]),
         new("-", 2, 2, (values, _) => Exact(values[0], values[1], (a, b) => a - b, (a, b) => a - b)),
         new("*", 2, 2, (values, _) => Multiply(values[0], values[1])),
         new("/", 2, 2, (values, _) => Of(Number(values[0]) / Number(values[1]))),

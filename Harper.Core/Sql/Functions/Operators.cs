@@ -9,7 +9,7 @@ internal static class Operators
     public static IEnumerable<SqlFunction> All =>
     [
         new("NOT", 1, 1, (values, _) => Of(!Truth(values[0]))),
-        new("IS", 2, 2, (values, _) => Of(Equals(values[0], values[1])), TakesNull: true),
+        new("IS", 2, 2, (values, _) => Of(Equals(values[0] is double && values[1] is bool ? Truth(values[0]) : values[0], values[1])), TakesNull: true),
         new("BETWEEN", 3, 3, (values, _) => Of(AtMost(values[1], values[0]) & AtMost(values[0], values[2])), TakesNull: true),
         new("COALESCE IFNULL ISNULL", 1, SqlFunction.Many, (values, _) => Array.Find(values, value => value is not null), TakesNull: true),
         new("NULLIF", 2, 2, (values, _) => SqlOrder.Compare(values[0], values[1]) == 0 ? null : values[0], TakesNull: true),

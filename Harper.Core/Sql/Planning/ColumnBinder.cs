@@ -9,18 +9,23 @@ internal sealed class ColumnBinder
     private const int MaxParts = 200_000;
 
     private readonly SqlRun _run;
+    private readonly TimeComparisons _times;
     private int _parts;
 
     public ColumnBinder(List<TableSource> sources, SqlRun run)
     {
         _run = run;
         Tables = [.. sources.Select(source => new BoundTable(source, run.Host.Scope.Table(source.Database, source.Table)))];
+        _times = new TimeComparisons(Tables, run.Text);
         HashSet<string> names = [];
         if (sources.Find(source => !names.Add(source.Alias ?? $"{source.Database}.{source.Table}")) is { } twice)
             throw run.Text.Invalid(twice.At, $"{twice.Alias ?? twice.Table.Value} names two tables: give each an alias of its own");
     }
 
     public BoundTable[] Tables { get; }
+
+    /// <summary>The statement is an UPDATE or a DELETE.</summary>
+    public bool IsWrite { get; set; }
 
     public int Width { get; private set; }
 
@@ -31,7 +36,12 @@ internal sealed class ColumnBinder
     /// <summary>Binds an item of the SELECT. An asterisk gives all attributes that the caller may read.</summary>
     public IEnumerable<SelectItem> Expand(SelectItem item)
     {
-        if (item.Value is not Column { Name: null } all) return [item with { Value = Bind(item.Value) }];
+        if (item.Value is not Column { Name: null } all)
+        {
+            var bound = Bind(item.Value);
+            return [new SelectItem(bound, bound is Field field && item.Name == $"\"{field.Name}\"" ? field.Name : item.Name)];
+        }
+
         var tables = TablesOf(all, Tables.Length);
         if (tables.Count == 0) throw _run.Text.Invalid(all.At, $"{all} names no table of the statement");
         return from table in tables
@@ -49,11 +59,51 @@ internal sealed class ColumnBinder
         return expression switch
         {
             Call { Name: "COUNT", Arguments: [Column { Name: null, Table: [] }], Distinct: false } count => count with { Arguments = [new Literal(count.At, true)] },
-            Call call => WithNumbers(call with { Arguments = Array.ConvertAll(call.Arguments, argument => Bind(argument, aliases, visible)) }),
+            Call call => Bind(call, aliases, visible),
+            Literal { MayBeName: true, Value: string word } => NamesColumn(word, aliases, visible ?? Tables.Length)
+                ? Bind(new Column(expression.At, [], word), aliases, visible) : QuotedWords.AsText(expression),
             Column { Name: { } name } column => Resolve(column, name, aliases, TablesOf(column, visible ?? Tables.Length)),
             Column => throw _run.Text.Invalid(expression.At, "* can only be selected or counted"),
             _ => expression,
         };
+    }
+
+    /// <summary>Refuses a text where a condition belongs. It would hold for every record, as in <c>status = 'old' OR 'new'</c>.</summary>
+    public Expression CheckCondition(Expression bound) => bound is Literal { Value: string text } && _run.Text.Value[bound.At] is '\'' or '"'
+        ? throw _run.Text.Invalid(bound.At, $"the text '{SqlText.Short(text)}' is no condition: compare a column with it") : bound;
+
+    /// <summary>Refuses an ALL that may as well be a column.</summary>
+    public void CheckQuantifier(SqlToken all)
+    {
+        if (NamesColumn(all.Value, null, Tables.Length))
+            throw _run.Text.Invalid(all.At, $"{all.Value} is a keyword here and also a column: put the column in backticks, or leave out the keyword");
+    }
+
+    private Call Bind(Call written, List<SelectItem>? aliases, int? visible)
+    {
+        if (!Formulas.Knows(written)) throw _run.Text.Invalid(written.At, $"there is no function {written.Name}");
+        var call = written with { Arguments = Array.ConvertAll(QuotedWords.Settle(written), argument => Bind(argument, aliases, visible)) };
+        if (call.Name is "AND" or "OR") Array.ForEach(call.Arguments, argument => CheckCondition(argument));
+        if (Tables.Length > 0 && QuotedWords.Compares(call) && Formulas.IsConstant(call) && QuotedWords.NameIn(written, IsWrite) is { Value: string name } word
+            && !NamesColumn(name, aliases, visible ?? Tables.Length))
+            Bind(new Column(word.At, [], SqlText.Short(name)), aliases, visible);
+        return WithTruths(WithNumbers(_times.Aligned(call)));
+    }
+
+    private bool NamesColumn(string word, List<SelectItem>? aliases, int visible) =>
+        Enumerable.Range(0, visible).Any(table => Has(table, word)) || aliases?.Exists(item => item.Name == word) == true;
+
+    /// <summary>As in the original, the texts 'true' and 'false' also stand for the booleans, where no type says which is meant.</summary>
+    private static Call WithTruths(Call call)
+    {
+        if (call is { Name: "=" or "<>", Arguments: [Literal literal, Field other] } && TruthOf(literal) is not null)
+            call = call with { Arguments = [other, literal] };
+        if (call is not { Name: "=" or "<>" or "IN", Arguments: [Field { Type: null or "Any" }, .. var items] }) return call;
+        if (items.Select(TruthOf).OfType<Literal>().ToList() is not { Count: > 0 } truths) return call;
+        var among = new Call(call.At, "IN", [.. call.Arguments, .. truths.ExceptBy(items.OfType<Literal>().Select(item => item.Value), truth => truth.Value)]);
+        return call.Name == "<>" ? new Call(call.At, "NOT", [among]) : among;
+
+        static Literal? TruthOf(Expression item) => item is Literal { Value: string text } && bool.TryParse(text, out var truth) ? new Literal(item.At, truth) : null;
     }
 
     /// <summary>As in the original, a text in the list of IN also stands for the number that it spells, because clients quote every key.</summary>
@@ -74,7 +124,9 @@ internal sealed class ColumnBinder
         if (owners.Count > 1) throw _run.Text.Error(column.At, $"ambiguous column reference {column}");
         // A role gets the same refusal for a hidden attribute as for one that does not exist.
         foreach (var table in tables) _run.Host.Scope.CheckReadable(Tables[table].Source.Database, Tables[table].Definition, name);
-        throw _run.Text.Error(column.At, $"unknown column {column}");
+        var meant = tables.SelectMany(table => Tables[table].Definition.Attributes.Select(attribute => attribute.Name).Where(known => Has(table, known)))
+            .FirstOrDefault(known => known.Equals(name, StringComparison.OrdinalIgnoreCase));
+        throw _run.Text.Error(column.At, $"unknown column {column}{(meant is null ? "" : $": names are case-sensitive, and there is {meant}")}");
     }
 
     private List<int> TablesOf(Column column, int visible)

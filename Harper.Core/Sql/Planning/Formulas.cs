@@ -2,6 +2,7 @@ using System.Buffers;
 using Harper.Core.Schema;
 using Harper.Core.Sql.Functions;
 using Harper.Core.Sql.Syntax;
+using Harper.Core.Values;
 
 namespace Harper.Core.Sql.Planning;
 
@@ -14,6 +15,10 @@ internal sealed class Formulas(SqlRun run, Func<Call, int>? aggregate = null)
         Call call => !IsRandom(call) && !Aggregates.Is(call) && Array.TrueForAll(call.Arguments, IsConstant),
         _ => expression is Literal,
     };
+
+    /// <summary>Whether there is such an operator or function.</summary>
+    public static bool Knows(Call call) =>
+        call.IsComparison || call.Name is "AND" or "OR" or "CASE" or "IF" or "IIF" || Aggregates.Has(call.Name) || SqlFunction.Find(call.Name) is not null;
 
     public static bool IsRandom(Expression expression) => expression is Call { Name: "RANDOM" };
 
@@ -32,6 +37,7 @@ internal sealed class Formulas(SqlRun run, Func<Call, int>? aggregate = null)
         var value = constant is Literal literal ? literal.Value : Of(constant)([]);
         if (compared is not Field { Type: { } type }) return value;
         run.Make(SqlValue.Size(value));
+        if (type == "Boolean" && value is double or string && Spelled.Truth(SqlValue.Text(value)!) is { } truth) return SqlValue.Of(truth);
         var converted = new ArrayBufferWriter<byte>();
         return TypedValue.TryConvert(SqlCodec.Encode(value), type, converted) ? SqlCodec.Decode(converted.WrittenSpan) : value;
     }
@@ -57,6 +63,7 @@ internal sealed class Formulas(SqlRun run, Func<Call, int>? aggregate = null)
         if (Aggregates.Is(call))
             return Slot(aggregate?.Invoke(call) ?? throw run.Text.Invalid(call.At, $"{call.Name} can stand in SELECT, HAVING and ORDER BY, and not within another aggregate"));
         if (call.Distinct) throw run.Text.Invalid(call.At, "DISTINCT belongs into an aggregate of one value");
+        if (call is { IsComparison: true, Name: not ("=" or "IN") }) CheckTypes(call);
         return (call.Name, call.Arguments) switch
         {
             ("AND" or "OR", var parts) => Junction(Of(parts), decisive: call.Name == "OR"),
@@ -67,6 +74,15 @@ internal sealed class Formulas(SqlRun run, Func<Call, int>? aggregate = null)
             ("IF" or "IIF", _) => throw run.Text.Invalid(call.At, $"{call.Name} takes 3 arguments"),
             _ => Function(call, Of(call.Arguments)),
         };
+    }
+
+    /// <summary>Every value differs from a text that cannot have its type, and none is greater or less. The empty text is a common way to ask for any value.</summary>
+    private void CheckTypes(Call comparison)
+    {
+        if (comparison.Arguments.OfType<Field>().FirstOrDefault() is not { Type: "Int" or "Long" or "Float" or "BigInt" or "Date" or "Boolean" } field) return;
+        foreach (var literal in comparison.Arguments.OfType<Literal>())
+            if (Constant(literal, field) is string text && (text.Length > 0 || comparison.Name != "<>"))
+                throw run.Text.Invalid(literal.At, $"'{SqlText.Short(text)}' cannot be compared with {field.Name}, which has the type {field.Type}");
     }
 
     private Formula Operand(Expression operand, Expression other) => other is Field && IsConstant(operand) ? Always(Constant(operand, other)) : Of(operand);
@@ -122,8 +138,7 @@ internal sealed class Formulas(SqlRun run, Func<Call, int>? aggregate = null)
 
     private Formula Function(Call call, Formula[] arguments)
     {
-        var function = SqlFunction.Find(call.Name)
-            ?? throw run.Text.Invalid(call.At, Aggregates.Has(call.Name) ? $"{call.Name} takes 1 argument" : $"there is no function {call.Name}");
+        var function = SqlFunction.Find(call.Name) ?? throw run.Text.Invalid(call.At, $"{call.Name} takes 1 argument");
         if (arguments.Length < function.Least || arguments.Length > function.Most) throw run.Text.Invalid(call.At, $"{call.Name} takes {function.Arity}");
         return row =>
         {
@@ -135,6 +150,10 @@ internal sealed class Formulas(SqlRun run, Func<Call, int>? aggregate = null)
                 var result = function.Apply(values, run);
                 run.Make(SqlValue.Size(result));
                 return result;
+            }
+            catch (BadShapeException error) when (!IsConstant(call.Arguments[error.Argument]))
+            {
+                return null;
             }
             catch (FormatException error)
             {

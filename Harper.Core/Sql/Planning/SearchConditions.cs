@@ -1,5 +1,6 @@
 using Harper.Core.Schema;
 using Harper.Core.Search;
+using Harper.Core.Sql.Functions;
 using Harper.Core.Sql.Syntax;
 
 namespace Harper.Core.Sql.Planning;
@@ -39,6 +40,11 @@ internal sealed class SearchConditions(TableDefinition table, Formulas formulas)
         ("IN", [Field field, .. var items]) when items.Length <= (field.Name == table.PrimaryKey ? MaxKeys : MaxBranches) =>
             Any(Array.ConvertAll(items, item => Compare(field, "=", item))),
         ("BETWEEN", [Field field, var low, var high]) => All([new Call(call.At, ">=", [field, low]), new Call(call.At, "<=", [field, high])]),
+        // Numbers and dates lie in the range, and any text may spell a time.
+        (_, [Call { Name: DateFunctions.AsTimeName, Arguments: [Field field] }, .. var others]) when call.IsComparison =>
+            Any([Of(call with { Arguments = [field with { Type = null }, .. others] }), Compare(table, field, Comparator.GreaterThanEqual, "")]),
+        ("=" or "<" or "<=" or ">" or ">=", [var value, Call { Name: DateFunctions.AsTimeName, Arguments: [Field] } time]) =>
+            Of(new Call(call.At, call.Name[0] == '<' ? call.Name.Replace('<', '>') : call.Name.Replace('>', '<'), [time, value])),
         ("=" or "<" or "<=" or ">" or ">=", [Field field, var value]) => Compare(field, call.Name, value),
         ("=" or "<" or "<=", [var value, Field field]) => Compare(field, call.Name.Replace('<', '>'), value),
         (">" or ">=", [var value, Field field]) => Compare(field, call.Name.Replace('>', '<'), value),

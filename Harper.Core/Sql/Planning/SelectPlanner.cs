@@ -14,8 +14,9 @@ internal sealed class SelectPlanner(SelectStatement select, SqlRun run)
 
     public SelectPlan Plan()
     {
-        var items = select.Items.SelectMany(_binder.Expand).ToList();
-        var (tables, filter) = JoinPlanner.Plan(_binder, select.Where is null ? null : _binder.Bind(select.Where, items), _ofRows);
+        select.Quantifiers.ForEach(_binder.CheckQuantifier);
+        var items = Items();
+        var (tables, filter) = JoinPlanner.Plan(_binder, select.Where is null ? null : _binder.CheckCondition(_binder.Bind(select.Where, items)), _ofRows);
         var keys = select.GroupBy.ConvertAll(key => _binder.Bind(ByPlace(key, items) ?? key, items));
         var having = select.Having is null ? null : _binder.Bind(select.Having, items);
         var order = select.OrderBy.ConvertAll(term => term with { Value = _binder.Bind(ByPlace(term.Value, items) ?? ByName(term.Value, items) ?? term.Value, items) });
@@ -35,9 +36,20 @@ internal sealed class SelectPlanner(SelectStatement select, SqlRun run)
     /// <summary>Plans the reading of an UPDATE or a DELETE, whose items are the new values.</summary>
     public SelectPlan PlanChange()
     {
-        var values = _ofRows.Of(select.Items.Select(item => _binder.Bind(item.Value)));
-        var (tables, filter) = JoinPlanner.Plan(_binder, select.Where is null ? null : _binder.Bind(select.Where), _ofRows);
+        _binder.IsWrite = true;
+        var values = _ofRows.Of(select.Items.Select(item => _binder.Bind(QuotedWords.AsText(item.Value))));
+        var (tables, filter) = JoinPlanner.Plan(_binder, select.Where is null ? null : _binder.CheckCondition(_binder.Bind(select.Where)), _ofRows);
         return new SelectPlan(tables, filter, Groups: null, Names: [], values, Distinct: false, Sort: [], Offset: 0, select.Limit, _binder.Width);
+    }
+
+    /// <summary>As in the original, an asterisk leaves out the columns that the statement selects by name.</summary>
+    private List<SelectItem> Items()
+    {
+        var bound = select.Items.ConvertAll(item => (IsAll: item.Value is Column { Name: null }, Items: _binder.Expand(item).ToList()));
+        var named = bound.Where(item => !item.IsAll).SelectMany(item => item.Items).Select(PlaceOf).ToHashSet();
+        return [.. bound.SelectMany(item => item.Items.Where(one => !item.IsAll || !named.Contains(PlaceOf(one))))];
+
+        static (string Name, int? Slot) PlaceOf(SelectItem item) => (item.Name, (item.Value as Field)?.Slot);
     }
 
     private Expression? ByPlace(Expression term, List<SelectItem> items) => term is not Literal { Value: double place } ? null

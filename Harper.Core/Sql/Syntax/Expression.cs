@@ -28,7 +28,11 @@ internal abstract record Expression(int At)
 }
 
 /// <summary>A value that stands in the statement or came as a parameter.</summary>
-internal sealed record Literal(int At, object? Value) : Expression(At);
+internal sealed record Literal(int At, object? Value) : Expression(At)
+{
+    /// <summary>The text stands in double quotes, and the binder has yet to decide whether it names a column.</summary>
+    public bool MayBeName { get; init; }
+}
 
 /// <summary>A column as it was written.</summary>
 /// <param name="Table">Nothing, an alias or a table, or a database and a table.</param>
@@ -47,5 +51,8 @@ internal sealed record Field(int At, int Table, int Slot, string Name, string? T
 /// <summary>A function or an operator, with its name in capitals.</summary>
 internal sealed record Call(int At, string Name, Expression[] Arguments, bool Distinct = false) : Expression(At)
 {
+    /// <summary>The first argument is compared with each of the others.</summary>
+    public bool IsComparison => Name is "=" or "<>" or "<" or "<=" or ">" or ">=" or "BETWEEN" or "IN";
+
     public override int Depth { get; } = 1 + (Arguments.Length == 0 ? 0 : Arguments.Max(argument => argument.Depth));
 }

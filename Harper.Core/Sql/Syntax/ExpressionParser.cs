@@ -16,6 +16,20 @@ internal sealed class ExpressionParser(SqlTokens tokens, object? parameters)
     private int _depth;
     private int _questionMarks;
 
+    /// <inheritdoc cref="SelectStatement.Quantifiers"/>
+    public List<SqlToken> Quantifiers { get; } = [];
+
+    /// <summary>Takes DISTINCT or ALL, and returns whether it was DISTINCT. ALL is not reserved, so it is a column where no value follows.</summary>
+    public bool Quantifier()
+    {
+        if (tokens.Take("DISTINCT")) return true;
+        var next = tokens.Next;
+        var beginsValue = next.Kind == TokenKind.Symbol ? next.Value is "(" or "+" or "-" or "*" or "?" or "$" or ":" or "{" or "@["
+            : next.Kind != TokenKind.End && !((string[])["FROM", "AS", "IS", "IN", "LIKE", "BETWEEN", "AND", "OR"]).Any(next.Is);
+        if (tokens.Current.Is("ALL") && beginsValue) Quantifiers.Add(tokens.Take());
+        return false;
+    }
+
     public Expression Parse() => Nested(() => Chain("OR", () => Chain("AND", Negation)));
 
     /// <summary>A number of rows, written out or as a parameter.</summary>
@@ -69,7 +83,7 @@ internal sealed class ExpressionParser(SqlTokens tokens, object? parameters)
 
     private Call? Predicate(int at, Expression left)
     {
-        switch (tokens.TakeAny("BETWEEN", "IN", "LIKE", "REGEXP"))
+        switch (tokens.TakeAny("BETWEEN", "IN", "LIKE", "ILIKE", "REGEXP"))
         {
             case "BETWEEN":
                 var low = Sum();
@@ -81,7 +95,7 @@ internal sealed class ExpressionParser(SqlTokens tokens, object? parameters)
                 if (items is not [Literal { Value: object?[] list }]) return Make(at, "IN", [left, .. items]);
                 if ((_listed += list.Length) > MaxListed) throw tokens.Source.Invalid(at, $"the lists of IN may take at most {MaxListed} values from parameters");
                 return Make(at, "IN", [left, .. list.Select(item => new Literal(at, item))]);
-            case "LIKE":
+            case "LIKE" or "ILIKE":
                 var pattern = Sum();
                 return tokens.Take("ESCAPE") ? Make(at, "LIKE", left, pattern, Sum()) : Make(at, "LIKE", left, pattern);
             case "REGEXP":
@@ -108,7 +122,8 @@ internal sealed class ExpressionParser(SqlTokens tokens, object? parameters)
     private Expression Signed()
     {
         var at = tokens.Current.At;
-        if (tokens.TakeAny("-", "+") is { } sign) return Make(at, "*", new Literal(at, sign == "-" ? -1d : 1d), Nested(Signed));
+        if (tokens.Take("-")) return Make(at, "*", new Literal(at, -1d), Nested(Signed));
+        if (tokens.Take("+")) return Make(at, "+x", Nested(Signed));
         var value = Primary();
         while (tokens.Take("->"))
             value = Make(at, "->", value, tokens.Current.Kind is TokenKind.Number or TokenKind.Symbol ? Primary() : new Literal(at, tokens.Name("a name or a place")));
@@ -119,8 +134,9 @@ internal sealed class ExpressionParser(SqlTokens tokens, object? parameters)
     {
         var at = tokens.Current.At;
         if (tokens.Current.Kind == TokenKind.Number) return new Literal(at, SqlValue.Numeric(tokens.Take().Value) ?? throw tokens.Source.Invalid(at, "this number is too large"));
-        if (tokens.Current.Kind == TokenKind.Text && !tokens.Next.Is(".")) return new Literal(at, tokens.Take().Value);
-        if (tokens.Current.Is("SELECT")) throw tokens.Source.Invalid(at, "a SELECT within a statement is not supported: use a join");
+        if (tokens.Current.Kind == TokenKind.Text && !tokens.Next.Is(".")) return new Literal(at, tokens.Take().Value) { MayBeName = tokens.Source.Value[at] == '"' };
+        if (tokens.Current.Is("INTERVAL") && tokens.Next.Kind is TokenKind.Text or TokenKind.Number) throw tokens.Source.Invalid(at, Unsupported.Interval);
+        if (tokens.Current.Is("SELECT")) throw tokens.Source.Invalid(at, Unsupported.SubSelect);
         if (Keyword() is { } keyword) return keyword;
         switch (tokens.TakeAny("(", "@[", "[", "{", "?", "$", ":", "CASE"))
         {
@@ -200,7 +216,7 @@ internal sealed class ExpressionParser(SqlTokens tokens, object? parameters)
             tokens.Take();
             return Make(at, unit, [.. Until(")")]);
         }
-        var distinct = tokens.Take("DISTINCT");
+        var distinct = Quantifier();
         return Make(at, name, [.. Until(")")]) with { Distinct = distinct };
     }
 

@@ -25,6 +25,9 @@ internal sealed class SqlTokens
             + "ORDER OUTER REGEXP RIGHT SELECT SET THEN UNION USING WHEN WHERE").Split(' ').ToFrozenSet(StringComparer.OrdinalIgnoreCase);
 
     private readonly string _text;
+    private readonly bool _hasEscapes;
+    private SqlToken _taken;
+    private bool _isUnclosed;
     private int _at;
 
     /// <summary>How many literal lists and objects are open. Within them a bracket begins a list, and elsewhere a name.</summary>
@@ -32,7 +35,9 @@ internal sealed class SqlTokens
 
     public SqlTokens(SqlText source)
     {
-        (Source, _text) = (source, source.Value);
+        (Source, _text, _hasEscapes) = (source, source.Value, true);
+        // Where a backslash that escapes its quote would leave a text open, it is the last character of that text, as in standard SQL.
+        if (_text.Contains("\\'", StringComparison.Ordinal) || _text.Contains("\\\"", StringComparison.Ordinal)) _hasEscapes = !LeavesTextOpen();
         Current = Read();
         Next = Read();
     }
@@ -50,7 +55,7 @@ internal sealed class SqlTokens
 
     public SqlToken Take()
     {
-        var taken = Current;
+        var taken = _taken = Current;
         (TakenEnd, Current, Next) = (taken.End, Next, Read());
         return taken;
     }
@@ -87,10 +92,26 @@ internal sealed class SqlTokens
         return items;
     }
 
-    public OperationError Expected(string what) => Source.Invalid(Current.At, Current.Kind == TokenKind.End
+    public OperationError Expected(string what) => Source.Invalid(Current.At, Unsupported.At(_taken, Current, Next) is { } missing ? missing
+        : Current.Kind == TokenKind.End
         ? $"expected {what}, but the statement ends"
         : $"expected {what}, but found {SqlText.Short(_text[Current.At..Current.End])}"
             + (Current.Kind == TokenKind.Word && !IsAtName ? ". If that is a name, put it in backticks" : ""));
+
+    private bool LeavesTextOpen()
+    {
+        try
+        {
+            while (_at < _text.Length) Read();
+        }
+        catch (OperationError)
+        {
+            // The parser meets any other mistake again, in its order.
+        }
+
+        (_at, _literals) = (0, 0);
+        return _isUnclosed;
+    }
 
     private char Peek(int ahead = 0) => _at + ahead < _text.Length ? _text[_at + ahead] : '\0';
 
@@ -131,11 +152,12 @@ internal sealed class SqlTokens
             var letter = _text[_at++];
             if (letter == quote && Peek() != quote) return value.ToString();
             // As in the original, a backslash before the quote escapes it. Other backslashes stay, and two of them escape nothing.
-            var escapes = letter == '\\' && quote is '\'' or '"';
+            var escapes = _hasEscapes && letter == '\\' && quote is '\'' or '"';
             if (letter == quote || (escapes && Peek() == quote)) letter = _text[_at++];
             else if (escapes && Peek() == '\\') value.Append(_text[_at++]);
             value.Append(letter);
         }
+        _isUnclosed = true;
         throw Source.Invalid(start, $"this {_text[start]} is never closed");
     }
 

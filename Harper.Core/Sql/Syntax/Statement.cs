@@ -8,6 +8,9 @@ internal sealed record SelectStatement(List<SelectItem> Items, List<TableSource>
 {
     public bool Distinct { get; init; }
 
+    /// <summary>Where the word ALL was read as the opposite of DISTINCT.</summary>
+    public List<SqlToken> Quantifiers { get; init; } = [];
+
     public List<Expression> GroupBy { get; init; } = [];
 
     public Expression? Having { get; init; }

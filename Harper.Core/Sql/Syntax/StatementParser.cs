@@ -34,11 +34,12 @@ internal sealed class StatementParser(SqlTokens tokens, object? parameters)
 
     private SelectStatement Select()
     {
-        var distinct = tokens.Take("DISTINCT");
+        var distinct = _expressions.Quantifier();
         long? top = (tokens.Next.Kind == TokenKind.Number || tokens.Next.Is("(")) && tokens.Take("TOP") ? _expressions.Count() : null;
         var select = Paged(new SelectStatement(tokens.List(Item, MaxColumns), tokens.Take("FROM") ? From() : [], Clause("WHERE"))
         {
             Distinct = distinct, GroupBy = By("GROUP", _expressions.Parse), Having = Clause("HAVING"), OrderBy = By("ORDER", Order), Limit = top,
+            Quantifiers = _expressions.Quantifiers,
         });
         // The original reads LIMIT 0 as no paging at all, and feathers-harperdb counts its rows that way.
         return select.Limit == 0 ? select with { Limit = null, Offset = 0 } : select;

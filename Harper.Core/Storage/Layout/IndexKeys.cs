@@ -15,12 +15,17 @@ internal static class IndexKeys
     /// <summary>Of a longer text only the beginning is encoded. An index key holds no more of it, and a text may be as long as a transaction.</summary>
     private const int LongTextBytes = 4096;
 
+    /// <summary>Up to this number, comparing each element with those before it is faster than a hash set.</summary>
+    private const int FewElements = 32;
+
     /// <summary>
     /// Finds all keys under which a value is indexed: its own, or that of each different element if it is an array. The keys are written to
     /// <paramref name="scratch"/>, and <paramref name="found"/> says where each lies.
     /// </summary>
-    public static void Collect(ReadOnlySpan<byte> value, ByteBuilder scratch, List<(int Start, int Length)> found)
+    /// <param name="comparedBytes">The length of the longest key that the caller compares with. Long texts are encoded beyond it.</param>
+    public static void Collect(ReadOnlySpan<byte> value, ByteBuilder scratch, List<(int Start, int Length)> found, int comparedBytes = 0)
     {
+        var longText = Math.Max(LongTextBytes, 2 * (comparedBytes + 8));
         found.Clear();
         scratch.Clear();
         var reader = new ValueReader(value);
@@ -30,10 +35,11 @@ internal static class IndexKeys
                 return;
             case ValueKind.Array:
                 var count = reader.ReadArray();
-                for (var i = 0; i < count; i++) AddElement(ref reader, scratch, found);
+                HashSet<RecordKey>? seen = count > FewElements ? [] : null;
+                for (var i = 0; i < count; i++) AddElement(ref reader, scratch, found, seen, longText);
                 return;
             default:
-                Add(value, scratch, found);
+                Add(value, scratch, found, longText);
                 return;
         }
     }
@@ -70,7 +76,7 @@ internal static class IndexKeys
         }
     }
 
-    private static void AddElement(ref ValueReader reader, ByteBuilder scratch, List<(int Start, int Length)> found)
+    private static void AddElement(ref ValueReader reader, ByteBuilder scratch, List<(int Start, int Length)> found, HashSet<RecordKey>? seen, int longText)
     {
         if (reader.Kind is ValueKind.Null or ValueKind.Undefined or ValueKind.Array)
         {
@@ -79,10 +85,16 @@ internal static class IndexKeys
         }
 
         var start = scratch.Length;
-        Add(reader.ReadRaw(), scratch, found);
+        Add(reader.ReadRaw(), scratch, found, longText);
         if (scratch.Length == start) return;
 
         var added = found[^1];
+        if (seen is not null)
+        {
+            if (!seen.Add(new RecordKey(scratch.Slice(added.Start, added.Length).ToArray()))) found.RemoveAt(found.Count - 1);
+            return;
+        }
+
         for (var i = 0; i < found.Count - 1; i++)
         {
             if (!scratch.Slice(found[i].Start, found[i].Length).SequenceEqual(scratch.Slice(added.Start, added.Length))) continue;
@@ -91,12 +103,12 @@ internal static class IndexKeys
         }
     }
 
-    private static void Add(ReadOnlySpan<byte> value, ByteBuilder scratch, List<(int Start, int Length)> found)
+    private static void Add(ReadOnlySpan<byte> value, ByteBuilder scratch, List<(int Start, int Length)> found, int longText)
     {
         var start = scratch.Length;
-        if (value.Length > LongTextBytes && new ValueReader(value) is { Kind: ValueKind.Text } text)
+        if (value.Length > longText && new ValueReader(value) is { Kind: ValueKind.Text } text)
         {
-            new OrderedKeyWriter(scratch).Text(Beginning(text.ReadText()));
+            new OrderedKeyWriter(scratch).Text(Beginning(text.ReadText(), longText / 2));
             found.Add((start, scratch.Length - start));
             return;
         }
@@ -105,9 +117,8 @@ internal static class IndexKeys
     }
 
     /// <summary>The beginning of a long text up to the end of a character. It is far more than an index key holds.</summary>
-    private static ReadOnlySpan<byte> Beginning(ReadOnlySpan<byte> text)
+    private static ReadOnlySpan<byte> Beginning(ReadOnlySpan<byte> text, int end)
     {
-        var end = LongTextBytes / 2;
         while ((text[end] & 0xC0) == 0x80) end--;
         return text[..end];
     }

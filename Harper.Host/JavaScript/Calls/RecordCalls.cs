@@ -32,7 +32,12 @@ internal sealed class RecordCalls : IHostCalls, IDisposable
     public RecordCalls(ScriptServices services, ScriptValues values, Isolate isolate)
     {
         (_services, _values, _isolate) = (services, values, isolate);
-        isolate.Ending += (id, keep) => End(id, keep);
+        isolate.Ending += (id, keep) =>
+        {
+            // Nobody waits for the searches of a request that has failed, or whose client has gone.
+            if (End(id, keep) is not { } ended || keep) return;
+            foreach (var (number, _) in _searches.Where(search => search.Value.Transaction == ended).ToList()) Close(number);
+        };
     }
 
     public static OperationError SystemIsReadOnly => new(403, "Applications may read databases.system, but not write to it or name it in operations");
@@ -42,6 +47,7 @@ internal sealed class RecordCalls : IHostCalls, IDisposable
         host["get"] = Get;
         host["write"] = Write;
         host["search"] = Search;
+        host["checkQuery"] = (in a) => QueryOf(a.GetString(0)) is not null;
         host["nextRecords"] = (in a) => Next(a.GetInt64(0), a.IsTruthy(1));
         host["closeSearch"] = (in a) => Close(a.GetInt64(0));
         host["closeIdleSearches"] = (in _) => CloseIdle();
@@ -116,7 +122,7 @@ internal sealed class RecordCalls : IHostCalls, IDisposable
 
     private object? Next(long id, bool now)
     {
-        var search = _searches.GetValueOrDefault(id) ?? throw new OperationError(504, "The search was closed, because it was not read for longer than javascript.timeout");
+        var search = _searches.GetValueOrDefault(id) ?? throw new OperationError(504, "The search was closed, because its request failed or it was not read for longer than javascript.timeout");
         var batch = search.NextAsync();
         if (search.IsClosed) _searches.Remove(id);
         return Result(now, batch);
@@ -125,7 +131,7 @@ internal sealed class RecordCalls : IHostCalls, IDisposable
     private bool Close(long id)
     {
         if (!_searches.Remove(id, out var search)) return false;
-        search.Close();
+        search.Dispose();
         return true;
     }
 

@@ -10,16 +10,19 @@ using Harper.Core.Search;
 namespace Harper.Host.JavaScript.Calls;
 
 /// <summary>A search of code, read in batches so that few calls cross into the isolate. It owns its hold on the snapshot.</summary>
-internal sealed class ScriptSearch(ScriptTransaction transaction, Snapshot snapshot, TableAccess table, RecordQuery query, ScriptValues values)
+internal sealed class ScriptSearch(ScriptTransaction transaction, Snapshot snapshot, TableAccess table, RecordQuery query, ScriptValues values) : IDisposable
 {
     private const int BatchRecords = 256, BatchBytes = 32 * 1024;
     private const long MaxSortBytes = 64L << 20;
 
     private readonly OwnWrites? _own = transaction.WrittenTo(table);
+    private readonly CancellationTokenSource _closing = new();
     private IAsyncEnumerator<VisibleRecord>? _records;
     private volatile bool _closed;
 
     public bool IsClosed => _closed;
+
+    public ScriptTransaction Transaction => transaction;
 
     public long LastUsed { get; private set; }
 
@@ -30,7 +33,12 @@ internal sealed class ScriptSearch(ScriptTransaction transaction, Snapshot snaps
         return transaction.InTurn(ReadAsync);
     }
 
-    public void Close() => transaction.InTurn(CloseAsync);
+    /// <summary>Also ends a read that is under way.</summary>
+    public void Dispose()
+    {
+        _closing.Cancel();
+        transaction.InTurn(CloseAsync);
+    }
 
     private async Task<object?> ReadAsync()
     {
@@ -76,7 +84,7 @@ internal sealed class ScriptSearch(ScriptTransaction transaction, Snapshot snaps
 
     private async IAsyncEnumerable<VisibleRecord> StoredAsync(SearchQuery search)
     {
-        using var records = snapshot.Session.Search(table, search);
+        using var records = snapshot.Session.Search(table, search, _closing.Token);
         while (await records.MoveNextAsync().ConfigureAwait(false)) yield return records.Current;
     }
 

@@ -1,6 +1,7 @@
 // One table as the host has it: see RecordCalls.cs. A `reader` is the name of the user whose role limits what is read.
 const { HarperError } = require('harper/errors');
 const { Results } = require('harper/results');
+const { isGroup } = require('harper/target');
 const { openTransaction } = require('harper/transactions');
 const { when } = require('harper/turns');
 const { encode, decode } = require('harper/values');
@@ -12,8 +13,9 @@ let lastSearch = 0;
 let sweep;
 
 function conditionOf(given) {
+	if (Array.isArray(given) && given.length !== 2) throw new HarperError(400, 'A condition as a list has an attribute and a value');
 	if (Array.isArray(given)) return { attribute: given[0], value: given[1] };
-	if (given.conditions) return { operator: given.operator, conditions: given.conditions.map(conditionOf) };
+	if (given.conditions) return { ...given, conditions: given.conditions.map(conditionOf) };
 	return COMPARATORS.has(given.comparator) ? { ...given, comparator: COMPARATORS.get(given.comparator) } : given;
 }
 
@@ -21,6 +23,8 @@ function queryOf({ parseError, conditions, operator, sort, limit, offset, select
 	if (parseError) throw parseError;
 	if (sort?.target) throw new HarperError(501, 'Sorting by the distance of vectors is not available on this node');
 	const whole = (value) => (value == null || value === Infinity ? undefined : Number(value));
+	// An operator without conditions joins nothing, and must not make an empty choice.
+	if (conditions == null) operator = undefined;
 	return { conditions: [conditions ?? []].flat().map(conditionOf), operator, sort, limit: whole(limit), offset: whole(offset), select: select ?? undefined, selectAsArray };
 }
 
@@ -77,7 +81,7 @@ class Store {
 		const query = queryOf(target);
 		if (target.isCollection && typeof target.id === 'string') {
 			const { operator, conditions } = query;
-			query.conditions = [{ attribute: this.primaryKey, comparator: 'sw', value: target.id }, ...(conditions.length > 0 ? [{ operator, conditions }] : [])];
+			query.conditions = [{ attribute: this.primaryKey, comparator: 'sw', value: target.id }, ...(isGroup(query) ? [{ operator, conditions }] : conditions)];
 			query.operator = 'and';
 		}
 		const text = encode(query);
@@ -103,4 +107,4 @@ class Store {
 	}
 }
 
-module.exports = { Store };
+module.exports = { Store, queryOf };

@@ -1,9 +1,10 @@
 // The changes of a table as an EventQueue: see EventCalls.cs.
 const { EventQueue } = require('harper/event-queue');
 const { logger } = require('harper/logger');
+const { queryOf } = require('harper/store');
 const { CONNECTION } = require('harper/streams');
 const { currentContext, inContext } = require('harper/turns');
-const { decode } = require('harper/values');
+const { decode, encode } = require('harper/values');
 
 const OPERATORS = {
 	equals: 'eq', equal: 'eq', not_equal: 'ne', less_than: 'lt', less_than_equal: 'le', greater_than: 'gt', greater_than_equal: 'ge', starts_with: 'sw', ends_with: 'ew', contains: 'ct',
@@ -16,8 +17,10 @@ function spell({ conditions, operator, attribute, comparator = 'eq', value, urlT
 	return `${[attribute].flat().map(escape).join('.')}=${OPERATORS[comparator] ?? comparator}=${urlType && `${urlType}:`}${escape(value instanceof Date ? value.getTime() : value)}`;
 }
 
-function subscribe(store, { id, conditions = [], operator, omitCurrent, parseError }, reader) {
-	if (parseError) throw parseError;
+function subscribe(store, { id, conditions: given, operator: joint, omitCurrent, parseError }, reader) {
+	const { conditions, operator } = queryOf({ conditions: given, operator: joint, parseError });
+	// A URL has no place for what is not understood, so the host reads the conditions as they are first.
+	host.checkQuery(encode({ conditions, operator }));
 	const path = String(id ?? '').split('/').map(escape).join('/');
 	const number = host.subscribe(store.database, store.name, reader, path, spell({ conditions, operator }), omitCurrent === true);
 	const queue = new EventQueue().on('close', () => host.unsubscribe(number));

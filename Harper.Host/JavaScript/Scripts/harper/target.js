@@ -68,10 +68,16 @@ function queryTarget(given) {
 	return targetOf(given ?? {});
 }
 
+/**
+ * Whether the conditions of a query ask for anything. An empty choice does, and is refused, since leaving it out would find all records.
+ * @param {{ operator?: string, conditions?: unknown[] }} query
+ */
+const isGroup = ({ operator, conditions }) => conditions != null && operator != null && (conditions.length > 0 || !/^and$/i.test(operator));
+
 /** The body of a QUERY. Its conditions become one group, so that a client's "or" cannot get around a condition that the code adds. */
 function clientQuery(body) {
 	const { conditions, operator, select, sort, limit, offset } = queryTarget(body);
-	return targetOf({ conditions: operator && conditions?.length > 0 ? [{ operator, conditions }] : (conditions ?? []), select, sort, limit, offset });
+	return targetOf({ conditions: isGroup({ operator, conditions }) ? [{ operator, conditions }] : (conditions ?? []), select, sort, limit, offset });
 }
 
-module.exports = { RequestTarget, targetOf, clientQuery, queryTarget, isKey };
+module.exports = { RequestTarget, targetOf, clientQuery, queryTarget, isKey, isGroup };

@@ -1,0 +1,51 @@
+using Harper.Core.Reading;
+
+namespace Harper.Core.Search;
+
+/// <summary>Returns the records that match a branch, one branch after the other, and each record once.</summary>
+internal sealed class UnionCursor(IReadView view, SearchPlan plan, AccessPath.Union union) : IRecordCursor
+{
+    /// <summary>Up to this number, testing a record with the earlier branches is cheaper than remembering its key.</summary>
+    private const int FewBranches = 4;
+
+    private readonly KeyNotes<bool>? _returned = union.Branches.Length > FewBranches ? new(new NoteRoom()) : null;
+    private IRecordCursor? _branch;
+    private int _index = -1;
+
+    public VisibleRecord Current => _branch!.Current;
+
+    public bool MoveNext()
+    {
+        while (true)
+        {
+            plan.Watch?.Tick();
+            if (_branch?.MoveNext() == true)
+            {
+                if (IsOwn(_branch.Current)) return true;
+                continue;
+            }
+
+            _branch?.Dispose();
+            _branch = null;
+            if (++_index >= union.Branches.Length) return false;
+            var watch = plan.Watch is { } outer && _returned is not null ? outer with { Known = _returned } : plan.Watch;
+            _branch = SearchCursor.Open(view, plan with { Path = union.Branches[_index].Path, Watch = watch });
+        }
+    }
+
+    public void Dispose() => _branch?.Dispose();
+
+    /// <summary>Whether the record matches this branch and none before it.</summary>
+    private bool IsOwn(in VisibleRecord record)
+    {
+        if (_returned?.Has(record.Key) == true || !union.Branches[_index].Condition.Matches(record.Record)) return false;
+        if (_returned?.TryAdd(record.Key, true) == true) return true;
+        for (var earlier = 0; earlier < _index; earlier++)
+        {
+            plan.Watch?.Tick();
+            if (union.Branches[earlier].Condition.Matches(record.Record)) return false;
+        }
+
+        return true;
+    }
+}
