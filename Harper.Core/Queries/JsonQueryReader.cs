@@ -3,6 +3,7 @@ using System.Text.Json;
 using Harper.Core.Json;
 using Harper.Core.Operations;
 using Harper.Core.Search;
+using Harper.Core.Values;
 
 namespace Harper.Core.Queries;
 

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Runtime.InteropServices;
 using System.Text.Json;
 using Harper.Core.Json;
+using Harper.Core.Operations;
 using Harper.Core.Queries;
 using Harper.Core.Schema;
 
