@@ -13,12 +13,24 @@ public interface IJobs
 
     /// <summary>Resumes a job that began before the node restarted, under the same id.</summary>
     Task<string> ResumeAsync(string id, string type, string? user, Func<IJobProgress, CancellationToken, Task<string>> work) => StartAsync(type, user, work);
+
+    /// <summary>Starts or resumes a job for which something was prepared.</summary>
+    /// <param name="id">The id of a job that began before the node restarted; null: a new job.</param>
+    /// <param name="dropped">Runs in place of the work if the job is cancelled before that begins.</param>
+    internal Task<string> StartAsync(string? id, string type, string? user, Func<IJobProgress, CancellationToken, Task<string>> work, Func<Task> dropped) =>
+        id is null ? StartAsync(type, user, work) : ResumeAsync(id, type, user, work);
+
+    /// <summary>Cancels a job for good, and waits a moment for its end. The job's row tells what became of it.</summary>
+    internal Task CancelAsync(string id, string by) => Task.CompletedTask;
 }
 
 /// <summary>Takes the progress of the work. Reporting is cheap: the text stays in memory and is written to the row at most once a second.</summary>
 public interface IJobProgress
 {
     string JobId { get; }
+
+    /// <summary>Whether a caller has cancelled the job. The work's token does not tell, because a node that stops cancels it too.</summary>
+    bool IsCancelled => false;
 
     void Report(string message);
 

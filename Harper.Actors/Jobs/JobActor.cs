@@ -10,7 +10,8 @@ namespace Harper.Actors.Jobs;
 
 /// <summary>
 /// Runs one job and keeps its row and progress. The work runs beside the actor; every change of status is durable before the next step. Child of JobsActor.
-/// When the actor fails, the work is cancelled and the row says so; nothing is repeated.
+/// When the actor fails, the work is cancelled and the row says so; nothing is repeated. A job that has a place begins at "starting", and one that is
+/// cancelled before its work has begun goes to "running" without it.
 /// <code>creating ──row durable──► waiting ──Run──► starting ──row durable──► running ──work ended──► ending ──row durable──► (stop)</code>
 /// </summary>
 internal sealed class JobActor : DescribedActor, IWithTimers
@@ -24,20 +25,23 @@ internal sealed class JobActor : DescribedActor, IWithTimers
     private readonly JobProgress _progress;
     private readonly CancellationTokenSource _cancellation = new();
     private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly List<TaskCompletionSource> _cancellers = [];
     private JobRow _row;
-    private string _state = "creating";
+    private string _state;
     private bool _writingProgress;
 
-    public JobActor(string id, JobProtocol.Start job, JobTable table, JobSettings settings, IClock clock)
+    public JobActor(JobRow row, JobProtocol.Start job, JobTable table, JobSettings settings, IClock clock)
     {
         _job = job;
         _table = table;
         _settings = settings;
         _clock = clock;
-        _progress = new JobProgress(id);
-        _row = new JobRow(id, job.Type, job.User, JobStatus.Created, clock.NowMs);
+        _progress = new JobProgress(row.Id);
+        _row = row;
+        _state = row.Status == JobStatus.InProgress ? "starting" : "creating";
         Receive<Stored>(OnStored);
         Receive<JobProtocol.Run>(_ => OnRun());
+        Receive<JobProtocol.Cancel>(OnCancel);
         Receive<Ended>(OnEnded);
         Receive<ProgressDue>(_ => OnProgressDue());
         Receive<ProgressStored>(_ => _writingProgress = false);
@@ -46,8 +50,8 @@ internal sealed class JobActor : DescribedActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static Props Props(string id, JobProtocol.Start job, JobTable table, JobSettings settings, IClock clock) =>
-        ActorProps.Of(() => new JobActor(id, job, table, settings, clock)).WithDeploy(Deploy.Local);
+    public static Props Props(JobRow row, JobProtocol.Start job, JobTable table, JobSettings settings, IClock clock) =>
+        ActorProps.Of(() => new JobActor(row, job, table, settings, clock)).WithDeploy(Deploy.Local);
 
     protected override void PreStart() => Store();
 
@@ -57,7 +61,8 @@ internal sealed class JobActor : DescribedActor, IWithTimers
         _job.Started.TrySetException(new OperationError(503, "The job was not started: the node is stopping."));
         // Databases close after jobs, so this write is still committed.
         if (_row.Status is JobStatus.Created or JobStatus.InProgress)
-            _ = _table.WriteAsync(_row with { Status = JobStatus.Error, EndTime = _clock.NowMs, Message = "The job was stopped before it ended." });
+            _ = _table.WriteAsync(_row.CutOff(_clock.NowMs, "The job was stopped before it ended."));
+        foreach (var canceller in _cancellers) canceller.TrySetResult();
     }
 
     protected override string DescribeState() => _state;
@@ -78,6 +83,10 @@ internal sealed class JobActor : DescribedActor, IWithTimers
         }
         switch (_state)
         {
+            case "creating" or "starting" when _row.CancelledBy is not null:
+                _job.Started.TrySetResult(_row.Id);
+                Drop();
+                break;
             case "creating":
                 _state = "waiting";
                 // The job takes its place before its caller is answered, so that the caller's next job cannot overtake it.
@@ -87,7 +96,8 @@ internal sealed class JobActor : DescribedActor, IWithTimers
             case "starting":
                 _state = "running";
                 Timers.StartPeriodicTimer(nameof(ProgressDue), ProgressDue.Instance, _settings.ProgressInterval);
-                Work().PipeTo(Self);
+                _job.Started.TrySetResult(_row.Id);
+                Work(_job.Work).PipeTo(Self);
                 break;
             case "ending":
                 Context.Stop(Self);
@@ -109,18 +119,50 @@ internal sealed class JobActor : DescribedActor, IWithTimers
 
     private void OnRun()
     {
+        if (_state != "waiting") return;
         _state = "starting";
         _row = _row with { Status = JobStatus.InProgress, StartTime = _clock.NowMs };
         Store();
+    }
+
+    private void OnCancel(JobProtocol.Cancel message)
+    {
+        _cancellers.Add(message.Ended);
+        if (_state == "ending" || _row.CancelledBy is not null) return;
+        _row = _row with { CancelledBy = message.By };
+        _progress.IsCancelled = true;
+        if (_state == "waiting") Drop();
+        else if (_state == "running")
+        {
+            // The row says so at once, so that the job is not resumed if the node ends before the work does.
+            _ = _table.WriteAsync(_row);
+            _ = _cancellation.CancelAsync();
+        }
+    }
+
+    private void Drop()
+    {
+        _state = "running";
+        var dropped = _job.Dropped;
+        Work(async (_, _) =>
+        {
+            if (dropped is not null) await dropped().ConfigureAwait(false);
+            throw new OperationCanceledException();
+        }).PipeTo(Self);
     }
 
     private void OnEnded(Ended message)
     {
         Timers.CancelAll();
         _state = "ending";
-        _row = _row with { Status = message.Success ? JobStatus.Complete : JobStatus.Error, EndTime = _clock.NowMs, Message = message.Message, Result = _progress.Result };
+        // Work that was done before it saw the cancellation is complete.
+        _row = message.Success ? _row with { Status = JobStatus.Complete, CancelledBy = null } : _row with { Status = JobStatus.Error };
+        _row = _row with { EndTime = _clock.NowMs, Message = _row.CancelledBy is null ? message.Message : Cancelled(message), Result = _progress.Result };
         Store();
     }
+
+    private string Cancelled(Ended end) =>
+        !end.IsCut ? $"{_row.Cancellation}. {end.Message}" : _progress.Message is { } last ? $"{_row.Cancellation}. Its last report: {last}" : _row.Cancellation;
 
     private void OnProgressDue()
     {
@@ -130,9 +172,9 @@ internal sealed class JobActor : DescribedActor, IWithTimers
         _table.WriteAsync(_row).PipeTo(Self, success: _ => ProgressStored.Instance);
     }
 
-    private Task<Ended> Work()
+    private Task<Ended> Work(Func<IJobProgress, CancellationToken, Task<string>> work)
     {
-        var (work, progress, cancelled, row) = (_job.Work, _progress, _cancellation.Token, _row);
+        var (progress, cancelled, row) = (_progress, _cancellation.Token, _row);
         return Task.Run(async () =>
         {
             try
@@ -145,14 +187,14 @@ internal sealed class JobActor : DescribedActor, IWithTimers
             }
             catch (Exception failure)
             {
-                return new Ended(false, $"There was an error running {row.Type} job with id {row.Id} - {failure.Message}");
+                return new Ended(false, $"There was an error running {row.Type} job with id {row.Id} - {failure.Message}", failure is OperationCanceledException);
             }
         }, CancellationToken.None);
     }
 
     private sealed record Stored(CommitResult Result);
 
-    private sealed record Ended(bool Success, string Message) : IDeadLetterSuppression;
+    private sealed record Ended(bool Success, string Message, bool IsCut = false) : IDeadLetterSuppression;
 
     private sealed record ProgressDue : INotInfluenceReceiveTimeout, IDeadLetterSuppression
     {

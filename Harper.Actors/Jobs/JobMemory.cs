@@ -78,7 +78,8 @@ public sealed record JobPosition
     public int Starts { get; init; }
 
     /// <summary>
-    /// What identifies the source: size and time of a local file, the version of an S3 object. For a URL it is the encoding that the server named.
+    /// What identifies the source: size and time of a local file, the version of an S3 object. For a URL it is the encoding that the server named,
+    /// and for an export to S3 the id of its upload in parts.
     /// </summary>
     public string? Source { get; init; }
 

@@ -4,8 +4,11 @@ namespace Harper.Actors.Jobs;
 internal sealed class JobProgress(string jobId) : IJobProgress
 {
     private string? _message;
+    private volatile bool _isCancelled;
 
     public string JobId { get; } = jobId;
+
+    public bool IsCancelled { get => _isCancelled; set => _isCancelled = value; }
 
     public string? Message => Volatile.Read(ref _message);
 

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Event;
 
 namespace Harper.Actors.Jobs;
 
@@ -11,13 +12,19 @@ internal static class JobProtocol
     {
         /// <summary>The id of a job that began before the node restarted; null: a new job.</summary>
         public string? Id { get; init; }
+
+        /// <summary>Runs in place of the work if the job is cancelled before that begins.</summary>
+        public Func<Task>? Dropped { get; init; }
     }
+
+    /// <summary>To JobsActor, which passes it on to the job: end for good. <c>Ended</c> completes when no such job runs or waits.</summary>
+    public sealed record Cancel(string Id, string By, TaskCompletionSource Ended) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     /// <summary>From a job to JobsActor: the job's row is durable, and it waits for a place to run.</summary>
     public sealed record Waiting;
 
     /// <summary>To a job: begin the work.</summary>
-    public sealed record Run
+    public sealed record Run : IDeadLetterSuppression
     {
         public static readonly Run Instance = new();
     }

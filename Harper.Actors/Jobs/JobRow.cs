@@ -15,4 +15,14 @@ public sealed record JobRow(
 {
     /// <summary>The job's result as a JSON object; empty: none.</summary>
     public ReadOnlyMemory<byte> Result { get; init; }
+
+    /// <summary>The user who cancelled the job; null: nobody did.</summary>
+    internal string? CancelledBy { get; init; }
+
+    /// <summary>The row of a job that ends before its work does.</summary>
+    /// <param name="message">Why, unless the job was cancelled.</param>
+    internal JobRow CutOff(double now, string message) =>
+        this with { Status = JobStatus.Error, EndTime = now, Message = CancelledBy is null ? message : Cancellation };
+
+    internal string Cancellation => $"The job was cancelled by {CancelledBy}";
 }

@@ -8,14 +8,27 @@ internal sealed class JobStarter(ActorSelection jobs) : IJobs
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(30);
 
-    public Task<string> StartAsync(string type, string? user, Func<IJobProgress, CancellationToken, Task<string>> work) => StartAsync(null, type, user, work);
+    /// <summary>How long the caller who cancels a job waits for its end.</summary>
+    private static readonly TimeSpan Ending = TimeSpan.FromSeconds(5);
 
-    public Task<string> ResumeAsync(string id, string type, string? user, Func<IJobProgress, CancellationToken, Task<string>> work) => StartAsync(id, type, user, work);
+    public Task<string> StartAsync(string type, string? user, Func<IJobProgress, CancellationToken, Task<string>> work) => StartAsync(null, type, user, work, null);
 
-    private async Task<string> StartAsync(string? id, string type, string? user, Func<IJobProgress, CancellationToken, Task<string>> work)
+    public Task<string> ResumeAsync(string id, string type, string? user, Func<IJobProgress, CancellationToken, Task<string>> work) => StartAsync(id, type, user, work, null);
+
+    Task<string> IJobs.StartAsync(string? id, string type, string? user, Func<IJobProgress, CancellationToken, Task<string>> work, Func<Task> dropped) =>
+        StartAsync(id, type, user, work, dropped);
+
+    async Task IJobs.CancelAsync(string id, string by)
+    {
+        var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        jobs.Tell(new JobProtocol.Cancel(id, by, ended));
+        await ended.Task.WaitAsync(Ending).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private async Task<string> StartAsync(string? id, string type, string? user, Func<IJobProgress, CancellationToken, Task<string>> work, Func<Task>? dropped)
     {
         var started = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
-        jobs.Tell(new JobProtocol.Start(type, user, work, started) { Id = id });
+        jobs.Tell(new JobProtocol.Start(type, user, work, started) { Id = id, Dropped = dropped });
         try
         {
             return await started.Task.WaitAsync(Deadline).ConfigureAwait(false);

@@ -32,6 +32,7 @@ public sealed class JobTable(IDatabaseHandle system)
         if (row.StartTime is { } started) builder.SetNumber("start_datetime", started);
         if (row.EndTime is { } ended) builder.SetNumber("end_datetime", ended);
         if (row.Message is not null) builder.SetText("message", row.Message);
+        if (row.CancelledBy is not null) builder.SetText("cancelled_by", row.CancelledBy);
         if (!row.Result.IsEmpty) builder.Set("result", ValueOf(row.Result));
         var record = builder.Build();
         var write = new LocalWrite(Name, KeyCodec.FromText(row.Id), WriteMode.Put, record);
@@ -59,7 +60,13 @@ public sealed class JobTable(IDatabaseHandle system)
         return unfinished.ToImmutable();
     }
 
-    private static JobRow Read(EncodedRecord record)
+    internal JobRow? Find(string id)
+    {
+        using var view = system.OpenView();
+        return view.Catalog.Find(Name) is { } table && view.TryRead(table, KeyCodec.FromText(id), out var found) ? Read(found.Record) : null;
+    }
+
+    internal static JobRow Read(EncodedRecord record)
     {
         var texts = new Dictionary<string, string?>();
         var times = new Dictionary<string, double>();
@@ -73,6 +80,9 @@ public sealed class JobTable(IDatabaseHandle system)
         return new JobRow(
             texts.GetValueOrDefault("id") ?? "", texts.GetValueOrDefault("type") ?? "", texts.GetValueOrDefault("user"),
             texts.GetValueOrDefault("status") ?? "", times.GetValueOrDefault("created_datetime"),
-            times.TryGetValue("start_datetime", out var started) ? started : null, null, texts.GetValueOrDefault("message"));
+            times.TryGetValue("start_datetime", out var started) ? started : null, null, texts.GetValueOrDefault("message"))
+        {
+            CancelledBy = texts.GetValueOrDefault("cancelled_by"),
+        };
     }
 }

@@ -23,7 +23,7 @@ internal sealed class JobsActor : DescribedActor, IWithTimers
     private readonly JobSettings _settings;
     private readonly JobTable _table;
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly Queue<IActorRef> _waiting = new();
+    private readonly List<IActorRef> _waiting = [];
     private readonly HashSet<IActorRef> _running = [];
     private readonly List<JobProtocol.Start> _early = [];
     private int _alive;
@@ -38,6 +38,7 @@ internal sealed class JobsActor : DescribedActor, IWithTimers
         Receive<Prepare>(_ => OnPrepare());
         Receive<Prepared>(OnPrepared);
         Receive<JobProtocol.Start>(OnStart);
+        Receive<JobProtocol.Cancel>(OnCancel);
         Receive<JobProtocol.Waiting>(_ => OnWaiting());
         Receive<Terminated>(message => OnEnded(message.ActorRef));
     }
@@ -62,7 +63,7 @@ internal sealed class JobsActor : DescribedActor, IWithTimers
         {
             foreach (var row in table.FindUnfinished())
             {
-                var closed = row with { Status = JobStatus.Error, EndTime = now, Message = "The node stopped before the job ended." };
+                var closed = row.CutOff(now, "The node stopped before the job ended.");
                 if (await table.WriteAsync(closed).ConfigureAwait(false) is CommitResult.Rejected rejected) return new Prepared(rejected.Message);
             }
             return new Prepared(null);
@@ -92,15 +93,30 @@ internal sealed class JobsActor : DescribedActor, IWithTimers
 
     private void Begin(JobProtocol.Start job)
     {
-        var id = job.Id ?? Guid.NewGuid().ToString();
-        Context.Watch(Context.ActorOf(JobActor.Props(id, job, _table, _settings, _services.Clock), id));
+        var row = new JobRow(job.Id ?? Guid.NewGuid().ToString(), job.Type, job.User, JobStatus.Created, _services.Clock.NowMs)
+        {
+            // The node may have ended before a cancelled job had removed what resumes it.
+            CancelledBy = job.Id is null ? null : _table.Find(job.Id)?.CancelledBy,
+        };
+        // Clients of the original poll only while a job is in progress, so a job that need not wait is that from its first row on.
+        var hasPlace = _alive == _running.Count && _alive < _settings.MaxRunning;
+        if (hasPlace) row = row with { Status = JobStatus.InProgress, StartTime = row.CreatedTime };
+        var child = Context.Watch(Context.ActorOf(JobActor.Props(row, job, _table, _settings, _services.Clock), row.Id));
+        if (hasPlace) _running.Add(child);
         _alive++;
         _started++;
     }
 
+    private void OnCancel(JobProtocol.Cancel message)
+    {
+        var job = Context.Child(message.Id);
+        if (job.IsNobody()) message.Ended.TrySetResult();
+        else job.Tell(message);
+    }
+
     private void OnWaiting()
     {
-        _waiting.Enqueue(Sender);
+        _waiting.Add(Sender);
         RunNext();
     }
 
@@ -108,13 +124,15 @@ internal sealed class JobsActor : DescribedActor, IWithTimers
     {
         _alive--;
         _running.Remove(job);
+        _waiting.Remove(job);
         RunNext();
     }
 
     private void RunNext()
     {
-        while (_running.Count < _settings.MaxRunning && _waiting.TryDequeue(out var job))
+        while (_running.Count < _settings.MaxRunning && _waiting is [var job, ..])
         {
+            _waiting.RemoveAt(0);
             if (Context.Child(job.Path.Name).IsNobody()) continue;
             _running.Add(job);
             job.Tell(JobProtocol.Run.Instance);

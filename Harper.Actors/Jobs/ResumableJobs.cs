@@ -22,7 +22,7 @@ public sealed class ResumableJobs(IJobs jobs, string folder)
         // The call is stored in a folder named after the job's id, which exists only once the job has started. So the work waits until the call is stored.
         var remembered = new TaskCompletionSource<JobMemory>(TaskCreationOptions.RunContinuationsAsynchronously);
         string? id = null;
-        var answer = await OperationAnswer.AsJobAsync(new Named(jobs, given => id = given), call, async (progress, stopping) =>
+        var answer = await OperationAnswer.AsJobAsync(new Named(jobs, given => id = given, ForgetAsync), call, async (progress, stopping) =>
             await RunAsync(call, await remembered.Task.ConfigureAwait(false), progress, stopping).ConfigureAwait(false)).ConfigureAwait(false);
         try
         {
@@ -33,6 +33,8 @@ public sealed class ResumableJobs(IJobs jobs, string folder)
             remembered.SetException(failure);
         }
         return answer;
+
+        async Task ForgetAsync() => (await remembered.Task.ConfigureAwait(false)).Forget();
     }
 
     /// <summary>Called once, before callers are served, so that no caller sees a resumed job as ended.</summary>
@@ -49,7 +51,9 @@ public sealed class ResumableJobs(IJobs jobs, string folder)
             found.Memory.Remember(found.Memory.Progress with { Starts = found.Memory.Progress.Starts + 1 });
             // Only super_users start such jobs.
             var call = new OperationCall(found.Type, found.Call, new Caller(found.User, SuperUser: true), CallOrigin.Job);
-            await jobs.ResumeAsync(Path.GetFileName(path), found.Type, found.User, (progress, stopping) => RunAsync(call, found.Memory, progress, stopping)).ConfigureAwait(false);
+            await jobs.StartAsync(
+                Path.GetFileName(path), found.Type, found.User, (progress, stopping) => RunAsync(call, found.Memory, progress, stopping),
+                () => Task.Run(found.Memory.Forget)).ConfigureAwait(false);
         }
     }
 
@@ -63,15 +67,15 @@ public sealed class ResumableJobs(IJobs jobs, string folder)
         }
         finally
         {
-            if (!stopping.IsCancellationRequested) memory.Forget();
+            if (progress.IsCancelled || !stopping.IsCancellationRequested) memory.Forget();
         }
     }
 
-    private sealed class Named(IJobs jobs, Action<string> name) : IJobs
+    private sealed class Named(IJobs jobs, Action<string> name, Func<Task> dropped) : IJobs
     {
         public async Task<string> StartAsync(string type, string? user, Func<IJobProgress, CancellationToken, Task<string>> work)
         {
-            var id = await jobs.StartAsync(type, user, work).ConfigureAwait(false);
+            var id = await jobs.StartAsync(null, type, user, work, dropped).ConfigureAwait(false);
             name(id);
             return id;
         }

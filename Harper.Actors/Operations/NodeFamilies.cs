@@ -42,7 +42,7 @@ public static class NodeFamilies
         new BulkLoadOperations(databases, jobs, csv, writes, outbound, keys, transfers?.Jobs, transfers?.Objects),
         .. transfers is null ? (IOperationFamily[])[] : [new ExportOperations(transfers.Jobs, transfers.Find, transfers.Writer, transfers.Objects, outbound, keys, TimeProvider.System)],
         new DeleteBeforeOperation(databases, jobs),
-        new JobOperations(databases),
+        new JobOperations(databases) { Jobs = jobs },
         new UserOperations(users.Users, users.Changes),
         new RoleOperations(users.Users, users.Changes, databases, users.IsOperation),
         new TokenOperations(users.Users, users.Changes, users.Tokens, users.Sessions),

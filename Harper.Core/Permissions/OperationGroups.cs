@@ -15,7 +15,7 @@ public static class OperationGroups
     private static readonly FrozenDictionary<string, string[]> Groups = new Dictionary<string, string[]>
     {
         ["read_only"] = ReadOnly,
-        ["standard_user"] = [.. ReadOnly, "insert", "update", "upsert", "delete", "transaction", "csv_data_load", "create_attribute"],
+        ["standard_user"] = [.. ReadOnly, "insert", "update", "upsert", "delete", "transaction", "csv_data_load", "cancel_job", "create_attribute"],
     }.ToFrozenDictionary(StringComparer.Ordinal);
 
     /// <summary>

@@ -3,6 +3,9 @@ namespace Harper.Host.CommandLine;
 /// <summary>A command cannot do what it was asked for; the message is shown on the terminal.</summary>
 internal sealed class CommandFailure(string message) : Exception(message)
 {
+    /// <summary>The status with which a node refused; null: none answered.</summary>
+    public int? Status { get; init; }
+
     /// <summary>Runs a command. A failure gives one line and the exit code 1.</summary>
     public static async Task<int> GuardAsync(Func<Task<int>> command, TextWriter errors, string? hint = null)
     {

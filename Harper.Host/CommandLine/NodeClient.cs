@@ -67,7 +67,7 @@ internal sealed class NodeClient : IDisposable
             var body = Parse(text);
             if (answer.IsSuccessStatusCode) return body;
             var reason = body.ValueKind == JsonValueKind.Object && body.TryGetProperty("error", out var error) ? error.ToString() : text;
-            throw new CommandFailure($"{_where} answered {(int)answer.StatusCode}: {reason}");
+            throw new CommandFailure($"{_where} answered {(int)answer.StatusCode}: {reason}") { Status = (int)answer.StatusCode };
         }
         catch (TaskCanceledException failure) when (!cancellation.IsCancellationRequested)
         {

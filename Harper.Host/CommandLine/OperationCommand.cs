@@ -15,10 +15,12 @@ internal static class OperationCommand
             async () =>
             {
                 var (body, json, url) = Read(operation, arguments);
+                var waits = JobWait.Take(body);
                 CurrentFolder.AddTo(body);
                 using var client = NodeClient.Connect(CommandTarget.Take(operation, body, target ?? url, Environment.GetEnvironmentVariable));
                 var answer = await client.RunAsync(body, cancellation).ConfigureAwait(false);
                 await output.WriteLineAsync(json ? JsonSerializer.Serialize(answer, Indented) : ToYaml(answer)).ConfigureAwait(false);
+                if (waits) await JobWait.UntilEndAsync(client, answer, errors, cancellation).ConfigureAwait(false);
                 return 0;
             },
             errors,

@@ -30,7 +30,8 @@ internal sealed class RollingRestart(OwnRestart own, PeerRestarts peers, OtherNo
             if (attempt == Attempts) throw new OperationError(409, $"No node was restarted: {reason}") { RetryAfterSeconds = 5 };
             await peers.PauseAsync(cancellation).ConfigureAwait(false);
         }
-        return await BeginAsync(() => jobs.StartAsync(JobType, user, (progress, stopping) => RollAsync([.. others.All, others.Self], kind, user, progress, stopping))).ConfigureAwait(false);
+        return await BeginAsync(() => jobs.StartAsync(
+            null, JobType, user, (progress, stopping) => RollAsync([.. others.All, others.Self], kind, user, progress, stopping), GiveUpLead)).ConfigureAwait(false);
     }
 
     /// <summary>Begins a job that reloads the components of some nodes, once no other roll runs.</summary>
@@ -56,7 +57,7 @@ internal sealed class RollingRestart(OwnRestart own, PeerRestarts peers, OtherNo
         File.Delete(noteFile);
         var note = JsonSerializer.Deserialize<Note>(text)!;
         _leads = note.IsRoll;
-        await BeginAsync(() => jobs.ResumeAsync(note.Job, JobType, note.User, async (progress, stopping) =>
+        await BeginAsync(() => jobs.StartAsync(note.Job, JobType, note.User, async (progress, stopping) =>
         {
             try
             {
@@ -67,7 +68,13 @@ internal sealed class RollingRestart(OwnRestart own, PeerRestarts peers, OtherNo
             {
                 if (note.IsRoll) _leads = false;
             }
-        })).ConfigureAwait(false);
+        }, () => note.IsRoll ? GiveUpLead() : Task.CompletedTask)).ConfigureAwait(false);
+    }
+
+    private Task GiveUpLead()
+    {
+        _leads = false;
+        return Task.CompletedTask;
     }
 
     private static string Done(List<string> nodes) => $"Restarted: {(nodes.Count == 0 ? "none" : string.Join(", ", nodes))}";
@@ -138,6 +145,7 @@ internal sealed class RollingRestart(OwnRestart own, PeerRestarts peers, OtherNo
             await peers.SettleAsync(stopping).ConfigureAwait(false);
             foreach (var node in nodes)
             {
+                stopping.ThrowIfCancellationRequested();
                 await StepAsync(node, done, progress, async () =>
                 {
                     await (node == others.Self ? RestartSelfAsync(kind, new Note(progress.JobId, user, done, IsRoll: true), stopping) : peers.RestartAsync(node, kind, stopping))

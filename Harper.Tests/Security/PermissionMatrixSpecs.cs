@@ -37,6 +37,7 @@ public sealed class PermissionMatrixSpecs : IAsyncLifetime
         ["drop_attribute"] = """{"database":"dev","table":"dog","attribute":"missing"}""",
         ["create_database"] = """{"database":"dev"}""",
         ["drop_database"] = """{"database":"missing"}""",
+        ["cancel_job"] = """{"id":"none"}""",
         ["get_job"] = """{"id":"none"}""",
         ["user_info"] = "{}",
     };

@@ -11,7 +11,7 @@ internal static class RoleKinds
     private static readonly string[] Databases = ["create_database", "drop_database"];
 
     /// <summary>What every user may, whatever the role.</summary>
-    public static readonly string[] Everybody = ["user_info", "get_job", "describe_all", "registration_info"];
+    public static readonly string[] Everybody = ["user_info", "get_job", "cancel_job", "describe_all", "registration_info"];
 
     public static readonly IReadOnlyList<RoleKind> All =
     [
@@ -31,8 +31,8 @@ internal static class RoleKinds
         new("listed", """
             {"super_user":false,"operations":["read_only","insert"],
             "dev":{"tables":{"dog":{"read":true,"insert":true,"update":true,"delete":true,"attribute_permissions":[]}}}}
-            """, [.. Reads, "insert"]),
-        new("delegated", """{"super_user":false,"operations":["cluster_status","describe_all"]}""", ["cluster_status"]) { WithoutEverybody = ["user_info", "get_job", "registration_info"] },
+            """, [.. Reads, "insert"]) { WithoutEverybody = ["cancel_job"] },
+        new("delegated", """{"super_user":false,"operations":["cluster_status","describe_all"]}""", ["cluster_status"]) { WithoutEverybody = ["user_info", "get_job", "cancel_job", "registration_info"] },
     ];
 }
 

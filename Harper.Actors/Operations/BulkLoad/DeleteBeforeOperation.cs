@@ -66,7 +66,7 @@ public sealed class DeleteBeforeOperation(IDatabaseDirectory databases, IJobs jo
             progress.Report($"{deleted} records deleted");
         }
         while (after is not null);
-        return found == 0 ? "No records found to delete" : $"{deleted} of {found} records successfully deleted";
+        return found == 0 ? "No records found to delete" : $"{deleted} of {found} {(found == 1 ? "record" : "records")} successfully deleted";
     }
 
     /// <summary>Finds the next rows to delete, and the key to continue after; null: the table was read to its end.</summary>

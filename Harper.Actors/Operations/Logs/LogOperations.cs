@@ -1,3 +1,4 @@
+using System.Globalization;
 using Harper.Actors.Data;
 using Harper.Actors.Databases;
 using Harper.Actors.Jobs;
@@ -24,7 +25,7 @@ public sealed class LogOperations(IDatabaseDirectory databases, IJobs jobs) : IO
         var check = new FieldCheck(call.Fields);
         var database = check.Database();
         var table = check.RequiredName("table");
-        if (call.Fields.Number("timestamp") is not { } before)
+        if ((call.Fields.Number("timestamp") ?? NumberIn(call.Fields.Text("timestamp"))) is not { } before)
         {
             before = 0;
             check.Problem(call.Fields.Has("timestamp") ? "'timestamp' must be a number" : "'timestamp' is required");
@@ -33,6 +34,9 @@ public sealed class LogOperations(IDatabaseDirectory databases, IJobs jobs) : IO
         check.Throw();
         return (new DatabaseName(database), new TableName(table), before);
     }
+
+    private static double? NumberIn(string? text) =>
+        double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var number) && double.IsFinite(number) ? number : null;
 
     private ValueTask<OperationAnswer> Read(LogArguments arguments, OperationCall call, CancellationToken cancellation)
     {
@@ -50,12 +54,16 @@ public sealed class LogOperations(IDatabaseDirectory databases, IJobs jobs) : IO
     {
         var database = databases.Require(arguments.Database, 404);
         database.Require(arguments.Table, 404);
-        return await OperationAnswer.AsJobAsync(jobs, call, async (_, _) =>
+        return await OperationAnswer.AsJobAsync(jobs, call, async (_, stopping) =>
         {
             var deleted = 0L;
             // One commit trims only a bounded stretch of the log.
             while (await database.CommitOrThrowAsync<CommitResult.Maintained>(new CommitRequest.TrimLog(Math.BitDecrement(arguments.Before)))
-                .ConfigureAwait(false) is { Count: > 0 } trimmed) deleted += trimmed.Count;
+                .ConfigureAwait(false) is { Count: > 0 } trimmed)
+            {
+                deleted += trimmed.Count;
+                stopping.ThrowIfCancellationRequested();
+            }
             return $"{deleted} transactions deleted from the log of database '{arguments.Database}'";
         }).ConfigureAwait(false);
     }
