@@ -40,7 +40,7 @@ public static class NodeFamilies
         TransferParts? transfers = null, NodeParts? parts = null, bool originalSysInfo = false) =>
     [
         new BulkLoadOperations(databases, jobs, csv, writes, outbound, keys, transfers?.Jobs, transfers?.Objects),
-        .. transfers is null ? (IOperationFamily[])[] : [new ExportOperations(transfers.Jobs, transfers.Find, transfers.Writer, transfers.Objects, outbound, keys, TimeProvider.System)],
+        .. transfers is null ? (IOperationFamily[])[] : [new ExportOperations(transfers.Jobs, transfers.Find, transfers.Writer, transfers.Objects, outbound, keys, TimeProvider.System) { Databases = databases }],
         new DeleteBeforeOperation(databases, jobs),
         new JobOperations(databases) { Jobs = jobs },
         new UserOperations(users.Users, users.Changes),

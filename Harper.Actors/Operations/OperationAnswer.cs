@@ -15,6 +15,9 @@ public sealed record OperationAnswer(int Status, Action<Utf8JsonWriter> Write)
     /// </summary>
     public Func<Utf8JsonWriter, CancellationToken, ValueTask>? Stream { get; init; }
 
+    /// <summary>The only names that the records of the answer have; empty: those of its first record; null: any record may bring new ones.</summary>
+    internal IReadOnlyList<string>? Columns { get; init; }
+
     /// <summary>The body is a file instead of JSON. It replaces everything else if the carrier can send files.</summary>
     public FileAnswer? File { get; init; }
 

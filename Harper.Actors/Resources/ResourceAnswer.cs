@@ -19,6 +19,9 @@ public sealed record ResourceAnswer(int Status)
     /// <summary>Writes an answer that may be long: a JSON array whose elements are sent as they are found. Replaces <see cref="Value"/>.</summary>
     public Func<Utf8JsonWriter, CancellationToken, ValueTask>? Stream { get; init; }
 
+    /// <inheritdoc cref="Operations.OperationAnswer.Columns"/>
+    internal IReadOnlyList<string>? Columns { get; init; }
+
     /// <summary>An answer with a content type of its own, sent unchanged. Replaces <see cref="Value"/>.</summary>
     public RawContent? Raw { get; init; }
 

@@ -36,7 +36,7 @@ internal static class TableReading
                 : ResourceAnswer.Missing;
         }
         var writer = new SelectionWriter(select, access.DatabaseName, access.Definition, access.Readable, request.Data);
-        return With(answer, json => writer.Write(record, json), select?.Attributes.Any(selected => IsDerived(access, selected.Name)) == true);
+        return With(select is null ? answer : answer with { Columns = ColumnsOf(select) }, json => writer.Write(record, json), select?.Attributes.Any(selected => IsDerived(access, selected.Name)) == true);
     }
 
     public static ResourceAnswer Collection(ResourceRequest request, TableAccess access, RecordQuery query)
@@ -54,8 +54,12 @@ internal static class TableReading
                 await RecordOutput.FlushIfFullAsync(json, stopped).ConfigureAwait(false);
             }
             json.WriteEndArray();
-        });
+        }) with { Columns = ColumnsOf(query.Select) };
     }
+
+    private static string[]? ColumnsOf(Selection? select) => select is { Form: SelectionForm.Object } && select.Attributes.All(selected => selected.Name != "*")
+        ? [.. select.Attributes.Select(selected => selected.Name)]
+        : null;
 
     /// <summary>Deletes the records that a query finds, in one transaction for every <see cref="DeletedAtOnce"/> of them.</summary>
     public static async Task DeleteAsync(ResourceRequest request, TableAccess access, CancellationToken cancellation)

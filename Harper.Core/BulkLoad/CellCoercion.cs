@@ -1,12 +1,21 @@
+using System.Collections.Frozen;
 using System.Globalization;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 
 namespace Harper.Core.BulkLoad;
 
-/// <summary>Turns a cell of a CSV file into a value (R-BLK-06): by the declared type of its attribute, or else by what the cell looks like.</summary>
+/// <summary>Turns a cell of a CSV file into a value (R-BLK-06): by the declared type of its attribute, or else by the type of its column.</summary>
 public static partial class CellCoercion
 {
+    /// <summary>The greatest whole number whose neighbours float64 tells apart.</summary>
+    internal const double MaxExact = 9007199254740991;
+
+    /// <summary>What programs write where a value is missing. Such a cell may stand in a column of numbers.</summary>
+    private static readonly FrozenSet<string>.AlternateLookup<ReadOnlySpan<char>> Missing = FrozenSet.ToFrozenSet(
+        [@"\N", "null", "nan", "undefined", "none", "na", "n/a", "-", "--", "?", "#N/A", "#NV", "#REF!", "#DIV/0!", "#VALUE!", "#NUM!", "#NAME?", "#NULL!"],
+        StringComparer.OrdinalIgnoreCase).GetAlternateLookup<ReadOnlySpan<char>>();
+
     /// <summary>Writes the cell as a JSON value.</summary>
     /// <param name="type">The attribute's declared type; null or <c>Any</c>: guess.</param>
     public static void Write(Utf8JsonWriter json, string cell, string? type) => Write(json, cell, new CellRules { Type = type }, isQuoted: false);
@@ -14,23 +23,32 @@ public static partial class CellCoercion
     /// <summary>Writes the cell as a JSON value by the rules of its column.</summary>
     public static void Write(Utf8JsonWriter json, string cell, in CellRules rules, bool isQuoted)
     {
-        if (cell is ['=', '"', .. var formula, '"'] && !formula.Contains('"', StringComparison.Ordinal))
+        var isText = isQuoted && rules.QuotedIsText;
+        if (rules.IsGuarded && FormulaGuard.IsOn(cell)) (cell, isText) = (cell[1..], true);
+        else if (cell is ['=', '"', .. var formula, '"'] && !formula.Contains('"', StringComparison.Ordinal))
         {
             // ="007": programs write a text this way so that a spreadsheet does not turn it into a number.
-            json.WriteStringValue(formula);
+            if (rules.IsTold) Write(json, formula, rules with { QuotedIsText = true }, isQuoted: true);
+            else json.WriteStringValue(formula);
             return;
         }
+        if (IsNull(cell, rules, isText))
+        {
+            json.WriteNullValue();
+            return;
+        }
+        if (rules.IsTold && ToldTypes.TryWrite(json, cell, rules)) return;
         switch (rules.Type)
         {
-            case null or "Any":
-                WriteGuess(json, cell, rules, isQuoted);
+            case null or "Any" when isText || rules.Kind == ColumnKind.String:
+                if (isText && IsContainer(cell)) json.WriteRawValue(cell);
+                else json.WriteStringValue(cell);
                 break;
-            case "String" or "ID" when cell == @"\N":
-                json.WriteNullValue();
+            case null or "Any":
+                WriteGuess(json, cell, rules);
                 break;
             case "String" or "ID":
-                if (rules.QuotedIsText && !isQuoted && cell.Length == 0) json.WriteNullValue();
-                else json.WriteStringValue(cell);
+                json.WriteStringValue(cell);
                 break;
             case "Int" or "Long" or "Float" or "BigInt" when JsonNumber().IsMatch(cell) && !(rules.HasDecimalCommas && cell.Contains('.', StringComparison.Ordinal)):
                 json.WriteRawValue(cell);
@@ -44,28 +62,46 @@ public static partial class CellCoercion
                 json.WriteStringValue(date);
                 break;
             default:
-                if (cell.Length == 0 || IsNull(cell)) json.WriteNullValue();
-                else json.WriteStringValue(cell); // The table's own check reports the problem.
+                // Lists, nested types and blobs are JSON. The table's own check reports a value that does not fit.
+                if (IsContainer(cell)) json.WriteRawValue(cell);
+                else json.WriteStringValue(cell);
                 break;
         }
     }
 
     /// <summary>
-    /// Why a cell cannot be written as its declared type without guessing; null: no guess is needed, or the table's own check reports the problem.
+    /// Why a cell cannot be written as its column's type without guessing; null: no guess is needed, or the table's own check reports the problem.
     /// </summary>
-    internal static string? ProblemOf(string cell, in CellRules rules)
+    internal static string? ProblemOf(string cell, in CellRules rules, bool isQuoted)
     {
-        if (cell.Length == 0) return null;
-        switch (rules.Type)
-        {
-            case "Date" when rules.Dates == DateOrder.Unknown && SpelledDate.IsUnclear(cell):
-                return $"'{cell}' may have the day or the month first: say which with 'dates': 'dmy' or 'mdy'";
-            case "Int" or "Long" or "Float" or "BigInt" when SpelledNumber.Read(cell) is not NumberMarks.None and var marks && !rules.IsClear(marks):
-                return Unclear(cell);
-            default:
-                return null;
-        }
+        if (rules.Type is null or "Any" or "String" or "ID" || IsNull(cell, rules, isQuoted && rules.QuotedIsText)) return null;
+        if (rules.IsGuarded) cell = FormulaGuard.Remove(cell);
+        if (rules.IsTold && cell is ['=', '"', .. var formula, '"']) cell = formula;
+        if (rules.Type == "Date" && rules.Dates == DateOrder.Unknown && SpelledDate.IsUnclear(cell))
+            return $"'{cell}' may have the day or the month first: say which with 'dates': 'dmy' or 'mdy'";
+        if (ToldTypes.IsNumber(rules.Type) && SpelledNumber.Read(cell) is not NumberMarks.None and var marks && !rules.IsClear(marks)) return Unclear(cell);
+        return rules.IsTold && !ToldTypes.TryWrite(null, cell, rules) ? $"'{CsvBatches.Short(cell)}' is no {rules.Type}" : null;
     }
+
+    /// <summary>How a cell that is a number is written.</summary>
+    /// <param name="isDeclared">False: digits that float64 would round are a code and not a number.</param>
+    internal static NumberMarks MarksOf(string cell, bool isDeclared)
+    {
+        var marks = SpelledNumber.Read(cell);
+        if (isDeclared || (cell.Length < 16 && !cell.AsSpan().ContainsAny('e', 'E'))) return marks;
+        if (marks == NumberMarks.None) return IsPlainNumber(cell, default) && IsExact(cell) ? NumberMarks.Point : marks;
+        var (point, comma) = SpelledNumber.Both(cell);
+        return (point.Length == 0 || IsExact(point)) && (comma.Length == 0 || IsExact(comma)) ? marks : NumberMarks.None;
+    }
+
+    internal static bool IsMissing(string cell) => Missing.Contains(cell.AsSpan().Trim());
+
+    internal static bool IsFlag(string cell) => cell is "true" or "TRUE" or "True" or "false" or "FALSE" or "False";
+
+    /// <summary>Whether the cell is a JSON object or list.</summary>
+    internal static bool IsContainer(string cell) => cell.AsSpan().TrimEnd() is ['{', .., '}'] or ['[', .., ']'] && IsJson(cell);
+
+    internal static bool IsJsonNumber(string cell) => JsonNumber().IsMatch(cell);
 
     /// <summary>For messages: the two ways to read the cell, and the option that decides between them.</summary>
     internal static string Unclear(string cell)
@@ -75,22 +111,26 @@ public static partial class CellCoercion
         return $"{readings}: say which with 'decimal': '.' or ','";
     }
 
-    private static void WriteGuess(Utf8JsonWriter json, string cell, in CellRules rules, bool isQuoted)
+    /// <param name="isText">The file marks the cell as a text.</param>
+    private static bool IsNull(string cell, in CellRules rules, bool isText)
     {
-        if (rules.QuotedIsText && (isQuoted || cell.Length == 0))
-        {
-            if (!isQuoted) json.WriteNullValue();
-            else if (cell.Length > 0 && cell[0] is '{' or '[' && IsJson(cell)) json.WriteRawValue(cell);
-            else json.WriteStringValue(cell);
-        }
-        else if (cell.Length == 0) json.WriteStringValue(cell);
+        var holdsTexts = rules.Type is "String" or "ID" || rules.Kind == ColumnKind.String;
+        var holdsAny = rules.Type is null or "Any" && rules.Kind == ColumnKind.Any;
+        if (isText && (holdsTexts || rules.Type is null or "Any" or "Bytes" or "Blob")) return false;
+        if (rules.Nulls?.Contains(cell) == true) return true;
+        if (holdsTexts || holdsAny) return cell.Length == 0 ? rules.QuotedIsText : rules.Nulls is null && (holdsAny ? IsNull(cell) : cell == @"\N");
+        if (string.IsNullOrWhiteSpace(cell)) return true;
+        return rules.Nulls is null && (rules.Kind == ColumnKind.Any ? IsNull(cell) : !char.IsAsciiDigit(cell[0]) && IsMissing(cell));
+    }
+
+    private static void WriteGuess(Utf8JsonWriter json, string cell, in CellRules rules)
+    {
+        if (cell.Length == 0) json.WriteStringValue(cell);
         else if (rules.QuotedIsText && !rules.HasDecimalCommas && !rules.DoubtsPoints && JsonNumber().IsMatch(cell)) json.WriteRawValue(cell);
-        else if (IsNull(cell)) json.WriteNullValue();
-        else if (cell is "true" or "TRUE" or "True") json.WriteBooleanValue(true);
-        else if (cell is "false" or "FALSE" or "False") json.WriteBooleanValue(false);
+        else if (IsFlag(cell)) json.WriteBooleanValue(cell[0] is 't' or 'T');
         else if (IsPlainNumber(cell, rules)) WriteNumber(json, cell, cell);
         else if (rules.IsNumeric && TryWriteSpelled(json, cell, rules)) return;
-        else if (cell[0] is '{' or '[' && IsJson(cell)) json.WriteRawValue(cell);
+        else if (IsContainer(cell)) json.WriteRawValue(cell);
         else json.WriteStringValue(cell);
     }
 
@@ -113,22 +153,26 @@ public static partial class CellCoercion
         return true;
     }
 
-    /// <summary>Writes a number. Beyond 2^53 - 1 it writes the cell as text, since float64 would round some identifiers.</summary>
+    /// <summary>Writes a number. If float64 would round its digits, it writes the cell as text, since they may be an identifier.</summary>
     private static void WriteNumber(Utf8JsonWriter json, string cell, ReadOnlySpan<char> text)
     {
         var number = double.Parse(text, CultureInfo.InvariantCulture);
-        if (Math.Abs(number) <= 9007199254740991) json.WriteNumberValue(number);
+        if (IsExact(text, number)) json.WriteNumberValue(number);
         else json.WriteStringValue(cell);
     }
 
-    private static bool? FlagOf(string cell) => cell.Trim().ToLowerInvariant() switch
+    private static bool IsExact(string text) => IsExact(text, double.Parse(text, CultureInfo.InvariantCulture));
+
+    private static bool IsExact(ReadOnlySpan<char> text, double number) => Math.Abs(number) <= MaxExact || (double.IsFinite(number) && text.ContainsAny('e', 'E'));
+
+    internal static bool? FlagOf(string cell) => cell.Trim().ToLowerInvariant() switch
     {
         "true" or "yes" or "y" or "1" => true,
         "false" or "no" or "n" or "0" => false,
         _ => null,
     };
 
-    private static bool IsNull(string cell) => cell is "null" or "NULL" or "undefined" or "NaN" or @"\N"; // MySQL and PostgreSQL write \N.
+    internal static bool IsNull(string cell) => cell is "null" or "NULL" or "undefined" or "NaN" or @"\N"; // MySQL and PostgreSQL write \N.
 
     private static bool IsJson(string cell)
     {
@@ -144,9 +188,9 @@ public static partial class CellCoercion
     }
 
     // No leading zeros (they are part of codes), no exponents (they are part of names), no plus (it is part of telephone numbers).
-    [GeneratedRegex(@"^-?(0|[1-9]\d*)?(\.\d*)?$")]
+    [GeneratedRegex(@"^-?(0|[1-9][0-9]*)?(\.[0-9]*)?$")]
     private static partial Regex PlainNumber();
 
-    [GeneratedRegex(@"^-?(0|[1-9]\d*)(\.\d+)?([eE][+-]?\d+)?$")]
+    [GeneratedRegex(@"^-?(0|[1-9][0-9]*)(\.[0-9]+)?([eE][+-]?[0-9]+)?$")]
     private static partial Regex JsonNumber();
 }

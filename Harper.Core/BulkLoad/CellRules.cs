@@ -1,4 +1,9 @@
+using System.Collections.Frozen;
+
 namespace Harper.Core.BulkLoad;
+
+/// <summary>The type that the cells of a column show. <see cref="Any"/>: each cell becomes what it looks like.</summary>
+internal enum ColumnKind : byte { Any, String, Float, Boolean, Json }
 
 /// <summary>How the cells of one column are read. The default rules hold for a cell whose column is otherwise unknown.</summary>
 public readonly record struct CellRules
@@ -22,6 +27,18 @@ public readonly record struct CellRules
 
     /// <summary>A cell in quotes is text, and an empty cell without quotes is null.</summary>
     public bool QuotedIsText { get; init; }
+
+    /// <summary>The type of a column whose attribute has none.</summary>
+    internal ColumnKind Kind { get; init; }
+
+    /// <inheritdoc cref="CsvColumn.IsTold"/>
+    internal bool IsTold { get; init; }
+
+    /// <summary>The words that mean null; null: the usual ones.</summary>
+    internal FrozenSet<string>? Nulls { get; init; }
+
+    /// <summary>Texts have a <see cref="FormulaGuard"/>, which is removed.</summary>
+    internal bool IsGuarded { get; init; }
 
     public char DecimalMark => HasDecimalCommas ? ',' : '.';
 

@@ -1,28 +1,23 @@
 using System.Collections.Frozen;
-using System.Globalization;
 
 namespace Harper.Core.BulkLoad;
 
-/// <summary>Collects what the cells of one column show: whether they are numbers, and how numbers and dates are written.</summary>
-internal sealed class ColumnEvidence(CsvColumn column)
+/// <summary>Collects what the cells of one column show: the one type that fits them, and how numbers and dates are written.</summary>
+internal sealed class ColumnEvidence(CsvColumn column, LoadOptions options)
 {
-    /// <summary>What programs write where a value is missing. Such a cell may stand in a column of numbers.</summary>
-    private static readonly FrozenSet<string>.AlternateLookup<ReadOnlySpan<char>> Missing = FrozenSet.ToFrozenSet(
-        ["", @"\N", "null", "nan", "undefined", "none", "na", "n/a", "-", "--", "?", "inf", "infinity", "-infinity", "#N/A", "#NV", "#REF!", "#DIV/0!", "#VALUE!", "#NUM!", "#NAME?", "#NULL!"],
-        StringComparer.OrdinalIgnoreCase).GetAlternateLookup<ReadOnlySpan<char>>();
+    /// <summary>The words that databases write for null in columns of any type.</summary>
+    public static readonly string[] NullWords = ["NULL", "null"];
 
-    private readonly Dictionary<NumberMarks, (int Count, int Line, string Cell)> _marks = [];
-    private (int Count, int Line, string Cell) _texts, _spaced;
-    private bool _hasDayFirst, _hasMonthFirst;
+    private readonly Dictionary<NumberMarks, CellTally> _marks = [];
+    private CellTally _numbers, _flags, _containers, _broken, _texts, _missing, _nulls, _spaced;
+    private bool _hasDayFirst, _hasMonthFirst, _groupsByPoint, _groupsByComma;
 
     public CsvColumn Column { get; } = column;
-
-    public long Numbers { get; private set; }
 
     /// <summary>
     /// Whether all values are numbers, however they are written. Groups such as 1.234.567 alone do not prove it, since they may be addresses.
     /// </summary>
-    public bool IsNumeric => _texts.Count == 0 && Numbers > CountOf(NumberMarks.Groups);
+    public bool IsNumeric => Values == _numbers.Count && _numbers.Count > CountOf(NumberMarks.Groups);
 
     public bool HasPoints => CountOf(NumberMarks.Point) > 0;
 
@@ -31,10 +26,19 @@ internal sealed class ColumnEvidence(CsvColumn column)
     /// <summary>Whether a number is written in another way than in JSON, or a date begins with its day or month.</summary>
     public bool IsOdd { get; private set; }
 
+    /// <summary>Whether every cell is a text by itself too.</summary>
+    public bool HasOnlyTexts => Values == _texts.Count && _missing.Count == 0 && _nulls.Count == 0;
+
+    /// <summary>Whether a cell has a word such as <c>n/a</c>, which is a text unless its column shows that a value is missing.</summary>
+    public bool HasMissing { get; private set; }
+
+    private long Values => _numbers.Count + _flags.Count + _containers.Count + _broken.Count + _texts.Count;
+
+    public long Nulls => _nulls.Count;
+
     public void Add(string cell, in CsvRow row)
     {
-        if (cell.Length == 0 || Column.Name is null) return;
-        if (Column.Type is "String" or "ID" or "Boolean" or "Bytes") return;
+        if (cell.Length == 0 || Column.Name is null || options.Nulls?.Contains(cell) == true) return;
         if (Column.Type == "Date")
         {
             var order = SpelledDate.OrderOf(cell);
@@ -43,66 +47,117 @@ internal sealed class ColumnEvidence(CsvColumn column)
             IsOdd |= order != DateOrder.Unknown;
             return;
         }
-        var marks = char.IsLetter(cell[0]) ? NumberMarks.None : SpelledNumber.Read(cell);
-        if (marks == NumberMarks.None)
-        {
-            if (Missing.Contains(cell.AsSpan().Trim())) return;
-            Count(ref _texts, cell, row);
-            if (char.IsWhiteSpace(cell[0]) || char.IsWhiteSpace(cell[^1])) Count(ref _spaced, cell, row);
-            return;
-        }
-        Numbers++;
-        if (marks == NumberMarks.Whole) return;
-        IsOdd |= (marks & NumberMarks.Odd) != 0;
-        marks &= ~NumberMarks.Odd;
-        var seen = _marks.GetValueOrDefault(marks);
-        if (seen.Count == 0) seen = (0, row.Line, cell);
-        _marks[marks] = seen with { Count = seen.Count + 1 };
+        if (Column.Type is not (null or "Any") && !ToldTypes.IsNumber(Column.Type)) return;
+        var marks = char.IsLetter(cell[0]) ? NumberMarks.None : CellCoercion.MarksOf(cell, isDeclared: Column.Type is not (null or "Any"));
+        if (marks == NumberMarks.None) AddOther(cell, row);
+        else AddNumber(cell, marks, row);
     }
 
     /// <param name="fileHasCommas">Whether the file's columns of numbers have decimal commas; null: they have neither mark, or both.</param>
-    public CellRules Rules(CsvLayout layout, LoadOptions options, bool? fileHasCommas, bool quotedIsText)
+    /// <param name="first">The rules that hold before any cell is known.</param>
+    public CellRules Rules(CellRules first, CsvLayout layout, bool? fileHasCommas)
     {
-        var rules = new CellRules
-        {
-            Type = Column.Type, IsNumeric = IsNumeric, QuotedIsText = quotedIsText,
-            Dates = options.Dates != DateOrder.Unknown ? options.Dates : _hasDayFirst == _hasMonthFirst ? DateOrder.Unknown : _hasDayFirst ? DateOrder.DayFirst : DateOrder.MonthFirst,
-        };
+        var seen = _hasDayFirst == _hasMonthFirst ? DateOrder.Unknown : _hasDayFirst ? DateOrder.DayFirst : DateOrder.MonthFirst;
+        var rules = first with { IsNumeric = IsNumeric, Dates = options.Dates != DateOrder.Unknown ? options.Dates : seen };
         if (options.Decimal is { } told) return rules with { HasDecimalCommas = told == ',', HasThousands = true };
-        // If commas separate the columns, a comma within quotes may also separate the parts of a list.
-        var mayHaveCommas = layout.Separator != ',';
-        if (HasPoints && HasCommas) return rules;
-        if (HasPoints) return rules with { HasThousands = true };
-        if (HasCommas) return mayHaveCommas ? rules with { HasDecimalCommas = true, HasThousands = true } : rules;
-        if (!mayHaveCommas) return rules;
-        if (fileHasCommas is { } commas) return rules with { HasDecimalCommas = commas, HasThousands = true };
+        // If commas separate the columns, a comma within quotes may also separate the parts of a list, unless the column is known to hold numbers.
+        var isDeclared = ToldTypes.IsNumber(Column.Type);
+        var (points, commas) = (HasPoints || (isDeclared && _groupsByComma), HasCommas || (isDeclared && _groupsByPoint));
+        if (points && commas) return rules;
+        if (points) return rules with { HasThousands = true };
+        if (commas) return layout.Separator != ',' || isDeclared ? rules with { HasDecimalCommas = true, HasThousands = true } : rules;
+        if (layout.Separator == ',') return rules;
+        if (fileHasCommas is { } others) return rules with { HasDecimalCommas = others, HasThousands = true };
         return rules with { DoubtsPoints = layout.Separator == ';' };
     }
 
-    /// <summary>Notes for the caller: values that stay text although they may be numbers, and values that look like typing errors.</summary>
+    /// <summary>Gives a column without a declared type the one that fits all its values. Text fits every value, and loses nothing.</summary>
+    /// <param name="textNulls">The words that are null in a column of texts.</param>
+    public CellRules Typed(CellRules rules, FrozenSet<string> textNulls)
+    {
+        if (Column.Type is not (null or "Any") || Column.IsTold || (Values == 0 && !HasMissing)) return rules;
+        if (IsNumeric && Unclear(rules).Count == 0) return rules with { Kind = ColumnKind.Float };
+        // Beside a few booleans or lists, words such as None are more likely names than missing values.
+        var isMostlyValues = Values > _missing.Count;
+        if (isMostlyValues && _flags.Count == Values) return rules with { Kind = ColumnKind.Boolean };
+        if (isMostlyValues && _containers.Count + _broken.Count == Values && _containers.Count >= _broken.Count) return rules with { Kind = ColumnKind.Json };
+        return rules with { Kind = ColumnKind.String, Nulls = textNulls };
+    }
+
+    /// <summary>Notes for the caller: the cells that do not fit the others of their column, and values that look like typing errors.</summary>
     public IEnumerable<string> Notes(CellRules rules)
     {
-        var left = _marks.Where(seen => !rules.IsClear(seen.Key)).Select(seen => seen.Value).ToList();
-        if (rules.IsNumeric && rules.Type is null or "Any" && left.Count > 0)
+        var name = Column.Name;
+        var keep = $"say 'types': {{\"{name}\": \"String\"}} to keep every cell as it is";
+        if (IsNumeric && Column.Type is null or "Any" && Unclear(rules) is { Count: > 0 } unclear)
         {
-            var first = left.MinBy(seen => seen.Line);
-            yield return $"{Counted(left.Sum(seen => seen.Count), "value")} of column '{Column.Name}' stayed text, the first in line {first.Line}: {CellCoercion.Unclear(Short(first.Cell))}";
+            var what = rules.Kind == ColumnKind.String ? "All values" : unclear.Counted("value");
+            yield return $"{what} of column '{name}' stayed text, the first in line {unclear.Line}: {CellCoercion.Unclear(unclear.Cell)}";
         }
-        if (_texts.Count > 0 && _texts.Count * 3L <= Numbers)
-            yield return $"Column '{Column.Name}' has {Numbers.ToString(CultureInfo.InvariantCulture)} numbers and {Counted(_texts.Count, "text")}, the first in line {_texts.Line}: '{Short(_texts.Cell)}'";
-        if (_spaced.Count > 0)
-            yield return $"{Counted(_spaced.Count, "value")} of column '{Column.Name}' begin or end with a space, the first in line {_spaced.Line}: '{Short(_spaced.Cell)}'";
+        else if (rules.Kind == ColumnKind.String && Misfits() is var (type, misfits) && misfits.Count > 0)
+        {
+            yield return $"Column '{name}' was loaded as text, because it has {misfits.Counted("value")} among its {type}s that cannot be one, {misfits.First}."
+                + " 'types' chooses another type, and 'nulls' names words that mean null";
+        }
+        if (_missing.Count > 0 && (rules.Kind is ColumnKind.Float or ColumnKind.Boolean or ColumnKind.Json || IsOnlyMissing(rules)))
+            yield return $"Words for a missing value in column '{name}' ({_missing.Count}) were loaded as null, {_missing.First}: {keep}";
+        if (rules.Kind == ColumnKind.Json && _broken.Count > 0)
+            yield return $"Column '{name}' holds JSON, but for {_broken.Counted("value")} that stayed text, {_broken.First}";
+        if (rules.Kind == ColumnKind.String && _nulls.Count > 0)
+        {
+            yield return rules.Nulls!.Contains(_nulls.Cell)
+                ? $"Words for null in column '{name}' ({_nulls.Count}) were loaded as null, {_nulls.First}: {keep}"
+                : $"'{_nulls.Cell}' in line {_nulls.Line} of column '{name}' stayed text: say 'nulls': [\"{_nulls.Cell}\"] if it means null";
+        }
+        if (_spaced.Count > 0) yield return $"{_spaced.Counted("value")} of column '{name}' begin or end with a space, {_spaced.First}";
     }
 
-    private int CountOf(NumberMarks marks) => _marks.GetValueOrDefault(marks).Count;
+    private bool IsOnlyMissing(CellRules rules) => Values == 0 && rules is { Kind: ColumnKind.Any, Type: null or "Any", QuotedIsText: false };
 
-    private static void Count(ref (int Count, int Line, string Cell) seen, string cell, in CsvRow row)
+    private void AddNumber(string cell, NumberMarks marks, in CsvRow row)
     {
-        if (seen.Count == 0) seen = (0, row.Line, cell);
-        seen.Count++;
+        _numbers.Add(cell, row);
+        if (marks == NumberMarks.Whole) return;
+        IsOdd |= (marks & NumberMarks.Odd) != 0;
+        marks &= ~NumberMarks.Odd;
+        if (marks == NumberMarks.Groups && cell.Contains(',', StringComparison.Ordinal)) _groupsByComma = true;
+        else if (marks == NumberMarks.Groups) _groupsByPoint = true;
+        var seen = _marks.GetValueOrDefault(marks);
+        seen.Add(cell, row);
+        _marks[marks] = seen;
     }
 
-    private static string Counted(int count, string what) => $"{count.ToString(CultureInfo.InvariantCulture)} {what}{(count == 1 ? "" : "s")}";
+    private void AddOther(string cell, in CsvRow row)
+    {
+        if (string.IsNullOrWhiteSpace(cell)) return;
+        if (options.Nulls is null && CellCoercion.IsMissing(cell))
+        {
+            if (NullWords.Contains(cell)) _nulls.Add(cell, row);
+            else if (cell != @"\N") _missing.Add(cell, row);
+            HasMissing |= !CellCoercion.IsNull(cell);
+        }
+        else if (CellCoercion.IsFlag(cell)) _flags.Add(cell, row);
+        else if (CellCoercion.IsContainer(cell)) _containers.Add(cell, row);
+        else if (cell[0] is '{' or '[') _broken.Add(cell, row);
+        else
+        {
+            _texts.Add(cell, row);
+            if (char.IsWhiteSpace(cell[0]) || char.IsWhiteSpace(cell[^1])) _spaced.Add(cell, row);
+        }
+    }
 
-    private static string Short(string cell) => cell.Length > 60 ? cell[..60] + "..." : cell;
+    /// <summary>The numbers that the rules cannot read in one way only.</summary>
+    private CellTally Unclear(CellRules rules) => CellTally.Sum(_marks
+        .Where(seen => !rules.IsClear(seen.Key) || (seen.Key == NumberMarks.Groups && (rules.HasDecimalCommas ? _groupsByComma : _groupsByPoint)))
+        .Select(seen => seen.Value));
+
+    /// <summary>The type that at least half of the values have, and the values that do not have it.</summary>
+    private (string Type, CellTally Cells) Misfits()
+    {
+        if (_numbers.Count * 2 >= Values) return ("number", CellTally.Sum(_flags, _containers, _broken, _texts));
+        if (_flags.Count * 2 >= Values) return ("boolean", CellTally.Sum(_numbers, _containers, _broken, _texts));
+        return _containers.Count * 2 >= Values ? ("JSON value", CellTally.Sum(_numbers, _flags, _broken, _texts)) : ("text", default);
+    }
+
+    private long CountOf(NumberMarks marks) => _marks.GetValueOrDefault(marks).Count;
 }

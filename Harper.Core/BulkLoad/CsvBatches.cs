@@ -86,7 +86,8 @@ public sealed class CsvBatches(TableDefinition table, int maxRecords, int maxByt
             var column = columns[i];
             if (column.Name is null && !column.IsLeftOut && !string.IsNullOrWhiteSpace(cell))
                 return $"has '{Short(cell)}' in column {i + 1}, which the header does not name: name it there or with 'columns': {{\"\": \"a name\"}}, where null leaves it out";
-            if (column.Type is not null && CellCoercion.ProblemOf(cell, reading.Rules[i]) is { } problem) return $"column '{column.Name}': {problem}";
+            if (column.Type is not null && CellCoercion.ProblemOf(cell, reading.Rules[i], row.Quoted?[i] ?? false) is { } problem)
+                return $"column '{column.Name}': {problem}";
         }
         return null;
     }
@@ -99,11 +100,13 @@ public sealed class CsvBatches(TableDefinition table, int maxRecords, int maxByt
         for (var i = 0; i < columns.Length && i < row.Cells.Length; i++)
         {
             if (columns[i].Name is not { } name || (i == reading.KeyIndex && string.IsNullOrWhiteSpace(row.Cells[i]))) continue;
+            var isQuoted = row.Quoted?[i] ?? false;
+            if (reading.SkipsEmpty && row.Cells[i].Length == 0 && !(isQuoted && reading.Rules[i].QuotedIsText)) continue;
             json.WritePropertyName(name);
-            CellCoercion.Write(json, row.Cells[i], reading.Rules[i], row.Quoted?[i] ?? false);
+            CellCoercion.Write(json, row.Cells[i], reading.Rules[i], isQuoted);
         }
         json.WriteEndObject();
     }
 
-    private static string Short(string cell) => cell.Length > MaxShown ? cell[..MaxShown] + "..." : cell;
+    internal static string Short(string cell) => cell.Length > MaxShown ? cell[..MaxShown] + "..." : cell;
 }

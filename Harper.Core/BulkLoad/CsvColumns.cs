@@ -8,7 +8,14 @@ namespace Harper.Core.BulkLoad;
 /// <param name="Name">The column's attribute; null: the header does not name the column, or the caller leaves it out.</param>
 /// <param name="Type">The attribute's declared type.</param>
 /// <param name="IsLeftOut">The caller leaves the column out, so its values do not matter.</param>
-public readonly record struct CsvColumn(string? Name, string? Type, bool IsLeftOut = false);
+public readonly record struct CsvColumn(string? Name, string? Type, bool IsLeftOut = false)
+{
+    /// <summary>The column's name in the file.</summary>
+    internal string? Written { get; init; }
+
+    /// <summary>The caller named the type, so the load checks the cells itself.</summary>
+    internal bool IsTold { get; init; }
+}
 
 /// <summary>The columns of a CSV file, read from its header. Names are checked, and a repeated name gets a number.</summary>
 public sealed class CsvColumns
@@ -34,6 +41,8 @@ public sealed class CsvColumns
             throw OperationError.Bad($"'columns' names '{unknown}', which is no column of the file. It has {Listed(written)}");
         var taken = new HashSet<string>(written.Where(name => !options.Columns.ContainsKey(name)), StringComparer.Ordinal);
         var seen = new HashSet<string>(StringComparer.Ordinal);
+        var key = table is null ? null : KeyUnderAnotherName(written, table, options);
+        if (key is not null) notes.Add($"Column '{key}' was loaded as the table's key '{table!.PrimaryKey}'");
         foreach (var cell in written)
         {
             if (options.Columns.TryGetValue(cell, out var name) && name is null)
@@ -41,7 +50,7 @@ public sealed class CsvColumns
                 columns.Add(new CsvColumn(null, null, IsLeftOut: true));
                 continue;
             }
-            name ??= cell;
+            name ??= cell == key ? table!.PrimaryKey : cell;
             if (name.Length == 0)
             {
                 columns.Add(default);
@@ -59,9 +68,38 @@ public sealed class CsvColumns
             var attribute = table?.Find(name);
             if (table is not null && attribute is null && table.Attributes.FirstOrDefault(known => known.Name != table.PrimaryKey && Letters(known.Name) == Letters(name)) is { } like && !written.Contains(like.Name))
                 notes.Add($"Column '{name}' is a new attribute, beside the table's '{like.Name}': if they are one, say 'columns': {{\"{cell}\": \"{like.Name}\"}}");
-            columns.Add(new CsvColumn(name, attribute?.Type));
+            columns.Add(new CsvColumn(name, attribute?.Type) { Written = cell });
         }
         return new CsvColumns(columns.DrainToImmutable(), notes.DrainToImmutable());
+    }
+
+    /// <summary>The columns with the types that the caller named.</summary>
+    /// <exception cref="OperationError">400: a name is no column, or a type contradicts the declared one.</exception>
+    internal CsvColumns WithTypes(LoadOptions options)
+    {
+        if (options.Types.Count == 0) return this;
+        foreach (var unknown in options.Types.Keys.Except(Names).Except(All.Select(column => column.Written)))
+            throw OperationError.Bad($"'types' names '{unknown}', which is no column of the file. It has {Listed(Names)}");
+        return new CsvColumns([.. All.Select(Typed)], Notes);
+
+        CsvColumn Typed(CsvColumn column)
+        {
+            if (column.Name is null || (options.Types.GetValueOrDefault(column.Name) ?? options.Types.GetValueOrDefault(column.Written!)) is not { } told) return column;
+            if (column.Type is null or "Any") return column with { Type = told, IsTold = true };
+            return ToldTypes.Suits(told, column.Type)
+                ? column with { IsTold = true }
+                : throw OperationError.Bad($"'types' says {told} for column '{column.Name}', but the table declares it as {column.Type}: leave it out of 'types'");
+        }
+    }
+
+    /// <summary>Whether two names differ only in case, spaces and signs, such as <c>ID</c> and <c>id</c>.</summary>
+    internal static bool AreAlike(string name, string key) => Letters(key) is { Length: > 0 } letters && Letters(name) == letters;
+
+    /// <summary>The only column that spells the key in another way and is no other attribute; null: there is none, or the key needs none.</summary>
+    private static string? KeyUnderAnotherName(string[] written, TableDefinition table, LoadOptions options)
+    {
+        if (options.GenerateKeys || Array.Exists(written, cell => options.Columns.GetValueOrDefault(cell, cell) == table.PrimaryKey)) return null;
+        return Array.FindAll(written, cell => !options.Columns.ContainsKey(cell) && AreAlike(cell, table.PrimaryKey)) is [var one] && table.Find(one) is null ? one : null;
     }
 
     /// <summary>Refuses a file without a column for the table's key: each load of such a file would create new records for the same rows.</summary>

@@ -16,8 +16,11 @@ public sealed record CsvHeader(CsvLayout Layout, CsvRow Row, CsvColumns Columns,
         var rows = csv.Read(text, layout with { WithQuotes = true }).Where(row => !row.IsBlank).Take(layout.RowsAbove + 1).ToList();
         if (rows.Count <= layout.RowsAbove) return null;
         // Quotes can mark texts only in files whose header is in quotes too.
-        if (rows[^1].Quoted is { } quoted && Array.TrueForAll(quoted, one => one)) layout = layout with { WithQuotes = true };
+        var isQuoted = rows[^1].Quoted is { } quoted && Array.TrueForAll(quoted, one => one);
+        // This node's files have their header in quotes. In other files an apostrophe is part of its text.
+        layout = layout with { WithQuotes = isQuoted || options.QuotedIsText == true, IsGuarded = options.IsGuarded ?? (isQuoted && layout.Quote == '"') };
+        var names = layout.IsGuarded ? Array.ConvertAll(rows[^1].Cells, FormulaGuard.Remove) : rows[^1].Cells;
         var above = rows.Take(layout.RowsAbove).Where(row => !row.Cells[0].StartsWith("sep=", StringComparison.OrdinalIgnoreCase));
-        return new CsvHeader(layout, rows[^1], CsvColumns.Read(rows[^1].Cells, table, options), [.. above]);
+        return new CsvHeader(layout, rows[^1], CsvColumns.Read(names, table, options), [.. above]);
     }
 }

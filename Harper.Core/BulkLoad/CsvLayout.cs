@@ -16,4 +16,7 @@ public sealed record CsvLayout
 
     /// <summary>Whether the reader reports which cells were in quotes.</summary>
     public bool WithQuotes { get; init; }
+
+    /// <inheritdoc cref="CellRules.IsGuarded"/>
+    internal bool IsGuarded { get; init; }
 }

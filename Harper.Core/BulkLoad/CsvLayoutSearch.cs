@@ -105,12 +105,15 @@ public sealed class CsvLayoutSearch(ICsvReader csv, string key, LoadOptions opti
     private (int Index, bool HasKey) Header(List<CsvRow> rows, int first)
     {
         // A title has fewer cells than the header below it. A row of data that happens to contain the key's name has no more cells than the rows above it.
-        var widest = 0;
-        for (var i = first; i < rows.Count && i < first + MaxRowsAbove; i++)
+        foreach (var isKey in (Predicate<string>[])[IsKey, IsLikeKey])
         {
-            var filled = Filled(rows[i]);
-            if (filled > widest && Array.Exists(rows[i].Cells, IsKey)) return (i, true);
-            widest = Math.Max(widest, filled);
+            var widest = 0;
+            for (var i = first; i < rows.Count && i < first + MaxRowsAbove; i++)
+            {
+                var filled = Filled(rows[i]);
+                if (filled > widest && Array.Exists(rows[i].Cells, isKey)) return (i, true);
+                widest = Math.Max(widest, filled);
+            }
         }
         if (first >= rows.Count) return (first, false);
         var usual = rows.Skip(first).GroupBy(Filled).MaxBy(group => group.Count())!.Key;
@@ -124,6 +127,9 @@ public sealed class CsvLayoutSearch(ICsvReader csv, string key, LoadOptions opti
         var name = CsvColumns.Clean(cell);
         return (options.Columns.TryGetValue(name, out var called) ? called : name) == key;
     }
+
+    /// <summary>A cell with a separator in it is a line that was divided at the wrong one.</summary>
+    private bool IsLikeKey(string cell) => !options.GenerateKeys && !cell.AsSpan().ContainsAny(Usual) && CsvColumns.AreAlike(cell, key);
 
     private static bool IsName(string cell) => cell.Length > 0 && SpelledNumber.Read(cell) == NumberMarks.None;
 

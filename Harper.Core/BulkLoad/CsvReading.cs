@@ -14,6 +14,9 @@ public sealed record CsvReading(CsvColumns Columns, ImmutableArray<CellRules> Ru
     /// <summary>Records without a key get a generated one.</summary>
     public bool GenerateKeys { get; init; }
 
+    /// <inheritdoc cref="LoadOptions.SkipEmpty"/>
+    internal bool SkipsEmpty { get; init; }
+
     public ImmutableArray<string> Notes { get; init; } = [];
 
     /// <summary>Whether the look at the whole file gave some cells other values than <see cref="First"/> would.</summary>
@@ -23,8 +26,11 @@ public sealed record CsvReading(CsvColumns Columns, ImmutableArray<CellRules> Ru
 
     /// <summary>How the columns are read while only the header is known.</summary>
     public static CsvReading First(CsvColumns columns, TableDefinition table, CsvLayout layout, LoadOptions options) =>
-        new(columns, [.. columns.All.Select(column => new CellRules { Type = column.Type })]) 
+        new(columns, [.. columns.All.Select(column => new CellRules { Type = column.Type, IsTold = column.IsTold, Nulls = options.Nulls, IsGuarded = layout.IsGuarded })])
         {
-            Separator = layout.Separator, GenerateKeys = options.GenerateKeys, KeyIndex = columns.All.ToList().FindIndex(column => column.Name == table.PrimaryKey),
+            Separator = layout.Separator,
+            GenerateKeys = options.GenerateKeys,
+            SkipsEmpty = options.SkipEmpty,
+            KeyIndex = columns.All.ToList().FindIndex(column => column.Name == table.PrimaryKey),
         };
 }

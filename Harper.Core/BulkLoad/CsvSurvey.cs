@@ -1,10 +1,11 @@
+using System.Collections.Frozen;
 using System.Collections.Immutable;
 
 namespace Harper.Core.BulkLoad;
 
 /// <summary>
 /// Looks at every cell of a file before the first record is loaded. A single cell such as <c>1,234</c> or <c>01/02/2024</c> can be read in two ways, and the
-/// other cells of its column often tell which is right.
+/// other cells of its column often tell which is right. They also tell whether <c>TRUE</c> is a town, and <c>10115</c> a postal code.
 /// </summary>
 public sealed class CsvSurvey
 {
@@ -12,7 +13,7 @@ public sealed class CsvSurvey
     private readonly CsvLayout _layout;
     private readonly LoadOptions _options;
     private readonly ColumnEvidence[] _evidence;
-    private bool _hasBareText, _hasBare, _hasQuotedNumber;
+    private bool _hasBareText, _hasBare;
     private long _short;
     private int _firstShort;
     private CsvRow _last;
@@ -21,48 +22,73 @@ public sealed class CsvSurvey
     public CsvSurvey(CsvReading first, CsvLayout layout, LoadOptions options)
     {
         (_first, _layout, _options) = (first, layout, options);
-        _evidence = [.. first.Columns.All.Select(column => new ColumnEvidence(column))];
+        _evidence = [.. first.Columns.All.Select(column => new ColumnEvidence(column, options))];
     }
 
     public void Add(in CsvRow row)
     {
         if (row.IsBlank) return;
-        var count = Math.Min(row.Cells.Length, _evidence.Length);
-        for (var i = 0; i < count; i++) _evidence[i].Add(row.Cells[i], row);
-        if (count < _evidence.Length && _short++ == 0) _firstShort = row.Line;
+        // The last row waits, because a row of totals says nothing about the types of the columns.
+        if (_last.Cells is not null) Weigh(_last);
+        if (row.Cells.Length < _evidence.Length && _short++ == 0) _firstShort = row.Line;
         if (row.Quoted is { } quoted && !_hasBareText) LookAtQuotes(row.Cells, quoted);
         _last = row;
     }
 
     public CsvReading Conclude()
     {
-        // Some programs quote only texts, as this node's own exports do. In their files, digits in quotes are text.
-        var quotedIsText = _options.QuotedIsText ?? (_layout.WithQuotes && _hasBare && !_hasBareText);
+        var total = _last.Cells is { } cells && Array.Find(cells, cell => cell.Length > 0) is { } first && IsTotal(first) ? first : null;
+        if (total is null && _last.Cells is not null) Weigh(_last);
+        // Some programs quote only texts, as this node's own exports do. In their files each cell shows its own type.
+        var showsTypes = _options.QuotedIsText != false && _layout.WithQuotes && _hasBare && !_hasBareText;
+        var quotedIsText = _options.QuotedIsText ?? showsTypes;
         var numeric = _evidence.Where(column => column.IsNumeric).ToList();
         var (points, commas) = (numeric.Any(column => column.HasPoints), numeric.Any(column => column.HasCommas));
         bool? fileHasCommas = points == commas ? null : commas;
-        ImmutableArray<CellRules> rules = [.. _evidence.Select(column => column.Rules(_layout, _options, fileHasCommas, quotedIsText))];
+        var textNulls = _options.Nulls ?? NullsOfTexts();
+        ImmutableArray<CellRules> rules = [.. _evidence.Select((column, i) =>
+        {
+            var spelled = column.Rules(_first.Rules[i] with { QuotedIsText = quotedIsText }, _layout, fileHasCommas);
+            return showsTypes ? spelled : column.Typed(spelled, textNulls);
+        })];
         var notes = ImmutableArray.CreateBuilder<string>();
         for (var i = 0; i < _evidence.Length; i++) notes.AddRange(_evidence[i].Notes(rules[i]));
-        if (_layout.WithQuotes && !_hasBare && _hasQuotedNumber && _options.QuotedIsText is null)
+        if (_layout.WithQuotes && !_hasBare && _options.QuotedIsText is null && rules.Any(rule => rule.Kind is ColumnKind.Float or ColumnKind.Boolean))
             notes.Add("Every value stands in quotes, and those that look like numbers were read as numbers: say 'quotes': 'text' to keep them as they are");
         if (_short > 0) notes.Add($"{(_short == 1 ? "1 row has" : $"{_short} rows have")} fewer values than the header names columns, the first in line {_firstShort}");
-        if (_last.Cells is { } cells && Array.Find(cells, cell => cell.Length > 0) is { } first && IsTotal(first))
-            notes.Add($"The last row, in line {_last.Line}, was loaded as a record like the others, although it begins with '{first}'");
+        if (total is not null) notes.Add($"The last row, in line {_last.Line}, was loaded as a record like the others, although it begins with '{total}'");
+        var changesKeys = _first.KeyIndex >= 0 && rules[_first.KeyIndex].Kind switch
+        {
+            ColumnKind.Any => false,
+            ColumnKind.String => !_evidence[_first.KeyIndex].HasOnlyTexts,
+            _ => _evidence[_first.KeyIndex].HasMissing,
+        };
         return _first with
         {
-            Rules = rules, Notes = notes.DrainToImmutable(),
-            IsSpecial = quotedIsText || _evidence.Any(column => column.IsOdd) || rules.Any(rule => rule.HasDecimalCommas || rule.DoubtsPoints || rule.Dates != DateOrder.Unknown),
+            Rules = rules,
+            Notes = notes.DrainToImmutable(),
+            IsSpecial = quotedIsText || changesKeys || _evidence.Any(column => column.IsOdd)
+                || rules.Any(rule => rule.HasDecimalCommas || rule.DoubtsPoints || rule.Dates != DateOrder.Unknown),
         };
     }
+
+    private void Weigh(in CsvRow row)
+    {
+        for (var i = 0; i < row.Cells.Length && i < _evidence.Length; i++)
+            if (_options.QuotedIsText != true || row.Quoted?[i] != true) _evidence[i].Add(row.Cells[i], row);
+    }
+
+    /// <summary>A program that writes a word for null does so throughout its file, whereas a single NULL may be a name.</summary>
+    private FrozenSet<string> NullsOfTexts() =>
+        (_evidence.Sum(column => column.Nulls) > 1 ? ColumnEvidence.NullWords : []).Append(@"\N").ToFrozenSet();
 
     private void LookAtQuotes(string[] cells, bool[] quoted)
     {
         for (var i = 0; i < cells.Length; i++)
         {
-            var isNumber = cells[i].Length == 0 || cells[i] is "true" or "false" || SpelledNumber.Read(cells[i]) != NumberMarks.None;
-            if (quoted[i]) _hasQuotedNumber |= isNumber && cells[i].Length > 0;
-            else (_hasBare, _hasBareText) = (true, _hasBareText || !isNumber);
+            if (quoted[i]) continue;
+            _hasBare = true;
+            _hasBareText |= cells[i] is not ("" or "true" or "false") && SpelledNumber.Read(cells[i]) == NumberMarks.None && !CellCoercion.IsJsonNumber(cells[i]);
         }
     }
 

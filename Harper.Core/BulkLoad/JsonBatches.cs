@@ -9,7 +9,9 @@ namespace Harper.Core.BulkLoad;
 /// </summary>
 public sealed class JsonBatches(int maxRecords, int maxBytes)
 {
-    private const int FirstBlock = 1 << 18, MaxRecordBytes = 64_000_000;
+    internal const int MaxRecordBytes = 64_000_000;
+
+    private const int FirstBlock = 1 << 18;
 
     /// <summary>Whether a text begins like a JSON file with records.</summary>
     public static bool IsJson(string sample)

@@ -36,6 +36,18 @@ public sealed record LoadOptions
     /// <summary>Lines that cannot be loaded are listed and left out, and the others are loaded.</summary>
     public bool SkipRefused { get; init; }
 
+    /// <summary>The types of columns, by their names in the file or in the table.</summary>
+    internal FrozenDictionary<string, string> Types { get; init; } = FrozenDictionary<string, string>.Empty;
+
+    /// <summary>The words that mean null; null: they are found out from the file.</summary>
+    internal FrozenSet<string>? Nulls { get; init; }
+
+    /// <summary>An empty cell leaves its attribute out of the record.</summary>
+    internal bool SkipEmpty { get; init; }
+
+    /// <summary>Whether texts have a <see cref="FormulaGuard"/>; null: if the file looks like an export.</summary>
+    internal bool? IsGuarded { get; init; }
+
     public static LoadOptions Parse(FieldCheck check) => new()
     {
         Encoding = TextEncodings.Parse(check),
@@ -61,7 +73,20 @@ public sealed record LoadOptions
         Columns = ParseColumns(check),
         GenerateKeys = check.Flag("generate_keys") ?? false,
         SkipRefused = check.Flag("skip_refused") ?? false,
+        Types = ToldTypes.Parse(check),
+        Nulls = ParseNulls(check),
+        SkipEmpty = check.Flag("skip_empty") ?? false,
+        IsGuarded = check.Flag("formula_guard"),
     };
+
+    private static FrozenSet<string>? ParseNulls(FieldCheck check)
+    {
+        if (check.Fields.Element("nulls") is not { ValueKind: not JsonValueKind.Null } given) return null;
+        if (given.ValueKind == JsonValueKind.Array && given.EnumerateArray().All(word => word.ValueKind == JsonValueKind.String))
+            return given.EnumerateArray().Select(word => word.GetString()!).ToFrozenSet();
+        check.Problem("'nulls' must be a list of the texts that mean null, such as [\"NULL\", \"n/a\"]");
+        return null;
+    }
 
     private static T? Choice<T>(FieldCheck check, string name, string allowed, Func<string, T?> read)
         where T : struct

@@ -22,9 +22,14 @@ public static class ExactValue
     /// <summary>Marks the JSON writers whose readers understand blobs as exact values too.</summary>
     public static JavaScriptEncoder EncoderWithBlobs { get; } = JavaScriptEncoder.Create(new TextEncoderSettings(UnicodeRanges.All));
 
+    /// <summary>Marks the writers of exports, which get blobs of text as blobs too, and read all contents themselves.</summary>
+    internal static JavaScriptEncoder EncoderOfExports { get; } = JavaScriptEncoder.Create(new TextEncoderSettings(UnicodeRanges.All));
+
     public static bool IsWanted(Utf8JsonWriter json) => ReferenceEquals(json.Options.Encoder, Encoder) || AreBlobsWanted(json);
 
-    internal static bool AreBlobsWanted(Utf8JsonWriter json) => ReferenceEquals(json.Options.Encoder, EncoderWithBlobs);
+    internal static bool AreBlobsWanted(Utf8JsonWriter json) => ReferenceEquals(json.Options.Encoder, EncoderWithBlobs) || IsExport(json);
+
+    internal static bool IsExport(Utf8JsonWriter json) => ReferenceEquals(json.Options.Encoder, EncoderOfExports);
 
     /// <summary>Whether the content of a JSON string, without its quotes, is an exact value.</summary>
     public static bool Is(ReadOnlySpan<byte> text) => !text.IsEmpty && text[0] == Mark;

@@ -46,6 +46,9 @@ public enum TimeSlots : byte
 
     /// <summary>The attribute of the created time is declared as a date, so the slot is a date of 10 bytes.</summary>
     CreatedIsDate = 8,
+
+    /// <summary>The slot of the created time holds a time that a load brought, which stays.</summary>
+    CreatedIsGiven = 16,
 }
 
 /// <summary>One write of a local transaction. The request's thread encodes it against an immutable table definition.</summary>

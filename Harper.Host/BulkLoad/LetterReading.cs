@@ -27,6 +27,7 @@ internal static class LetterReading
 
     public static EncodingGuess? Guess(byte[] sample)
     {
+        if (IsAlikeInAllLikely(sample)) return new EncodingGuess(Western, IsSure: true);
         if (CharsetDetector.DetectFromBytes(sample).Detected is not { EncodingName: { } found, Confidence: var confidence }) return null;
         foreach (var name in (string[])[Windows.GetValueOrDefault(found, found), found, Western])
         {
@@ -39,6 +40,30 @@ internal static class LetterReading
             return new EncodingGuess(Western, isOnlyReading || (confidence >= enough && Windows.GetValueOrDefault(found, found) == name));
         }
         return null;
+    }
+
+    /// <summary>
+    /// Whether the Windows code pages agree on the text, and it has only what Western European text has: accented letters among plain ones, and usual signs.
+    /// The letters of DOS and old Macs show in these code pages as signs that cling to a word.
+    /// </summary>
+    private static bool IsAlikeInAllLikely(byte[] sample)
+    {
+        if (Read(Western, sample) is not { } text || !Array.TrueForAll(Latin, other => Read(other, sample) == text) || !IsWhole(text)) return false;
+        for (var i = 0; i < text.Length; i++)
+        {
+            if (char.IsAscii(text[i])) continue;
+            var (before, after) = (i > 0 ? text[i - 1] : ' ', i + 1 < text.Length ? text[i + 1] : ' ');
+            var isInWord = char.IsAsciiLetter(before) || char.IsAsciiLetter(after);
+            var isUsual = text[i] switch
+            {
+                >= '\u00C0' and <= '\u00FF' => isInWord || (char.IsAscii(before) && char.IsAscii(after)),
+                '\u2019' or '\u00B0' or '\u00AE' or '\u00AB' or '\u00BB' => true,
+                '\u20AC' or '\u2013' or '\u2014' or '\u00A7' or '\u00A9' or '\u00B1' or '\u00A0' => !isInWord,
+                _ => false,
+            };
+            if (!isUsual) return false;
+        }
+        return true;
     }
 
     private static string? Read(string name, byte[] sample)

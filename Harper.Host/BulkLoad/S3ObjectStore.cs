@@ -1,30 +1,32 @@
-using Amazon;
+using System.Net;
+using System.Security.Cryptography;
 using Amazon.Runtime;
-using Amazon.S3;
 using Amazon.S3.Model;
 using Harper.Actors.Operations.BulkLoad;
-using Harper.Actors.Outside;
 using Harper.Core.Operations;
 using Harper.Core.Outside;
 
 namespace Harper.Host.BulkLoad;
 
-/// <summary>
-/// Reads and writes objects with the SDK of AWS. Each call has its own credentials, and the SDK never looks for others on this machine. Every connection must
-/// pass the policy for URLs from outside.
-/// </summary>
+/// <summary>Reads and writes objects with the SDK of AWS.</summary>
 public sealed class S3ObjectStore : IObjectStore
 {
     private const long MaxBytes = 4L << 30;
-    private const int PartBytes = 8 << 20, MaxParts = 9000, MaxTries = 5, BlockBytes = 1 << 17;
+    private const int PartBytes = 8 << 20, MaxParts = 9000, BlockBytes = 1 << 17;
+
+    /// <summary>Without these limits, a server that gives or takes a byte now and then would keep other jobs waiting for ever.</summary>
+    private static readonly TimeSpan LongestDownload = TimeSpan.FromHours(6), LongestUpload = TimeSpan.FromHours(24), LongestAbort = TimeSpan.FromSeconds(15);
+
+    /// <summary>How long a connection may stand still.</summary>
+    internal TimeSpan Silence { get; init; } = TimeSpan.FromSeconds(60);
 
     public async Task DownloadAsync(
         ObjectPlace place, OutboundPolicy policy, string file, string? version, Action<string> began, Action<long, long> progress, CancellationToken cancellation)
     {
-        using var client = Connect(place, policy);
-        await ExplainAsync(place, async () =>
+        using var s3 = new S3Connection(place, policy, Silence, LongestDownload, cancellation);
+        await s3.ExplainAsync(async over =>
         {
-            var about = await client.GetObjectMetadataAsync(new GetObjectMetadataRequest { BucketName = place.Bucket, Key = place.Key }, cancellation).ConfigureAwait(false);
+            var about = await DescribeAsync(s3, place, over).ConfigureAwait(false);
             if (about.ContentLength > MaxBytes) throw OperationError.Bad($"{place} has {about.ContentLength} bytes, and a load takes {MaxBytes >> 30} GiB at most: load it in parts");
             var output = new FileStream(file, FileMode.OpenOrCreate, FileAccess.Write);
             await using (output.ConfigureAwait(false))
@@ -37,152 +39,155 @@ public sealed class S3ObjectStore : IObjectStore
                     var length = output.Length;
                     try
                     {
-                        await ContinueAsync(client, place, about, output, progress, cancellation).ConfigureAwait(false);
+                        await ContinueAsync(s3, place, about, output, progress, over).ConfigureAwait(false);
                     }
-                    catch (Exception broken) when (broken is IOException or HttpRequestException && !cancellation.IsCancellationRequested && (tries < MaxTries || output.Length > length))
+                    catch (Exception broken) when (broken is IOException or HttpRequestException && (tries < S3Connection.MaxTries || output.Length > length))
                     {
                         // The connection broke half-way: ask for the rest.
                         if (output.Length > length) tries = 0;
-                        await Task.Delay(TimeSpan.FromMilliseconds(200 * (tries + 1)), cancellation).ConfigureAwait(false);
+                        await Task.Delay(TimeSpan.FromMilliseconds(200 * (tries + 1)), over).ConfigureAwait(false);
                     }
                 }
             }
+            return about;
         }).ConfigureAwait(false);
     }
 
-    public async Task UploadAsync(
-        ObjectPlace place, OutboundPolicy policy, string file, string contentType, bool isAgain, Action<long, long> progress, CancellationToken cancellation)
-    {
-        using var client = Connect(place, policy);
-        await ExplainAsync(place, async () =>
-        {
-            if (isAgain) await RemovePartsAsync(client, place, cancellation).ConfigureAwait(false);
-            var size = new FileInfo(file).Length;
-            if (size > PartBytes)
-            {
-                await UploadPartsAsync(client, place, file, size, contentType, progress, cancellation).ConfigureAwait(false);
-                return;
-            }
-            var request = new PutObjectRequest { BucketName = place.Bucket, Key = place.Key, FilePath = file, ContentType = contentType, UseChunkEncoding = false };
-            await client.PutObjectAsync(request, cancellation).ConfigureAwait(false);
-        }).ConfigureAwait(false);
-    }
+    /// <remarks>The parts of an earlier try stay: only their upload's id tells them from the parts of other callers.</remarks>
+    public Task UploadAsync(
+        ObjectPlace place, OutboundPolicy policy, string file, string contentType, bool isAgain, Action<long, long> progress, CancellationToken cancellation) =>
+        ((IObjectStore)this).UploadAsync(place, policy, new ObjectUpload(file, contentType, null, _ => { }, progress), cancellation);
 
-    /// <summary>Uploads a file in parts. The parts are sent as they are, because not every server accepts the chunks that the SDK would make of them.</summary>
-    private static async Task UploadPartsAsync(
-        AmazonS3Client client, ObjectPlace place, string file, long size, string contentType, Action<long, long> progress, CancellationToken cancellation)
+    async Task<StoredObject> IObjectStore.UploadAsync(ObjectPlace place, OutboundPolicy policy, ObjectUpload upload, CancellationToken cancellation)
     {
-        var begun = await client.InitiateMultipartUploadAsync(
-            new InitiateMultipartUploadRequest { BucketName = place.Bucket, Key = place.Key, ContentType = contentType }, cancellation).ConfigureAwait(false);
+        if (upload.Earlier is { } earlier) await AbortAsync(place, policy, earlier).ConfigureAwait(false);
+        using var s3 = new S3Connection(place, policy, Silence, LongestUpload, cancellation);
+        var size = new FileInfo(upload.File).Length;
+        if (size <= PartBytes) return await s3.ExplainAsync(over => PutAsync(s3, place, upload, size, over)).ConfigureAwait(false);
+        var begin = new InitiateMultipartUploadRequest { BucketName = place.Bucket, Key = place.Key, ContentType = upload.ContentType };
+        var id = (await s3.ExplainAsync(over => s3.Client.InitiateMultipartUploadAsync(begin, over)).ConfigureAwait(false)).UploadId;
         try
         {
-            var partBytes = Math.Max(PartBytes, (size / MaxParts) + 1);
-            var parts = new List<PartETag>();
-            for (var sent = 0L; sent < size; sent += partBytes)
-            {
-                var part = new UploadPartRequest
-                {
-                    BucketName = place.Bucket, Key = place.Key, UploadId = begun.UploadId, PartNumber = parts.Count + 1,
-                    FilePath = file, FilePosition = sent, PartSize = Math.Min(partBytes, size - sent), UseChunkEncoding = false,
-                };
-                parts.Add(new PartETag(part.PartNumber.Value, (await client.UploadPartAsync(part, cancellation).ConfigureAwait(false)).ETag));
-                progress(Math.Min(sent + partBytes, size), size);
-            }
-            await client.CompleteMultipartUploadAsync(
-                new CompleteMultipartUploadRequest { BucketName = place.Bucket, Key = place.Key, UploadId = begun.UploadId, PartETags = parts }, cancellation).ConfigureAwait(false);
+            upload.Began(id);
+            return await s3.ExplainAsync(over => PutPartsAsync(s3, place, upload, id, size, over)).ConfigureAwait(false);
         }
-        catch
+        catch (Exception failure)
         {
-            await RemovePartsAsync(client, place, CancellationToken.None).ConfigureAwait(false);
+            if (await AbortAsync(place, policy, id).ConfigureAwait(false)) throw;
+            throw OperationError.Bad($"{failure.Message.TrimEnd('.')}. The parts of upload {id} could not be removed, and may cost money until you abort it");
+        }
+    }
+
+    private static async Task<GetObjectMetadataResponse> DescribeAsync(S3Connection s3, ObjectPlace place, CancellationToken over)
+    {
+        try
+        {
+            var about = await s3.Client.GetObjectMetadataAsync(new GetObjectMetadataRequest { BucketName = place.Bucket, Key = place.Key }, over).ConfigureAwait(false);
+            s3.Watch.Progress();
+            return about;
+        }
+        catch (AmazonServiceException refused) when (refused.StatusCode is >= HttpStatusCode.MultipleChoices and < HttpStatusCode.InternalServerError)
+        {
+            // The refusal of a HEAD has no body. That of a GET says why.
+            var first = new GetObjectRequest { BucketName = place.Bucket, Key = place.Key, ByteRange = new ByteRange(0, 0) };
+            (await s3.Client.GetObjectAsync(first, over).ConfigureAwait(false)).Dispose();
             throw;
         }
     }
 
     private static async Task ContinueAsync(
-        AmazonS3Client client, ObjectPlace place, GetObjectMetadataResponse about, FileStream output, Action<long, long> progress, CancellationToken cancellation)
+        S3Connection s3, ObjectPlace place, GetObjectMetadataResponse about, FileStream output, Action<long, long> progress, CancellationToken over)
     {
         var request = new GetObjectRequest { BucketName = place.Bucket, Key = place.Key, EtagToMatch = about.ETag };
         if (output.Length > 0) request.ByteRange = new ByteRange(output.Length, about.ContentLength - 1);
-        using var answer = await client.GetObjectAsync(request, cancellation).ConfigureAwait(false);
+        using var answer = await s3.Client.GetObjectAsync(request, over).ConfigureAwait(false);
+        // A server that knows no ranges sends the whole object again.
+        if (answer.HttpStatusCode != HttpStatusCode.PartialContent) output.SetLength(0);
         var block = new byte[BlockBytes];
-        while (await answer.ResponseStream.ReadAsync(block, cancellation).ConfigureAwait(false) is var read and > 0)
+        while (await answer.ResponseStream.ReadAsync(block, over).ConfigureAwait(false) is var read and > 0)
         {
-            await output.WriteAsync(block.AsMemory(0, read), cancellation).ConfigureAwait(false);
+            if (output.Length + read > about.ContentLength) throw OperationError.Bad($"{place} has more than the {about.ContentLength} bytes that its server announced");
+            await output.WriteAsync(block.AsMemory(0, read), over).ConfigureAwait(false);
+            if (answer.HttpStatusCode == HttpStatusCode.PartialContent || request.ByteRange is null) s3.Watch.Progress();
             progress(output.Length, about.ContentLength);
         }
-        await output.FlushAsync(cancellation).ConfigureAwait(false);
+        await output.FlushAsync(over).ConfigureAwait(false);
+        if (output.Length < about.ContentLength) throw new IOException($"The answer ended after {output.Length} of {about.ContentLength} bytes");
     }
 
-    /// <summary>Removes the parts of an upload that was cut short, since they cost money until they are removed. Not every server can list them.</summary>
-    private static async Task RemovePartsAsync(AmazonS3Client client, ObjectPlace place, CancellationToken cancellation)
+    private static async Task<StoredObject> PutAsync(S3Connection s3, ObjectPlace place, ObjectUpload upload, long size, CancellationToken over)
     {
-        try
+        var request = new PutObjectRequest
         {
-            var open = await client.ListMultipartUploadsAsync(new ListMultipartUploadsRequest { BucketName = place.Bucket, Prefix = place.Key }, cancellation).ConfigureAwait(false);
-            foreach (var upload in (open.MultipartUploads ?? []).Where(upload => upload.Key == place.Key))
-                await client.AbortMultipartUploadAsync(place.Bucket, upload.Key, upload.UploadId, cancellation).ConfigureAwait(false);
-        }
-        catch (AmazonServiceException)
-        {
-            // An error that matters appears in the upload itself.
-        }
-    }
-
-    private static AmazonS3Client Connect(ObjectPlace place, OutboundPolicy policy)
-    {
-        AWSCredentials credentials = place.SessionToken is { } token
-            ? new SessionAWSCredentials(place.AccessKeyId, place.SecretAccessKey, token)
-            : new BasicAWSCredentials(place.AccessKeyId, place.SecretAccessKey);
-        // AWS's own tools read these variables too, for the server of calls that name none.
-        var endpoint = place.Endpoint ?? Environment.GetEnvironmentVariable("AWS_ENDPOINT_URL_S3") ?? Environment.GetEnvironmentVariable("AWS_ENDPOINT_URL");
-        var config = new AmazonS3Config
-        {
-            DefaultConfigurationMode = DefaultConfigurationMode.Standard,
-            RetryMode = RequestRetryMode.Standard,
-            MaxErrorRetry = MaxTries,
-            HttpClientFactory = new GuardedClients(policy),
-            // Servers other than Amazon's know neither the new checksums nor host names that contain the bucket.
-            RequestChecksumCalculation = RequestChecksumCalculation.WHEN_REQUIRED,
-            ResponseChecksumValidation = ResponseChecksumValidation.WHEN_REQUIRED,
-            ForcePathStyle = !string.IsNullOrEmpty(endpoint),
+            BucketName = place.Bucket,
+            Key = place.Key,
+            FilePath = upload.File,
+            ContentType = upload.ContentType,
+            UseChunkEncoding = false,
+            MD5Digest = DigestOf(upload.File, 0, size),
         };
-        if (!string.IsNullOrEmpty(endpoint)) (config.ServiceURL, config.AuthenticationRegion) = (endpoint, place.Region);
-        else config.RegionEndpoint = RegionEndpoint.GetBySystemName(place.Region);
-        return new AmazonS3Client(credentials, config);
+        var stored = await s3.Client.PutObjectAsync(request, over).ConfigureAwait(false);
+        return new StoredObject(stored.ETag, stored.VersionId);
     }
 
-    private static async Task ExplainAsync(ObjectPlace place, Func<Task> work)
+    /// <summary>Uploads a file in parts. The parts are sent as they are, because not every server accepts the chunks that the SDK would make of them.</summary>
+    private static async Task<StoredObject> PutPartsAsync(S3Connection s3, ObjectPlace place, ObjectUpload upload, string id, long size, CancellationToken over)
     {
+        var partBytes = Math.Max(PartBytes, (size / MaxParts) + 1);
+        var parts = new List<PartETag>();
+        for (var sent = 0L; sent < size; sent += partBytes)
+        {
+            s3.Watch.Progress();
+            var length = Math.Min(partBytes, size - sent);
+            var part = new UploadPartRequest
+            {
+                BucketName = place.Bucket,
+                Key = place.Key,
+                UploadId = id,
+                PartNumber = parts.Count + 1,
+                FilePath = upload.File,
+                FilePosition = sent,
+                PartSize = length,
+                UseChunkEncoding = false,
+                MD5Digest = DigestOf(upload.File, sent, length),
+            };
+            parts.Add(new PartETag(part.PartNumber.Value, (await s3.Client.UploadPartAsync(part, over).ConfigureAwait(false)).ETag));
+            upload.Progress(sent + length, size);
+        }
+        s3.Watch.Progress();
+        var end = new CompleteMultipartUploadRequest { BucketName = place.Bucket, Key = place.Key, UploadId = id, PartETags = parts };
+        var stored = await s3.Client.CompleteMultipartUploadAsync(end, over).ConfigureAwait(false);
+        return new StoredObject(stored.ETag, stored.VersionId);
+    }
+
+    /// <summary>The header Content-MD5, without which a bucket with Object Lock takes nothing.</summary>
+    private static string DigestOf(string file, long from, long length)
+    {
+        using var input = File.OpenRead(file);
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.MD5);
+        var block = new byte[BlockBytes];
+        input.Position = from;
+        for (var left = length; left > 0; left -= block.Length)
+        {
+            var piece = block.AsSpan(0, (int)Math.Min(left, block.Length));
+            input.ReadExactly(piece);
+            hash.AppendData(piece);
+        }
+        return Convert.ToBase64String(hash.GetHashAndReset());
+    }
+
+    /// <summary>Removes the parts of an upload that was cut short, also after its job was cancelled. False: they may still be there.</summary>
+    private async Task<bool> AbortAsync(ObjectPlace place, OutboundPolicy policy, string id)
+    {
+        using var s3 = new S3Connection(place, policy, Silence, LongestAbort, CancellationToken.None);
         try
         {
-            await work().ConfigureAwait(false);
+            await s3.ExplainAsync(over => s3.Client.AbortMultipartUploadAsync(place.Bucket, place.Key, id, over)).ConfigureAwait(false);
+            return true;
         }
-        catch (AmazonServiceException refused)
+        catch (OperationError)
         {
-            var reason = refused.InnerException is HttpRequestException unreachable ? (unreachable.InnerException ?? unreachable).Message : refused.Message;
-            throw OperationError.Bad($"{place} cannot be reached as asked: {reason}{(string.IsNullOrEmpty(refused.ErrorCode) ? "" : $" ({refused.ErrorCode})")}{RemedyOf(refused.ErrorCode)}");
+            return false;
         }
-        catch (Exception failure) when (failure is HttpRequestException or IOException or AmazonClientException)
-        {
-            throw OperationError.Bad($"{place} cannot be reached: {(failure.InnerException ?? failure).Message}");
-        }
-    }
-
-    private static string RemedyOf(string? code) => code switch
-    {
-        "ExpiredToken" or "TokenRefreshRequired" or "RequestExpired" => ". The credentials have expired: call again with new ones",
-        "InvalidAccessKeyId" or "SignatureDoesNotMatch" => ". Check aws_access_key_id and aws_secret_access_key",
-        "SlowDown" or "ServiceUnavailable" => $". The server was busy {MaxTries + 1} times: try again later",
-        _ => "",
-    };
-
-    private sealed class GuardedClients(OutboundPolicy policy) : HttpClientFactory
-    {
-        public override HttpClient CreateHttpClient(IClientConfig clientConfig) => new(GuardedFetch.HandlerFor(policy)) { Timeout = Timeout.InfiniteTimeSpan };
-
-        /// <summary>Off, because a cached client could have another policy.</summary>
-        public override bool UseSDKHttpClientCaching(IClientConfig clientConfig) => false;
-
-        public override bool DisposeHttpClientsAfterUse(IClientConfig clientConfig) => true;
     }
 }

@@ -86,23 +86,24 @@ internal static class AnswerWriter
 
     internal static async ValueTask StreamAsync(Stream body, OperationAnswer answer, AnswerType type, string? folder, CancellationToken cancellation, HttpResponse? response = null)
     {
+        var form = FormOf(type, response?.HttpContext, folder, answer.Columns);
         if (folder is null)
         {
-            await StreamAsync(body, answer, type, cancellation).ConfigureAwait(false);
+            await StreamAsync(body, answer, type, form, null, cancellation).ConfigureAwait(false);
             return;
         }
         var patient = new PatientAnswer(body, folder, Patience, cancellation);
         await using (patient.ConfigureAwait(false))
         {
-            await StreamAsync(patient, answer, type, cancellation, response).ConfigureAwait(false);
+            await StreamAsync(patient, answer, type, form, response, cancellation).ConfigureAwait(false);
             await patient.FinishAsync().ConfigureAwait(false);
         }
     }
 
     /// <param name="response">Gets the length of an answer that turns out short, which then leaves in one packet instead of two.</param>
-    internal static async ValueTask StreamAsync(Stream body, OperationAnswer answer, AnswerType type, CancellationToken cancellation, HttpResponse? response = null)
+    private static async ValueTask StreamAsync(Stream body, OperationAnswer answer, AnswerType type, IAnswerForm? form, HttpResponse? response, CancellationToken cancellation)
     {
-        if (FormOf(type) is not { } form)
+        if (form is null)
         {
             var writer = new Utf8JsonWriter(body, Json);
             await (answer.Stream ?? answer.WriteToAsync)(writer, cancellation).ConfigureAwait(false);
@@ -124,7 +125,7 @@ internal static class AnswerWriter
     {
         var buffer = Interlocked.Exchange(ref _kept, null) ?? new ArrayBufferWriter<byte>(4096);
         using (var writer = new Utf8JsonWriter(buffer, OptionsOf(type))) answer.Write(writer);
-        if (FormOf(type) is { } form)
+        if (FormOf(type, context, null, null) is { } form)
         {
             var converted = new ArrayBufferWriter<byte>(buffer.WrittenCount + 64);
             AnswerStream.Convert(form, buffer.WrittenSpan, converted);
@@ -138,11 +139,11 @@ internal static class AnswerWriter
         _kept = buffer;
     }
 
-    private static IAnswerForm? FormOf(AnswerType type) => type switch
+    private static IAnswerForm? FormOf(AnswerType type, HttpContext? context, string? folder, IReadOnlyList<string>? columns) => type switch
     {
         AnswerType.Cbor => new CborAnswer(),
         AnswerType.MessagePack => new MessagePackAnswer(),
-        AnswerType.Csv => new CsvAnswer(),
+        AnswerType.Csv => new CsvAnswer(new CsvStyle(CsvStyle.GuardIn(context?.Request.Headers.Accept ?? default) ?? true, folder, columns)),
         _ => null,
     };
 

@@ -104,11 +104,11 @@ public sealed class FileLoadSpecs : IDisposable
     [InlineData(",", "１２．５|３|7", "12.5|3|7")]
     [InlineData(",", "1.5E+07|2.5e-3|7", "15000000|0.0025|7")]
     [InlineData(",", " 12|.5|5.", "12|0.5|5")]
-    [InlineData(",", "n/a|12|#REF!", "\"n/a\"|12|\"#REF!\"")]
-    [InlineData(",", "1e5|12E3|7", "\"1e5\"|\"12E3\"|7")]
+    [InlineData(",", "n/a|12|#REF!", "null|12|null")]
+    [InlineData(",", "1e5|12E3|7", "\"1e5\"|\"12E3\"|\"7\"")]
     [InlineData(",", "01067|+49351|007", "\"01067\"|\"+49351\"|\"007\"")]
     [InlineData(",", "192.168.100.200|10.100.200.300|172.160.170.180", "\"192.168.100.200\"|\"10.100.200.300\"|\"172.160.170.180\"")]
-    [InlineData(",", "12345678901234567890|7|8", "\"12345678901234567890\"|7|8")]
+    [InlineData(",", "12345678901234567890|7|8", "\"12345678901234567890\"|\"7\"|\"8\"")]
     public async Task Numbers_should_be_read_as_their_column_shows_or_be_named(string separator, string cells, string expected)
     {
         var written = cells.Split('|');
@@ -117,7 +117,7 @@ public sealed class FileLoadSpecs : IDisposable
         Assert.True(load.IsComplete, load.Message);
         var isNamed = expected == "...";
         Assert.Equal(isNamed, load.Message.Contains("of column 'n' stayed text, the first in line 2: ", StringComparison.Ordinal));
-        var values = isNamed ? written.Select(cell => cell == "7" ? cell : $"\"{cell}\"") : expected.Split('|');
+        var values = isNamed ? written.Select(cell => $"\"{cell}\"") : expected.Split('|');
         Assert.Equal($"[{string.Join(',', values.Select((value, i) => $"{{\"id\":{i},\"n\":{value}}}"))}]", load.Rows);
 
         if (!isNamed) return;
@@ -169,13 +169,13 @@ public sealed class FileLoadSpecs : IDisposable
     [InlineData("id,name\n1,Ann\n,Bob\n", "line 3 has no value in column 'id', which is the table's key")]
     [InlineData("id,name\n1,\"Ann\n2,Bob\n3,Cy\n", "Line 2 has a quote at '\"Ann' that does not end where its value does")]
     [InlineData("id,name\n1,\"3\" pipe, long\"\n", "Line 2 has a quote at '")]
-    [InlineData("name,ID\nAnn,1\n", "No column of the file is 'id', the key of table 't1', so nothing was loaded. Line 1 names 'name', 'ID'. If 'ID' is the key, say so with 'columns': {\"ID\": \"id\"}")]
+    [InlineData("name,DogID\nAnn,1\n", "No column of the file is 'id', the key of table 't1', so nothing was loaded. Line 1 names 'name', 'DogID'. If 'DogID' is the key, say so with 'columns': {\"DogID\": \"id\"}")]
     [InlineData("name\nAnn\n", "No column of the file is 'id'")]
     [InlineData("1,Ann\n2,Bob\n", "No column of the file is 'id', the key of table 't1', so nothing was loaded. Line 1 names '1', 'Ann'")]
     [InlineData("<!DOCTYPE html>\n<html><body>Please log in</body></html>", "The file is a web page (HTML)")]
     [InlineData("%PDF-1.7\n", "The file is a PDF document")]
     [InlineData("PK\u0003\u0004....[Content_Types].xml", "The file is an Excel workbook (.xlsx), which cannot be loaded: open it in a spreadsheet program and save it as 'CSV UTF-8'")]
-    [InlineData("ID;name;price\n1;Ann;2,5\n2;Bob;3,5\n", "If 'ID' is the key, say so with 'columns'")]
+    [InlineData("DogID;name;price\n1;Ann;2,5\n2;Bob;3,5\n", "If 'DogID' is the key, say so with 'columns'")]
     [InlineData("id2;a,b\n1;2,3\n4;5,6\n", "Every row can be divided at ")]
     [InlineData("```json\n[{\"id\":1}]\n```\n", "The file is JSON but for the line '```json' above it")]
     [InlineData("[{\"id\":1},{\"id\":2}", "The JSON is broken in line 1: the file ends before its list does: it was cut")]

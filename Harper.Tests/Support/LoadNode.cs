@@ -31,7 +31,7 @@ internal sealed class LoadNode : IDisposable
             return
             [
                 new BulkLoadOperations(databases, _jobs, new CsvHelperReader(), writes, outbound, keys, resumable, new S3ObjectStore()),
-                new ExportOperations(resumable, searches.Find, new ExportWriter(), new S3ObjectStore(), outbound, keys, TimeProvider.System),
+                new ExportOperations(resumable, searches.Find, new ExportWriter(), new S3ObjectStore(), outbound, keys, TimeProvider.System) { Databases = databases },
             ];
         });
     }

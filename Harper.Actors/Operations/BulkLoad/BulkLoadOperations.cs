@@ -113,9 +113,9 @@ public sealed class BulkLoadOperations : IOperationFamily
     }
 
     private Task<string> LoadAsync(LoadArguments load, OperationCall call, Func<Stream> open, string? charset, JobMemory memory, IJobProgress progress, CancellationToken stopping) =>
-        LoadOf(load, call).RunAsync(LoadInput.Of(LoadedFile.Recognise(open, load.Options, _csv, charset)), memory, progress, stopping);
+        LoadOf(load, call).RunAsync(LoadInput.Of(LoadedFile.Recognise(() => new StoppableStream(open(), stopping), load.Options, _csv, charset)), memory, progress, stopping);
 
-    private RecordLoad LoadOf(LoadArguments load, OperationCall call) => new(_databases, _csv, _writes, load, call.Caller.User);
+    private RecordLoad LoadOf(LoadArguments load, OperationCall call) => new(_databases, _csv, _writes, load, call.Caller);
 
     private static (LoadArguments Load, ObjectPlace Place) ParseObject(OperationCall call) => LoadArguments.Parse(call, check =>
     {

@@ -14,15 +14,17 @@ internal sealed class CsvRecordFile : IRecordFile
     private readonly TableDefinition _table;
     private readonly CsvHeader _header;
     private readonly Func<IEnumerable<CsvRow>, CsvReading, IEnumerable<RecordBatch>> _toBatches;
+    private readonly LoadOptions _options;
     private CsvSurvey? _survey;
+    private bool _isSurveyed;
     private int _repeated;
     private CsvReading _reading;
 
     public CsvRecordFile(ICsvReader csv, LoadInput input, CsvHeader header, TableDefinition table, LoadOptions options, int maxRecords, int maxBytes)
     {
-        (_csv, _input, _header, _table) = (csv, input, header, table);
+        (_csv, _input, _header, _table, _options) = (csv, input, header, table, options);
         if (!options.GenerateKeys) header.Columns.RequireKey(_table, header.Row.Line);
-        _reading = CsvReading.First(header.Columns, table, header.Layout, options);
+        _reading = CsvReading.First(header.Columns.WithTypes(options), table, header.Layout, options);
         _survey = new CsvSurvey(_reading, header.Layout, options);
         _toBatches = new CsvBatches(table, maxRecords, maxBytes).Read;
     }
@@ -35,9 +37,16 @@ internal sealed class CsvRecordFile : IRecordFile
     public bool Learn()
     {
         if (_survey is null) return false;
+        if (!_isSurveyed)
+        {
+            // The check gave up half-way, and the rows below may change how all are read.
+            _survey = new CsvSurvey(_reading, _header.Layout, _options);
+            foreach (var row in Rows(null)) _survey.Add(row);
+        }
         _reading = _survey.Conclude();
         _survey = null;
-        return _reading.IsSpecial;
+        // The type of a column decides whether its empty cells are null, which a required attribute refuses.
+        return _reading.IsSpecial || _table.Attributes.Any(attribute => attribute is { Nullable: false, IsPrimaryKey: false, Type: null or "Any" });
     }
 
     public void Describe(Utf8JsonWriter json)
@@ -46,6 +55,10 @@ internal sealed class CsvRecordFile : IRecordFile
         json.WriteString("separator", CsvLayoutSearch.Shown(_header.Layout.Separator));
         json.WriteString("decimal", _reading.HasDecimalCommas ? "," : ".");
         json.WriteNumber("header_line", _header.Row.Line);
+        json.WriteStartObject("types");
+        foreach (var (column, rules) in _reading.Columns.All.Zip(_reading.Rules))
+            if (column.Name is { } name) json.WriteString(name, rules.Type is null or "Any" ? rules.Kind.ToString() : rules.Type);
+        json.WriteEndObject();
     }
 
     private IEnumerable<CsvRow> Rows(CsvSurvey? survey)
@@ -71,6 +84,7 @@ internal sealed class CsvRecordFile : IRecordFile
             survey?.Add(row);
             yield return row;
         }
+        _isSurveyed = true;
     }
 
     private static string Passed(CsvRow row)

@@ -7,7 +7,7 @@ namespace Harper.Actors.Operations.BulkLoad;
 /// it has some.
 /// </summary>
 /// <param name="Search">The operation whose answer is exported.</param>
-internal sealed record ExportArguments(bool IsCsv, bool IsPacked, OperationFields Search)
+internal sealed record ExportArguments(bool IsCsv, bool IsPacked, bool IsGuarded, OperationFields Search)
 {
     private static readonly string[] Searches = ["search_by_value", "search_by_hash", "sql", "search_by_conditions"];
 
@@ -26,6 +26,9 @@ internal sealed record ExportArguments(bool IsCsv, bool IsPacked, OperationField
         var inner = OperationFields.ParseObject(search);
         if (inner.Text("operation") is not { } operation || !(Searches.Contains(operation) || operation == "search_by_id"))
             throw OperationError.Bad($"searchOperation.operation must be one of the following values: {string.Join(", ", Searches)}");
-        return new ExportArguments(format == "csv", fields.Flag("gzip"), inner);
+        var check = new FieldCheck(fields);
+        var isGuarded = check.Flag("formula_guard") ?? true;
+        check.Throw();
+        return new ExportArguments(format == "csv", fields.Flag("gzip"), isGuarded, inner);
     }
 }

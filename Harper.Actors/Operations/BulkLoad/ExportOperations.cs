@@ -2,9 +2,14 @@ using System.Globalization;
 using System.IO.Compression;
 using System.Text;
 using System.Text.Json;
+using Harper.Actors.Databases;
 using Harper.Actors.Jobs;
+using Harper.Core.BulkLoad;
+using Harper.Core.Identity;
 using Harper.Core.Operations;
 using Harper.Core.Outside;
+using Harper.Core.Reading;
+using Harper.Core.Schema;
 
 namespace Harper.Actors.Operations.BulkLoad;
 
@@ -31,6 +36,9 @@ public sealed class ExportOperations : IOperationFamily
         jobs.Add("export_to_s3", UploadAsync);
     }
 
+    /// <summary>Tells declared types and the contents of stored blobs; null: the job names such blobs as left out.</summary>
+    internal IDatabaseDirectory? Databases { get; init; }
+
     public IEnumerable<OperationEntry> Entries =>
     [
         new("export_local", OperationAccess.SuperUser, (call, _) => _jobs.StartAsync(call)),
@@ -53,9 +61,11 @@ public sealed class ExportOperations : IOperationFamily
         if (LocalFile.IsWithin(folder, _keys)) throw OperationError.Bad($"{folder} lies in the folder of keys, where nothing is exported to");
         var file = Path.Combine(folder, name + arguments.Extension);
         var beside = Path.Combine(folder, $".{progress.JobId}{arguments.Extension}");
+        List<string> notes;
         try
         {
-            await WriteAsync(call, arguments, beside, progress, stopping).ConfigureAwait(false);
+            notes = await WriteAsync(call, arguments, beside, memory, progress, stopping).ConfigureAwait(false);
+            stopping.ThrowIfCancellationRequested();
             File.Move(beside, file, overwrite: true);
         }
         catch (Exception failure) when (failure is UnauthorizedAccessException or IOException)
@@ -66,7 +76,7 @@ public sealed class ExportOperations : IOperationFamily
         {
             File.Delete(beside);
         }
-        return Done(progress, json =>
+        return Done(progress, notes, json =>
         {
             json.WriteString("message", $"Successfully exported {arguments.Format} locally.");
             json.WriteString("path", file);
@@ -78,29 +88,55 @@ public sealed class ExportOperations : IOperationFamily
         var arguments = ExportArguments.Parse(call.Fields);
         var place = ObjectPlace.Parse(new FieldCheck(call.Fields));
         place = place.WithKey(place.Key + arguments.Extension);
-        await WriteAsync(call, arguments, memory.FilePath, progress, stopping).ConfigureAwait(false);
-        await _objects.UploadAsync(
-            place, _outbound, memory.FilePath, arguments.ContentType, memory.IsResumed, (sent, all) => progress.Report($"sent {sent} of {all} bytes"), stopping).ConfigureAwait(false);
-        return Done(progress, json =>
+        var notes = await WriteAsync(call, arguments, memory.FilePath, memory, progress, stopping).ConfigureAwait(false);
+        var upload = new ObjectUpload(
+            memory.FilePath, arguments.ContentType, memory.Progress.Source, id => memory.Remember(memory.Progress with { Source = id }),
+            (sent, all) => progress.Report($"sent {sent} of {all} bytes"));
+        var stored = await _objects.UploadAsync(place, _outbound, upload, stopping).ConfigureAwait(false);
+        return Done(progress, notes, json =>
         {
             json.WriteString("message", $"Successfully exported {arguments.Format} to S3.");
             json.WriteString("bucket", place.Bucket);
             json.WriteString("key", place.Key);
+            if (stored.ETag is not null) json.WriteString("ETag", stored.ETag);
+            if (stored.VersionId is not null) json.WriteString("VersionId", stored.VersionId);
         });
     }
 
-    private async Task WriteAsync(OperationCall call, ExportArguments arguments, string path, IJobProgress progress, CancellationToken stopping)
+    /// <returns>What the file lacks, and what its load must be told.</returns>
+    private async Task<List<string>> WriteAsync(
+        OperationCall call, ExportArguments arguments, string path, JobMemory memory, IJobProgress progress, CancellationToken stopping)
     {
         var entry = _find(arguments.Search.Text("operation")!);
         var answer = await entry.Run(new OperationCall(entry.Name, arguments.Search, call.Caller, CallOrigin.Job), stopping).ConfigureAwait(false);
         if (answer.Status != 200) throw new OperationError(answer.Status, await TextOfAsync(answer, stopping).ConfigureAwait(false));
+        var records = new ExportedRecords(arguments.IsCsv, entry.Name == "sql" ? null : TableOf(arguments.Search), ReadContent);
+        var style = new ExportStyle(records, arguments.IsGuarded, Path.GetDirectoryName(memory.FilePath));
         var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write, BufferSize = 1 << 16, Options = FileOptions.Asynchronous };
         var file = new FileStream(path, options);
         await using (file.ConfigureAwait(false))
         {
             var counted = new CountedStream(arguments.IsPacked ? new GZipStream(file, CompressionLevel.Fastest) : file, count => progress.Report($"written {count} bytes"));
-            await using (counted.ConfigureAwait(false)) await _writer.WriteAsync(answer, arguments.IsCsv, counted, stopping).ConfigureAwait(false);
+            await using (counted.ConfigureAwait(false)) await _writer.WriteAsync(answer, style, counted, stopping).ConfigureAwait(false);
         }
+        return [.. records.Notes()];
+    }
+
+    private TableDefinition? TableOf(OperationFields search)
+    {
+        var check = new FieldCheck(search);
+        return Databases?.Find(new DatabaseName(check.Database()))?.Engine.Catalog.Find(new TableName(check.RequiredName("table")));
+    }
+
+    /// <summary>A statement may join databases. A content is named by its digest, so it is the same in whichever has it.</summary>
+    private byte[]? ReadContent(string file)
+    {
+        foreach (var database in Databases?.All ?? [])
+        {
+            using var view = database.OpenView();
+            if (view.HasBlobs && view.ReadContent(file) is { } content) return content;
+        }
+        return null;
     }
 
     private static async Task<string> TextOfAsync(OperationAnswer answer, CancellationToken stopping)
@@ -111,16 +147,22 @@ public sealed class ExportOperations : IOperationFamily
         return Encoding.UTF8.GetString(text.ToArray());
     }
 
-    private static string Done(IJobProgress progress, Action<Utf8JsonWriter> write)
+    private static string Done(IJobProgress progress, List<string> notes, Action<Utf8JsonWriter> write)
     {
         using var result = new MemoryStream();
         using (var json = new Utf8JsonWriter(result))
         {
             json.WriteStartObject();
             write(json);
+            if (notes.Count > 0)
+            {
+                json.WriteStartArray("notes");
+                foreach (var note in notes) json.WriteStringValue(note);
+                json.WriteEndArray();
+            }
             json.WriteEndObject();
         }
         progress.Keep(result.ToArray());
-        return $"Successfully completed job: {progress.JobId}";
+        return string.Join(". ", notes.Prepend($"Successfully completed job: {progress.JobId}"));
     }
 }

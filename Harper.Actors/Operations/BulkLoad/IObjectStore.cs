@@ -1,3 +1,4 @@
+using Harper.Core.BulkLoad;
 using Harper.Core.Outside;
 
 namespace Harper.Actors.Operations.BulkLoad;
@@ -14,13 +15,35 @@ public interface IObjectStore
     Task DownloadAsync(ObjectPlace place, OutboundPolicy policy, string file, string? version, Action<string> began, Action<long, long> progress, CancellationToken cancellation);
 
     /// <summary>Uploads a file as an object. The object appears as a whole or not at all.</summary>
-    /// <param name="isAgain">An earlier try may have left parts of the object; they are removed.</param>
+    /// <param name="isAgain">An earlier try may have left parts of the object.</param>
     Task UploadAsync(ObjectPlace place, OutboundPolicy policy, string file, string contentType, bool isAgain, Action<long, long> progress, CancellationToken cancellation);
+
+    /// <summary>Uploads a file as an object, and removes the parts that an earlier try has left.</summary>
+    internal async Task<StoredObject> UploadAsync(ObjectPlace place, OutboundPolicy policy, ObjectUpload upload, CancellationToken cancellation)
+    {
+        await UploadAsync(place, policy, upload.File, upload.ContentType, upload.Earlier is not null, upload.Progress, cancellation).ConfigureAwait(false);
+        return new StoredObject(null, null);
+    }
 }
+
+/// <param name="Earlier">The id of an upload in parts that a stop of the node cut off; null: there is none.</param>
+/// <param name="Began">Gets the id of an upload in parts before its first part is sent.</param>
+/// <param name="Progress">Gets the bytes that were sent, and those of the whole file.</param>
+internal sealed record ObjectUpload(string File, string ContentType, string? Earlier, Action<string> Began, Action<long, long> Progress);
+
+/// <param name="VersionId">Null: the bucket keeps no versions.</param>
+internal sealed record StoredObject(string? ETag, string? VersionId);
+
+/// <param name="IsGuarded">Texts of CSV get a <see cref="FormulaGuard"/>.</param>
+/// <param name="Folder">Where rows of CSV wait until all columns are known; null: in memory.</param>
+internal sealed record ExportStyle(ExportedRecords Records, bool IsGuarded, string? Folder);
 
 /// <summary>The port to the writer of export files. This node can load their formats again.</summary>
 public interface IExportWriter
 {
     /// <param name="isCsv">True: CSV; false: JSON.</param>
     Task WriteAsync(OperationAnswer answer, bool isCsv, Stream file, CancellationToken cancellation);
+
+    internal Task WriteAsync(OperationAnswer answer, ExportStyle style, Stream file, CancellationToken cancellation) =>
+        WriteAsync(answer, style.Records.IsCsv, file, cancellation);
 }

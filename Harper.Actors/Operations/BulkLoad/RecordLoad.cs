@@ -6,6 +6,7 @@ using Harper.Actors.Jobs;
 using Harper.Actors.Operations.Data;
 using Harper.Core.BulkLoad;
 using Harper.Core.Operations;
+using Harper.Core.Operations.Writes;
 
 namespace Harper.Actors.Operations.BulkLoad;
 
@@ -13,7 +14,7 @@ namespace Harper.Actors.Operations.BulkLoad;
 /// Loads the records of a file, wherever the file comes from. It recognises the format and checks every record before it writes the first. The job's result
 /// says what was recognised, how many records were loaded and which lines were not. Each chunk of records is one transaction.
 /// </summary>
-internal sealed class RecordLoad(IDatabaseDirectory databases, ICsvReader csv, TableWrites writes, LoadArguments arguments, string? user)
+internal sealed class RecordLoad(IDatabaseDirectory databases, ICsvReader csv, TableWrites writes, LoadArguments arguments, Caller caller)
 {
     private const int ChunkRecords = 1000, ChunkBytes = 1 << 20;
 
@@ -21,6 +22,9 @@ internal sealed class RecordLoad(IDatabaseDirectory databases, ICsvReader csv, T
     private const int EnoughRefused = 1000;
 
     private readonly RecordCheck _check = new(writes, arguments);
+
+    /// <summary>Null: the node sets the time of creation. Only a super_user may date records back.</summary>
+    private GivenCreation? _creation;
 
     /// <param name="memory">Null: the job does not resume after the node has stopped.</param>
     public async Task<string> RunAsync(LoadInput input, JobMemory? memory, IJobProgress progress, CancellationToken stopping)
@@ -44,6 +48,9 @@ internal sealed class RecordLoad(IDatabaseDirectory databases, ICsvReader csv, T
         var table = databases.Require(arguments.Database, 400).Require(arguments.Table, 400);
         var sample = input.Sample();
         FileKinds.RefuseOthers(sample.Text);
+        _creation = caller.SuperUser ? GivenCreation.Of(table) : null;
+        if (arguments.Options.Types.Count > 0 && JsonBatches.IsJson(sample.Text))
+            throw OperationError.Bad("'types' is for CSV, and the file is JSON, whose values have their own types: leave it out, or declare the attributes");
         if (JsonBatches.IsJson(sample.Text))
             return input.File is { } file ? new JsonRecordFile(file, ChunkRecords, ChunkBytes) : throw OperationError.Bad("'data' is JSON and not CSV: send its records with insert or upsert");
         if (JsonBatches.LineAbove(sample.Text) is { } above) throw OperationError.Bad($"The file is JSON but for the line '{above}' above it: take that line out, and what belongs to it below");
@@ -57,7 +64,7 @@ internal sealed class RecordLoad(IDatabaseDirectory databases, ICsvReader csv, T
     private long Check(IRecordFile file, LoadInput input, IJobProgress progress, CancellationToken stopping)
     {
         var account = CheckOnce();
-        if (file.Learn()) account = CheckOnce();
+        if (file.Learn() || account.Refused > 0) account = CheckOnce();
         if (account.Refused == 0 || arguments.Options.SkipRefused) return account.Total;
         var refusal = account.Refusal();
         Keep(file, input, account.WithoutLoaded(), progress);
@@ -94,14 +101,15 @@ internal sealed class RecordLoad(IDatabaseDirectory databases, ICsvReader csv, T
                 if (++batches <= before.Batches) continue;
                 // The last batch before the node stopped may have been written without being remembered. So records of it that the table has already came from
                 // this load.
-                await WriteAsync(batch, account, isAgain: before.IsWriting && batches == before.Batches + 1).ConfigureAwait(false);
+                await WriteAsync(batch, account, isAgain: before.IsWriting && batches == before.Batches + 1, stopping).ConfigureAwait(false);
                 memory?.Remember(memory.Progress with { Starts = 0, Batches = batches, Loaded = account.Loaded, Skipped = account.Skipped, Refused = account.Refused });
                 progress.Report($"loaded {account.Total} of {total} records");
             }
         }
-        catch (Exception failure) when (account.Loaded > 0 && !(memory is not null && stopping.IsCancellationRequested))
+        catch (Exception failure) when (account.Loaded > 0 && (memory is null || progress.IsCancelled || !stopping.IsCancellationRequested))
         {
-            throw new OperationError((failure as OperationError)?.Status ?? 500, account.Interruption(failure is OperationCanceledException ? "the node was stopped" : failure.Message, total));
+            var cause = failure is not OperationCanceledException ? failure.Message : progress.IsCancelled ? "the job was cancelled" : "the node was stopped";
+            throw new OperationError((failure as OperationError)?.Status ?? 500, account.Interruption(cause, total));
         }
         finally
         {
@@ -110,14 +118,14 @@ internal sealed class RecordLoad(IDatabaseDirectory databases, ICsvReader csv, T
         return account.Message();
     }
 
-    private async Task WriteAsync(RecordBatch batch, LoadAccount account, bool isAgain)
+    private async Task WriteAsync(RecordBatch batch, LoadAccount account, bool isAgain, CancellationToken stopping)
     {
         if (batch.Refused.Length > 0) batch = _check.Sift(batch, account);
         while (batch.Count > 0)
         {
             try
             {
-                var outcome = await writes.WriteAsync(_check.ToWrite(batch.Json), user).ConfigureAwait(false);
+                var outcome = await CommitAsync(_check.ToWrite(batch.Json)).ConfigureAwait(false);
                 for (var i = 0; i < batch.Count; i++)
                 {
                     if (outcome.Result.Done[i] || isAgain) account.Load(batch.Lines[i]);
@@ -128,7 +136,7 @@ internal sealed class RecordLoad(IDatabaseDirectory databases, ICsvReader csv, T
             catch (OperationError busy) when (busy.Status == 503)
             {
                 // The writer's queue is full of other clients' writes. A bulk load can wait best.
-                await Task.Delay(100).ConfigureAwait(false);
+                await Task.Delay(100, stopping).ConfigureAwait(false);
             }
             catch (OperationError refused) when (refused.Status is 400 or 413)
             {
@@ -138,6 +146,15 @@ internal sealed class RecordLoad(IDatabaseDirectory databases, ICsvReader csv, T
                 if (account.Refused == before) throw;
             }
         }
+    }
+
+    /// <summary>A batch that has begun is not cancelled, so that the job's account of it is true.</summary>
+    private async Task<WriteOutcome> CommitAsync(WriteArguments records)
+    {
+        if (_creation?.MayBeIn(records.Items.Span) != true) return await writes.WriteAsync(records, caller.User).ConfigureAwait(false);
+        var (list, database) = writes.Encode(records);
+        _creation.Keep(records.Items.Span, list);
+        return new WriteOutcome(list, await writes.CommitAsync(database, list, caller.User, records.Confirmation, CancellationToken.None).ConfigureAwait(false));
     }
 
     private static void Keep(IRecordFile file, LoadInput input, LoadAccount account, IJobProgress progress) => progress.Keep(account.ToJson(json =>

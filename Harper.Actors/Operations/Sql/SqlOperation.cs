@@ -66,7 +66,7 @@ public sealed class SqlOperation(DataAccess data, SqlSettings settings) : IOpera
                 using var closing = host;
                 host.Begin(cancellation);
                 await write(json, () => RecordOutput.FlushIfFullAsync(json, cancellation)).ConfigureAwait(false);
-            });
+            }) with { Columns = [] };
         }
         catch
         {

@@ -147,7 +147,7 @@ internal static class LocalResolution
             var isDate = (write.Slots & TimeSlots.CreatedIsDate) != 0;
             var size = isDate ? DateForm.SlotBytes : SlotBytes;
             if (kind == ChangeKind.Patch) value = new EncodedRecord(value.Shape.WithoutLast, value.Values[..(end - size)]);
-            else Fill(value.Values[(end - size)..end], CreatedBefore(before, value.Shape) ?? version, isDate);
+            else if ((write.Slots & TimeSlots.CreatedIsGiven) == 0) Fill(value.Values[(end - size)..end], CreatedBefore(before, value.Shape) ?? version, isDate);
             end -= size;
         }
 

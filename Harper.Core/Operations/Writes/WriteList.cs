@@ -6,6 +6,7 @@ using Harper.Core.Keys;
 using Harper.Core.Memory;
 using Harper.Core.Residency;
 using Harper.Core.Transactions;
+using Harper.Core.Values;
 using Harper.Core.Wire.Data;
 
 namespace Harper.Core.Operations.Writes;
@@ -68,6 +69,17 @@ public sealed class WriteList(int maxRecords, long maxBytes, MemoryBudget? memor
 
     /// <summary>Sets when the record of the newest write expires, in milliseconds since 1970.</summary>
     public void ExpireLast(double at) => _growing[_growingCount - 1] = _growing[_growingCount - 1] with { ExpiresAt = at };
+
+    /// <summary>Gives a write the time at which its record counts as created, if the write creates it.</summary>
+    internal void KeepCreation(int index, double time)
+    {
+        ref var write = ref (_full is not null && index / PieceLength < _full.Count ? _full[index / PieceLength] : _growing)[index % PieceLength];
+        if ((write.Slots & TimeSlots.Created) == 0) return;
+        var values = MemoryMarshal.AsMemory(write.Value.Values).Span;
+        if ((write.Slots & TimeSlots.CreatedIsDate) != 0) DateForm.WriteSlot(values[^DateForm.SlotBytes..], time);
+        else NumberForm.WriteFloat(values[^NumberForm.MaxBytes..], time);
+        write = write with { Slots = write.Slots | TimeSlots.CreatedIsGiven };
+    }
 
     /// <summary>The key of a write as its client named it.</summary>
     public KeyName NameOf(int index) => new(this[index].Key, _sentKeys?.GetValueOrDefault(index) ?? default);

@@ -45,6 +45,7 @@ internal sealed class AnswerStream(IAnswerForm form, Stream output) : Stream
     {
         Scan(last: true);
         form.Finish(_converted);
+        while (form.WriteMore(_converted)) await SendAsync(cancellation).ConfigureAwait(false);
         await SendAsync(cancellation).ConfigureAwait(false);
     }
 
@@ -56,6 +57,15 @@ internal sealed class AnswerStream(IAnswerForm form, Stream output) : Stream
         stream.Scan(last: true);
         form.Finish(stream._converted);
         into.Write(stream._converted.WrittenSpan);
+        while (form.WriteMore(into))
+        {
+        }
+    }
+
+    protected override void Dispose(bool disposing)
+    {
+        if (disposing) (form as IDisposable)?.Dispose();
+        base.Dispose(disposing);
     }
 
     private async ValueTask SendAsync(CancellationToken cancellation)

@@ -16,4 +16,7 @@ internal interface IAnswerForm
 
     /// <summary>Writes what could not be written before the end was known.</summary>
     void Finish(IBufferWriter<byte> output);
+
+    /// <summary>Called after <see cref="Finish"/> until it returns false: writes the next piece of what was held back.</summary>
+    bool WriteMore(IBufferWriter<byte> output) => false;
 }

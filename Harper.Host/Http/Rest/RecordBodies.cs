@@ -51,11 +51,13 @@ internal static class RecordBodies
     });
 
     /// <summary>Reads a record from a header and one row. An empty cell means that the record does not have the attribute.</summary>
-    public static ReadOnlyMemory<byte> FromCsv(ReadOnlyMemory<byte> body)
+    /// <param name="isGuarded">Whether texts have a <see cref="FormulaGuard"/>; null: if the header is in quotes, as in this node's answers.</param>
+    public static ReadOnlyMemory<byte> FromCsv(ReadOnlyMemory<byte> body, bool? isGuarded)
     {
         var (csv, text) = (new CsvHelperReader(), TextOf(body));
         var header = text.AsSpan(0, Math.Min(text.Length, HeaderSample)).TrimStart().ToString().Split('\r', '\n')[0];
         var rows = csv.Read(new StringReader(text), new CsvLayout { Separator = csv.ProposeSeparator(header) ?? ',' }).Take(3).Select(row => row.Cells).ToList();
+        if (isGuarded ?? header.StartsWith('"')) rows = rows.ConvertAll(row => Array.ConvertAll(row, FormulaGuard.Remove));
         if (rows.Count != 2) throw OperationError.Bad("A record in CSV is a header and one row; load several with csv_data_load");
         if (rows[1].Skip(rows[0].Length).Any(cell => cell.Length > 0))
             throw OperationError.Bad($"The row has {rows[1].Length} cells and the header {rows[0].Length}: put a value that holds the separator into quotes");

@@ -34,7 +34,7 @@ internal sealed class RestBody(HttpRequest request, string spoolFolder) : IResou
             RecordBodyType.Cbor => CborBody.ToJson(bytes, exact: true),
             RecordBodyType.MessagePack => MessagePackBody.ToJson(bytes, exact: true),
             RecordBodyType.Form => RecordBodies.FromForm(bytes),
-            RecordBodyType.Csv => RecordBodies.FromCsv(bytes),
+            RecordBodyType.Csv => RecordBodies.FromCsv(bytes, CsvStyle.GuardIn(ContentType)),
             RecordBodyType.Ndjson => RecordBodies.FromNdjson(bytes),
             RecordBodyType.Json => JsonBody.Check(bytes),
             _ => throw new OperationError(415, $"Unsupported Media Type: {ContentType}. Send application/json, application/cbor, application/x-msgpack, application/x-ndjson, text/csv or application/x-www-form-urlencoded"),

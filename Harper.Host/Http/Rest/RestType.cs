@@ -18,7 +18,7 @@ internal sealed record RestType(string Name, string Ending, Func<IAnswerForm>? F
 
     private static readonly RestType Cbor = new("application/cbor", ":cbor", () => new CborAnswer(), IsExact: true);
     private static readonly RestType MessagePack = new("application/x-msgpack", ":msgpack", () => new MessagePackAnswer(asSequence: true), IsExact: true);
-    private static readonly RestType Csv = new("text/csv", ":csv", () => new CsvAnswer());
+    public static readonly RestType Csv = new("text/csv", ":csv", () => new CsvAnswer(new CsvStyle(IsGuarded: true)));
     private static readonly RestType Ndjson = new("application/x-ndjson", ":ndjson", () => new NdjsonAnswer());
 
     /// <summary>Every name by which clients may ask for a type. Answers have the first name of their type.</summary>

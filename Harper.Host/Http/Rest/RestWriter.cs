@@ -60,6 +60,7 @@ internal sealed class RestWriter(HttpContext context, long started, string spool
     public async ValueTask WriteAsync(ResourceAnswer answer, RequestConditions conditions)
     {
         if (answer.ContentType is { } named) _type = RestType.Of(named);
+        if (ReferenceEquals(_type, RestType.Csv)) _type = CsvOf(answer);
         var isRead = context.Request.Method is "GET" or "HEAD";
         var tag = answer.Tag is { } plain ? plain + _type.Ending : null;
         // Conditions hold for existing records only: a missing one is still answered with 404.
@@ -102,6 +103,8 @@ internal sealed class RestWriter(HttpContext context, long started, string spool
             return;
         }
         if (_type == RestType.Events) _type = RestType.Json;
+        // An error does not have the columns of the answer that failed.
+        else if (_type.Name == RestType.Csv.Name) _type = RestType.Csv;
         // A failed log-in is answered with an object, a missing one with a text.
         if (error.Status == 401 && error.Message != "Must login")
             await WriteWholeAsync(json =>
@@ -111,6 +114,12 @@ internal sealed class RestWriter(HttpContext context, long started, string spool
                 json.WriteEndObject();
             }).ConfigureAwait(false);
         else await WriteWholeAsync(json => json.WriteStringValue(TextOf(error))).ConfigureAwait(false);
+    }
+
+    private RestType CsvOf(ResourceAnswer answer)
+    {
+        var style = new CsvStyle(CsvStyle.GuardIn(context.Request.Headers.Accept) ?? true, spoolFolder, answer.Columns);
+        return RestType.Csv with { Form = () => new CsvAnswer(style) };
     }
 
     private static void WriteProblem(OperationError error, Utf8JsonWriter json)
