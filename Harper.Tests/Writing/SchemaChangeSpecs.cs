@@ -1,0 +1,81 @@
+using System.Text.Json.Nodes;
+using Harper.Tests.Components;
+using Harper.Tests.Support;
+using Xunit;
+
+namespace Harper.Tests.Writing;
+
+/// <summary>The rules of a table are those of the schema that runs, and its data stays.</summary>
+[Collection(nameof(WritingNode))]
+public sealed class SchemaChangeSpecs(WritingNode node)
+{
+    [Fact]
+    public async Task A_field_that_left_the_schema_should_lose_its_rules_and_keep_its_data()
+    {
+        const string first = "type Guest @table @export { id: ID  name: String!  age: Int  seen: Float @updatedTime  until: Float @expiresAt }";
+        await DeployAsync("guests", first);
+        await node.AskAsync("PUT", "/Guest/a", """{"name":"Ann"}""");
+        await DeployAsync("guests", "type Guest @table @export { id: ID  fullName: String! }");
+        Assert.Equal("204", await node.AskAsync("PUT", "/Guest/b", """{"fullName":"Bo","age":"old","until":1}"""));
+        Assert.Equal("""{"id":"b","fullName":"Bo","age":"old","until":1}""", await node.ReadAsync("/Guest/b"));
+        Assert.Equal("\"Ann\"", await node.ReadAsync("/Guest/a.name"));
+
+        await DeployAsync("guests", first);
+        Assert.Equal("204", await node.AskAsync("PUT", "/Guest/c", """{"name":"Cy"}"""));
+        Assert.StartsWith("400", await node.AskAsync("PUT", "/Guest/d", """{"fullName":"Di"}"""));
+    }
+
+    [Fact]
+    public async Task A_sealed_type_should_refuse_a_field_that_left_it_unless_another_component_declares_it()
+    {
+        await DeployAsync("one", "type Box @table @export @sealed { id: ID  a: Int  b: Int }");
+        await DeployAsync("two", "type Box @table @export @sealed { id: ID  b: Int }");
+        await DeployAsync("one", "type Box @table @export @sealed { id: ID }");
+        Assert.Matches("^400 .*a is not allowed", await node.AskAsync("PUT", "/Box/1", """{"a":1}"""));
+        Assert.Matches("^400 .*must be an integer", await node.AskAsync("PUT", "/Box/1", """{"b":"x"}"""));
+    }
+
+    [Fact]
+    public async Task A_deployment_that_fails_should_leave_the_rules_as_they_were()
+    {
+        await DeployAsync("cups", "type Cup @table @export { id: ID  size: Int! }");
+        var broken = WritingNode.Declaring("type Cup @table @export { id: ID  color: String! }")
+            .With("config.yaml", "dataLoader:\n  files: cups.json\n").With("cups.json", """{"table":"Cup","records":[{"id":"a"}]}""");
+        await node.Node.RefusesAsync(broken.Deployment("cups"), 400, "color is required");
+        Assert.Matches("^400 .*size is required", await node.AskAsync("PUT", "/Cup/1", "{}"));
+        Assert.Equal("204", await node.AskAsync("PUT", "/Cup/1", """{"size":1}"""));
+    }
+
+    [Fact]
+    public async Task A_deployment_should_name_the_records_that_do_not_follow_its_types()
+    {
+        await DeployAsync("towns", "type Town @table @export { id: ID  zip: String @indexed  day: String  size: Int  mayor: String }");
+        await node.AskAsync("PUT", "/Town/berlin", """{"zip":"10115","day":"2024-03-10","size":3}""");
+        var answer = await DeployAsync("towns", "type Town @table @export { id: ID  zip: Int @indexed  day: Date  size: Long  mayor: String! }");
+        Assert.Collection(
+            answer["warnings"]!.AsArray().Select(warning => (string)warning!),
+            warning => Assert.Matches("Town.zip: 1 record.*berlin.*ranges", warning),
+            warning => Assert.Matches("Town.day: 1 record", warning),
+            warning => Assert.Matches("Town.mayor: 1 record.*required", warning));
+    }
+
+    [Fact]
+    public async Task A_peer_without_the_schema_file_should_follow_its_rules_also_after_a_restart()
+    {
+        var prefix = Loopback.TakePrefix();
+        await using var a = await new ComponentNode(prefix + ".2").StartAsync();
+        await using var b = await new ComponentNode(prefix + ".3").StartAsync();
+        await a.DoAsync(WritingNode.Declaring("type Guest @table { id: ID  name: String! }").Deployment("guests"));
+        await b.JoinAsync(a);
+        Task<string> InsertAsync(object home) => b.TryAsync(new { operation = "insert", table = "Guest", records = (object[])[new { home }] });
+        await Wait.UntilAsync(async () => (await InsertAsync(1)).Contains("name is required", StringComparison.Ordinal), "b has the table");
+
+        await a.DoAsync(WritingNode.Declaring("type Guest @table { id: ID  home: Home }  type Home { zip: Int }").Deployment("guests"));
+        await Wait.UntilAsync(async () => (await InsertAsync(new { zip = 1 })).StartsWith("200", StringComparison.Ordinal), "b follows", seconds: 30);
+        await a.StopAsync();
+        await b.StartAsync();
+        Assert.Matches("^400 .*home.zip must be an integer[^.]*$", await InsertAsync(new { zip = "x" }));
+    }
+
+    private Task<JsonNode> DeployAsync(string project, string schema) => node.Node.DoAsync(WritingNode.Declaring(schema).Deployment(project));
+}
