@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text.Json;
 
 namespace Harper.Client;
@@ -30,12 +31,15 @@ public sealed class HarperClient : IDisposable
 
     internal JsonSerializerOptions Json { get; }
 
+    /// <summary>The declared types of keys, for the tables that were asked.</summary>
+    internal ConcurrentDictionary<(string Database, string Table), string> KeyTypes => field ??= new();
+
     /// <summary>A table that exists. Nothing is sent until it is used.</summary>
     /// <param name="name">Null: the name in the type's <c>[Table]</c>, or else that of the type.</param>
     /// <param name="database">Null: the <c>Schema</c> in the type's <c>[Table]</c>, or else the client's database.</param>
     public ITable<T> Table<T>(string? name = null, string? database = null) where T : class => new Table<T>(this, name, database);
 
-    /// <summary>Creates the table if it is missing, and adds the attributes that the type has gained. It removes and changes nothing.</summary>
+    /// <summary>Creates the table if it is missing, and adds the attributes and indexes that the type has gained. It removes nothing.</summary>
     public async Task<ITable<T>> EnsureTableAsync<T>(string? name = null, string? database = null, CancellationToken cancellation = default) where T : class
     {
         await TableSchema.EnsureAsync(TableBinding.Of<T>(this, name, database), cancellation).ConfigureAwait(false);

@@ -47,6 +47,9 @@ public sealed class DataSession : IDisposable, IQueryScope
     /// <summary>Records that other nodes hold are left out instead of fetched (R-SHD-07). Set before the first read.</summary>
     public bool ReadsOnlyHere { get; set; }
 
+    /// <summary>The caller takes generated keys only from the outcome of the commit, so one that was taken meanwhile is replaced.</summary>
+    internal bool ReadsKeysAfterCommit { get; set; }
+
     /// <summary>The newest search of the session; null: none was made.</summary>
     public RecordStream? LastSearch { get; private set; }
 
@@ -106,6 +109,7 @@ public sealed class DataSession : IDisposable, IQueryScope
     public RecordKey Write(TableAccess table, WriteMode mode, KeyName? key, ReadOnlyMemory<byte> record, WriteCondition? condition = null, bool isText = false)
     {
         CheckAttributes(table, mode, record);
+        WritesTo(table).TellsKey = !ReadsKeysAfterCommit;
         if (mode != WriteMode.Put || table.Permission.Attributes is not { } limited) return Writer.Add(table, mode, key, record, condition, isText, WritesTo(table), cleared: null);
         // A put would also remove attributes that the role may not write. So this becomes an upsert that clears only the attributes that the role may update.
         var mine = limited.Where(attribute => attribute.Value.HasFlag(Grants.Update) && attribute.Key != table.Definition.PrimaryKey).Select(attribute => attribute.Key);
@@ -115,6 +119,13 @@ public sealed class DataSession : IDisposable, IQueryScope
     /// <summary>Adds the delete of one record; nothing happens if there is no such record.</summary>
     public void Delete(TableAccess table, KeyName key, WriteCondition? condition = null) =>
         WritesTo(table).Add(new LocalWrite(table.Definition.Name, key.Key, WriteMode.Delete, EncodedRecord.Empty) { Condition = condition }, key.Sent);
+
+    /// <summary>Makes the transaction depend on a record that it need not write.</summary>
+    internal void Check(TableAccess table, KeyName key, WriteCondition condition) =>
+        WritesTo(table).Add(new LocalWrite(table.Definition.Name, key.Key, WriteMode.Check, EncodedRecord.Empty) { Condition = condition }, key.Sent);
+
+    /// <summary>Makes the writes to the table's database one statement, which is not committed with some of its records skipped.</summary>
+    internal void WriteAllOrNone(TableAccess table) => WritesTo(table).Steps = new WriteSteps { IsStatement = true };
 
     /// <summary>The newest write to the table's database, as it was encoded.</summary>
     public LocalWrite LastWrite(TableAccess table) => WritesTo(table)[^1];
@@ -134,7 +145,10 @@ public sealed class DataSession : IDisposable, IQueryScope
     public async Task<IReadOnlyDictionary<DatabaseName, WriteOutcome>> CommitAsync(ConfirmationWish confirmation = default, CancellationToken cancellation = default)
     {
         var outcomes = new Dictionary<DatabaseName, WriteOutcome>();
-        foreach (var (name, (writes, database)) in _writes.ToList())
+        var open = _writes.ToList();
+        // Writes with conditions go first, so that no other database has committed when they are refused.
+        if (open.Count > 1) open = [.. open.OrderByDescending(one => one.Value.Writes.HasConditions)];
+        foreach (var (name, (writes, database)) in open)
         {
             _writes.Remove(name);
             var written = await _access.CommitAsync(Caller, database, writes, confirmation, cancellation).ConfigureAwait(false);
@@ -156,6 +170,7 @@ public sealed class DataSession : IDisposable, IQueryScope
     private WriteList WritesTo(TableAccess table)
     {
         if (!_writes.TryGetValue(table.DatabaseName, out var open)) _writes[table.DatabaseName] = open = Writer.Begin(table.DatabaseName, 404);
+        if (!table.Definition.Derived.Items.IsEmpty) open.Writes.Derived ??= new ShownValues(_access, Caller, table.DatabaseName);
         return open.Writes;
     }
 

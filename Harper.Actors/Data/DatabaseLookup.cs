@@ -38,12 +38,12 @@ internal static class DatabaseLookup
 
     private static OperationError Refusal(CommitResult.Rejected rejected) => rejected.Reason switch
     {
-        CommitRejection.Overloaded => new OperationError(503, rejected.Message) { RetryAfterSeconds = 1 },
+        CommitRejection.Overloaded or CommitRejection.KeyTaken => new OperationError(503, rejected.Message) { RetryAfterSeconds = 1 },
         CommitRejection.Stopping => new OperationError(503, rejected.Message) { RetryAfterSeconds = 5 },
         CommitRejection.TooLarge => new OperationError(413, rejected.Message),
         CommitRejection.NoRoom => new OperationError(507, rejected.Message) { RetryAfterSeconds = 10 },
         CommitRejection.ConditionFailed => new OperationError(412, rejected.Message),
-        CommitRejection.RecordExists => new OperationError(409, rejected.Message),
+        CommitRejection.RecordExists or CommitRejection.Skipped => new OperationError(409, rejected.Message),
         CommitRejection.MayNotCreate => OperationError.Forbidden(rejected.Message),
         CommitRejection.StoreFailed => new OperationError(500, rejected.Message),
         _ => OperationError.Bad(rejected.Message),

@@ -5,26 +5,28 @@ using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Operations;
 using Harper.Core.Operations.Writes;
+using Harper.Core.Reading;
 using Harper.Core.Schema;
-using Harper.Core.Values;
 
 namespace Harper.Actors.Operations.Data;
 
 /// <summary>
-/// Generates keys for records that have none: GUIDs where the key is a String or ID, else increasing integers from this node's own range (R-DAT-05). A counter
-/// continues after the greatest key of the range that the table holds, so nothing has to be stored for it.
+/// Generates keys for records that have none: GUIDs where the key is a String or ID, else increasing integers from this node's own range (R-DAT-05). The
+/// committer refuses a counted key that is taken, and stores the greatest one, after which the counter goes on at the next start.
 /// </summary>
 public sealed class GeneratedKeys(IDatabaseDirectory databases, NodeName self)
 {
     private static readonly TableName Nodes = new("hdb_nodes");
-    private readonly ConcurrentDictionary<Guid, Counter> _counters = new();
+    private readonly ConcurrentDictionary<(Guid Table, bool IsNarrow), Counter> _counters = new();
     private readonly ClusterNames _names = new(databases);
 
     public IKeySource For(IDatabaseHandle database, TableDefinition table)
     {
         var type = table.Find(table.PrimaryKey)?.Type;
         if (type is "String" or "ID") return GuidKeys.Instance;
-        return _counters.GetOrAdd(table.Incarnation, _ => new Counter(this, database, table.Name, type == "Int"));
+        var counter = _counters.GetOrAdd((table.Incarnation, type == "Int"), static (name, with) => new Counter(with.Owner, with.Name, name.IsNarrow), (Owner: this, table.Name));
+        counter.Database = database;
+        return counter;
     }
 
     private KeyRange Range(bool narrow)
@@ -40,34 +42,74 @@ public sealed class GeneratedKeys(IDatabaseDirectory databases, NodeName self)
         public RecordKey Next() => KeyCodec.FromText(Guid.NewGuid().ToString());
     }
 
-    private sealed class Counter(GeneratedKeys owner, IDatabaseHandle database, TableName table, bool narrow) : IKeySource
+    private sealed class Counter(GeneratedKeys owner, TableName table, bool narrow) : ICountedKeys
     {
         private readonly Lock _lock = new();
         private KeyRange _range;
         private double _next;
+
+        /// <summary>The keys from the next one up to this one were free at the last look.</summary>
+        private double _freeBelow;
+
+        /// <summary>Set with each use, because a database that was closed comes back under another handle.</summary>
+        public IDatabaseHandle Database { get; set; } = null!;
 
         public RecordKey Next()
         {
             lock (_lock)
             {
                 var range = owner.Range(narrow);
-                if (range != _range) (_range, _next) = (range, AfterGreatest(range));
+                if (range != _range || _next >= _freeBelow) Look(range);
                 if (_next > _range.Last)
-                    throw OperationError.Bad($"Table '{database.Name}.{table}' has used up the keys that this node may generate: send keys with the records");
+                    throw OperationError.Bad($"Table '{Database.Name}.{table}' has used up the keys that this node may generate: send keys with the records");
                 return KeyCodec.FromNumber(_next++);
             }
         }
 
-        private double AfterGreatest(KeyRange range)
+        public void LookAgain()
         {
-            using var view = database.OpenView();
-            if (view.Catalog.Find(table) is not { } definition) return range.First;
-            using var cursor = view.Scan(definition, KeyCodec.FromNumber(range.Last + 1), descending: true);
-            if (!cursor.MoveNext()) return range.First;
-            var value = new RecordBuffer(16);
-            KeyCodec.ToValue(cursor.Current.Key.Span, value);
-            var reader = new ValueReader(value.Written);
-            return reader.Kind == ValueKind.Number ? Math.Max(range.First, Math.Floor(reader.ReadNumber()) + 1) : range.First;
+            lock (_lock) _freeBelow = 0;
+        }
+
+        /// <summary>The number that a key is, or begins with; infinity for a text, which comes after all numbers.</summary>
+        private static double NumberOf(RecordKey key)
+        {
+            var reader = new OrderedKeyReader(key.Span);
+            return !reader.MoveNext() || reader.Kind is KeyElementKind.Null or KeyElementKind.Boolean ? 0
+                : reader.Kind == KeyElementKind.Number ? reader.Number : double.PositiveInfinity;
+        }
+
+        /// <summary>Passes over the keys that have rows, also deleted ones.</summary>
+        private void Look(KeyRange range)
+        {
+            using var view = Database.OpenView();
+            var definition = view.Catalog.Find(table) ?? throw OperationError.Bad($"Table '{Database.Name}.{table}' does not exist");
+            if (range != _range) (_next, _range) = (Math.Max(AfterGreatest(view, definition, range), Database.Engine.GeneratedTo(definition, range.First) + 1), range);
+            _freeBelow = double.PositiveInfinity;
+            using var rows = view.ScanRows(definition, KeyCodec.FromNumber(_next - 1));
+            while (_next <= range.Last && rows.MoveNext())
+            {
+                var taken = NumberOf(rows.Key);
+                if (taken == _next) _next++;
+                if (taken <= _next) continue;
+                _freeBelow = taken;
+                return;
+            }
+        }
+
+        /// <summary>
+        /// The rows show the keys of which no mark is stored: those of an earlier version, and those that came back from peers. The top sixteenth of the range
+        /// does not count, so that a record that was put there by hand leaves keys to generate.
+        /// </summary>
+        private static double AfterGreatest(IReadView view, TableDefinition table, KeyRange range)
+        {
+            var ceiling = range.Last - Math.Floor((range.Last - range.First) / 16);
+            var next = range.First;
+            using (var living = view.Scan(table, KeyCodec.FromNumber(ceiling), descending: true))
+                if (living.MoveNext() && NumberOf(living.Current.Key) is var greatest && greatest < ceiling) next = Math.Max(next, Math.Floor(greatest) + 1);
+            using var gone = view.ScanRows(table, KeyCodec.FromNumber(next - 1));
+            while (gone.MoveNext() && NumberOf(gone.Key) is var key && key < ceiling) next = Math.Max(next, Math.Floor(key) + 1);
+            return next;
         }
     }
 

@@ -35,6 +35,7 @@ public sealed class TableAccess
     public TableAccess WithoutChecks() => new(Database, Definition with
     {
         Sealed = false,
+        IsUnchecked = true,
         Attributes = [.. Definition.Attributes.Select(attribute =>
             attribute.IsPrimaryKey || attribute.Assigned != AssignedTime.None ? attribute : attribute with { Type = null, Elements = null, Nullable = true })],
     }, Permission);

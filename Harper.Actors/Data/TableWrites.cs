@@ -16,6 +16,9 @@ namespace Harper.Actors.Operations.Data;
 /// </summary>
 public sealed class TableWrites(IDatabaseDirectory databases, NodeName self, OperationSettings settings, IWriteConfirmation? confirmation = null)
 {
+    /// <summary>How often a transaction gets other keys when concurrent writes have taken the generated ones.</summary>
+    private const int MaxKeyMoves = 8;
+
     private readonly IWriteConfirmation _confirmation = confirmation ?? NoConfirmation.Instance;
     private readonly GeneratedKeys _keys = new(databases, self);
 
@@ -29,9 +32,10 @@ public sealed class TableWrites(IDatabaseDirectory databases, NodeName self, Ope
     /// <summary>Access for operations that are put together without the node's own.</summary>
     internal DataAccess Alone() => new(databases, settings, this);
 
-    internal (WriteList Writes, IDatabaseHandle Database) Encode(WriteArguments arguments)
+    internal (WriteList Writes, IDatabaseHandle Database) Encode(WriteArguments arguments, IDerivedValues? derived = null)
     {
         var (writes, database) = Begin(arguments.Database, MissingStatus(arguments.Mode));
+        writes.Derived = derived;
         Add(arguments, database, writes);
         return (writes, database);
     }
@@ -59,7 +63,7 @@ public sealed class TableWrites(IDatabaseDirectory databases, NodeName self, Ope
         }
         var first = writes.Count;
         encoder.Read(items, arguments.Mode, arguments.ExpiresAt, keys, writes);
-        if (arguments.Mode != WriteMode.Upsert || !(encoder.HasRequired || writes.HasOddKeys)) return;
+        if (arguments.Mode == WriteMode.Insert || !(writes.HasOddKeys || (arguments.Mode == WriteMode.Upsert && encoder.HasRequired))) return;
         using var view = database.OpenView();
         encoder.CheckNewRecords(writes, first, view);
     }
@@ -73,10 +77,16 @@ public sealed class TableWrites(IDatabaseDirectory databases, NodeName self, Ope
         var encoder = TableEncoder.Of(table.Definition);
         var first = writes.Count;
         encoder.Read(record, key, mode, _keys.For(table.Database, table.Definition), writes, condition, isText, cleared);
-        if (mode == WriteMode.Upsert && encoder.HasRequired)
+        if (!writes[first].IsPartial) return writes[first].Key;
+        try
         {
             using var view = table.Database.OpenView();
             encoder.CheckNewRecords(writes, first, view);
+        }
+        catch (OperationError)
+        {
+            writes.RemoveLast();
+            throw;
         }
         return writes[first].Key;
     }
@@ -90,7 +100,11 @@ public sealed class TableWrites(IDatabaseDirectory databases, NodeName self, Ope
         CommitResult.Written written;
         try
         {
-            written = await database.CommitOrThrowAsync<CommitResult.Written>(writes.ToRequest(user)).ConfigureAwait(false);
+            if (writes.MixesKeys) MoveTakenKeys(database, writes);
+            var result = await database.CommitAsync(writes.ToRequest(user)).ConfigureAwait(false);
+            for (var moves = 0; result is CommitResult.Rejected { Reason: CommitRejection.KeyTaken } && moves < MaxKeyMoves && MoveTakenKeys(database, writes); moves++)
+                result = await database.CommitAsync(writes.ToRequest(user)).ConfigureAwait(false);
+            written = DatabaseLookup.OrThrow<CommitResult.Written>(result);
         }
         finally
         {
@@ -99,6 +113,30 @@ public sealed class TableWrites(IDatabaseDirectory databases, NodeName self, Ope
         // A local write's version is its position in the log, and positions are what peers confirm.
         await _confirmation.WaitAsync(database.Name, written.Stamp.Version, wish, cancellation).ConfigureAwait(false);
         return written;
+    }
+
+    /// <summary>Replaces the counted keys that a stored row has, or that another write of the list names. False: there were none.</summary>
+    private bool MoveTakenKeys(IDatabaseHandle database, WriteList writes)
+    {
+        var places = Enumerable.Range(0, writes.Count).ToLookup(index => writes[index].KeyOrigin == KeyOrigin.Counted);
+        var named = places[false].Select(index => (writes[index].Table, writes[index].Key)).ToHashSet();
+        var hasMoved = false;
+        using var view = database.OpenView();
+        foreach (var ofTable in places[true].GroupBy(index => writes[index].Table))
+        {
+            if (view.Catalog.Find(ofTable.Key) is not { } table) continue;
+            var keys = KeysOf(database, table);
+            (keys as ICountedKeys)?.LookAgain();
+            foreach (var index in ofTable)
+            {
+                var key = writes[index].Key;
+                while (named.Contains((table.Name, key)) || view.ReadRow(table, key) is not null) key = keys.Next();
+                if (key == writes[index].Key) continue;
+                writes.Replace(index, TableEncoder.Of(table).WithKey(writes[index], key));
+                hasMoved = true;
+            }
+        }
+        return hasMoved;
     }
 
     private static int MissingStatus(WriteMode mode) => mode == WriteMode.Delete ? 404 : 400;

@@ -20,8 +20,8 @@ internal static class TableReading
 
     public static async ValueTask<ResourceAnswer> RecordAsync(ResourceRequest request, TableAccess access, CancellationToken cancellation)
     {
-        var name = RecordName.Parse(request.Target.Rest!, access.Definition);
-        var select = request.Target.Query.Length == 0 ? null : UrlQueryParser.Parse(request.Target.Query).Select;
+        var name = await NamedRecord.ToReadAsync(request, access, cancellation).ConfigureAwait(false);
+        var select = EnumerableAttributes.AddTo(request.Target.Query.Length == 0 ? null : UrlQueryParser.Parse(request.Target.Query).Select, access.Definition);
         if (await request.Data.FindAsync(access, PathKey.Parse(name.Id, access.Definition), cancellation).ConfigureAwait(false) is not { } found)
             return ResourceAnswer.Missing;
         var record = request.Data.TextsOf(access)?.WithTexts(found) ?? found;

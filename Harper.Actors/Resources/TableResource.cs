@@ -2,6 +2,7 @@ using Harper.Actors.Data;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Operations;
+using Harper.Core.Operations.Writes;
 using Harper.Core.Permissions;
 using Harper.Core.Queries;
 using Harper.Core.Rest;
@@ -70,7 +71,8 @@ public sealed class TableResource(DatabaseName database, TableDefinition table) 
         var condition = request.Conditions.OfWrite(access.Readable);
         if (!access.Permission.Granted.HasFlag(Grants.Insert)) condition = condition is null ? WriteCondition.Known : condition with { MayCreate = false };
         var body = await request.Body.ReadJsonAsync(cancellation).ConfigureAwait(false);
-        request.Data.Write(access, mode, KeyOf(request, access), body, condition, request.Body.IsTextOnly);
+        var key = await NamedRecord.ToWriteAsync(request, access, body, cancellation).ConfigureAwait(false);
+        request.Data.Write(access, mode, key, body, condition, request.Body.IsTextOnly);
         return ResourceAnswer.Done;
     }
 
@@ -80,7 +82,11 @@ public sealed class TableResource(DatabaseName database, TableDefinition table) 
         var access = request.Data.Table(Database, Table.Name, Grants.Insert);
         CheckCollection(request);
         var body = await request.Body.ReadJsonAsync(cancellation).ConfigureAwait(false);
-        var key = request.Data.Write(access, WriteMode.Insert, null, body, WriteCondition.New, request.Body.IsTextOnly);
+        request.Data.ReadsKeysAfterCommit = true;
+        request.Data.Write(access, WriteMode.Insert, null, body, WriteCondition.New, request.Body.IsTextOnly);
+        // The commit comes before the answer is made, because it may replace a generated key.
+        var outcomes = await request.Data.CommitAsync(ConfirmationWish.ParseHeader(request.Header("X-Replicate-To")), cancellation).ConfigureAwait(false);
+        var key = outcomes[Database].Writes[^1].Key;
         return ResourceAnswer.Json(json => KeyCodec.WriteJson(key.Span, json), 201) with { Headers = [("Location", Locate(key))] };
     }
 
@@ -90,7 +96,7 @@ public sealed class TableResource(DatabaseName database, TableDefinition table) 
         var access = request.Data.Table(Database, Table.Name, Grants.Delete);
         CheckCollection(request);
         if (request.Target.IsCollection) await TableReading.DeleteAsync(request, access, cancellation).ConfigureAwait(false);
-        else request.Data.Delete(access, KeyOf(request, access), request.Conditions.OfWrite(access.Readable));
+        else request.Data.Delete(access, await NamedRecord.ToDeleteAsync(request, access, cancellation).ConfigureAwait(false), request.Conditions.OfWrite(access.Readable));
         return ResourceAnswer.Json(json => json.WriteBooleanValue(true));
     }
 
@@ -137,15 +143,13 @@ public sealed class TableResource(DatabaseName database, TableDefinition table) 
             throw new OperationError(412, $"The collection exists and has no tag, so the conditions of the request do not hold: send them to /{Path}/KEY");
     }
 
-    private static KeyName KeyOf(ResourceRequest request, TableAccess access) => PathKey.Parse(request.Target.Id!, access.Definition);
-
     /// <summary>The key as a URL relative to the collection.</summary>
     private static string Locate(RecordKey key)
     {
         using var stream = new MemoryStream();
         using (var json = new System.Text.Json.Utf8JsonWriter(stream)) KeyCodec.WriteJson(key.Span, json);
         using var value = System.Text.Json.JsonDocument.Parse(stream.ToArray());
-        return string.Join('/', value.RootElement.ToString().Split('/').Select(Uri.EscapeDataString));
+        return Uri.EscapeDataString(value.RootElement.ToString());
     }
 
     private OperationError NotImplemented(string method) =>

@@ -48,6 +48,7 @@ internal sealed class HttpConnection(HarperClientOptions options) : IHarperConne
     {
         var first = Volatile.Read(ref _current);
         List<string> failures = [];
+        var allRefused = true;
         for (var index = first; ; index = Next(index))
         {
             using var silence = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
@@ -56,15 +57,18 @@ internal sealed class HttpConnection(HarperClientOptions options) : IHarperConne
             {
                 return await SendAsync(_nodes[index], request, silence.Token).ConfigureAwait(false);
             }
-            catch (Exception failure) when (failure is HttpRequestException or OperationCanceledException or HarperException { IsTransient: true })
+            catch (Exception failure) when (failure is HttpRequestException or OperationCanceledException or HarperException { IsTransient: true } or HarperException { Status: 401 })
             {
                 cancellation.ThrowIfCancellationRequested();
                 Interlocked.CompareExchange(ref _current, Next(index), index);
                 var reason = silence.IsCancellationRequested ? $"no answer within {request.Silence.TotalSeconds:0} s" : failure.GetBaseException().Message;
                 failures.Add($"{_nodes[index]}: {reason.TrimEnd('.')}");
-                var mayRepeat = request.IsRepeatable || WasNotSent(failure);
+                // Users belong to single nodes, so the next one may know a user that this one has refused before doing anything.
+                var isRefusal = failure is HarperException { Status: 401 };
+                allRefused &= isRefusal;
+                var mayRepeat = request.IsRepeatable || isRefusal || WasNotSent(failure);
                 if (mayRepeat && Next(index) != first) continue;
-                if (failure is HarperException) throw;
+                if (failure is HarperException && (!isRefusal || allRefused)) throw;
                 var outcome = mayRepeat ? "No node answered" : "The answer was lost, and the operation may have taken effect";
                 throw new HarperException(HarperException.NoAnswer, $"{outcome}. {string.Join("; ", failures)}", failure);
             }

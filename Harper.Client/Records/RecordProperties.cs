@@ -1,3 +1,4 @@
+using System.ComponentModel.DataAnnotations;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
@@ -15,12 +16,15 @@ internal static class RecordProperties
     public static JsonPropertyInfo? Find(this JsonTypeInfo type, string member) =>
         type.Stored().FirstOrDefault(property => (property.AttributeProvider as MemberInfo)?.Name == member);
 
-    public static JsonPropertyInfo? Key(this JsonTypeInfo type) => type.Stored().FirstOrDefault(Has<PrimaryKeyAttribute>) ?? type.Find("Id");
+    public static JsonPropertyInfo? Key(this JsonTypeInfo type) =>
+        type.Stored().FirstOrDefault(Has<PrimaryKeyAttribute>) ?? (type.Stored().Where(Has<KeyAttribute>).ToList() is [var only] ? only : type.Find("Id"));
+
+    public static bool Has<TMark>(this JsonPropertyInfo property) where TMark : Attribute => property.Mark<TMark>() is not null;
 
     /// <summary>In a positional record the mark lies on the parameter of the constructor.</summary>
-    public static bool Has<TMark>(this JsonPropertyInfo property) where TMark : Attribute =>
-        property.AttributeProvider?.IsDefined(typeof(TMark), inherit: true) == true
-        || property.AssociatedParameter?.AttributeProvider?.IsDefined(typeof(TMark), inherit: true) == true;
+    public static TMark? Mark<TMark>(this JsonPropertyInfo property) where TMark : Attribute =>
+        (property.AttributeProvider?.GetCustomAttributes(typeof(TMark), inherit: true).FirstOrDefault()
+            ?? property.AssociatedParameter?.AttributeProvider?.GetCustomAttributes(typeof(TMark), inherit: true).FirstOrDefault()) as TMark;
 
     /// <summary>The property's type without its question mark.</summary>
     public static Type PlainType(this JsonPropertyInfo property) => Nullable.GetUnderlyingType(property.PropertyType) ?? property.PropertyType;

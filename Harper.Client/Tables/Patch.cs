@@ -27,9 +27,12 @@ public sealed class Patch<T>
     }
 
     /// <summary>Adds to a number. When several nodes add at the same time, all additions count.</summary>
+    /// <exception cref="NotSupportedException">The property is a decimal.</exception>
     public Patch<T> Add<TValue>(Expression<Func<T, TValue?>> property, TValue amount) where TValue : struct, INumber<TValue>
     {
         var attribute = AttributeOf(property);
+        if (attribute.PlainType() == typeof(decimal))
+            throw new NotSupportedException($"Nodes add in float64, where 0.1 + 0.2 is not 0.3: keep '{attribute.Name}' as a long in its smallest unit, or as a double");
         Attributes[attribute.Name] = new JsonObject { ["__op__"] = "add", ["value"] = NodeOf(attribute, amount) };
         return this;
     }

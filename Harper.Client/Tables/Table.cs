@@ -42,6 +42,9 @@ public sealed class Table<T>(HarperClient client, string? name = null, string? d
     public Task<WriteResult> DeleteManyAsync<TKey>(IEnumerable<TKey> keys, CancellationToken cancellation = default) where TKey : notnull =>
         RunAsync(TableWrite.Delete(Binding, keys), cancellation);
 
-    private async Task<WriteResult> RunAsync(TableWrite write, CancellationToken cancellation) =>
-        write.ResultOf(await Binding.Client.WriteAsync(write.Write, cancellation).ConfigureAwait(false));
+    private async Task<WriteResult> RunAsync(TableWrite write, CancellationToken cancellation)
+    {
+        await write.CheckAsync(cancellation).ConfigureAwait(false);
+        return write.ResultOf(await Binding.Client.WriteAsync(write.Write, cancellation).ConfigureAwait(false));
+    }
 }

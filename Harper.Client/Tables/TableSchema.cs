@@ -30,9 +30,46 @@ internal static class TableSchema
         }
         if (description.GetProperty("hash_attribute").GetString() is var key && key != table.Key.Name)
             throw new InvalidOperationException($"The key of {table} is '{key}', and that of {table.Type.Type.Name} '{table.Key.Name}': move [PrimaryKey]");
-        var known = description.GetProperty("attributes").EnumerateArray().Select(attribute => attribute.GetProperty("attribute").GetString()).ToHashSet();
-        foreach (var property in table.Type.Stored().Where(property => !known.Contains(property.Name)))
-            await CreateAsync(table, "create_attribute", json => WriteAttribute("attribute", property, json), cancellation).ConfigureAwait(false);
+        var known = AttributesOf(description);
+        foreach (var property in table.Type.Stored())
+        {
+            if (!known.TryGetValue(property.Name, out var attribute))
+                await CreateAsync(table, "create_attribute", json => WriteAttribute("attribute", property, json), cancellation).ConfigureAwait(false);
+            else if (property != table.Key && property.Has<IndexedAttribute>() && !attribute.TryGetProperty("indexed", out _))
+                await IndexAsync(table, property, cancellation).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>The declared type of the table's key, or "Any"; null: the table is missing, or the role may not ask.</summary>
+    public static async Task<string?> KeyTypeAsync(TableBinding table, CancellationToken cancellation)
+    {
+        if (table.Client.KeyTypes.TryGetValue((table.Database, table.Name), out var known)) return known;
+        try
+        {
+            if (await DescribeAsync(table, cancellation).ConfigureAwait(false) is not { } description) return null;
+            var type = AttributesOf(description).TryGetValue(table.Key.Name, out var key) && key.TryGetProperty("type", out var declared) ? declared.GetString()! : "Any";
+            // Only a type that fits is remembered, so that a program goes on once its table was made anew.
+            if (type == "Int" || table.Key.PlainType() == typeof(long) && type is not ("String" or "ID")) table.Client.KeyTypes[(table.Database, table.Name)] = type;
+            return type;
+        }
+        catch (HarperException refusal) when (refusal.Status == 403)
+        {
+            return null;
+        }
+    }
+
+    private static Dictionary<string, JsonElement> AttributesOf(JsonElement description) =>
+        description.GetProperty("attributes").EnumerateArray().ToDictionary(attribute => attribute.GetProperty("attribute").GetString()!, StringComparer.Ordinal);
+
+    private static Task<JsonElement> IndexAsync(TableBinding table, JsonPropertyInfo property, CancellationToken cancellation)
+    {
+        var body = RecordJson.Object(json =>
+        {
+            table.WriteHead("create_attribute", json);
+            json.WriteString("attribute", property.Name);
+            json.WriteBoolean("indexed", true);
+        });
+        return table.Client.RunAsync(body, isRepeatable: true, cancellation);
     }
 
     private static async Task<JsonElement?> DescribeAsync(TableBinding table, CancellationToken cancellation)

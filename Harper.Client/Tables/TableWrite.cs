@@ -6,9 +6,11 @@ namespace Harper.Client;
 /// <param name="WrittenKeys">The field of the answer that lists the keys that were written.</param>
 internal sealed record TableWrite(TableBinding Table, string Operation, string WrittenKeys, Action<Utf8JsonWriter> WriteItems)
 {
-    public static TableWrite Insert<T>(TableBinding table, IEnumerable<T> records) => new(table, "insert", "inserted_hashes", Records(table, records));
+    private NewKeys? NewKeys { get; init; }
 
-    public static TableWrite Upsert<T>(TableBinding table, IEnumerable<T> records) => new(table, "upsert", "upserted_hashes", Records(table, records));
+    public static TableWrite Insert<T>(TableBinding table, IEnumerable<T> records) => Whole(table, "insert", "inserted_hashes", records);
+
+    public static TableWrite Upsert<T>(TableBinding table, IEnumerable<T> records) => Whole(table, "upsert", "upserted_hashes", records);
 
     public static TableWrite Delete<TKey>(TableBinding table, IEnumerable<TKey> keys) => new(table, "delete", "deleted_hashes", json => table.WriteKeys(keys, json));
 
@@ -25,7 +27,22 @@ internal sealed record TableWrite(TableBinding Table, string Operation, string W
         WriteItems(json);
     }
 
-    public WriteResult ResultOf(JsonElement answer) => new(Keys(answer, WrittenKeys), Keys(answer, "skipped_hashes"));
+    /// <inheritdoc cref="NewKeys.CheckAsync"/>
+    public Task CheckAsync(CancellationToken cancellation) => NewKeys?.CheckAsync(cancellation) ?? Task.CompletedTask;
+
+    /// <summary>Reads the answer, and gives the records the keys that were made for them.</summary>
+    public WriteResult ResultOf(JsonElement answer)
+    {
+        var result = new WriteResult(Keys(answer, WrittenKeys), Keys(answer, "skipped_hashes"));
+        NewKeys?.WriteBack(result);
+        return result;
+    }
+
+    private static TableWrite Whole<T>(TableBinding table, string operation, string writtenKeys, IEnumerable<T> records)
+    {
+        var keys = new NewKeys(table, [.. records.Cast<object?>()]);
+        return new TableWrite(table, operation, writtenKeys, keys.Write<T>) { NewKeys = keys };
+    }
 
     private object[] Keys(JsonElement answer, string field) => answer.TryGetProperty(field, out var keys) ? [.. keys.EnumerateArray().Select(Table.KeyOf)] : [];
 

@@ -28,6 +28,9 @@ public abstract record CommitRequest
 
         /// <summary>Values from other nodes that are needed to judge the writes. They are filled in first.</summary>
         public FillValues? Lent { get; init; }
+
+        /// <summary>Null: every write may be skipped.</summary>
+        internal WriteSteps? Steps { get; init; }
     }
 
     /// <summary>A transaction that arrived in a peer's stream.</summary>

@@ -63,4 +63,10 @@ public enum CommitRejection
 
     /// <summary>A record would be created by a caller who may only change records: 403.</summary>
     MayNotCreate,
+
+    /// <summary>A write of a transaction would be skipped, and that was not asked for: 409.</summary>
+    Skipped,
+
+    /// <summary>A generated key has been taken since it was generated: 503, unless the write gets another one.</summary>
+    KeyTaken,
 }

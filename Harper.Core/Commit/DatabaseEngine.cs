@@ -108,6 +108,8 @@ public sealed class DatabaseEngine : IDatabaseEngine
         lock (_changing) return ReferenceEquals(catalog, _catalog) && !state.Blobs.Any;
     }
 
+    double IDatabaseEngine.GeneratedTo(TableDefinition table, double first) => _state.ById.GetValueOrDefault(table.Id)?.KeyMarks.Of(first) ?? 0;
+
     public LogStretch ReadLog(double after, int maxBytes) => _log.Read(after, _positions.Head, maxBytes);
 
     public LogStretch ReadLogBackwards(double before, int maxBytes) => _log.ReadBackwards(before, _positions.Head, maxBytes);

@@ -81,7 +81,9 @@ internal static class DatabaseLoading
                 LoadShape(state, first, MetaKeys.Second(key), ref parser);
                 break;
             case MetaKind.RowCount:
-                if (state.ById.TryGetValue(first, out var table)) table.Rows = parser.Number();
+                if (!state.ById.TryGetValue(first, out var table)) break;
+                table.Rows = parser.Number();
+                table.KeyMarks.Read(ref parser);
                 break;
             case MetaKind.LogBytes:
                 state.LogBytes = parser.Number();

@@ -104,7 +104,7 @@ internal sealed class GroupSealing
     private void Count(PendingRow row)
     {
         var difference = (row.Current is { Exists: true } ? 1 : 0) - (row.Stored is { Exists: true } ? 1 : 0);
-        if (difference == 0) return;
+        if (difference == 0 && !row.Table.KeyMarks.HaveMoved) return;
         row.Table.Rows += difference;
         if (row.Table.RowsMoved) return;
         row.Table.RowsMoved = true;
@@ -130,7 +130,8 @@ internal sealed class GroupSealing
         {
             table.RowsMoved = false;
             MetaKeys.Write(_key.Clear(), MetaKind.RowCount, table.Id);
-            MetaKeys.Put(group.Batch, _key.Written, _value.Clear().Number(Math.Max(0, table.Rows)));
+            table.KeyMarks.Write(_value.Clear().Number(Math.Max(0, table.Rows)));
+            MetaKeys.Put(group.Batch, _key.Written, _value);
         }
 
         if (_logBytes == group.State.LogBytes) return;

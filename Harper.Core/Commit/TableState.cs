@@ -50,6 +50,9 @@ internal sealed class TableState(StoredTable stored, OriginTable origins)
 
     public bool RowsMoved { get; set; }
 
+    /// <summary>Stored behind the number of rows, which nearly every batch with a generated key writes anyway.</summary>
+    public KeyMarks KeyMarks { get; } = new();
+
     public double? ExpirationMs => Definition.ExpirationSeconds * 1000;
 
     public LogTable InLog => new(Id, Name, Shapes);

@@ -152,7 +152,7 @@ public static class JsonRecordWriter
     {
         if (BlobValue.TryRead(value, out var blob) && blob.IsText)
         {
-            json.WriteStringValue(blob.Content is { } content ? Encoding.UTF8.GetString(content.Span) : $"[blob: {blob.Type}, {blob.Size} bytes]");
+            json.WriteStringValue(blob.Content is { } content ? Encoding.UTF8.GetString(content.Span) : blob.Placeholder);
             return;
         }
 

@@ -70,7 +70,8 @@ internal static class OperationEnvelope
                 fields[name] = body[start..(int)reader.BytesConsumed];
             }
             CheckRest(body.Span[(int)reader.BytesConsumed..]);
-            return new OperationFields(Normalise(fields));
+            var saysSchema = !fields.ContainsKey("database") && fields.ContainsKey("schema");
+            return new OperationFields(Normalise(fields)) { SaysSchema = saysSchema };
         }
         catch (JsonException error)
         {

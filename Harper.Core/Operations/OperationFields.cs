@@ -13,6 +13,9 @@ public sealed class OperationFields
 
     internal OperationFields(Dictionary<string, ReadOnlyMemory<byte>> fields) => _fields = fields;
 
+    /// <summary>The request names its database by the old word <c>schema</c>, which an error about it then uses too.</summary>
+    internal bool SaysSchema { get; init; }
+
     /// <summary>How deep the objects and lists of a body may be nested.</summary>
     public const int MaxDepth = OperationEnvelope.MaxDepth;
 

@@ -43,11 +43,17 @@ public sealed record TableArguments(DatabaseName Database, TableName Table)
 /// <summary>The attribute that an operation is about.</summary>
 public sealed record AttributeArguments(DatabaseName Database, TableName Table, string Attribute, string? Type)
 {
+    /// <summary>An attribute that exists gets its index, instead of being refused.</summary>
+    internal bool Indexed { get; init; }
+
     public static AttributeArguments Parse(OperationFields fields)
     {
         var check = new FieldCheck(fields);
         var arguments = new AttributeArguments(
-            new DatabaseName(check.Database()), new TableName(check.RequiredName("table")), check.RequiredName("attribute"), fields.Text("type"));
+            new DatabaseName(check.Database()), new TableName(check.RequiredName("table")), check.RequiredName("attribute"), fields.Text("type"))
+        {
+            Indexed = fields.Flag("indexed"),
+        };
         check.Throw();
         return arguments;
     }

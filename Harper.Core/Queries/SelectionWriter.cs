@@ -24,7 +24,7 @@ public sealed class SelectionWriter
     private readonly SelectionForm _form;
     private readonly ImmutableArray<Part> _parts;
     private readonly JsonSelection? _plain;
-    private readonly bool _isWhole;
+    private readonly bool _isWhole, _beginsWhole;
     private readonly TableDefinition _table;
     private readonly IQueryScope _scope;
 
@@ -33,7 +33,7 @@ public sealed class SelectionWriter
 
     /// <param name="readable">The attributes of the table that the caller may read; null: all.</param>
     public SelectionWriter(Selection? selection, DatabaseName database, TableDefinition table, ImmutableArray<string>? readable, IQueryScope scope)
-        : this(selection, database, table, readable, scope, outer: null)
+        : this(EnumerableAttributes.AddTo(selection, table), database, table, readable, scope, outer: null)
     {
     }
 
@@ -49,9 +49,11 @@ public sealed class SelectionWriter
             _plain = readable is { } names ? new JsonSelection(names, absentAsNull: false) : null;
             return;
         }
-        _parts = [.. selection.Attributes.SelectMany(attribute => attribute.Name == "*" ? All(readable) : [attribute]).Select(attribute => Part.Of(attribute, database, table, scope, shared!))
+        _beginsWhole = selection.HasUndeclared && readable is null;
+        _parts = [.. selection.Attributes.Skip(_beginsWhole ? 1 : 0).SelectMany(attribute => attribute.Name == "*" ? All(readable) : [attribute])
+            .Select(attribute => Part.Of(attribute, database, table, scope, shared!))
             .Where(part => part is not null).Select(part => part!)];
-        if (_form == SelectionForm.Object && _parts.All(part => part.IsPlain)) _plain = new JsonSelection([.. _parts.Select(part => part.Name)], absentAsNull: false);
+        if (_form == SelectionForm.Object && !_beginsWhole && _parts.All(part => part.IsPlain)) _plain = new JsonSelection([.. _parts.Select(part => part.Name)], absentAsNull: false);
     }
 
     /// <summary>Whether a selected attribute that a record lacks is written as null, in a selection with a derived attribute.</summary>
@@ -76,6 +78,7 @@ public sealed class SelectionWriter
         else
         {
             json.WriteStartObject();
+            if (_beginsWhole) JsonRecordWriter.WriteProperties(Stored(record.Record), json);
             foreach (var part in _parts)
                 if (!part.TryWrite(record, record.Record, [], part.JsonName, json) && AbsentAsNull) json.WriteNull(part.JsonName);
             json.WriteEndObject();
@@ -86,6 +89,14 @@ public sealed class SelectionWriter
     public static bool TryWriteOne(in VisibleRecord record, string name, DatabaseName database, TableDefinition table, IQueryScope scope, Utf8JsonWriter json) =>
         Part.Of(new SelectedAttribute(name), database, table, scope, new Shared { Start = json.BytesCommitted + json.BytesPending })
             ?.TryWrite(record, record.Record, [], null, json) == true;
+
+    /// <summary>A record may still hold a value from the time before its attribute became a derived one.</summary>
+    private EncodedRecord Stored(EncodedRecord record)
+    {
+        foreach (var part in _parts)
+            if (record.Shape.IndexOf(part.Name) >= 0) record = RecordBuilder.Without(record, part.Name, new ShapeCache(4));
+        return record;
+    }
 
     private IEnumerable<SelectedAttribute> All(ImmutableArray<string>? readable) =>
         (readable ?? [.. _table.Attributes.Select(attribute => attribute.Name)]).Select(name => new SelectedAttribute(name));
@@ -127,7 +138,7 @@ public sealed class SelectionWriter
             part._shared = shared;
             ImmutableArray<string>? readable = other.Attributes.All(attribute => scope.MayRead(relationship.Database, other, attribute.Name))
                 ? null : [.. other.Attributes.Select(attribute => attribute.Name).Where(name => scope.MayRead(relationship.Database, other, name))];
-            part._inner = new SelectionWriter(selected.Inner, relationship.Database, other, readable, scope, shared);
+            part._inner = new SelectionWriter(EnumerableAttributes.AddTo(selected.Inner, other, isRelated: true), relationship.Database, other, readable, scope, shared);
             return part;
         }
 

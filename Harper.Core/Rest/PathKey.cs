@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Numerics;
+using System.Text;
 using Harper.Core.Keys;
 using Harper.Core.Operations;
 using Harper.Core.Schema;
@@ -14,8 +15,7 @@ public static class PathKey
     public static KeyName Parse(string text, TableDefinition table)
     {
         var type = table.KeyType;
-        if (type is "Int" or "Long" or "BigInt" && !BigInteger.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out _)
-            || type is "Float" && !double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out _))
+        if (!Fits(text, type))
             throw new OperationError(400, $"Invalid value for attribute {table.PrimaryKey}: \"{text}\", expecting {type}") { Kind = "SyntaxError" };
         var value = new RecordBuffer(64);
         // If the key may have any type, a text in exactly the form in which numbers are written means the number.
@@ -24,11 +24,25 @@ public static class PathKey
         else new ValueWriter(value).Text(text);
         try
         {
-            return KeyName.Of(value.Written, type);
+            var name = KeyName.Of(value.Written, type);
+            // A URL cannot tell the number from its text, so it also names a record whose key is the text.
+            return type is null or "Any" && new ValueReader(value.Written).Kind == ValueKind.Number ? name with { Sent = KeyCodec.FromText(text) } : name;
         }
         catch (KeyFormatException error)
         {
             throw OperationError.Bad(error.Message);
         }
     }
+
+    /// <summary>Null: the text cannot be a key of the table.</summary>
+    internal static KeyName? TryParse(string text, TableDefinition table) =>
+        Fits(text, table.KeyType) && (table.KeyType != "Date" || TypedValue.TryDate(text, out _)) && Encoding.UTF8.GetByteCount(text) <= RecordKey.MaxBytes
+            ? Parse(text, table) : (KeyName?)null;
+
+    private static bool Fits(string text, string? type) => type switch
+    {
+        "Int" or "Long" or "BigInt" => BigInteger.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out _),
+        "Float" => double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out _),
+        _ => true,
+    };
 }

@@ -13,6 +13,9 @@ public sealed record DerivedAttribute(string Name, string Type, bool IsList = fa
     public string? Expression { get; init; }
 
     public Relationship? Relationship { get; init; }
+
+    /// <summary>The attribute is shown with the whole record, without being selected.</summary>
+    internal bool IsEnumerable { get; init; }
 }
 
 /// <summary>Says which records of another table belong to a record: those whose <paramref name="To"/> equals the record's <paramref name="From"/>.</summary>
@@ -78,6 +81,7 @@ public sealed class DerivedAttributes(ImmutableArray<DerivedAttribute> items) : 
         json.WriteString("type", item.Type);
         if (item.IsList) json.WriteBoolean("list", true);
         if (item.Indexed) json.WriteBoolean("indexed", true);
+        if (item.IsEnumerable) json.WriteBoolean("enumerable", true);
         if (item.Expression is { } expression) json.WriteString("expression", expression);
         if (item.Relationship is { } relationship)
         {
@@ -96,6 +100,7 @@ public sealed class DerivedAttributes(ImmutableArray<DerivedAttribute> items) : 
         return new DerivedAttribute(Text("name")!, Text("type") ?? "Any", Flag("list"), Flag("indexed"))
         {
             Expression = Text("expression"),
+            IsEnumerable = Flag("enumerable"),
             Relationship = Text("table") is { } table ? new Relationship(new DatabaseName(Text("database") ?? "data"), new TableName(table), Text("from"), Text("to")) : null,
         };
     }

@@ -20,6 +20,12 @@ public sealed record TableSpec(TableName Name, string PrimaryKey, ImmutableArray
 
     public TableResidency? Residency { get; init; }
 
+    /// <inheritdoc cref="TableDefinition.NestedTypes"/>
+    internal string? NestedTypes { get; init; }
+
+    /// <summary>In a peer's announcement: see <see cref="TableDefinition.Ruled"/>.</summary>
+    internal double Ruled { get; init; }
+
     /// <summary>In a peer's announcement: when the table was created. For tables that are created here, the committer sets the time.</summary>
     public double Born { get; init; }
 
@@ -31,7 +37,7 @@ public sealed record TableSpec(TableName Name, string PrimaryKey, ImmutableArray
     {
         SchemaDefined = table.SchemaDefined, Sealed = table.Sealed, Replicate = table.Replicate, Audit = table.Audit, ExpirationSeconds = table.ExpirationSeconds,
         EvictionSeconds = table.EvictionSeconds, ScanIntervalSeconds = table.ScanIntervalSeconds, Exported = table.Exported, ExportPath = table.ExportPath, Derived = table.Derived,
-        Residency = table.Residency,
+        Residency = table.Residency, NestedTypes = table.NestedTypes,
     };
 }
 
@@ -59,6 +65,9 @@ public abstract record SchemaEdit
     public sealed record DropTable(TableName Table) : SchemaEdit;
 
     public sealed record CreateAttribute(TableName Table, string Attribute, string? Type = null) : SchemaEdit;
+
+    /// <summary>Builds the index of an attribute, unless it has one.</summary>
+    internal sealed record AddIndex(TableName Table, string Attribute) : SchemaEdit;
 
     public sealed record DropAttribute(TableName Table, string Attribute) : SchemaEdit;
 

@@ -17,6 +17,9 @@ public sealed record AttributeDefinition(
 {
     /// <summary>When the attribute was explicitly created. 0: it was added because a record had it, or by a program that gave no time.</summary>
     public double Born { get; init; }
+
+    /// <summary>No schema file declares the attribute any more. Its values and its index stay, and it has no rules.</summary>
+    internal bool HasLeft { get; init; }
 }
 
 /// <summary>A table as of one commit. It is immutable: requests are encoded against it, and only the committer makes the next one.</summary>
@@ -59,6 +62,18 @@ public sealed record TableDefinition
 
     /// <summary>Attributes that records do not hold: relationships and computed values.</summary>
     public DerivedAttributes Derived { get; init; } = DerivedAttributes.None;
+
+    /// <summary>
+    /// What lies below the attributes, as JSON; null: nothing that their definitions do not say. <c>attributes</c> spells their types as GraphQL does, and
+    /// <c>types</c> has each type that these name, with its <c>fields</c> and <c>sealed</c>, or with its <c>values</c>.
+    /// </summary>
+    internal string? NestedTypes { get; init; }
+
+    /// <summary>When a declaration last changed the rules of the table; 0: never. A node that has no declaration of its own follows the newest.</summary>
+    internal double Ruled { get; init; }
+
+    /// <summary>This copy of the definition serves writes that are stored as they come.</summary>
+    internal bool IsUnchecked { get; init; }
 
     /// <summary>Whether rows were deleted on this node only (R-NRP-10). Then rows that only peers have do not count as missing here.</summary>
     public bool IsThinned { get; init; }

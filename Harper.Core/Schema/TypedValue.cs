@@ -40,11 +40,25 @@ public static class TypedValue
     /// <summary>An ISO date or date-time; without an offset it is UTC. Four digits are a year, which is its first moment.</summary>
     public static bool TryDate(string text, out double milliseconds)
     {
+        if (TryFarDate(text, out milliseconds)) return true;
         if (text.Length == 4 && int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var year) && year > 0) text += "-01-01";
         var parsed = DateTimeOffset.TryParse(
             text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal | DateTimeStyles.AdjustToUniversal, out var date);
-        milliseconds = parsed ? (date.UtcDateTime - DateTime.UnixEpoch).TotalMilliseconds : 0;
+        // The whole milliseconds are counted apart, because a float64 cannot hold the ticks of a far date.
+        milliseconds = parsed ? date.ToUnixTimeMilliseconds() + date.UtcTicks % TimeSpan.TicksPerMillisecond / (double)TimeSpan.TicksPerMillisecond : 0;
         return parsed;
+    }
+
+    /// <summary>Reads a year before 1 or after 9999 as answers show it. The calendar repeats after 400 years, so a nearer year stands in for it.</summary>
+    private static bool TryFarDate(string text, out double milliseconds)
+    {
+        milliseconds = 0;
+        var length = text is ['+' or '-', _, _, _, _, _, _, '-', ..] ? 7 : text.StartsWith("0000-", StringComparison.Ordinal) ? 4 : 0;
+        if (!int.TryParse(text.AsSpan(0, length), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var year)) return false;
+        var near = 2000 + year % 400;
+        if (!TryDate(near.ToString(CultureInfo.InvariantCulture) + text[length..], out milliseconds)) return false;
+        milliseconds += (year - near) / 400 * (146_097 * 86_400_000d);
+        return Math.Abs(milliseconds) <= DateForm.MaxMilliseconds;
     }
 
     private static bool Text(ref ValueReader reader, IBufferWriter<byte> into)

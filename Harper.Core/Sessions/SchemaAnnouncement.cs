@@ -29,6 +29,7 @@ public static class SchemaAnnouncement
         {
             if (LocalTables.IsLocal(database, table.Table)) continue;
             if (catalog?.Find(table.Table) is { } known && (known.SchemaDefined || HasAll(known, table)) && !(table.Options?.Born > known.Born)
+                && !(table.Options?.Ruled > known.Ruled)
                 && !(table.Options is { Began: > 0 and var began } && began < known.Began) && ResidencyOf(table.Options)?.Supersedes(known.Residency) != true) continue;
             edits.Add(new SchemaEdit.EnsureTable(Spec(table), Declared: false));
         }
@@ -48,7 +49,8 @@ public static class SchemaAnnouncement
         !withOptions ? ForOriginals(table) :
         [
             .. table.Attributes.Select(attribute => new AnnouncedAttribute(
-                attribute.Name, attribute.Type, attribute.IsPrimaryKey, attribute.Indexed, attribute.Nullable, (int)attribute.Assigned, attribute.Elements) { Born = attribute.Born }),
+                attribute.Name, attribute.Type, attribute.IsPrimaryKey, attribute.Indexed, attribute.Nullable, (int)attribute.Assigned, attribute.Elements)
+            { Born = attribute.Born, HasLeft = attribute.HasLeft }),
         ],
         withOptions
             ? new AnnouncedOptions(
@@ -58,6 +60,8 @@ public static class SchemaAnnouncement
                 Born = table.Born, Began = table.Began, ExportPath = table.ExportPath, Derived = table.Derived.ToText(),
                 Residency = table.Residency?.Rule.Json,
                 ResidencyChanged = table.Residency?.Changed ?? 0,
+                NestedTypes = table.NestedTypes,
+                Ruled = table.Ruled,
             }
             : null);
 
@@ -90,7 +94,7 @@ public static class SchemaAnnouncement
             0, attribute.Name, attribute.Type,
             // Tables that get their attributes by writing have every attribute indexed. Of a declared table, originals do not say which attributes are.
             attribute.Indexed ?? (!table.SchemaDefined && !attribute.IsPrimaryKey), attribute.IsPrimaryKey, attribute.Nullable ?? true,
-            AssignedTo(attribute, table.Options is not null), attribute.Elements) { Born = attribute.Born });
+            AssignedTo(attribute, table.Options is not null), attribute.Elements) { Born = attribute.Born, HasLeft = attribute.HasLeft });
         var spec = new TableSpec(table.Table, key, [.. attributes]) { SchemaDefined = table.SchemaDefined };
         return table.Options is not { } options
             ? spec
@@ -101,6 +105,8 @@ public static class SchemaAnnouncement
                 Born = options.Born, Began = options.Began,
                 ExportPath = options.ExportPath, Derived = DerivedAttributes.Parse(options.Derived),
                 Residency = ResidencyOf(options),
+                NestedTypes = options.NestedTypes,
+                Ruled = options.Ruled,
             };
     }
 }

@@ -25,6 +25,22 @@ public enum WriteMode : byte
 
     /// <summary>Delete when there is a row, else skipped.</summary>
     Delete,
+
+    /// <summary>Writes nothing: only its condition is judged.</summary>
+    Check,
+}
+
+/// <summary>Where the key of a write comes from.</summary>
+internal enum KeyOrigin : byte
+{
+    /// <summary>From the client, or a GUID, which no record can have yet.</summary>
+    Given,
+
+    /// <summary>From this node's counter. Nobody knows the key before the commit, so another one may take its place.</summary>
+    Counted,
+
+    /// <summary>From this node's counter, and the caller has been told.</summary>
+    Told,
 }
 
 /// <summary>Which times the committer must fill in at the end of a record that this node encoded (rule 7).</summary>
@@ -69,4 +85,12 @@ public readonly record struct LocalWrite(
 
     /// <summary>Null: the write has no condition.</summary>
     public WriteCondition? Condition { get; init; }
+
+    internal KeyOrigin KeyOrigin { get; init; }
+
+    /// <summary>The upsert lacks required attributes, so it may change a record but not create one.</summary>
+    internal bool IsPartial { get; init; }
+
+    /// <summary>Its values may hold what JSON shows in the place of a blob.</summary>
+    internal bool MayDescribeBlobs { get; init; }
 }

@@ -18,6 +18,9 @@ public readonly record struct BlobValue(string? Type, long? Size, ReadOnlyMemory
 
     public bool IsText => Type?.StartsWith("text", StringComparison.Ordinal) is true;
 
+    /// <summary>What JSON shows for a text whose content is too long or not here.</summary>
+    internal string Placeholder => $"[blob: {Type}, {Size} bytes]";
+
     /// <summary>
     /// Whether the name is a digest, so that its content is or was here. Otherwise it is the sender's own number for content that never arrived.
     /// </summary>

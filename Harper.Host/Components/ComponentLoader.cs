@@ -45,7 +45,7 @@ internal sealed class ComponentLoader(
             await records.CreateTablesAsync(files).ConfigureAwait(false);
             await LoadCodeAsync(load.Name, loaded, cancellation).ConfigureAwait(false);
             isAltered = true;
-            await tables.AlterAsync(loaded.Tables).ConfigureAwait(false);
+            manifest.Warnings.AddRange(await tables.AlterAsync(load.Name, loaded.Tables).ConfigureAwait(false));
             var changedRoles = roles.Prepare(manifest, load.IsConfined);
             if (files.Count > 0)
             {

@@ -42,6 +42,7 @@ internal sealed class RunningComponents(ResourceDirectory directory, ComponentTa
             directory.Replace(old?.Resources ?? [], all.Values.SelectMany(component => component.Resources).DistinctBy(resource => resource.Path));
             _sites = [.. all.Values.Select(component => component.Site).Where(site => site.ByUrl.Count > 0)];
             _byName = all;
+            tables.Running = all.SelectMany(component => component.Value.Tables.Select(table => (component.Key, table)));
             _ending.RemoveAll(ending => ending.IsCompleted);
             if (old is not null) _ending.Add(Task.Run(() => EndAsync(name, old, keepsFiles: old.Manifest.Folder == next?.Manifest.Folder), CancellationToken.None));
         }

@@ -19,7 +19,10 @@ internal static class GraphQlDerived
         {
             var (typeName, elements, _) = GraphQlTable.TypeOf(field.Type);
             var attribute = new DerivedAttribute(
-                field.Name.StringValue, elements ?? typeName, typeName == AttributeTypes.Array, GraphQlDirectives.Has(field, "indexed"));
+                field.Name.StringValue, elements ?? typeName, typeName == AttributeTypes.Array, GraphQlDirectives.Has(field, "indexed"))
+            {
+                IsEnumerable = GraphQlDirectives.Has(field, "enumerable"),
+            };
             if (GraphQlDirectives.Find(field, "computed") is { } computed)
             {
                 var expression = GraphQlDirectives.Text(computed, "from");

@@ -20,6 +20,9 @@ internal sealed class GraphQlReview(GraphQLDocument document, Action<GraphQLLoca
 
     private readonly HashSet<string> _declared = [.. document.Definitions.OfType<GraphQLTypeDefinition>().Select(type => type.Name.StringValue)];
 
+    private readonly HashSet<string> _nested =
+        [.. document.Definitions.OfType<GraphQLObjectTypeDefinition>().SelectMany(type => type.Fields?.Items ?? []).Select(field => GraphQlNested.NameOf(field.Type))];
+
     public void Run()
     {
         foreach (var type in document.Definitions.OfType<GraphQLObjectTypeDefinition>()) Look(type);
@@ -31,7 +34,8 @@ internal sealed class GraphQlReview(GraphQLDocument document, Action<GraphQLLoca
         var misspelt = CheckDirectives(type, OfTypes, $"type {name}");
         var fields = type.Fields?.Items ?? [];
         if (GraphQlDirectives.Find(type, "table") is { } table) CheckArguments(name, table);
-        else if (!misspelt && (GraphQlDirectives.Has(type, "export") || GraphQlDirectives.Has(type, "sealed") || fields.Exists(field => GraphQlDirectives.Has(field, "primaryKey"))))
+        else if (!misspelt && (GraphQlDirectives.Has(type, "export") || (GraphQlDirectives.Has(type, "sealed") && !_nested.Contains(name))
+            || fields.Exists(field => GraphQlDirectives.Has(field, "primaryKey"))))
             problem(type.Location, $"type {name} has no @table, so it makes no table");
 
         var seen = new HashSet<string>(StringComparer.Ordinal);

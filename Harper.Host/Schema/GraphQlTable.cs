@@ -31,6 +31,11 @@ internal static class GraphQlTable
             problems.Add($"type {typeName}: no field is marked @primaryKey, and there is no field 'id' to take its place");
             return null;
         }
+        if (!GraphQlNested.TryRead(type, document, out var nested))
+        {
+            problems.Add($"type {typeName}: the types below its fields have more than {GraphQlNested.MaxLength} characters together: declare some fields as Any");
+            return null;
+        }
         var spec = new TableSpec(new TableName(name), key.Name, WithKey(attributes, key.Name))
         {
             SchemaDefined = true,
@@ -38,6 +43,7 @@ internal static class GraphQlTable
             Exported = GraphQlDirectives.Has(type, "export"),
             ExportPath = ExportPath(type, name, problems),
             Derived = derived,
+            NestedTypes = nested,
             Residency = GraphQlResidency.Read(type, directive, attributes, problems),
             Replicate = GraphQlDirectives.Flag(directive, "replicate")
                 ?? (GraphQlDirectives.Find(type, "replicate") is { } own ? GraphQlDirectives.Flag(own, "if") ?? true : null),

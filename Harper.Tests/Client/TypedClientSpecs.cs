@@ -133,7 +133,7 @@ public sealed class TypedClientSpecs(ClientNode node) : IClassFixture<ClientNode
         Assert.Empty(await dogs.ToListAsync());
 
         var results = await client.BeginTransaction().Insert(dogs, new Dog("rex")).Upsert(others, new Dog("a"), new Dog("b"))
-            .Update(dogs, "rex", patch => patch.Add(dog => dog.Age, 1)).Delete(others, "c").CommitAsync();
+            .Update(dogs, "rex", patch => patch.Add(dog => dog.Age, 1)).Delete(others, "c").AllowSkips().CommitAsync();
         Assert.Equal([1, 2, 1, 0], results.Select(result => result.Written.Count));
         Assert.Equal(1, (await dogs.SingleAsync()).Age);
     }

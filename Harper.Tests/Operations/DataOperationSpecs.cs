@@ -114,8 +114,6 @@ public sealed class DataOperationSpecs : IAsyncLifetime
     [InlineData("""{"operation":"insert","database":"nope","table":"dog","records":[{"id":1}]}""", 400, "database 'nope' does not exist")]
     [InlineData("""{"operation":"insert","table":"dog","records":[{"id":6,"a/b":1}]}""", 400, "Attribute names cannot include backticks or forward slashes")]
     [InlineData("""{"operation":"insert","table":"dog","records":[{"id":6,"":1}]}""", 400, "Invalid attribute name: ''")]
-    [InlineData("""{"operation":"insert","table":"dog","records":[{"id":"a/b"}]}""", 400,
-        "transaction aborted due to record(s) with a hash value that contains a forward slash, check log for more info")]
     [InlineData("""{"operation":"insert","table":"dog","records":[{"id":"null"}]}""", 400,
         "Invalid hash value: 'null' is not a valid hash attribute value, check log for more info")]
     [InlineData("""{"operation":"update","table":"dog","records":[{"weight":38}]}""", 400,
@@ -139,7 +137,7 @@ public sealed class DataOperationSpecs : IAsyncLifetime
     [Fact]
     public async Task Nothing_of_a_refused_request_should_be_written()
     {
-        Assert.Equal(400, (await _node.CallAsync("""{"operation":"insert","table":"dog","records":[{"id":1},{"id":"a/b"}]}""")).Status);
+        Assert.Equal(400, (await _node.CallAsync("""{"operation":"insert","table":"dog","records":[{"id":1},{"id":""}]}""")).Status);
         Assert.Equal("[]", (await _node.DoAsync("""{"operation":"search_by_id","table":"dog","ids":[1],"get_attributes":["*"]}""")).ToJsonString());
     }
 

@@ -23,7 +23,7 @@ public sealed class TransactionOperationSpecs : IAsyncLifetime
         var before = database.Engine.Positions.Head;
         var answer = await _node.DoAsync("""
             {"operation":"transaction","operations":[
-              {"operation":"update","table":"account","records":[{"id":"a","sum":7},{"id":"none","sum":1}]},
+              {"operation":"update","table":"account","allow_skips":true,"records":[{"id":"a","sum":7},{"id":"none","sum":1}]},
               {"operation":"insert","table":"entry","records":[{"id":1,"amount":-3}]},
               {"operation":"upsert","table":"account","records":[{"id":"b","sum":3}]},
               {"operation":"delete","table":"account","ids":["old"]}]}

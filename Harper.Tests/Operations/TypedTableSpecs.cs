@@ -62,7 +62,7 @@ public sealed class TypedTableSpecs : IAsyncLifetime
     [InlineData("""{"id":1,"name":"a","good":"yes"}""", "Value \"yes\" in property good must be a boolean")]
     [InlineData("""{"id":1,"name":"a","born":"soon"}""", "Value \"soon\" in property born must be a Date")]
     [InlineData("""{"id":1,"name":"a","tags":"x"}""", "Value \"x\" in property tags must be an Array")]
-    [InlineData("""{"id":1,"name":"a","tags":["x",1]}""", "Value 1 in property tags must be a string")]
+    [InlineData("""{"id":1,"name":"a","tags":["x",1]}""", "Value 1 in property tags[*] must be a string")]
     [InlineData("""{"id":1,"name":"a","big":1.5}""", "Value 1.5 in property big must be a bigint")]
     [InlineData("""{"id":1,"name":"a","chip":9007199254740993}""", "Value 9007199254740993 in property chip must be an integer (from -9007199254740992 to 9007199254740992)")]
     [InlineData("""{"id":1,"name":"a","chip":1e300}""", "Value 1e300 in property chip must be an integer (from -9007199254740992 to 9007199254740992)")]

@@ -25,14 +25,14 @@ public sealed class DataOperations(DataAccess data) : IOperationFamily
         name, call => WriteArguments.Parse(call.Fields, mode), Demand,
         async (arguments, call, cancellation) =>
         {
-            var (writes, database) = data.Writes.Encode(arguments);
+            var (writes, database) = data.Writes.Encode(arguments, new ShownValues(data, call.Caller, arguments.Database));
             return Answer(mode, new WriteOutcome(writes, await data.CommitAsync(call.Caller, database, writes, arguments.Confirmation, cancellation).ConfigureAwait(false)));
         }) with { Prepare = call => Prepare(WriteArguments.Parse(call.Fields, mode), call.Caller) };
 
     /// <summary>A role that names attributes must be asked for each record, so its writes are not prepared.</summary>
     private PreparedWrite? Prepare(WriteArguments write, Caller caller) =>
         write.Confirmation == default && caller.On(write.Database, write.Table).Attributes is null && data.Bind(write.Database, write.Table) is { } table
-            ? new PreparedWrite(table, data.Writes, write with { Items = default }, caller.User) : null;
+            ? new PreparedWrite(table, data.Writes, write with { Items = default }, caller.User) { Derived = new ShownValues(data, caller, write.Database) } : null;
 
     internal static AccessDemand Demand(WriteArguments write) => new() { Tables = [DemandOn(write)] };
 

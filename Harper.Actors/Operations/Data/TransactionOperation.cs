@@ -3,12 +3,13 @@ using Harper.Core.Commit;
 using Harper.Core.Operations;
 using Harper.Core.Operations.Writes;
 using Harper.Core.Permissions;
+using Harper.Core.Transactions;
 
 namespace Harper.Actors.Operations.Data;
 
 /// <summary>
 /// Writes to several tables of one database, all or none, on every node (R-TXN-20, R-TXN-21). All steps become one commit request. So a step that cannot be
-/// prepared leaves nothing behind, and the committed writes replicate as one transaction.
+/// prepared or done leaves nothing behind, and the committed writes replicate as one transaction.
 /// </summary>
 public sealed class TransactionOperation(DataAccess data) : IOperationFamily
 {
@@ -28,6 +29,7 @@ public sealed class TransactionOperation(DataAccess data) : IOperationFamily
     private async ValueTask<OperationAnswer> RunAsync(TransactionArguments arguments, Caller caller, CancellationToken cancellation)
     {
         var (writes, database) = data.Writes.Begin(arguments.Database, missing: 400);
+        (writes.Steps, writes.Derived) = (new WriteSteps(), new ShownValues(data, caller, arguments.Database));
         var ends = new int[arguments.Steps.Length];
         for (var index = 0; index < ends.Length; index++)
         {
@@ -37,9 +39,10 @@ public sealed class TransactionOperation(DataAccess data) : IOperationFamily
             }
             catch (OperationError error)
             {
+                writes.Release();
                 throw TransactionArguments.AtStep(index, error);
             }
-            ends[index] = writes.Count;
+            writes.Steps.Add(ends[index] = writes.Count, arguments.Steps[index].MaySkip);
         }
         var result = await data.CommitAsync(caller, database, writes, arguments.Confirmation, cancellation).ConfigureAwait(false);
         return Answer(arguments, writes, result, ends);

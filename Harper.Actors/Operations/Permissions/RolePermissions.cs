@@ -24,6 +24,9 @@ public sealed class RolePermissions(IDatabaseDirectory databases, IUserStore? us
         var caller = call.Caller;
         if (caller is { Node: not null, User: null }) return OfPeer(entry, call);
         if (OfName(caller, entry) is { } refusal) return refusal;
+        // As in the original, these tell every user that no role would help.
+        if (!caller.SuperUser && entry.Name is "update" or "upsert" or "delete" or "drop_attribute" or "drop_table" or "drop_database" && call.Fields.Text("database") == "system")
+            return new OperationError(403, DatabaseLookup.SystemIsInternal);
         // An operation that a role lists asks for no rights on tables, and a load into the table of users would make its caller a super_user.
         if (entry.Access == OperationAccess.SuperUser && !caller.SuperUser && call.Fields.Has("table") && call.Fields.Text("database") == "system")
             return OperationError.Forbidden($"Operation '{entry.Name}' on the tables of 'system' is restricted to 'super_user' roles");

@@ -13,17 +13,21 @@ internal sealed class PreparedWrite(BoundTable table, TableWrites writing, Write
     private readonly TableEncoder _encoder = TableEncoder.Of(table.Definition);
     private readonly IKeySource _keys = writing.KeysOf(table.Database, table.Definition);
 
+    public IDerivedValues? Derived { get; init; }
+
     public override string ListField => arguments.Mode == WriteMode.Delete ? "ids" : "records";
 
     public override async ValueTask<bool> TryRunAsync(ReadOnlyMemory<byte> list, Utf8JsonWriter answer)
     {
         if (!table.IsCurrent) return false;
         var writes = writing.NewList();
+        writes.Derived = Derived;
         try
         {
             TableWrites.Add(arguments, list, table.Database, _encoder, _keys, writes);
-            if (writes.Count == 0) return false;
+            if (writes.Count == 0 || writes.MixesKeys) return false;
             var result = await table.Database.CommitForWritersTurnAsync(writes.ToRequest(user)).ConfigureAwait(false);
+            if (result is CommitResult.Rejected { Reason: CommitRejection.KeyTaken }) return false;
             WriteAnswer.Write(answer, arguments.Mode, writes, DatabaseLookup.OrThrow<CommitResult.Written>(result));
             return true;
         }

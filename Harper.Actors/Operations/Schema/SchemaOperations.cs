@@ -77,6 +77,11 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
         if (AttributeNames.Problem(arguments.Attribute) is { } problem) throw OperationError.Bad(problem);
         var (type, elements) = AttributeTypes.Parse(arguments.Type);
         if (AttributeTypes.Problem(arguments.Attribute, type, elements) is { } unknown) throw OperationError.Bad(unknown);
+        if (table.Find(arguments.Attribute) is not null && arguments.Indexed)
+        {
+            await EditAsync(database, new SchemaEdit.AddIndex(arguments.Table, arguments.Attribute)).ConfigureAwait(false);
+            return OperationAnswer.Message($"attribute '{arguments.Database}.{arguments.Table}.{arguments.Attribute}' is indexed.");
+        }
         if (table.Find(arguments.Attribute) is not null)
             throw OperationError.Bad($"attribute '{arguments.Attribute}' already exists in {arguments.Database}.{arguments.Table}");
         await EditAsync(database, new SchemaEdit.CreateAttribute(arguments.Table, arguments.Attribute, arguments.Type)).ConfigureAwait(false);

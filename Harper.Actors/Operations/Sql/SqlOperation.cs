@@ -35,6 +35,7 @@ public sealed class SqlOperation(DataAccess data, SqlSettings settings) : IOpera
             throw OperationError.Forbidden($"Operation '{operation}' is not in the 'operations' list of this role");
         var check = new FieldCheck(call.Fields);
         var confirmation = ConfirmationWish.Parse(check, call.Fields);
+        var maySkip = check.Flag(WriteSteps.Allowance) ?? false;
         check.Throw();
 
         var began = settings.Time.GetTimestamp();
@@ -42,7 +43,7 @@ public sealed class SqlOperation(DataAccess data, SqlSettings settings) : IOpera
         {
             try
             {
-                return DataOperations.Answer(target.Mode, await WriteAsync(statement, target, call.Caller, confirmation, cancellation).ConfigureAwait(false));
+                return DataOperations.Answer(target.Mode, await WriteAsync(statement, target, call.Caller, confirmation, maySkip, cancellation).ConfigureAwait(false));
             }
             catch (OperationError error) when (error.Status == 412)
             {
@@ -75,12 +76,15 @@ public sealed class SqlOperation(DataAccess data, SqlSettings settings) : IOpera
         }
     }
 
-    private async Task<WriteOutcome> WriteAsync(SqlStatement statement, SqlTarget target, Caller caller, ConfirmationWish confirmation, CancellationToken cancellation)
+    private async Task<WriteOutcome> WriteAsync(
+        SqlStatement statement, SqlTarget target, Caller caller, ConfirmationWish confirmation, bool maySkip, CancellationToken cancellation)
     {
         var session = data.Open(caller);
         using var host = new SqlHost(session, settings);
         host.Begin(cancellation);
         var table = session.Table(target.Database, target.Table, DataOperations.Needed(target.Mode), target.Attributes);
+        session.ReadsKeysAfterCommit = true;
+        if (target.Mode == WriteMode.Insert && !maySkip) session.WriteAllOrNone(table);
         await foreach (var write in statement.Writes(host).ConfigureAwait(false))
         {
             if (target.Mode == WriteMode.Delete) session.Delete(table, write.Key!.Value, write.Condition);

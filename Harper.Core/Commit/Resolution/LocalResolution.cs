@@ -29,15 +29,34 @@ internal static class LocalResolution
         var stamp = new Stamp(Version(group, request), group.State.Self);
         var done = ImmutableArray.CreateBuilder<bool>(request.Writes.Length);
         var changes = new TransactionChanges(group, transaction);
+        CommitResult.Rejected? skipped = null;
         foreach (ref readonly var write in request.Writes.AsSpan())
         {
             var table = group.State.Tables[write.Table];
             var (row, exists) = NamedRow.Find(group, table, write, request.SentKeys is { } sent && sent.TryGetValue(done.Count, out var key) ? key : default, changes);
+            if (write.KeyOrigin != KeyOrigin.Given)
+            {
+                // A tombstone counts too, because other records may still refer to its key.
+                if (exists || row.Current is not null) return WriteRefusals.KeyTaken(write);
+                table.KeyMarks.Note(write.Key);
+            }
+
             if (write.Condition is { } condition && Unmet(group, table.Definition, row, condition) is { } unmet) return unmet;
             var kind = Kind(write.Mode, exists);
+            if (kind is null && write.Condition is { Refusal: UnmetCondition.Exists }) return new CommitResult.Rejected(CommitRejection.RecordExists, "Record already exists");
+            if (kind is null && skipped is null && request.Steps is { } steps && !steps.MaySkip(done.Count))
+            {
+                skipped = WriteRefusals.Skipped(write, steps.PlaceOf(done.Count));
+                if (!steps.IsStatement) return skipped;
+            }
+
+            if (kind == ChangeKind.Put && write.IsPartial) return WriteRefusals.Partial(write, table.Definition);
             done.Add(kind is not null);
             if (kind is not { } chosen) continue;
             var value = chosen == ChangeKind.Delete ? EncodedRecord.Empty : FillSlots(write, chosen, stamp.Version, row.Current);
+            if ((exists || write.MayDescribeBlobs) && chosen != ChangeKind.Delete
+                && KeptValues.Restore(group, table.Definition, exists ? row.Current : null, write.MayDescribeBlobs, ref value) is { } described)
+                return WriteRefusals.Described(described);
             if (write.HasAdds) value = chosen == ChangeKind.Put ? Counter.Begin(value) : Counter.EncodeLikeBase(value, row.Current);
             if (row.Key != write.Key) value = NamedRow.WithItsKey(group, row, chosen, value);
             if (holders is { } wish && chosen != ChangeKind.Delete && (table.Definition.Residency is not null || !request.Holders!.IsEverywhere))
@@ -46,6 +65,7 @@ internal static class LocalResolution
         }
 
         if (changes.Count == 0) return new CommitResult.Written(default, done.MoveToImmutable(), []);
+        if (skipped is not null) return skipped;
         var added = DynamicAttributes.Add(group, changes);
         var logged = changes.ApplyAll(stamp, out _);
         if (TooLargeRow(group, changes) is { } grown) return grown;
@@ -122,6 +142,7 @@ internal static class LocalResolution
         WriteMode.Put => ChangeKind.Put,
         WriteMode.Patch => ChangeKind.Patch,
         WriteMode.Delete => exists ? ChangeKind.Delete : null,
+        WriteMode.Check => null,
         _ => throw new ArgumentOutOfRangeException(nameof(mode), mode, "no such write mode"),
     };
 

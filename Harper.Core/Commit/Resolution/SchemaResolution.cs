@@ -1,3 +1,4 @@
+using Harper.Core.Operations;
 using Harper.Core.Schema;
 
 namespace Harper.Core.Commit;
@@ -27,6 +28,7 @@ internal static class SchemaResolution
         SchemaEdit.EnsureTable ensure => Announce(group, ensure.Table),
         SchemaEdit.DropTable drop => WithTable(group, drop.Table, table => TableChanges.Drop(group, table)),
         SchemaEdit.CreateAttribute create => CreateAttribute(group, create),
+        SchemaEdit.AddIndex index => WithTable(group, index.Table, table => TableRules.AddIndex(group, table, index.Attribute)),
         SchemaEdit.DropAttribute drop => DropAttribute(group, drop),
         SchemaEdit.Spread spread => WithTable(group, spread.Table, table => ResidencyResolution.Spread(group, table, spread.Rule)),
         _ => throw new ArgumentOutOfRangeException(nameof(edit), edit, "no such schema edit"),
@@ -53,27 +55,23 @@ internal static class SchemaResolution
 
         if (table.Definition.PrimaryKey != spec.PrimaryKey)
             return new(CommitRejection.InvalidSchema, $"Table '{spec.Name}' has the primary key '{table.Definition.PrimaryKey}', which cannot become '{spec.PrimaryKey}'");
-        var options = TableChanges.WithOptions(table.Definition, spec);
+        var before = table.Definition;
+        var options = TableChanges.WithOptions(before, spec);
         if (options != table.Definition || !table.Stored.Declared)
             TableChanges.Become(group, table, table.Stored with { Definition = options, Declared = true });
         foreach (var wanted in spec.Attributes)
         {
-            if (table.Definition.Find(wanted.Name) is not { } present)
-            {
-                TableChanges.AddAttribute(group, table, wanted);
-                continue;
-            }
-
-            var next = wanted with { Id = present.Id, Indexed = present.Indexed || wanted.Indexed, IsPrimaryKey = present.IsPrimaryKey };
-            if (next != present) TableChanges.ReplaceAttribute(group, table, present, next);
+            if (table.Definition.Find(wanted.Name) is { } present) TableRules.Alter(group, table, present, wanted);
+            else TableChanges.AddAttribute(group, table, wanted);
         }
 
+        if (table.Definition with { Exported = before.Exported, ExportPath = before.ExportPath } != before) TableRules.NoteChange(group, table);
         return null;
     }
 
     /// <summary>
-    /// Applies a peer's description of a table. Creates the table when it is new, and adds attributes when the table is not declared here. A table or attribute
-    /// that was dropped here stays away while peers only have the dropped one. It comes back when a node has created it again (R-NRP-05).
+    /// Applies a peer's description of a table. Creates the table when it is new. Adds attributes and follows newer rules when the table is not declared here.
+    /// A table or attribute that was dropped here stays away while peers only have the dropped one. It comes back when a node has created it again (R-NRP-05).
     /// </summary>
     private static CommitResult.Rejected? Announce(CommitGroup group, TableSpec spec)
     {
@@ -95,6 +93,7 @@ internal static class SchemaResolution
         if (spec.Born > table.Definition.Born) TableChanges.Become(group, table, table.Stored with { Definition = table.Definition with { Born = spec.Born } });
         MissedRows.BeginEarlier(group, table, spec.Began);
         if (table.Stored.Declared) return null;
+        TableRules.Follow(group, table, spec);
         foreach (var attribute in spec.Attributes)
             if (table.Definition.Find(attribute.Name) is { } present && attribute.Born > present.Born)
                 TableChanges.ReplaceAttribute(group, table, present, present with { Born = attribute.Born });
@@ -118,10 +117,12 @@ internal static class SchemaResolution
             return new(CommitRejection.AttributeExists, $"attribute '{create.Attribute}' already exists in {group.State.Name}.{create.Table}");
         if (create.Attribute.Length == 0 || table.Stored.LastAttributeId >= Storage.Layout.StoreKeys.MaxAttributeId)
             return new(CommitRejection.InvalidSchema, $"Table '{create.Table}' cannot take the attribute '{create.Attribute}'");
-        TableChanges.AddAttribute(group, table, new AttributeDefinition(0, create.Attribute, create.Type, Indexed: true)
+        var (type, elements) = AttributeTypes.Parse(create.Type);
+        TableChanges.AddAttribute(group, table, new AttributeDefinition(0, create.Attribute, type, Indexed: true, Elements: elements)
         {
             Born = Math.Max(group.NextVersion, Math.BitIncrement(table.Stored.FindDropped(create.Attribute)?.Life.Born ?? 0)),
         });
+        if (table.Stored.Declared) TableRules.NoteChange(group, table);
         return null;
     }
 

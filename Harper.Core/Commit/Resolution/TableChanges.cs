@@ -44,6 +44,7 @@ internal static class TableChanges
             PrimaryKey = spec.PrimaryKey,
             Incarnation = state.NewGuid(),
             Born = spec.Born,
+            Ruled = spec.Ruled,
             Began = DroppedLife.Beginning(state.Dropped.ContainsKey(spec.Name) ? spec.Born : spec.Began, group.Now, state.Settings.MaxClockAheadMs),
             Attributes = attributes,
         };
@@ -75,6 +76,7 @@ internal static class TableChanges
         Exported = spec.Exported,
         ExportPath = spec.ExportPath,
         Derived = spec.Derived,
+        NestedTypes = spec.NestedTypes,
     };
 
     public static void Become(CommitGroup group, TableState table, StoredTable next)

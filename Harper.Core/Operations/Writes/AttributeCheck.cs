@@ -1,5 +1,8 @@
+using System.Buffers.Text;
 using System.Globalization;
 using System.Numerics;
+using System.Runtime.InteropServices;
+using System.Text;
 using System.Text.Json;
 using Harper.Core.Json;
 using Harper.Core.Records;
@@ -16,7 +19,8 @@ internal static class AttributeCheck
 {
     private const int LongestQuoted = 200;
 
-    public static void Write(AttributeDefinition attribute, ref Utf8JsonReader json, RecordBuffer values, List<string> problems)
+    /// <param name="nested">The attribute's type, if it is a list or one that the schema file defines.</param>
+    public static void Write(AttributeDefinition attribute, FieldType? nested, ref Utf8JsonReader json, RecordBuffer values, List<string> problems)
     {
         if (json.TokenType == JsonTokenType.Null)
         {
@@ -24,9 +28,9 @@ internal static class AttributeCheck
             new ValueWriter(values).Null();
             return;
         }
-        if (attribute.Type == AttributeTypes.Array)
+        if (nested is not null)
         {
-            WriteArray(attribute, ref json, values, problems);
+            NestedCheck.Write(attribute, nested, ref json, values, problems);
             return;
         }
         if (ExactValue.Is(ref json))
@@ -63,31 +67,10 @@ internal static class AttributeCheck
         return false;
     }
 
-    /// <summary>Checks the elements one by one, then writes the whole array.</summary>
-    private static void WriteArray(AttributeDefinition attribute, ref Utf8JsonReader json, RecordBuffer values, List<string> problems)
-    {
-        if (json.TokenType != JsonTokenType.StartArray) problems.Add(TypeProblem(attribute.Name, ref json, "an Array"));
-        else if (attribute.Elements is { } elements)
-        {
-            var look = json;
-            while (look.Read() && look.TokenType != JsonTokenType.EndArray)
-            {
-                if (ExactValue.Is(ref look))
-                {
-                    if (ExactProblem(elements, look.ValueSpan) is { } wanted) problems.Add($"Value in property {attribute.Name} must be {wanted}");
-                }
-                else if (look.TokenType != JsonTokenType.Null && Expected(elements, ref look) is { } expected)
-                    problems.Add(TypeProblem(attribute.Name, ref look, expected));
-                look.Skip();
-            }
-        }
-        JsonValueReader.Read(ref json, values);
-    }
-
     /// <summary>
     /// Writes a value of a type whose stored form differs from its JSON form. False: the type is not one of these, or the value cannot be read as one.
     /// </summary>
-    private static bool Convert(string? type, ref Utf8JsonReader json, RecordBuffer values)
+    public static bool Convert(string? type, ref Utf8JsonReader json, RecordBuffer values)
     {
         switch (type)
         {
@@ -101,8 +84,11 @@ internal static class AttributeCheck
                 && (type == "Float" || IsInteger(ref json, NumberTypes.RangeOf(type)!.Value)):
                 new ValueWriter(values).Number(rounded);
                 return true;
-            case "Bytes" when json.TokenType == JsonTokenType.String && json.TryGetBytesFromBase64(out var bytes):
+            case "Bytes" when BytesOf(ref json) is { } bytes:
                 new ValueWriter(values).Binary(bytes);
+                return true;
+            case "Blob" when JsonBlob.TryRead(ref json, out var contentType, out var content):
+                BlobValue.Write(contentType, content, values);
                 return true;
             default:
                 return false;
@@ -110,7 +96,7 @@ internal static class AttributeCheck
     }
 
     /// <summary>What the type requires, for a message; null: the value is right.</summary>
-    private static string? Expected(string? type, ref Utf8JsonReader json) => type switch
+    public static string? Expected(string? type, ref Utf8JsonReader json) => type switch
     {
         "String" => json.TokenType == JsonTokenType.String ? null : "a string",
         "ID" => json.TokenType is JsonTokenType.String or JsonTokenType.Number or JsonTokenType.StartArray ? null : "a string",
@@ -119,12 +105,13 @@ internal static class AttributeCheck
         "Int" or "Long" => IsInteger(ref json, NumberTypes.RangeOf(type)!.Value) ? null : NumberTypes.Wanted(type),
         "BigInt" => TryBigInt(ref json, out _) ? null : NumberTypes.Wanted(type),
         "Date" => TryDate(ref json, out _) ? null : "a Date",
-        "Bytes" => json.TokenType == JsonTokenType.String && json.TryGetBytesFromBase64(out _) ? null : "a base64 text",
+        "Bytes" => BytesOf(ref json) is null ? "a base64 text" : null,
+        "Blob" => JsonBlob.Fits(ref json) ? null : $"a Blob: a text, or {JsonBlob.Form}",
         _ => null,
     };
 
     /// <summary>What the type requires instead of an exact value, which kept its kind from CBOR or MessagePack; null: the value is right.</summary>
-    private static string? ExactProblem(string? type, ReadOnlySpan<byte> text)
+    public static string? ExactProblem(string? type, ReadOnlySpan<byte> text)
     {
         var reader = new ValueReader(ExactValue.Read(text));
         var kind = reader.Kind;
@@ -144,6 +131,20 @@ internal static class AttributeCheck
         };
     }
 
+    /// <summary>The text of a string or a name, also if it has half of a surrogate pair, for which the reader's own method throws.</summary>
+    public static string TextOf(ref Utf8JsonReader json) => Encoding.UTF8.GetString(json.ValueIsEscaped ? JsonText.Read(ref json) : json.ValueSpan);
+
+    /// <summary>Null: the value is no base64 text.</summary>
+    public static byte[]? BytesOf(ref Utf8JsonReader json)
+    {
+        if (json.TokenType != JsonTokenType.String) return null;
+        var text = json.ValueIsEscaped ? JsonText.Read(ref json) : json.ValueSpan;
+        if (!Base64.IsValid(text, out var length)) return null;
+        var bytes = new byte[length];
+        Base64.DecodeFromUtf8(text, bytes, out _, out _);
+        return bytes;
+    }
+
     /// <summary>Checks the digits as well as the float64: 9007199254740993 would be rounded into the range of a Long.</summary>
     private static bool IsInteger(ref Utf8JsonReader json, (double Least, double Most) range) =>
         json.TokenType == JsonTokenType.Number && json.TryGetDouble(out var number) && number >= range.Least && number <= range.Most && Math.Floor(number) == number
@@ -153,22 +154,24 @@ internal static class AttributeCheck
     {
         milliseconds = 0;
         if (json.TokenType == JsonTokenType.Number) return json.TryGetDouble(out milliseconds) && Math.Abs(milliseconds) <= 8.64e15;
-        return json.TokenType == JsonTokenType.String && TypedValue.TryDate(json.GetString()!, out milliseconds);
+        return json.TokenType == JsonTokenType.String && TypedValue.TryDate(TextOf(ref json), out milliseconds);
     }
 
     private static bool TryBigInt(ref Utf8JsonReader json, out BigInteger number)
     {
         number = default;
         if (json.TokenType is not (JsonTokenType.Number or JsonTokenType.String)) return false;
-        var text = json.TokenType == JsonTokenType.Number ? System.Text.Encoding.UTF8.GetString(json.ValueSpan) : json.GetString()!;
+        var text = json.TokenType == JsonTokenType.Number ? Encoding.UTF8.GetString(json.ValueSpan) : TextOf(ref json);
         return text.Length <= 4096 && BigInteger.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out number);
     }
 
-    private static string TypeProblem(string attribute, ref Utf8JsonReader json, string expected)
+    public static string TypeProblem(string attribute, ref Utf8JsonReader json, string expected)
     {
         var look = json;
         using var value = JsonDocument.ParseValue(ref look);
-        var text = value.RootElement.GetRawText();
+        // The raw bytes are taken, because a list or an object may hold exact values, which are no UTF-8.
+        var raw = JsonMarshal.GetRawUtf8Value(value.RootElement);
+        var text = Encoding.UTF8.GetString(raw[..Math.Min(raw.Length, 4 * LongestQuoted + 4)]);
         if (text.Length > LongestQuoted) text = string.Concat(text.AsSpan(0, LongestQuoted), "...");
         return $"Value {text} in property {attribute} must be {expected}";
     }

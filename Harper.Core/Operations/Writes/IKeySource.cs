@@ -7,3 +7,10 @@ public interface IKeySource
 {
     RecordKey Next();
 }
+
+/// <summary>Counts through this node's range of numbers, and passes over the keys that it knows to be taken.</summary>
+internal interface ICountedKeys : IKeySource
+{
+    /// <summary>Makes the next key one that is free now, also if records were written with keys of their own since the last look.</summary>
+    void LookAgain();
+}

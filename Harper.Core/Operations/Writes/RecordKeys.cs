@@ -7,9 +7,6 @@ namespace Harper.Core.Operations.Writes;
 /// <summary>Reads primary keys from the requests of clients. Values that cannot be keys are refused in the original's words.</summary>
 public static class RecordKeys
 {
-    private const string Slash =
-        "transaction aborted due to record(s) with a hash value that contains a forward slash, check log for more info";
-
     /// <param name="buffer">The buffer with the record of the value. The key is written behind the record.</param>
     public static RecordKey FromValue(ReadOnlySpan<byte> value, RecordBuffer buffer)
     {
@@ -18,8 +15,8 @@ public static class RecordKeys
     }
 
     /// <summary>
-    /// Why a new record may not have this key; null: it may. Records that already exist under such a key came from an original, and can be written like any
-    /// other.
+    /// Why a new record may not have this key; null: it may. Records that already exist under such a key came from an original or from a URL, and can be
+    /// written like any other.
     /// </summary>
     public static OperationError? Problem(ReadOnlySpan<byte> value)
     {
@@ -64,11 +61,7 @@ public static class RecordKeys
         return keys;
     }
 
-    private static OperationError? TextProblem(ReadOnlySpan<byte> text)
-    {
-        if (text.IsEmpty || text.SequenceEqual("null"u8) || text.SequenceEqual("undefined"u8))
-            return OperationError.Bad(
-                $"Invalid hash value: '{System.Text.Encoding.UTF8.GetString(text)}' is not a valid hash attribute value, check log for more info");
-        return text.Contains((byte)'/') ? OperationError.Bad(Slash) : null;
-    }
+    private static OperationError? TextProblem(ReadOnlySpan<byte> text) => text.IsEmpty || text.SequenceEqual("null"u8) || text.SequenceEqual("undefined"u8)
+        ? OperationError.Bad($"Invalid hash value: '{System.Text.Encoding.UTF8.GetString(text)}' is not a valid hash attribute value, check log for more info")
+        : null;
 }

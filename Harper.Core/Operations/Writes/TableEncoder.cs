@@ -16,7 +16,11 @@ namespace Harper.Core.Operations.Writes;
 /// </summary>
 public sealed class TableEncoder
 {
+    private const string NoKey = "a valid hash attribute must be provided with update record, check log for more info";
+
     private static readonly ConditionalWeakTable<TableDefinition, TableEncoder> Encoders = [];
+
+    private static readonly RecordKey EmptyKey = KeyCodec.FromText("");
 
     private readonly TableDefinition _table;
     private readonly TablePolicy _policy;
@@ -57,10 +61,10 @@ public sealed class TableEncoder
         for (var index = 0; json.Read() && json.TokenType != JsonTokenType.EndArray; index++)
         {
             if (json.TokenType != JsonTokenType.StartObject) throw OperationError.Bad($"'records[{index}]' must be of type object");
-            var isOdd = false;
-            var write = ReadOne(ref json, mode, expiresAt, keys, buffer, ref isOdd);
+            var write = ReadOne(ref json, mode, expiresAt, keys, buffer, writes, out var odd);
+            if (odd is not null && mode == WriteMode.Insert) throw odd;
             writes.Add(write, TablePolicy.SentKey is { IsEmpty: false } sent ? KeyName.SentAs(sent, write.Key) : default);
-            writes.HasOddKeys |= isOdd;
+            writes.HasOddKeys |= odd is not null;
         }
         TablePolicy.ThrowProblems();
         _share = Math.Clamp(buffer.Total * 1.05f / records.Length, 0.1f, 1);
@@ -76,12 +80,17 @@ public sealed class TableEncoder
         if (!json.Read() || json.TokenType != JsonTokenType.StartObject) throw OperationError.Bad("A record must be an object");
         TablePolicy.Begin(isText);
         var buffer = new RecordBuffer(Math.Min(record.Length + 64, 64 * 1024), record.Length + 64);
-        var isOdd = false;
-        var write = ReadOne(ref json, mode, null, keys, buffer, ref isOdd, key?.Key);
+        var write = ReadOne(ref json, mode, null, keys, buffer, writes, out var odd, key?.Key);
+        // A single record may have every key that a URL can name.
+        if (odd is not null && mode != WriteMode.Put && write.Key == EmptyKey) throw odd;
+        if (cleared is not null)
+        {
+            ImmutableArray<string> gone = [.. cleared.Where(name => write.Value.Shape.IndexOf(name) < 0)];
+            foreach (var required in Lacking(write.Value.Shape).Intersect(gone)) TablePolicy.Refuse(AttributeCheck.RequiredProblem(required));
+            write = write with { Value = Cleared(write.Value, gone) };
+        }
         TablePolicy.ThrowProblems();
-        if (cleared is not null) write = write with { Value = Cleared(write.Value, [.. cleared.Where(name => write.Value.Shape.IndexOf(name) < 0)]) };
         writes.Add(write with { Condition = condition }, key is { } name ? name.Sent : TablePolicy.SentKey is { IsEmpty: false } sent ? KeyName.SentAs(sent, write.Key) : default);
-        writes.HasOddKeys |= isOdd;
     }
 
     /// <summary>Adds the removed attributes as undefined. They come first, since the time slots stay at the end.</summary>
@@ -109,7 +118,12 @@ public sealed class TableEncoder
         TablePolicy.Begin();
         for (var index = from; index < writes.Count; index++)
         {
-            if (writes[index] is not { Mode: WriteMode.Upsert } write || view.TryRead(_table, writes.NameOf(index), out _)) continue;
+            var write = writes[index];
+            if (!write.IsPartial && !writes.HasOddKeys) continue;
+            // Only the committer knows what the earlier steps of the transaction leave.
+            if (view.TryRead(_table, writes.NameOf(index), out _) || (from > 0 && writes.HasAmongFirst(from, write))) continue;
+            if (write.Mode == WriteMode.Update && write.Key == EmptyKey) throw OperationError.Bad(NoKey);
+            if (write.Mode != WriteMode.Upsert) continue;
             if (writes.HasOddKeys && RecordReader.TryFind(write.Value, _table.PrimaryKey, out var key) && RecordKeys.Problem(key) is { } problem) throw problem;
             _policy.CheckRequired(write.Value.Shape);
         }
@@ -118,9 +132,18 @@ public sealed class TableEncoder
 
     public bool HasRequired => _policy.HasRequired;
 
+    /// <inheritdoc cref="TablePolicy.Lacking"/>
+    internal IEnumerable<string> Lacking(Shape shape) => _policy.Lacking(shape);
+
+    /// <summary>The same write to another record.</summary>
+    internal LocalWrite WithKey(in LocalWrite write, RecordKey key) => write with { Key = key, Value = WithKey(write.Value, key).Record };
+
+    /// <param name="odd">Why a new record should not have the key that this one names; null: it may.</param>
     private LocalWrite ReadOne(
-        ref Utf8JsonReader json, WriteMode mode, double? expiresAt, IKeySource keys, RecordBuffer buffer, ref bool isOdd, RecordKey? known = null)
+        ref Utf8JsonReader json, WriteMode mode, double? expiresAt, IKeySource keys, RecordBuffer buffer, WriteList writes, out OperationError? odd,
+        RecordKey? known = null)
     {
+        odd = null;
         JsonRecord read;
         TablePolicy.BeginRecord();
         try
@@ -132,18 +155,47 @@ public sealed class TableEncoder
             throw OperationError.Bad(error.Message);
         }
         var (record, slots) = (read.Record, read.Slots);
+        var origin = KeyOrigin.Given;
         RecordKey key;
         if (known is { } given) (key, record) = WithKey(record, given);
         else if (!read.Key.IsEmpty && read.Key.Span[0] != 0xC0)
         {
-            if (mode is WriteMode.Insert or WriteMode.Upsert && RecordKeys.Problem(read.Key.Span) is { } problem) isOdd = mode == WriteMode.Upsert ? true : throw problem;
+            odd = RecordKeys.Problem(read.Key.Span);
             key = RecordKeys.Encode(read.Key.Span, buffer);
         }
-        else if (mode == WriteMode.Update)
-            throw OperationError.Bad("a valid hash attribute must be provided with update record, check log for more info");
-        else (key, record) = WithKey(record, keys.Next());
+        else if (mode == WriteMode.Update) throw OperationError.Bad(NoKey);
+        else
+        {
+            if (keys is ICountedKeys counted)
+            {
+                origin = writes.TellsKey ? KeyOrigin.Told : KeyOrigin.Counted;
+                if (writes.TellsKey) counted.LookAgain();
+            }
+            (key, record) = WithKey(record, keys.Next());
+        }
+        if (!_table.Derived.Items.IsEmpty) record = WithoutDerived(record, key, writes.Derived);
         if (mode is WriteMode.Insert or WriteMode.Put && _policy.HasRequired) _policy.CheckRequired(record.Shape);
-        return new LocalWrite(_table.Name, key, mode, record, slots, expiresAt ?? ExpiryOf(record)) { HasAdds = read.HasAdds };
+        return new LocalWrite(_table.Name, key, mode, record, slots, expiresAt ?? ExpiryOf(record))
+        {
+            HasAdds = read.HasAdds,
+            KeyOrigin = origin,
+            IsPartial = mode == WriteMode.Upsert && _policy.HasRequired && _policy.IsPartial(record.Shape),
+            MayDescribeBlobs = JsonBlob.MayBeDescribedIn(record.Values.Span) && !_table.IsUnchecked,
+        };
+    }
+
+    /// <summary>Leaves out computed and related attributes that are null or as a read shows them. Any other value for one of them is refused.</summary>
+    private EncodedRecord WithoutDerived(EncodedRecord record, RecordKey key, IDerivedValues? shown)
+    {
+        foreach (var attribute in _table.Derived.Items)
+        {
+            if (!RecordReader.TryFind(record, attribute.Name, out var value)) continue;
+            record = RecordBuilder.Without(record, attribute.Name, _shapes);
+            // An enumerable attribute comes with every read, and may have changed since without any fault of the client.
+            if (attribute.IsEnumerable || new ValueReader(value).Kind is ValueKind.Null or ValueKind.Undefined) continue;
+            if (shown?.Shows(_table, key, record, attribute, value) != true) TablePolicy.Refuse($"Computed property {attribute.Name} may not be directly assigned a value");
+        }
+        return record;
     }
 
     /// <summary>Sets the key of a record that has none or another one. The time slots stay at the end.</summary>

@@ -26,6 +26,8 @@ internal sealed class TablePolicy(TableDefinition table) : IAttributePolicy
 
     private readonly string? _expiresAt = table.Attributes.FirstOrDefault(attribute => attribute.Assigned == AssignedTime.ExpiresAt)?.Name;
 
+    private readonly Dictionary<string, FieldType>? _nested = FieldType.Of(table);
+
     /// <summary>The attribute that says when a record expires; null: there is none.</summary>
     public string? ExpiresAt => _expiresAt;
 
@@ -37,6 +39,8 @@ internal sealed class TablePolicy(TableDefinition table) : IAttributePolicy
 
     private static List<string> Problems => _problems ??= [];
 
+    public static string? FirstProblem => Problems.FirstOrDefault();
+
     public static ReadOnlySpan<byte> SentKey => _sentKey;
 
     /// <summary>Begins a request on this thread.</summary>
@@ -46,6 +50,8 @@ internal sealed class TablePolicy(TableDefinition table) : IAttributePolicy
         Problems.Clear();
         _isText = isText;
     }
+
+    public static void Refuse(string problem) => Problems.Add(problem);
 
     /// <summary>Ends the request, and throws if there were problems.</summary>
     public static void ThrowProblems()
@@ -60,13 +66,13 @@ internal sealed class TablePolicy(TableDefinition table) : IAttributePolicy
     public AttributeTreatment TreatmentOf(string attribute)
     {
         if (AttributeNames.Problem(attribute) is { } problem) throw OperationError.Bad(problem);
-        if (table.Find(attribute) is not { } definition)
-            return table.Sealed || table.Derived.Find(attribute) is not null ? AttributeTreatment.Convert : AttributeTreatment.Keep;
+        if (Declared(attribute) is not { } definition)
+            return table.Sealed && table.Derived.Find(attribute) is null ? AttributeTreatment.Convert : AttributeTreatment.Keep;
         if (definition.Assigned is AssignedTime.Created or AssignedTime.Updated) return AttributeTreatment.Skip;
         return definition.Type is null or "Any" && definition.Nullable && !definition.IsPrimaryKey ? AttributeTreatment.Keep : AttributeTreatment.Convert;
     }
 
-    public UsualValue UsualOf(string attribute) => table.Find(attribute) switch
+    public UsualValue UsualOf(string attribute) => Declared(attribute) switch
     {
         { Type: "String" or "ID" or null } => UsualValue.Text,
         { Type: "Int" or "Long" or "Float" } => UsualValue.SmallInteger,
@@ -78,19 +84,20 @@ internal sealed class TablePolicy(TableDefinition table) : IAttributePolicy
 
     public void Write(string attribute, ref Utf8JsonReader json, RecordBuffer values)
     {
-        if (table.Find(attribute) is { } definition)
+        if (Declared(attribute) is { } definition)
         {
-            if (definition.IsPrimaryKey) WriteKey(definition, ref json, values);
-            else if (!_isText || !TextValue.TryWrite(definition.Type, ref json, values)) AttributeCheck.Write(definition, ref json, values, Problems);
+            var nested = _nested?.GetValueOrDefault(attribute);
+            if (definition.IsPrimaryKey) WriteKey(definition, nested, ref json, values);
+            else if (!_isText || !TextValue.TryWrite(definition.Type, ref json, values)) AttributeCheck.Write(definition, nested, ref json, values, Problems);
             return;
         }
-        Problems.Add(table.Derived.Find(attribute) is null
-            ? $"Property {attribute} is not allowed"
-            : $"Computed property {attribute} may not be directly assigned a value");
+        Problems.Add($"Property {attribute} is not allowed");
         JsonValueReader.Read(ref json, values);
     }
 
-    private static void WriteKey(AttributeDefinition key, ref Utf8JsonReader json, RecordBuffer values)
+    private AttributeDefinition? Declared(string attribute) => table.Find(attribute) is { HasLeft: false } definition ? definition : null;
+
+    private static void WriteKey(AttributeDefinition key, FieldType? nested, ref Utf8JsonReader json, RecordBuffer values)
     {
         var isText = key.Type is "ID" or "String";
         if (key.Type is not (null or "Any") && json.TokenType is JsonTokenType.String or JsonTokenType.Number or JsonTokenType.StartArray && isText != (json.TokenType == JsonTokenType.String))
@@ -101,7 +108,7 @@ internal sealed class TablePolicy(TableDefinition table) : IAttributePolicy
             _sentKey = sent.Written.ToArray();
         }
         var start = values.Length;
-        AttributeCheck.Write(key, ref json, values, Problems);
+        AttributeCheck.Write(key, nested, ref json, values, Problems);
         var written = values.Written[start..];
         // Nearly all keys are texts or small numbers, which need no conversion.
         if (written[0] != Token.Float64 && !isText && json.TokenType != JsonTokenType.EndArray) return;
@@ -117,4 +124,14 @@ internal sealed class TablePolicy(TableDefinition table) : IAttributePolicy
         foreach (var attribute in _required)
             if (shape.IndexOf(attribute.Name) < 0) Problems.Add(AttributeCheck.RequiredProblem(attribute.Name));
     }
+
+    public bool IsPartial(Shape shape)
+    {
+        foreach (var attribute in _required)
+            if (shape.IndexOf(attribute.Name) < 0) return true;
+        return false;
+    }
+
+    /// <summary>The required attributes that a record of this shape does not have.</summary>
+    public IEnumerable<string> Lacking(Shape shape) => _required.Select(attribute => attribute.Name).Where(name => shape.IndexOf(name) < 0);
 }

@@ -6,7 +6,11 @@ using Harper.Core.Transactions;
 namespace Harper.Core.Operations.Writes;
 
 /// <summary>One step of a transaction.</summary>
-public sealed record TransactionStep(string Operation, WriteArguments Arguments);
+public sealed record TransactionStep(string Operation, WriteArguments Arguments)
+{
+    /// <summary>A key that an insert finds taken, or that an update or a delete does not find, is passed over instead of aborting the transaction.</summary>
+    internal bool MaySkip { get; init; }
+}
 
 /// <summary>Several writes to several tables of one database (R-TXN-20). Every step is parsed before the first is prepared.</summary>
 public sealed record TransactionArguments(DatabaseName Database, ImmutableArray<TransactionStep> Steps)
@@ -20,15 +24,16 @@ public sealed record TransactionArguments(DatabaseName Database, ImmutableArray<
         if (fields.Raw("operations") is not { } operations) check.Problem("'operations' is required");
         else if (operations.Span[0] != (byte)'[') check.Problem("'operations' must be an array");
         var confirmation = ConfirmationWish.Parse(check, fields);
+        var maySkip = check.Flag(WriteSteps.Allowance) ?? false;
         check.Throw();
-        return new TransactionArguments(new DatabaseName(database), ReadSteps(fields.Raw("operations")!.Value, database)) { Confirmation = confirmation };
+        return new TransactionArguments(new DatabaseName(database), ReadSteps(fields.Raw("operations")!.Value, database, maySkip)) { Confirmation = confirmation };
     }
 
     /// <summary>Adds the number of the step to an error, so that the caller knows which one failed.</summary>
     public static OperationError AtStep(int index, OperationError error) =>
         new(error.Status, $"operations[{index}]: {error.Message}") { RetryAfterSeconds = error.RetryAfterSeconds };
 
-    private static ImmutableArray<TransactionStep> ReadSteps(ReadOnlyMemory<byte> operations, string database)
+    private static ImmutableArray<TransactionStep> ReadSteps(ReadOnlyMemory<byte> operations, string database, bool maySkip)
     {
         var steps = ImmutableArray.CreateBuilder<TransactionStep>();
         var json = new Utf8JsonReader(operations.Span, new JsonReaderOptions { MaxDepth = OperationEnvelope.MaxDepth });
@@ -39,7 +44,7 @@ public sealed record TransactionArguments(DatabaseName Database, ImmutableArray<
             json.Skip();
             try
             {
-                steps.Add(ReadStep(operations[start..(int)json.BytesConsumed], database));
+                steps.Add(ReadStep(operations[start..(int)json.BytesConsumed], database, maySkip));
             }
             catch (OperationError error)
             {
@@ -50,7 +55,7 @@ public sealed record TransactionArguments(DatabaseName Database, ImmutableArray<
         return steps.ToImmutable();
     }
 
-    private static TransactionStep ReadStep(ReadOnlyMemory<byte> json, string database)
+    private static TransactionStep ReadStep(ReadOnlyMemory<byte> json, string database, bool maySkip)
     {
         var fields = OperationFields.ParseObject(json);
         var operation = fields.Text("operation");
@@ -68,6 +73,9 @@ public sealed record TransactionArguments(DatabaseName Database, ImmutableArray<
         var arguments = WriteArguments.Parse(fields, mode);
         if (arguments.Confirmation.Nodes > 0) throw OperationError.Bad("'replicatedConfirmation' belongs beside 'operations': a transaction is confirmed as a whole");
         if (arguments.Confirmation.Holders is { IsEverywhere: false }) throw OperationError.Bad("'replicateTo' belongs beside 'operations': it holds for the whole transaction");
-        return new TransactionStep(operation, arguments with { Database = new DatabaseName(database) });
+        var check = new FieldCheck(fields);
+        maySkip = check.Flag(WriteSteps.Allowance) ?? maySkip;
+        check.Throw();
+        return new TransactionStep(operation, arguments with { Database = new DatabaseName(database) }) { MaySkip = maySkip };
     }
 }

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
 using Harper.Core.Commit;
+using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Memory;
 using Harper.Core.Residency;
@@ -34,6 +35,9 @@ public sealed class WriteList(int maxRecords, long maxBytes, MemoryBudget? memor
     private ImmutableArray<LocalWrite> _writes;
     private long _onTheWire;
     private Dictionary<int, RecordKey>? _sentKeys;
+    private HashSet<(TableName, RecordKey)>? _earlier;
+    private int _earlierCount;
+    private int _keyOrigins;
 
     public int Count { get; private set; }
 
@@ -47,6 +51,20 @@ public sealed class WriteList(int maxRecords, long maxBytes, MemoryBudget? memor
 
     /// <inheritdoc cref="CommitRequest.Local.Lent"/>
     public CommitRequest.FillValues? Lent { get; set; }
+
+    /// <inheritdoc cref="CommitRequest.Local.Steps"/>
+    internal WriteSteps? Steps { get; set; }
+
+    /// <summary>Null: no value is taken for a computed or related attribute.</summary>
+    internal IDerivedValues? Derived { get; set; }
+
+    /// <summary>The caller learns the key of the next write before the commit.</summary>
+    internal bool TellsKey { get; set; }
+
+    internal bool HasConditions { get; private set; }
+
+    /// <summary>A key that was counted may be one that another write of the list names.</summary>
+    internal bool MixesKeys => (_keyOrigins & (1 << (int)KeyOrigin.Given)) != 0 && (_keyOrigins & (1 << (int)KeyOrigin.Counted)) != 0;
 
     public LocalWrite this[int index] =>
         !_writes.IsDefault ? _writes[index] : _full is null ? _growing[index]
@@ -64,7 +82,31 @@ public sealed class WriteList(int maxRecords, long maxBytes, MemoryBudget? memor
         if (_growingCount == _growing.Length || _growingCount == PieceLength) Grow();
         if (sentKey.Length > 0) (_sentKeys ??= []).Add(Count, sentKey);
         _growing[_growingCount++] = write;
+        _keyOrigins |= 1 << (int)write.KeyOrigin;
+        HasConditions |= write.Condition is not null;
         Count++;
+    }
+
+    /// <summary>Takes the newest write back, because it was refused and its transaction may go on.</summary>
+    internal void RemoveLast()
+    {
+        _growing[--_growingCount] = default;
+        Count--;
+        _sentKeys?.Remove(Count);
+    }
+
+    /// <summary>Puts another write in the place of one. The committer must not have the list meanwhile.</summary>
+    internal void Replace(int index, in LocalWrite write)
+    {
+        if (!_writes.IsDefault) ImmutableCollectionsMarshal.AsArray(_writes)![index] = write;
+        else (_full is not null && index / PieceLength < _full.Count ? _full[index / PieceLength] : _growing)[index % PieceLength] = write;
+    }
+
+    /// <summary>Whether one of the first writes is to the same record as this one.</summary>
+    internal bool HasAmongFirst(int count, in LocalWrite write)
+    {
+        for (_earlier ??= []; _earlierCount < count; _earlierCount++) _earlier.Add((this[_earlierCount].Table, this[_earlierCount].Key));
+        return _earlier.Contains((write.Table, write.Key));
     }
 
     /// <summary>Sets when the record of the newest write expires, in milliseconds since 1970.</summary>
@@ -87,7 +129,7 @@ public sealed class WriteList(int maxRecords, long maxBytes, MemoryBudget? memor
     /// <summary>Makes a commit request of the writes. After that, nothing can be added.</summary>
     public CommitRequest.Local ToRequest(string? user)
     {
-        if (Count == 1) _writes = ImmutableCollectionsMarshal.AsImmutableArray(_growing);
+        if (Count == 1 && _growing.Length == 1) _writes = ImmutableCollectionsMarshal.AsImmutableArray(_growing);
         else if (_writes.IsDefault)
         {
             var all = new LocalWrite[Count];
@@ -105,7 +147,7 @@ public sealed class WriteList(int maxRecords, long maxBytes, MemoryBudget? memor
             _writes = ImmutableCollectionsMarshal.AsImmutableArray(all);
         }
 
-        return new CommitRequest.Local(_writes, user) { Bytes = Bytes, SentKeys = _sentKeys, Holders = Holders, Lent = Lent };
+        return new CommitRequest.Local(_writes, user) { Bytes = Bytes, SentKeys = _sentKeys, Holders = Holders, Lent = Lent, Steps = Steps };
     }
 
     /// <summary>Returns the transaction's memory to the budget, once the transaction was committed, refused or given up.</summary>

@@ -32,7 +32,7 @@ internal sealed record DroppedAttribute(string Name, DroppedLife Life);
 internal static class TableCodec
 {
     private const byte SchemaDefined = 1, Sealed = 2, Audit = 4, Exported = 8, Declared = 16, Thinned = 32;
-    private const byte Indexed = 1, PrimaryKey = 2, Nullable = 4;
+    private const byte Indexed = 1, PrimaryKey = 2, Nullable = 4, HasLeft = 8;
 
     public static void Write(ByteBuilder to, StoredTable table)
     {
@@ -52,6 +52,8 @@ internal static class TableCodec
         WriteLives(to, table);
         to.Text(definition.ExportPath).Text(definition.Derived.ToText());
         if (definition.Residency is { } residency) to.Text(residency.Rule.Json).Double(residency.Changed).Byte(residency.IsFromSchema ? (byte)1 : (byte)0);
+        else to.Text(null);
+        to.Text(definition.NestedTypes).Double(definition.Ruled);
     }
 
     public static StoredTable Read(int id, ReadOnlySpan<byte> stored)
@@ -76,6 +78,7 @@ internal static class TableCodec
         var exportPath = parser.Left > 0 ? parser.Text() : null;
         var derived = parser.Left > 0 ? parser.Text() : null;
         var residency = parser.Left > 0 && parser.Text() is { } rule ? new TableResidency(ResidencyRule.Parse(rule), parser.Double(), parser.Byte() != 0) : null;
+        var (nestedTypes, ruled) = parser.Left > 0 ? (parser.Text(), parser.Double()) : default;
         var definition = new TableDefinition
         {
             Id = id,
@@ -90,6 +93,8 @@ internal static class TableCodec
             IsThinned = (flags & Thinned) != 0,
             Replicate = replicate,
             Residency = residency,
+            NestedTypes = nestedTypes,
+            Ruled = ruled,
             ExpirationSeconds = expiration,
             EvictionSeconds = eviction,
             ScanIntervalSeconds = scanInterval,
@@ -139,7 +144,8 @@ internal static class TableCodec
     private static void Write(ByteBuilder to, AttributeDefinition attribute)
     {
         to.Number(attribute.Id).Text(attribute.Name).Text(attribute.Type).Text(attribute.Elements);
-        to.Byte((byte)((attribute.Indexed ? Indexed : 0) | (attribute.IsPrimaryKey ? PrimaryKey : 0) | (attribute.Nullable ? Nullable : 0)));
+        to.Byte((byte)((attribute.Indexed ? Indexed : 0) | (attribute.IsPrimaryKey ? PrimaryKey : 0) | (attribute.Nullable ? Nullable : 0)
+            | (attribute.HasLeft ? HasLeft : 0)));
         to.Byte((byte)attribute.Assigned);
     }
 
@@ -151,7 +157,8 @@ internal static class TableCodec
         var elements = parser.Text();
         var flags = parser.Byte();
         return new AttributeDefinition(id, name, type, (flags & Indexed) != 0, (flags & PrimaryKey) != 0, (flags & Nullable) != 0,
-            (AssignedTime)parser.Byte(), elements);
+            (AssignedTime)parser.Byte(), elements)
+        { HasLeft = (flags & HasLeft) != 0 };
     }
 
     private static void Optional(ByteBuilder to, double? value)

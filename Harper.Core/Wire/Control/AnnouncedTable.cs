@@ -18,6 +18,9 @@ public sealed record AnnouncedAttribute(
 {
     /// <summary>Ours: when the attribute was created; 0: not stated.</summary>
     public double Born { get; init; }
+
+    /// <inheritdoc cref="Schema.AttributeDefinition.HasLeft"/>
+    internal bool HasLeft { get; init; }
 }
 
 /// <summary>Table options between our nodes.</summary>
@@ -43,4 +46,10 @@ public sealed record AnnouncedOptions(
 
     /// <summary>When that rule was set.</summary>
     public double ResidencyChanged { get; init; }
+
+    /// <inheritdoc cref="Schema.TableDefinition.NestedTypes"/>
+    internal string? NestedTypes { get; init; }
+
+    /// <inheritdoc cref="Schema.TableDefinition.Ruled"/>
+    internal double Ruled { get; init; }
 }

@@ -13,7 +13,7 @@ internal static class TableOptionMembers
     public static AnnouncedAttribute? ReadAttribute(ref ControlReader reader)
     {
         string? name = null, type = null, elements = null;
-        var (isPrimaryKey, assigned) = (false, 0);
+        var (isPrimaryKey, hasLeft, assigned) = (false, false, 0);
         bool? indexed = null, nullable = null;
         var born = 0.0;
         for (var count = reader.MapHeader("an attribute"); count > 0; count--)
@@ -37,6 +37,7 @@ internal static class TableOptionMembers
                             case "assigned": assigned = (int)reader.Integer(option, 0, byte.MaxValue); break;
                             case "elements": elements = reader.Text(option); break;
                             case Born: born = reader.Time(option); break;
+                            case "left": hasLeft = reader.Boolean(option); break;
                             default: reader.Skip(); break;
                         }
                     }
@@ -44,7 +45,7 @@ internal static class TableOptionMembers
                 default: reader.Skip(); break;
             }
         }
-        return name is null ? null : new AnnouncedAttribute(name, type, isPrimaryKey, indexed, nullable, assigned, elements) { Born = born };
+        return name is null ? null : new AnnouncedAttribute(name, type, isPrimaryKey, indexed, nullable, assigned, elements) { Born = born, HasLeft = hasLeft };
     }
 
     public static AnnouncedOptions ReadOptions(ref ControlReader reader)
@@ -68,6 +69,8 @@ internal static class TableOptionMembers
                 case Began: options = options with { Began = reader.Time(member) }; break;
                 case "exportPath": options = options with { ExportPath = reader.Text(member) }; break;
                 case "derived": options = options with { Derived = reader.Text(member) }; break;
+                case "types": options = options with { NestedTypes = reader.Text(member) }; break;
+                case "ruled": options = options with { Ruled = reader.Time(member) }; break;
                 case "residency": options = options with { Residency = reader.Text(member) }; break;
                 case "residencyChanged": options = options with { ResidencyChanged = reader.Time(member) }; break;
                 default: reader.Skip(); break;
@@ -79,7 +82,7 @@ internal static class TableOptionMembers
     public static void Write(ControlWriter to, AnnouncedAttribute attribute)
     {
         var ours = (attribute.Indexed is null ? 0 : 1) + (attribute.Nullable is null ? 0 : 1) + (attribute.Assigned == 0 ? 0 : 1) +
-            (attribute.Elements is null ? 0 : 1) + (attribute.Born > 0 ? 1 : 0);
+            (attribute.Elements is null ? 0 : 1) + (attribute.Born > 0 ? 1 : 0) + (attribute.HasLeft ? 1 : 0);
         to.Map(1 + (attribute.Type is null ? 0 : 1) + (attribute.IsPrimaryKey ? 1 : 0) + (ours == 0 ? 0 : 1));
         to.Member("name", attribute.Name);
         if (attribute.Type is not null) to.Member("type", attribute.Type);
@@ -92,13 +95,15 @@ internal static class TableOptionMembers
         if (attribute.Assigned != 0) to.Member("assigned", attribute.Assigned);
         if (attribute.Elements is not null) to.Member("elements", attribute.Elements);
         if (attribute.Born > 0) to.Member(Born, attribute.Born);
+        if (attribute.HasLeft) to.Member("left", true);
     }
 
     public static void Write(ControlWriter to, AnnouncedOptions options)
     {
         to.Map(4 + (options.Replicate is null ? 0 : 1) + (options.ExpirationSeconds is null ? 0 : 1) +
             (options.EvictionSeconds is null ? 0 : 1) + (options.ScanIntervalSeconds is null ? 0 : 1) + (options.Born > 0 ? 1 : 0) + (options.Began > 0 ? 1 : 0) +
-            (options.ExportPath is null ? 0 : 1) + (options.Derived is null ? 0 : 1) + (options.Residency is null ? 0 : 2));
+            (options.ExportPath is null ? 0 : 1) + (options.Derived is null ? 0 : 1) + (options.Residency is null ? 0 : 2) +
+            (options.NestedTypes is null ? 0 : 1) + (options.Ruled > 0 ? 1 : 0));
         to.Member("incarnation", options.Incarnation.ToString());
         to.Member("sealed", options.Sealed);
         to.Member("audit", options.Audit);
@@ -111,6 +116,8 @@ internal static class TableOptionMembers
         if (options.Began > 0) to.Member(Began, options.Began);
         if (options.ExportPath is { } path) to.Member("exportPath", path);
         if (options.Derived is { } derived) to.Member("derived", derived);
+        if (options.NestedTypes is { } types) to.Member("types", types);
+        if (options.Ruled > 0) to.Member("ruled", options.Ruled);
         if (options.Residency is not { } residency) return;
         to.Member("residency", residency);
         to.Member("residencyChanged", options.ResidencyChanged);

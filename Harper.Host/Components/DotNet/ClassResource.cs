@@ -19,12 +19,15 @@ internal sealed class ClassResource : IResource
     private readonly JsonSerializerOptions _json;
     private readonly TimeSpan _deadline;
     private readonly ILogger _log;
+    private readonly bool _seesHeaders;
 
     public ClassResource(Type type, IServiceProvider services, JsonSerializerOptions json, TimeSpan deadline, ILogger log)
     {
         (_type, _services, _json, _deadline, _log) = (type, services, json, deadline, log);
         _declared = type.GetCustomAttribute<ResourceAttribute>()!;
         _methods = ResourceMethod.AllOf(type, json);
+        _seesHeaders = type.Assembly.GetTypes().Where(other => other == type || !other.IsDefined(typeof(ResourceAttribute))).SelectMany(other => other.GetConstructors())
+            .Any(constructor => constructor.GetParameters().Any(parameter => parameter.ParameterType == typeof(ResourceCall)));
         Path = _declared.Path?.Trim('/') ?? type.Name;
         Methods = [.. _methods.SelectMany(method => method.Verb == "GET" ? (string[])["GET", "HEAD"] : [method.Verb]).Distinct(), "OPTIONS"];
     }
@@ -48,6 +51,8 @@ internal sealed class ClassResource : IResource
         var hasId = request.Target.Id is not null;
         var method = Array.Find(_methods, method => method.Verb == request.Method && method.Takes(hasId))
             ?? throw OperationError.NotFound($"{request.Method} goes to /{Path}/{(hasId ? "" : "ID")}");
+        if (request.Method != "GET" && !_seesHeaders && request.Conditions.OfWrite(null) is not null)
+            throw new OperationError(412, $"/{Path} does not judge If-Match, If-None-Match and If-Unmodified-Since: send the request without them, or to an exported table");
         using var late = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         late.CancelAfter(_deadline);
         var arguments = await method.BindAsync(request, late.Token).ConfigureAwait(false);

@@ -2,6 +2,7 @@ using System.Text.Json;
 using Harper.Actors.Databases;
 using Harper.Actors.Operations.Schema;
 using Harper.Core.Operations;
+using Harper.Core.Operations.Writes;
 using Harper.Core.Schema;
 using Harper.Host.Schema;
 
@@ -39,16 +40,35 @@ internal sealed class ComponentTables(IDatabaseDirectory databases, ComponentSch
         return missing;
     }
 
-    public Task AlterAsync(IEnumerable<DeclaredTable> tables) => DeclareAsync(tables.Select(table => WithPathOf(Find(table), table)));
+    /// <summary>The tables that the running components declare, by the names of these.</summary>
+    public IEnumerable<(string Component, DeclaredTable Table)> Running { get; set; } = [];
 
-    /// <summary>The declarations that undo <see cref="AlterAsync"/>. An attribute cannot be taken back, so a new one only loses its type and its demands.</summary>
+    /// <summary>Gives the tables the rules of a version. Returns warnings about stored records that do not follow them.</summary>
+    public async Task<List<string>> AlterAsync(string component, IReadOnlyList<DeclaredTable> tables)
+    {
+        var all = tables.Concat(Running.Where(other => other.Component != component).Select(other => other.Table)).ToLookup(table => (table.Database, table.Spec.Name));
+        var warnings = new List<string>();
+        foreach (var table in tables)
+        {
+            var before = Find(table);
+            var declared = all[(table.Database, table.Spec.Name)].SelectMany(one => one.Spec.Attributes).Select(attribute => attribute.Name).ToHashSet();
+            var left = (before?.Attributes ?? []).Where(attribute => !declared.Contains(attribute.Name) && MayLeave(attribute)).Select(Left);
+            await DeclareAsync([WithPathOf(before, table with { Spec = table.Spec with { Attributes = [.. table.Spec.Attributes, .. left] } })]).ConfigureAwait(false);
+            if (before is null || databases.Find(table.Database) is not { } database) continue;
+            using var view = database.OpenView();
+            if (view.Catalog.Find(table.Spec.Name) is { } after) warnings.AddRange(SchemaFit.Review(view, before, after));
+        }
+        return warnings;
+    }
+
+    /// <summary>The declarations that undo <see cref="AlterAsync"/>. An attribute cannot be taken back, so a new one only loses its rules.</summary>
     public List<DeclaredTable> AsTheyAre(IEnumerable<DeclaredTable> tables) =>
     [
         .. from table in tables
            let now = Find(table)
            where now is not null && !table.Database.IsSystem
-           let attributes = table.Spec.Attributes.Select(wanted => now.Find(wanted.Name) ?? new AttributeDefinition(0, wanted.Name))
-           select table with { Spec = TableSpec.Of(now) with { Attributes = now.PrimaryKey == table.Spec.PrimaryKey ? [.. attributes] : [] } },
+           let added = table.Spec.Attributes.Where(wanted => now.Find(wanted.Name) is null).Select(Left)
+           select table with { Spec = TableSpec.Of(now) with { Attributes = now.PrimaryKey == table.Spec.PrimaryKey ? [.. now.Attributes, .. added] : [] } },
     ];
 
     /// <summary>Takes the paths of tables away. Their records stay.</summary>
@@ -63,6 +83,13 @@ internal sealed class ComponentTables(IDatabaseDirectory databases, ComponentSch
         foreach (var table in tables)
             if (await schemas.EnsureAsync(table).ConfigureAwait(false) is { } refusal) throw OperationError.Bad(refusal);
     }
+
+    /// <summary>The times of a table that had no schema, and attributes of <c>create_attribute</c>, were never in a file.</summary>
+    private static bool MayLeave(AttributeDefinition attribute) =>
+        attribute is not ({ IsPrimaryKey: true } or { Name: CreateTableArguments.CreatedTime or CreateTableArguments.UpdatedTime }
+            or { Born: > 0, Nullable: true, Assigned: AssignedTime.None });
+
+    private static AttributeDefinition Left(AttributeDefinition attribute) => new(0, attribute.Name) { Born = attribute.Born, HasLeft = true };
 
     private static DeclaredTable WithPathOf(TableDefinition? now, DeclaredTable table) =>
         table with { Spec = table.Spec with { Exported = now?.Exported ?? false, ExportPath = now?.ExportPath } };

@@ -46,6 +46,7 @@ internal sealed class RecordCalls : IHostCalls, IDisposable
     {
         host["get"] = Get;
         host["write"] = Write;
+        host["guard"] = Guard;
         host["search"] = Search;
         host["checkQuery"] = (in a) => QueryOf(a.GetString(0)) is not null;
         host["nextRecords"] = (in a) => Next(a.GetInt64(0), a.IsTruthy(1));
@@ -92,7 +93,7 @@ internal sealed class RecordCalls : IHostCalls, IDisposable
         }));
     }
 
-    /// <summary>Further arguments: the mode, the key, the record, when it expires, whether the URL names this record, whether it is unchecked. Returns a generated key.</summary>
+    /// <summary>Further arguments: the mode, the key, the record, when it expires, whether it is unchecked. Returns a generated key.</summary>
     private string? Write(in V8FastArgs a)
     {
         using var held = Open(a, out var transaction, out var seen, Grants.None);
@@ -101,13 +102,23 @@ internal sealed class RecordCalls : IHostCalls, IDisposable
         var (table, mode) = (code.Session.Table(seen.DatabaseName, seen.Definition.Name, Grants.All), Enum.Parse<WriteMode>(a.GetString(4)));
         var key = a.TextOrNull(5) is { } named ? KeyOf(named, table) : (KeyName?)null;
         // The committer checks conditions against the record as it was before the transaction.
-        var condition = mode == WriteMode.Insert && !(key is { } known && transaction.WrittenTo(table)?.HasDeleted(known.Key) == true) ? WriteCondition.New
-            : a.IsTruthy(8) ? transaction.Call?.Request?.Conditions.OfWrite(seen.Readable) : null;
-        if (mode == WriteMode.Delete) transaction.Writes.Delete(table, key!.Value, condition);
-        else transaction.Writes.Write(a.IsTruthy(9) ? table.WithoutChecks() : table, mode, key, _values.FromScript(a.GetString(6)), condition);
+        var condition = mode == WriteMode.Insert && !(key is { } known && transaction.WrittenTo(table)?.HasDeleted(known.Key) == true) ? WriteCondition.New : null;
+        if (mode == WriteMode.Delete) transaction.Writes.Delete(table, key!.Value);
+        else transaction.Writes.Write(a.IsTruthy(8) ? table.WithoutChecks() : table, mode, key, _values.FromScript(a.GetString(6)), condition);
         if (!a.IsAbsent(7)) transaction.Writes.ExpireLastWrite(table, a.GetDouble(7));
         var written = transaction.Note(table);
         return key is null ? _values.ToScript(json => KeyCodec.WriteJson(written.Span, json)) : null;
+    }
+
+    /// <summary>Makes the transaction depend on the conditions of a request. Further arguments: the key of the record that they speak of, the request's number.</summary>
+    private object? Guard(in V8FastArgs a)
+    {
+        using var held = Open(a, out var transaction, out var seen, Grants.None);
+        if (transaction.Guarded is not null || _isolate.Find(a.GetInt64(5)) is not { HasMetConditions: false } call) return null;
+        if (call.Request?.Conditions.OfWrite(seen.Readable) is not { } condition) return null;
+        transaction.Writes.Check(seen, KeyOf(a.GetString(4), seen), condition);
+        transaction.Guarded = (call, seen);
+        return null;
     }
 
     /// <summary>Further arguments: the search's number, the query, whether the code cannot wait.</summary>
@@ -177,6 +188,8 @@ internal sealed class RecordCalls : IHostCalls, IDisposable
     private static async Task<object?> CommitAsync(ScriptTransaction? transaction, string? replicateTo)
     {
         if (transaction is { Writes.HasWrites: true }) await transaction.Writes.CommitAsync(ConfirmationWish.ParseHeader(replicateTo)).ConfigureAwait(false);
+        // The request's own write has changed the record, so its further writes cannot be held to the tag.
+        if (transaction?.Guarded is { } guarded && transaction.WrittenTo(guarded.Table) is not null) guarded.Call.HasMetConditions = true;
         return null;
     }
 

@@ -22,6 +22,9 @@ internal sealed class ScriptTransaction(ScriptServices services, ScriptCall? cal
 
     public ScriptCall? Call => call;
 
+    /// <summary>The request whose conditions the commit judges, and the table that they speak of.</summary>
+    public (ScriptCall Call, TableAccess Table)? Guarded { get; set; }
+
     public DataSession Writes => field ??= call?.Request?.Data ?? continued?.Data.Beside() ?? services.Data.Open(ScriptServices.Code);
 
     /// <summary>The request in whose user's name the writes are committed.</summary>

@@ -19,6 +19,9 @@ internal sealed class ScriptCall(string entry, params object?[] arguments) : Tas
     /// <summary>The tag of the record that the request's URL names, once the code has read it.</summary>
     public string? RecordTag { get; set; }
 
+    /// <summary>A write was committed under the conditions of the request.</summary>
+    public bool HasMetConditions { get; set; }
+
     public object?[] Arguments => [entry, Id, .. arguments];
 
     /// <summary>A further question about this call, to the same isolate.</summary>

@@ -1,5 +1,6 @@
 // One request: finds its target, asks the class whether the caller may, calls the method in a transaction, and replies.
 const { answerOf, send, sendFailure } = require('harper/answers');
+const { noteConditions } = require('harper/conditions');
 const { RequestContext } = require('harper/context');
 const { HarperError } = require('harper/errors');
 const { Resource, LOAD, ADMITTED, isNewForm, missingMethod } = require('harper/resource');
@@ -34,7 +35,16 @@ function parseTarget(Class, url, context) {
 	const parsed = Class.directURLMapping ? url.slice(1) : Class.parsePath(target.pathname, context, target);
 	if (parsed?.id === undefined) target.id = parsed ?? null;
 	else Object.assign(target, parsed.query, { id: parsed.id, isCollection: parsed.isCollection });
+	if (target.property && Class[STORE] && Class.parsePath === Resource.parsePath) takeWholeKey(Class, target, context);
 	return target;
+}
+
+/** As for exported tables, an ending names an attribute only while no record has the whole as its key, and never in a write. */
+function takeWholeKey(Class, target, context) {
+	const store = Class[STORE];
+	if (![null, 'Any', 'ID', 'String'].includes(store.keyType)) return;
+	const id = Class.coerceId(decodeURIComponent(target.pathname.slice(1)));
+	if (['PUT', 'PATCH', 'DELETE'].includes(context.method) || store.read(context, id, { now: true })) Object.assign(target, { id, property: undefined });
 }
 
 /** Every request passes here, whatever the calling form, and also if the class replaces the static method. */
@@ -87,6 +97,7 @@ async function request(id, path, text, username, isSuperUser, body) {
 	const forget = call.work.ifStopped(undo);
 	try {
 		context.data = context.method === 'CONNECT' ? openConnection(id, context, body) : dataOf(body, context);
+		noteConditions(call.work, id, head, context, classes.get(path)?.[STORE]);
 		const result = await run(classes.get(path), head[1], context.data, context, isSuperUser);
 		const answer = context[CONNECTION] ? eventsOf(id, result) : await answerOf(id, result, context);
 		await transaction.finish(() => send(call, answer, context));

@@ -62,18 +62,26 @@ class Store {
 	}
 
 	/** Returns the key. */
-	write(transaction, mode, id, record, { reader, expiresAt, isTarget = false, unchecked = false } = {}) {
+	write(transaction, mode, id, record, { reader, expiresAt, unchecked = false } = {}) {
 		for (const name of this.blobs) {
 			const value = record?.[name];
-			if (value != null && !(value instanceof Blob)) record = { ...record, [name]: createBlob(value, typeof value === 'string' ? { type: 'text/plain' } : {}) };
+			// A plain object is the JSON form of a blob, or its description, and the host reads both.
+			if (value == null || value instanceof Blob || (value.constructor === Object && !value[Symbol.asyncIterator] && !value[Symbol.iterator])) continue;
+			record = { ...record, [name]: typeof value === 'string' ? this.#textBlob(transaction, id, name, value) : createBlob(value, {}) };
 		}
 		return when(unreadBlobs(record), () => {
 			if (!transaction.open) throw new HarperError(500, 'The transaction has ended before this write');
 			const expires = expiresAt == null ? this.lifeMs && Date.now() + this.lifeMs : Number(expiresAt);
 			const key = id == null && mode !== 'Delete' ? undefined : encode(id);
-			const generated = host.write(transaction.id, this.database, this.name, reader, mode, key, encode(record), expires, isTarget, unchecked);
+			const generated = host.write(transaction.id, this.database, this.name, reader, mode, key, encode(record), expires, unchecked);
 			return generated === undefined ? id : decode(generated);
 		});
+	}
+
+	/** A text takes the place of a stored text under that one's media type. */
+	#textBlob(transaction, id, name, text) {
+		const stored = id == null ? undefined : this.read({ transaction }, id, { now: true })?.record[name];
+		return createBlob(text, { type: stored instanceof Blob && stored.type.startsWith('text') ? stored.type : 'text/plain' });
 	}
 
 	/** @param dress makes what the code gets of a whole record */

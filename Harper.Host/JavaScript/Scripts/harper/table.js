@@ -1,4 +1,5 @@
 // The base of the classes in `tables`. In the old calling form an instance is its record; in the new one its methods take a target and return plain records.
+const { guard } = require('harper/conditions');
 const { HarperError, absent } = require('harper/errors');
 const { RecordView } = require('harper/record-view');
 const { Resource, LOAD, ADMITTED, isNewForm, missingMethod } = require('harper/resource');
@@ -163,9 +164,10 @@ class Table extends Resource {
 	/** @param method what a source is asked to do as well */
 	#write(method, mode, id, content, result, shows = true) {
 		const [store, context, admitted] = [this.#store, this.getContext(), this.#admitted];
-		const options = { reader: admitted?.reader, expiresAt: context?.expiresAt, isTarget: admitted?.target.id === id && context?.method !== 'GET' };
+		const options = { reader: admitted?.reader, expiresAt: context?.expiresAt };
 		return writing(context, (transaction) => when(content, (record) => {
 			if (shows) transaction.save(store.watchKey(id));
+			if (transaction.open) guard(transaction, store, id, admitted?.target.id === id);
 			return when(store.write(transaction, mode, id, record, options), (key) =>
 				when(store.cache?.passOn(method, key, record, context), () =>
 					when(shows && this.#isLoaded && key === this.getId() ? this.#load() : undefined, () => result(key))));

@@ -1,0 +1,74 @@
+using System.ComponentModel.DataAnnotations.Schema;
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+
+namespace Harper.Client;
+
+/// <summary>The records of an insert or an upsert, of which some may need a key. A key of null, 0 or the empty GUID counts as none.</summary>
+internal sealed class NewKeys
+{
+    private readonly TableBinding _table;
+    private readonly object?[] _records;
+
+    /// <summary>By the places of the records without a key: a GUID that was made here, or null until the node has made one.</summary>
+    private readonly SortedDictionary<int, object?> _made = [];
+
+    /// <summary>The keys that are sent.</summary>
+    private readonly HashSet<object> _sent = [];
+
+    public NewKeys(TableBinding table, object?[] records)
+    {
+        (_table, _records) = (table, records);
+        var isGenerated = table.Key.Mark<DatabaseGeneratedAttribute>()?.DatabaseGeneratedOption != DatabaseGeneratedOption.None;
+        // A program that declares a key as nullable has null for "none", and means 0 when it says so.
+        var hasZero = isGenerated && table.Key.PropertyType == table.Key.PlainType() && table.Key.PropertyType.IsValueType;
+        for (var i = 0; i < records.Length; i++)
+        {
+            if (records[i] is not { } record) continue;
+            var key = table.Key.Get!(record);
+            if (key is null || (hasZero && (key is 0 or 0L || Guid.Empty.Equals(key)))) key = _made[i] = table.Key.PlainType() == typeof(Guid) ? Guid.NewGuid() : null;
+            if (key is not null) _sent.Add(key);
+        }
+    }
+
+    public void Write<T>(Utf8JsonWriter json)
+    {
+        json.WriteStartArray("records");
+        for (var i = 0; i < _records.Length; i++)
+        {
+            if (!_made.TryGetValue(i, out var key))
+            {
+                JsonSerializer.Serialize(json, (T?)_records[i], _table.Client.Json);
+                continue;
+            }
+            var record = JsonSerializer.SerializeToNode((T?)_records[i], _table.Client.Json)!.AsObject();
+            if (key is null) record.Remove(_table.Key.Name);
+            else record[_table.Key.Name] = JsonSerializer.SerializeToNode(_table.Key.ToJson(key));
+            record.WriteTo(json);
+        }
+        json.WriteEndArray();
+    }
+
+    /// <summary>Refuses the write if the node would make a key that the property cannot hold, because the record could then not be read.</summary>
+    public async Task CheckAsync(CancellationToken cancellation)
+    {
+        var type = _table.Key.PlainType();
+        if ((type != typeof(int) && type != typeof(long)) || _made.Count == 0) return;
+        if (await TableSchema.KeyTypeAsync(_table, cancellation).ConfigureAwait(false) is not { } declared) return;
+        if (type == typeof(int) ? declared != "Int" : declared is "String" or "ID")
+            throw new InvalidOperationException(
+                $"The keys that a node makes for {_table} do not fit {type.Name}: declare the table's key as Int, or set the keys. "
+                + "If 0 is a key, mark the property with [DatabaseGenerated(DatabaseGeneratedOption.None)]");
+    }
+
+    /// <summary>Gives the records their keys. One whose key has no setter, or only <c>init</c>, has promised not to change.</summary>
+    public void WriteBack(WriteResult result)
+    {
+        var setter = (_table.Key.AttributeProvider as PropertyInfo)?.SetMethod;
+        if (_made.Count == 0 || _table.Key.Set is not { } set || setter?.ReturnParameter.GetRequiredCustomModifiers().Contains(typeof(IsExternalInit)) == true) return;
+        var generated = new Queue<object>(result.Written.Where(key => !_sent.Contains(key)));
+        if (generated.Count != _made.Values.Count(key => key is null)) return;
+        foreach (var (place, key) in _made) set(_records[place]!, key ?? generated.Dequeue());
+    }
+}

@@ -1,0 +1,38 @@
+using Harper.Core.Schema;
+
+namespace Harper.Core.Commit;
+
+/// <summary>Changes the rules of a table that exists, by a declaration on this node or after one on a peer.</summary>
+internal static class TableRules
+{
+    /// <summary>Gives an attribute other rules. An index stays once it is built.</summary>
+    public static void Alter(CommitGroup group, TableState table, AttributeDefinition present, AttributeDefinition wanted)
+    {
+        var next = wanted with { Id = present.Id, Indexed = present.Indexed || wanted.Indexed, IsPrimaryKey = present.IsPrimaryKey };
+        if (next != present) TableChanges.ReplaceAttribute(group, table, present, next);
+    }
+
+    public static void AddIndex(CommitGroup group, TableState table, string attribute)
+    {
+        if (table.Definition.Find(attribute) is not { Indexed: false, IsPrimaryKey: false } present) return;
+        Alter(group, table, present, present with { Indexed = true });
+        if (table.Stored.Declared) NoteChange(group, table);
+    }
+
+    /// <summary>Makes the present rules the newest, so that peers without a declaration of their own follow them.</summary>
+    public static void NoteChange(CommitGroup group, TableState table) => TableChanges.Become(group, table, table.Stored with
+    {
+        Definition = table.Definition with { Ruled = Math.Max(group.NextVersion, Math.BitIncrement(table.Definition.Ruled)) },
+    });
+
+    /// <summary>Takes over a peer's newer rules. Its path is left out, because the classes that guard the path run only where they were deployed.</summary>
+    public static void Follow(CommitGroup group, TableState table, TableSpec announced)
+    {
+        var own = table.Definition;
+        if (announced.Ruled <= own.Ruled || announced.PrimaryKey != own.PrimaryKey) return;
+        var next = TableChanges.WithOptions(own, announced) with { Exported = own.Exported, ExportPath = own.ExportPath, Replicate = own.Replicate, Ruled = announced.Ruled };
+        TableChanges.Become(group, table, table.Stored with { Definition = next });
+        foreach (var wanted in announced.Attributes)
+            if (table.Definition.Find(wanted.Name) is { } present) Alter(group, table, present, wanted with { Born = present.Born });
+    }
+}

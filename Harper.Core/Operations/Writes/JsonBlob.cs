@@ -1,0 +1,51 @@
+using System.Text.Json;
+
+namespace Harper.Core.Operations.Writes;
+
+/// <summary>The forms of a blob in JSON: with its content, which a write takes, and as the description that a read shows in its place.</summary>
+internal static class JsonBlob
+{
+    public const string Form = """{"contentType": "...", "base64": "..."}""";
+
+    /// <summary>How the description begins.</summary>
+    public static ReadOnlySpan<byte> Description => "Blobs that are not of type text"u8;
+
+    public static bool MayBeDescribedIn(ReadOnlySpan<byte> values) => values.IndexOf(Description) >= 0;
+
+    /// <summary>Whether a Blob attribute takes the value. It takes a description only as an object, which the committer replaces with the stored blob.</summary>
+    public static bool Fits(ref Utf8JsonReader json)
+    {
+        if (json.TokenType == JsonTokenType.String) return !IsDescriptionAsText(json.ValueSpan);
+        var look = json;
+        return TryRead(ref look, out _, out _) || (json.TokenType == JsonTokenType.StartObject && IsDescription(json));
+    }
+
+    /// <summary>Reads a blob with its content. False: the value has another form, and the reader has not moved.</summary>
+    public static bool TryRead(ref Utf8JsonReader json, out string contentType, out byte[] content)
+    {
+        (contentType, content) = ("", []);
+        if (json.TokenType != JsonTokenType.StartObject) return false;
+        var look = json;
+        byte[]? bytes = null;
+        while (look.Read() && look.TokenType == JsonTokenType.PropertyName)
+        {
+            var name = AttributeCheck.TextOf(ref look);
+            look.Read();
+            if (name == "contentType" && look.TokenType is JsonTokenType.String or JsonTokenType.Null)
+                contentType = look.TokenType == JsonTokenType.Null ? "" : AttributeCheck.TextOf(ref look);
+            else if (name != "base64" || (bytes = AttributeCheck.BytesOf(ref look)) is null) return false;
+        }
+        if (bytes is null) return false;
+        content = bytes;
+        json = look;
+        return true;
+    }
+
+    /// <summary>A cell of CSV shows the description as the text of its JSON.</summary>
+    private static bool IsDescriptionAsText(ReadOnlySpan<byte> text) => text is [(byte)'{', ..] && text.Length < 256 && MayBeDescribedIn(text);
+
+    private static bool IsDescription(Utf8JsonReader json) =>
+        json.Read() && json.TokenType == JsonTokenType.PropertyName && json.ValueSpan.SequenceEqual("description"u8)
+        && json.Read() && json.TokenType == JsonTokenType.String && json.ValueSpan.StartsWith(Description)
+        && json.Read() && json.TokenType == JsonTokenType.EndObject;
+}

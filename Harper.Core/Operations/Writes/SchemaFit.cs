@@ -1,0 +1,77 @@
+using System.Buffers;
+using System.Text.Json;
+using Harper.Core.Commit;
+using Harper.Core.Json;
+using Harper.Core.Reading;
+using Harper.Core.Residency;
+using Harper.Core.Schema;
+using Harper.Core.Values;
+
+namespace Harper.Core.Operations.Writes;
+
+/// <summary>Finds the stored records that do not follow the rules which a deployment has changed. They stay as they are, so their owner must hear of them.</summary>
+internal static class SchemaFit
+{
+    /// <summary>A deployment waits for the look, so it does not read all of a large table.</summary>
+    private const int MaxRecords = 200_000;
+
+    /// <summary>A warning for each attribute with such records.</summary>
+    public static List<string> Review(IReadView view, TableDefinition before, TableDefinition after)
+    {
+        var nested = before.NestedTypes == after.NestedTypes ? null : FieldType.Of(after);
+        var changed = after.Attributes.Where(attribute => nested?.ContainsKey(attribute.Name) == true || IsStricter(before, after, attribute))
+            .Where(attribute => !attribute.IsPrimaryKey && attribute.Assigned is AssignedTime.None or AssignedTime.ExpiresAt).ToList();
+        if (changed.Count == 0) return [];
+        var policy = new TablePolicy(after);
+        var found = new (int Count, string Example)[changed.Count];
+        var seen = 0;
+        using var records = view.Scan(after);
+        for (; seen < MaxRecords && records.MoveNext(); seen++)
+        {
+            for (var i = 0; i < found.Length; i++)
+                if (ProblemOf(policy, changed[i], records.Current.Record) is { } problem && found[i].Count++ == 0)
+                    found[i].Example = $"{WriteRefusals.TextOf(records.Current.Key)}: {problem}";
+        }
+        var isCut = seen == MaxRecords && records.MoveNext();
+        List<string> warnings =
+        [
+            .. changed.Zip(found).Where(pair => pair.Second.Count > 0).Select(pair =>
+                $"{view.Catalog.Database}.{after.Name}.{pair.First.Name}: {pair.Second.Count} {(pair.Second.Count == 1 ? "record does" : "records do")} not follow the schema "
+                + $"({pair.Second.Example}). Such records stay as they are, and ranges and sorting miss or misplace a value of another type: write them anew"),
+        ];
+        var unsure = changed.Where(attribute => before.Find(attribute.Name) is not null || !attribute.Nullable).Select(attribute => attribute.Name).ToList();
+        if (isCut && unsure.Count > 0)
+            warnings.Add($"{view.Catalog.Database}.{after.Name}: only the first {MaxRecords} records were compared with the new rules for {string.Join(", ", unsure)}");
+        return warnings;
+    }
+
+    private static bool IsStricter(TableDefinition before, TableDefinition after, AttributeDefinition attribute)
+    {
+        var old = before.Find(attribute.Name);
+        if (attribute.HasLeft) return after.Sealed && (!before.Sealed || old?.HasLeft != true) && after.Derived.Find(attribute.Name) is null;
+        return (!attribute.Nullable && old?.Nullable != false) || (attribute.Type is not (null or "Any") && (attribute.Type, attribute.Elements) != (old?.Type, old?.Elements));
+    }
+
+    /// <summary>Writes the stored value as a client would. It follows the rules if it is taken, and comes out as it is.</summary>
+    private static string? ProblemOf(TablePolicy policy, AttributeDefinition attribute, in EncodedRecord record)
+    {
+        if (!RecordReader.TryFind(record, attribute.Name, out var value) || new ValueReader(value).Kind == ValueKind.Undefined)
+            return attribute.Nullable ? null : AttributeCheck.RequiredProblem(attribute.Name);
+        if (PartialRow.IsElsewhere(value)) return null;
+        var text = new ArrayBufferWriter<byte>(value.Length + 16);
+        using (var writer = new Utf8JsonWriter(text, new JsonWriterOptions { Encoder = ExactValue.EncoderWithBlobs })) JsonRecordWriter.WriteValue(value, writer);
+        var json = new Utf8JsonReader(text.WrittenSpan);
+        json.Read();
+        var written = new RecordBuffer(value.Length + 16);
+        TablePolicy.Begin();
+        policy.Write(attribute.Name, ref json, written);
+        return TablePolicy.FirstProblem ?? (Canonical(value).SequenceEqual(Canonical(written.Written)) ? null : "its value is of the former type");
+    }
+
+    private static ReadOnlySpan<byte> Canonical(ReadOnlySpan<byte> value)
+    {
+        var canonical = new ArrayBufferWriter<byte>(value.Length + 16);
+        CanonicalValue.Append(value, canonical);
+        return canonical.WrittenSpan;
+    }
+}
