@@ -84,8 +84,8 @@ internal sealed class IndexOrder(IReadView view, SearchPlan plan, WantedOrder or
     private void AddSingle(in VisibleRecord record, ReadOnlySpan<byte> value)
     {
         var beginning = UnsureBeginning(value, out var isUnsure);
-        if (_run is { } open && !(open.IsUnsure == isUnsure && (isUnsure ? beginning.SequenceEqual(open.Name) : ValueComparison.Compare(value, open.Name) == 0)))
-            ReleaseRun();
+        var goesOn = _run?.IsUnsure == isUnsure && (isUnsure ? beginning.SequenceEqual(_run.Name) : ValueComparison.Compare(value, _run.Name) == 0);
+        if (!goesOn) ReleaseRun();
         if (!isUnsure && plan.Descending == order.KeysDescend)
         {
             _ready.Enqueue(record);

@@ -49,6 +49,9 @@ public sealed class ScriptSpecs(Shop shop) : IClassFixture<Shop>
     [InlineData("Sale.put({ id: 'unawaited', n: 'many' })", 400, "must be an integer")]
     [InlineData("Maker.create({ id: 'acme' })", 409, "already exists")]
     [InlineData("Maker.delete([])", 400, "conditions")]
+    [InlineData("await Maker.delete({ operator: 'or', conditions: [] })", 400, "at least 1")]
+    [InlineData("return Maker.search([{ attribute: 'name', comparator: 'lt', value: 0.5, target: [1] }]).toArray()", 400, "near vectors")]
+    [InlineData("await Maker.subscribe({ conditions: [{ attribute: 'name', value: 'a', negate: true }] })", 400, "negate")]
     [InlineData("const body = new Uint8Array(33 << 20); return fetch('http://127.12.1.1:9926/Guestbook', { method: 'POST', body })", 500, "hold more than half")]
     [InlineData("Maker.delete(undefined)", 400, "A key is")]
     [InlineData("Maker.delete({ id: undefined })", 400, "conditions")]
@@ -183,6 +186,7 @@ public sealed class ScriptSpecs(Shop shop) : IClassFixture<Shop>
         Assert.Equal("""["Chai",3,"clerk"]""", await Node.ReadAsync("/New/tea?select([name,cost,owner])"));
         Assert.Equal("[]", await Node.ReadAsync("/Mine/?name=Chai|cost=3"));
         Assert.Equal("[]", (await Node.DoAsync("QUERY", "/Mine/", """{"operator":"or","conditions":[{"attribute":"name","value":"Chai"}]}""")).Text);
+        Assert.Equal(400, (await Node.SendAsync("QUERY", "/Mine/", """{"where":[{"attribute":"name","value":"Chai"}]}""")).Status);
         await Node.DoAsync("DELETE", "/Mine/?name=Chai");
         Assert.Equal("3", await Node.ReadAsync("/Product/tea.cost"));
     }

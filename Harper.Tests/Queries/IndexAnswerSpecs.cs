@@ -35,7 +35,8 @@ public sealed class IndexAnswerSpecs : IAsyncLifetime
     public async Task Any_search_should_answer_alike_with_an_index_and_without()
     {
         var random = new Random(28);
-        var singles = Spelled(@"0|-0.0|1|1|1|5|1.5|true|false|''|'a'|'ab'|'L'|'La'|'Lb'|'Ma'|'Mb'|'x\u0000'|'x\u0002L'|'x\u0003'|'\u0001'|'\u0000L'").Split('|');
+        var singles = Spelled(@"0|-0.0|1|1|1|5|1.5|true|false|''|'a'|'ab'|'L'|'La'|'Lb'|'Ma'|'Mb'"
+            + @"|'x\u0000'|'x\u0002L'|'x\u0003'|'\u0001'|'\u0000L'").Split('|');
         string[] comparators = ["equals", "ne", "lt", "le", "gt", "ge", "starts_with", "contains"];
         string Single() => singles[random.Next(singles.Length)];
         string Value() => random.Next(12) switch
@@ -67,6 +68,17 @@ public sealed class IndexAnswerSpecs : IAsyncLifetime
             await AssertAlikeAsync(by, table => _node.UrlAsync(table, $"sort({(isDown ? "-" : "")}{by})&limit({limit})"));
             await AssertAlikeAsync(sql, table => _node.Sql.RunAsync($"SELECT id FROM {table} {sql}"));
         }
+    }
+
+    [Theory]
+    [InlineData("SELECT n, COUNT(*) c FROM T WHERE v > 0 GROUP BY n ORDER BY c LIMIT 2", "0,1;1,1")]
+    [InlineData("SELECT DISTINCT n FROM T WHERE v > 0 LIMIT 2", "0;1")]
+    [InlineData("SELECT FIRST(id), LAST(id), GROUP_CONCAT(id), ARRAY(id) FROM T WHERE v > 0", "0,2,'0,1,2',[0,1,2]")]
+    public async Task Groups_and_their_rows_should_come_in_the_order_of_keys(string sql, string rows)
+    {
+        await FillAsync(["3", "2", "1"]);
+        foreach (var table in (string[])["Plain", "Indexed"])
+            Assert.Equal(rows, await _node.Sql.RunAsync(sql.Replace(" T ", $" {table} ", StringComparison.Ordinal)));
     }
 
     [Fact]

@@ -19,6 +19,8 @@ internal static class Aggregates
     /// <summary>MIN and MAX of several values are functions of one row.</summary>
     public static bool Is(Call call) => Has(call.Name) && call is { Arguments.Length: 1 } or { Name: "GROUP_CONCAT", Arguments: [_, Literal { Value: string }] };
 
+    public static bool DependsOnOrder(Call call) => call.Name is "FIRST" or "LAST" or "ARRAY" or "GROUP_CONCAT" or "MODE";
+
     public static Func<Aggregate> Of(Call call, SqlRun run)
     {
         var begin = Find(call.Name)!;

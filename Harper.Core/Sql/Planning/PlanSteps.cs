@@ -23,6 +23,7 @@ internal static class PlanSteps
                 : table.Lookup is var (field, _) ? $"{(field.Name == definition.PrimaryKey ? "by key" : $"index {field.Name}")}, for each row"
                 : $"{search}, {(table.LeftKey.Length > 0 ? "matched by hash" : "compared with every row")}";
             yield return [number == 0 ? "read" : $"{source.Join.ToString().ToLowerInvariant()} join", $"{source.Database}.{source.Table}", how];
+            if (number == 0 && plan.KeySlot is not null) yield return ["sort", null, "by key"];
         }
         if (plan.Filter is not null) yield return ["filter", null, "each joined row"];
         if (plan.Groups is { } groups) yield return ["group", null, groups.Key.Length == 0 ? "all rows into one" : "by hash"];

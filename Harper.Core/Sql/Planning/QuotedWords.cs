@@ -29,8 +29,8 @@ internal static class QuotedWords
     /// role, and the comparison would hold for all records or for none.
     /// </summary>
     /// <param name="isWrite">A SELECT may compare texts that are all in double quotes, as programs do that leave out an empty filter that way.</param>
-    public static Literal? NameIn(Call written, bool isWrite) => !isWrite && Array.TrueForAll(written.Arguments, argument => argument is Literal { MayBeName: true })
-        ? null
+    public static Literal? NameIn(Call written, bool isWrite) =>
+        !isWrite && Array.TrueForAll(written.Arguments, argument => argument is Literal { MayBeName: true }) ? null
         : written.Arguments.SelectMany(Words).FirstOrDefault(word => word.Value is string and [var first, ..] && (char.IsLetter(first) || first == '_'));
 
     private static IEnumerable<Literal> Words(Expression expression) => expression switch

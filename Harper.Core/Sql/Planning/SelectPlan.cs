@@ -14,7 +14,11 @@ internal delegate object? Formula(object?[] row);
 /// <param name="Values">The columns of the answer, and after them the values to sort by.</param>
 /// <param name="Sort">Empty: the rows come in the wanted order.</param>
 internal sealed record SelectPlan(
-    TablePlan[] Tables, Formula? Filter, GroupPlan? Groups, string[] Names, Formula[] Values, bool Distinct, Direction[] Sort, long Offset, long? Limit, int Width);
+    TablePlan[] Tables, Formula? Filter, GroupPlan? Groups, string[] Names, Formula[] Values, bool Distinct, Direction[] Sort, long Offset, long? Limit, int Width)
+{
+    /// <summary>The rows of the first table are sorted by this slot, their key, before any other step; null: their order does not matter.</summary>
+    public int? KeySlot { get; init; }
+}
 
 /// <summary>A table of a statement, and the attributes that are read from it.</summary>
 internal sealed record BoundTable(TableSource Source, TableDefinition Definition)

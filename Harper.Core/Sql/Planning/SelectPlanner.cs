@@ -23,14 +23,19 @@ internal sealed class SelectPlanner(SelectStatement select, SqlRun run)
         var shown = items.Select(item => item.Value).Concat(order.Select(term => term.Value)).Append(having).OfType<Expression>().ToList();
         var isGrouped = keys.Count > 0 || having is not null || shown.Exists(value => value.Parts().OfType<Call>().Any(Aggregates.Is));
         if (isGrouped) shown.ForEach(value => CheckGrouped(value, keys));
-        else if (tables.Length > 0 && !select.Distinct && !JoinPlanner.MayBeMissing(_binder.Tables, 0)) order = OrderLeftToSort(tables, order);
+        // Rows that an index gives in another order than their keys must not change which row, or which group, comes first.
+        var isShuffled = (isGrouped || select.Distinct) && tables.Length > 0 && !IsInKeyOrder(tables[0]);
+        var sortsByKey = isShuffled && (select.Distinct || shown.Exists(value => value.Parts().OfType<Call>().Any(Aggregates.DependsOnOrder)));
+        if (isShuffled && !sortsByKey && keys.Count > 0) order.Add(new OrderTerm(new Call(keys[0].At, "MIN", [_binder.KeyOf(0)]), default));
+        var keySlot = sortsByKey ? _binder.KeyOf(0).Slot : (int?)null;
+        if (!isGrouped && tables.Length > 0 && !select.Distinct && !JoinPlanner.MayBeMissing(_binder.Tables, 0)) order = OrderLeftToSort(tables, order);
 
         var ofGroups = new Formulas(run, AddAggregate);
         var values = ofGroups.Of(items.Select(item => item.Value).Concat(order.Select(term => term.Value)));
         var kept = having is null ? null : ofGroups.Of(having);
         return new SelectPlan(
             tables, filter, isGrouped ? new GroupPlan(_ofRows.Of(keys), [.. _aggregates], kept) : null, NamesOf(items), values, select.Distinct,
-            [.. order.Select(term => term.Direction)], select.Offset, select.Limit, _binder.Width);
+            [.. order.Select(term => term.Direction)], select.Offset, select.Limit, _binder.Width) { KeySlot = keySlot };
     }
 
     /// <summary>Plans the reading of an UPDATE or a DELETE, whose items are the new values.</summary>
@@ -100,9 +105,7 @@ internal sealed class SelectPlanner(SelectStatement select, SqlRun run)
     private List<OrderTerm> OrderLeftToSort(TablePlan[] tables, List<OrderTerm> order)
     {
         var (table, query) = (tables[0].Table.Definition, tables[0].Query);
-        var path = SearchPlanner.Plan(table, query).Path;
-        var isInKeyOrder = path is AccessPath.ByKey or AccessPath.KeyScan
-            || (path is AccessPath.IndexScan { Range: { From: { } from, To: { } to } } && from.Span.SequenceEqual(to.Span));
+        var isInKeyOrder = IsInKeyOrder(tables[0]);
         // Only a join that searches for each row keeps the order, and that pays only for a page.
         if (order is [{ Value: Field { Table: 0 } field, Direction: var direction }] && table.Find(field.Name) is { } attribute
             && tables.Skip(1).All(joined => joined.Lookup is not null && select.Limit is not null))
@@ -123,6 +126,13 @@ internal sealed class SelectPlanner(SelectStatement select, SqlRun run)
             return [];
         }
     }
+
+    private static bool IsInKeyOrder(TablePlan table) => SearchPlanner.Plan(table.Table.Definition, table.Query).Path switch
+    {
+        AccessPath.ByKey or AccessPath.KeyScan => true,
+        AccessPath.IndexScan { Range: { From: { } from, To: { } to } } => from.Span.SequenceEqual(to.Span),
+        _ => false,
+    };
 
     private static bool WantsNumbers(SearchCondition? condition, string attribute) => condition is SearchCondition.And all
         ? all.Parts.Any(part => WantsNumbers(part, attribute))

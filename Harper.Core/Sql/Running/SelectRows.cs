@@ -8,12 +8,14 @@ internal static class SelectRows
     public static IAsyncEnumerable<object?[]> Of(SelectPlan plan, SqlRun run)
     {
         var rows = plan.Tables is [var first, ..] ? new TableRows(first, plan.Width, run).ReadAsync(first.Query) : AsyncEnumerable.Repeat(new object?[plan.Width], 1);
+        if (plan.KeySlot is { } key)
+            rows = SortAsync(rows.Select(object?[] (row) => [.. row, row[key]]), new RowSorter([default], keep: null, run), run).Select(row => row[..^1]);
         foreach (var table in plan.Tables.Skip(1)) rows = new JoinedRows(table, plan.Width, run).To(rows);
         if (plan.Filter is not null) rows = rows.Where(row => Formulas.Holds(plan.Filter, row));
         if (plan.Groups is { } groups) rows = new GroupedRows(groups, plan.Width, run).OfAsync(rows).Where(row => Formulas.Holds(groups.Having, row));
         rows = rows.Select(row => Project(plan.Values, row, run));
         if (plan.Distinct) rows = new GroupedRows(new GroupPlan([.. plan.Names.Select((_, column) => Formulas.Slot(column))], [], null), plan.Values.Length, run).OfAsync(rows);
-        if (plan.Sort.Length > 0) rows = SortAsync(rows, plan, run);
+        if (plan.Sort.Length > 0) rows = SortAsync(rows, new RowSorter(plan.Sort, plan.Offset + plan.Limit, run), run);
         return plan is { Limit: null, Offset: 0 } ? rows : PageAsync(rows, plan.Offset, plan.Limit ?? long.MaxValue);
     }
 
@@ -24,9 +26,8 @@ internal static class SelectRows
         return projected;
     }
 
-    private static async IAsyncEnumerable<object?[]> SortAsync(IAsyncEnumerable<object?[]> rows, SelectPlan plan, SqlRun run)
+    private static async IAsyncEnumerable<object?[]> SortAsync(IAsyncEnumerable<object?[]> rows, RowSorter sorter, SqlRun run)
     {
-        var sorter = new RowSorter(plan.Sort, plan.Offset + plan.Limit, run);
         await foreach (var row in rows.ConfigureAwait(false)) sorter.Add(row);
         foreach (var row in sorter.InOrder())
         {

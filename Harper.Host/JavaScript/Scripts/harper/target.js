@@ -1,4 +1,5 @@
 // What a call is about: a key or a collection, with the parameters and the query of its URL.
+const { HarperError } = require('harper/errors');
 const { URLSearchParams } = require('web/search-params');
 
 class RequestTarget extends URLSearchParams {
@@ -47,6 +48,7 @@ class RequestTarget extends URLSearchParams {
 // Here `sort` is the order of a query, not the method of URLSearchParams.
 RequestTarget.prototype.sort = undefined;
 
+const OF_QUERY = ['conditions', 'operator', 'select', 'get_attributes', 'sort', 'limit', 'offset', 'operation', 'database', 'schema', 'table'];
 const isSingle = (value) => typeof value !== 'object' || value === null || value instanceof Date;
 const isKey = (value) => isSingle(value) || (Array.isArray(value) && value.length > 0 && value.every(isSingle));
 
@@ -76,7 +78,10 @@ const isGroup = ({ operator, conditions }) => conditions != null && operator != 
 
 /** The body of a QUERY. Its conditions become one group, so that a client's "or" cannot get around a condition that the code adds. */
 function clientQuery(body) {
-	const { conditions, operator, select, sort, limit, offset } = queryTarget(body);
+	const isPlain = !isKey(body) && !Array.isArray(body) && !body.attribute && !(body instanceof RequestTarget);
+	const unknown = isPlain && Object.keys(body).find((name) => body[name] != null && !OF_QUERY.includes(name));
+	if (unknown) throw new HarperError(400, `A query cannot have '${unknown}': its members are ${OF_QUERY.join(', ')}`);
+	const { conditions, operator, select = body?.get_attributes, sort, limit, offset } = queryTarget(body);
 	return targetOf({ conditions: isGroup({ operator, conditions }) ? [{ operator, conditions }] : (conditions ?? []), select, sort, limit, offset });
 }
 
