@@ -116,6 +116,9 @@ public readonly record struct IndexRange(
     public IndexPlace? After { get; init; }
 
     internal ScanWatch? Watch { get; init; }
+
+    /// <summary>The keys of one value run against the direction of the scan. Not for spread tables, whose nodes merge their scans in one order.</summary>
+    internal bool TurnsTies { get; init; }
 }
 
 /// <summary>A record as readers see it. Its memory is valid until the cursor that gave it moves, or the view is disposed.</summary>

@@ -26,6 +26,7 @@ internal sealed class IndexScan : IRecordCursor
     private readonly ByteBuilder _elements = new(256);
     private readonly List<(int Start, int Length)> _found = [];
     private KeyNotes<byte[]>? _firstOfLongLists;
+    private ByteBuilder? _ties;
     private VisibleRecord _current;
     private bool _started;
 
@@ -61,6 +62,7 @@ internal sealed class IndexScan : IRecordCursor
 
     private bool Step()
     {
+        if (_range.TurnsTies) return StepTurned();
         if (_started && _cursor.Valid)
         {
             if (_descending) _cursor.Previous();
@@ -69,6 +71,26 @@ internal sealed class IndexScan : IRecordCursor
 
         _started = true;
         return _cursor.Valid && _cursor.Key.StartsWith(_prefix);
+    }
+
+    /// <summary>Goes from value to value in the direction of the scan, and through the entries of each in the other one.</summary>
+    private bool StepTurned()
+    {
+        if (_ties is not null)
+        {
+            if (_descending) _cursor.Next();
+            else _cursor.Previous();
+            if (_cursor.Valid && _cursor.Key.StartsWith(_ties.Written)) return true;
+            if (_descending) _cursor.SeekForPrevious(_ties.Written);
+            else _cursor.Seek(StoreKeys.After(_ties.Written));
+        }
+
+        if (!_cursor.Valid || !_cursor.Key.StartsWith(_prefix)) return false;
+        var keyLength = IndexKeys.Split(_cursor.Key, _value).Length;
+        (_ties ??= new ByteBuilder(64)).Clear().Bytes(_cursor.Key[..^keyLength]);
+        if (_descending) _cursor.Seek(_ties.Written);
+        else _cursor.SeekForPrevious(StoreKeys.After(_ties.Written));
+        return _cursor.Valid;
     }
 
     private void Position()

@@ -12,8 +12,8 @@ internal sealed record WantedOrder(AttributeDefinition Attribute, ImmutableArray
 
 /// <summary>
 /// Brings the records of an index scan into the order that a sort in memory gives. The index has that order, except for three kinds of records, which wait
-/// here: texts that the index cannot tell apart, records with the same value whose keys run the other way, and lists and objects. The caller moves this
-/// cursor, adds the records that match, and takes all that are ready before it moves again.
+/// here: texts that the index cannot tell apart, lists and objects, and in a spread table records with the same value whose keys run the other way. The caller
+/// moves this cursor, adds the records that match, and takes all that are ready before it moves again.
 /// </summary>
 /// <param name="newSort">Makes a sort by <see cref="WantedOrder.Terms"/>.</param>
 internal sealed class IndexOrder(IReadView view, SearchPlan plan, WantedOrder order, Func<SearchSort> newSort) : IRecordCursor
@@ -86,7 +86,7 @@ internal sealed class IndexOrder(IReadView view, SearchPlan plan, WantedOrder or
         var beginning = UnsureBeginning(value, out var isUnsure);
         var goesOn = _run?.IsUnsure == isUnsure && (isUnsure ? beginning.SequenceEqual(_run.Name) : ValueComparison.Compare(value, _run.Name) == 0);
         if (!goesOn) ReleaseRun();
-        if (!isUnsure && plan.Descending == order.KeysDescend)
+        if (!isUnsure && (plan.TurnsTies || plan.Descending == order.KeysDescend))
         {
             _ready.Enqueue(record);
             return;

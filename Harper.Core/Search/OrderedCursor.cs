@@ -12,7 +12,9 @@ internal sealed class OrderedCursor(IReadView view, SearchPlan plan, AccessPath.
 {
     private readonly ByteBuilder _scratch = new(64);
     private readonly List<(int Start, int Length)> _found = [];
-    private IRecordCursor _cursor = view.ScanIndex(plan.Table, path.Attribute, ValueRanges.All with { Watch = plan.Watch }, plan.Descending);
+    private IRecordCursor _cursor =
+        view.ScanIndex(plan.Table, path.Attribute, ValueRanges.All with { Watch = plan.Watch, TurnsTies = plan.TurnsTies }, plan.Descending);
+
     private SortPlace _part;
     private bool _hasMissing;
 

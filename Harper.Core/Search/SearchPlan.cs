@@ -49,5 +49,8 @@ public sealed record SearchPlan(
     /// <summary>Null: no index gives an order that the search asked for.</summary>
     internal WantedOrder? Order { get; init; }
 
+    /// <inheritdoc cref="IndexRange.TurnsTies"/>
+    internal bool TurnsTies { get; init; }
+
     internal ScanWatch? Watch { get; init; }
 }

@@ -30,9 +30,12 @@ public static class SearchPlanner
         var filter = Without(query.Condition, candidate.Proven);
         if (!byItself) return new SearchPlan(table, candidate.Path, filter, false, Turned(table, query));
         var index = query.Sort.IsEmpty ? null : (candidate.Path as AccessPath.IndexScan)?.Attribute ?? (candidate.Path as AccessPath.Ordered)?.Attribute;
-        return new SearchPlan(table, candidate.Path, filter, descending, [])
+        var turnsTies = index is not null && descending != query.Reverse && table.Residency is null;
+        var path = turnsTies && candidate.Path is AccessPath.IndexScan scan ? scan with { Range = scan.Range with { TurnsTies = true } } : candidate.Path;
+        return new SearchPlan(table, path, filter, descending, [])
         {
             Order = index is null ? null : new WantedOrder(index, Turned(table, query), query.Reverse),
+            TurnsTies = turnsTies,
         };
     }
 

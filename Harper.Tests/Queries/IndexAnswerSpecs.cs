@@ -1,3 +1,9 @@
+using Harper.Core.Identity;
+using Harper.Core.Permissions;
+using Harper.Core.Queries;
+using Harper.Core.Search;
+using Harper.Core.Values;
+using Harper.Tests.Support;
 using Xunit;
 
 namespace Harper.Tests.Queries;
@@ -68,6 +74,28 @@ public sealed class IndexAnswerSpecs : IAsyncLifetime
             await AssertAlikeAsync(by, table => _node.UrlAsync(table, $"sort({(isDown ? "-" : "")}{by})&limit({limit})"));
             await AssertAlikeAsync(sql, table => _node.Sql.RunAsync($"SELECT id FROM {table} {sql}"));
         }
+    }
+
+    /// <summary>The scans of a spread table give equal values only in the direction of the scan.</summary>
+    [Fact]
+    public async Task Equal_values_should_come_in_the_order_of_their_keys_also_where_the_scan_gives_them_backwards()
+    {
+        await FillAsync([.. Enumerable.Range(0, 150).Select(id => id % 50 == 0 ? "[2,1]" : id % 10 == 0 ? "3" : id < 100 ? "2" : "1")]);
+        using var session = _node.Data.Open(OperationNode.Admin);
+        var table = session.Table(DatabaseName.Data, new TableName("Indexed"), Grants.Read).Definition;
+        var query = new QueryBinding(DatabaseName.Data, table, session).Bind(UrlQueryParser.Parse("sort(-v)"));
+        var plan = SearchPlanner.Plan(table, query) with { TurnsTies = false };
+        using var order = new IndexOrder(((IQueryScope)session).View(DatabaseName.Data), plan, plan.Order!, () => new SearchSort(query.Sort, null, 1 << 20));
+
+        var ids = new List<double>();
+        while (!order.HasEnded)
+        {
+            if (order.MoveNext()) order.Add(order.Current);
+            else order.End();
+            while (order.TryTake(out var record)) ids.Add(RecordReader.TryFind(record.Record, "id", out var id) ? new ValueReader(id).ReadNumber() : -1);
+        }
+
+        Assert.Equal(await _node.UrlAsync("Plain", "sort(-v)"), string.Join(' ', ids));
     }
 
     [Theory]
