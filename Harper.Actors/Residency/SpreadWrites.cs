@@ -12,8 +12,8 @@ using Harper.Core.Values;
 namespace Harper.Actors.Residency;
 
 /// <summary>
-/// Fetches what the writer needs to judge writes to partial rows: the record for a condition on its tag, and the value of a counter whose type has a range. All
-/// other writes merge by their stamps, and need no holder (R-SHD-11).
+/// Fetches what the writer needs to judge writes to partial rows: the record for a condition on its tag, a blob that is written back, and the value of a
+/// counter whose type has a range. All other writes merge by their stamps, and need no holder (R-SHD-11).
 /// </summary>
 internal static class SpreadWrites
 {
@@ -44,10 +44,18 @@ internal static class SpreadWrites
 
     private static bool NeedsValues(LocalWrite write, DatabaseCatalog catalog)
     {
-        if ((!write.HasAdds && write.Condition is not { ComparesTags: true }) || catalog.Find(write.Table) is not { Residency: not null } table) return false;
-        if (write.Condition is { ComparesTags: true }) return true;
+        if (catalog.Find(write.Table) is not { Residency: not null } table) return false;
+        if (write.Condition is { ComparesTags: true } || write.MayDescribeBlobs || (write.Mode != WriteMode.Insert && HasTextForBlob(write, table))) return true;
+        if (!write.HasAdds) return false;
         for (var reader = new RecordReader(write.Value); reader.MoveNext();)
             if (Counter.TryReadAdd(reader.Value, out _) && table.Find(reader.Name)?.Type is not (null or "Any" or "Float")) return true;
+        return false;
+    }
+
+    private static bool HasTextForBlob(in LocalWrite write, TableDefinition table)
+    {
+        for (var reader = new RecordReader(write.Value); reader.MoveNext();)
+            if (table.Find(reader.Name)?.Type == "Blob" && new ValueReader(reader.Value).Kind == ValueKind.Text) return true;
         return false;
     }
 }

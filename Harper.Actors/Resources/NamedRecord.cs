@@ -36,7 +36,8 @@ internal static class NamedRecord
         if (!table.Permission.Granted.HasFlag(Grants.Read) || PathKey.TryParse(request.Target.Id!, table.Definition) is null) return key;
         var shown = await ToReadAsync(request, table, cancellation).ConfigureAwait(false);
         return shown.Id != request.Target.Id && await HasAsync(request, table, shown.Id, cancellation).ConfigureAwait(false)
-            ? throw OperationError.Bad($"No record has the key '{request.Target.Id}'. To delete the record '{shown.Id}', which GET shows here, leave the ending out")
+            ? throw OperationError.Bad(
+                $"No record has the key '{request.Target.Id}'. To delete the record '{shown.Id}', which GET shows here, leave the ending out")
             : key;
     }
 

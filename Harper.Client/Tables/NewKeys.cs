@@ -27,7 +27,8 @@ internal sealed class NewKeys
         {
             if (records[i] is not { } record) continue;
             var key = table.Key.Get!(record);
-            if (key is null || (hasZero && (key is 0 or 0L || Guid.Empty.Equals(key)))) key = _made[i] = table.Key.PlainType() == typeof(Guid) ? Guid.NewGuid() : null;
+            if (key is null || (hasZero && (key is 0 or 0L || Guid.Empty.Equals(key))))
+                key = _made[i] = table.Key.PlainType() == typeof(Guid) ? Guid.NewGuid() : null;
             if (key is not null) _sent.Add(key);
         }
     }
@@ -65,8 +66,9 @@ internal sealed class NewKeys
     /// <summary>Gives the records their keys. One whose key has no setter, or only <c>init</c>, has promised not to change.</summary>
     public void WriteBack(WriteResult result)
     {
+        if (_made.Count == 0 || _table.Key.Set is not { } set) return;
         var setter = (_table.Key.AttributeProvider as PropertyInfo)?.SetMethod;
-        if (_made.Count == 0 || _table.Key.Set is not { } set || setter?.ReturnParameter.GetRequiredCustomModifiers().Contains(typeof(IsExternalInit)) == true) return;
+        if (setter?.ReturnParameter.GetRequiredCustomModifiers().Contains(typeof(IsExternalInit)) == true) return;
         var generated = new Queue<object>(result.Written.Where(key => !_sent.Contains(key)));
         if (generated.Count != _made.Values.Count(key => key is null)) return;
         foreach (var (place, key) in _made) set(_records[place]!, key ?? generated.Dequeue());

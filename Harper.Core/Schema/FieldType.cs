@@ -50,7 +50,8 @@ internal sealed record FieldType(string Name, bool IsRequired)
                 foreach (var field in type.Value.GetProperty("fields").EnumerateObject())
                     if ((fields[field.Name] = Parse(field.Value.GetString(), named, 0)).IsRequired) owner.Required.Add(field.Name);
             }
-            return (root.GetProperty("attributes").EnumerateObject().ToDictionary(one => one.Name, one => one.Value.GetString(), StringComparer.Ordinal), named);
+            var attributes = root.GetProperty("attributes").EnumerateObject();
+            return (attributes.ToDictionary(one => one.Name, one => one.Value.GetString(), StringComparer.Ordinal), named);
         }
         catch (Exception error) when (error is JsonException or InvalidOperationException or KeyNotFoundException or ArgumentException)
         {
@@ -67,7 +68,8 @@ internal sealed record FieldType(string Name, bool IsRequired)
     {
         var isRequired = text is [.., '!'];
         if (isRequired) text = text[..^1];
-        if (text is ['[', .. var inner, ']'] && depth < MaxDepth) return new FieldType(AttributeTypes.Array, isRequired) { Element = Parse(inner, named, depth + 1) };
+        if (text is ['[', .. var inner, ']'] && depth < MaxDepth)
+            return new FieldType(AttributeTypes.Array, isRequired) { Element = Parse(inner, named, depth + 1) };
         var name = text.ToString();
         return named.TryGetValue(name, out var type) ? type with { IsRequired = isRequired } : new FieldType(name, isRequired);
     }

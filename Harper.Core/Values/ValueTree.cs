@@ -4,7 +4,7 @@ using System.Text;
 
 namespace Harper.Core.Values;
 
-/// <summary>An encoded value taken apart. Parts of two values can be joined only in this form, because nested objects refer to names earlier in their value.</summary>
+/// <summary>An encoded value taken apart. Parts of two values can be joined only so, because nested objects refer to earlier names.</summary>
 /// <param name="Kind">A map counts as a record.</param>
 /// <param name="Leaf">The encoded value; empty for a list or an object.</param>
 /// <param name="Names">The names of an object's parts.</param>
@@ -46,7 +46,8 @@ internal sealed record ValueTree(ValueKind Kind, byte[] Leaf, string[] Names, Va
         {
             if (kind == ValueKind.Record) names[i] = Encoding.UTF8.GetString(given.Next());
             else if (kind == ValueKind.Map)
-                names[i] = reader.Kind == ValueKind.Number ? reader.ReadNumber().ToString(CultureInfo.InvariantCulture) : Encoding.UTF8.GetString(reader.ReadText());
+                names[i] = reader.Kind == ValueKind.Number
+                    ? reader.ReadNumber().ToString(CultureInfo.InvariantCulture) : Encoding.UTF8.GetString(reader.ReadText());
             parts[i] = Read(ref reader, depth + 1);
         }
         return new ValueTree(kind == ValueKind.Array ? kind : ValueKind.Record, [], names, parts);

@@ -29,7 +29,8 @@ internal static class GraphQlNested
             wanted.Enqueue(NameIn(spelled));
         }
         for (var length = 0; length <= MaxLength && wanted.TryDequeue(out var name);)
-            if (!types.ContainsKey(name) && defined.TryGetValue(name, out var type)) length += (types[name] = Describe(type, wanted)).ToJsonString().Length + name.Length;
+            if (!types.ContainsKey(name) && defined.TryGetValue(name, out var type))
+                length += (types[name] = Describe(type, wanted)).ToJsonString().Length + name.Length;
         text = attributes.Count == 0 ? null : new JsonObject { ["attributes"] = attributes, ["types"] = types }.ToJsonString();
         return !(text?.Length > MaxLength);
     }
@@ -45,7 +46,8 @@ internal static class GraphQlNested
         foreach (var field in owner.Fields?.Items ?? [])
         {
             // The node fills these fields only in the records of a table, so an object within a record need not have them.
-            var isFilled = GraphQlDirectives.Has(field, "primaryKey") || GraphQlDirectives.Has(field, "createdTime") || GraphQlDirectives.Has(field, "updatedTime");
+            var isFilled = GraphQlDirectives.Has(field, "primaryKey")
+                || GraphQlDirectives.Has(field, "createdTime") || GraphQlDirectives.Has(field, "updatedTime");
             var spelled = GraphQlDerived.Is(field) ? "Any" : Spell(field.Type);
             fields[field.Name.StringValue] = isFilled ? spelled.TrimEnd('!') : spelled;
             wanted.Enqueue(NameIn(spelled));
@@ -55,7 +57,8 @@ internal static class GraphQlNested
         return described;
     }
 
-    private static IEnumerable<GraphQLFieldDefinition> Stored(GraphQLObjectTypeDefinition type) => (type.Fields?.Items ?? []).Where(field => !GraphQlDerived.Is(field));
+    private static IEnumerable<GraphQLFieldDefinition> Stored(GraphQLObjectTypeDefinition type) =>
+        (type.Fields?.Items ?? []).Where(field => !GraphQlDerived.Is(field));
 
     private static string NameIn(string spelled) => spelled.Trim('[', ']', '!');
 

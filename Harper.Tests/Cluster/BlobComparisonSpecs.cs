@@ -89,6 +89,23 @@ public sealed class BlobComparisonSpecs : ClusterSpecBase
         Assert.False(node.Has("dog", 100));
     }
 
+    [Fact]
+    public async Task A_text_beside_its_record_should_stay_a_blob_and_reach_a_peer_when_it_is_written_back()
+    {
+        var prefix = Loopback.TakePrefix();
+        var (a, b) = (await StartAsync(new ClusterNodeOptions(prefix + ".1")), await StartAsync(new ClusterNodeOptions(prefix + ".2")));
+        await b.CallAsync(new { operation = "add_node", url = a.Url, authorization = Credentials });
+        await a.InsertAsync("dog", 1, "dog");
+        await Wait.UntilAsync(() => b.Has("dog", 1), "the row is on both");
+        await PutAsync(a, 100, Long);
+
+        await a.CallAsync(new { operation = "update", table = "dog", records = (object[])[new { id = 100, pic = await PictureAsync(a, 100) }] });
+        await Wait.UntilAsync(() => b.Has("dog", 100), "the update is on both");
+        Assert.Equal(Long, await PictureAsync(b, 100));
+        using var view = b.Databases.Find(DatabaseName.Data)!.OpenView();
+        Assert.Single(BlobValue.Files(view.ReadRow(view.Catalog.Find(new TableName("dog"))!, KeyCodec.FromNumber(100))!.Value)!);
+    }
+
     /// <summary>Behind the back of the log.</summary>
     /// <param name="content">Null: it never came.</param>
     private static async Task PutAsync(ClusterNode node, int id, string? content, bool isCopied = false)

@@ -20,6 +20,7 @@ public sealed class ClientWriteSpecs(WritingNode node)
             .Update(products, "a", patch => patch.Add(it => it.Stock, -5)).Update(products, "nobody", patch => patch.Add(it => it.Stock, 5));
         Assert.Equal(409, (await Assert.ThrowsAsync<HarperException>(() => moving.CommitAsync())).Status);
         Assert.Equal(10, (await products.SingleAsync()).Stock);
+        Assert.Equal(["nobody"], (await moving.AllowSkips().CommitAsync())[1].Skipped);
     }
 
     [Fact]

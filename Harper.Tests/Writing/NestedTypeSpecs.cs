@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
 using Xunit;
 
 namespace Harper.Tests.Writing;
@@ -30,7 +31,7 @@ public sealed class NestedTypeSpecs(WritingNode node)
             await node.CallAsync($$"""{"operation":"upsert","table":"Person","records":[{"id":"wrong",{{record[1..]}}]}"""),
             await node.RunAsync($"await tables.Person.put('wrong', {record})"),
         ];
-        Assert.All(answers, answer => Assert.True(answer.StartsWith("400", StringComparison.Ordinal) && answer.Contains(problem, StringComparison.Ordinal), answer));
+        Assert.All(answers, answer => Assert.Matches($"^400 .*{Regex.Escape(problem)}", answer));
         Assert.StartsWith("404", await node.AskAsync("GET", "/Person/wrong"));
     }
 

@@ -86,7 +86,8 @@ public sealed class WriteBackSpecs(WritingNode node)
         Assert.Equal("plum!", (string?)JsonNode.Parse(shelf)!["jars"]![0]!["label"]);
         Assert.Contains("plum!", await node.ReadAsync("/Jar/?name=plum"));
         Assert.Equal("204", await node.AskAsync("PUT", "/Shelf/s", shelf));
-        Assert.Equal("200 1", await node.RunAsync("await tables.Jar.put({ ...(await tables.Jar.get('j')) }); (await tables.Jar.update('j')).grams = 1; return 1"));
+        Assert.Equal("200 1", await node.RunAsync(
+            "await tables.Jar.put({ ...(await tables.Jar.get('j')) }); (await tables.Jar.update('j')).grams = 1; return 1"));
         Assert.Equal("1", await node.ReadAsync("/Jar/j.grams"));
     }
 

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Security.Cryptography;
 using System.Text;
+using System.Text.Unicode;
 using Harper.Core.Json;
 using Harper.Core.Operations.Writes;
 using Harper.Core.Reading;
@@ -22,11 +23,12 @@ internal sealed class KeptValues(CommitGroup group)
     /// <returns>An attribute that describes a blob which is not there; null: the record may be written.</returns>
     public static string? Restore(CommitGroup group, TableDefinition table, Row? before, bool mayDescribeBlobs, ref EncodedRecord written)
     {
-        Dictionary<string, byte[]>? stored = null;
-        for (var reader = new RecordReader(before?.Value ?? EncodedRecord.Empty); reader.MoveNext();)
+        Dictionary<string, ReadOnlyMemory<byte>>? stored = null;
+        var (record, at) = (before?.Value ?? EncodedRecord.Empty, 0);
+        for (var reader = new RecordReader(record); reader.MoveNext(); at += reader.Value.Length)
         {
             var isCandidate = mayDescribeBlobs || (IsShownOtherwise(reader.Value) && !IsConverted(table.Find(reader.Name)));
-            if (isCandidate) (stored ??= new(StringComparer.Ordinal))[reader.Name] = reader.Value.ToArray();
+            if (isCandidate) (stored ??= new(StringComparer.Ordinal))[reader.Name] = record.Values.Slice(at, reader.Value.Length);
         }
         return stored is null && !mayDescribeBlobs ? null : new KeptValues(group).Restore(table, stored ?? [], ref written);
     }
@@ -52,27 +54,40 @@ internal sealed class KeptValues(CommitGroup group)
         return false;
     }
 
+    /// <summary>Null: there is no value, or a peer has stored one that cannot be read, which a write must be able to replace.</summary>
+    private static ValueTree? TreeOf(ReadOnlySpan<byte> stored)
+    {
+        try
+        {
+            return stored.IsEmpty ? null : ValueTree.Of(stored);
+        }
+        catch (ValueFormatException)
+        {
+            return null;
+        }
+    }
+
     private static bool IsDescription(ValueTree value) =>
         value is { Names: ["description"], Parts: [{ Kind: ValueKind.Text } text] } && new ValueReader(text.Leaf).ReadText().StartsWith(JsonBlob.Description);
 
-    private string? Restore(TableDefinition table, Dictionary<string, byte[]> stored, ref EncodedRecord written)
+    private string? Restore(TableDefinition table, Dictionary<string, ReadOnlyMemory<byte>> stored, ref EncodedRecord written)
     {
         var values = new ArrayBufferWriter<byte>(written.Values.Length + 64);
         for (var reader = new RecordReader(written); reader.MoveNext();)
         {
             var attribute = table.Find(reader.Name);
-            var old = IsConverted(attribute) || attribute?.IsPrimaryKey == true ? null : stored.GetValueOrDefault(reader.Name);
-            if (old is null && !JsonBlob.MayBeDescribedIn(reader.Value))
+            var old = IsConverted(attribute) || attribute?.IsPrimaryKey == true ? default : stored.GetValueOrDefault(reader.Name);
+            if (old.IsEmpty && !JsonBlob.MayBeDescribedIn(reader.Value))
             {
                 values.Write(reader.Value);
                 continue;
             }
-            var (was, sent) = (old is null ? null : ValueTree.Of(old), ValueTree.Of(reader.Value));
+            var (was, sent) = (TreeOf(old.Span), ValueTree.Of(reader.Value));
             var kept = Keep(was, sent);
             if (_hasLostBlob) return reader.Name;
             if (!ReferenceEquals(kept, sent)) kept.Write(values);
             // The edited text of a blob keeps the blob's media type.
-            else if (attribute?.Type == "Blob" && sent.Kind == ValueKind.Text && old is not null && BlobValue.TryRead(old, out var blob) && blob.IsText)
+            else if (attribute?.Type == "Blob" && sent.Kind == ValueKind.Text && !old.IsEmpty && BlobValue.TryRead(old.Span, out var blob) && blob.IsText)
                 BlobValue.Write(blob.Type!, new ValueReader(sent.Leaf).ReadText(), values);
             else values.Write(reader.Value);
         }
@@ -131,7 +146,8 @@ internal sealed class KeptValues(CommitGroup group)
             (ValueKind.Date, ValueKind.Text) => ShowsDate(was.ReadDate(), other.ReadText()),
             (ValueKind.Binary, ValueKind.Text) => Ascii.Equals(other.ReadText(), Convert.ToBase64String(was.ReadBinary())),
             (ValueKind.Number or ValueKind.BigInteger, ValueKind.Number) =>
-                was.ReadNumber() is var number && number.Equals(other.ReadNumber()) && (stored.Kind == ValueKind.Number || Math.Abs(number) < JsonNumber.FirstInexact),
+                was.ReadNumber() is var number && number.Equals(other.ReadNumber())
+                && (stored.Kind == ValueKind.Number || Math.Abs(number) < JsonNumber.FirstInexact),
             _ => stored.Leaf.AsSpan().SequenceEqual(sent.Leaf),
         };
     }
@@ -147,13 +163,17 @@ internal sealed class KeptValues(CommitGroup group)
         if (!BlobValue.TryRead(stored.Leaf, out var blob) || !blob.IsText) return IsDescription(sent);
         if (sent.Kind != ValueKind.Text) return false;
         var text = new ValueReader(sent.Leaf).ReadText();
-        if (blob.Content is { } content) return Encoding.UTF8.GetString(content.Span) == Encoding.UTF8.GetString(text);
+        if (blob.Content is { } content) return ShowsText(content.Span, text);
         if (text.SequenceEqual(Encoding.UTF8.GetBytes(blob.Placeholder)) || Convert.ToHexStringLower(SHA256.HashData(text)) == blob.File) return true;
         // A content that is no UTF-8 was shown with replacement characters, and never became shorter by that.
         if (text.IndexOf("\uFFFD"u8) < 0 || blob.Size > text.Length) return false;
         var whole = new ArrayBufferWriter<byte>(text.Length);
         using var latest = new LatestOfStore(group.State.Store);
-        while (whole.WrittenCount <= text.Length && BlobContents.Read(latest, blob.File!, whole.WrittenCount) is { Content.IsEmpty: false } part) whole.Write(part.Content.Span);
-        return Encoding.UTF8.GetString(whole.WrittenSpan) == Encoding.UTF8.GetString(text);
+        while (whole.WrittenCount <= text.Length && BlobContents.Read(latest, blob.File!, whole.WrittenCount) is { Content.IsEmpty: false } part)
+            whole.Write(part.Content.Span);
+        return ShowsText(whole.WrittenSpan, text);
     }
+
+    private static bool ShowsText(ReadOnlySpan<byte> content, ReadOnlySpan<byte> text) =>
+        Utf8.IsValid(content) ? content.SequenceEqual(text) : Encoding.UTF8.GetString(content) == Encoding.UTF8.GetString(text);
 }

@@ -30,7 +30,13 @@ internal static class TableRules
     {
         var own = table.Definition;
         if (announced.Ruled <= own.Ruled || announced.PrimaryKey != own.PrimaryKey) return;
-        var next = TableChanges.WithOptions(own, announced) with { Exported = own.Exported, ExportPath = own.ExportPath, Replicate = own.Replicate, Ruled = announced.Ruled };
+        var next = TableChanges.WithOptions(own, announced) with
+        {
+            Exported = own.Exported,
+            ExportPath = own.ExportPath,
+            Replicate = own.Replicate,
+            Ruled = announced.Ruled,
+        };
         TableChanges.Become(group, table, table.Stored with { Definition = next });
         foreach (var wanted in announced.Attributes)
             if (table.Definition.Find(wanted.Name) is { } present) Alter(group, table, present, wanted with { Born = present.Born });

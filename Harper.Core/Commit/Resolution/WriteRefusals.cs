@@ -17,8 +17,9 @@ internal static class WriteRefusals
         $"{place}Table '{write.Table}' has {(write.Mode == WriteMode.Insert ? "a" : "no")} record with the key {TextOf(write.Key)}, so nothing was written. "
         + $"To write the rest without it, say '{WriteSteps.Allowance}': true");
 
-    public static CommitResult.Rejected KeyTaken(in LocalWrite write) =>
-        new(CommitRejection.KeyTaken, $"Another write has taken the generated key {TextOf(write.Key)} of table '{write.Table}', so nothing was written: try again");
+    public static CommitResult.Rejected KeyTaken(in LocalWrite write) => new(
+        CommitRejection.KeyTaken,
+        $"Another write has taken the generated key {TextOf(write.Key)} of table '{write.Table}', so nothing was written: try again");
 
     public static CommitResult.Rejected Partial(in LocalWrite write, TableDefinition table) =>
         new(CommitRejection.InvalidValue, string.Join(". ", TableEncoder.Of(table).Lacking(write.Value.Shape).Select(AttributeCheck.RequiredProblem)));
@@ -31,7 +32,8 @@ internal static class WriteRefusals
     public static string TextOf(RecordKey key)
     {
         var text = new ArrayBufferWriter<byte>(64);
-        using (var json = new Utf8JsonWriter(text, new JsonWriterOptions { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping })) KeyCodec.WriteJson(key.Span, json);
+        using (var json = new Utf8JsonWriter(text, new JsonWriterOptions { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping }))
+            KeyCodec.WriteJson(key.Span, json);
         return Encoding.UTF8.GetString(text.WrittenSpan);
     }
 }

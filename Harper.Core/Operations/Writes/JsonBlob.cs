@@ -12,7 +12,7 @@ internal static class JsonBlob
 
     public static bool MayBeDescribedIn(ReadOnlySpan<byte> values) => values.IndexOf(Description) >= 0;
 
-    /// <summary>Whether a Blob attribute takes the value. It takes a description only as an object, which the committer replaces with the stored blob.</summary>
+    /// <summary>Whether a Blob attribute takes the value. A description counts only as an object, which the committer replaces.</summary>
     public static bool Fits(ref Utf8JsonReader json)
     {
         if (json.TokenType == JsonTokenType.String) return !IsDescriptionAsText(json.ValueSpan);

@@ -8,7 +8,7 @@ using Harper.Core.Values;
 
 namespace Harper.Core.Operations.Writes;
 
-/// <summary>Checks a list or an object against its declared type at every depth, and writes it with its dates, bytes, big integers and blobs converted.</summary>
+/// <summary>Checks a value against its declared type at every depth, and converts the dates, bytes, big integers and blobs within it.</summary>
 internal sealed class NestedCheck
 {
     /// <summary>A long list of wrong values must not fill the memory with its problems.</summary>
@@ -51,7 +51,8 @@ internal sealed class NestedCheck
         else if (type.Fields is not null) CheckObject(type, ref json);
         else if (type.Values is { } allowed)
         {
-            if (json.TokenType != JsonTokenType.String || !allowed.Contains(AttributeCheck.TextOf(ref json))) Wrong(ref json, $"one of {string.Join(", ", allowed.Take(20))}");
+            if (json.TokenType != JsonTokenType.String || !allowed.Contains(AttributeCheck.TextOf(ref json)))
+                Wrong(ref json, $"one of {string.Join(", ", allowed.Take(20))}");
         }
         else if (AttributeTypes.IsKnown(type.Name)) CheckPlain(type.Name, ref json);
         if (json.TokenType is JsonTokenType.StartObject or JsonTokenType.StartArray) json.Skip();
@@ -109,16 +110,18 @@ internal sealed class NestedCheck
         var start = json.TokenStartIndex;
         var mayChange = type is "Date" or "Bytes" or "BigInt" or "Blob"
             || (type is "Float" or "Long" && json.ValueSpan.Length >= FewestRounded && !json.ValueSpan.Contains((byte)'.'));
-        if (mayChange && AttributeCheck.Convert(type, ref json, _buffer ??= new RecordBuffer(64))) (_converted ??= []).Add((start, json.BytesConsumed, _buffer.EndRecord()));
+        if (mayChange && AttributeCheck.Convert(type, ref json, _buffer ??= new RecordBuffer(64)))
+            (_converted ??= []).Add((start, json.BytesConsumed, _buffer.EndRecord()));
         else if (AttributeCheck.Expected(type, ref json) is { } expected) Wrong(ref json, expected);
     }
 
     private void Wrong(ref Utf8JsonReader json, string expected)
     {
-        if (HasRoom) _problems.Add(ExactValue.Is(ref json) ? $"Value in property {Place} must be {expected}" : AttributeCheck.TypeProblem(Place, ref json, expected));
+        if (!HasRoom) return;
+        _problems.Add(ExactValue.Is(ref json) ? $"Value in property {Place} must be {expected}" : AttributeCheck.TypeProblem(Place, ref json, expected));
     }
 
-    /// <summary>Puts the converted values into the JSON as exact ones, because the objects of one value must be encoded together to share their names.</summary>
+    /// <summary>Puts the converted values into the JSON as exact ones, because the objects of one value are encoded together.</summary>
     private void WriteConverted(ref Utf8JsonReader json, RecordBuffer values)
     {
         var origin = json.TokenStartIndex;

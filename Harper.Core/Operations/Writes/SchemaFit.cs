@@ -9,7 +9,7 @@ using Harper.Core.Values;
 
 namespace Harper.Core.Operations.Writes;
 
-/// <summary>Finds the stored records that do not follow the rules which a deployment has changed. They stay as they are, so their owner must hear of them.</summary>
+/// <summary>Finds the records that do not follow the rules which a deployment has changed. They stay, so their owner must hear of them.</summary>
 internal static class SchemaFit
 {
     /// <summary>A deployment waits for the look, so it does not read all of a large table.</summary>
@@ -36,12 +36,14 @@ internal static class SchemaFit
         List<string> warnings =
         [
             .. changed.Zip(found).Where(pair => pair.Second.Count > 0).Select(pair =>
-                $"{view.Catalog.Database}.{after.Name}.{pair.First.Name}: {pair.Second.Count} {(pair.Second.Count == 1 ? "record does" : "records do")} not follow the schema "
-                + $"({pair.Second.Example}). Such records stay as they are, and ranges and sorting miss or misplace a value of another type: write them anew"),
+                $"{view.Catalog.Database}.{after.Name}.{pair.First.Name}: {pair.Second.Count} {(pair.Second.Count == 1 ? "record does" : "records do")} "
+                + $"not follow the schema ({pair.Second.Example}). Such records stay as they are, "
+                + "and ranges and sorting miss or misplace a value of another type: write them anew"),
         ];
         var unsure = changed.Where(attribute => before.Find(attribute.Name) is not null || !attribute.Nullable).Select(attribute => attribute.Name).ToList();
         if (isCut && unsure.Count > 0)
-            warnings.Add($"{view.Catalog.Database}.{after.Name}: only the first {MaxRecords} records were compared with the new rules for {string.Join(", ", unsure)}");
+            warnings.Add($"{view.Catalog.Database}.{after.Name}: only the first {MaxRecords} records were compared "
+                + $"with the new rules for {string.Join(", ", unsure)}");
         return warnings;
     }
 
@@ -49,7 +51,8 @@ internal static class SchemaFit
     {
         var old = before.Find(attribute.Name);
         if (attribute.HasLeft) return after.Sealed && (!before.Sealed || old?.HasLeft != true) && after.Derived.Find(attribute.Name) is null;
-        return (!attribute.Nullable && old?.Nullable != false) || (attribute.Type is not (null or "Any") && (attribute.Type, attribute.Elements) != (old?.Type, old?.Elements));
+        return (!attribute.Nullable && old?.Nullable != false)
+            || (attribute.Type is not (null or "Any") && (attribute.Type, attribute.Elements) != (old?.Type, old?.Elements));
     }
 
     /// <summary>Writes the stored value as a client would. It follows the rules if it is taken, and comes out as it is.</summary>
@@ -59,7 +62,8 @@ internal static class SchemaFit
             return attribute.Nullable ? null : AttributeCheck.RequiredProblem(attribute.Name);
         if (PartialRow.IsElsewhere(value)) return null;
         var text = new ArrayBufferWriter<byte>(value.Length + 16);
-        using (var writer = new Utf8JsonWriter(text, new JsonWriterOptions { Encoder = ExactValue.EncoderWithBlobs })) JsonRecordWriter.WriteValue(value, writer);
+        using (var writer = new Utf8JsonWriter(text, new JsonWriterOptions { Encoder = ExactValue.EncoderWithBlobs }))
+            JsonRecordWriter.WriteValue(value, writer);
         var json = new Utf8JsonReader(text.WrittenSpan);
         json.Read();
         var written = new RecordBuffer(value.Length + 16);

@@ -1,0 +1,45 @@
+using Harper.Actors.Residency;
+using Harper.Core.Identity;
+using Harper.Core.Keys;
+using Harper.Core.Residency;
+using Harper.Core.Values;
+using Harper.Tests.Cluster;
+using Harper.Tests.Support;
+using Xunit;
+
+namespace Harper.Tests.Writing;
+
+/// <summary>A record can be written back also at a node that does not hold its values.</summary>
+public sealed class SpreadWriteBackSpecs : ClusterSpecBase
+{
+    [Theory]
+    [InlineData("image/png")]
+    [InlineData("text/html")]
+    public async Task A_blob_that_another_node_holds_should_stay_when_its_record_is_written_back(string contentType)
+    {
+        var (prefix, quick) = (Loopback.TakePrefix(), new ResidencySettings { Interval = TimeSpan.FromMilliseconds(150) });
+        var holder = await StartAsync(new ClusterNodeOptions(prefix + ".1") { Network = Network, Residency = quick });
+        var other = await StartAsync(new ClusterNodeOptions(prefix + ".2") { Network = Network, Residency = quick });
+        object[] attributes = [new { name = "pic", type = "Blob" }];
+        var residency = new { nodes = (string[])[holder.Name] };
+        await holder.CallAsync(new { operation = "create_table", table = "dog", primary_key = "id", attributes, residency });
+        await holder.CallAsync(new { operation = "insert", table = "dog", records = (object[])[new { id = 1, pic = new { contentType, base64 = "PGI+" } }] });
+        await other.CallAsync(new { operation = "add_node", url = holder.Url, authorization = Credentials });
+        await Wait.UntilAsync(() => Stored(other) is { } record && !PartialRow.IsWhole(record), "the other node has given up the values");
+
+        var read = await other.CallAsync(new { operation = "search_by_id", table = "dog", ids = (int[])[1], get_attributes = (string[])["*"] });
+        var pic = read[0].GetProperty("pic");
+        await other.CallAsync(new { operation = "update", table = "dog", records = (object[])[new { id = 1, pic, name = "Rex" }] });
+        await Wait.UntilAsync(() => Stored(holder)?.Shape.IndexOf("name") >= 0, "the holder has the update");
+        Assert.True(RecordReader.TryFind(Stored(holder)!.Value, "pic", out var value));
+        Assert.True(BlobValue.TryRead(value, out var blob));
+        Assert.Equal($"{contentType} 3", $"{blob.Type} {blob.Size}");
+    }
+
+    private static EncodedRecord? Stored(ClusterNode node)
+    {
+        using var view = node.Databases.Find(DatabaseName.Data)?.OpenView();
+        return view?.Catalog.Find(new TableName("dog")) is { } table && view.ReadRow(table, KeyCodec.FromNumber(1)) is { } row
+            ? row.Value with { Values = row.Value.Values.ToArray() } : null;
+    }
+}
