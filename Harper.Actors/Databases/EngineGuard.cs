@@ -66,6 +66,13 @@ internal sealed class EngineGuard(IDatabaseEngine engine) : IDatabaseEngine
 
     public ImmutableArray<QuarantinedTransaction> ReadQuarantine(int max) => Reading(() => engine.ReadQuarantine(max));
 
+    bool IDatabaseEngine.HasRowsToEvict(TableDefinition table, double now)
+    {
+        if (!TryEnter()) return false;
+        try { return engine.HasRowsToEvict(table, now); }
+        finally { Leave(); }
+    }
+
     public Core.Storage.StoreFigures? ReadStoreFigures() => Reading(engine.ReadStoreFigures);
 
     public void SaveTo(string folder) => Reading(() =>

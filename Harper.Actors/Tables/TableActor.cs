@@ -5,11 +5,12 @@ using Harper.Actors.Databases;
 using Harper.Actors.Describe;
 using Harper.Core.Commit;
 using Harper.Core.Schema;
+using static Harper.Actors.Tables.TableProtocol;
 
 namespace Harper.Actors.Tables;
 
 /// <summary>
-/// A table: its definition as of the last commit, its statistics, and the timer that turns expired rows into tombstones. Requests read the definition from the
+/// A table: its definition as of the last commit, its statistics, and the timer that evicts expired rows. Requests read the definition from the
 /// catalog and do not queue here. Child of TablesActor. It keeps no state of its own, so it is restarted after a failure.
 /// </summary>
 internal sealed class TableActor : DescribedActor, IWithTimers
@@ -81,11 +82,6 @@ internal sealed class TableActor : DescribedActor, IWithTimers
         if (message.Result is not CommitResult.Maintained { Count: var count }) return;
         _evicted += count;
         if (count >= _settings.EvictRows) Self.Tell(EvictionDue.Instance);
-    }
-
-    private sealed record EvictionDue : INotInfluenceReceiveTimeout, IDeadLetterSuppression
-    {
-        public static readonly EvictionDue Instance = new();
     }
 
     private sealed record Evicted(CommitResult Result);

@@ -1,3 +1,4 @@
+using Akka.Actor;
 using Akka.Event;
 using Harper.Core.Schema;
 
@@ -11,4 +12,10 @@ internal static class TableProtocol
 
     /// <summary>To TableActor: the table has this new definition.</summary>
     public sealed record DefinitionChanged(TableDefinition Definition);
+
+    /// <summary>To TableActor: it is time to evict expired rows.</summary>
+    public sealed record EvictionDue : INotInfluenceReceiveTimeout, IDeadLetterSuppression
+    {
+        public static readonly EvictionDue Instance = new();
+    }
 }

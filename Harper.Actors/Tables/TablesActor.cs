@@ -1,10 +1,12 @@
 using Akka.Actor;
+using Akka.Event;
 using Harper.Actors.Databases;
 using Harper.Actors.Describe;
 using Harper.Actors.Node;
 using Harper.Actors.Supervision;
 using Harper.Core.Identity;
 using Harper.Core.Schema;
+using Harper.Core.Storage;
 
 namespace Harper.Actors.Tables;
 
@@ -12,8 +14,11 @@ namespace Harper.Actors.Tables;
 /// Has one child per table of the database, as the catalog lists them. A table that is dropped and created again gets a new child. Child of DatabaseActor. It
 /// is restarted after a failure, and creates its children from the catalog again.
 /// </summary>
-internal sealed class TablesActor : DescribedActor
+internal sealed class TablesActor : DescribedActor, IWithTimers
 {
+    /// <summary>Tables without a timer of their own are looked at after this many of the shortest intervals, so that an idle node wakes less often.</summary>
+    private const int IntervalsPerLook = 5;
+
     private readonly DatabaseHandle _database;
     private readonly NodeServices _services;
     private readonly Dictionary<TableName, (Guid Incarnation, IActorRef Actor)> _tables = [];
@@ -25,12 +30,20 @@ internal sealed class TablesActor : DescribedActor
         _services = services;
         Receive<TableProtocol.CatalogChanged>(message => Follow(message.Catalog));
         Receive<Terminated>(message => OnTerminated(message.ActorRef));
+        Receive<TableProtocol.EvictionDue>(OnEvictionDue);
     }
+
+    public ITimerScheduler Timers { get; set; } = null!;
 
     public static Props Props(DatabaseHandle database, NodeServices services) =>
         ActorProps.Of(() => new TablesActor(database, services)).WithDeploy(Deploy.Local);
 
-    protected override void PreStart() => Follow(_database.Engine.Catalog);
+    protected override void PreStart()
+    {
+        Follow(_database.Engine.Catalog);
+        var interval = _services.Settings.Tables.MinScanInterval * IntervalsPerLook;
+        Timers.StartPeriodicTimer(nameof(TableProtocol.EvictionDue), TableProtocol.EvictionDue.Instance, interval);
+    }
 
     protected override SupervisorStrategy SupervisorStrategy() => SupervisionPolicies.Tables();
 
@@ -44,6 +57,24 @@ internal sealed class TablesActor : DescribedActor
         {
             if (_tables.TryGetValue(definition.Name, out var table)) table.Actor.Tell(new TableProtocol.DefinitionChanged(definition));
             else Start(definition);
+        }
+    }
+
+    /// <summary>A write can give a row a time in any table, so the tables that do not scan by themselves are told when one is due.</summary>
+    private void OnEvictionDue(TableProtocol.EvictionDue due)
+    {
+        foreach (var definition in _database.Engine.Catalog.Tables.Values)
+        {
+            if (definition is not { ScanIntervalSeconds: null, ExpirationSeconds: null } || !_tables.TryGetValue(definition.Name, out var table)) continue;
+            try
+            {
+                if (_database.Engine.HasRowsToEvict(definition, _services.Clock.NowMs)) table.Actor.Tell(due);
+            }
+            catch (StoreException failure)
+            {
+                // Readers and the writer report a damaged store, and a restart of this actor would not mend it.
+                Context.GetLogger().Debug("Table [{0}.{1}] was not searched for expired rows: {2}", _database.Name, definition.Name, failure.Message);
+            }
         }
     }
 

@@ -25,6 +25,7 @@ internal sealed class TransactionLogActor : DescribedActor, IWithTimers
     private readonly LogSettings _settings;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private SettlementMark _mark;
+    private double _markedAt;
     private readonly HashSet<(NodeName Name, double Confirmed)> _cutOff = [];
     private double? _trimmedTo;
     private long _trimmed;
@@ -39,7 +40,7 @@ internal sealed class TransactionLogActor : DescribedActor, IWithTimers
         _holds = holds;
         _services = services;
         _settings = services.Settings.Log;
-        _mark = tail.Mark();
+        (_markedAt, _mark) = (services.Clock.NowMs, tail.Mark());
         Receive<RetentionDue>(_ => OnRetentionDue());
         Receive<Trimmed>(OnTrimmed);
         Receive<TailDue>(_ => _tail.DropBefore(_services.Clock.NowMs - _settings.TailAge.TotalMilliseconds));
@@ -127,23 +128,26 @@ internal sealed class TransactionLogActor : DescribedActor, IWithTimers
         _mark = _tail.Since(_mark);
         var settleTo = SettlementPolicy.SettleTo(_mark, members.Select(member => new SettlementMember(Confirmed(confirmed, member.Name), member.InStep)));
         if (settleTo is not { } upTo) return;
-        _mark = _tail.Mark();
-        if (upTo > (_settledTo ?? 0)) Settle(upTo);
+
+        // Evicted rows become due while nothing is written, and a request that finds nothing to do writes nothing.
+        var request = new CommitRequest.Settle(upTo) { QuietTo = _mark.QuietTo(_markedAt) };
+        (_markedAt, _mark) = (_services.Clock.NowMs, _tail.Mark());
+        if (upTo > 0) Settle(request);
     }
 
-    private void Settle(double upTo)
+    private void Settle(CommitRequest.Settle request)
     {
         _settling = true;
-        _database.CommitAsync(new CommitRequest.Settle(upTo)).PipeTo(Self, success: result => new Settled(upTo, result));
+        _database.CommitAsync(request).PipeTo(Self, success: result => new Settled(request, result));
     }
 
     private void OnSettled(Settled message)
     {
         _settling = false;
         // One commit settles a bounded number of rows, so ask again until none is left.
-        if (message.Result is CommitResult.Maintained { Count: > 0 }) Settle(message.UpTo);
-        else if (message.Result is CommitResult.Maintained) _settledTo = message.UpTo;
-        _log.Debug("Database [{0}]: settled to [{1}]: {2}", _database.Name, message.UpTo, message.Result);
+        if (message.Result is CommitResult.Maintained { Count: > 0 }) Settle(message.Request);
+        else if (message.Result is CommitResult.Maintained) _settledTo = Math.Max(_settledTo ?? 0, message.Request.UpTo);
+        _log.Debug("Database [{0}]: settled to [{1}]: {2}", _database.Name, message.Request.UpTo, message.Result);
     }
 
     private ImmutableArray<MemberPresence>? Members() => _services.Members.Of(_database.Name);
@@ -168,5 +172,5 @@ internal sealed class TransactionLogActor : DescribedActor, IWithTimers
 
     private sealed record Trimmed(LogTrim Trim, CommitResult Result);
 
-    private sealed record Settled(double UpTo, CommitResult Result);
+    private sealed record Settled(CommitRequest.Settle Request, CommitResult Result);
 }

@@ -113,8 +113,8 @@ internal sealed class CommitGroup(DatabaseState state, CommitScratch scratch, do
         }
 
         var result = row.Table.Definition.Residency is null
-            ? RowMerge.Apply(row.Current, change, stamp, row.Table.ExpirationMs)
-            : Referral.Merge(row.Current, change, stamp, row.Table.ExpirationMs, State.Self);
+            ? RowMerge.Apply(row.Current, change, stamp, row.Table.Expiry)
+            : Referral.Merge(row.Current, change, stamp, row.Table.Expiry, State.Self);
         if (!result.Changed) return false;
         if (result.Row.Adds.Length >= Counter.MaxAdds) RepeatedChanges.OnFullCounter(this, row, result.Row, stamp);
         Replace(row, result.Row);
@@ -126,6 +126,7 @@ internal sealed class CommitGroup(DatabaseState state, CommitScratch scratch, do
         _undoRows.Add((row, row.Current, row.Changed));
         // A new row uses the bytes of its request; a merged row has bytes of its own, which count.
         if (next is not null && row.Stored is not null) Hold(next.Value.Values.Length);
+        if (next?.ExpiresAt is not null) row.Table.GotTimes = true;
         row.Current = next;
         row.Changed = true;
     }

@@ -70,6 +70,9 @@ public abstract record CommitRequest
     {
         /// <summary>False: nobody asked for the comparison, so tables from which rows were deleted on this node alone are left as they are (R-NRP-10).</summary>
         public bool IsAsked { get; init; } = true;
+
+        /// <summary>What the peer's table had taken before the rows were read (<see cref="RowHealing.Taken"/>); null: the peer did not say.</summary>
+        internal ImmutableDictionary<NodeName, double>? Taken { get; init; }
     }
 
     /// <summary>Ends a copy: <c>through</c> and the floor rise to its vector, and its cursor is removed (rule 21).</summary>
@@ -153,9 +156,13 @@ public abstract record CommitRequest
     public sealed record TrimLog(double UpTo) : CommitRequest;
 
     /// <summary>Removes tombstones at or below a version that every member has confirmed, and folds counters there (rules 4, 25).</summary>
-    public sealed record Settle(double UpTo) : CommitRequest;
+    public sealed record Settle(double UpTo) : CommitRequest
+    {
+        /// <summary>Every change that any member made up to this time is here. Unlike <see cref="UpTo"/>, it moves while nothing is written (rule 10).</summary>
+        internal double QuietTo { get; init; }
+    }
 
-    /// <summary>Turns rows that expired into local tombstones, at most <paramref name="MaxRows"/> at a time (rule 10).</summary>
+    /// <summary>Takes rows that expired out of the count and the indexes, at most <paramref name="MaxRows"/> at a time (rule 10).</summary>
     public sealed record Evict(TableName Table, int MaxRows) : CommitRequest;
 
     /// <summary>

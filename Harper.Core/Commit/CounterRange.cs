@@ -23,12 +23,13 @@ internal static class CounterRange
 
     private static CommitResult.Rejected? Refuse(TableDefinition table, in EncodedRecord patch, Row row)
     {
-        EncodedRecord? visible = null;
+        var (visible, isRead) = (default(RowOverlay), false);
         for (var reader = new RecordReader(patch); reader.MoveNext();)
         {
             if (!Counter.TryReadAdd(reader.Value, out var amount) || table.Find(reader.Name)?.Type is not { } type || NumberTypes.RangeOf(type) is not { } range) continue;
-            visible ??= Counter.Visible(row);
-            if (!RecordReader.TryFind(visible.Value, reader.Name, out var sum) || PartialRow.IsElsewhere(sum)) continue;
+            if (!isRead) (visible, isRead) = (new RowOverlay(Counter.Visible(row)), true);
+            var sum = visible.Get(reader.Name).Span;
+            if (sum.IsEmpty || PartialRow.IsElsewhere(sum)) continue;
             var number = new ValueReader(sum).ReadNumber();
             if (amount < 0 ? number < range.Least : number > range.Most)
                 return new(CommitRejection.InvalidValue, $"Property {reader.Name} would be {number:0} and must be {NumberTypes.Wanted(type)}");

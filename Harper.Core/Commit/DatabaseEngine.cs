@@ -122,6 +122,9 @@ public sealed class DatabaseEngine : IDatabaseEngine
         return found.DrainToImmutable();
     }
 
+    bool IDatabaseEngine.HasRowsToEvict(TableDefinition table, double now) =>
+        _state is var state && state.ById.TryGetValue(table.Id, out var found) && Eviction.IsDue(state.Store, found, now);
+
     public void Dispose() => _state.Store.Dispose();
 
     /// <summary>Reads the committer's state from the store again, because it may contain parts of a group that was never written.</summary>

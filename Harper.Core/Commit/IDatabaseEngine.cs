@@ -72,6 +72,9 @@ public interface IDatabaseEngine : IDisposable
 
     /// <summary>Transactions that were set aside, oldest first (rule 24).</summary>
     ImmutableArray<QuarantinedTransaction> ReadQuarantine(int max);
+
+    /// <summary>Whether <see cref="CommitRequest.Evict"/> would find a row.</summary>
+    internal bool HasRowsToEvict(TableDefinition table, double now) => false;
 }
 
 /// <summary>What a commit group did: the results in request order, and the transactions that it added to the log.</summary>

@@ -40,4 +40,8 @@ internal sealed class PendingRow
     }
 
     public bool IsVisible(double now) => Current?.IsSeen(now) == true;
+
+    /// <summary>Whether a record was here that has expired. A record that was deleted on this node alone still lives on the others.</summary>
+    public bool HasExpired(double now) =>
+        Current is { } row && (row.IsEvicted || (row.ExpiresAt <= now && (row.HasValues || !Table.Definition.IsThinned)));
 }

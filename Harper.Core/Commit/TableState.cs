@@ -1,5 +1,6 @@
 using Harper.Core.Identity;
 using Harper.Core.Keys;
+using Harper.Core.Records;
 using Harper.Core.Schema;
 using Harper.Core.Storage;
 using Harper.Core.Storage.Layout;
@@ -22,6 +23,7 @@ internal sealed class TableState(StoredTable stored, OriginTable origins)
     private readonly Dictionary<Shape, ShapePlan> _plans = [];
     private Shape? _lastShape;
     private ShapePlan? _lastPlan;
+    private ExpiryRule? _expiry;
 
     // The greatest key, or that of a deleted row: no stored row has a greater one.
     private byte[] _greatest = [];
@@ -53,9 +55,15 @@ internal sealed class TableState(StoredTable stored, OriginTable origins)
     /// <summary>Stored behind the number of rows, which nearly every batch with a generated key writes anyway.</summary>
     public KeyMarks KeyMarks { get; } = new();
 
-    public double? ExpirationMs => Definition.ExpirationSeconds * 1000;
+    public ExpiryRule Expiry => _expiry ??= ExpiryRule.Of(Definition);
 
     public LogTable InLog => new(Id, Name, Shapes);
+
+    /// <summary>A row with a time of expiry was written since the start. Any thread may read this.</summary>
+    public bool GotTimes { get; set; }
+
+    /// <summary>The table was once found without any row that expires. Any thread may set this.</summary>
+    public bool HadNoTimes { get; set; }
 
     /// <summary>
     /// True when no row can have the key: it comes after all keys of the table, or shortly before the greatest and is new. This saves most inserts a look-up.
@@ -122,6 +130,7 @@ internal sealed class TableState(StoredTable stored, OriginTable origins)
     public void Become(StoredTable next)
     {
         Stored = next;
+        _expiry = null;
         _plans.Clear();
         (_lastShape, _lastPlan) = (null, null);
     }

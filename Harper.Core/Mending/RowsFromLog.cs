@@ -28,7 +28,7 @@ internal static class RowsFromLog
                 StoreKeys.Row(key.Clear(), table.Id, logged.Change.Key.Span);
                 if (!stretches.Any(stretch => stretch.Holds(key.Written))) continue;
                 var address = new RowAddress(table.Id, logged.Change.Key);
-                rows[address] = RowMerge.Apply(rows.GetValueOrDefault(address), logged.Change, transaction.Stamp, table.ExpirationMs).Row;
+                rows[address] = RowMerge.Apply(rows.GetValueOrDefault(address), logged.Change, transaction.Stamp, table.Expiry).Row;
             }
         }
 

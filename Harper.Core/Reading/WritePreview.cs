@@ -27,7 +27,10 @@ public static class WritePreview
             else if (RecordReader.TryFind(patched, reader.Name, out var counted)) record.Set(reader.Name, Counter.Sum(counted, [amount]));
             else record.SetNumber(reader.Name, amount);
         }
-        return new VisibleRecord(write.Key, record.Build(), now, write.ExpiresAt);
+        var (after, expiry) = (record.Build(), ExpiryRule.Of(table));
+        var inField = expiry.Field is null ? null : ExpiryRule.TimeIn(RowOverlay.Find(after, expiry.Field).Span);
+        var kept = write.Mode is WriteMode.Put or WriteMode.Insert ? null : before?.ExpiresAt;
+        return new VisibleRecord(write.Key, after, now, write.ExpiresAt ?? inField ?? now + expiry.LifeMs ?? kept);
     }
 
     private static ReadOnlySpan<byte> Time(double now, AttributeDefinition attribute)

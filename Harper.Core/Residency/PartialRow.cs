@@ -55,9 +55,10 @@ public static class PartialRow
         return changed ? row with { Value = overlay.Build() } : row;
     }
 
-    /// <summary>Every node needs these to find the holders, and the time of creation to keep it when the record is put again.</summary>
+    /// <summary>Every node needs these to find the holders, to keep the time of creation when the record is put again, and to know when it expires.</summary>
     private static bool StaysEverywhere(string name, TableDefinition table) =>
-        name == table.PrimaryKey || name == Placement.Attribute || name == table.Residency?.Rule.By || table.Find(name)?.Assigned == AssignedTime.Created;
+        name == table.PrimaryKey || name == Placement.Attribute || name == table.Residency?.Rule.By
+        || table.Find(name)?.Assigned is AssignedTime.Created or AssignedTime.ExpiresAt;
 
     private static long BytesElsewhere(in EncodedRecord record)
     {

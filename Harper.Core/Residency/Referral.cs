@@ -63,7 +63,7 @@ public static class Referral
     /// Merges where the change or the row may be a referral. An original sends a holder the values of a change and the others a referral, and those others pass theirs
     /// on. So a referral gives way to the values of its version, and on a holder to any values: they may be the last.
     /// </summary>
-    internal static MergeResult Merge(Row? row, in Change change, Stamp stamp, double? expirationMs, NodeName self)
+    internal static MergeResult Merge(Row? row, in Change change, Stamp stamp, ExpiryRule expiry, NodeName self)
     {
         if (row is { Alive: true } && change.Kind == ChangeKind.Put && Is(row.Value) != Is(change.Value)
             && (stamp.Version == row.Base.Version || HoldersOf(Is(row.Value) ? row.Value : change.Value).Contains(self)))
@@ -72,6 +72,6 @@ public static class Referral
             row = row with { Base = default };
         }
 
-        return RowMerge.Apply(row, change, stamp, expirationMs);
+        return RowMerge.Apply(row, change, stamp, expiry);
     }
 }

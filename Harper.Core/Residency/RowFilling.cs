@@ -31,19 +31,26 @@ public static class RowFilling
     public static Row Fill(Row row, LentRow lent)
     {
         var overlay = new RowOverlay(row.Value);
-        var (adds, changed) = (row.Adds, false);
+        var theirs = new RowOverlay(lent.Row.Value);
+        var (stamps, theirStamps) = (new AttributeStamps(row, row.Value.Shape.Count), new AttributeStamps(lent.Row, row.Value.Shape.Count));
+        var counters = lent.Row.Adds.IsEmpty ? null : lent.Row.Adds.Select(add => add.Name).ToHashSet(StringComparer.Ordinal);
+        HashSet<string>? filled = row.Adds.IsEmpty && counters is null ? null : new(StringComparer.Ordinal);
+        var changed = false;
         for (var reader = new RecordReader(row.Value); reader.MoveNext();)
         {
             var name = reader.Name;
-            if (!PartialRow.IsElsewhere(reader.Value) || StampOf(row, name) != StampOf(lent.Row, name)) continue;
-            var value = ValueOf(lent.Row, name);
+            if (!PartialRow.IsElsewhere(reader.Value) || stamps.Of(name) != theirStamps.Of(name)) continue;
+
+            // A counter that began with an addition has no value until its node adds it up.
+            var value = theirs.Get(name);
+            if (value.IsEmpty && counters?.Contains(name) == true) value = Zero;
             if (value.IsEmpty || PartialRow.IsElsewhere(value.Span)) continue;
             overlay.Set(name, value);
-            if (!adds.IsEmpty || !lent.Row.Adds.IsEmpty) adds = AddsOver(lent, name, adds);
+            filled?.Add(name);
             changed = true;
         }
 
-        return changed ? row with { Value = overlay.Build(), Adds = adds } : row;
+        return changed ? row with { Value = overlay.Build(), Adds = filled is null ? row.Adds : AddsOver(lent, filled, row.Adds) } : row;
     }
 
     /// <summary>Fills a row for a reader. Where the other node has replaced a missing value already, the reader gets that node's newer changes too.</summary>
@@ -51,22 +58,17 @@ public static class RowFilling
     {
         row = Fill(row, lent);
 
-        // A tombstone with a time of expiry says only that its node removed the row for itself.
-        if (PartialRow.IsWhole(row.Value) || lent.Row is { Exists: false, ExpiresAt: not null }) return row;
+        if (PartialRow.IsWhole(row.Value) || lent.Row.IsGoneHere) return row;
         var stamps = PartialRow.Without(lent.Row with { Adds = [] }, _ => true);
         foreach (var (change, stamp) in RowChanges.Of(lent.Table, lent.Key, stamps)) row = RowMerge.Apply(row, change, stamp, null).Row;
         return Fill(row, lent);
     }
 
-    /// <summary>A counter that began with an addition has no value until its node adds it up.</summary>
-    private static ReadOnlyMemory<byte> ValueOf(Row row, string name) =>
-        RowOverlay.Find(row.Value, name) is { IsEmpty: false } value ? value : row.Adds.Any(add => add.Name == name) ? Zero : default(ReadOnlyMemory<byte>);
-
     /// <summary>Each node adds counters up in its own time. So a lent value comes with its node's additions, and keeps only those that its node has not seen.</summary>
-    private static ImmutableArray<CounterAdd> AddsOver(LentRow lent, string name, ImmutableArray<CounterAdd> own) =>
+    private static ImmutableArray<CounterAdd> AddsOver(LentRow lent, HashSet<string> names, ImmutableArray<CounterAdd> own) =>
     [
-        .. own.Where(add => add.Name != name || add.Stamp.Version > lent.Through.GetValueOrDefault(add.Stamp.Origin))
-            .Union(lent.Row.Adds.Where(add => add.Name == name)),
+        .. own.Where(add => !names.Contains(add.Name) || add.Stamp.Version > lent.Through.GetValueOrDefault(add.Stamp.Origin))
+            .Union(lent.Row.Adds.Where(add => names.Contains(add.Name))),
     ];
 
     /// <summary>Whether the other node has all additions that a row at its bound has added up early. If not, one of them would be lost or counted twice.</summary>
@@ -75,12 +77,5 @@ public static class RowFilling
         if (row.Adds.Length < Counter.MaxAdds) return true;
         var summedTo = row.Adds.GroupBy(add => add.Name).Max(counter => counter.Min(add => add.Stamp.Version));
         return own.All(origin => other.GetValueOrDefault(origin.Key) >= Math.Min(origin.Value, summedTo));
-    }
-
-    private static Stamp StampOf(Row row, string name)
-    {
-        foreach (var attribute in row.Patched)
-            if (attribute.Name == name) return attribute.Stamp;
-        return row.Base;
     }
 }

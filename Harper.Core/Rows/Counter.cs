@@ -51,8 +51,16 @@ public static class Counter
         if (row.Adds.IsEmpty) return row.Value;
         var overlay = new RowOverlay(row.Value);
         foreach (var group in row.Adds.GroupBy(add => add.Name))
-            overlay.Set(group.Key, Sum(row.Value, group.Key, group.OrderBy(add => add.Stamp).Select(add => add.Amount)));
+            overlay.Set(group.Key, Sum(overlay.Get(group.Key).Span, InOrder(group)));
         return overlay.Build();
+    }
+
+    /// <summary>One attribute as readers see it; empty when the record does not have it.</summary>
+    internal static ReadOnlyMemory<byte> Visible(Row row, string name)
+    {
+        foreach (var add in row.Adds)
+            if (add.Name == name) return RowOverlay.Find(Visible(row), name);
+        return RowOverlay.Find(row.Value, name);
     }
 
     /// <summary>Adds to the values all adds up to a version that every member has confirmed.</summary>
@@ -80,26 +88,25 @@ public static class Counter
     {
         if (adds.IsEmpty) return row;
         var overlay = new RowOverlay(row.Value);
-        var patched = row.Patched;
+        var patched = new AttributeStamps(row, adds.Length);
         foreach (var group in adds.GroupBy(add => add.Name))
         {
-            overlay.Set(group.Key, Sum(row.Value, group.Key, group.OrderBy(add => add.Stamp).Select(add => add.Amount)));
+            overlay.Set(group.Key, Sum(overlay.Get(group.Key).Span, InOrder(group)));
 
             // A row without a living base exists only by its patches and adds, and must not vanish with its last add. So the sum gets the stamp of its newest
             // add, like a patched value.
-            if (!row.Alive && !patched.Any(attribute => attribute.Name == group.Key))
-                patched = patched.Add(new AttributeStamp(group.Key, group.Max(add => add.Stamp)));
+            if (!row.Alive && patched.Of(group.Key) == row.Base) patched.Set(group.Key, group.Max(add => add.Stamp));
         }
 
-        return row with { Value = overlay.Build(), Patched = patched, Adds = row.Adds.RemoveRange(adds) };
+        return row with { Value = overlay.Build(), Patched = patched.Build(), Adds = row.Adds.RemoveAll(adds.ToHashSet().Contains) };
     }
 
     /// <summary>Gives the counters of a new record their first values: the amounts that were to be added.</summary>
     internal static EncodedRecord Begin(EncodedRecord record)
     {
         var overlay = new RowOverlay(record);
-        foreach (var name in record.Shape.Names)
-            if (TryReadAdd(RowOverlay.Find(record, name).Span, out var amount)) overlay.Set(name, EncodeNumber(amount));
+        for (var reader = new RecordReader(record); reader.MoveNext();)
+            if (TryReadAdd(reader.Value, out var amount)) overlay.Set(reader.Name, EncodeNumber(amount));
         return overlay.Build();
     }
 
@@ -110,11 +117,10 @@ public static class Counter
     {
         if (row is null) return patch;
         var overlay = new RowOverlay(patch);
-        foreach (var name in patch.Shape.Names)
+        for (var reader = new RecordReader(row.Value); reader.MoveNext();)
         {
-            var value = RowOverlay.Find(row.Value, name);
-            if (value.IsEmpty || new ValueReader(value.Span).Kind != ValueKind.BigInteger) continue;
-            if (TryReadAdd(RowOverlay.Find(patch, name).Span, out var amount) && double.IsInteger(amount)) overlay.Set(name, EncodeBigAdd(amount));
+            if (new ValueReader(reader.Value).Kind != ValueKind.BigInteger) continue;
+            if (TryReadAdd(overlay.Get(reader.Name).Span, out var amount) && double.IsInteger(amount)) overlay.Set(reader.Name, EncodeBigAdd(amount));
         }
 
         return overlay.Build();
@@ -134,11 +140,10 @@ public static class Counter
         return [.. AddHead, .. whole.WrittenSpan];
     }
 
-    /// <summary>
-    /// Adds the amounts in the order of their stamps, so that rounding gives the same on every node. Whole numbers are added without rounding.
-    /// </summary>
-    private static byte[] Sum(EncodedRecord record, string name, IEnumerable<double> amounts) => Sum(RowOverlay.Find(record, name).Span, amounts);
+    /// <summary>The amounts in the order of their stamps, so that rounding gives the same on every node.</summary>
+    private static IEnumerable<double> InOrder(IEnumerable<CounterAdd> adds) => adds.OrderBy(add => add.Stamp).Select(add => add.Amount);
 
+    /// <summary>Whole numbers are added without rounding.</summary>
     internal static byte[] Sum(ReadOnlySpan<byte> value, IEnumerable<double> amounts)
     {
         // The holders of the value add the same amounts to it (rule 29).

@@ -35,10 +35,21 @@ public sealed record Row(
         init => _expiresAt = new OptionalTime(value);
     }
 
-    /// <summary>Whether there is something to read: a living base, or attributes that are newer than a delete (rule 2).</summary>
-    public bool Exists => Alive || !Patched.IsEmpty || !Adds.IsEmpty;
+    internal ExpirySource ExpirySource { get; init; }
 
-    /// <summary>Whether there is something to read that has not expired.</summary>
+    /// <summary>The row has expired and has left the count and the indexes of this node. It keeps its values while a renewal may come (rule 10).</summary>
+    internal bool IsEvicted { get; init; }
+
+    /// <summary>Whether the row has a living base, or attributes that are newer than a delete (rule 2).</summary>
+    internal bool HasValues => Alive || !Patched.IsEmpty || !Adds.IsEmpty;
+
+    /// <summary>The row is the tombstone of a record that this node has removed for itself alone, which is no delete.</summary>
+    internal bool IsGoneHere => !HasValues && ExpiresAt is not null;
+
+    /// <summary>Whether the row is a record that is counted and indexed. It may have expired since the last eviction.</summary>
+    public bool Exists => HasValues && !IsEvicted;
+
+    /// <summary>Whether readers see the row: a record is absent from the moment at which it expires (rule 10).</summary>
     public bool IsSeen(double now) => Exists && !(ExpiresAt <= now);
 
     /// <summary>The adds that are not settled yet.</summary>
@@ -57,4 +68,19 @@ public sealed record Row(
             return latest;
         }
     }
+
+    /// <summary>Whether the base, an attribute or an add has this stamp.</summary>
+    internal bool Has(Stamp stamp)
+    {
+        if (Base == stamp) return true;
+        foreach (var attribute in Patched)
+            if (attribute.Stamp == stamp) return true;
+        foreach (var add in Adds)
+            if (add.Stamp == stamp) return true;
+        return false;
+    }
+
+    /// <summary>Returns the same instance when nothing changes.</summary>
+    internal Row Expiring(double? at, ExpirySource source) =>
+        ExpiresAt == at && ExpirySource == source ? this : this with { ExpiresAt = at, ExpirySource = source };
 }

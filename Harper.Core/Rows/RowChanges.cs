@@ -9,55 +9,49 @@ namespace Harper.Core.Records;
 
 /// <summary>
 /// Splits a row into the fewest changes that produce it (rule 22): its base, then one patch for each other stamp, in ascending order, each with its true
-/// origin. A node that merges them has the row, whatever it had before.
+/// origin and with the row's time of expiry. A node that merges them has the row, whatever it had before.
 /// </summary>
 public static class RowChanges
 {
     public static ImmutableArray<CopiedChange> Of(TableName table, RecordKey key, Row row)
     {
-        var latest = row.Latest;
-        if (row.Patched.IsEmpty && row.Adds.IsEmpty) return [Base(table, key, row, row.Value, latest)];
+        if (row.Patched.IsEmpty && row.Adds.IsEmpty) return [Base(table, key, row, row.Value)];
 
         var changes = ImmutableArray.CreateBuilder<CopiedChange>();
-        if (row.Base != default) changes.Add(Base(table, key, row, WithoutPatched(row), latest));
-        var stamps = row.Patched.Select(attribute => attribute.Stamp).Concat(row.OpenAdds.Select(add => add.Stamp)).Distinct().Order();
-        foreach (var stamp in stamps)
+        if (row.Base != default) changes.Add(Base(table, key, row, WithoutPatched(row)));
+        var values = new RowOverlay(row.Value);
+        List<(Stamp Stamp, string Name, ReadOnlyMemory<byte> Value)> parts = [];
+        foreach (var attribute in row.Patched) parts.Add((attribute.Stamp, attribute.Name, values.Get(attribute.Name)));
+        foreach (var add in row.OpenAdds) parts.Add((add.Stamp, add.Name, Counter.EncodeAdd(add.Amount)));
+        foreach (var ofStamp in parts.GroupBy(part => part.Stamp).OrderBy(group => group.Key))
         {
-            var patch = new Change(table, key, ChangeKind.Patch, PatchAt(row, stamp), stamp == latest ? row.ExpiresAt : null);
-            changes.Add(new CopiedChange(patch, stamp));
+            var patch = new RowOverlay(EncodedRecord.Empty);
+            foreach (var part in ofStamp) patch.Set(part.Name, part.Value);
+            changes.Add(new CopiedChange(new Change(table, key, ChangeKind.Patch, patch.Build()).Expiring(row.ExpiresAt, row.ExpirySource), ofStamp.Key));
         }
 
         return changes.DrainToImmutable();
     }
 
-    private static CopiedChange Base(TableName table, RecordKey key, Row row, EncodedRecord value, Stamp latest)
-    {
-        var kind = row.Alive ? ChangeKind.Put : ChangeKind.Delete;
-        return new CopiedChange(
-            new Change(table, key, kind, row.Alive ? value : EncodedRecord.Empty, row.Base == latest ? row.ExpiresAt : null), row.Base);
-    }
+    /// <summary>A delete has a time only if it is no delete, but stands for a row that is gone on this node alone.</summary>
+    private static CopiedChange Base(TableName table, RecordKey key, Row row, EncodedRecord value) => new(
+        row.Alive
+            ? new Change(table, key, ChangeKind.Put, value).Expiring(row.ExpiresAt, row.ExpirySource)
+            : new Change(table, key, ChangeKind.Delete, EncodedRecord.Empty, row.IsGoneHere ? row.ExpiresAt : null),
+        row.Base);
 
     private static EncodedRecord WithoutPatched(Row row)
     {
         if (!row.Alive) return EncodedRecord.Empty;
         var kept = new RowOverlay(EncodedRecord.Empty);
+        var stamps = new AttributeStamps(row, row.Value.Shape.Count);
         var offset = 0;
         foreach (var name in row.Value.Shape.Names)
         {
             var value = RowOverlay.ValueAt(row.Value.Values, ref offset);
-            if (!row.Patched.Any(attribute => attribute.Name == name)) kept.Set(name, value);
+            if (stamps.Of(name) == row.Base) kept.Set(name, value);
         }
 
         return kept.Build();
-    }
-
-    private static EncodedRecord PatchAt(Row row, Stamp stamp)
-    {
-        var patch = new RowOverlay(EncodedRecord.Empty);
-        foreach (var attribute in row.Patched)
-            if (attribute.Stamp == stamp) patch.Set(attribute.Name, RowOverlay.Find(row.Value, attribute.Name));
-        foreach (var add in row.Adds)
-            if (add.Stamp == stamp && !add.IsTrace) patch.Set(add.Name, Counter.EncodeAdd(add.Amount));
-        return patch.Build();
     }
 }

@@ -16,7 +16,10 @@ namespace Harper.Core.Records;
 /// </summary>
 public static class RowCodec
 {
-    private const byte Alive = 1, HasBase = 2, HasExpiry = 4, HasPatched = 8, HasAdds = 16;
+    private const byte Alive = 1, HasBase = 2, HasExpiry = 4, HasPatched = 8, HasAdds = 16, IsEvicted = 32;
+
+    /// <summary>The two highest bits of the flags are the <see cref="ExpirySource"/>.</summary>
+    private const int SourceShift = 6;
 
     public static void Write(Row row, IBufferWriter<byte> output, IRowDictionary dictionary)
     {
@@ -30,7 +33,8 @@ public static class RowCodec
         var hasBase = row.Base != default;
         var writer = new StoredWriter(output);
         writer.Byte((byte)((row.Alive ? Alive : 0) | (hasBase ? HasBase : 0) | (row.ExpiresAt is null ? 0 : HasExpiry)
-            | (row.Patched.IsEmpty ? 0 : HasPatched) | (row.Adds.IsEmpty ? 0 : HasAdds)));
+            | (row.Patched.IsEmpty ? 0 : HasPatched) | (row.Adds.IsEmpty ? 0 : HasAdds)
+            | (row.IsEvicted ? IsEvicted : 0) | ((int)row.ExpirySource << SourceShift)));
         if (hasBase) WriteStamp(ref writer, row.Base, dictionary);
         if (row.ExpiresAt is { } expires) writer.Double(expires);
         if (!row.Patched.IsEmpty) WritePatched(ref writer, row, dictionary);
@@ -51,7 +55,11 @@ public static class RowCodec
         var adds = (flags & HasAdds) != 0 ? ReadAdds(ref reader, dictionary) : [];
         var shape = ReadShape(ref reader, dictionary);
         var patched = (flags & HasPatched) != 0 ? ReadPatched(ref patchedAt, shape, dictionary) : [];
-        return new Row(stamp, (flags & Alive) != 0, new EncodedRecord(shape, reader.Rest()), patched, adds, expires);
+        return new Row(stamp, (flags & Alive) != 0, new EncodedRecord(shape, reader.Rest()), patched, adds, expires)
+        {
+            IsEvicted = (flags & IsEvicted) != 0,
+            ExpirySource = (ExpirySource)(flags >> SourceShift),
+        };
     }
 
     public static void WriteShape(ref StoredWriter writer, Shape shape, IRowDictionary dictionary)

@@ -16,22 +16,27 @@ public static class RowMerge
     /// <summary>Applies one change.</summary>
     /// <param name="row">The row as it is, tombstones included; null when the key was never written.</param>
     /// <param name="expirationMs">The table's expiration, for changes that carry no time of their own (rule 10).</param>
-    public static MergeResult Apply(Row? row, in Change change, Stamp stamp, double? expirationMs)
+    public static MergeResult Apply(Row? row, in Change change, Stamp stamp, double? expirationMs) =>
+        Apply(row, change, stamp, new ExpiryRule(expirationMs, null));
+
+    internal static MergeResult Apply(Row? row, in Change change, Stamp stamp, ExpiryRule expiry)
     {
-        var current = row ?? Nothing;
-        if (row is not null && stamp <= current.Base) return new MergeResult(current, false);
-        var result = change.Kind == ChangeKind.Patch
-            ? Patch(current, change, stamp)
-            : new MergeResult(Rebase(current, change, stamp), true);
-        if (!result.Changed) return new MergeResult(current, false);
+        if (!change.IsExpiryFixed) return Apply(row, expiry.Assume(change, stamp.Version), stamp, expiry);
+        if (row is not null && stamp <= row.Base) return new MergeResult(row, false);
+
+        // The tombstone of an eviction must not become the base of later patches, or it would pass for a delete.
+        var current = row is null || row.IsGoneHere ? Nothing : row;
+        if ((change.Kind == ChangeKind.Patch ? Patch(current, change, stamp) : Rebase(current, change, stamp)) is not { } merged)
+            return new MergeResult(row ?? Nothing, false);
 
         // The change with the greatest stamp decides when the row expires, no matter when it arrives.
-        var expiresAt = row is null || stamp > current.Latest ? ExpiryOf(change, stamp, expirationMs) : current.ExpiresAt;
-        return result.Row.ExpiresAt == expiresAt ? result : result with { Row = result.Row with { ExpiresAt = expiresAt } };
-    }
+        var isLatest = ReferenceEquals(current, Nothing) || stamp > current.Latest;
+        merged = !isLatest ? merged.Expiring(current.ExpiresAt, current.ExpirySource)
+            : merged.Expiring(change.Kind == ChangeKind.Delete ? null : change.ExpiresAt, change.ExpirySource);
 
-    private static double? ExpiryOf(in Change change, Stamp stamp, double? expirationMs) =>
-        change.Kind == ChangeKind.Delete ? null : change.ExpiresAt ?? stamp.Version + expirationMs;
+        // A latest put is the whole record as its writer saw it.
+        return new MergeResult(isLatest && change.Kind == ChangeKind.Put ? merged : expiry.Follow(merged), true);
+    }
 
     /// <summary>
     /// Makes a put or delete that is above the base the new base. Changes with greater stamps stay on top of it, and all others are dropped. So is a patch with
@@ -41,7 +46,9 @@ public static class RowMerge
     {
         var alive = change.Kind == ChangeKind.Put;
         var value = alive ? change.Value : EncodedRecord.Empty;
-        return row.Patched.IsEmpty && row.Adds.IsEmpty ? new Row(stamp, alive, value, [], [], null) : RebaseBelow(row, stamp, alive, value);
+        return row.Patched.IsEmpty && row.Adds.IsEmpty
+            ? new Row(stamp, alive, value, [], [], change.ExpiresAt) { ExpirySource = change.ExpirySource }
+            : RebaseBelow(row, stamp, alive, value);
     }
 
     /// <summary>A method of its own, because the objects for its lambdas are made when a method begins, and nearly every put needs none of them.</summary>
@@ -51,62 +58,53 @@ public static class RowMerge
         var adds = row.Adds.RemoveAll(add => add.Stamp <= stamp);
         if (!patched.IsEmpty)
         {
-            var overlay = new RowOverlay(value);
-            foreach (var attribute in patched) overlay.Set(attribute.Name, RowOverlay.Find(row.Value, attribute.Name));
+            var (overlay, before) = (new RowOverlay(value), new RowOverlay(row.Value));
+            foreach (var attribute in patched) overlay.Set(attribute.Name, before.Get(attribute.Name));
             value = overlay.Build();
         }
 
         return new Row(stamp, alive, value, patched, adds, row.ExpiresAt);
     }
 
-    /// <summary>Merges a patch. For each attribute the greater stamp wins. Adds are kept one by one until they are settled.</summary>
-    private static MergeResult Patch(Row row, in Change change, Stamp stamp)
+    /// <summary>Merges a patch. For each attribute the greater stamp wins. Adds are kept one by one until they are settled. Null: nothing changes.</summary>
+    private static Row? Patch(Row row, in Change change, Stamp stamp)
     {
         var overlay = new RowOverlay(row.Value);
-        var patched = row.Patched;
-        var adds = row.Adds;
-        var changed = false;
+        var patched = new AttributeStamps(row, change.Value.Shape.Count);
+        List<CounterAdd>? added = null;
+        HashSet<string>? counted = null;
+        foreach (var add in row.Adds)
+            if (add.Stamp == stamp) (counted ??= new HashSet<string>(StringComparer.Ordinal)).Add(add.Name);
         var offset = 0;
         foreach (var name in change.Value.Shape.Names)
         {
             var value = RowOverlay.ValueAt(change.Value.Values, ref offset);
-            var index = IndexOf(patched, name);
-            var since = index >= 0 ? patched[index].Stamp : row.Base;
-            if (stamp <= since) continue;
-            if (Counter.TryReadAdd(value.Span, out var amount))
+            if (stamp <= patched.Of(name)) continue;
+            if (!Counter.TryReadAdd(value.Span, out var amount))
             {
-                if (Contains(adds, name, stamp)) continue;
-                adds = adds.Add(new CounterAdd(name, stamp, amount));
-                changed = true;
-                continue;
+                overlay.Set(name, value);
+                patched.Set(name, stamp);
             }
-
-            overlay.Set(name, value);
-            patched = index >= 0
-                ? patched.SetItem(index, new AttributeStamp(name, stamp))
-                : patched.Add(new AttributeStamp(name, stamp));
-            if (!adds.IsEmpty) adds = Without(adds, name, stamp);
-            changed = true;
+            else if (counted?.Contains(name) != true) (added ??= []).Add(new CounterAdd(name, stamp, amount));
         }
 
-        if (!changed) return new MergeResult(row, false);
-        return new MergeResult(Counter.Bound(row with { Value = overlay.Build(), Patched = patched, Adds = adds }), true);
+        if (!patched.HasChanged && added is null) return null;
+        var adds = patched.HasChanged && !row.Adds.IsEmpty ? NotReplaced(row.Adds, change.Value.Shape, stamp, ref patched) : row.Adds;
+        if (added is not null) adds = adds.AddRange(added);
+        return Counter.Bound(row with { Value = overlay.Build(), Patched = patched.Build(), Adds = adds, IsEvicted = false });
     }
 
-    private static int IndexOf(ImmutableArray<AttributeStamp> patched, string name)
+    /// <summary>The adds without those to values that a patch with this stamp has set since.</summary>
+    private static ImmutableArray<CounterAdd> NotReplaced(ImmutableArray<CounterAdd> adds, Shape patch, Stamp stamp, ref AttributeStamps patched)
     {
-        for (var i = 0; i < patched.Length; i++)
-            if (patched[i].Name == name) return i;
-        return -1;
-    }
+        ImmutableArray<CounterAdd>.Builder? kept = null;
+        for (var i = 0; i < adds.Length; i++)
+        {
+            var add = adds[i];
+            if (patch.IndexOf(add.Name) < 0 || add.Stamp > stamp || patched.Of(add.Name) != stamp) kept?.Add(add);
+            else kept ??= adds[..i].ToBuilder();
+        }
 
-    private static ImmutableArray<CounterAdd> Without(ImmutableArray<CounterAdd> adds, string name, Stamp upTo) =>
-        adds.RemoveAll(add => add.Name == name && add.Stamp <= upTo);
-
-    private static bool Contains(ImmutableArray<CounterAdd> adds, string name, Stamp stamp)
-    {
-        foreach (var add in adds)
-            if (add.Stamp == stamp && add.Name == name) return true;
-        return false;
+        return kept?.DrainToImmutable() ?? adds;
     }
 }

@@ -8,7 +8,9 @@ internal struct RowOverlay(EncodedRecord under)
 {
     private ReadOnlyMemory<byte>[]? _values;
     private ImmutableArray<string>.Builder? _added;
+    private NamePlaces _addedPlaces;
     private int _count;
+    private bool _isChanged;
 
     /// <summary>The value of an attribute; empty when the record does not have it.</summary>
     public static ReadOnlyMemory<byte> Find(EncodedRecord record, string name) =>
@@ -23,8 +25,16 @@ internal struct RowOverlay(EncodedRecord under)
         return value;
     }
 
+    /// <summary>Like <see cref="Find"/> with the values set so far, but walks the record only once for any number of names.</summary>
+    public ReadOnlyMemory<byte> Get(string name)
+    {
+        _values ??= Slice();
+        return IndexOf(name) is var index and >= 0 ? _values[index] : default;
+    }
+
     public void Set(string name, ReadOnlyMemory<byte> value)
     {
+        _isChanged = true;
         var values = _values ??= Slice();
         var index = IndexOf(name);
         if (index < 0)
@@ -39,7 +49,7 @@ internal struct RowOverlay(EncodedRecord under)
 
     public readonly EncodedRecord Build()
     {
-        if (_values is null) return under;
+        if (_values is null || !_isChanged) return under;
         var length = 0;
         for (var i = 0; i < _count; i++) length += _values[i].Length;
         var bytes = new byte[length];
@@ -53,11 +63,11 @@ internal struct RowOverlay(EncodedRecord under)
         return new EncodedRecord(_added is null ? under.Shape : new Shape(under.Shape.Names.AddRange(_added)), bytes);
     }
 
-    private readonly int IndexOf(string name)
+    private int IndexOf(string name)
     {
         var index = under.Shape.IndexOf(name);
         if (index >= 0 || _added is null) return index;
-        var added = _added.IndexOf(name);
+        var added = _addedPlaces.Find(_added, static each => each, name);
         return added < 0 ? -1 : under.Shape.Count + added;
     }
 

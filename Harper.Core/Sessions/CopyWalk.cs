@@ -44,7 +44,7 @@ public static class CopyWalk
             var row = cursor.Row;
             var before = changes.Count;
             rows++;
-            if (row.Latest.Version > since && (row.ExpiresAt is not { } expires || expires > view.Now || !row.Exists)) bytes += Add(view, table, cursor.Key, row, original, toV5 is not null, changes);
+            if (row.Latest.Version > since && IsCopied(row, toOurs, view.Now)) bytes += Add(view, table, cursor.Key, row, original, toV5 is not null, changes);
             if (toV5 is { } raise && changes.Count > before) changes[before] = raise.Of(changes[before], row);
             if (rows < maxRows && bytes < maxBytes) continue;
             return new CopyChunkRead(changes.DrainToImmutable(), new CopyPlace(table.Name, Owned(cursor.Key)), rows, bytes);
@@ -53,6 +53,9 @@ public static class CopyWalk
         var next = NextAfter(view.Catalog, table.Name, filter);
         return new CopyChunkRead(changes.DrainToImmutable(), next is null ? null : new CopyPlace(next.Name, null), rows, bytes);
     }
+
+    /// <summary>Ours get an expired row while it has its values, because a renewal may be on its way to them (rule 10).</summary>
+    private static bool IsCopied(Row row, bool toOurs, double now) => toOurs ? !row.IsGoneHere : !row.HasValues || row.IsSeen(now);
 
     /// <param name="original">How the readers of an original see rows; null: the copy goes to one of ours.</param>
     private static long Add(

@@ -35,6 +35,6 @@ internal static class RowForOriginal
 
         // An original knows no patch of a row that does not exist. So a row that was deleted before it was patched goes as one change.
         if (!isMerged && row.Alive && row.OpenAdds.IsEmpty && row.Base != row.Latest) return RowChanges.Of(table.Name, key, row);
-        return [new CopiedChange(new Change(table.Name, key, ChangeKind.Put, visible.Record, visible.ExpiresAt), row.Latest)];
+        return [new CopiedChange(new Change(table.Name, key, ChangeKind.Put, visible.Record).Expiring(row.ExpiresAt, row.ExpirySource), row.Latest)];
     }
 }

@@ -14,6 +14,7 @@ namespace Harper.Core.TransactionLog;
 /// <code>
 /// format, origin, version, previous, user, count, then per change:
 /// kind and flags, table, key length, key, [why it is held], [expires at], [operation], and unless it is a delete or a stub: shape, value length, values
+/// at the end the marks of expiry: one for all changes, or one for each; version 0.1.0 wrote none
 /// </code>
 /// </summary>
 internal static class LogEntryCodec
@@ -28,10 +29,19 @@ internal static class LogEntryCodec
         to.Text(transaction.User).Number(transaction.Changes.Length);
         TableName lastName = default;
         LogTable last = default;
+        var (mark, areAlike) = (transaction.Changes.IsEmpty ? 0 : ExpiryMark.Of(transaction.Changes[0].Change), true);
         foreach (ref readonly var logged in transaction.Changes.AsSpan())
         {
             if (!ReferenceEquals(logged.Change.Table.Value, lastName.Value)) (lastName, last) = (logged.Change.Table, table(logged.Change.Table));
             Write(entry, in logged, in last);
+            areAlike &= ExpiryMark.Of(logged.Change) == mark;
+        }
+
+        foreach (ref readonly var logged in transaction.Changes.AsSpan())
+        {
+            entry.Open.Byte((byte)ExpiryMark.Of(logged.Change));
+            entry.Passed();
+            if (areAlike) break;
         }
     }
 
@@ -48,6 +58,9 @@ internal static class LogEntryCodec
         var lastId = -1;
         LogTable last = default;
         for (var i = 0; i < count; i++) changes.Add(ReadChange(entry, ref parser, table, ref lastId, ref last));
+        var marks = parser.Bytes(parser.Left);
+        for (var i = 0; i < count && !marks.IsEmpty; i++)
+            changes[i] = changes[i] with { Change = ExpiryMark.On(changes[i].Change, marks[Math.Min(i, marks.Length - 1)]) };
         return new LoggedTransaction(position, new Stamp(version, origin), previous, user, changes.MoveToImmutable()) { Bytes = entry.Length };
     }
 

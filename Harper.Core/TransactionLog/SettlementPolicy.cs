@@ -7,6 +7,10 @@ public sealed record SettlementMark(double Head, double LowestSince)
 {
     public static SettlementMark At(double head) => new(head, double.PositiveInfinity);
 
+    /// <summary>Once the mark is settled, every change up to the returned time was here and confirmed, however long ago the last one was made.</summary>
+    /// <param name="markedAt">The time of the moment.</param>
+    internal double QuietTo(double markedAt) => Math.Min(markedAt, Math.BitDecrement(LowestSince));
+
     public SettlementMark With(double loggedVersion) => loggedVersion < LowestSince ? this with { LowestSince = loggedVersion } : this;
 }
 

@@ -23,7 +23,7 @@ public enum OriginatingOperation : byte { None = 0, Insert = 1, Update = 2, Upse
 
 /// <summary>One change to one row. The origin decides its kind, and no node converts it on the way (rule 3).</summary>
 /// <param name="Value">The whole record of a put, the changed attributes of a patch, empty for a delete.</param>
-/// <param name="ExpiresAt">Milliseconds since 1970. Null: the version plus the table's expiration (rule 10).</param>
+/// <param name="ExpiresAt">Milliseconds since 1970. Null: never, if its writer has fixed that; else each node decides by its table (rule 10).</param>
 public readonly record struct Change(
     TableName Table, RecordKey Key, ChangeKind Kind, EncodedRecord Value, double? ExpiresAt = null,
     OriginatingOperation Operation = OriginatingOperation.None)
@@ -35,4 +35,11 @@ public readonly record struct Change(
         get => _expiresAt.Value;
         init => _expiresAt = new OptionalTime(value);
     }
+
+    /// <summary>False: the change comes from an original or an older node, or its writer has not resolved it yet.</summary>
+    internal bool IsExpiryFixed { get; private init; }
+
+    internal ExpirySource ExpirySource { get; private init; }
+
+    internal Change Expiring(double? at, ExpirySource source) => this with { ExpiresAt = at, ExpirySource = source, IsExpiryFixed = true };
 }

@@ -7,11 +7,13 @@ public sealed class RecordBuilder(ShapeCache shapes)
 {
     private readonly List<(string Name, int Start, int Length)> _attributes = [];
     private readonly RecordBuffer _values = new(256);
+    private NamePlaces _places;
 
     /// <summary>Removes all attributes, to begin a new record.</summary>
     public void Clear()
     {
         _attributes.Clear();
+        _places = default;
         _values.BeginRecord();
     }
 
@@ -60,8 +62,10 @@ public sealed class RecordBuilder(ShapeCache shapes)
     public bool Remove(string name)
     {
         var index = IndexOf(name);
-        if (index >= 0) _attributes.RemoveAt(index);
-        return index >= 0;
+        if (index < 0) return false;
+        _attributes.RemoveAt(index);
+        _places = default;
+        return true;
     }
 
     public EncodedRecord Build()
@@ -120,10 +124,5 @@ public sealed class RecordBuilder(ShapeCache shapes)
         else _attributes.Add(attribute);
     }
 
-    private int IndexOf(string name)
-    {
-        for (var i = 0; i < _attributes.Count; i++)
-            if (_attributes[i].Name == name) return i;
-        return -1;
-    }
+    private int IndexOf(string name) => _places.Find(_attributes, static attribute => attribute.Name, name);
 }

@@ -15,7 +15,11 @@ public sealed class Shape : IEquatable<Shape>
 {
     public static readonly Shape Empty = new([]);
 
+    private const int SearchesBeforeIndex = 8;
+
     private readonly int _hash;
+    private volatile Dictionary<string, int>? _places;
+    private int _searches;
     private Shape? _withoutLast;
     private JsonEncodedText[]? _jsonNames;
     private byte[][]? _utf8Names;
@@ -93,9 +97,18 @@ public sealed class Shape : IEquatable<Shape>
 
     public int IndexOf(string name)
     {
+        // A wide shape gets an index once it has been searched so often that the index pays.
+        if (Names.Length > NamePlaces.Few && (_places is not null || ++_searches > SearchesBeforeIndex)) return (_places ??= Places()).GetValueOrDefault(name, -1);
         for (var i = 0; i < Names.Length; i++)
             if (string.Equals(Names[i], name, StringComparison.Ordinal)) return i;
         return -1;
+    }
+
+    private Dictionary<string, int> Places()
+    {
+        var places = new Dictionary<string, int>(Names.Length, StringComparer.Ordinal);
+        for (var i = 0; i < Names.Length; i++) places.TryAdd(Names[i], i);
+        return places;
     }
 
     public bool Equals(Shape? other) =>

@@ -19,7 +19,10 @@ public static class RowExchangeCodec
 {
     private const byte HasExpiry = 0x80;
 
-    /// <summary>Writes all rows of a stretch, deleted ones included, but no expired ones.</summary>
+    /// <summary>The <see cref="ExpiryMark"/> lies between the kind and that flag.</summary>
+    private const int MarkShift = 4;
+
+    /// <summary>Writes all rows of a stretch, deleted ones included, and expired ones while they have their values.</summary>
     /// <exception cref="InvalidOperationException">The rows take more than <paramref name="maxBytes"/>.</exception>
     public static byte[] Write(IReadView view, TableDefinition table, RecordKey? after, RecordKey? upTo, int maxBytes)
     {
@@ -29,8 +32,8 @@ public static class RowExchangeCodec
         while (rows.MoveNext())
         {
             if (upTo is { } last && rows.Key.CompareTo(last) > 0) break;
-            if (rows.Row.ExpiresAt <= view.Now) continue;
-            foreach (var (change, stamp) in RowChanges.Of(table.Name, rows.Key, rows.Row)) Write(ref writer, change, stamp);
+            if (rows.Row.IsGoneHere) continue;
+            foreach (var (change, stamp) in RowChanges.Of(table.Name, rows.Key, rows.Row)) Write(ref writer, change, ExpiryRule.ToSend(change, table), stamp);
             if (output.WrittenCount > maxBytes) throw new InvalidOperationException($"The rows take more than {maxBytes} bytes; ask for a shorter stretch.");
         }
 
@@ -47,13 +50,13 @@ public static class RowExchangeCodec
         return changes.DrainToImmutable();
     }
 
-    private static void Write(ref StoredWriter writer, in Change change, Stamp stamp)
+    private static void Write(ref StoredWriter writer, in Change change, double? expiresAt, Stamp stamp)
     {
-        writer.Byte((byte)((byte)change.Kind | (change.ExpiresAt is null ? 0 : HasExpiry)));
+        writer.Byte((byte)((byte)change.Kind | (expiresAt is null ? 0 : HasExpiry) | (ExpiryMark.Of(change) << MarkShift)));
         writer.Counted(change.Key.Span);
         writer.Double(stamp.Version);
         writer.Text(stamp.Origin.Value);
-        if (change.ExpiresAt is { } expires) writer.Double(expires);
+        if (expiresAt is { } expires) writer.Double(expires);
         writer.Number(change.Value.Shape.Count);
         foreach (var name in change.Value.Shape.Names) writer.Text(name);
         writer.Counted(change.Value.Values.Span);
@@ -74,6 +77,7 @@ public static class RowExchangeCodec
         for (var i = 0; i < count; i++) names.Add(reader.Text());
         var values = reader.Counted();
         ValueLength.Check(values.Span, count);
-        return new CopiedChange(new Change(table, key, kind, new EncodedRecord(new Shape(names.MoveToImmutable()), values), expires), stamp);
+        var change = new Change(table, key, kind, new EncodedRecord(new Shape(names.MoveToImmutable()), values), expires);
+        return new CopiedChange(ExpiryMark.On(change, head >> MarkShift), stamp);
     }
 }

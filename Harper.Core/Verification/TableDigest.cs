@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 using Harper.Core.Keys;
@@ -15,7 +16,11 @@ namespace Harper.Core.Verification;
 /// <param name="After">The stretch begins after this key; null: with the first.</param>
 /// <param name="UpTo">The last key of the stretch; null: it reaches to the end of the table.</param>
 /// <param name="Rows">How many rows the digest covers.</param>
-public sealed record RangeDigest(RecordKey? After, RecordKey? UpTo, long Rows, string Sha256);
+public sealed record RangeDigest(RecordKey? After, RecordKey? UpTo, long Rows, string Sha256)
+{
+    /// <summary>A hash of the times at which the rows expire (rule 34). It stands apart, because version 0.1.0 compares without it.</summary>
+    internal string Times { get; init; } = "";
+}
 
 /// <summary>
 /// SHA-256 over the rows of a table (rule 26): equal on two nodes exactly when they hold the same rows. Rows that have expired are left out, because each
@@ -48,6 +53,7 @@ public static class TableDigest
         var buffer = new ArrayBufferWriter<byte>(4096);
         using var rows = view.ScanRows(table, after);
         var (seen, count) = (0L, 0L);
+        var times = 0UL;
         RecordKey? end = null;
         while (end is null && rows.MoveNext())
         {
@@ -55,6 +61,7 @@ public static class TableDigest
             if (++seen == maxRows) end = new RecordKey(rows.Key.Span.ToArray());
             if (!Counts(rows.Row, form, view.Now)) continue;
             Append(buffer, rows.Key, rows.Row, form, isSpread: table.Residency is not null);
+            if (ExpiryRule.Bounded(rows.Row.ExpiresAt) is { } time) times += StableHash.Mix(StableHash.Of(rows.Key.Span) ^ BitConverter.DoubleToUInt64Bits(time));
             count++;
             if (buffer.WrittenCount < 32 * 1024) continue;
             hash.AppendData(buffer.WrittenSpan);
@@ -62,11 +69,11 @@ public static class TableDigest
         }
 
         hash.AppendData(buffer.WrittenSpan);
-        return new RangeDigest(after, end, count, Convert.ToHexStringLower(hash.GetHashAndReset()));
+        return new RangeDigest(after, end, count, Convert.ToHexStringLower(hash.GetHashAndReset())) { Times = times.ToString("x16", CultureInfo.InvariantCulture) };
     }
 
     private static bool Counts(Row row, DigestForm form, double now) =>
-        !(row.ExpiresAt <= now) && (form == DigestForm.Full || row.Exists);
+        !(row.ExpiresAt <= now) && !row.IsEvicted && (form == DigestForm.Full || row.Exists);
 
     private static void Append(ArrayBufferWriter<byte> buffer, RecordKey key, Row row, DigestForm form, bool isSpread)
     {

@@ -106,6 +106,20 @@ public sealed class UpkeepSpecs : HarperTestKit
         await Wait.UntilAsync(() => { using var view = database.OpenView(); return view.ReadRow(view.Catalog.Find(Dog)!, KeyCodec.FromNumber(1)) is { Exists: false }; }, "evicted");
     }
 
+    [Fact]
+    public async Task The_values_of_an_expired_row_should_leave_a_database_that_is_written_to_no_more()
+    {
+        var clock = new MovedClock();
+        var database = await OpenAsync(expirationSeconds: 60, clock: clock);
+        await PutAsync(database, 1);
+        await ConfirmAsync(database, database.Engine.Positions.Head);
+        await Wait.UntilAsync(() =>
+        {
+            clock.Move(TimeSpan.FromHours(1));
+            return !HasRow(database, 1);
+        }, "nothing is left of the row");
+    }
+
     private async Task SettledOnceAsync()
     {
         var settled = await OpenAsync("other");
@@ -114,7 +128,7 @@ public sealed class UpkeepSpecs : HarperTestKit
         await Wait.UntilAsync(() => Logged(settled) == 0, "another log was trimmed meanwhile");
     }
 
-    private async Task<IDatabaseHandle> OpenAsync(string name = "data", double? expirationSeconds = null)
+    private async Task<IDatabaseHandle> OpenAsync(string name = "data", double? expirationSeconds = null, MovedClock? clock = null)
     {
         var often = TimeSpan.FromMilliseconds(50);
         _node ??= await RunningNode.StartAsync(
@@ -122,8 +136,8 @@ public sealed class UpkeepSpecs : HarperTestKit
             RealServices(new MemoryStoreFactory(), OurSettings with
             {
                 Log = OurSettings.Log with { Retention = _retention, MaxBytes = _maxLogBytes, RetentionInterval = often, SettleInterval = often },
-                Tables = OurSettings.Tables with { MinScanInterval = often },
-            }) with { Members = _members },
+                Tables = OurSettings.Tables with { MinScanInterval = often, MaxScanInterval = often },
+            }) with { Members = _members, Clock = clock ?? new MovedClock() },
             NodeChildren.None, TestContext.Current.CancellationToken);
         var (database, _) = await _node.Databases.CreateAsync(new DatabaseName(name));
         var table = new TableSpec(Dog, "id", [new AttributeDefinition(0, "id", IsPrimaryKey: true)]) { ExpirationSeconds = expirationSeconds };

@@ -162,7 +162,21 @@ public sealed class ChangeSpecs(MixedPair pair) : IClassFixture<MixedPair>
         await ChangeAsync(pair.Ours, "insert", "passing", new { id = "ours", a = 1 });
         await pair.Cluster.UntilAsync("it is gone on all", async () =>
             await MixedCluster.ReadAsync(pair.Ours, "data", "fleeting", "theirs") is null && await MixedCluster.ReadAsync(pair.Ours, "data", "passing", "ours") is null
-            && await MixedCluster.ReadAsync(pair.Original, "data", "fleeting", "theirs") is null);
+            && await MixedCluster.ReadAsync(pair.Original, "data", "fleeting", "theirs") is null
+            && await MixedCluster.ReadAsync(pair.Original, "data", "passing", "ours") is null);
+    }
+
+    /// <summary>Rule 10: the original's table has an expiration of three seconds, which the record's own time outlasts.</summary>
+    [Fact]
+    public async Task A_patch_here_should_keep_the_time_of_a_record_there_too()
+    {
+        await pair.Cluster.UntilAsync("the table is here", async () => await MixedCluster.CountAsync(pair.Ours, "data", "fleeting") >= 0);
+        await pair.Ours.CallAsync(new { operation = "insert", table = "fleeting", records = new[] { new { id = "lasting", a = 1 } }, expiresAt = 4e12 });
+        await ChangeAsync(pair.Ours, "update", "fleeting", new { id = "lasting", a = 2 });
+        await pair.Cluster.UntilReadsAsync(pair.Original, "data", "fleeting", "lasting", "a", 2);
+        await pair.RestAsync(HttpMethod.Put, "/fleeting/later", new { a = 1 });
+        await pair.Cluster.UntilAsync("a later record has expired", async () => await MixedCluster.ReadAsync(pair.Original, "data", "fleeting", "later") is null);
+        foreach (var node in (TestNode[])[pair.Ours, pair.Original]) Assert.NotNull(await MixedCluster.ReadAsync(node, "data", "fleeting", "lasting"));
     }
 
     /// <summary>R-P2P-10, 11, R-NRP-01…08.</summary>

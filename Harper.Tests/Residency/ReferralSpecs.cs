@@ -102,7 +102,7 @@ public sealed class ReferralSpecs : ClusterSpecBase
 
         var row = arrivals.Split(' ').Aggregate((Row?)null, (before, arrival) => Referral.Merge(
             before, new Change(default, default, arrival[0] == 'p' ? ChangeKind.Patch : ChangeKind.Put, arrival[0] == 'r' ? referral : whole),
-            new Stamp(arrival[1] - '0', holder), null, new NodeName(self)).Row)!;
+            new Stamp(arrival[1] - '0', holder), default, new NodeName(self)).Row)!;
 
         Assert.Equal((isWhole, baseVersion), (PartialRow.IsWhole(row.Value), row.Base.Version));
     }

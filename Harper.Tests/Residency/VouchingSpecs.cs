@@ -103,11 +103,10 @@ public sealed class VouchingSpecs : IHolders, IClock
         Write(WriteMode.Put, expiresAt: _node.Now - 10);
         Commit(new CommitRequest.Settle(_node.Now - 20));
         Commit(new CommitRequest.Evict(Dog, 10));
-        Assert.True(Read().Exists);
+        Assert.Equal("age=7", Records.Text(Read().Value));
 
-        Commit(new CommitRequest.Settle(_node.Now - 10));
-        Commit(new CommitRequest.Evict(Dog, 10));
-        Assert.False(Read().Exists);
+        Commit(new CommitRequest.Settle(_node.Now + 121_000));
+        Assert.False(Read().HasValues);
     }
 
     bool IHolders.IsPeer(NodeName node) => node != Self;

@@ -80,6 +80,7 @@ public sealed class ExchangeOperations(IDatabaseDirectory databases) : IOperatio
         {
             writer.WriteStartObject();
             writer.WriteString("digest", digest.Sha256);
+            writer.WriteString("times", digest.Times);
             writer.WriteNumber("rows", digest.Rows);
             writer.WriteEndObject();
         });
@@ -117,18 +118,21 @@ public sealed class ExchangeOperations(IDatabaseDirectory databases) : IOperatio
     {
         var database = databases.Require(arguments.Database, 404);
         var table = Exchangeable(database.Require(arguments.Table, 404), call.Fields.Flag("spread"));
+        var taken = TakenVersions.Of(database.Engine, table.Name);
         byte[] own;
         using (var view = database.OpenView()) own = RowExchangeCodec.Write(view, table, arguments.After, arguments.UpTo, MaxBytes);
         try
         {
             var theirs = RowExchangeCodec.Read(arguments.Table, arguments.Rows);
             var from = new NodeName(call.Caller.Node ?? call.Caller.User ?? "");
-            var merged = await database.CommitOrThrowAsync<CommitResult.Maintained>(new CommitRequest.MergeRows(theirs, from) { IsAsked = arguments.IsAsked }).ConfigureAwait(false);
+            var rows = new CommitRequest.MergeRows(theirs, from) { IsAsked = arguments.IsAsked, Taken = TakenVersions.Read(call.Fields.Element(TakenVersions.Member)) };
+            var merged = await database.CommitOrThrowAsync<CommitResult.Maintained>(rows).ConfigureAwait(false);
             return new OperationAnswer(200, writer =>
             {
                 writer.WriteStartObject();
                 writer.WriteNumber("healed", merged.Count);
                 writer.WriteBase64String("rows", own);
+                TakenVersions.Write(writer, taken);
                 writer.WriteEndObject();
             });
         }

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Collections.Immutable;
 using System.Text.Json;
 using Harper.Actors.Data;
 using Harper.Actors.Databases;
@@ -101,8 +102,12 @@ internal sealed class TableComparison(IDatabaseHandle database, TableName table,
         _isSpreadThere = theirs.TryGetProperty("spread", out _);
         _isPartial |= theirs.TryGetProperty("since", out _) || theirs.TryGetProperty("thinned", out _) || view.Catalog.Find(table) is { IsThinned: true };
         return view.Catalog.Find(table) is { } definition
-            && TableDigest.Of(view, definition, form).Sha256 == theirs.GetProperty("digest").GetString();
+            && Matches(TableDigest.Of(view, definition, form), theirs);
     }
+
+    /// <summary>An older peer says nothing about the times of expiry.</summary>
+    private static bool Matches(RangeDigest own, JsonElement theirs) =>
+        theirs.GetProperty("digest").GetString() == own.Sha256 && (!theirs.TryGetProperty("times", out var times) || times.GetString() == own.Times);
 
     /// <param name="isAsked">Rows may have been deleted on one node alone since the digests were compared. They come back only when an operator asks.</param>
     private async Task<TableVerdict> HealAsync(bool isAsked, CancellationToken cancellation)
@@ -111,13 +116,15 @@ internal sealed class TableComparison(IDatabaseHandle database, TableName table,
         foreach (var range in OwnRanges())
         {
             var theirs = await CallAsync("range_digest", range.After, range.UpTo, default, cancellation).ConfigureAwait(false);
-            if (theirs.GetProperty("digest").GetString() == range.Sha256) continue;
+            if (Matches(range, theirs)) continue;
+            var taken = TakenVersions.Of(database.Engine, table);
             var own = OwnRows(range);
             await _contents.GiveAsync(RowExchangeCodec.Read(table, own), cancellation).ConfigureAwait(false);
-            var answer = await CallAsync("exchange_rows", range.After, range.UpTo, own, cancellation, isAsked: isAsked).ConfigureAwait(false);
+            var answer = await CallAsync("exchange_rows", range.After, range.UpTo, own, cancellation, isAsked: isAsked, taken: taken).ConfigureAwait(false);
             var rows = RowExchangeCodec.Read(table, answer.GetProperty("rows").GetBytesFromBase64());
             await _contents.FetchAsync(rows, cancellation).ConfigureAwait(false);
-            var merged = await database.CommitOrThrowAsync<CommitResult.Maintained>(new CommitRequest.MergeRows(rows, peer) { IsAsked = isAsked }).ConfigureAwait(false);
+            var takenThere = answer.TryGetProperty(TakenVersions.Member, out var member) ? TakenVersions.Read(member) : null;
+            var merged = await database.CommitOrThrowAsync<CommitResult.Maintained>(new CommitRequest.MergeRows(rows, peer) { IsAsked = isAsked, Taken = takenThere }).ConfigureAwait(false);
             here += merged.Count;
             there += answer.GetProperty("healed").GetInt64();
             ranges++;
@@ -142,7 +149,7 @@ internal sealed class TableComparison(IDatabaseHandle database, TableName table,
 
     private Task<JsonElement> CallAsync(
         string operation, RecordKey? after, RecordKey? upTo, ReadOnlyMemory<byte> rows, CancellationToken cancellation,
-        DigestForm form = DigestForm.Full, bool isAsked = true)
+        DigestForm form = DigestForm.Full, bool isAsked = true, ImmutableDictionary<NodeName, double>? taken = null)
     {
         var buffer = new ArrayBufferWriter<byte>(256);
         using (var writer = new Utf8JsonWriter(buffer))
@@ -152,6 +159,8 @@ internal sealed class TableComparison(IDatabaseHandle database, TableName table,
             writer.WriteString("database", database.Name.Value);
             writer.WriteString("table", table.Value);
             if (form == DigestForm.Values) writer.WriteString("form", "values");
+            if (operation == "table_digest") writer.WriteBoolean("times", true);
+            if (taken is not null) TakenVersions.Write(writer, taken);
             if (after is { } first) writer.WriteBase64String("after", first.Span);
             if (upTo is { } last) writer.WriteBase64String("up_to", last.Span);
             if (operation == "exchange_rows") writer.WriteBase64String("rows", rows.Span);

@@ -12,6 +12,9 @@ namespace Harper.Actors.Operations.Verification;
 /// <param name="RowsPerRange">Also returns the digests of ranges with so many rows; 0: only that of the whole table.</param>
 internal sealed record TableDigestArguments(DatabaseName Database, TableName Table, DigestForm Form, int RowsPerRange)
 {
+    /// <summary>Also returns a hash of the times at which the rows expire.</summary>
+    public bool WithTimes { get; init; }
+
     public static TableDigestArguments Parse(OperationCall call)
     {
         var table = call.Fields.Text("table") ?? throw OperationError.Bad("'table' is required");
@@ -23,7 +26,7 @@ internal sealed record TableDigestArguments(DatabaseName Database, TableName Tab
         };
         var rows = call.Fields.Number("rows_per_range") ?? 0;
         if (rows is < 0 or > 1_000_000) throw OperationError.Bad("'rows_per_range' must be between 0 and 1000000");
-        return new TableDigestArguments(new DatabaseName(call.Fields.Text("database") ?? "data"), new TableName(table), form, (int)rows);
+        return new TableDigestArguments(new DatabaseName(call.Fields.Text("database") ?? "data"), new TableName(table), form, (int)rows) { WithTimes = call.Fields.Flag("times") };
     }
 }
 
@@ -54,6 +57,7 @@ public sealed class VerificationOperations(IDatabaseDirectory databases) : IOper
         writer.WriteString("form", arguments.Form == DigestForm.Full ? "full" : "values");
         writer.WriteNumber("rows", whole.Rows);
         writer.WriteString("digest", whole.Sha256);
+        if (arguments.WithTimes) writer.WriteString("times", whole.Times);
         if (database.Engine.Positions.Since is { } since) writer.WriteNumber("since", since);
         if (table.Residency is not null) writer.WriteBoolean("spread", true);
         if (table.IsThinned) writer.WriteBoolean("thinned", true);

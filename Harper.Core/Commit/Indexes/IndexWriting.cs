@@ -154,8 +154,9 @@ internal sealed class IndexWriting
     /// Returns the version that all members must have confirmed before the row can be settled: before its tombstone is removed, or its oldest addition to a
     /// counter is folded. Null: there is nothing to settle.
     /// </summary>
-    private static double? SettleTime(Row row)
+    public static double? SettleTime(Row row)
     {
+        if (row.IsEvicted) return Eviction.NextStepAt(row);
         if (!row.Exists) return row.Latest.Version;
         if (row.Adds.IsEmpty) return null;
         var oldest = double.PositiveInfinity;

@@ -44,6 +44,8 @@ internal static class QuarantineCodec
             LogEntryCodec.WriteShape(to, change.Value.Shape, null);
             to.Number(change.Value.Values.Length).Bytes(change.Value.Values.Span);
         }
+
+        foreach (ref readonly var change in transaction.Changes.AsSpan()) to.Byte((byte)ExpiryMark.Of(change));
     }
 
     /// <summary>Returns when the transaction may be released; infinity: never by itself.</summary>
@@ -70,6 +72,7 @@ internal static class QuarantineCodec
         var count = parser.Count();
         var changes = ImmutableArray.CreateBuilder<Change>(count);
         for (var i = 0; i < count; i++) changes.Add(ReadChange(ref parser));
+        for (var i = 0; i < count && parser.Left > 0; i++) changes[i] = ExpiryMark.On(changes[i], parser.Byte());
         var transaction = new Transaction(new Stamp(version, origin), user, changes.MoveToImmutable());
         return new StoredQuarantine(
             new QuarantinedTransaction(transaction, via, reason, at, double.IsPositiveInfinity(releaseAt) ? null : releaseAt), previous, copied);

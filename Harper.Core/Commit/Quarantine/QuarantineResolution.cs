@@ -186,7 +186,7 @@ internal static class QuarantineResolution
             return;
         }
 
-        foreach (var change in transaction.Changes) CopyResolution.Merge(group, new CopiedChange(change, transaction.Stamp), out _);
+        foreach (var change in transaction.Changes) CopyResolution.Merge(group, new CopiedChange(change, transaction.Stamp));
     }
 
     /// <summary>

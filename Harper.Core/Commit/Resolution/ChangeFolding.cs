@@ -24,6 +24,7 @@ internal static class ChangeFolding
     {
         var builder = new RecordBuilder(shapes);
         builder.AddAll(under);
+        var earlierValues = new RowOverlay(under);
         var reader = new RecordReader(over);
         while (reader.MoveNext())
         {
@@ -34,7 +35,8 @@ internal static class ChangeFolding
             }
 
             // The result of an addition is known if this transaction set the value. If another one set it, the addition must stay an addition.
-            var known = RecordReader.TryFind(under, reader.Name, out var value);
+            var value = earlierValues.Get(reader.Name).Span;
+            var known = !value.IsEmpty;
             if (known && Counter.TryReadAdd(value, out var earlier)) builder.Set(reader.Name, Counter.Combine(value, earlier, amount));
             else if (known || !keepAdds) builder.Set(reader.Name, Counter.Sum(value, [amount]));
             else builder.Set(reader.Name, reader.Value);

@@ -66,7 +66,7 @@ internal static class CopyResolution
         }
 
         foreach (ref readonly var copied in changes.AsSpan()) MakeRoom(group, copied);
-        return new CommitResult.Maintained(completed + MergeAll(group, changes, request.From, fromOriginal: false, takeBack: true));
+        return new CommitResult.Maintained(completed + MergeAll(group, changes, request.From, fromOriginal: false, compared: request));
     }
 
     /// <summary>Replaces a row whose blobs lack content by the peer's equal row that has all of it. Returns whether it did.</summary>
@@ -88,20 +88,22 @@ internal static class CopyResolution
         if (!IsThinned(group, copied.Change.Table)) return;
         var table = group.State.Tables[copied.Change.Table];
         var row = group.Find(table, copied.Change.Key);
-        if (row.Current is not { Exists: false, ExpiresAt: not null } gone || copied.Stamp < gone.Latest) return;
-        var isOver = (copied.Change.ExpiresAt ?? copied.Stamp.Version + table.ExpirationMs) <= group.Now;
-        if (!isOver) group.Replace(row, null);
+        if (row.Current is { IsGoneHere: true } gone && copied.Stamp >= gone.Latest && !(copied.Change.ExpiresAt <= group.Now)) group.Replace(row, null);
     }
 
     private static bool IsThinned(CommitGroup group, TableName name) => group.State.Tables.TryGetValue(name, out var table) && table.Definition.IsThinned;
 
-    private static long MergeAll(CommitGroup group, ImmutableArray<CopiedChange> changes, NodeName source, bool fromOriginal, bool takeBack = false, bool isLate = false)
+    private static long MergeAll(
+        CommitGroup group, ImmutableArray<CopiedChange> changes, NodeName source, bool fromOriginal, CommitRequest.MergeRows? compared = null, bool isLate = false)
     {
         var (changed, changedUpTo) = (0L, 0.0);
         var newest = new Dictionary<NodeName, double>();
         var mayCross = fromOriginal && group.Positions.CopiedTo.ContainsKey(source);
-        foreach (ref readonly var copied in changes.AsSpan())
+        for (var i = 0; i < changes.Length; i++)
         {
+            // Every node of ours sends a row with the time that it has there, so the lack of one means never.
+            var copied = changes[i];
+            if (!fromOriginal && !copied.Change.IsExpiryFixed) copied = copied with { Change = ExpiryMark.On(copied.Change, ExpiryMark.ByTable) };
             if (copied.Stamp.Version > group.Now + group.State.Settings.MaxClockAheadMs)
             {
                 QuarantineResolution.SetCopiedAside(
@@ -112,8 +114,16 @@ internal static class CopyResolution
             try
             {
                 var stamp = copied.Stamp;
-                if (Merge(group, copied, out var wasHere, isLate, mayCross)) (changed, changedUpTo) = (changed + 1, Math.Max(changedUpTo, stamp.Version));
-                if (group.State.Tables.TryGetValue(copied.Change.Table, out var table) && table.Definition.Replicate == false) continue;
+                var wasHere = false;
+                if (TableChanges.FindOrMake(group, copied.Change.Table) is { } table)
+                {
+                    var row = group.Find(table, copied.Change.Key);
+                    var isChanged = fromOriginal
+                        ? Merge(group, row, WithTimeOfItsVersion(row, copied), out wasHere, isLate, mayCross)
+                        : Heal(group, row, copied, changes.AsSpan()[i..], compared, out wasHere);
+                    if (isChanged) (changed, changedUpTo) = (changed + 1, Math.Max(changedUpTo, stamp.Version));
+                    if (table.Definition.Replicate == false) continue;
+                }
 
                 // v5 may give a row the version of one node and the name of another. The named node must not be told that it has lost that write.
                 if (stamp.Origin != source && (wasHere || (fromOriginal && stamp.Origin != group.State.Self))) continue;
@@ -133,21 +143,43 @@ internal static class CopyResolution
         if (newest.TryGetValue(group.State.Self, out var own) && own > PeerMarks.Known(group.Positions, group.State.Self))
         {
             PositionResolution.Raise(group, new CommitRequest.OwnWritesAhead(own, null) { Claimant = source });
-            if (takeBack) PositionResolution.TakeBack(group);
+            if (compared is not null) PositionResolution.TakeBack(group);
         }
 
         return changed;
     }
 
-    /// <param name="wasHere">The row had a change of this version already, perhaps under another origin (<see cref="MergedRows"/>).</param>
-    /// <param name="mayCross">The change comes from a node of v5 that was copied to from here.</param>
-    public static bool Merge(CommitGroup group, in CopiedChange copied, out bool wasHere, bool isLate = false, bool mayCross = false)
+    /// <summary>Merges a row of a copy that was set aside.</summary>
+    public static void Merge(CommitGroup group, in CopiedChange copied)
+    {
+        if (TableChanges.FindOrMake(group, copied.Change.Table) is { } table) Merge(group, group.Find(table, copied.Change.Key), copied, out _);
+    }
+
+    /// <summary>Merges a change of a row that another node of ours has (rule 34).</summary>
+    private static bool Heal(
+        CommitGroup group, PendingRow row, in CopiedChange copied, ReadOnlySpan<CopiedChange> rest, CommitRequest.MergeRows? compared, out bool wasHere)
     {
         wasHere = false;
-        if (TableChanges.FindOrMake(group, copied.Change.Table) is not { } table) return false;
+        if (!RowHealing.Admit(group, row, rest, compared?.Taken)) return false;
+        var isMerged = !(compared is not null && RowHealing.IsAddedUp(group, row, copied)) && Merge(group, row, copied, out wasHere);
+        var isTimed = RowHealing.TakeTime(group, row, copied);
+        if (isTimed && !isMerged) group.State.MergedChanges++;
+        return isMerged || isTimed;
+    }
+
+    /// <summary>The copies of 4.7 have no times, so a row that comes back under another origin keeps the time that it has here.</summary>
+    private static CopiedChange WithTimeOfItsVersion(PendingRow row, in CopiedChange copied) =>
+        copied.Change.ExpiresAt is null && row.Current is { HasValues: true } current && current.Latest.Version == copied.Stamp.Version
+            ? copied with { Change = copied.Change.Expiring(current.ExpiresAt, current.ExpirySource) }
+            : copied;
+
+    /// <param name="wasHere">The row had a change of this version already, perhaps under another origin (<see cref="MergedRows"/>).</param>
+    /// <param name="mayCross">The change comes from a node of v5 that was copied to from here.</param>
+    private static bool Merge(CommitGroup group, PendingRow row, in CopiedChange copied, out bool wasHere, bool isLate = false, bool mayCross = false)
+    {
         ImmutableArray<string>.Builder? added = null;
-        DynamicAttributes.Add(group, table, copied.Change, ref added);
-        var (row, stamp) = (group.Find(table, copied.Change.Key), copied.Stamp);
+        DynamicAttributes.Add(group, row.Table, copied.Change, ref added);
+        var stamp = copied.Stamp;
         wasHere = row.Current is { } current && group.IsBesideOriginals(row) && MergedRows.StampAt(current, stamp.Version) != default;
         var changed = group.Apply(row, copied.Change, stamp);
         group.State.Records++;

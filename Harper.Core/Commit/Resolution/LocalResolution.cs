@@ -53,9 +53,13 @@ internal static class LocalResolution
             if (kind == ChangeKind.Put && write.IsPartial) return WriteRefusals.Partial(write, table.Definition);
             done.Add(kind is not null);
             if (kind is not { } chosen) continue;
-            var value = chosen == ChangeKind.Delete ? EncodedRecord.Empty : FillSlots(write, chosen, stamp.Version, row.Current);
+
+            // A patch would bring the expired values back on the nodes that still have them (rule 10).
+            if (chosen == ChangeKind.Patch && !exists && row.HasExpired(group.Now)) chosen = ChangeKind.Put;
+            var before = row.IsVisible(group.Now) ? row.Current : null;
+            var value = chosen == ChangeKind.Delete ? EncodedRecord.Empty : FillSlots(write, chosen, stamp.Version, before);
             if ((exists || write.MayDescribeBlobs) && chosen != ChangeKind.Delete
-                && KeptValues.Restore(group, table.Definition, exists ? row.Current : null, write.MayDescribeBlobs, ref value) is { } described)
+                && KeptValues.Restore(group, table.Definition, exists ? before : null, write.MayDescribeBlobs, ref value) is { } described)
                 return WriteRefusals.Described(described);
             if (write.HasAdds) value = chosen == ChangeKind.Put ? Counter.Begin(value) : Counter.EncodeLikeBase(value, row.Current);
             if (row.Key != write.Key) value = NamedRow.WithItsKey(group, row, chosen, value);
@@ -67,6 +71,7 @@ internal static class LocalResolution
         if (changes.Count == 0) return new CommitResult.Written(default, done.MoveToImmutable(), []);
         if (skipped is not null) return skipped;
         var added = DynamicAttributes.Add(group, changes);
+        changes.FixExpiry(stamp.Version);
         var logged = changes.ApplyAll(stamp, out _);
         if (TooLargeRow(group, changes) is { } grown) return grown;
         if (CounterRange.Refuse(request.Writes, changes) is { } left) return left;
@@ -180,7 +185,7 @@ internal static class LocalResolution
 
     private static double? CreatedBefore(Row? before, Shape shape)
     {
-        if (before is not { Exists: true } || !RecordReader.TryFind(before.Value, shape.Names[^1], out var created)) return null;
+        if (before is null || !RecordReader.TryFind(before.Value, shape.Names[^1], out var created)) return null;
         var reader = new ValueReader(created);
         return reader.Kind switch
         {

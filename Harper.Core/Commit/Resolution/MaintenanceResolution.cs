@@ -21,24 +21,17 @@ internal static class MaintenanceResolution
 
     private const int MaxSettledRows = 10_000;
 
-    /// <summary>
-    /// Turns expired rows into tombstones. A tombstone has the stamp of the row, so that the change that made the row does not bring it back.
-    /// </summary>
+    /// <summary>Takes expired rows out of the count and the indexes. <see cref="Settle"/> removes what is left of them.</summary>
     public static CommitResult Evict(CommitGroup group, CommitRequest.Evict request)
     {
         if (!group.State.Tables.TryGetValue(request.Table, out var table)) return new CommitResult.Maintained(0);
         var grace = (table.Definition.EvictionSeconds ?? 0) * 1000;
         var evicted = 0L;
-
-        // A node without the values may have renewed a record before it expired, and this node may be its last holder.
-        var upTo = table.Definition.Residency is null ? group.Now - grace : Math.Min(group.Now - grace, group.Positions.SettledTo);
-        foreach (var key in Due(group, table, StoreKeys.ExpiryAttribute, upTo, request.MaxRows))
+        foreach (var key in Due(group, table, StoreKeys.ExpiryAttribute, group.Now - grace, request.MaxRows))
         {
             var row = group.Find(table, key);
             if (row.Current is not { Exists: true } current || !(current.ExpiresAt + grace <= group.Now)) continue;
-
-            // The tombstone keeps the time of expiry, so that digests and copies leave it out like the expired row.
-            group.Replace(row, new Row(current.Latest, false, EncodedRecord.Empty, [], [], current.ExpiresAt));
+            group.Replace(row, Eviction.Evict(group, table, current));
             evicted++;
         }
 
@@ -72,24 +65,24 @@ internal static class MaintenanceResolution
         return new CommitResult.Maintained(deleted);
     }
 
-    /// <summary>Removes tombstones and folds counters that every member has confirmed (rules 4, 25).</summary>
+    /// <summary>Removes tombstones and evicted rows, and folds counters, as far as every member has confirmed them (rules 4, 10, 25).</summary>
     public static CommitResult Settle(CommitGroup group, CommitRequest.Settle request)
     {
         RepeatedChanges.OnSettled(group, request.UpTo);
         var settled = 0L;
+        var quietTo = Math.Max(request.UpTo, request.QuietTo);
         foreach (var table in group.State.Tables.Values)
         {
             // Tombstones of node records stay, because a node that was away learns from them that it was removed.
             if (group.State.Name.IsSystem && table.Definition.Name == SystemTables.Nodes) continue;
             var isTraced = !group.Positions.CopiedTo.IsEmpty && table.Definition.Residency is null;
-            foreach (var key in Due(group, table, StoreKeys.SettleAttribute, request.UpTo, (int)(MaxSettledRows - settled)))
+            foreach (var key in Due(group, table, StoreKeys.SettleAttribute, quietTo, (int)(MaxSettledRows - settled)))
             {
                 var row = group.Find(table, key);
-                if (row.Current is not { } current) continue;
+                if (row.Current is not { } current || !(IndexWriting.SettleTime(current) <= (current.IsEvicted ? quietTo : request.UpTo))) continue;
                 if (table.Definition.Residency is not null && !PartialRow.IsWhole(current.Value)) group.State.PartialSums++;
                 if (current.Exists) group.Replace(row, isTraced ? Counter.SettleWithTraces(current, request.UpTo) : Counter.Settle(current, request.UpTo));
-                else if (current.Latest.Version <= request.UpTo) group.Replace(row, null);
-                else continue;
+                else group.Replace(row, current.IsEvicted ? Eviction.NextStep(current, group.Now) : null);
                 settled++;
             }
 

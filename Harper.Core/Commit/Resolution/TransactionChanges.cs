@@ -58,6 +58,13 @@ internal sealed class TransactionChanges
         _rows.Add(null);
     }
 
+    /// <summary>Gives the changes of a local write their times of expiry, which then travel with them (rule 10).</summary>
+    public void FixExpiry(double version)
+    {
+        for (var i = 0; i < _changes.Count; i++)
+            if (_rows[i] is { } row) _changes[i] = row.Table.Expiry.Fix(this[i], row.Current, version);
+    }
+
     /// <summary>
     /// Merges every change into its row. A change that lost against a newer one is logged without its value (rule 9), because the newer one is in the log too,
     /// or will be. A change that a copy had brought already, beyond the copy's vector, changes nothing but is logged whole, because the log does not have it
@@ -71,25 +78,16 @@ internal sealed class TransactionChanges
         {
             ref readonly var change = ref this[i];
             var row = _rows[i];
+            if (row is not null && !change.IsExpiryFixed) _changes[i] = row.Table.Expiry.Assume(change, stamp.Version);
             var changed = row is not null && _group.Apply(row, change, stamp);
             anyChanged |= changed;
-            logged.Add(changed || row is null || (row.Current is { } current && Holds(current, stamp)) ? new LoggedChange(change, false, HeldOf(_group, change)) : Stub(change));
+            logged.Add(changed || row is null || row.Current?.Has(stamp) == true ? new LoggedChange(change, false, HeldOf(_group, change)) : Stub(change));
         }
 
         return logged.MoveToImmutable();
     }
 
     public static HeldKind HeldOf(CommitGroup group, in Change change) => group.State.Blobs.Any && Values.BlobValue.Files(change.Value) is not null ? HeldKind.WithBlobs : HeldKind.None;
-
-    private static bool Holds(Row row, Stamp stamp)
-    {
-        if (row.Base == stamp) return true;
-        foreach (var attribute in row.Patched)
-            if (attribute.Stamp == stamp) return true;
-        foreach (var add in row.Adds)
-            if (add.Stamp == stamp) return true;
-        return false;
-    }
 
     public static LoggedChange Stub(in Change change) => new(change with { Value = Values.EncodedRecord.Empty }, true);
 }

@@ -175,7 +175,7 @@ public sealed class TableEncoder
         }
         if (!_table.Derived.Items.IsEmpty) record = WithoutDerived(record, key, writes.Derived);
         if (mode is WriteMode.Insert or WriteMode.Put && _policy.HasRequired) _policy.CheckRequired(record.Shape);
-        return new LocalWrite(_table.Name, key, mode, record, slots, expiresAt ?? ExpiryOf(record))
+        return new LocalWrite(_table.Name, key, mode, record, slots, expiresAt)
         {
             HasAdds = read.HasAdds,
             KeyOrigin = origin,
@@ -216,17 +216,5 @@ public sealed class TableEncoder
         builder.AddAll(record);
         builder.Set(_table.PrimaryKey, value.Written);
         return (key, builder.Build());
-    }
-
-    private double? ExpiryOf(in EncodedRecord record)
-    {
-        if (_policy.ExpiresAt is not { } name || !RecordReader.TryFind(record, name, out var value)) return null;
-        var reader = new ValueReader(value);
-        return reader.Kind switch
-        {
-            ValueKind.Number => reader.ReadNumber(),
-            ValueKind.Date => reader.ReadDate(),
-            _ => null,
-        };
     }
 }

@@ -24,12 +24,7 @@ internal sealed class TablePolicy(TableDefinition table) : IAttributePolicy
     private readonly AttributeDefinition[] _required =
         [.. table.Attributes.Where(attribute => !attribute.Nullable && !attribute.IsPrimaryKey && attribute.Assigned == AssignedTime.None)];
 
-    private readonly string? _expiresAt = table.Attributes.FirstOrDefault(attribute => attribute.Assigned == AssignedTime.ExpiresAt)?.Name;
-
     private readonly Dictionary<string, FieldType>? _nested = FieldType.Of(table);
-
-    /// <summary>The attribute that says when a record expires; null: there is none.</summary>
-    public string? ExpiresAt => _expiresAt;
 
     public bool HasRequired => _required.Length > 0;
 

@@ -11,6 +11,12 @@ public static class AuditAction
     public const uint FullValue = 0x10;
     public const uint PartialValue = 0x20;
 
+    /// <summary>Ours, within batches only: the writer has fixed the time of expiry, or that there is none (rule 10).</summary>
+    internal const uint FixedExpiry = 0x40;
+
+    /// <summary>Ours, within batches only: the two bits above <see cref="WireMask"/> say where that time comes from.</summary>
+    internal const int ExpirySourceShift = 16;
+
     /// <summary>Ours, within batches only: a newer change had already won over this one at the sender, so the record has no value (rule 9).</summary>
     public const uint Stub = 0x80;
 

@@ -1,3 +1,4 @@
+using Harper.Core.Records;
 using Harper.Core.Transactions;
 
 namespace Harper.Core.Wire.Data;
@@ -25,6 +26,9 @@ public readonly struct AuditRecord
     public double Version { get; init; }
 
     public double? ExpiresAt { get; init; }
+
+    /// <summary>Has a meaning only in batches.</summary>
+    internal ExpirySource ExpirySource { get; init; }
 
     public uint? ResidencyId { get; init; }
 

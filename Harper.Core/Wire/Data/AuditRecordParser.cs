@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using Harper.Core.Keys;
+using Harper.Core.Records;
 using Harper.Core.Transactions;
 
 namespace Harper.Core.Wire.Data;
@@ -17,7 +18,8 @@ internal static class AuditRecordParser
     {
         var reader = new EntryReader(entry);
         if (reader.Remaining > 8 && (reader.Peek == PreviousTime || IsPlaceholder(entry.Span))) reader.Skip(8);
-        var action = reader.Varint("the action") & AuditAction.WireMask;
+        var bits = reader.Varint("the action");
+        var action = bits & AuditAction.WireMask;
         var origin = reader.Id("the origin id");
         var table = reader.Id("the table id");
         var keyLength = reader.Varint("the key length");
@@ -35,7 +37,7 @@ internal static class AuditRecordParser
             Action = action, OriginId = origin, TableId = table, Key = key, Version = version, ResidencyId = residency,
             PreviousResidencyId = previousResidency, ExpiresAt = expiresAt is { } at && double.IsFinite(at) && at > 0 ? at : null,
             Operation = operation is >= 1 and <= 3 ? (OriginatingOperation)operation : OriginatingOperation.None,
-            User = user, Value = reader.Rest(),
+            User = user, Value = reader.Rest(), ExpirySource = (ExpirySource)((bits >> AuditAction.ExpirySourceShift) & 3),
         };
     }
 

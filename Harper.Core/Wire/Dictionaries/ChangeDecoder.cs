@@ -53,6 +53,7 @@ internal readonly struct ChangeDecoder(IncomingDictionary dictionary, int messag
         var stamp = new Stamp(record.Version, dictionary.Origin(record.OriginId));
         var key = record.Value.Length > LongValueBytes ? new RecordKey(record.Key.ToArray()) : Copy(record.Key.Span);
         var change = new Change(table.Name, key, Kind(record), EncodedRecord.Empty, record.ExpiresAt, record.Operation);
+        if (!fromOriginal && (record.Action & AuditAction.FixedExpiry) != 0) change = change.Expiring(ExpiryRule.Bounded(record.ExpiresAt), record.ExpirySource);
         var received = new ReceivedChange(Classify(record), change, stamp) { ResidencyId = record.ResidencyId };
         if (!KeyCodec.IsWellFormed(key.Span)) return Undecodable(received, record, "the key is no key");
         if (received.Kind is ReceivedKind.Stub or ReceivedKind.Ignored || !record.HasValue) return received;

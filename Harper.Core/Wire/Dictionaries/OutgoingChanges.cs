@@ -241,12 +241,13 @@ public sealed class OutgoingChanges(NodeName self, bool batches, bool parts, lon
         else if (hasValue)
         {
             action |= change.Kind == ChangeKind.Put ? AuditAction.FullValue : AuditAction.PartialValue;
+            if (batches && change.IsExpiryFixed) action |= AuditAction.FixedExpiry | ((uint)change.ExpirySource << AuditAction.ExpirySourceShift);
             head = table.HeadOf(shape);
             value = change.Value.Values.Span;
         }
         else value = Nil;
         AuditRecordWriter.Write(
-            _entries, action, origin, definition.Id, change.Key.Span, version, isStub ? null : change.ExpiresAt,
+            _entries, action, origin, definition.Id, change.Key.Span, version, isStub ? null : ExpiryRule.ToSend(change, definition),
             isStub ? OriginatingOperation.None : change.Operation, _user.Write(user), head, value);
     }
 

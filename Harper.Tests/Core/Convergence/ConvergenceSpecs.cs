@@ -21,6 +21,11 @@ public sealed class ConvergenceSpecs
         Assert.Empty(diverging);
     }
 
+    /// <summary>Rule 10. Each writer has seen some of the other changes, and an attribute says when the record expires.</summary>
+    [Fact]
+    public void Any_order_of_arrival_with_evictions_in_between_should_give_the_same_row_with_the_time_of_its_field() =>
+        Assert.Empty(Seeds(Histories / 2).Where(seed => !ExpiresAlike(seed)).Take(3).ToList());
+
     [Fact]
     public void Nodes_should_hold_the_same_rows_after_any_history_of_writes_cuts_relays_trims_and_copies()
     {
@@ -62,6 +67,36 @@ public sealed class ConvergenceSpecs
     }
 
     private static ParallelQuery<int> Seeds(int count) => ParallelEnumerable.Range(0, count).WithDegreeOfParallelism(2);
+
+    private static bool ExpiresAlike(int seed)
+    {
+        var random = new Random(seed);
+        var changes = new ModelChanges(random);
+        var rule = new ExpiryRule(random.Next(2) == 0 ? null : 100, random.Next(2) == 0 ? "x" : "c");
+        var history = new List<(Stamp Stamp, Change Change)>();
+        for (var version = 1; version <= 2 + (seed % 7); version++)
+        {
+            var write = changes.Next() with { ExpiresAt = random.Next(6) == 0 ? random.Next(20, 30) : null };
+            history.Add((new Stamp(version, new NodeName("a")), rule.Fix(write, Merged(history.Where(_ => random.Next(3) > 0)), version)));
+        }
+
+        var first = Merged(history)!;
+        var inField = ExpiryRule.Bounded(ExpiryRule.TimeIn(Counter.Visible(first, rule.Field!).Span));
+        if (inField is not null && first.ExpirySource != ExpirySource.Own && first.ExpiresAt != inField) return false;
+        return Enumerable.Range(0, 3).All(_ => RowEquality.Same(first, Merged(history.Concat(history.Take(2)).OrderBy(_ => random.Next()))));
+
+        Row? Merged(IEnumerable<(Stamp Stamp, Change Change)> arrivals)
+        {
+            Row? row = null;
+            foreach (var (stamp, change) in arrivals)
+            {
+                if (row is { Exists: true, ExpiresAt: not null } && random.Next(3) == 0) row = row with { IsEvicted = true };
+                row = RowMerge.Apply(row, change, stamp, rule).Row;
+            }
+
+            return row;
+        }
+    }
 
     private static bool OrderIndependent(int seed)
     {

@@ -9,7 +9,7 @@ internal static class RowEquality
     {
         if (left is null || right is null) return left is null && right is null;
         if (ReferenceEquals(left, right)) return true;
-        return left.Base == right.Base && left.Alive == right.Alive && left.ExpiresAt == right.ExpiresAt
+        return left.Base == right.Base && left.Alive == right.Alive && left.ExpiresAt == right.ExpiresAt && left.ExpirySource == right.ExpirySource
             && left.Patched.Length == right.Patched.Length && left.Adds.Length == right.Adds.Length
             && left.Patched.All(right.Patched.Contains) && left.Adds.All(right.Adds.Contains) && SameValues(left, right);
     }

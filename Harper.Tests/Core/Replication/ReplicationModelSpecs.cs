@@ -63,6 +63,25 @@ public sealed class ReplicationModelSpecs
         Assert.True(world.Converges(out _) || world.Converges(out why), why);
     });
 
+    /// <summary>Rule 10. Without the field, each node changes its expiration at any time.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Records_that_expire_and_are_evicted_at_any_time_should_be_the_same_everywhere(bool hasField)
+    {
+        var evicted = 0L;
+        foreach (var seed in Enumerable.Range(0, LongRun.Scale(25, 3000)))
+        {
+            var world = new ReplicationWorld(seed, sync: true);
+            var expiry = world.Expire(hasField);
+            world.Run(new Random(seed).Next(100, 1500));
+            evicted += expiry.Evicted;
+            Assert.True(world.Converges(out var why) && !world.Compared, $"seed {seed}: {why}");
+        }
+
+        Assert.True(evicted > 100, $"only {evicted} rows were evicted");
+    }
+
     /// <summary>How many of them needed a comparison.</summary>
     private static int Check(int seeds, bool sync, int first = 0, int? mayCompare = null, bool flows = false, bool loses = false, bool drops = false)
     {

@@ -112,6 +112,12 @@ internal sealed class ReplicationWorld
     /// <summary>From now on the table is spread, under rules that change.</summary>
     public SimulatedResidency Spread(int fewestCopies, bool settles) => Residency = new SimulatedResidency(_random, _nodes, Table, IsLinked, fewestCopies, settles);
 
+    /// <summary>Null: no record expires.</summary>
+    public SimulatedExpiry? Expiry { get; private set; }
+
+    /// <summary>From now on records expire, and nodes evict them.</summary>
+    public SimulatedExpiry Expire(bool hasField) => Expiry = new SimulatedExpiry(_random, _nodes, Table, hasField);
+
     public double Time { get; private set; } = 1_764_000_000_000;
 
     public IEnumerable<string> Notes => _notes;
@@ -195,6 +201,7 @@ internal sealed class ReplicationWorld
         foreach (var session in _sessions.Where(session => !IsLinked(session.Receiver, session.Sender)).ToList()) session.Close("link down");
         _flows?.OpenAll();
         Residency?.Heal();
+        Expiry?.Heal();
         for (var i = 0; i < 60_000; i++)
         {
             Time += _random.Next(3);
@@ -281,6 +288,7 @@ internal sealed class ReplicationWorld
     {
         _flows?.Tell(_sessions);
         Residency?.Move();
+        Expiry?.Move();
         var (receiver, sender) = (_nodes[_random.Next(_nodes.Count)], _nodes[_random.Next(_nodes.Count)]);
         if (receiver.HasCommits && _random.Next(3) == 0) receiver.CommitSome(_random.Next(1, 5));
         if (receiver == sender || !IsLinked(receiver, sender)) return;
@@ -305,7 +313,8 @@ internal sealed class ReplicationWorld
         {
             var change = _changes.Next();
             var mode = change.Kind switch { ChangeKind.Delete => WriteMode.Delete, ChangeKind.Put => WriteMode.Put, _ => WriteMode.Patch };
-            writes.Add(new LocalWrite(table, KeyCodec.FromNumber(key), mode, change.Value));
+            var write = new LocalWrite(table, KeyCodec.FromNumber(key), mode, change.Value);
+            writes.Add(Expiry?.Timed(write, node) ?? write);
         }
 
         node.Enqueue(new CommitRequest.Local(writes.DrainToImmutable(), "HDB_ADMIN"), _ => { });
@@ -346,6 +355,7 @@ internal sealed class ReplicationWorld
 
     private string? Differences()
     {
+        if (Expiry is not null) return Expiry.Differences();
         var digests = _nodes.Select(Digest).ToList();
         if (digests.All(digest => digest == digests[0])) return Residency?.Misplaced();
         return string.Join('\n', _nodes.Select(Rows));

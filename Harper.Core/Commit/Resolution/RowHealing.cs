@@ -1,0 +1,90 @@
+using System.Collections.Immutable;
+using Harper.Core.Identity;
+using Harper.Core.Positions;
+using Harper.Core.Records;
+using Harper.Core.Transactions;
+using Harper.Core.Values;
+
+namespace Harper.Core.Commit;
+
+/// <summary>
+/// Decides where a row from another node of ours and the row here contradict each other (rule 34). Version 0.1.0 evicted a row by a tombstone with the row's
+/// stamp, which later passed for a delete, and gave a row the time that each node's own schema said.
+/// </summary>
+internal static class RowHealing
+{
+    /// <summary>For each origin: the version up to which the rows of the table have taken all of its changes.</summary>
+    public static ImmutableDictionary<NodeName, double> Taken(ReplicationPositions positions, long quarantined, TableName table) =>
+        positions.Through.RemoveRange(positions.Through.Keys.Where(origin => !IsWhole(positions, quarantined, table, origin)));
+
+    /// <summary>Clears away what would keep the first change from healing the row. False: that change is wrong, or was counted already.</summary>
+    /// <param name="rest">The change, and those behind it.</param>
+    /// <param name="theirs">What the other node had <see cref="Taken"/> before it read its row; null: it is not known.</param>
+    public static bool Admit(CommitGroup group, PendingRow row, ReadOnlySpan<CopiedChange> rest, ImmutableDictionary<NodeName, double>? theirs)
+    {
+        var (change, stamp) = rest[0];
+        if (change is { Kind: ChangeKind.Delete, ExpiresAt: not null }) return false;
+        if (row.Current is not { } current) return true;
+        if (current.IsGoneHere)
+        {
+            var last = OfOneRow(rest)[^1];
+            if (!row.Table.Definition.IsThinned && (last.Stamp > current.Base || (last.Stamp == current.Base && !(last.Change.ExpiresAt <= group.Now))))
+                group.Replace(row, null);
+            return true;
+        }
+
+        var expires = row.Table.Expiry != default || current.ExpiresAt is not null;
+        if (change.Kind == ChangeKind.Delete)
+        {
+            // A delete that this node had taken would be the base of the row, so the change with this stamp was none.
+            return !current.Alive || !(current.Has(stamp) || (expires && current.Latest > stamp && HasTaken(group, row, stamp)));
+        }
+
+        if (change.Kind == ChangeKind.Put && !current.Alive && stamp <= current.Base)
+        {
+            var wasNoDelete = expires && current.HasValues && theirs?.GetValueOrDefault(current.Base.Origin) >= current.Base.Version;
+            foreach (ref readonly var copied in OfOneRow(rest)) wasNoDelete |= copied.Stamp == current.Base;
+            if (wasNoDelete) group.Replace(row, current with { Base = default });
+        }
+
+        return true;
+    }
+
+    /// <summary>Whether the change has an addition that the value here holds already, because this node has settled before the other one (rule 33).</summary>
+    public static bool IsAddedUp(CommitGroup group, PendingRow row, in CopiedChange copied)
+    {
+        var stamp = copied.Stamp;
+        if (copied.Change.Kind != ChangeKind.Patch || row.Stored is not { Alive: true } stored || stored.Base != row.Current?.Base) return false;
+        if (stamp.Version > group.Positions.Settled.GetValueOrDefault(stamp.Origin).Through || !HasTaken(group, row, stamp)) return false;
+        for (var reader = new RecordReader(copied.Change.Value); reader.MoveNext();)
+            if (Counter.TryReadAdd(reader.Value, out _)) return true;
+        return false;
+    }
+
+    /// <summary>Takes the other node's time for the same latest change if it is better founded, or else later. Returns whether the time moved.</summary>
+    public static bool TakeTime(CommitGroup group, PendingRow row, in CopiedChange copied)
+    {
+        var change = copied.Change;
+        if (change.Kind == ChangeKind.Delete || row.Current is not { HasValues: true } current) return false;
+        var (here, there) = ((current.ExpirySource, current.ExpiresAt ?? ExpiryRule.Never), (change.ExpirySource, change.ExpiresAt ?? ExpiryRule.Never));
+        if (there.CompareTo(here) <= 0 || current.Latest != copied.Stamp) return false;
+        var healed = row.Table.Expiry.Follow(current.Expiring(change.ExpiresAt, change.ExpirySource));
+        if (healed.ExpiresAt == current.ExpiresAt && healed.ExpirySource == current.ExpirySource) return false;
+        group.Replace(row, healed with { IsEvicted = false });
+        return healed.ExpiresAt != current.ExpiresAt;
+    }
+
+    private static bool HasTaken(CommitGroup group, PendingRow row, Stamp stamp) =>
+        group.Positions.Through.GetValueOrDefault(stamp.Origin) >= stamp.Version
+        && IsWhole(group.Positions, group.State.Quarantine.Transactions, row.Table.Name, stamp.Origin);
+
+    private static bool IsWhole(ReplicationPositions positions, long quarantined, TableName table, NodeName origin) =>
+        quarantined == 0 && positions.Since is null && positions.CoveredOf(origin).Allows(table);
+
+    private static ReadOnlySpan<CopiedChange> OfOneRow(ReadOnlySpan<CopiedChange> changes)
+    {
+        var count = 1;
+        while (count < changes.Length && changes[count].Change.Key == changes[0].Change.Key && changes[count].Change.Table == changes[0].Change.Table) count++;
+        return changes[..count];
+    }
+}
