@@ -13,6 +13,12 @@ const { setImmediate } = require('web/timers');
 /** On the class of a table: its Store. */
 const STORE = Symbol('store');
 
+/** When a record that a client writes to a cache expires, if its request says so by `Cache-Control: max-age`. */
+function endOfMaxAge(context) {
+	const seconds = /(?:^|,)\s*max-age="?(\d+)/i.exec(context.headers.get('cache-control') ?? '')?.[1];
+	return seconds === undefined ? undefined : Date.now() + Number(seconds) * 1000;
+}
+
 class Table extends Resource {
 	#store = this.constructor[STORE];
 	#shown;
@@ -164,7 +170,7 @@ class Table extends Resource {
 	/** @param method what a source is asked to do as well */
 	#write(method, mode, id, content, result, shows = true) {
 		const [store, context, admitted] = [this.#store, this.getContext(), this.#admitted];
-		const options = { reader: admitted?.reader, expiresAt: context?.expiresAt };
+		const options = { reader: admitted?.reader, expiresAt: context?.expiresAt ?? (store.cache && admitted ? endOfMaxAge(context) : undefined) };
 		return writing(context, (transaction) => when(content, (record) => {
 			if (shows) transaction.save(store.watchKey(id));
 			if (transaction.open) guard(transaction, store, id, admitted?.target.id === id);
