@@ -14,7 +14,7 @@ internal static class RecordOutput
     /// <param name="derived">Writes the record in place of <paramref name="selection"/>, with computed attributes and related records.</param>
     public static void Write(in VisibleRecord found, IReadView? texts, JsonSelection? selection, Utf8JsonWriter json, SelectionWriter? derived = null)
     {
-        var record = texts is null ? found : texts.WithTexts(found);
+        var record = texts is null || ExactValue.IsExport(json) ? found : texts.WithTexts(found);
         if (derived is not null) derived.Write(record, json);
         else if (selection is null) JsonRecordWriter.Write(record.Record, json);
         else JsonRecordWriter.Write(record.Record, selection, json);

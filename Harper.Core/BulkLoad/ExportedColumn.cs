@@ -4,7 +4,7 @@ namespace Harper.Core.BulkLoad;
 /// <param name="type">The declared type, or that of the elements of a declared list; null: none is known.</param>
 internal sealed class ExportedColumn(string name, string? type)
 {
-    private bool _hasTexts, _hasLookalikes;
+    private bool _hasLookalikes;
 
     public string Name { get; } = name;
 
@@ -25,11 +25,13 @@ internal sealed class ExportedColumn(string name, string? type)
     /// <summary>Values that JSON has no form for, such as infinite numbers.</summary>
     public long Unwritable { get; set; }
 
+    public long Texts { get; private set; }
+
     /// <summary>Texts that are JSON objects or lists.</summary>
     public long JsonTexts { get; private set; }
 
     /// <summary>Whether the values change when the file does not show that quotes mark texts.</summary>
-    public bool NeedsQuotes => _hasLookalikes || (_hasTexts && HasContainers && !IsTyped);
+    public bool NeedsQuotes => _hasLookalikes || (Texts > 0 && HasContainers && !IsTyped);
 
     public bool HasContainers { get; set; }
 
@@ -40,9 +42,10 @@ internal sealed class ExportedColumn(string name, string? type)
 
     public void AddText(string text)
     {
-        _hasTexts = true;
+        Texts++;
         if (IsTyped) _hasLookalikes |= text == @"\N" || (type == "Bytes" && (text.Length == 0 || CellCoercion.IsNull(text)));
         else if (CellCoercion.IsContainer(text)) JsonTexts++;
-        else _hasLookalikes = _hasLookalikes || CellCoercion.IsFlag(text) || CellCoercion.IsNull(text) || CellCoercion.MarksOf(text, isDeclared: false) != NumberMarks.None;
+        else if (!_hasLookalikes)
+            _hasLookalikes = CellCoercion.IsFlag(text) || CellCoercion.IsNull(text) || CellCoercion.MarksOf(text, isDeclared: false) != NumberMarks.None;
     }
 }

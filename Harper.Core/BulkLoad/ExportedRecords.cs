@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Collections.Frozen;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using Harper.Core.Json;
@@ -29,6 +30,9 @@ internal sealed class ExportedRecords(bool isCsv, TableDefinition? table, Func<s
 
     public bool IsCsv { get; } = isCsv;
 
+    /// <summary>Names under which a statement may have blobs. It gives those of text as plain texts.</summary>
+    public IReadOnlySet<string> MayBeBlobs { get; init; } = FrozenSet<string>.Empty;
+
     /// <param name="record">An object that may hold <see cref="ExactValue"/>s.</param>
     /// <returns>Valid until the next call.</returns>
     public ReadOnlySpan<byte> Plain(ReadOnlySpan<byte> record)
@@ -43,7 +47,7 @@ internal sealed class ExportedRecords(bool isCsv, TableDefinition? table, Func<s
             using var output = new Utf8JsonWriter(_plain, Relaxed);
             Walk(record, output);
         }
-        else if (IsCsv) Walk(record, null);
+        else if (IsCsv || MayBeBlobs.Count > 0) Walk(record, null);
         var plain = isPlain ? record : _plain.WrittenSpan;
         if (plain.Length > JsonBatches.MaxRecordBytes) _tooLong++;
         return plain;
@@ -54,21 +58,28 @@ internal sealed class ExportedRecords(bool isCsv, TableDefinition? table, Func<s
     {
         const string declare = "unless the table declares the type";
         if (Counted(column => column.LostBlobs, "blob") is { } lost)
-            yield return $"{lost} that the file has as null, because the content is not on this node or is above {MaxContentBytes >> 20} MiB in one record: a backup has all";
-        if (Counted(column => column.Unwritable, "value") is { } odd) yield return $"{odd} that the file has as null, because it has no form for them, such as infinite numbers";
+            yield return $"{lost} that the file has as null, because the content is not on this node"
+                + $" or is above {MaxContentBytes >> 20} MiB in one record: a backup has all";
+        if (Counted(column => column.Unwritable, "value") is { } odd)
+            yield return $"{odd} that the file has as null, because it has no form for them, such as infinite numbers";
         if (_tooLong > 0) yield return $"Records above {JsonBatches.MaxRecordBytes / 1_000_000} MB cannot be loaded, and the file has {_tooLong}";
         if (Counted(column => column.IsTyped ? 0 : column.Dates, "date") is { } dates) yield return $"{dates} that a load reads as text, {declare} Date";
-        if (Counted(column => column.IsTyped ? 0 : column.Binaries, "binary value") is { } bytes) yield return $"{bytes} that a load reads as text, {declare} Bytes";
+        if (Counted(column => column.IsTyped ? 0 : column.Binaries, "binary value") is { } bytes)
+            yield return $"{bytes} that a load reads as text, {declare} Bytes";
         if (Counted(column => column.IsTyped ? 0 : column.Blobs, "blob") is { } blobs) yield return $"{blobs} that a load reads as an object, {declare} Blob";
+        if (Counted(column => MayBeBlobs.Contains(column.Name) ? column.Texts : 0, "text") is { } plain)
+            yield return $"{plain} without a content type, as SQL gives blobs of text: export a search to keep the type";
         if (!IsCsv) yield break;
         if (Counted(column => column.JsonTexts, "text") is { } texts)
         {
             var first = _columns.Values.First(column => column.JsonTexts > 0).Name;
             yield return $"{texts} that a load reads as JSON, unless it is told 'types': {{\"{first}\": \"String\"}}. An export as JSON keeps them apart";
         }
-        if (_columns.Values.FirstOrDefault(column => column.HasListsAsKeys) is { } key) yield return $"'{key.Name}' has lists that a load reads as text: export as JSON";
+        if (_columns.Values.FirstOrDefault(column => column.HasListsAsKeys) is { } key)
+            yield return $"'{key.Name}' has lists that a load reads as text: export as JSON";
         if (_columns.Keys.FirstOrDefault(name => name != CsvColumns.Clean(name)) is { } spaced)
-            yield return $"A load takes the spaces from around the name '{spaced}', unless it is told 'columns': {{\"{CsvColumns.Clean(spaced)}\": \"{spaced}\"}}";
+            yield return $"A load takes the spaces from around the name '{spaced}',"
+                + $" unless it is told 'columns': {{\"{CsvColumns.Clean(spaced)}\": \"{spaced}\"}}";
         var hasAbsent = _columns.Values.Any(column => column.Present < _records);
         if (!_hasBareCells && !hasAbsent && _columns.Values.Any(column => column.NeedsQuotes))
             yield return "Every value stands in quotes, so a load may take texts for numbers, booleans or null, unless it is told 'quotes': 'text'";
@@ -96,7 +107,7 @@ internal sealed class ExportedRecords(bool isCsv, TableDefinition? table, Func<s
                 WriteExact(ExactValue.Read(json.ValueSpan), column!, isCell: json.CurrentDepth == 1, output!);
                 continue;
             }
-            else if (IsCsv && json.CurrentDepth == 1) LookAtCell(ref json, column!);
+            else if (json.CurrentDepth == 1 && (IsCsv || MayBeBlobs.Contains(column!.Name))) LookAtCell(ref json, column!);
             if (output is not null) Copy(ref json, output);
         }
     }
@@ -104,7 +115,8 @@ internal sealed class ExportedRecords(bool isCsv, TableDefinition? table, Func<s
     private void LookAtCell(ref Utf8JsonReader json, ExportedColumn column)
     {
         if (json.TokenType == JsonTokenType.String) column.AddText(json.GetString()!);
-        else if (json.TokenType is JsonTokenType.StartArray or JsonTokenType.StartObject or JsonTokenType.EndArray or JsonTokenType.EndObject) column.HasContainers = true;
+        else if (json.TokenType is JsonTokenType.StartArray or JsonTokenType.StartObject or JsonTokenType.EndArray or JsonTokenType.EndObject)
+            column.HasContainers = true;
         else _hasBareCells = true;
     }
 

@@ -22,7 +22,8 @@ internal static class ToldTypes
     {
         var types = new Dictionary<string, string>();
         if (check.Fields.Element("types") is not { ValueKind: not JsonValueKind.Null } given) return FrozenDictionary<string, string>.Empty;
-        if (given.ValueKind != JsonValueKind.Object) check.Problem("'types' must be an object with the names of columns and their types, such as {\"zip\": \"String\"}");
+        if (given.ValueKind != JsonValueKind.Object)
+            check.Problem("'types' must be an object with the names of columns and their types, such as {\"zip\": \"String\"}");
         else
         {
             foreach (var column in given.EnumerateObject())
@@ -55,7 +56,8 @@ internal static class ToldTypes
             case "Bytes" when Base64.IsValid(cell):
                 if (json is not null) WriteExact(json, value => new ValueWriter(value).Binary(Convert.FromBase64String(cell)));
                 return true;
-            case "BigInt" when cell.Length <= MaxDigits && BigInteger.TryParse(Plain(cell, rules), NumberStyles.Integer, CultureInfo.InvariantCulture, out var whole):
+            case "BigInt" when cell.Length <= MaxDigits
+                && BigInteger.TryParse(Plain(cell, rules), NumberStyles.Integer, CultureInfo.InvariantCulture, out var whole):
                 json?.WriteRawValue(whole.ToString(CultureInfo.InvariantCulture));
                 return true;
             case "Int" or "Long" or "Float" when double.TryParse(Plain(cell, rules), NumberStyles.Float, CultureInfo.InvariantCulture, out var number)

@@ -114,6 +114,18 @@ public sealed class JobsSpecs : HarperTestKit
         Assert.Equal("The node stopped before the job ended.", Row(again, "left")["message"]);
     }
 
+    [Fact]
+    public async Task A_job_that_was_cancelled_just_before_a_crash_should_not_be_resumed()
+    {
+        var node = await StartAsync();
+        await new JobTable(node.Databases.Find(DatabaseName.System)!).WriteAsync(new JobRow("cut", "load", "ann", JobStatus.InProgress, 1, 2) { CancelledBy = "ann" });
+        var dropped = new TaskCompletionSource();
+        await node.Jobs.StartAsync("cut", "load", "ann", (_, _) => Task.FromResult("resumed"), () => Task.FromResult(dropped.TrySetResult()));
+        await dropped.Task.WaitAsync(Wait.Deadline, Cancellation);
+        await Wait.UntilAsync(() => Row(node, "cut")["status"] == JobStatus.Error, "it ends");
+        Assert.Equal("The job was cancelled by ann", Row(node, "cut")["message"]);
+    }
+
     private Task<RunningNode> StartAsync(NodeSettings? settings = null) =>
         RunningNode.StartAsync(Sys, RealServices(_stores, settings), NodeChildren.None, Cancellation);
 

@@ -82,7 +82,8 @@ public sealed class ColumnTypeSpecs : IDisposable
     public async Task The_last_cell_of_a_long_file_should_count_for_its_column()
     {
         // The dates become clear only below the lines at which a first check gives up.
-        await _node.Node.DoAsync("""{"operation":"create_table","table":"days","primary_key":"id","attributes":[{"name":"id"},{"name":"day","type":"Date"}]}""");
+        await _node.Node.DoAsync(
+            """{"operation":"create_table","table":"days","primary_key":"id","attributes":[{"name":"id"},{"name":"day","type":"Date"}]}""");
         var file = "id,day,v\n" + string.Concat(Enumerable.Range(1, 2500).Select(i => $"{i},01/02/2024,{i}\n")) + "A1,31/12/2024,0042\n";
         var load = await _node.LoadAsync("days", Encoding.UTF8.GetBytes(file));
         Assert.True(load.IsComplete, load.Message);

@@ -69,7 +69,8 @@ public sealed class ExportedRecordSpecs(TransferNode shared) : IClassFixture<Tra
     public async Task Texts_should_come_back_as_they_were_with_their_time_of_creation(string format)
     {
         var (from, to) = (await NewTableAsync(), await NewTableAsync());
-        var records = Texts.Select((text, i) => new Dictionary<string, object?> { ["id"] = $"-{i}", ["=v"] = text, ["mixed"] = i % 2 == 0 ? i : i == 1 ? null : text });
+        var records = Texts.Select((text, i) =>
+            new Dictionary<string, object?> { ["id"] = $"-{i}", ["=v"] = text, ["mixed"] = i % 2 == 0 ? i : i == 1 ? null : text });
         await _node.DoAsync(new { operation = "insert", table = from, records });
         var (file, job) = await ExportAsync(Search(from), format);
         Assert.Null(job["result"]!["notes"]);
@@ -94,6 +95,29 @@ public sealed class ExportedRecordSpecs(TransferNode shared) : IClassFixture<Tra
         Assert.Null(job["result"]!["notes"]);
         await shared.JobAsync($$"""{"operation":"csv_file_load","table":"Copy","file_path":"{{file}}"}""");
         await AssertSameAsync("Kind", "Copy");
+    }
+
+    [Theory]
+    [InlineData("csv")]
+    [InlineData("json")]
+    public async Task Blobs_should_come_back_with_their_content_and_type(string format)
+    {
+        var picture = Convert.ToBase64String([.. Enumerable.Range(0, 200_000).Select(i => (byte)(i * 7))]);
+        await shared.DoAsync($$$"""
+            {"operation":"upsert","table":"Asset","records":[{"id":"1","file":{"contentType":"image/png","base64":"{{{picture}}}"}},
+            {"id":"2","file":{"contentType":"text/html","base64":"PGI+"}}]}
+            """);
+        await shared.DoAsync("""{"operation":"delete","table":"Spare","ids":["1","2"]}""");
+        var (file, job) = await ExportAsync(Search("Asset"), format);
+        Assert.Null(job["result"]!["notes"]);
+        var exported = await File.ReadAllTextAsync(file, TestContext.Current.CancellationToken);
+        Assert.All([picture, "text/html", "PGI+"], part => Assert.Contains(part, exported, StringComparison.Ordinal));
+        await shared.JobAsync($$"""{"operation":"csv_file_load","table":"Spare","file_path":"{{file}}"}""");
+        Assert.Equal(exported, await File.ReadAllTextAsync((await ExportAsync(Search("Spare"), format)).File, TestContext.Current.CancellationToken));
+
+        (file, job) = await ExportAsync("""{"operation":"sql","sql":"SELECT id, file FROM Asset"}""", format);
+        Assert.Contains(picture, await File.ReadAllTextAsync(file, TestContext.Current.CancellationToken), StringComparison.Ordinal);
+        Assert.Contains("'file' has 1 text without a content type", (string?)job["message"], StringComparison.Ordinal);
     }
 
     [Fact]
@@ -144,8 +168,9 @@ public sealed class ExportedRecordSpecs(TransferNode shared) : IClassFixture<Tra
 
     private async Task<(string File, JsonNode Job)> ExportAsync(string search, string format, string options = "")
     {
-        var job = await shared.JobAsync(
-            $$"""{"operation":"export_local","format":"{{format}}","path":"{{_node.Folder.Path}}","filename":"out","search_operation":{{search}}{{options}}}""");
+        var job = await shared.JobAsync($$"""
+            {"operation":"export_local","format":"{{format}}","path":"{{_node.Folder.Path}}","filename":"out","search_operation":{{search}}{{options}}}
+            """);
         return ((string)job["result"]!["path"]!, job);
     }
 

@@ -54,6 +54,7 @@ public sealed class JobControlSpecs(TransferNode shared) : IClassFixture<Transfe
 
         Assert.Equal("200 []", await AskAsync("ann", new { operation = "get_job", id = others }));
         Assert.StartsWith("404 ", await AskAsync("ann", new { operation = "cancel_job", id = others }), StringComparison.Ordinal);
+        Assert.StartsWith("404 ", await AskAsync("ann", new { operation = "cancel_job", id = new string('x', 5000) }), StringComparison.Ordinal);
         Assert.StartsWith("409 ", await AskAsync("ann", new { operation = "cancel_job", id = own["job_id"] }), StringComparison.Ordinal);
         Assert.Contains("COMPLETE", await AskAsync("ann", new { operation = "get_job", id = own["job_id"] }), StringComparison.Ordinal);
         var listed = JsonNode.Parse((await AskAsync("ann", AllJobs))[4..])!.AsArray();
@@ -78,8 +79,8 @@ public sealed class JobControlSpecs(TransferNode shared) : IClassFixture<Transfe
     {
         await shared.DoAsync("""{"operation":"create_table","table":"old","primary_key":"id"}""");
         await shared.DoAsync("""{"operation":"insert","table":"old","records":[{"id":1}]}""");
-        Assert.Equal(
-            "COMPLETE 1 of 1 record successfully deleted", await _node.JobAsync(new { operation = "delete_records_before", table = "old", date = "2200-01-01" }));
+        var end = await _node.JobAsync(new { operation = "delete_records_before", table = "old", date = "2200-01-01" });
+        Assert.Equal("COMPLETE 1 of 1 record successfully deleted", end);
     }
 
     [Theory]
@@ -90,7 +91,8 @@ public sealed class JobControlSpecs(TransferNode shared) : IClassFixture<Transfe
     {
         using StringWriter output = new(), errors = new();
         var target = $"http://admin:{SecuredNode.Password}@{_node.Address}:9925";
-        Assert.Equal(code, await OperationCommand.RunAsync("csv_data_load", ["table=Note", data, option], target, null, output, errors, TestContext.Current.CancellationToken));
+        var cancellation = TestContext.Current.CancellationToken;
+        Assert.Equal(code, await OperationCommand.RunAsync("csv_data_load", ["table=Note", data, option], target, null, output, errors, cancellation));
         Assert.Contains("job_id", output.ToString(), StringComparison.Ordinal);
         Assert.Contains(said, errors.ToString(), StringComparison.Ordinal);
     }

@@ -70,7 +70,8 @@ public sealed class ScriptedObjectSpecs : IDisposable
                 call.Response.OutputStream.Write(Content.AsSpan(0, 5));
             }
         });
-        await Wait.AtSomePaceAsync(TimeSpan.FromMilliseconds(500), pace => DownloadAsync(new S3ObjectStore { Silence = pace }).WaitAsync(pace * 10, Cancellation));
+        await Wait.AtSomePaceAsync(
+            TimeSpan.FromMilliseconds(500), pace => DownloadAsync(new S3ObjectStore { Silence = pace }).WaitAsync(pace * 10, Cancellation));
         Assert.Equal(Content, await System.IO.File.ReadAllBytesAsync(File, Cancellation));
     }
 
@@ -110,7 +111,8 @@ public sealed class ScriptedObjectSpecs : IDisposable
     {
         Serve(call =>
         {
-            if (call.Request.HttpMethod == "POST") Answer(call, 200, "<InitiateMultipartUploadResult><UploadId>mine</UploadId></InitiateMultipartUploadResult>"u8.ToArray());
+            if (call.Request.HttpMethod == "POST")
+                Answer(call, 200, "<InitiateMultipartUploadResult><UploadId>mine</UploadId></InitiateMultipartUploadResult>"u8.ToArray());
             else if (call.Request.HttpMethod == "DELETE") Answer(call, 204, []);
             else if (call.Request.QueryString["partNumber"] == "1") Take(call);
             else
@@ -120,7 +122,8 @@ public sealed class ScriptedObjectSpecs : IDisposable
             }
         });
         await System.IO.File.WriteAllBytesAsync(File, new byte[(8 << 20) + 1], Cancellation);
-        var failure = await Assert.ThrowsAsync<OperationError>(() => new S3ObjectStore().UploadAsync(Place, Policy, File, "text/csv", false, (_, _) => { }, Cancellation));
+        var failure = await Assert.ThrowsAsync<OperationError>(
+            () => new S3ObjectStore().UploadAsync(Place, Policy, File, "text/csv", false, (_, _) => { }, Cancellation));
         Assert.Contains("AccessDenied", failure.Message, StringComparison.Ordinal);
         Assert.Equal(["POST ", "PUT mine", "PUT mine", "DELETE mine"], _asked);
     }

@@ -10,7 +10,7 @@ namespace Harper.Tests.Operations;
 public sealed class TransferNode : IAsyncLifetime
 {
     private const string Fields = """
-        id: ID @primaryKey  text: String  tags: [String]  days: [Date]  day: Date  raw: Bytes  big: BigInt  any: Any  file: Blob
+        id: ID @primaryKey  text: String  tags: [String]  days: [Date]  day: Date  raw: Bytes  big: BigInt  any: Any
         made: Float @createdTime
         """;
 
@@ -20,6 +20,8 @@ public sealed class TransferNode : IAsyncLifetime
         type Wide @table @export { id: ID @primaryKey }
         type Kind @table @export { {{Fields}} }
         type Copy @table @export { {{Fields}} }
+        type Asset @table { id: ID @primaryKey  file: Blob }
+        type Spare @table { id: ID @primaryKey  file: Blob }
         type Dated @table @export { id: ID @primaryKey  text: String  made: Date @createdTime }
         """;
 

@@ -110,7 +110,9 @@ public sealed class ExportOperations : IOperationFamily
         var entry = _find(arguments.Search.Text("operation")!);
         var answer = await entry.Run(new OperationCall(entry.Name, arguments.Search, call.Caller, CallOrigin.Job), stopping).ConfigureAwait(false);
         if (answer.Status != 200) throw new OperationError(answer.Status, await TextOfAsync(answer, stopping).ConfigureAwait(false));
-        var records = new ExportedRecords(arguments.IsCsv, entry.Name == "sql" ? null : TableOf(arguments.Search), ReadContent);
+        var records = entry.Name == "sql"
+            ? new ExportedRecords(arguments.IsCsv, null, ReadContent) { MayBeBlobs = BlobsOfTablesIn(arguments.Search.Text("sql") ?? "") }
+            : new ExportedRecords(arguments.IsCsv, TableOf(arguments.Search), ReadContent);
         var style = new ExportStyle(records, arguments.IsGuarded, Path.GetDirectoryName(memory.FilePath));
         var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write, BufferSize = 1 << 16, Options = FileOptions.Asynchronous };
         var file = new FileStream(path, options);
@@ -127,6 +129,13 @@ public sealed class ExportOperations : IOperationFamily
         var check = new FieldCheck(search);
         return Databases?.Find(new DatabaseName(check.Database()))?.Engine.Catalog.Find(new TableName(check.RequiredName("table")));
     }
+
+    private HashSet<string> BlobsOfTablesIn(string statement) =>
+    [
+        .. (Databases?.All ?? []).SelectMany(database => database.Engine.Catalog.Tables.Values)
+            .Where(table => statement.Contains(table.Name.Value, StringComparison.OrdinalIgnoreCase))
+            .SelectMany(table => table.Attributes).Where(attribute => attribute.Type == "Blob").Select(attribute => attribute.Name),
+    ];
 
     /// <summary>A statement may join databases. A content is named by its digest, so it is the same in whichever has it.</summary>
     private byte[]? ReadContent(string file)

@@ -91,6 +91,8 @@ internal sealed class RecordLoad(IDatabaseDirectory databases, ICsvReader csv, T
             throw OperationError.Bad($"The node was stopped after {before.Loaded} of {total} records were loaded. Their keys were made up, so the job cannot tell which the next would be: delete them, and load the file again");
         memory?.Remember(before with { IsWriting = true });
         var account = new LoadAccount(before.Loaded, before.Skipped, before.Refused);
+        // Records are counted and not batches, because another version of the node may have cut the file into other batches.
+        var (done, read) = (account.Total, 0L);
         if (input.File?.Note is { } note) account.Note([note]);
         account.Note(file.Notes);
         try
@@ -98,10 +100,12 @@ internal sealed class RecordLoad(IDatabaseDirectory databases, ICsvReader csv, T
             foreach (var batch in file.Batches())
             {
                 stopping.ThrowIfCancellationRequested();
-                if (++batches <= before.Batches) continue;
+                batches++;
+                var isFirst = read <= done;
+                if ((read += batch.Count + batch.Refused.Length) <= done) continue;
                 // The last batch before the node stopped may have been written without being remembered. So records of it that the table has already came from
                 // this load.
-                await WriteAsync(batch, account, isAgain: before.IsWriting && batches == before.Batches + 1, stopping).ConfigureAwait(false);
+                await WriteAsync(batch, account, isAgain: before.IsWriting && isFirst, stopping).ConfigureAwait(false);
                 memory?.Remember(memory.Progress with { Starts = 0, Batches = batches, Loaded = account.Loaded, Skipped = account.Skipped, Refused = account.Refused });
                 progress.Report($"loaded {account.Total} of {total} records");
             }

@@ -37,7 +37,7 @@ public sealed class JobOperations(IDatabaseDirectory databases) : IOperationFami
     private async ValueTask<OperationAnswer> CancelAsync(string id, OperationCall call, CancellationToken cancellation)
     {
         var table = new JobTable(databases.Require(DatabaseName.System, 404));
-        if (table.Find(id) is not { } job || !MaySee(call.Caller, job))
+        if (!Guid.TryParse(id, out _) || table.Find(id) is not { } job || !MaySee(call.Caller, job))
             throw OperationError.NotFound($"This node has no job with id {id}: a job is known only to the node that runs it");
         await Jobs!.CancelAsync(id, call.Caller.User ?? "a super_user").ConfigureAwait(false);
         return table.Find(id) switch

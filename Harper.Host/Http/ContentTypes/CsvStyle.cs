@@ -14,6 +14,7 @@ internal sealed record CsvStyle(bool IsGuarded, string? Folder = null, IReadOnly
     {
         if (!MediaTypeHeaderValue.TryParseList(header!, out var types)) return null;
         var parameters = types.FirstOrDefault(type => type.MediaType.Equals("text/csv", StringComparison.OrdinalIgnoreCase))?.Parameters;
-        return NameValueHeaderValue.Find(parameters, "formula-guard") is { } given && bool.TryParse(given.GetUnescapedValue().AsSpan(), out var isOn) ? isOn : null;
+        var given = NameValueHeaderValue.Find(parameters, "formula-guard");
+        return given is not null && bool.TryParse(given.GetUnescapedValue().AsSpan(), out var isOn) ? isOn : null;
     }
 }

@@ -32,7 +32,8 @@ internal sealed class HeldRows(string? folder) : IDisposable
         }
         catch (OperationError full)
         {
-            throw new OperationError(full.Status, "The rows must wait on the disk until all columns of the CSV are known, and it has no room: name the attributes, or ask for JSON");
+            throw new OperationError(
+                full.Status, "The rows must wait on the disk until all columns of the CSV are known, and it has no room: name the attributes, or ask for JSON");
         }
         _newest.ResetWrittenCount();
     }
