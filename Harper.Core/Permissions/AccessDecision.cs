@@ -13,6 +13,7 @@ public static class AccessDecision
         RolePermission role, AccessDemand demand, (string Name, string Function) operation, Func<DatabaseName, TableName, string?> keyOf)
     {
         if (role.SuperUser) return null;
+        if (role.Operations is { } listed && demand.Steps.FirstOrDefault(step => !listed.Contains(step)) is { } unlisted) return NotListed(unlisted);
         if (demand.Structure is { } structure) return OfStructure(role, structure, demand.WholeDatabase, operation);
         if (demand.Description is { } described) return OfDescription(role, described.Database, described.Table);
         var missing = ImmutableArray.CreateBuilder<MissingAccess>();
@@ -21,6 +22,8 @@ public static class AccessDecision
         if (missing.Count == 0 && invalid.Count == 0) return null;
         return new AccessRefusal { Missing = missing.ToImmutable(), Invalid = [.. invalid.Distinct()] };
     }
+
+    internal static AccessRefusal NotListed(string operation) => new() { Texts = [$"Operation '{operation}' is not in the 'operations' list of this role"] };
 
     public static AccessRefusal OnlySuperUsers(string function) => new() { Texts = [$"Operation '{function}' is restricted to 'super_user' roles"] };
 
@@ -55,15 +58,18 @@ public static class AccessDecision
             invalid.Add(role.Sees(database) && !OnlyByCluster(role, database) ? NoTable(database, table) : NoDatabase(database));
             return;
         }
-        if ((demand.Needed & ~permission.Granted) != 0)
+        // A grant that no attribute has is reported for the attributes, or for the key if the call names none.
+        var isIdle = (demand.Needed & permission.Idle) != 0;
+        var key = permission.Attributes is null ? null : keyOf(database, table);
+        if ((demand.Needed & ~(permission.Granted | permission.Idle)) != 0 || (isIdle && key is null))
         {
             missing.Add(new MissingAccess(database, table, demand.Needed, []));
             return;
         }
-        if (permission.Attributes is null || demand.Attributes.IsEmpty) return;
-        var key = keyOf(database, table);
-        invalid.AddRange(demand.Attributes.Where(name => !permission.Knows(name, name == key)).Select(name => $"Attribute '{name}' does not exist on '{database}.{table}'"));
-        var lacking = demand.Attributes.Where(name => permission.Knows(name, name == key))
+        if (permission.Attributes is null) return;
+        var named = isIdle && demand.Attributes.IsEmpty ? [key!] : demand.Attributes;
+        invalid.AddRange(named.Where(name => !permission.Knows(name, name == key)).Select(name => $"Attribute '{name}' does not exist on '{database}.{table}'"));
+        var lacking = named.Where(name => permission.Knows(name, name == key))
             .Select(name => (name, permission.Missing(name, name == key, demand.Needed))).Where(item => item.Item2 != 0).ToImmutableArray();
         if (!lacking.IsEmpty) missing.Add(new MissingAccess(database, table, Grants.None, lacking));
     }

@@ -11,6 +11,9 @@ public sealed record AccessDemand
 
     public ImmutableArray<TableDemand> Tables { get; init; } = [];
 
+    /// <summary>The operations that the call runs as its steps. A role with a list of operations must name each of them.</summary>
+    internal ImmutableArray<string> Steps { get; init; } = [];
+
     /// <summary>The database whose structure the call changes.</summary>
     public DatabaseName? Structure { get; init; }
 

@@ -23,8 +23,8 @@ public sealed class RolePermissionCheck(Func<string, DatabaseCatalog?> find, Fun
     {
         var label = char.ToUpperInvariant(name[0]) + name[1..];
         if (!fields.Has(name) || fields.IsNull(name)) _main.Add($"{label} can't be blank");
-        else if (!IsName(fields.Element(name)!.Value)) _main.Add($"{label} is invalid");
-        if (name != "role" && fields.Has("role") && !IsName(fields.Element("role")!.Value)) _main.Add("Role is invalid");
+        else if (!IsName(fields.Element(name)!.Value)) _main.Add($"{label} is invalid{Excess(fields, name)}");
+        if (name != "role" && fields.Has("role") && !IsName(fields.Element("role")!.Value)) _main.Add($"Role is invalid{Excess(fields, "role")}");
         if (!fields.Has("permission") || fields.IsNull("permission")) _main.Add("Permission can't be blank");
         else if (fields.Element("permission")!.Value is { ValueKind: JsonValueKind.Object } permission) CheckPermission(permission);
         else _main.Add("Permission must be an object");
@@ -34,6 +34,9 @@ public sealed class RolePermissionCheck(Func<string, DatabaseCatalog?> find, Fun
 
     private static bool IsName(JsonElement name) =>
         name.ValueKind == JsonValueKind.String && name.GetString() is { Length: > 0 and <= MaxNameLength } text && !text.AsSpan().ContainsAny('/', '`');
+
+    private static string Excess(OperationFields fields, string name) =>
+        fields.Text(name)?.Length > MaxNameLength ? $": it cannot exceed {MaxNameLength} characters" : "";
 
     private void CheckPermission(JsonElement permission)
     {

@@ -45,7 +45,8 @@ public static class RolePermissionReader
         foreach (var item in list.EnumerateArray())
             if (item.ValueKind == JsonValueKind.Object && item.TryGetProperty("attribute_name", out var name) && name.ValueKind == JsonValueKind.String)
                 attributes[name.GetString()!] = Grants(item) & granted & ~Permissions.Grants.Delete;
-        return new TablePermission(granted, attributes.ToFrozenDictionary(StringComparer.Ordinal));
+        var used = attributes.Values.Aggregate(granted & Permissions.Grants.Delete, static (all, one) => all | one);
+        return new TablePermission(used, attributes.ToFrozenDictionary(StringComparer.Ordinal)) { Idle = granted & ~used };
     }
 
     private static Grants Grants(JsonElement from)

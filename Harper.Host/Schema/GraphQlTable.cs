@@ -40,7 +40,7 @@ internal static class GraphQlTable
         {
             SchemaDefined = true,
             Sealed = GraphQlDirectives.Has(type, "sealed"),
-            Exported = GraphQlDirectives.Has(type, "export"),
+            Exported = GraphQlDirectives.Find(type, "export") is { } export && GraphQlDirectives.Flag(export, "rest") != false,
             ExportPath = ExportPath(type, name, problems),
             Derived = derived,
             NestedTypes = nested,

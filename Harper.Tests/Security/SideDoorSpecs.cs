@@ -13,7 +13,7 @@ public sealed class SideDoorSpecs
     {
         await using var node = await SecuredNode.StartAsync("127.19.1.1");
         await node.DoAsync("""{"operation":"create_table","table":"dog","primary_key":"id"}""");
-        await node.DoAsync("""{"operation":"add_role","role":"loader","permission":{"super_user":false,"operations":["csv_url_load","read_audit_log"]}}""");
+        await node.DoAsync("""{"operation":"add_role","role":"loader","permission":{"super_user":false,"structure_user":true,"operations":["csv_url_load","read_audit_log"]}}""");
         await node.DoAsync($$"""{"operation":"add_user","username":"loader","password":"{{SecuredNode.Password}}","role":"loader","active":true}""");
         async Task<int> StatusAsync(string user, string body) => (await node.CallAsync(body, SecuredNode.Basic(user))).Status;
 

@@ -24,7 +24,7 @@ public sealed class TransactionOperation(DataAccess data) : IOperationFamily
     ];
 
     private static AccessDemand Demand(TransactionArguments arguments) =>
-        new() { Tables = [.. arguments.Steps.Select(step => DataOperations.DemandOn(step.Arguments))] };
+        new() { Tables = [.. arguments.Steps.Select(step => DataOperations.DemandOn(step.Arguments))], Steps = [.. arguments.Steps.Select(step => step.Operation)] };
 
     private async ValueTask<OperationAnswer> RunAsync(TransactionArguments arguments, Caller caller, CancellationToken cancellation)
     {

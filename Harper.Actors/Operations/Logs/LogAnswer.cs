@@ -11,7 +11,8 @@ namespace Harper.Actors.Operations.Logs;
 
 /// <summary>Writes what a search of the log finds, each entry as soon as it is found: by time as a list, by user or by key as a list for each.</summary>
 /// <param name="keys">The keys that are searched for, in the order in which they were given.</param>
-internal sealed class LogAnswer(IDatabaseHandle database, LogArguments arguments, List<KeyName> keys, string? keyType)
+/// <param name="readable">The attributes that the caller may read; null: all.</param>
+internal sealed class LogAnswer(IDatabaseHandle database, LogArguments arguments, List<KeyName> keys, string? keyType, JsonSelection? readable)
 {
     private bool IsByKey => arguments.Search == AuditSearch.HashValue;
 
@@ -79,7 +80,7 @@ internal sealed class LogAnswer(IDatabaseHandle database, LogArguments arguments
         _ => "upsert",
     };
 
-    private static void Write(Utf8JsonWriter json, LoggedTransaction transaction, string operation, List<LoggedChange> changes)
+    private void Write(Utf8JsonWriter json, LoggedTransaction transaction, string operation, List<LoggedChange> changes)
     {
         json.WriteStartObject();
         json.WriteString("operation", operation);
@@ -98,6 +99,7 @@ internal sealed class LogAnswer(IDatabaseHandle database, LogArguments arguments
         foreach (var change in changes)
         {
             if (change.Change.Kind == ChangeKind.Delete) json.WriteNullValue();
+            else if (readable is not null) JsonRecordWriter.Write(change.Change.Value, readable, json);
             else JsonRecordWriter.Write(Placement.Hide(change.Change.Value), json);
         }
 

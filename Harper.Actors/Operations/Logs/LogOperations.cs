@@ -4,6 +4,7 @@ using Harper.Actors.Databases;
 using Harper.Actors.Jobs;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
+using Harper.Core.Json;
 using Harper.Core.Operations;
 using Harper.Core.Operations.Writes;
 
@@ -45,7 +46,9 @@ public sealed class LogOperations(IDatabaseDirectory databases, IJobs jobs) : IO
         if (arguments.Database.IsSystem && arguments.Table.Value == "hdb_user")
             throw OperationError.Forbidden("The log of 'system.hdb_user' holds the hashes of passwords, and is not shown: list_users has the present users");
         var keys = arguments.Search == AuditSearch.HashValue ? RecordKeys.ReadNames(call.Fields.Raw("search_values")!.Value, table.KeyType) : [];
-        return ValueTask.FromResult(OperationAnswer.Streamed(new LogAnswer(database, arguments, keys, table.KeyType).WriteAsync));
+        var readable = !call.Caller.SuperUser && new TableAccess(database, table, call.Caller.On(arguments.Database, arguments.Table)).Readable is { } names
+            ? new JsonSelection(names, absentAsNull: false) : null;
+        return ValueTask.FromResult(OperationAnswer.Streamed(new LogAnswer(database, arguments, keys, table.KeyType, readable).WriteAsync));
     }
 
     /// <summary>Log entries are whole transactions, so trimming a table's log trims the log of its whole database.</summary>

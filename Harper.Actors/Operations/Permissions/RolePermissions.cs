@@ -2,6 +2,7 @@ using Harper.Actors.Data;
 using Harper.Actors.Databases;
 using Harper.Actors.Users;
 using Harper.Core.Configuration;
+using Harper.Core.Identity;
 using Harper.Core.Operations;
 using Harper.Core.Permissions;
 
@@ -27,10 +28,12 @@ public sealed class RolePermissions(IDatabaseDirectory databases, IUserStore? us
         // As in the original, these tell every user that no role would help.
         if (!caller.SuperUser && entry.Name is "update" or "upsert" or "delete" or "drop_attribute" or "drop_table" or "drop_database" && call.Fields.Text("database") == "system")
             return new OperationError(403, DatabaseLookup.SystemIsInternal);
-        // An operation that a role lists asks for no rights on tables, and a load into the table of users would make its caller a super_user.
-        if (entry.Access == OperationAccess.SuperUser && !caller.SuperUser && call.Fields.Has("table") && call.Fields.Text("database") == "system")
-            return OperationError.Forbidden($"Operation '{entry.Name}' on the tables of 'system' is restricted to 'super_user' roles");
-        return entry.Access == OperationAccess.User && !caller.SuperUser ? _roles.Check(caller, entry.Demand!(call), (entry.Name, entry.Function)) : null;
+        return caller.SuperUser ? null : entry.Access switch
+        {
+            OperationAccess.SuperUser => ListedOperations.Decide(caller.Role, entry.Name, call.Fields, TablesOf)?.ToError(),
+            OperationAccess.User => _roles.Check(caller, entry.Demand!(call), (entry.Name, entry.Function)),
+            _ => null,
+        };
     }
 
     /// <summary>Whether a user may call an operation at all. Work on data also needs the rights on its tables.</summary>
@@ -43,7 +46,7 @@ public sealed class RolePermissions(IDatabaseDirectory databases, IUserStore? us
         if (entry.Access == OperationAccess.Node) return AccessDecision.OnlySuperUsers(entry.Function).ToError();
         if (caller.Role.Operations is { } listed)
         {
-            if (!listed.Contains(entry.Name) && !entry.Aliases.Any(listed.Contains)) return NotListed(entry);
+            if (!listed.Contains(entry.Name) && !entry.Aliases.Any(listed.Contains)) return AccessDecision.NotListed(entry.Name).ToError();
             if (entry.Access == OperationAccess.SuperUser && OperationGroups.MayDelegate(entry.Name)) return null;
         }
         return entry.Access switch
@@ -71,6 +74,5 @@ public sealed class RolePermissions(IDatabaseDirectory databases, IUserStore? us
             : null;
     }
 
-    private static OperationError NotListed(OperationEntry entry) =>
-        new AccessRefusal { Texts = [$"Operation '{entry.Name}' is not in the 'operations' list of this role"] }.ToError();
+    private IEnumerable<TableName> TablesOf(DatabaseName database) => databases.Find(database)?.Engine.Catalog.Tables.Values.Select(table => table.Name) ?? [];
 }

@@ -5,6 +5,7 @@ using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Operations;
+using Harper.Core.Permissions;
 
 namespace Harper.Actors.Operations.Quarantine;
 
@@ -48,13 +49,28 @@ public sealed class QuarantineOperations(IDatabaseDirectory databases) : IOperat
             var left = arguments.Limit;
             writer.WriteStartArray();
             foreach (var database in asked.TakeWhile(_ => left > 0))
-                foreach (var held in database.Engine.ReadQuarantine(left))
+                foreach (var held in call.Caller.SuperUser ? database.Engine.ReadQuarantine(left) : SeenBy(call.Caller, database).Take(left))
                 {
                     Write(writer, database.Name, held);
                     left--;
                 }
             writer.WriteEndArray();
         }));
+    }
+
+    /// <summary>The changes of the tables that a role may read. A reason may quote any value of its transaction.</summary>
+    private static IEnumerable<QuarantinedTransaction> SeenBy(Caller caller, IDatabaseHandle database)
+    {
+        foreach (var held in database.Engine.ReadQuarantine(int.MaxValue))
+        {
+            var changes = held.Transaction.Changes.RemoveAll(change => !caller.On(database.Name, change.Table).Granted.HasFlag(Grants.Read));
+            if (changes.IsEmpty) continue;
+            yield return held.Transaction.Changes.All(change => caller.On(database.Name, change.Table).HasWhole(Grants.Read)) ? held : held with
+            {
+                Transaction = held.Transaction with { Changes = changes },
+                Reason = "(withheld: it may quote values that the role may not read)",
+            };
+        }
     }
 
     private async ValueTask<OperationAnswer> ClearAsync((DatabaseName Database, double? Version) arguments, OperationCall call, CancellationToken cancellation)
