@@ -13,6 +13,9 @@ namespace Harper.Actors.Certificates;
 /// </summary>
 internal sealed class CertificateKeeper(CertificateSettings settings, CertificateTable table, KeyRing keys, PublicRoots? publicRoots, Func<DateTimeOffset> now)
 {
+    /// <summary>A name becomes the key of a row, and part of the name of a key file.</summary>
+    private const int MaxNameLength = 250;
+
     private readonly Dictionary<string, string> _stamps = [];
     private ImmutableArray<StoredCertificate> _all = [];
     private ImmutableArray<(string Node, string Pem)> _recorded = [];
@@ -91,6 +94,7 @@ internal sealed class CertificateKeeper(CertificateSettings settings, Certificat
         if (certificate is null) throw new OperationError(500, $"Invalid certificate format for {add.Name ?? "certificate"}: it must be a certificate in PEM form");
         var facts = CertificateReader.FactsOf(certificate);
         var name = add.Name ?? facts.MainName ?? throw OperationError.Bad("Error extracting certificate host name, please provide a name parameter");
+        if (name.Length > MaxNameLength) throw OperationError.Bad($"'name' cannot exceed {MaxNameLength} characters");
         var keyName = StoreKey(add, name, facts);
         if (keyName is null && !add.IsAuthority) throw OperationError.Bad("A suitable private key was not found for this certificate");
         await table.WriteAsync(

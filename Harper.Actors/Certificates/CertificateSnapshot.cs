@@ -49,7 +49,8 @@ public sealed class CertificateSnapshot
     /// </summary>
     /// <param name="use">The listener: <c>operations</c> or <c>https</c>.</param>
     internal X509Certificate2Collection TrustedForClients(string use) =>
-        [.. All.Where(stored => stored.Row.IsAuthority && (stored.Row.HasUse(use) || stored.Row is { IsSelfSigned: false, Uses: null or [] })).Select(stored => stored.Certificate)];
+        [.. All.Where(stored => stored.Row.IsAuthority && (stored.Row.HasUse(use) || stored.Row.HasUse(CertificateRow.ClientsUse)
+            || stored.Row is { IsSelfSigned: false, Uses: null or [] })).Select(stored => stored.Certificate)];
 
     internal PublicRoots? PublicRoots { get; }
 

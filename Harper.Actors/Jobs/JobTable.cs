@@ -63,7 +63,7 @@ public sealed class JobTable(IDatabaseHandle system)
     internal JobRow? Find(string id)
     {
         using var view = system.OpenView();
-        return view.Catalog.Find(Name) is { } table && view.TryRead(table, KeyCodec.FromText(id), out var found) ? Read(found.Record) : null;
+        return view.Catalog.Find(Name) is { } table && NameKey.Of(id) is { } key && view.TryRead(table, key, out var found) ? Read(found.Record) : null;
     }
 
     internal static JobRow Read(EncodedRecord record)

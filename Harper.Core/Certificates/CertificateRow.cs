@@ -10,6 +10,9 @@ public sealed record CertificateRow(string Name, string Pem)
     public const string Table = "hdb_certificate";
     public const string ReplicationUse = "replication";
 
+    /// <summary>Names an authority for the clients of both ports.</summary>
+    internal const string ClientsUse = "client_authentication";
+
     /// <summary>The file below <c>keys/</c>; null when the key is not on this node.</summary>
     public string? PrivateKeyName { get; init; }
 

@@ -47,6 +47,8 @@ public static class PeerCertificateRules
             "RSA" when certificate.KeyBits < MinRsaBits => $"certificate has a weak key (RSA {certificate.KeyBits}, at least {MinRsaBits} is needed)",
             "EC" when certificate.KeyBits < MinEcBits => $"certificate has a weak key (EC {certificate.KeyBits}, at least {MinEcBits} is needed)",
             "RSA" or "EC" => null,
+            "1.3.101.112" => "certificate has a key of the kind Ed25519, which is not supported (RSA and EC are)",
+            "1.3.101.113" => "certificate has a key of the kind Ed448, which is not supported (RSA and EC are)",
             var other => $"certificate has a key of an unknown kind ({other})",
         };
     }

@@ -5,6 +5,7 @@ using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Harper.Actors.Certificates;
 using Harper.Actors.Peers;
+using Harper.Core.Certificates;
 using Harper.Host.Http.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http.Features;
@@ -54,6 +55,7 @@ internal sealed partial class TlsListener(TlsListenerOptions options, ILogger<Tl
 
     private readonly AddressCount _pending = new(options.MaxPendingPerAddress);
     private readonly RefusalLog _refused = new(TimeProvider.System);
+    private readonly RefusalLog _ignored = new(TimeProvider.System);
     private int _total;
 
     public async Task HandleAsync(ConnectionContext connection, ConnectionDelegate next)
@@ -96,6 +98,7 @@ internal sealed partial class TlsListener(TlsListenerOptions options, ILogger<Tl
             return null;
         }
         SslStream? ssl = null;
+        ShownCertificate? shown = null;
         try
         {
             if (!await options.Tls.WaitUntilReadyAsync(options.StartDeadline, connection.ConnectionClosed).ConfigureAwait(false))
@@ -108,7 +111,6 @@ internal sealed partial class TlsListener(TlsListenerOptions options, ILogger<Tl
             var first = await connection.Transport.Input.ReadAsync(deadline.Token).ConfigureAwait(false);
             if (first.Buffer.IsEmpty) return null;
             connection.Transport.Input.AdvanceTo(first.Buffer.Start);
-            ShownCertificate? shown = null;
             ssl = new SslStream(new DuplexStream(connection.Transport), leaveInnerStreamOpen: false);
             await ssl.AuthenticateAsServerAsync(
                 async (_, hello, _, cancellation) =>
@@ -117,6 +119,9 @@ internal sealed partial class TlsListener(TlsListenerOptions options, ILogger<Tl
                 null, deadline.Token).ConfigureAwait(false);
             if (shown is { Claim.Problem: null } && options.Revocation is { } revocation && await revocation.CheckAsync(shown, deadline.Token).ConfigureAwait(false) is { } revoked)
                 shown = shown with { Claim = shown.Claim with { Problem = revoked, IsTakenBack = true } };
+            // Admission says why it refuses a peer.
+            if (shown is { Claim.Problem: { } problem } && options.Use != CertificateRow.ReplicationUse && _ignored.Count(remote) is { } unsaid)
+                LogIgnored(options.Use, remote, problem, RefusalLog.More(unsaid));
             var secured = ssl;
             ssl = null;
             return (secured, shown);
@@ -127,7 +132,8 @@ internal sealed partial class TlsListener(TlsListenerOptions options, ILogger<Tl
         }
         catch (Exception failure) when (failure is AuthenticationException or IOException or InvalidOperationException or NotSupportedException)
         {
-            Refuse(remote, (failure.InnerException ?? failure).Message);
+            var isOfCertificate = options.Demand == ClientCertificateDemand.Required;
+            Refuse(remote, (isOfCertificate ? shown?.Claim.Problem : null) ?? (failure.InnerException ?? failure).Message);
         }
         catch (OperationCanceledException)
         {
@@ -162,6 +168,9 @@ internal sealed partial class TlsListener(TlsListenerOptions options, ILogger<Tl
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "No secure connection ({Use}) with {Address}: {Reason}{More}")]
     private partial void LogRefused(string use, IPAddress address, string reason, string more);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "The certificate of a client ({Use}) at {Address} counts as none: {Reason}{More}")]
+    private partial void LogIgnored(string use, IPAddress address, string reason, string more);
 
     private sealed class TlsFeature(X509Certificate2? certificate) : ITlsConnectionFeature
     {

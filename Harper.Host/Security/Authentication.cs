@@ -19,6 +19,7 @@ internal sealed class Authentication(
     UserStore users, ITokenIssuer tokens, ISessions sessions, AuthenticationConfig config, ILogger<Authentication> log) : IPeerCredentials
 {
     private const int MaxHeaderChars = 16 * 1024;
+    private const int MaxLoggedChars = 250;
 
     /// <summary>The caller who is super_user without a name: on the domain socket, and from this machine if the operator allows it.</summary>
     public static readonly Caller Local = new(null, SuperUser: true);
@@ -125,7 +126,7 @@ internal sealed class Authentication(
 
     private OperationError Refused(string username, string reason)
     {
-        if (config.LogFailed) log.Log(LogLevel.Warning, LogSeverity.Notify, "User {Username} was refused: {Reason}", username, reason);
+        if (config.LogFailed) log.Log(LogLevel.Warning, LogSeverity.Notify, "User {Username} was refused: {Reason}", username[..Math.Min(username.Length, MaxLoggedChars)], reason);
         return new OperationError(401, reason);
     }
 

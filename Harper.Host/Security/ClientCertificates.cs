@@ -1,4 +1,5 @@
 using Harper.Actors.Certificates;
+using Harper.Core.Certificates;
 using Harper.Core.Operations;
 using Harper.Host.Configuration;
 using Harper.Host.Http;
@@ -18,10 +19,14 @@ internal sealed partial class ClientCertificates(
     public ClientCertificateDemand Demand => config.Required ? ClientCertificateDemand.Required : ClientCertificateDemand.Asked;
 
     /// <summary>The name of the user; null if the client showed no trusted certificate, or if certificates name no user.</summary>
-    /// <exception cref="OperationError">401: the certificate was revoked, or its revocation could not be checked.</exception>
+    /// <exception cref="OperationError">401: the certificate was revoked, its revocation could not be checked, or the client relies on a kind of
+    /// certificate that no authority could make good.</exception>
     public async ValueTask<string?> UserOfAsync(HttpContext context)
     {
-        if (context.Features.Get<ShownCertificateFeature>() is not { Shown: { Claim.Problem: null } shown } feature) return null;
+        if (context.Features.Get<ShownCertificateFeature>() is not { Shown: { } shown } feature) return null;
+        if (shown.Claim.Problem is { } problem)
+            return IsOnlyProof(context.Request) && PeerCertificateRules.WeaknessOf(shown.Claim.Certificate) is not null
+                ? throw new OperationError(401, $"The client certificate does not count: {problem}") : null;
         if (FaultOf(feature, shown) is { } fault)
             return config.Required ? throw new OperationError(401, $"The client certificate is not believed any more: {fault}") : null;
         if (await revocation.CheckAsync(shown, context.RequestAborted).ConfigureAwait(false) is { } refusal)
@@ -31,6 +36,8 @@ internal sealed partial class ClientCertificates(
         }
         return config.NamesNobody ? null : config.User ?? shown.Claim.Certificate.CommonName;
     }
+
+    private bool IsOnlyProof(HttpRequest request) => !config.NamesNobody && request.Headers.Authorization.Count == 0 && SessionCookie.Read(request) is null;
 
     private string? FaultOf(ShownCertificateFeature feature, ShownCertificate shown)
     {

@@ -51,6 +51,8 @@ internal sealed class UserStore(IDatabaseDirectory databases, PasswordVerifier v
             throw new HostStartException(
                 "this node has no users yet: set HDB_ADMIN_USERNAME and HDB_ADMIN_PASSWORD for the first start, they become its first administrator",
                 HostStartException.NoAdministrator);
+        if (NameKey.Of(username) is null)
+            throw new HostStartException($"HDB_ADMIN_USERNAME is longer than the {RecordKey.MaxBytes} bytes of a key: choose a shorter name", HostStartException.NoAdministrator);
         var hash = await (hashing ?? verifier.HashAsync(password, CancellationToken.None)).ConfigureAwait(false);
         await SaveAsync(new UserAccount(username, UserRole.SuperUserId, true, hash)).ConfigureAwait(false);
         verifier.Remember(hash, password);
@@ -104,8 +106,9 @@ internal sealed class UserStore(IDatabaseDirectory databases, PasswordVerifier v
     private T? Find<T>(ConcurrentDictionary<string, T> known, TableName name, string key, Func<VisibleRecord, T?> read) where T : class
     {
         if (known.TryGetValue(key, out var found)) return found;
+        if (NameKey.Of(key) is not { } row) return null;
         using var view = Database.OpenView();
-        return view.Catalog.Find(name) is { } table && view.TryRead(table, KeyCodec.FromText(key), out var record) && read(record) is { } stored ? known[key] = stored : null;
+        return view.Catalog.Find(name) is { } table && view.TryRead(table, row, out var record) && read(record) is { } stored ? known[key] = stored : null;
     }
 
     private List<T> Scan<T>(TableName name, Func<VisibleRecord, T?> read)
@@ -120,7 +123,7 @@ internal sealed class UserStore(IDatabaseDirectory databases, PasswordVerifier v
     }
 
     private async Task<bool> RemoveAsync(TableName table, string key) =>
-        (await WriteAsync(new LocalWrite(table, KeyCodec.FromText(key), WriteMode.Delete, default)).ConfigureAwait(false)).Done[0];
+        NameKey.Of(key) is { } row && (await WriteAsync(new LocalWrite(table, row, WriteMode.Delete, default)).ConfigureAwait(false)).Done[0];
 
     private async Task<CommitResult.Written> WriteAsync(LocalWrite write) =>
         (CommitResult.Written)Check(await Database.CommitAsync(new CommitRequest.Local([write], null) { Bytes = write.Value.Values.Length + 64 }).ConfigureAwait(false));

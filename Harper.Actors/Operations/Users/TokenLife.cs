@@ -16,7 +16,8 @@ internal static class TokenLife
             ? seconds > 0 && seconds <= Longest.TotalSeconds ? TimeSpan.FromSeconds(seconds) : null
             // A text without a unit counts milliseconds, as in the original.
             : fields.Text("expires_in") is { } text ? DurationText.Parse(text, TimeSpan.FromMilliseconds(1), monthIsCapital: false) : null;
-        return life is { } span && span > TimeSpan.Zero && span <= Longest
+        if (life > Longest || fields.Number("expires_in") > Longest.TotalSeconds) throw OperationError.Bad($"'expires_in' cannot exceed {Longest.Days} days");
+        return life is { } span && span > TimeSpan.Zero
             ? span
             : throw OperationError.Bad("\"expiresIn\" should be a number of seconds or string representing a timespan eg: \"1d\", \"20h\", 60");
     }

@@ -20,8 +20,8 @@ public sealed class TokenOperations(IUserStore users, UserChanges changes, IToke
     {
         var life = TokenLife.Parse(call.Fields);
         var role = call.Fields.Text("role");
-        var account = call.Fields.Has("username") || call.Fields.Has("password")
-            ? await VerifyAsync(call, "invalid credentials", cancellation).ConfigureAwait(false)
+        var account = CredentialsOf(call.Fields) is { } credentials
+            ? await VerifyAsync(call.Caller, credentials, "invalid credentials", cancellation).ConfigureAwait(false)
             : OfCaller(call.Caller);
         var operation = tokens.Issue(account, users.FindRole(account.Role), TokenUse.Operation, life, role);
         // A new refresh token ends the user's last one and has to be stored. Without it a log-in disturbs no program, and needs no room on the disk.
@@ -35,6 +35,16 @@ public sealed class TokenOperations(IUserStore users, UserChanges changes, IToke
             return OperationAnswer.Message("");
         }, cancellation).ConfigureAwait(false);
         return Answer(operation, refresh);
+    }
+
+    /// <summary>The fields that hold the name and password: those of the call, or those under <c>authorization</c>. Null: the call has none.</summary>
+    private static OperationFields? CredentialsOf(OperationFields fields)
+    {
+        if (!fields.Has("username") && !fields.Has("password"))
+            return fields.Raw("authorization") is { Span: [(byte)'{', ..] } inner ? CredentialsOf(OperationFields.ParseObject(inner)) : null;
+        foreach (var name in (ReadOnlySpan<string>)["username", "password"])
+            if (fields.Text(name) is "") throw OperationError.Bad($"'{name}' is not allowed to be empty");
+        return fields;
     }
 
     private async ValueTask<OperationAnswer> RefreshAsync(OperationCall call, CancellationToken cancellation)
@@ -59,7 +69,7 @@ public sealed class TokenOperations(IUserStore users, UserChanges changes, IToke
 
     private async ValueTask<OperationAnswer> LoginAsync(OperationCall call, CancellationToken cancellation)
     {
-        var account = await VerifyAsync(call, "Login failed", cancellation).ConfigureAwait(false);
+        var account = await VerifyAsync(call.Caller, call.Fields, "Login failed", cancellation).ConfigureAwait(false);
         var session = await sessions.BeginAsync(account, cancellation).ConfigureAwait(false);
         return OperationAnswer.Message("Login successful") with { Session = session };
     }
@@ -71,11 +81,11 @@ public sealed class TokenOperations(IUserStore users, UserChanges changes, IToke
     }
 
     /// <exception cref="OperationError">401, in the same words for a wrong user and a wrong password.</exception>
-    private async ValueTask<UserAccount> VerifyAsync(OperationCall call, string refusal, CancellationToken cancellation)
+    private async ValueTask<UserAccount> VerifyAsync(Caller caller, OperationFields credentials, string refusal, CancellationToken cancellation)
     {
-        if (call.Caller.Acting) throw OperationError.Forbidden("Who acts for another user cannot log in");
-        var account = call.Fields.Text("username") is { } username ? users.Find(username) : null;
-        var right = await users.VerifyAsync(account, call.Fields.Text("password") ?? "", cancellation).ConfigureAwait(false);
+        if (caller.Acting) throw OperationError.Forbidden("Who acts for another user cannot log in");
+        var account = credentials.Text("username") is { } username ? users.Find(username) : null;
+        var right = await users.VerifyAsync(account, credentials.Text("password") ?? "", cancellation).ConfigureAwait(false);
         if (!right || account is null) throw new OperationError(401, refusal);
         return account.Active ? account : throw new OperationError(401, "Cannot complete request: User is inactive");
     }
@@ -84,8 +94,13 @@ public sealed class TokenOperations(IUserStore users, UserChanges changes, IToke
     private UserAccount OfCaller(Caller caller)
     {
         if (caller.Acting) throw OperationError.Forbidden("Who acts for another user cannot get tokens");
-        return caller.User is { } user && users.Find(user) is { Active: true } account ? account : throw new OperationError(401, "Must login");
+        var account = caller.User is { } user ? users.Find(user) : caller is { SuperUser: true, Node: null } ? FirstAdministrator() : null;
+        return account is { Active: true } ? account : throw new OperationError(401, "Must login");
     }
+
+    /// <summary>Stands for the super_user without a name, who calls from the node's own machine.</summary>
+    private UserAccount? FirstAdministrator() =>
+        users.List().Where(account => account.Active && users.FindRole(account.Role)?.IsSuperUser is true).MinBy(account => account.CreatedTime);
 
     private static OperationError Invalid() => new(401, "invalid token");
 }

@@ -17,9 +17,9 @@ internal sealed record AddUserArguments(string Username, string Password, string
             if (!fields.Has(name) || fields.IsNull(name)) problems.Add($"{char.ToUpperInvariant(name[0])}{name[1..]} can't be blank");
         if (problems.Count == 0)
         {
-            if (!IsText(fields, "username", MaxNameLength)) problems.Add("Username is invalid");
-            if (!IsText(fields, "password", MaxPasswordLength)) problems.Add("Password is invalid");
-            if (!IsText(fields, "role", MaxNameLength)) problems.Add("Role is invalid");
+            if (!IsText(fields, "username", MaxNameLength)) problems.Add("Username is invalid" + Excess(fields, "username", MaxNameLength));
+            if (!IsText(fields, "password", MaxPasswordLength)) problems.Add("Password is invalid" + Excess(fields, "password", MaxPasswordLength));
+            if (!IsText(fields, "role", MaxNameLength)) problems.Add("Role is invalid" + Excess(fields, "role", MaxNameLength));
             if (Flag(fields, "active") is null) problems.Add("Active must be a boolean");
         }
         if (problems.Count > 0) throw OperationError.Bad(string.Join(',', problems));
@@ -28,6 +28,8 @@ internal sealed record AddUserArguments(string Username, string Password, string
 
     private static bool IsText(OperationFields fields, string name, int longest) =>
         fields.Element(name)!.Value is { ValueKind: JsonValueKind.String } text && !string.IsNullOrWhiteSpace(text.GetString()) && text.GetString()!.Length <= longest;
+
+    private static string Excess(OperationFields fields, string name, int longest) => fields.Text(name)?.Length > longest ? $": it cannot exceed {longest} characters" : "";
 
     private static bool? Flag(OperationFields fields, string name) => new FieldCheck(fields).Flag(name);
 }
