@@ -52,7 +52,7 @@ internal static class AnswerWriter
         }
         catch (Exception failure) when (!context.Response.HasStarted && failure is OperationError)
         {
-            context.Response.Clear();
+            context.Response.BeginAnew();
             await WriteWholeAsync(context, OperationAnswer.Error((OperationError)failure), type, started, cancellation).ConfigureAwait(false);
         }
         catch when (context.Response.HasStarted)
@@ -79,7 +79,7 @@ internal static class AnswerWriter
         }
         catch
         {
-            context.Response.Clear();
+            context.Response.BeginAnew();
             throw;
         }
     }

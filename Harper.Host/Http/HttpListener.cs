@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text;
 using Harper.Host.Configuration;
 using Harper.Host.Http.ShortWay;
 using Harper.Host.Http.Sockets;
@@ -29,6 +30,9 @@ internal sealed record HttpListenerOptions(string Key, ListenAddress? Address)
 
     public int MaxHeaderBytes { get; init; } = 32 * 1024;
 
+    /// <summary>Tells clients when to give up an idle connection, so that they send no request into one that the node is closing.</summary>
+    public string KeepAliveHeader => $"timeout={(long)KeepAliveTimeout.TotalSeconds}";
+
     public long? MaxBodyBytes { get; init; }
 
     public long MaxConnections { get; init; } = 10_000;
@@ -49,6 +53,8 @@ internal sealed record HttpListenerOptions(string Key, ListenAddress? Address)
 /// </summary>
 internal sealed class HttpListener : IAsyncDisposable
 {
+    private const int MaxHeaders = 1000;
+
     private readonly KestrelServer _server;
 
     private HttpListener(KestrelServer server) => _server = server;
@@ -61,12 +67,14 @@ internal sealed class HttpListener : IAsyncDisposable
         // Kestrel counts from the last request that it has seen.
         kestrel.Limits.KeepAliveTimeout = options.KeepAliveTimeout + (options.HasShortWay ? RecentLogIn.LongestLife : TimeSpan.Zero);
         kestrel.Limits.MaxRequestHeadersTotalSize = options.MaxHeaderBytes;
+        kestrel.Limits.MaxRequestHeaderCount = MaxHeaders;
+        kestrel.RequestHeaderEncodingSelector = static _ => HeaderEncoding.Instance;
         // The first line holds the query, which may be long.
         kestrel.Limits.MaxRequestLineSize = Math.Max(8192, options.MaxHeaderBytes);
         kestrel.Limits.MaxRequestBodySize = options.MaxBodyBytes;
         kestrel.Limits.MaxConcurrentConnections = options.MaxConnections;
         kestrel.Limits.MaxConcurrentUpgradedConnections = options.MaxConnections;
-        if (options.Address is { } address) Listen(kestrel, address, options.HasShortWay, new AddressCount(options.MaxConnectionsPerAddress), options.Tls is { } secure ? new TlsListener(secure, loggers.CreateLogger<TlsListener>()) : null);
+        if (options.Address is { } address) Listen(kestrel, address, options, new AddressCount(options.MaxConnectionsPerAddress), options.Tls is { } secure ? new TlsListener(secure, loggers.CreateLogger<TlsListener>()) : null);
         if (options.DomainSocket is { } path)
         {
             // This process holds the lock on the root folder, so an existing socket belongs to a dead process.
@@ -79,7 +87,7 @@ internal sealed class HttpListener : IAsyncDisposable
         var server = new KestrelServer(Options.Create(kestrel), transport, loggers);
         try
         {
-            await server.StartAsync(new Application(handle), cancellation).ConfigureAwait(false);
+            await server.StartAsync(new Application(handle, options.KeepAliveHeader), cancellation).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is IOException or AddressInUseException or System.Net.Sockets.SocketException or InvalidOperationException)
         {
@@ -99,7 +107,7 @@ internal sealed class HttpListener : IAsyncDisposable
         return ValueTask.CompletedTask;
     }
 
-    private static void Listen(KestrelServerOptions kestrel, ListenAddress address, bool hasShortWay, AddressCount connections, TlsListener? tls)
+    private static void Listen(KestrelServerOptions kestrel, ListenAddress address, HttpListenerOptions options, AddressCount connections, TlsListener? tls)
     {
         async Task CountedAsync(ConnectionDelegate next, ConnectionContext connection)
         {
@@ -124,7 +132,8 @@ internal sealed class HttpListener : IAsyncDisposable
             listen.Protocols = HttpProtocols.Http1;
             listen.Use(next => connection => CountedAsync(next, connection));
             if (tls is not null) listen.Use(next => connection => tls.HandleAsync(connection, next));
-            if (hasShortWay) listen.Use(next => connection => RepeatedRequests.ServeAsync(connection, next));
+            var keepAlive = Encoding.ASCII.GetBytes($"\r\nKeep-Alive: {options.KeepAliveHeader}");
+            if (options.HasShortWay) listen.Use(next => connection => RepeatedRequests.ServeAsync(connection, next, keepAlive));
         }
 
         if (address.Host is null) kestrel.ListenAnyIP(address.Port, Http1);
@@ -141,7 +150,7 @@ internal sealed class HttpListener : IAsyncDisposable
     public static string Explain(ListenAddress? address, string key, bool isTaken, string reason) =>
         $"cannot listen on {address} ({key}): {(isTaken ? "another process uses it already" : reason)}. Stop the other process or set {key} to a free 'host:port'.";
 
-    private sealed class Application(RequestDelegate handle) : IHttpApplication<HttpContext>
+    private sealed class Application(RequestDelegate handle, string keepAlive) : IHttpApplication<HttpContext>
     {
         /// <summary>All requests of a connection use one context, one after the other.</summary>
         public HttpContext CreateContext(IFeatureCollection features)
@@ -152,7 +161,11 @@ internal sealed class HttpListener : IAsyncDisposable
             return context;
         }
 
-        public Task ProcessRequestAsync(HttpContext context) => handle(context);
+        public Task ProcessRequestAsync(HttpContext context)
+        {
+            context.Response.Headers.KeepAlive = keepAlive;
+            return handle(context);
+        }
 
         public void DisposeContext(HttpContext context, Exception? exception)
         {

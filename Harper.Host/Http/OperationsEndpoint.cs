@@ -117,8 +117,8 @@ internal sealed partial class OperationsEndpoint(
         var (caller, refusal) = await IdentifyAsync(context).ConfigureAwait(false);
         var type = BodyTypes.Of(context.Request.ContentType);
         if (refusal is null) CheckRequest(context.Request, type);
-        var subscribes = context.Request.Headers.Accept == "text/event-stream";
-        if (!subscribes && AnswerTypes.Choose(context.Request.Headers.Accept) is null)
+        var subscribes = AnswerTypes.Choose(context.Request.Headers.Accept) is null;
+        if (subscribes && RestType.Choose(context.Request.Headers.Accept) != RestType.Events)
         {
             await AnswerWriter.WriteAsync(context, Refusal(406, "Not Acceptable", AnswerTypes.NotAcceptable), started, context.RequestAborted).ConfigureAwait(false);
             return;

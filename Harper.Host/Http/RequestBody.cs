@@ -18,6 +18,9 @@ internal sealed class RequestBody : IDisposable
     /// <summary>For callers who have not logged in: enough for credentials and a token.</summary>
     public const long MaxStrangerBytes = 64 * 1024;
 
+    /// <summary>A query is parsed as a whole, which takes many times its bytes.</summary>
+    public static readonly long MaxQueryBytes = ProcessMemory.Plan.AtMost(16 << 20, 32);
+
     /// <summary>Memory for a claimed length up to this is allocated at once.</summary>
     private const int BelievedBytes = 1 << 20;
 
@@ -45,10 +48,10 @@ internal sealed class RequestBody : IDisposable
     public ReadOnlyMemory<byte> Bytes => _mapped is null ? _buffer.AsMemory(0, _length) : _mapped.Memory;
 
     /// <param name="folder">The folder for large bodies.</param>
-    /// <exception cref="OperationError">413: longer than 1 GB. 503: too much at once. 507: the disk is full.</exception>
+    /// <exception cref="OperationError">413: longer than <paramref name="most"/>. 503: too much at once. 507: the disk is full.</exception>
     public static async ValueTask<RequestBody> ReadAsync(HttpRequest request, long most, string folder, CancellationToken cancellation)
     {
-        if (request.ContentLength > most) throw TooLarge();
+        if (request.ContentLength > most) throw TooLarge(most);
         var body = new RequestBody(most);
         try
         {
@@ -58,7 +61,7 @@ internal sealed class RequestBody : IDisposable
         catch (BadHttpRequestException error) when (error.StatusCode == StatusCodes.Status413PayloadTooLarge)
         {
             body.Dispose();
-            throw TooLarge();
+            throw TooLarge(most);
         }
         catch
         {
@@ -85,7 +88,7 @@ internal sealed class RequestBody : IDisposable
         {
             var read = await reader.ReadAsync(cancellation).ConfigureAwait(false);
             var total = (_file?.Position ?? _length) + read.Buffer.Length;
-            if (total > _most) throw TooLarge();
+            if (total > _most) throw TooLarge(_most);
             if (_file is null && (total > MemoryBytes || !TryReserve(total, Math.Min(claimed, MemoryBytes)))) await MoveToFileAsync(folder, cancellation).ConfigureAwait(false);
             if (_file is { } file) await WriteAsync(file, read.Buffer, cancellation).ConfigureAwait(false);
             else
@@ -165,6 +168,7 @@ internal sealed class RequestBody : IDisposable
 
     private static OperationError NoDisk(Exception failure) => new(507, $"The request body cannot be kept on disk: {failure.Message}");
 
-    private static OperationError TooLarge() =>
-        new(413, "Request body is larger than 1 GB; send the records in several requests, or load a file with csv_file_load");
+    private static OperationError TooLarge(long most) => new(413, most == MaxQueryBytes
+        ? $"The body of a QUERY is larger than the {most >> 10} kB that this node takes; ask in several requests"
+        : "Request body is larger than 1 GB; send the records in several requests, or load a file with csv_file_load");
 }

@@ -15,7 +15,18 @@ internal sealed class StaticEndpoint(RequestFront front, RunningComponents compo
     /// <summary>A shorter file fits into one packet as it is.</summary>
     private const int CompressedFrom = 1200;
 
-    private static readonly Lazy<FileExtensionContentTypeProvider> Types = new();
+    private static readonly Lazy<FileExtensionContentTypeProvider> Types = new(static () => new FileExtensionContentTypeProvider
+    {
+        Mappings =
+        {
+            [".vtt"] = "text/vtt", [".yaml"] = "text/yaml", [".yml"] = "text/yaml", [".jsonld"] = "application/ld+json", [".geojson"] = "application/geo+json",
+            [".m3u8"] = "application/vnd.apple.mpegurl", [".mpd"] = "application/dash+xml", [".m4s"] = "video/iso.segment", [".opus"] = "audio/ogg",
+            [".flac"] = "audio/flac", [".weba"] = "audio/webm", [".mkv"] = "video/x-matroska", [".avif"] = "image/avif", [".apng"] = "image/apng",
+            [".heic"] = "image/heic", [".jxl"] = "image/jxl", [".gltf"] = "model/gltf+json", [".glb"] = "model/gltf-binary", [".cjs"] = "text/javascript",
+            [".toml"] = "application/toml", [".epub"] = "application/epub+zip", [".rss"] = "application/rss+xml",
+        },
+    });
+
     private static readonly string[] Codings = ["br", "gzip"];
 
     public Task HandleAsync(HttpContext context)

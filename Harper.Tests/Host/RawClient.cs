@@ -55,7 +55,7 @@ internal sealed class RawClient(Stream stream) : IDisposable
         while (await LineAsync() is { Length: > 0 } line) lines.Add(line);
         var body = new StringBuilder();
         if (lines.Find(line => line.StartsWith("Content-Length", StringComparison.Ordinal)) is { } length) body.Append(await BytesAsync(int.Parse(length[16..], CultureInfo.InvariantCulture)));
-        else
+        else if (lines.Contains("Transfer-Encoding: chunked"))
             for (var chunk = 1; chunk > 0; await LineAsync()) body.Append(await BytesAsync(chunk = Convert.ToInt32(await LineAsync(), 16)));
         var isPrepared = lines.Remove("x-harper-prepared: 1");
         var head = lines.Select(line => line.Split(':')[0] is ("Date" or "server-timing" or "Content-Length") and var name ? name : line).Order(StringComparer.Ordinal);

@@ -23,7 +23,7 @@ internal static class AnswerTypes
         if (accept is [] or ["*/*" or "application/json"] || accept.All(string.IsNullOrWhiteSpace)) return AnswerType.Json;
         // A header that cannot be parsed asks for nothing in particular.
         if (!MediaTypeHeaderValue.TryParseList(accept!, out var wanted)) return AnswerType.Json;
-        foreach (var type in wanted.OrderByDescending(type => type.Quality ?? 1).Where(type => type.Quality is not 0))
+        foreach (var type in wanted.Preferred())
             foreach (var (name, answer) in Supported)
                 if (MediaTypeHeaderValue.Parse(name).IsSubsetOf(type)) return answer;
         return null;

@@ -12,22 +12,27 @@ internal static class OpenApi
 
     public static JsonObject Describe(IReadOnlyDictionary<string, IResource> resources, string server)
     {
-        var (paths, schemas) = (new JsonObject(), new JsonObject());
-        foreach (var resource in resources.Values.OrderBy(resource => resource.Path, StringComparer.Ordinal))
+        var (paths, schemas, names) = (new JsonObject(), new JsonObject(), new HashSet<string>(StringComparer.OrdinalIgnoreCase));
+        // Resources get their names first, so that a name that is made up below takes none of theirs.
+        var named = resources.Values.OrderBy(resource => resource.Path, StringComparer.Ordinal)
+            .Select(resource => (Resource: resource, Name: Unique(NameOf(resource.Path), names))).ToList();
+        foreach (var (resource, name) in named)
         {
             if (resource is not TableResource table)
             {
-                paths[$"/{resource.Path}"] = new JsonObject { ["get"] = Operation($"get{NameOf(resource.Path)}", "What the application answers", Answer("200", null)) };
+                schemas[name] = new JsonObject { ["description"] = "What the application takes and answers" };
+                AddPaths(paths, resource, name, names);
                 continue;
             }
-            var name = NameOf(table.Path);
             schemas[name] = SchemaOf(table.Table);
-            AddPaths(paths, table, name);
+            var patch = name;
+            if (SchemaOf(table.Table) is var partial && partial.Remove("required")) schemas[patch = Unique(name + "Patch", names)] = partial;
+            AddPaths(paths, table, name, patch);
         }
         return new JsonObject
         {
             ["openapi"] = "3.1.0",
-            ["info"] = new JsonObject { ["title"] = "Harper", ["version"] = Version.Text },
+            ["info"] = new JsonObject { ["title"] = "HarperDB HTTP REST interface", ["version"] = Version.Text },
             ["servers"] = new JsonArray(new JsonObject { ["url"] = server }),
             ["security"] = new JsonArray(new JsonObject { ["basic"] = new JsonArray() }, new JsonObject { ["bearer"] = new JsonArray() }),
             ["paths"] = paths,
@@ -38,14 +43,40 @@ internal static class OpenApi
                 {
                     ["basic"] = new JsonObject { ["type"] = "http", ["scheme"] = "basic" },
                     ["bearer"] = new JsonObject { ["type"] = "http", ["scheme"] = "bearer" },
+                    // The original's names for the same.
+                    ["basicAuth"] = new JsonObject { ["type"] = "http", ["scheme"] = "basic" },
+                    ["bearerAuth"] = new JsonObject { ["type"] = "http", ["scheme"] = "bearer" },
                 },
             },
         };
     }
 
-    private static void AddPaths(JsonObject paths, TableResource table, string name)
+    /// <summary>A class does not say which paths below its own it serves, so each method is shown where it usually is.</summary>
+    private static void AddPaths(JsonObject paths, IResource resource, string name, HashSet<string> names)
     {
-        JsonObject One() => new() { ["$ref"] = $"#/components/schemas/{name}" };
+        void Add(string path, string id, params string[] methods)
+        {
+            var item = new JsonObject();
+            foreach (var method in methods.Where(method => resource.Methods.Contains(method, StringComparer.OrdinalIgnoreCase)))
+            {
+                var operation = Operation(method + id, "What the application answers", Answer("200", null));
+                if (path.EndsWith('}')) operation["parameters"] = new JsonArray(Parameter("id", "path", TypeOf("ID", null)));
+                if (method is "post" or "put" or "patch") operation["requestBody"] = Body(Reference(name));
+                item[method] = operation;
+            }
+            if (item.Count > 0) paths[path] = item;
+        }
+
+        var below = resource.Path.Length == 0 ? "/" : $"/{resource.Path}/";
+        if (resource.Path.Length > 0) Add($"/{resource.Path}", name, "get");
+        Add(below, Unique(name + "Collection", names), "get", "post");
+        Add(below + "{id}", Unique(name + "ById", names), "get", "post", "put", "patch", "delete");
+    }
+
+    /// <param name="patch">The name of the schema in which no attribute is required.</param>
+    private static void AddPaths(JsonObject paths, TableResource table, string name, string patch)
+    {
+        JsonObject One() => Reference(name);
         var key = TypeOf(table.Table.Find(table.Table.PrimaryKey)?.Type, null);
         var many = Operation($"list{name}", "The records whose attributes have the given values", Answer("200", new JsonObject { ["type"] = "array", ["items"] = One() }));
         many["parameters"] = new JsonArray([.. table.Table.Attributes.Where(attribute => attribute.Type is not (AttributeTypes.Array or "Any" or null) && IsScalar(attribute.Type))
@@ -54,19 +85,19 @@ internal static class OpenApi
         create["requestBody"] = Body(One());
         paths[$"/{table.Path}/"] = new JsonObject { ["get"] = many, ["post"] = create };
 
-        JsonObject OfOne(string id, string summary, JsonObject answers, bool withBody = false)
+        JsonObject OfOne(string id, string summary, JsonObject answers, string? body = null)
         {
             var operation = Operation(id, summary, answers);
             operation["parameters"] = new JsonArray(Parameter("id", "path", key.DeepClone()));
-            if (withBody) operation["requestBody"] = Body(One());
+            if (body is not null) operation["requestBody"] = Body(Reference(body));
             return operation;
         }
 
         paths[$"/{table.Path}/{{id}}"] = new JsonObject
         {
             ["get"] = OfOne($"get{name}", "One record", Answer("200", One())),
-            ["put"] = OfOne($"put{name}", "Creates or replaces a record", Answer("204", null), withBody: true),
-            ["patch"] = OfOne($"patch{name}", "Changes the attributes that are sent", Answer("204", null), withBody: true),
+            ["put"] = OfOne($"put{name}", "Creates or replaces a record", Answer("204", null), name),
+            ["patch"] = OfOne($"patch{name}", "Changes the attributes that are sent", Answer("204", null), patch),
             ["delete"] = OfOne($"delete{name}", "Deletes a record", Answer("200", new JsonObject { ["type"] = "boolean" })),
         };
     }
@@ -77,6 +108,8 @@ internal static class OpenApi
         foreach (var attribute in table.Attributes)
         {
             var type = TypeOf(attribute.Type, attribute.Elements);
+            if (attribute is { Nullable: true, IsPrimaryKey: false }) AllowNull(type);
+            if (type["items"] is JsonObject items) AllowNull(items);
             if (attribute.Assigned is AssignedTime.Created or AssignedTime.Updated) type["readOnly"] = true;
             properties[attribute.Name] = type;
         }
@@ -86,6 +119,13 @@ internal static class OpenApi
         if (table.Sealed) schema["additionalProperties"] = false;
         return schema;
     }
+
+    private static void AllowNull(JsonObject schema)
+    {
+        if ((string?)schema["type"] is { } type) schema["type"] = new JsonArray(type, "null");
+    }
+
+    private static JsonObject Reference(string schema) => new() { ["$ref"] = $"#/components/schemas/{schema}" };
 
     private static bool IsScalar(string type) => type is "ID" or "String" or "Int" or "Long" or "Float" or "BigInt" or "Boolean" or "Date";
 
@@ -124,5 +164,17 @@ internal static class OpenApi
     }
 
     /// <summary>Turns a path into a name that programs can use.</summary>
-    private static string NameOf(string path) => string.Concat(path.Split('/', '-', '.', '_').Where(part => part.Length > 0).Select(part => char.ToUpperInvariant(part[0]) + part[1..]));
+    private static string NameOf(string path)
+    {
+        var words = string.Concat(path.Select(letter => char.IsAsciiLetterOrDigit(letter) ? letter : ' ')).Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        return words.Length == 0 ? "Resource" : string.Concat(words.Select(word => char.ToUpperInvariant(word[0]) + word[1..]));
+    }
+
+    /// <summary>Generators make files of the names, so two that differ only in case count as one.</summary>
+    private static string Unique(string wanted, HashSet<string> taken)
+    {
+        var name = wanted;
+        for (var number = 2; !taken.Add(name); number++) name = $"{wanted}{number}";
+        return name;
+    }
 }

@@ -20,7 +20,8 @@ internal sealed class RestBody(HttpRequest request, string spoolFolder) : IResou
         {
             if (request.Headers.ContentEncoding is [{ Length: > 0 } coding, ..] && !coding.Equals("identity", StringComparison.OrdinalIgnoreCase))
                 throw new OperationError(415, $"Content-Encoding '{coding}' is not supported: send the body uncompressed");
-            _body = await RequestBody.ReadAsync(request, RequestBody.MaxBytes, spoolFolder, cancellation).ConfigureAwait(false);
+            var most = request.Method == "QUERY" ? RequestBody.MaxQueryBytes : RequestBody.MaxBytes;
+            _body = await RequestBody.ReadAsync(request, most, spoolFolder, cancellation).ConfigureAwait(false);
             request.HttpContext.Response.RegisterForDispose(_body);
         }
         return _body.Bytes;

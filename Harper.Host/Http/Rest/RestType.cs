@@ -45,7 +45,7 @@ internal sealed record RestType(string Name, string Ending, Func<IAnswerForm>? F
     {
         if (accept.Count == 0 || accept.Count == 1 && accept[0] is null or "" or "*/*" or "application/json") return Json;
         if (!MediaTypeHeaderValue.TryParseList(accept!, out var wanted)) return null;
-        foreach (var type in wanted.OrderByDescending(type => type.Quality ?? 1).Where(type => type.Quality is not 0))
+        foreach (var type in wanted.Preferred())
             foreach (var (name, answer) in Known)
                 if (name.IsSubsetOf(type)) return answer;
         return null;

@@ -18,6 +18,7 @@ internal sealed class RepeatedRequests : PipeReader, IDisposable
     private readonly ConnectionContext _connection;
     private readonly PipeReader _input;
     private readonly PipeWriter _output;
+    private readonly byte[] _keepAlive;
 
     /// <summary>Null: answers need <see cref="_output"/>, for example to be encrypted.</summary>
     private readonly ThreadConnection? _plain;
@@ -30,16 +31,17 @@ internal sealed class RepeatedRequests : PipeReader, IDisposable
     /// <summary>Whether Kestrel's present request has <see cref="_head"/>, as the one before it had.</summary>
     private bool _isRepeated;
 
-    private RepeatedRequests(ConnectionContext connection)
+    private RepeatedRequests(ConnectionContext connection, byte[] keepAlive)
     {
-        (_connection, _input, _output) = (connection, connection.Transport.Input, connection.Transport.Output);
+        (_connection, _input, _output, _keepAlive) = (connection, connection.Transport.Input, connection.Transport.Output, keepAlive);
         _plain = connection is ThreadConnection own && own.Output == _output ? own : null;
     }
 
-    public static async Task ServeAsync(ConnectionContext connection, ConnectionDelegate kestrel)
+    /// <param name="keepAlive">The header <c>Keep-Alive</c> of the listener, after a line end.</param>
+    public static async Task ServeAsync(ConnectionContext connection, ConnectionDelegate kestrel, byte[] keepAlive)
     {
         var transport = connection.Transport;
-        using var requests = new RepeatedRequests(connection);
+        using var requests = new RepeatedRequests(connection, keepAlive);
         connection.Features.Set(requests);
         connection.Transport = new DuplexPipe(requests, transport.Output);
         try
@@ -136,7 +138,7 @@ internal sealed class RepeatedRequests : PipeReader, IDisposable
 
                 _input.AdvanceTo(read.Buffer.GetPosition(body.End.Value));
                 request.Counts.Add(request.Name, "POST", refusal?.Status ?? 200, started);
-                await SendAsync(_answer!.End(started, refusal)).ConfigureAwait(false);
+                await SendAsync(_answer!.End(started, refusal, _keepAlive)).ConfigureAwait(false);
                 LetLargeAnswerGo();
             }
         }

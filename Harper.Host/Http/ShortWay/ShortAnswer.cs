@@ -12,7 +12,7 @@ namespace Harper.Host.Http.ShortWay;
 internal sealed class ShortAnswer : IDisposable
 {
     /// <summary>The head is written last, because it holds the length. It is written backwards into this room before the body.</summary>
-    private const int HeadBytes = 320;
+    private const int HeadBytes = 352;
 
     private static DatedHeaders _dated = new(-1, []);
 
@@ -34,7 +34,7 @@ internal sealed class ShortAnswer : IDisposable
     }
 
     /// <param name="refusal">Replaces the body that was written; null: the status is 200.</param>
-    public ReadOnlySpan<byte> End(long started, OperationAnswer? refusal)
+    public ReadOnlySpan<byte> End(long started, OperationAnswer? refusal, ReadOnlySpan<byte> keepAlive)
     {
         refusal?.Write(Begin());
         _json.Flush();
@@ -46,6 +46,7 @@ internal sealed class ShortAnswer : IDisposable
         Prepend(ref room, "."u8);
         Prepend(ref room, microseconds / 1000);
         Prepend(ref room, Headers());
+        Prepend(ref room, keepAlive);
         Prepend(ref room, all.Length - HeadBytes);
         Prepend(ref room, refusal is null ? "HTTP/1.1 200 OK\r\nContent-Length: "u8 : BeginningOf(refusal));
         return all[room.Length..];

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Harper.Actors.Peers;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.Logging;
@@ -11,9 +12,11 @@ namespace Harper.Host.Http.Sockets;
 /// than their requests. Further ones share the pool, whose threads are then awake anyway.
 /// </summary>
 /// <param name="ownThreads">How many connections of one address may have a thread each.</param>
-internal sealed class ClientSockets(int ownThreads, ILogger log) : IConnectionListenerFactory
+internal sealed partial class ClientSockets(int ownThreads, ILogger log) : IConnectionListenerFactory
 {
     private const int Backlog = 512;
+
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
     public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
     {
@@ -27,7 +30,7 @@ internal sealed class ClientSockets(int ownThreads, ILogger log) : IConnectionLi
             // An idle connection keeps its 4 kB, because waiting without them takes another system call for each request.
             var pooled = new SocketConnectionContextFactory(
                 new SocketConnectionFactoryOptions { UnsafePreferInlineScheduling = true, WaitForDataBeforeAllocatingBuffer = false }, log);
-            return new(new Listener(socket, new ConnectionThreads(ownThreads), pooled));
+            return new(new Listener(socket, new ConnectionThreads(ownThreads), pooled, log));
         }
         catch (SocketException taken) when (taken.SocketErrorCode == SocketError.AddressAlreadyInUse)
         {
@@ -35,8 +38,14 @@ internal sealed class ClientSockets(int ownThreads, ILogger log) : IConnectionLi
         }
     }
 
-    private sealed class Listener(Socket socket, ConnectionThreads threads, SocketConnectionContextFactory pooled) : IConnectionListener
+    [LoggerMessage(Level = LogLevel.Warning, Message =
+        "{Address} takes no new connections for now: {Reason}. Raise the limit of open files (ulimit -n, LimitNOFILE) if this comes again")]
+    private static partial void LogExhausted(ILogger log, EndPoint address, string reason);
+
+    private sealed class Listener(Socket socket, ConnectionThreads threads, SocketConnectionContextFactory pooled, ILogger log) : IConnectionListener
     {
+        private readonly RefusalLog _told = new(TimeProvider.System);
+
         public EndPoint EndPoint { get; } = socket.LocalEndPoint!;
 
         public async ValueTask<ConnectionContext?> AcceptAsync(CancellationToken cancellationToken = default)
@@ -53,6 +62,13 @@ internal sealed class ClientSockets(int ownThreads, ILogger log) : IConnectionLi
                 catch (Exception closed) when (closed is ObjectDisposedException or SocketException { SocketErrorCode: SocketError.OperationAborted })
                 {
                     return null;
+                }
+                catch (SocketException full) when (full.SocketErrorCode is SocketError.TooManyOpenSockets or SocketError.NoBufferSpaceAvailable)
+                {
+                    // The connection stays in the queue, so the next try would fail at once.
+                    accepted?.Dispose();
+                    if (_told.Count(IPAddress.Any) is not null) LogExhausted(log, EndPoint, full.Message);
+                    await Task.Delay(Pause, cancellationToken).ConfigureAwait(false);
                 }
                 catch (Exception failure) when (failure is SocketException or OutOfMemoryException)
                 {
