@@ -167,9 +167,14 @@ internal sealed partial class HarperHost : IAsyncDisposable
         var problems = await components.StartAsync(cancellation).ConfigureAwait(false);
         await resumable.ResumeAsync().ConfigureAwait(false);
         Operations = operations;
+        var leader = Leader.Of(loader, Config, []);
+        var availability = new CloneAvailability(node.Running.Databases, node.Cluster.Board);
+        if (leader?.IsKnownTo(security.Membership) is false) await availability.BeginAsync().ConfigureAwait(false);
         Serve(node, operations, authentication, security, loggers);
         LogPhase(log, "serving");
-        if (Leader.Of(loader, Config, []) is { } leader) await JoinAsync(leader, loader, operations, security.Membership, hashing is null ? null : users, username!, log, output, cancellation).ConfigureAwait(false);
+        if (leader is not null) await JoinAsync(leader, loader, operations, security.Membership, hashing is null ? null : users, username!, log, output, cancellation).ConfigureAwait(false);
+        var watching = availability.WatchAsync(_stopping.Token);
+        _undo.Push(() => new ValueTask(WhetherOrNotAsync(watching)));
         if (loader.Embedding is null) root.WritePid();
         _started = node;
         log.Log(LogLevel.Information, LogSeverity.Notify, "Node {Name} (Harper {Version}) is running: {Addresses}", Config.NodeName, Version.Text, Addresses());

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Diagnostics;
 using System.Text.Json;
 using Harper.Actors.Membership;
 using Harper.Actors.Operations;
@@ -18,9 +19,6 @@ namespace Harper.Host.Composition;
 /// <param name="Authorization">In the form that <c>add_node</c> takes.</param>
 internal sealed record Leader(Uri Url, object Authorization)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
-    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(2);
-
     /// <summary>The leader to join; null if none is named, if this node has joined it before, or if the variables have errors.</summary>
     public static Leader? Of(HarperConfigLoader loader, HarperConfig config, List<string> errors)
     {
@@ -50,26 +48,28 @@ internal sealed record Leader(Uri Url, object Authorization)
         if (loader.Variable("NO_START") is "true") yield return "NO_START has no effect: a clone goes on running, and copies while it does";
     }
 
+    /// <summary>An earlier start may have joined without being able to write <c>cloned</c> into the file; the leader's node record then shows that it did.</summary>
+    public bool IsKnownTo(MembershipView members) => members.Current.Records.Find(new NodeName(PeerAddress.Unbracketed(Url.Host))) is { IsUsable: true };
+
     /// <exception cref="HostStartException">The leader cannot be reached or refuses this node. The start fails then, because the operator asked for a clone and
     /// not for an empty node.</exception>
     public async Task JoinAsync(
         OperationDispatcher operations, MembershipView members, ConfigurationStore configuration, ILogger log, TextWriter output, CancellationToken cancellation)
     {
-        // An earlier start may have joined without being able to write 'cloned' into the file; the leader's node record then shows that it did.
-        if (members.Current.Records.Find(new NodeName(PeerAddress.Unbracketed(Url.Host))) is { IsUsable: true }) return;
+        if (IsKnownTo(members)) return;
         // A URL of the operations API gives only the host; port and encryption come from this node's own replication settings.
         object call = Url.Scheme is "ws" or "wss"
             ? new { operation = "add_node", url = Url.ToString().TrimEnd('/'), verify_tls = false, authorization = Authorization }
             : new { operation = "add_node", hostname = PeerAddress.Unbracketed(Url.Host), verify_tls = false, authorization = Authorization };
-        var until = DateTimeOffset.UtcNow + Patience;
-        while (true)
+        var began = Stopwatch.GetTimestamp();
+        for (var isFirst = true; ; isFirst = false)
         {
             var (status, message) = await RunAsync(operations, JsonSerializer.SerializeToUtf8Bytes(call), cancellation).ConfigureAwait(false);
             if (status == 200) break;
-            // Nodes that start together may have to wait for each other, so an unreachable leader is tried again. After a refusal another try is useless.
-            if (status < 500 || message.Contains("authoriz", StringComparison.OrdinalIgnoreCase) || DateTimeOffset.UtcNow > until)
+            if (Stopwatch.GetElapsedTime(began) >= JoinPatience.Of(status, message))
                 throw new HostStartException($"this node cannot be cloned from {Url.Host}: {message}. Mend that and start again, or take {StartVariables.LeaderUrl} away to start a node of its own", HostStartException.NoLeader);
-            await Task.Delay(Pause, cancellation).ConfigureAwait(false);
+            if (isFirst) await output.WriteLineAsync($"Waiting for {Url.Host}, and trying again: {message}").ConfigureAwait(false);
+            await Task.Delay(JoinPatience.Pause, cancellation).ConfigureAwait(false);
         }
         try
         {

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
+using Harper.Host.Composition;
 
 namespace Harper.Host.Demo;
 
@@ -40,6 +41,11 @@ internal sealed class DemoCluster : IAsyncDisposable
                     using var listener = new TcpListener(IPAddress.Parse(node.Address), port);
                     listener.Start();
                 }
+                catch (SocketException absent) when (absent.SocketErrorCode == SocketError.AddressNotAvailable)
+                {
+                    throw new DemoFailure($"this machine has no address {node.Address}. On macOS add the three that the demonstration needs: "
+                        + "for n in 2 3 4; do sudo ifconfig lo0 alias 127.0.0.$n up; done");
+                }
                 catch (SocketException)
                 {
                     throw new DemoFailure($"{node.Address}:{port} is in use; stop what listens there (another demonstration?) and try again");
@@ -53,7 +59,7 @@ internal sealed class DemoCluster : IAsyncDisposable
         operation = "add_node",
         url = $"ws://{member.Address}:9933",
         authorization = new { username = DemoNode.User, password = member.Password },
-    }, cancellation);
+    }, JoinPatience.ForBusyNode, cancellation);
 
     /// <summary>Whether every running node is connected to all the others, for every database.</summary>
     public async Task<bool> IsMeshedAsync(CancellationToken cancellation)

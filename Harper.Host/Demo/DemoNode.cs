@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
+using Harper.Host.Composition;
 
 namespace Harper.Host.Demo;
 
@@ -87,7 +88,8 @@ internal sealed class DemoNode : IDisposable
     public async Task StopAsync()
     {
         if (_process is not { HasExited: false } process) return;
-        using (var terminate = Process.Start("kill", ["-TERM", process.Id.ToString()])) await terminate.WaitForExitAsync();
+        if (OperatingSystem.IsWindows()) process.Kill();
+        else using (var terminate = Process.Start("kill", ["-TERM", process.Id.ToString()])) await terminate.WaitForExitAsync();
         using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(5));
         try
         {
@@ -100,14 +102,22 @@ internal sealed class DemoNode : IDisposable
     }
 
     /// <summary>Runs an operation; a refusal is a failure of the demonstration, with the node's own words.</summary>
-    public async Task<JsonElement> RunAsync(object operation, CancellationToken cancellation)
+    public Task<JsonElement> RunAsync(object operation, CancellationToken cancellation) => RunAsync(operation, TimeSpan.Zero, cancellation);
+
+    /// <param name="patience">For how long the operation is repeated while a node is too busy for it.</param>
+    public async Task<JsonElement> RunAsync(object operation, TimeSpan patience, CancellationToken cancellation)
     {
-        using var body = new StringContent(JsonSerializer.Serialize(operation), Encoding.UTF8, "application/json");
-        using var answer = await _client.PostAsync(string.Empty, body, cancellation);
-        var text = await answer.Content.ReadAsStringAsync(cancellation);
-        if (!answer.IsSuccessStatusCode) throw new DemoFailure($"node {Name} answered {(int)answer.StatusCode}: {text}");
-        using var document = JsonDocument.Parse(text);
-        return document.RootElement.Clone();
+        var began = Stopwatch.GetTimestamp();
+        while (true)
+        {
+            using var body = new StringContent(JsonSerializer.Serialize(operation), Encoding.UTF8, "application/json");
+            using var answer = await _client.PostAsync(string.Empty, body, cancellation);
+            var text = await answer.Content.ReadAsStringAsync(cancellation);
+            if (answer.IsSuccessStatusCode) return JsonSerializer.Deserialize<JsonElement>(text);
+            if (!JoinPatience.IsBusy((int)answer.StatusCode, text) || Stopwatch.GetElapsedTime(began) >= patience)
+                throw new DemoFailure($"node {Name} answered {(int)answer.StatusCode}: {text}");
+            await Task.Delay(JoinPatience.Pause, cancellation);
+        }
     }
 
     public void Dispose()

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Diagnostics;
 using System.Text.Json;
 using Harper.Actors.Certificates;
 using Harper.Actors.Membership;
@@ -40,6 +41,11 @@ internal sealed partial class NodeIntroduction(
     ILogger<NodeIntroduction> log)
 {
     private static readonly TimeSpan CallDeadline = TimeSpan.FromSeconds(20);
+
+    /// <summary>How long an introduction is repeated while one of the nodes asks for that. The last try still ends within the operation's deadline.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Adds the node and returns the original's text.</summary>
     public async Task<Introduced> AddAsync(JsonElement body, CancellationToken cancellation)
@@ -135,13 +141,22 @@ internal sealed partial class NodeIntroduction(
 
     private async Task<(string Url, NodeName Peer)> IntroduceAsync(NodeChange change, CancellationToken cancellation)
     {
-        try
+        var began = Stopwatch.GetTimestamp();
+        while (true)
         {
-            return await MeetAsync(change, cancellation).ConfigureAwait(false);
-        }
-        catch (PeerCallException failure)
-        {
-            throw new OperationError(500, failure.Message);
+            try
+            {
+                return await MeetAsync(change, cancellation).ConfigureAwait(false);
+            }
+            catch (Exception busy) when (busy is PeerCallException { AsksForAnotherTry: true } or OperationError { Status: 503 })
+            {
+                if (Stopwatch.GetElapsedTime(began) > Patience) throw new OperationError(503, busy.Message) { RetryAfterSeconds = 2 };
+                await Task.Delay(Pause, cancellation).ConfigureAwait(false);
+            }
+            catch (PeerCallException failure)
+            {
+                throw new OperationError(500, failure.Message);
+            }
         }
     }
 

@@ -13,6 +13,11 @@ namespace Harper.Actors.Cluster;
 public sealed class PeerCallException(string reason, bool answered = false) : Exception(reason)
 {
     public bool Answered { get; } = answered;
+
+    /// <summary>The peer is starting or busy. Only its words say so, because errors between nodes have no status.</summary>
+    internal bool AsksForAnotherTry =>
+        Message.Contains("node is starting", StringComparison.OrdinalIgnoreCase)
+        || (Message.Contains("try again", StringComparison.OrdinalIgnoreCase) && !Message.Contains("Check logs", StringComparison.Ordinal));
 }
 
 /// <summary>Runs one operation on another node, over a socket of its own: it sends message 136 first, waits for message 137 and closes.</summary>

@@ -1,0 +1,22 @@
+namespace Harper.Host.Composition;
+
+/// <summary>Says for how long a join that nobody watches is repeated, by the answer of <c>add_node</c>.</summary>
+internal static class JoinPatience
+{
+    public static readonly TimeSpan Pause = TimeSpan.FromSeconds(2);
+
+    /// <summary>A node on a starved machine may take minutes for its first key.</summary>
+    public static readonly TimeSpan ForBusyNode = TimeSpan.FromMinutes(5);
+
+    /// <summary>Nodes that start together may have to wait for each other.</summary>
+    private static readonly TimeSpan ForAbsentNode = TimeSpan.FromMinutes(1);
+
+    /// <summary>Whether a node has asked for another try, or was too slow to say anything.</summary>
+    public static bool IsBusy(int status, string message) => status is 503 or 504 || message.Contains("answer within", StringComparison.Ordinal);
+
+    /// <summary>After a refusal another try is useless.</summary>
+    public static TimeSpan Of(int status, string message) =>
+        IsBusy(status, message) ? ForBusyNode
+        : status < 500 || message.Contains("authoriz", StringComparison.OrdinalIgnoreCase) ? TimeSpan.Zero
+        : ForAbsentNode;
+}
