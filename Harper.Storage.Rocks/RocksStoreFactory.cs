@@ -12,7 +12,7 @@ public sealed class RocksStoreFactory(RocksSettings settings) : IStoreFactory, I
     public RocksSettings Settings { get; } = settings;
 
     public IReadOnlyList<string> FindFolders(string root) => !Directory.Exists(root) ? []
-        : [.. Directory.EnumerateDirectories(root).Where(Exists).Select(folder => Path.GetFileName(folder)).Order(StringComparer.Ordinal)];
+        : [.. Directory.EnumerateDirectories(root).Where(MayExist).Select(folder => Path.GetFileName(folder)).Order(StringComparer.Ordinal)];
 
     public bool Exists(string folder) => StoreFiles.Any(folder);
 
@@ -60,4 +60,17 @@ public sealed class RocksStoreFactory(RocksSettings settings) : IStoreFactory, I
 
     /// <summary>Must be called after the last store is disposed.</summary>
     public void Dispose() => _memory.Dispose();
+
+    /// <summary>A folder that cannot be read counts, and its name decides: <c>lost+found</c> is no database, and a database must not vanish unseen.</summary>
+    private bool MayExist(string folder)
+    {
+        try
+        {
+            return Exists(folder);
+        }
+        catch (UnauthorizedAccessException)
+        {
+            return true;
+        }
+    }
 }

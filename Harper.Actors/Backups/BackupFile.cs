@@ -9,8 +9,13 @@ public sealed record BackupFile(string Path, string Node, DateTime Begun)
     private const string All = "-all-";
 
     /// <summary>Oldest first. Files with other names are passed over.</summary>
-    public static List<BackupFile> In(string folder, SearchOption depth = SearchOption.TopDirectoryOnly) =>
-        [.. Directory.EnumerateFiles(folder, $"*{All}*.tar", depth).Select(Of).OfType<BackupFile>().OrderBy(file => file.Begun)];
+    public static List<BackupFile> In(string folder, SearchOption depth = SearchOption.TopDirectoryOnly)
+    {
+        // Below a disk of its own lies lost+found, which only root can read.
+        var isDeep = depth == SearchOption.AllDirectories;
+        var options = new EnumerationOptions { RecurseSubdirectories = isDeep, IgnoreInaccessible = isDeep, AttributesToSkip = FileAttributes.None };
+        return [.. Directory.EnumerateFiles(folder, $"*{All}*.tar", options).Select(Of).OfType<BackupFile>().OrderBy(file => file.Begun)];
+    }
 
     private static BackupFile? Of(string path)
     {

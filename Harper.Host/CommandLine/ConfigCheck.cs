@@ -1,4 +1,5 @@
 using Harper.Actors.Operations.Schema;
+using Harper.Core.Configuration;
 using Harper.Host.Composition;
 using Harper.Host.Configuration;
 using Harper.Host.Schema;
@@ -73,6 +74,11 @@ internal static class ConfigCheck
         var routes = membership.CreateRouteParser().Parse(membership.Routes).Routes;
         output.WriteLine($"connects to    {(routes.IsEmpty ? "no node" : string.Join(", ", routes.Select(route => route.Url.ToString().TrimEnd('/'))))}");
         output.WriteLine($"replicates     {(config.Replication.Databases is { } databases ? databases.IsEmpty ? "nothing" : string.Join(" | ", databases.Select(database => database.Name)) : "every database")}");
+        if (config.Get<string>(ConfigCatalogue.BackupSchedule) is { Length: > 0 } schedule)
+        {
+            var (cron, time) = (new CronSchedule(schedule), DateTime.UtcNow);
+            output.WriteLine($"next backups   {string.Join(", ", Enumerable.Range(0, 3).Select(_ => $"{time = cron.Next(time):u}"))}");
+        }
         output.WriteLine();
     }
 }

@@ -9,6 +9,12 @@ internal static class OperationCommand
 {
     private static readonly JsonSerializerOptions Indented = new() { WriteIndented = true, Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
+    /// <summary>Fields that are texts in every operation, also when they look like numbers.</summary>
+    private static readonly string[] Names =
+    [
+        "username", "role", "id", "database", "schema", "table", "attribute", "search_attribute", "primary_key", "hash_attribute", "project", "name", "status",
+    ];
+
     public static Task<int> RunAsync(
         string operation, string[] arguments, string? target, string? hint, TextWriter output, TextWriter errors, CancellationToken cancellation) =>
         CommandFailure.GuardAsync(
@@ -26,7 +32,7 @@ internal static class OperationCommand
             errors,
             hint);
 
-    /// <summary>Values that can be read as JSON are JSON, all others are texts. <c>json</c> and <c>target</c> are for the command itself.</summary>
+    /// <summary>Values that can be read as JSON are JSON, except passwords and names. <c>json</c> and <c>target</c> are for the command itself.</summary>
     internal static (Dictionary<string, JsonElement> Body, bool Json, string? Target) Read(string operation, string[] arguments)
     {
         var body = new Dictionary<string, JsonElement> { ["operation"] = JsonSerializer.SerializeToElement(operation) };
@@ -39,10 +45,14 @@ internal static class OperationCommand
             var (name, text) = (argument[..equals], argument[(equals + 1)..]);
             if (name == "json") json = text is "true" or "1";
             else if (name == "target") target = text;
-            else body[name] = Value(text);
+            else body[name] = Value(text) is var value && Fits(name, value.ValueKind) ? value : JsonSerializer.SerializeToElement(text);
         }
         return (body, json, target);
     }
+
+    private static bool Fits(string name, JsonValueKind kind) => name == "password"
+        ? kind == JsonValueKind.String
+        : kind is not (JsonValueKind.Number or JsonValueKind.True or JsonValueKind.False) || !Names.Contains(name);
 
     private static JsonElement Value(string text)
     {

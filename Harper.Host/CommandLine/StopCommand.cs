@@ -16,6 +16,7 @@ internal static class StopCommand
             {
                 var root = HarperConfigLoader.OfThisProcess([]).Load().Config?.RootPath ?? throw new CommandFailure("the configuration cannot be read; see harper config check");
                 using var node = RootFolder.ProcessOn(root) ?? throw new CommandFailure($"no node runs on {root}");
+                if (OperatingSystem.IsWindows()) throw new CommandFailure($"Windows cannot ask process {node.Id} to stop: press Ctrl-C in the node's window");
                 using (var terminate = Process.Start("kill", ["-TERM", node.Id.ToString(CultureInfo.InvariantCulture)]))
                     await terminate.WaitForExitAsync(cancellation).ConfigureAwait(false);
                 var watch = Stopwatch.StartNew();

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Harper.Core.Components;
+using Harper.Core.Storage;
 using Harper.Host.Components.Packages;
 using Harper.Host.Security;
 
@@ -52,7 +53,7 @@ internal sealed partial class ComponentStore(string componentsRoot, string deplo
     public List<string> Names() =>
     [
         .. ((string[])[Root, deploymentsRoot]).Where(Directory.Exists).SelectMany(Directory.EnumerateDirectories).Select(folder => Path.GetFileName(folder))
-            .Where(name => name is not (['.', ..] or FileTree.Modules)).Distinct().Order(StringComparer.Ordinal),
+            .Where(name => name is not (['.', ..] or FileTree.Modules or DiskFolders.LostAndFound)).Distinct().Order(StringComparer.Ordinal),
     ];
 
     public string FolderOf(string name) => Path.Combine(Root, name);

@@ -26,6 +26,10 @@ internal sealed class MonitoringComposition : IDisposable
     private readonly AnalyticsFeature? _analytics;
     private readonly TelemetryExport? _export;
     private readonly BackupFeature? _backups;
+
+    /// <summary>Counters begin anew with the node, also when a restart has kept its process.</summary>
+    private readonly long _startedAt = DateTimeOffset.UtcNow.ToUnixTimeSeconds();
+
     private Func<MetricReading>? _read;
 
     public MonitoringComposition(HarperConfig config, CertificateView certificates, ILoggerFactory loggers)
@@ -48,7 +52,7 @@ internal sealed class MonitoringComposition : IDisposable
 
     public NodeChildren AddActors(NodeChildren children, ClusterFeature cluster) => children with
     {
-        Analytics = _analytics is null ? null : node => _analytics.Props(node, () => ReadUsage(node, cluster)),
+        Analytics = _analytics is null ? null : node => _analytics.Props(node, () => ReadUsage(node, cluster, ProcessMetrics.StartedAt)),
         Backups = _backups is null ? null : _backups.Props,
     };
 
@@ -71,10 +75,10 @@ internal sealed class MonitoringComposition : IDisposable
     public void Dispose() => _export?.Dispose();
 
     /// <summary>The part of the metrics that analytics keep. It reads no log and no row.</summary>
-    private static MetricReading ReadUsage(NodeServices node, ClusterFeature cluster)
+    private static MetricReading ReadUsage(NodeServices node, ClusterFeature cluster, long startedAt)
     {
         var reading = new MetricReading(node.Clock.NowMs);
-        ProcessMetrics.AddUsage(reading);
+        ProcessMetrics.AddUsage(reading, startedAt);
         DatabaseMetrics.AddTo(reading, node);
         ReplicationMetrics.AddTraffic(reading, cluster.Board);
         return reading;
@@ -83,7 +87,7 @@ internal sealed class MonitoringComposition : IDisposable
     private MetricReading ReadAll(NodeComposition node, NodeParts parts)
     {
         Meters.TurnOn();
-        var reading = ReadUsage(node.Running.Services, node.Cluster);
+        var reading = ReadUsage(node.Running.Services, node.Cluster, _startedAt);
         reading.Add(MetricCatalogue.NodeInfo, 1, _config.NodeName, Version.Text);
         foreach (var part in parts.Read())
             reading.Add(MetricCatalogue.PartStatus, part.Status switch { PartStatus.Healthy => 0, PartStatus.Error => 2, _ => 1 }, part.Name);

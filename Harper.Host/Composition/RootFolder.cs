@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics;
 using System.Globalization;
 using Harper.Host.Configuration;
@@ -76,9 +77,13 @@ internal sealed class RootFolder : IDisposable
         {
             if (!int.TryParse(ReadPid(path), out var id)) return null;
             var process = Process.GetProcessById(id);
-            return File.ReadAllText($"/proc/{id}/cmdline").Contains("harper", StringComparison.OrdinalIgnoreCase) ? process : null;
+            // Only Linux shows the command line of another process. Elsewhere a process that began after its id was written down is another one.
+            var isNode = OperatingSystem.IsLinux()
+                ? File.ReadAllText($"/proc/{id}/cmdline").Contains("harper", StringComparison.OrdinalIgnoreCase)
+                : process.ProcessName is "harper" or "dotnet" && process.StartTime <= File.GetLastWriteTime(Path.Combine(path, PidFile));
+            return isNode ? process : null;
         }
-        catch (Exception failure) when (failure is ArgumentException or IOException or UnauthorizedAccessException)
+        catch (Exception failure) when (failure is ArgumentException or IOException or UnauthorizedAccessException or InvalidOperationException or Win32Exception)
         {
             return null;
         }

@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using Harper.Core.Storage;
 using Harper.Host.Configuration;
 using Harper.Host.Http;
 
@@ -19,7 +20,8 @@ internal static class StartObstacles
     }
 
     /// <summary>Whether there are no databases yet. The first start creates the first user.</summary>
-    public static bool IsFirstStart(HarperConfig config) => !Directory.Exists(config.Storage.Path) || !Directory.EnumerateFileSystemEntries(config.Storage.Path).Any();
+    public static bool IsFirstStart(HarperConfig config) => !Directory.Exists(config.Storage.Path)
+        || Directory.EnumerateFileSystemEntries(config.Storage.Path).All(entry => Path.GetFileName(entry) == DiskFolders.LostAndFound);
 
     private static string? Unwritable(string folder)
     {

@@ -1,4 +1,3 @@
-using Cronos;
 using Harper.Actors.Analytics;
 using Harper.Actors.Backups;
 using Harper.Core.Backups;
@@ -46,12 +45,7 @@ internal static class MonitoringKeys
         }
     }
 
-    private static BackupSchedule ScheduleOf(string text)
-    {
-        var withSeconds = text.Split(' ', StringSplitOptions.RemoveEmptyEntries).Length == 6;
-        var cron = CronExpression.Parse(text, withSeconds ? CronFormat.IncludeSeconds : CronFormat.Standard);
-        return new BackupSchedule(after => cron.GetNextOccurrence(after) ?? throw new FormatException("That day never comes"));
-    }
+    private static BackupSchedule ScheduleOf(string text) => new(new CronSchedule(text).Next);
 
     /// <summary>Zero: switched off. Null: not understood.</summary>
     private static TimeSpan? PeriodOf(ConfigNode? written) => written switch

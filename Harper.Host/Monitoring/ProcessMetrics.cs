@@ -13,15 +13,16 @@ internal static partial class ProcessMetrics
 
     private const int BlockBytes = 512;
 
-    private static readonly long StartedAt = ReadStart();
+    /// <summary>In seconds since 1970. A restart keeps the process, and with it this time and the time that it has computed.</summary>
+    public static long StartedAt { get; } = ReadStart();
 
     /// <summary>Processor, memory and disk: what analytics keep of each period.</summary>
-    public static void AddUsage(MetricReading reading)
+    public static void AddUsage(MetricReading reading, long startedAt)
     {
         var (cpu, heap) = (Environment.CpuUsage, GC.GetGCMemoryInfo());
         reading.Add(Cpu, cpu.UserTime.TotalSeconds, "user");
         reading.Add(Cpu, cpu.PrivilegedTime.TotalSeconds, "system");
-        reading.Add(Started, StartedAt);
+        reading.Add(Started, startedAt);
         reading.Add(Processors, Environment.ProcessorCount);
         reading.Add(ResidentMemory, Environment.WorkingSet);
         reading.Add(HeapUsed, GC.GetTotalMemory(forceFullCollection: false));

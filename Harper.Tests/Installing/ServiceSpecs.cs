@@ -91,12 +91,18 @@ public sealed class ServiceSpecs : IDisposable
     }
 
     [Theory, StartsProcesses]
-    [InlineData("first", "false", "none")]
-    [InlineData("first", "true", "wss://second:9933")]
-    [InlineData("third", "true", "wss://first:9933")]
-    public async Task A_pod_should_found_a_cluster_only_when_there_is_none(string pod, string secondExists, string leader) =>
+    [InlineData("first", "false", "false", "none")]
+    [InlineData("first", "true", "false", "wss://second:9933")]
+    [InlineData("first", "true", """echo '"connections": []'""", "none")]
+    [InlineData("first", "true", """echo '"connections": [{"name": "third"}]'""", "wss://second:9933")]
+    [InlineData("third", "true", "false", "wss://first:9933")]
+    public async Task A_pod_should_found_a_cluster_only_when_there_is_none(string pod, string secondExists, string secondAnswers, string leader) =>
         Assert.Equal(leader + "\n", await Shell.RunAsync(_folder.Path, $$"""
-            echo {{secondExists}} > getent; chmod +x getent
+            echo {{secondExists}} > getent; echo true > sleep
+            cat > harper <<'END'
+            {{secondAnswers}}
+            END
+            chmod +x getent sleep harper
             PATH=$PWD:$PATH NODE_HOSTNAME={{pod}} FIRST_NODE=first SECOND_NODE=second HDB_ADMIN_USERNAME=admin HDB_ADMIN_PASSWORD=secret \
               sh '{{Repository.Root}}/deploy/kubernetes/start.sh' sh -c 'echo ${HDB_LEADER_URL:-none}'
             """));

@@ -5,6 +5,8 @@ metadata:
 spec:
   serviceName: harper-nodes
   replicas: 3
+  # Otherwise a first pod that waits for a copy would keep its source from starting. Upgrades still go one by one.
+  podManagementPolicy: Parallel
   minReadySeconds: 5
   selector:
     matchLabels:

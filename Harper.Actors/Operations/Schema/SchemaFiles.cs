@@ -1,4 +1,5 @@
 using Harper.Core.Schema;
+using Harper.Core.Storage;
 
 namespace Harper.Actors.Operations.Schema;
 
@@ -34,7 +35,8 @@ public static class SchemaFiles
     public static IEnumerable<SchemaFile> Of(string componentsRoot) => !Directory.Exists(componentsRoot) ? [] :
     [
         .. Misplaced(componentsRoot),
-        .. Directory.EnumerateDirectories(componentsRoot).Order(StringComparer.Ordinal).SelectMany(OfComponent),
+        .. Directory.EnumerateDirectories(componentsRoot).Where(folder => Path.GetFileName(folder) != DiskFolders.LostAndFound)
+            .Order(StringComparer.Ordinal).SelectMany(OfComponent),
     ];
 
     public static IEnumerable<SchemaFile> Misplaced(string componentsRoot) =>
