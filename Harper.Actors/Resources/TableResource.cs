@@ -7,6 +7,7 @@ using Harper.Core.Permissions;
 using Harper.Core.Queries;
 using Harper.Core.Rest;
 using Harper.Core.Schema;
+using Harper.Core.Search;
 using Harper.Core.Transactions;
 
 namespace Harper.Actors.Resources;
@@ -95,9 +96,26 @@ public sealed class TableResource(DatabaseName database, TableDefinition table) 
         if (request.Target.IsDescription) throw new OperationError(400, $"DELETE /{Path}/ deletes all records, and DELETE /{Path}/KEY one; the table itself is dropped with the operation drop_table");
         var access = request.Data.Table(Database, Table.Name, Grants.Delete);
         CheckCollection(request);
+        if (!request.Target.IsCollection && FilteredBy(request.Target.Query, access) is { } filtered)
+            throw OperationError.Bad($"DELETE of one record would ignore the condition on {filtered}: send it to /{Path}/?{access.Definition.PrimaryKey}=KEY&…");
         if (request.Target.IsCollection) await TableReading.DeleteAsync(request, access, cancellation).ConfigureAwait(false);
         else request.Data.Delete(access, await NamedRecord.ToDeleteAsync(request, access, cancellation).ConfigureAwait(false), request.Conditions.OfWrite(access.Readable));
         return ResourceAnswer.Json(json => json.WriteBooleanValue(true));
+    }
+
+    /// <summary>An attribute that the query compares; null: it has only other parameters, such as those that get past a cache.</summary>
+    private static string? FilteredBy(string query, TableAccess access)
+    {
+        try
+        {
+            var table = access.Definition;
+            return ConditionParser.Attributes(UrlQueryParser.Parse(query).Condition).FirstOrDefault(name =>
+                name != table.PrimaryKey && (!access.MayRead(name) || table.Find(name) is not null || table.Derived.Find(name) is not null));
+        }
+        catch (OperationError)
+        {
+            return null;
+        }
     }
 
     private ResourceAnswer Describe(DataSession data)

@@ -49,6 +49,7 @@ public sealed class ScriptSpecs(Shop shop) : IClassFixture<Shop>
     [InlineData("Sale.put({ id: 'unawaited', n: 'many' })", 400, "must be an integer")]
     [InlineData("Maker.create({ id: 'acme' })", 409, "already exists")]
     [InlineData("Maker.delete([])", 400, "conditions")]
+    [InlineData("return Maker.search({ name: 'Acme' }).toArray()", 400, "cannot have 'name'")]
     [InlineData("await Maker.delete({ operator: 'or', conditions: [] })", 400, "at least 1")]
     [InlineData("return Maker.search([{ attribute: 'name', comparator: 'lt', value: 0.5, target: [1] }]).toArray()", 400, "near vectors")]
     [InlineData("await Maker.subscribe({ conditions: [{ attribute: 'name', value: 'a', negate: true }] })", 400, "negate")]

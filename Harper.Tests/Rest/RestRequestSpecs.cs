@@ -40,6 +40,16 @@ public sealed class RestRequestSpecs(RestRequestSpecs.SharedNode shared) : IClas
     }
 
     [Fact]
+    public async Task A_delete_should_remove_nothing_if_its_filter_would_be_ignored()
+    {
+        await _node.DoAsync("PUT", "/dog/filtered", """{"name":"Keep"}""");
+        foreach (var path in (string[])["/dog/filtered?name=Old", "/dog/?()"]) Assert.Equal(400, (await _node.SendAsync("DELETE", path)).Status);
+        await _node.DoAsync("GET", "/dog/filtered");
+        await _node.DoAsync("DELETE", "/dog/filtered?_=1");
+        Assert.Equal(404, (await _node.SendAsync("GET", "/dog/filtered")).Status);
+    }
+
+    [Fact]
     public async Task No_condition_should_let_a_role_create_records_that_may_only_update()
     {
         var login = await AddUserAsync("keeper", """{"data":{"tables":{"Cat":{"read":true,"insert":false,"update":true,"delete":false,"attribute_permissions":[]}}}}""");

@@ -9,6 +9,8 @@ const { Blob, createBlob, unreadBlobs } = require('web/blob');
 const { setTimeout } = require('web/timers');
 
 const COMPARATORS = new Map(Object.entries({ '>': 'gt', '>=': 'ge', '<': 'lt', '<=': 'le', '=': 'eq', gte: 'ge', lte: 'le' }));
+/** An attribute of such a name in a query is not meant as a condition. */
+const OF_TARGET = new Set(['id', 'pathname', 'search', 'property', 'operator', 'sort', 'limit', 'offset', 'select']);
 let lastSearch = 0;
 let sweep;
 
@@ -87,6 +89,8 @@ class Store {
 	/** @param dress makes what the code gets of a whole record */
 	search(context, target, reader, dress) {
 		const query = queryOf(target);
+		const example = target.conditions ? undefined : this.attributes.find(({ name }) => Object.hasOwn(target, name) && !OF_TARGET.has(name));
+		if (example) throw new HarperError(400, `A query cannot have '${example.name}': write { conditions: [{ attribute: '${example.name}', value }] }`);
 		if (target.isCollection && typeof target.id === 'string') {
 			const { operator, conditions } = query;
 			query.conditions = [{ attribute: this.primaryKey, comparator: 'sw', value: target.id }, ...(isGroup(query) ? [{ operator, conditions }] : conditions)];
