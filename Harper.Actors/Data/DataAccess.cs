@@ -3,6 +3,7 @@ using Harper.Actors.Operations;
 using Harper.Actors.Operations.Data;
 using Harper.Actors.Operations.Prepared;
 using Harper.Actors.Residency;
+using Harper.Actors.Subscribers;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
@@ -23,6 +24,8 @@ public sealed class DataAccess(
 {
     private readonly RoleChecks _roles = new(databases);
 
+    internal SubscriberRoom Subscribers { get; init; } = new(settings.Memory);
+
     internal TableWrites Writes => writes ?? throw new InvalidOperationException("This session only reads.");
 
     internal SpreadTables Spread => spread ?? throw OperationError.Bad("This node is part of no cluster, so records cannot lie on other nodes");
@@ -30,7 +33,7 @@ public sealed class DataAccess(
     public DataSession Open(Caller caller) => new(this, databases, settings, _roles, computed, caller);
 
     /// <summary>The same access under other limits, such as the longer deadline of a job.</summary>
-    public DataAccess With(OperationSettings other) => new(databases, other, writes, computed, spread);
+    public DataAccess With(OperationSettings other) => new(databases, other, writes, computed, spread) { Subscribers = Subscribers };
 
     /// <summary>Lets a function say where the records of a table lie, until the result is disposed. Of several for one table, the newest counts.</summary>
     public Task<IDisposable> SetResidencyAsync(DatabaseName database, TableName table, ResidencyFunction function) => Spread.SetFunctionAsync(database, table, function);

@@ -8,6 +8,7 @@ using Harper.Core.Keys;
 using Harper.Core.Operations;
 using Harper.Core.Operations.Writes;
 using Harper.Core.Permissions;
+using Harper.Core.Queries;
 using Harper.Core.Reading;
 using Harper.Core.Schema;
 using Harper.Core.Search;
@@ -88,8 +89,13 @@ public sealed class DataSession : IDisposable, IQueryScope
             throw Hidden(table.DatabaseName, table.Definition.Name, attributes);
         _ticks = Slices(cancellation);
         var plan = SearchPlanner.Plan(DefinitionOf(table), query) with { Watch = new ScanWatch(((IQueryScope)this).Tick) };
-        return LastSearch = new RecordStream(ViewOf(table), plan, query, _settings, cancellation) { Counts = table.Counts };
+        var spread = SpreadWalk.Of(this, table, ViewOf(table), plan, query, cancellation);
+        return LastSearch = new RecordStream(spread?.View ?? ViewOf(table), spread, plan, query, _settings, cancellation) { Counts = table.Counts };
     }
+
+    /// <summary>The same search, whose records come when the writer has the related records that other nodes hold.</summary>
+    internal RecordStream Search(TableAccess table, SearchQuery query, SelectionWriter? writer, CancellationToken cancellation) =>
+        SpreadRelations.Of(this, table, null, writer) is { } related ? Search(table, query, cancellation).Prepared(related) : Search(table, query, cancellation);
 
     /// <summary>Adds writes to the transaction; <see cref="CommitAsync"/> commits them.</summary>
     /// <param name="items">A JSON array of records, or of keys for deletes.</param>
@@ -165,6 +171,13 @@ public sealed class DataSession : IDisposable, IQueryScope
 
     private TableWrites Writer => _access.Writes;
 
+    internal Subscribers.SubscriberRoom Subscribers => _access.Subscribers;
+
+    /// <summary>Learns when the records expire that the session reads. Set before the first read.</summary>
+    internal ExpiryWatch? Watch { get; set; }
+
+    internal LentRecords Lent => field ??= new();
+
     public bool HasWrites => _writes.Count > 0;
 
     private WriteList WritesTo(TableAccess table)
@@ -236,8 +249,8 @@ public sealed class DataSession : IDisposable, IQueryScope
     private IReadView ViewOf(IDatabaseHandle database)
     {
         if (_views.TryGetValue(database.Name, out var view)) return view;
-        _views[database.Name] = view = database.OpenView();
-        return view.Catalog.HasSpreadTables ? _views[database.Name] = new SpreadView(view, database, ReadsOnlyHere ? null : _access.Spread) : view;
+        _views[database.Name] = view = Watch?.Over(database.OpenView()) ?? database.OpenView();
+        return view.Catalog.HasSpreadTables ? _views[database.Name] = new SpreadView(view, database, ReadsOnlyHere ? null : _access.Spread, Lent) : view;
     }
 
     private void CloseViews()

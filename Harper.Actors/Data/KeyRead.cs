@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Harper.Actors.Residency;
 using Harper.Core.Json;
 using Harper.Core.Keys;
 using Harper.Core.Queries;
@@ -16,12 +17,14 @@ internal sealed class KeyRead(DataSession session, TableAccess table, List<KeyNa
         var texts = session.TextsOf(table);
         var selection = select(session.DefinitionOf(table));
         using var spread = session.FindSpread(table, keys);
+        var related = derived is null ? null : SpreadRelations.Of(session, table, null, derived);
         json.WriteStartArray();
         foreach (var key in keys)
         {
             if (slices.IsDue()) await slices.PauseAsync().ConfigureAwait(false);
             var finding = spread is null ? session.FindAsync(table, key, cancellation) : table.CountedAsync(spread.NextAsync(cancellation));
             if (await finding.ConfigureAwait(false) is not { } record) continue;
+            if (related is not null) await related.PrepareAsync(record, null, cancellation).ConfigureAwait(false);
             RecordOutput.Write(record, texts, selection, json, derived);
             await RecordOutput.FlushIfFullAsync(json, cancellation).ConfigureAwait(false);
         }

@@ -2,7 +2,6 @@ using Harper.Actors.Operations;
 using Harper.Actors.Residency;
 using Harper.Core.Memory;
 using Harper.Core.Reading;
-using Harper.Core.Residency;
 using Harper.Core.Search;
 
 namespace Harper.Actors.Data;
@@ -18,20 +17,21 @@ public sealed class RecordStream : IDisposable
     private readonly SearchPlan _plan;
     private readonly IRecordCursor _cursor;
     private readonly ReadSlices _slices;
-    private readonly SpreadView? _spread;
+    private readonly SpreadWalk? _spread;
     private readonly CancellationToken _cancellation;
     private readonly SearchSort? _sort;
     private readonly IndexOrder? _order;
     private readonly MemoryLease? _lease;
     private IEnumerator<VisibleRecord>? _sorted;
+    private IAsyncEnumerator<VisibleRecord>? _prepared;
     private VisibleRecord _current;
     private int _skip;
     private int _left;
     private bool _ended;
 
-    internal RecordStream(IReadView view, SearchPlan plan, SearchQuery query, OperationSettings settings, CancellationToken cancellation)
+    internal RecordStream(IReadView view, SpreadWalk? spread, SearchPlan plan, SearchQuery query, OperationSettings settings, CancellationToken cancellation)
     {
-        (_plan, _spread, _cancellation) = (plan, (view as SpreadView)?.For(plan), cancellation);
+        (_plan, _spread, _cancellation) = (plan, spread, cancellation);
         _slices = new ReadSlices(settings, cancellation);
         _skip = query.Offset;
         _left = query.Limit ?? int.MaxValue;
@@ -40,16 +40,16 @@ public sealed class RecordStream : IDisposable
         if (plan.Order is { } order)
         {
             _lease = new MemoryLease(settings.Memory);
-            _order = new IndexOrder(_spread ?? view, plan, order, () => new SearchSort(order.Terms, keep, MaxSortBytes, query.MissingLast));
+            _order = new IndexOrder(view, plan, order, () => new SearchSort(order.Terms, keep, MaxSortBytes, query.MissingLast));
         }
 
-        _cursor = _order ?? SearchCursor.Open(_spread ?? view, plan);
+        _cursor = _order ?? SearchCursor.Open(view, plan);
     }
 
     private enum Step { Found, End, Pause }
 
     /// <summary>Valid until the next move.</summary>
-    public VisibleRecord Current => _current;
+    public VisibleRecord Current => _prepared?.Current ?? _current;
 
     /// <summary>How the records are found, to explain a query.</summary>
     public SearchPlan Plan => _plan;
@@ -64,10 +64,19 @@ public sealed class RecordStream : IDisposable
 
     /// <summary>False: there are no more records. Nearly always completes at once.</summary>
     /// <exception cref="Core.Operations.OperationError">504: the search took too long. 413: too much would have to be sorted.</exception>
-    public ValueTask<bool> MoveNextAsync()
+    public ValueTask<bool> MoveNextAsync() => _prepared?.MoveNextAsync() ?? MoveAsync();
+
+    /// <inheritdoc cref="SpreadRelations.PreparedAsync"/>
+    internal RecordStream Prepared(SpreadRelations related)
     {
-        var step = _left <= 0 ? Step.End : Next();
-        return step == Step.Pause ? GoOnAsync() : ValueTask.FromResult(IsFound(step));
+        // The enumerator holds nothing but memory, so it needs no disposal.
+        _prepared = related.PreparedAsync(FoundAsync(), _cancellation).GetAsyncEnumerator();
+        return this;
+
+        async IAsyncEnumerable<VisibleRecord> FoundAsync()
+        {
+            while (await MoveAsync().ConfigureAwait(false)) yield return _current;
+        }
     }
 
     internal void RenewDeadline() => _slices.RenewDeadline();
@@ -79,13 +88,19 @@ public sealed class RecordStream : IDisposable
         _cursor.Dispose();
     }
 
+    private ValueTask<bool> MoveAsync()
+    {
+        var step = _left <= 0 ? Step.End : Next();
+        return step == Step.Pause ? GoOnAsync() : ValueTask.FromResult(IsFound(step));
+    }
+
     private async ValueTask<bool> GoOnAsync()
     {
         var step = Step.Pause;
         while (step == Step.Pause)
         {
             await _slices.PauseAsync().ConfigureAwait(false);
-            if (_spread is not null) await _spread.RefillAsync(_cancellation).ConfigureAwait(false);
+            if (_spread is not null) await _spread.FetchAsync().ConfigureAwait(false);
             step = Next();
         }
         return IsFound(step);
@@ -159,10 +174,17 @@ public sealed class RecordStream : IDisposable
     {
         while (true)
         {
-            if (_slices.IsDue() || _spread?.Dry is not null) return Step.Pause;
+            if (_slices.IsDue()) return Step.Pause;
+            if (_spread?.Move(_cursor) is { } moved)
+            {
+                if (moved is SpreadWalk.Outcome.NeedsRows or SpreadWalk.Outcome.End) return moved == SpreadWalk.Outcome.End ? Step.End : Step.Pause;
+                Looked++;
+                if (moved == SpreadWalk.Outcome.Found) return Step.Found;
+                continue;
+            }
+
             if (!_cursor.MoveNext()) return Step.End;
             Looked++;
-            if (_spread?.Sieve is not null && !PartialRow.IsWhole(_cursor.Current.Record)) continue;
             if (_plan.Filter is not { } filter || filter.Matches(_cursor.Current.Record)) return Step.Found;
         }
     }

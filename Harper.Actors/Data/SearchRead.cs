@@ -12,7 +12,7 @@ internal sealed class SearchRead(DataSession session, TableAccess table, SearchQ
     public async ValueTask WriteAsync(Utf8JsonWriter json, CancellationToken cancellation)
     {
         using var closing = session;
-        using var records = session.Search(table, query, cancellation);
+        using var records = session.Search(table, query, derived, cancellation);
         var texts = session.TextsOf(table);
         var selection = select(session.DefinitionOf(table));
         json.WriteStartArray();

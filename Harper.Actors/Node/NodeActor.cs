@@ -4,6 +4,7 @@ using Harper.Actors.Admin;
 using Harper.Actors.Databases;
 using Harper.Actors.Describe;
 using Harper.Actors.Jobs;
+using Harper.Actors.Subscribers;
 using Harper.Actors.Supervision;
 
 namespace Harper.Actors.Node;
@@ -34,6 +35,7 @@ internal sealed class NodeActor : DescribedActor, IWithTimers
         Receive<DatabaseProtocol.AllOpen>(OnAllOpen);
         Receive<DatabaseProtocol.CannotOpen>(message => Lose($"Database '{message.Name}' cannot be opened: {message.Reason}"));
         Receive<NodeProtocol.Drain>(_ => OnDrain());
+        Receive<Subscriber>(OnSubscriber);
         Receive<DrainLate>(_ => OnDrainLate());
         Receive<Terminated>(message => OnEnded(message.ActorRef));
     }
@@ -73,6 +75,13 @@ internal sealed class NodeActor : DescribedActor, IWithTimers
         Answer(new NodeProtocol.Ready(_services.Self));
     }
 
+    private void OnSubscriber(Subscriber subscriber)
+    {
+        var subscribers = Context.Child(NodePaths.Subscribers);
+        if (_state != "running") subscriber.End(new Core.Operations.OperationError(503, "The node stops"));
+        else (subscribers.IsNobody() ? Start(SubscribersActor.Props(), NodePaths.Subscribers) : subscribers).Tell(subscriber);
+    }
+
     private void OnAwaitReady()
     {
         _waiting.Add(Sender);
@@ -106,8 +115,8 @@ internal sealed class NodeActor : DescribedActor, IWithTimers
     private void OnLost(IActorRef child)
     {
         var why = _failures.GetValueOrDefault(child.Path.Name) ?? "it stopped";
-        // The node can hold and replicate its data without the admin view, jobs, the control plane, analytics and backups.
-        if (child.Path.Name is NodePaths.Admin or NodePaths.Jobs or NodePaths.Control or NodePaths.Analytics or NodePaths.Backups)
+        // The node can hold and replicate its data without the admin view, jobs, the control plane, analytics, backups and subscribers.
+        if (child.Path.Name is NodePaths.Admin or NodePaths.Jobs or NodePaths.Control or NodePaths.Analytics or NodePaths.Backups or NodePaths.Subscribers)
             _log.Error("[{0}] failed too often and was stopped ({1}); the node goes on without it", child.Path.Name, why);
         else
             Lose(child.Equals(_databases) ? why : $"'{child.Path.Name}' failed too often: {why}");

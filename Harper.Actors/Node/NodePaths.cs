@@ -15,6 +15,7 @@ public static class NodePaths
     public const string Analytics = "analytics";
     public const string Backups = "backups";
     public const string Jobs = "jobs";
+    internal const string Subscribers = "subscribers";
     public const string Admin = "admin";
 
     /// <summary>Turns the name of a database, a table or a node into an actor name.</summary>

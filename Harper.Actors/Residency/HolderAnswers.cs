@@ -14,13 +14,16 @@ namespace Harper.Actors.Residency;
 /// <summary>Answers the questions of other nodes about the rows of a spread table, from what this node has itself.</summary>
 internal static class HolderAnswers
 {
+    public const string UnknownTopic = "it does not know the question";
+
     public static async Task<ReadOnlyMemory<byte>> AnswerAsync(SpreadTable table, HolderQuestion question, CancellationToken cancellation) => question.Topic switch
     {
         HolderTopic.Fingerprints => HolderAnswer.Of(await VouchAsync(table, question.Keys, cancellation).ConfigureAwait(false)),
         HolderTopic.Rows => Lend(table, question.Keys),
         HolderTopic.Index => HolderAnswer.Of(Walk(table, question)),
+        HolderTopic.IndexAndCoverage => HolderAnswer.WithCoverage(Walk(table, question)),
         HolderTopic.Misfits => HolderAnswer.Of(Sift(table, question)),
-        _ => throw OperationError.Bad("it does not know the question"),
+        _ => throw OperationError.Bad(UnknownTopic),
     };
 
     /// <summary>Opens a view with the vector that its rows have reached. The vector may be a commit behind, but is never ahead.</summary>
@@ -75,9 +78,12 @@ internal static class HolderAnswers
 
     private static IndexStretch Walk(SpreadTable table, HolderQuestion question)
     {
+        // Values may come and go while the view opens, so the coverage must hold both before and after that.
+        var before = table.Coverage;
         using var view = table.Database.OpenView();
+        var coverage = before is not null && table.Coverage is { } after ? new Coverage(after.Nodes.Union(before.Nodes), Math.Min(after.Fewest, before.Fewest)) : null;
         var quiet = table.Leaving.Count > 0 ? 0 : table.Now - table.Status.ReleasedAt;
-        return new IndexStretch(question.Walk!.Read(view, DefinitionIn(view, table), question.Limit), quiet, table.Life);
+        return new IndexStretch(question.Walk!.Read(view, DefinitionIn(view, table), question.Limit), quiet, table.Life) { Coverage = coverage };
     }
 
     /// <summary>The rows of a copy are not synced before its end.</summary>

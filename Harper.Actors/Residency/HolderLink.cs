@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Harper.Actors.Transport;
+using Harper.Core.Identity;
 using Harper.Core.Operations;
 using Harper.Core.Wire;
 using Harper.Core.Wire.Control;
@@ -12,7 +13,8 @@ namespace Harper.Actors.Residency;
 /// for a handshake nor behind the stream of changes. Safe for any thread.
 /// </summary>
 /// <param name="newReader">Makes what finds the answers among the frames of one socket.</param>
-internal sealed class HolderLink<T>(Func<Task<IPeerSocket>> dial, Func<Func<ControlFrame, PeerReply<T>?>> newReader)
+/// <param name="opened">Gives each socket its actor.</param>
+internal sealed class HolderLink<T>(NodeName peer, Func<Task<IPeerSocket>> dial, Func<Func<ControlFrame, PeerReply<T>?>> newReader, Action<HolderSocket> opened)
 {
     private const int MostQuestions = 10_000;
 
@@ -76,6 +78,7 @@ internal sealed class HolderLink<T>(Func<Task<IPeerSocket>> dial, Func<Func<Cont
         var line = new Line(await dial().ConfigureAwait(false), new());
         line.Socket.Identified();
         _ = ReadAsync(line);
+        opened(new HolderSocket(peer, line.Socket, () => (Interlocked.Read(ref _ids), line.Waiting.Count)));
         return line;
     }
 

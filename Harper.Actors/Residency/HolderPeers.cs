@@ -30,6 +30,9 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
 
     public NodeName Self => view.Settings.Self;
 
+    /// <summary>Set by the actor below which the sockets to holders live.</summary>
+    public Action<HolderSocket> Opened { get; set; } = static _ => { };
+
     /// <summary>Notes what a peer has announced. Only those that know partial rows are asked, and counted as holders.</summary>
     public void Met(NodeName peer, ControlFrame.PeerName name)
     {
@@ -89,10 +92,10 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
     public async Task<ReadOnlyMemory<byte>> AskAsync(NodeName node, HolderQuestion question, TimeSpan patience, CancellationToken cancellation)
     {
         // A node that has just started gives its connections a moment.
-        for (var left = patience; !_capable.ContainsKey(node) && left > Look && Stopwatch.GetElapsedTime(_started) < StartPatience; left -= Look)
+        for (; !_capable.ContainsKey(node) && patience > Look && Stopwatch.GetElapsedTime(_started) < StartPatience; patience -= Look)
             await Task.Delay(Look, cancellation).ConfigureAwait(false);
         if (!IsCapable(node)) throw new OperationError(502, "it has not been connected since this node started");
-        var link = _links.GetOrAdd(node, peer => new(() => dial(peer), () => ReplyIn));
+        var link = _links.GetOrAdd(node, peer => new(peer, () => dial(peer), () => ReplyIn, socket => Opened(socket)));
         return await link.AskAsync(id => new ControlFrame.HolderRequest(id, question.Write()), patience, cancellation).ConfigureAwait(false);
 
         static PeerReply<ReadOnlyMemory<byte>>? ReplyIn(ControlFrame frame) => frame is ControlFrame.HolderResponse reply ? new(reply.RequestId, reply.Answer, reply.Error) : null;

@@ -41,7 +41,7 @@ internal sealed class ReferredHolders(MembershipView view, HolderPeers peers, Fu
 
         try
         {
-            var link = _links.GetOrAdd((node, table), _ => new(() => OpenAsync(node, table.Database.Name), () => new IncomingRecords().Take));
+            var link = _links.GetOrAdd((node, table), _ => new(node, () => OpenAsync(node, table.Database.Name), () => new IncomingRecords().Take, socket => peers.Opened(socket)));
 
             // 4.7 remembers the table of an id, but v5 needs its name each time.
             return (await link.AskAsync(id => new ControlFrame.GetRecord(id, 1, key, table.Name), patience, cancellation).ConfigureAwait(false), null);

@@ -2,12 +2,13 @@ using Akka.Actor;
 using Akka.Event;
 using Harper.Actors.Describe;
 using Harper.Actors.Node;
+using Harper.Actors.Supervision;
 
 namespace Harper.Actors.Residency;
 
 /// <summary>
 /// Gives the keepers of spread tables their turns, at a bounded rate, and writes lasting alarms to the log. Parent: PeersActor. After a failure it is restarted;
-/// the keepers go on where they were, because they belong to their tables.
+/// the keepers go on where they were, because they belong to their tables. It has a child for each socket on which this node asks a holder.
 /// </summary>
 internal sealed class ResidencyActor : DescribedActor, IWithTimers
 {
@@ -21,6 +22,7 @@ internal sealed class ResidencyActor : DescribedActor, IWithTimers
     private readonly CancellationTokenSource _stopping = new();
     private Dictionary<string, int> _alarms = [];
     private bool _isBusy, _hadTables;
+    private long _sockets;
 
     public ResidencyActor(SpreadTables tables)
     {
@@ -28,6 +30,7 @@ internal sealed class ResidencyActor : DescribedActor, IWithTimers
         Receive<Tick>(_ => OnTick());
         Receive<Rested>(_ => Work());
         Receive<Worked>(OnWorked);
+        Receive<HolderSocket>(socket => Context.ActorOf(HolderSocketActor.Props(socket), $"asking-{NodePaths.Escape(socket.Peer.Value)}-{++_sockets}"));
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -36,7 +39,16 @@ internal sealed class ResidencyActor : DescribedActor, IWithTimers
 
     protected override string DescribeState() => !_hadTables ? "no spread tables" : _alarms.Count > 0 ? "alarmed" : "keeping";
 
-    protected override void PreStart() => Timers.StartPeriodicTimer(nameof(Tick), new Tick(), _tables.Settings.Interval);
+    protected override IEnumerable<KeyValuePair<string, object?>> DescribeFigures() => _hadTables ? [Figure("blockedReads", _tables.BlockedReads)] : [];
+
+    protected override SupervisorStrategy SupervisorStrategy() => SupervisionPolicies.HolderSockets();
+
+    protected override void PreStart()
+    {
+        var self = Self;
+        _tables.Peers.Opened = socket => self.Tell(socket, ActorRefs.NoSender);
+        Timers.StartPeriodicTimer(nameof(Tick), new Tick(), _tables.Settings.Interval);
+    }
 
     protected override void PostStop()
     {

@@ -26,12 +26,14 @@ internal sealed class RowBorrowing(SpreadTable table, TableDefinition definition
         : $"No connection to any other nodes are available: {string.Join(", ", _failures.ToArray().OrderBy(each => each.Key).Select(each => $"{each.Key} ({each.Value})"))}");
 
     /// <summary>Tries several times, because values may move from a node that was not asked yet to one that was. Loans that cannot be met stay open.</summary>
-    public async Task ForReaderAsync(IReadOnlyList<RowLoan> loans, ReferredHolders referred, CancellationToken cancellation)
+    /// <returns>False: the deadline has passed.</returns>
+    public async Task<bool> ForReaderAsync(IReadOnlyList<RowLoan> loans, Sieve? sieve, ReferredHolders referred, CancellationToken cancellation)
     {
         using var late = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         late.CancelAfter(Deadline);
         try
         {
+            if (sieve is not null) await SiftAsync(loans, sieve, late.Token).ConfigureAwait(false);
             for (var sweep = 0; sweep < 3 && loans.Any(loan => loan.IsOpen); sweep++)
             {
                 await Task.Delay(Pause * sweep, late.Token).ConfigureAwait(false);
@@ -42,10 +44,13 @@ internal sealed class RowBorrowing(SpreadTable table, TableDefinition definition
                     .Select(loan => FollowAsync(loan, referred, sources ??= referred.SourcesOf(table), patience, late.Token))).ConfigureAwait(false);
                 if (loans.Any(loan => loan.IsOpen)) LookHere(loans);
             }
+
+            return true;
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
             // The first sweep has noted which nodes are silent.
+            return false;
         }
     }
 
@@ -64,7 +69,7 @@ internal sealed class RowBorrowing(SpreadTable table, TableDefinition definition
     }
 
     /// <summary>Lets the likeliest holder of each row test it. A row about which that holder says nothing, or which it has under other stamps, stays open.</summary>
-    public Task SiftAsync(IEnumerable<RowLoan> loans, Sieve sieve, CancellationToken cancellation)
+    private Task SiftAsync(IEnumerable<RowLoan> loans, Sieve sieve, CancellationToken cancellation)
     {
         var map = table.Share().Map;
 

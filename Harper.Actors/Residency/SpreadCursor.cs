@@ -24,7 +24,6 @@ internal sealed class SpreadCursor : IRecordCursor, IRowCursor
     private readonly Queue<(IndexPlace Place, RowLoan Loan)> _ready = new();
     private (IndexPlace Place, RowLoan Loan) _at;
     private OperationError? _failure;
-    private int _batch = FirstBatch;
     private bool _isLast;
 
     /// <summary>Some record of the last batch did not pass the sieve.</summary>
@@ -34,7 +33,7 @@ internal sealed class SpreadCursor : IRecordCursor, IRowCursor
     public SpreadCursor(SpreadView view, TableDefinition table, Places next, IDisposable? source, IndexWalk? walk = null)
     {
         (_view, _table, _next, _source, _walk) = (view, table, next, source, walk);
-        view.Dry = this;
+        view.Lent.Dry = this;
     }
 
     /// <summary>Gives about so many further places, and says whether they are the last.</summary>
@@ -52,26 +51,27 @@ internal sealed class SpreadCursor : IRecordCursor, IRowCursor
     /// <inheritdoc cref="SpreadView.Sieve"/>
     public Sieve? Sieve { get; init; }
 
+    /// <summary>How many records are fetched next.</summary>
+    public int Batch { get; set; } = FirstBatch;
+
     private bool IsDry => _ready.Count == 0 && (_places.Count > 0 || !_isLast);
 
     public bool MoveNext()
     {
         while (NextRow())
-        {
-            // A node that is behind may have the record at another place of its index.
-            if (_view.See(_table, _at.Loan) is not { } record || (_walk is not null && !_at.Loan.IsRuledOut && _walk.PlaceOf(record) != _at.Place)) continue;
-            _hadMisfits = _hadMisfits || _at.Loan.IsRuledOut || Sieve?.Passes(record.Record) == false;
-            Current = record;
-            return true;
-        }
-
+            if (TrySee()) return true;
         return false;
     }
 
     public async ValueTask<VisibleRecord?> NextAsync(CancellationToken cancellation)
     {
-        await RefillAsync(cancellation).ConfigureAwait(false);
-        return MoveNext() ? Current : null;
+        do
+        {
+            await RefillAsync(cancellation).ConfigureAwait(false);
+            if (!TakeRow()) return null;
+        }
+        while (!TrySee());
+        return Current;
     }
 
     bool IRowCursor.MoveNext() => NextRow();
@@ -82,12 +82,12 @@ internal sealed class SpreadCursor : IRecordCursor, IRowCursor
         {
             if (_places.Count == 0)
             {
-                (var places, _isLast) = await _next(_batch, cancellation).ConfigureAwait(false);
+                (var places, _isLast) = await _next(Batch, cancellation).ConfigureAwait(false);
                 places.ForEach(_places.Enqueue);
             }
 
             var loans = new Dictionary<RecordKey, RowLoan>();
-            for (var bytes = 0L; loans.Count < _batch && bytes < SpreadTable.BatchBytes && _places.TryDequeue(out var place);)
+            for (var bytes = 0L; loans.Count < Batch && bytes < SpreadTable.BatchBytes && _places.TryDequeue(out var place);)
             {
                 if (_view.ReadRow(_table, place.Key) is not { } row) continue;
                 loans.TryAdd(place.Key, new RowLoan(place.Key, row) { IsForCopy = IsForCopy });
@@ -96,31 +96,40 @@ internal sealed class SpreadCursor : IRecordCursor, IRowCursor
             }
 
             // Sifting costs a round trip, which does not pay for a short answer or where all records are found.
-            if (_hadMisfits) await _view.SiftAsync(_table, loans.Values, Sieve!, cancellation).ConfigureAwait(false);
+            _failure = await _view.BorrowAsync(_table, [.. loans.Values], _hadMisfits ? Sieve : null, cancellation).ConfigureAwait(false);
             _hadMisfits = false;
-            _failure = await _view.BorrowAsync(_table, [.. loans.Values], cancellation).ConfigureAwait(false);
-            _batch = Math.Min(_batch * 4, HolderQuestion.MaxKeys);
+            Batch = Math.Min(Batch * 4, HolderQuestion.MaxKeys);
         }
 
-        if (_view.Dry == this) _view.Dry = null;
+        if (_view.Lent.Dry == this) _view.Lent.Dry = null;
     }
 
     public void Dispose()
     {
-        if (_view.Dry == this) _view.Dry = null;
+        if (_view.Lent.Dry == this) _view.Lent.Dry = null;
         _source?.Dispose();
+    }
+
+    private bool TrySee()
+    {
+        // A node that is behind may have the record at another place of its index.
+        if (_view.See(_table, _at.Loan) is not { } record || (_walk is not null && !_at.Loan.IsRuledOut && _walk.PlaceOf(record) != _at.Place)) return false;
+        _hadMisfits = _hadMisfits || _at.Loan.IsRuledOut || Sieve?.Passes(record.Record) == false;
+        Current = record;
+        return true;
     }
 
     private bool NextRow()
     {
         do
         {
-            if (IsDry) RefillAsync(CancellationToken.None).GetAwaiter().GetResult();
-            if (!_ready.TryDequeue(out _at)) return false;
-            if (_at.Loan.IsOpen) throw _failure!;
+            if (IsDry) _view.Wait(RefillAsync);
+            if (!TakeRow()) return false;
         }
         while (_at.Loan.Seen is null);
-        if (IsDry) _view.Dry = this;
+        if (IsDry) _view.Lent.Dry = this;
         return true;
     }
+
+    private bool TakeRow() => _ready.TryDequeue(out _at) && (_at.Loan.IsOpen ? throw _failure! : true);
 }

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Harper.Core.Identity;
 using Harper.Core.Operations;
 using Harper.Core.Residency;
 using Harper.Core.Schema;
@@ -35,23 +36,31 @@ internal sealed class SpreadIndex(SpreadView view, SpreadTable table, TableDefin
         var (coverage, nodes) = (table.Coverage, table.Share().Map.Nodes);
         var asked = isPatient ? nodes : nodes.RemoveAll(node => node.Name != table.Self && (node.State != HolderState.Present || coverage?.Fewest == int.MaxValue));
         var patience = isPatient ? RowBorrowing.Deadline / 2 : RowBorrowing.Patience;
-        var question = table.Question(HolderTopic.Index) with { Walk = _walk, Limit = wanted };
 
         // A value that moves while the nodes are asked may be in no answer. Its new holder has it by the second round.
         for (var round = 0; round < 2; round++)
         {
             var started = Stopwatch.GetTimestamp();
-            var results = await Task.WhenAll(asked.Select(node => table.AskAsync(node.Name, question, HolderAnswer.ReadIndex, patience, cancellation))).ConfigureAwait(false);
-            var answers = asked.Zip(results, (node, result) => (Node: node, Stretch: result.Answer!)).Where(each => each.Stretch is not null).ToList();
+            var results = await Task.WhenAll(asked.Select(node => AskAsync(node.Name, wanted, patience, cancellation))).ConfigureAwait(false);
+            var answers = asked.Zip(results, (node, result) => (Node: node, Stretch: result!)).Where(each => each.Stretch is not null).ToList();
             var isComplete = coverage?.IsMetBy(answers.Select(each => (each.Node.Name, each.Stretch.Life)))
                 ?? (answers.Count == nodes.Length && nodes.Length > 1 && table.Status.Missing == 0);
-            if (!isComplete) return null;
+            if (!isComplete || !Coverage.IsComplete(answers.ConvertAll(each => (each.Node.Name, each.Stretch)), areAll: answers.Count == nodes.Length)) return null;
             foreach (var (_, stretch) in answers) places.UnionWith(stretch.Places);
             if (answers.TrueForAll(each => each.Stretch.QuietMs > Stopwatch.GetElapsedTime(started).TotalMilliseconds)) break;
             asked = [.. answers.Select(each => each.Node)];
         }
 
         return places;
+    }
+
+    /// <summary>Null: the node did not answer. A node of an earlier version does not tell its coverage.</summary>
+    private async Task<IndexStretch?> AskAsync(NodeName node, int wanted, TimeSpan patience, CancellationToken cancellation)
+    {
+        var question = table.Question(HolderTopic.IndexAndCoverage) with { Walk = _walk, Limit = wanted };
+        var (stretch, failure) = await table.AskAsync(node, question, HolderAnswer.ReadIndexAndCoverage, patience, cancellation).ConfigureAwait(false);
+        return failure != HolderAnswers.UnknownTopic ? stretch
+            : (await table.AskAsync(node, question with { Topic = HolderTopic.Index }, HolderAnswer.ReadIndex, patience, cancellation).ConfigureAwait(false)).Answer;
     }
 
     private async Task<SortedSet<IndexPlace>> ScanAsync(CancellationToken cancellation)

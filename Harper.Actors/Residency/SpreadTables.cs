@@ -25,6 +25,7 @@ public sealed class SpreadTables
     private readonly IClock _clock;
     private readonly ConcurrentDictionary<(IDatabaseHandle Database, Guid Table), SpreadTable> _tables = new();
     private readonly ConcurrentDictionary<(DatabaseName Database, TableName Table), ImmutableList<ResidencyFunction>> _functions = new();
+    private long _blockedReads;
 
     internal SpreadTables(MembershipView view, IClock clock, ResidencySettings settings, Func<NodeName, Task<IPeerSocket>> dial)
     {
@@ -38,6 +39,9 @@ public sealed class SpreadTables
     internal HolderPeers Peers { get; }
 
     internal ReferredHolders Referred { get; }
+
+    /// <summary>How often a thread has waited for a holder, as that of a copy does.</summary>
+    internal long BlockedReads => Interlocked.Read(ref _blockedReads);
 
     /// <summary>Null until the node has opened them.</summary>
     internal IDatabaseDirectory? Databases { get; private set; }
@@ -56,6 +60,8 @@ public sealed class SpreadTables
     internal SpreadTable Of(IDatabaseHandle database, TableDefinition table) => _tables.GetOrAdd((database, table.Incarnation), _ => new SpreadTable(
         database, table, Peers, _clock, Placement.ReplicatedTo(Settings.ReplicateTo(database.Name)),
         () => _functions.GetValueOrDefault((database.Name, table.Name)) is [.., var newest] ? newest : null));
+
+    internal void NoteBlockedRead() => Interlocked.Increment(ref _blockedReads);
 
     /// <summary>Forgets tables that were dropped, and spreads those for which the configuration asks.</summary>
     internal async Task FollowSchemaAsync()

@@ -12,17 +12,17 @@ namespace Harper.Actors.Residency;
 
 /// <summary>
 /// A view in which the records of spread tables are whole. This node's snapshot says which records exist, and other nodes lend the values that it lacks. The
-/// members of <see cref="IReadView"/> wait for them on the caller's thread; <see cref="FindAsync"/> and <see cref="RefillAsync"/> wait without a thread.
+/// members of <see cref="IReadView"/> wait for them on the caller's thread, unless they run in a step of <see cref="LentRecords"/>.
 /// </summary>
 /// <param name="tables">Null: partial records are left out (R-SHD-07).</param>
-internal sealed class SpreadView(IReadView local, IDatabaseHandle database, SpreadTables? tables) : IReadView
+/// <param name="shared">What the views of one session have fetched; null: this view keeps its own.</param>
+internal sealed class SpreadView(IReadView local, IDatabaseHandle database, SpreadTables? tables, LentRecords? shared = null) : IReadView
 {
     private readonly Dictionary<int, VisibleRecords> _visible = [];
 
     public IReadView Local => local;
 
-    /// <summary>A cursor that has to fetch before its next move.</summary>
-    public SpreadCursor? Dry { get; set; }
+    public LentRecords Lent { get; } = shared ?? new();
 
     public DatabaseCatalog Catalog => local.Catalog;
 
@@ -33,15 +33,25 @@ internal sealed class SpreadView(IReadView local, IDatabaseHandle database, Spre
     /// <summary>Scans leave the records partial that do not pass it. They still return them, so that the reader meets the end of its range and its deadline.</summary>
     public Sieve? Sieve { get; private init; }
 
-    /// <summary>The view for one search, whose condition the holders test if they can. It shares this view's snapshot, and is not disposed.</summary>
-    public SpreadView For(SearchPlan plan) =>
-        tables is not null && plan is { Table.Residency: not null, Path: AccessPath.KeyScan or AccessPath.IndexScan, Filter: { } filter } && Sieve.Of(filter) is { } sieve
-            ? new SpreadView(local, database, tables) { Sieve = sieve } : this;
+    /// <summary>Wraps the scans of a search's own cursor, which outlive a step that is broken off. Null: scans begin anew with their step.</summary>
+    private Func<IRecordCursor, IRecordCursor>? OwnScans { get; init; }
 
-    public Task SiftAsync(TableDefinition table, IEnumerable<RowLoan> loans, Sieve sieve, CancellationToken cancellation) =>
-        new RowBorrowing(tables!.Of(database, table), table).SiftAsync(loans, sieve, cancellation);
+    /// <summary>The view for the cursor of one search, whose condition the holders test if they can. It shares this view's snapshot, and is not disposed.</summary>
+    public SpreadView For(SearchPlan plan, Func<IRecordCursor, IRecordCursor>? scans = null) => new(local, database, tables, Lent)
+    {
+        OwnScans = scans ?? (static records => records),
+        Sieve = tables is not null && plan is { Table.Residency: not null, Path: AccessPath.KeyScan or AccessPath.IndexScan, Filter: { } filter } ? Sieve.Of(filter) : null,
+    };
 
-    public Task RefillAsync(CancellationToken cancellation) => Dry?.RefillAsync(cancellation) ?? Task.CompletedTask;
+    /// <summary>For a read that cannot be broken off, as that of a copy: it waits for holders on a thread that is not the pool's.</summary>
+    public static Task<T> OnOwnThreadAsync<T>(Func<T> read, CancellationToken cancellation) =>
+        Task.Factory.StartNew(read, cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+    /// <inheritdoc cref="LentRecords.Wait"/>
+    public void Wait(Func<CancellationToken, Task> fetch)
+    {
+        if (Lent.Wait(fetch)) tables?.NoteBlockedRead();
+    }
 
     /// <exception cref="OperationError">502: no node that answers has the record whole.</exception>
     public async ValueTask<VisibleRecord?> FindAsync(TableDefinition table, KeyName name, CancellationToken cancellation)
@@ -54,7 +64,13 @@ internal sealed class SpreadView(IReadView local, IDatabaseHandle database, Spre
     {
         if (!local.TryRead(table, key, out record)) return false;
         if (IsWhole(table, record)) return true;
-        var fetched = FetchAsync(table, key, CancellationToken.None).GetAwaiter().GetResult();
+        if (!Lent.TryFind(table, key, out var fetched))
+        {
+            var lacking = new RecordKey(key.Span.ToArray());
+            if (Lent.Noted is { } noted) noted.Add(lacking);
+            else Wait(async cancellation => Lent.Keep(table, lacking, fetched = await FetchAsync(table, lacking, cancellation).ConfigureAwait(false)));
+        }
+
         record = fetched.GetValueOrDefault();
         return fetched is not null;
     }
@@ -62,8 +78,9 @@ internal sealed class SpreadView(IReadView local, IDatabaseHandle database, Spre
     /// <summary>The row as this node has it, for its stamps.</summary>
     public Row? ReadRow(TableDefinition table, RecordKey key) => local.ReadRow(table, key);
 
-    public IRecordCursor Scan(TableDefinition table, RecordKey? after = null, bool descending = false) =>
-        table.Residency is null ? local.Scan(table, after, descending) : Over(table, local.Scan(table, after, descending), Sieve);
+    public IRecordCursor Scan(TableDefinition table, RecordKey? after = null, bool descending = false) => table.Residency is null
+        ? Own(local.Scan(table, after, descending))
+        : Scan(table, new(table.Incarnation, null, Copy(after?.Bytes), null, default, descending), () => Over(table, local.Scan(table, after, descending), Sieve));
 
     public IRowCursor ScanRows(TableDefinition table, RecordKey? after = null)
     {
@@ -73,10 +90,14 @@ internal sealed class SpreadView(IReadView local, IDatabaseHandle database, Spre
 
     public IRecordCursor ScanIndex(TableDefinition table, AttributeDefinition attribute, IndexRange range, bool descending = false)
     {
-        if (table.Residency is null) return local.ScanIndex(table, attribute, range, descending);
-        if (tables is null) return Over(table, local.ScanIndex(table, attribute, range, descending));
-        var walk = new IndexWalk(attribute.Name, range, descending);
-        return new SpreadCursor(this, table, new SpreadIndex(this, tables.Of(database, table), table, walk).NextAsync, null, walk) { Sieve = Sieve };
+        if (table.Residency is null) return Own(local.ScanIndex(table, attribute, range, descending));
+        var name = new LentScan.Name(table.Incarnation, attribute.Name, Copy(range.From), Copy(range.To), (range.FromInclusive, range.ToInclusive), descending);
+
+        // Other readers may share the scan, so it leaves out nothing that only this one knows.
+        var walk = new IndexWalk(attribute.Name, new IndexRange(name.From?.Bytes, range.FromInclusive, name.To?.Bytes, range.ToInclusive), descending);
+        return Scan(table, name, () => tables is null
+            ? Over(table, local.ScanIndex(table, attribute, walk.Range, descending))
+            : new SpreadCursor(this, table, new SpreadIndex(this, tables.Of(database, table), table, walk).NextAsync, null, walk) { Sieve = Sieve });
     }
 
     public long Count(TableDefinition table, bool exact) => local.Count(table, exact);
@@ -87,7 +108,11 @@ internal sealed class SpreadView(IReadView local, IDatabaseHandle database, Spre
 
     public BlobPart? ReadBlob(string file, long offset) => local.ReadBlob(file, offset);
 
-    public void Dispose() => local.Dispose();
+    public void Dispose()
+    {
+        Lent.Clear();
+        local.Dispose();
+    }
 
     /// <summary>The records that a cursor of the snapshot gives, whole.</summary>
     public SpreadCursor Over(TableDefinition table, IRecordCursor records, Sieve? sieve = null) =>
@@ -100,13 +125,21 @@ internal sealed class SpreadView(IReadView local, IDatabaseHandle database, Spre
         return new SpreadCursor(this, table, Keys(() => keys.MoveNext() ? keys.Current : null), keys);
     }
 
+    /// <summary>The records under these keys, of which all are needed.</summary>
+    public SpreadCursor Over(TableDefinition table, IEnumerable<RecordKey> wanted)
+    {
+        var keys = wanted.GetEnumerator();
+        return new SpreadCursor(this, table, Keys(() => keys.MoveNext() ? keys.Current : null), keys) { Batch = HolderQuestion.MaxKeys };
+    }
+
+    /// <param name="sieve">Holders test the records with it first; null: all are fetched.</param>
     /// <returns>The error for the loans that stay open.</returns>
-    public async Task<OperationError?> BorrowAsync(TableDefinition table, List<RowLoan> loans, CancellationToken cancellation)
+    public async Task<OperationError?> BorrowAsync(TableDefinition table, List<RowLoan> loans, Sieve? sieve, CancellationToken cancellation)
     {
         foreach (var loan in loans.Where(loan => loan.IsOpen && (tables is null || !loan.Own.IsSeen(Now)))) loan.Seen = null;
         if (!loans.Exists(loan => loan.IsOpen)) return null;
         var borrowing = new RowBorrowing(tables!.Of(database, table), table);
-        await borrowing.ForReaderAsync(loans, tables.Referred, cancellation).ConfigureAwait(false);
+        if (!await borrowing.ForReaderAsync(loans, sieve, tables.Referred, cancellation).ConfigureAwait(false)) Lent.NoteSilence(borrowing.Failure);
         return loans.Exists(loan => loan.IsOpen) ? borrowing.Failure : null;
     }
 
@@ -118,6 +151,12 @@ internal sealed class SpreadView(IReadView local, IDatabaseHandle database, Spre
 
     private static bool IsWhole(TableDefinition table, in VisibleRecord record) => table.Residency is null || PartialRow.IsWhole(record.Record);
 
+    private static RecordKey? Copy(ReadOnlyMemory<byte>? bytes) => bytes is { } given ? new RecordKey(given.ToArray()) : null;
+
+    private IRecordCursor Own(IRecordCursor records) => OwnScans?.Invoke(records) ?? records;
+
+    private IRecordCursor Scan(TableDefinition table, LentScan.Name name, Func<SpreadCursor> open) => OwnScans is null ? Lent.Scan(table, name, open) : Own(open());
+
     private static SpreadCursor.Places Keys(Func<RecordKey?> next) => (most, _) =>
     {
         var places = new List<IndexPlace>();
@@ -128,6 +167,6 @@ internal sealed class SpreadView(IReadView local, IDatabaseHandle database, Spre
     private async Task<VisibleRecord?> FetchAsync(TableDefinition table, RecordKey key, CancellationToken cancellation)
     {
         var loan = new RowLoan(key, local.ReadRow(table, key)!);
-        return await BorrowAsync(table, [loan], cancellation).ConfigureAwait(false) is { } failure ? throw failure : See(table, loan);
+        return await BorrowAsync(table, [loan], null, cancellation).ConfigureAwait(false) is { } failure ? throw failure : See(table, loan);
     }
 }

@@ -33,7 +33,7 @@ internal static class SpreadWrites
             if (view.Catalog.Find(writes[chunk[0]].Table) is not { Residency: not null } table) continue;
             var loans = chunk.Select(index => view.Local.TryRead(table, writes.NameOf(index), out var record) ? new RowLoan(record.Key, view.ReadRow(table, record.Key)!) : null)
                 .OfType<RowLoan>().DistinctBy(loan => loan.Key).ToList();
-            if (await view.BorrowAsync(table, loans, cancellation).ConfigureAwait(false) is { } failure) throw failure;
+            if (await view.BorrowAsync(table, loans, null, cancellation).ConfigureAwait(false) is { } failure) throw failure;
 
             // The values that are here go along, because this node may give them up before the write is committed.
             foreach (var loan in loans) lent.AddRange(loan.Lent.Add(new LentRow(table.Name, loan.Key, loan.Own, through)));

@@ -9,4 +9,10 @@ public sealed record ResourceEvent(string? Id, Action<Utf8JsonWriter>? Write)
 {
     /// <summary><see cref="Write"/> writes one whole JSON value instead of properties.</summary>
     public bool IsWhole { get; init; }
+
+    /// <summary>The reader drops its records, so it must not go on after an earlier event.</summary>
+    internal bool VoidsPlace { get; init; }
+
+    /// <summary>The subscription that the event belongs to, for the carrier that holds its bytes; null: it comes from a resource that has none.</summary>
+    internal Subscribers.Subscriber? For { get; init; }
 }

@@ -3,6 +3,7 @@ using System.Buffers.Text;
 using System.Security.Cryptography;
 using System.Text.Json;
 using Harper.Actors.Data;
+using Harper.Actors.Residency;
 using Harper.Core.Keys;
 using Harper.Core.Operations;
 using Harper.Core.Reading;
@@ -27,6 +28,9 @@ internal static class TableReading
         var record = request.Data.TextsOf(access)?.WithTexts(found) ?? found;
         // The tag is that of the record as it is stored, because the writer compares it with that.
         var answer = new ResourceAnswer(200) { Tag = RecordTag.Of(found.Record, access.Readable), Modified = record.Version, ContentType = name.ContentType };
+        if (name.Property is not null) select = new Selection([new SelectedAttribute(name.Property)]);
+        var writer = new SelectionWriter(select, access.DatabaseName, access.Definition, access.Readable, request.Data);
+        if (SpreadRelations.Of(request.Data, access, null, writer) is { } related) await related.PrepareAsync(record, null, cancellation).ConfigureAwait(false);
         if (name.Property is { } property)
         {
             // The status depends on whether the record has a value, so this is found out before anything is written.
@@ -35,7 +39,6 @@ internal static class TableReading
                 ? With(answer, json => SelectionWriter.TryWriteOne(record, property, access.DatabaseName, access.Definition, request.Data, json), IsDerived(access, property))
                 : ResourceAnswer.Missing;
         }
-        var writer = new SelectionWriter(select, access.DatabaseName, access.Definition, access.Readable, request.Data);
         return With(select is null ? answer : answer with { Columns = ColumnsOf(select) }, json => writer.Write(record, json), select?.Attributes.Any(selected => IsDerived(access, selected.Name)) == true);
     }
 
@@ -45,7 +48,7 @@ internal static class TableReading
         var writer = new SelectionWriter(query.Select, access.DatabaseName, access.Definition, access.Readable, request.Data);
         return ResourceAnswer.Streamed(async (json, stopped) =>
         {
-            using var records = request.Data.Search(access, search, stopped);
+            using var records = request.Data.Search(access, search, writer, stopped);
             var texts = request.Data.TextsOf(access);
             json.WriteStartArray();
             while (await records.MoveNextAsync().ConfigureAwait(false))

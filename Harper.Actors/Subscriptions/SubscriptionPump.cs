@@ -104,7 +104,7 @@ internal sealed class SubscriptionPump
         if (Rounds is not null) await PrepareRoundAsync(Rounds, cancellation).ConfigureAwait(false);
 
         // Waiting for other nodes must not take one of the few threads that all streams share.
-        if (_place is not null && _then is null && NeedsWholeRows) _fetched ??= await Task.Run(FetchChunk, cancellation).ConfigureAwait(false);
+        if (_place is not null && _then is null && NeedsWholeRows) _fetched ??= await SpreadView.OnOwnThreadAsync(FetchChunk, cancellation).ConfigureAwait(false);
         if (_place is not null || _then is not null) return;
         _unstated |= _after < _work.Plan.Reaches;
         if (_pace.PauseMs > 0) await Beat.PauseAsync(_pace.PauseMs).ConfigureAwait(false);

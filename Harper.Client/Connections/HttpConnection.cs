@@ -34,6 +34,9 @@ internal sealed class HttpConnection(HarperClientOptions options) : IHarperConne
         RawEvent next = default;
         while (await lines.ReadLineAsync(cancellation).ConfigureAwait(false) is { } line)
         {
+            // The event has no status, so the next request finds out whether the subscription can go on.
+            if (line == "event: error")
+                throw new HarperException(HarperException.NoAnswer, $"The node ended it with {await lines.ReadLineAsync(cancellation).ConfigureAwait(false)}");
             if (line.StartsWith("id: ", StringComparison.Ordinal)) next = next with { Place = line["id: ".Length..] };
             if (line.StartsWith("data: ", StringComparison.Ordinal)) next = next with { Json = Encoding.UTF8.GetBytes(line).AsMemory("data: ".Length) };
             if (line.Length > 0) continue;

@@ -135,6 +135,7 @@ public sealed class DatabaseEngine : IDatabaseEngine
         var state = new DatabaseState(_state.Name, _state.Self, _state.Store, _state.Settings, _state.NewGuid)
         {
             Commits = _state.Commits, Records = _state.Records, MergedChanges = _state.MergedChanges, PartialSums = _state.PartialSums,
+            Unlogged = _state.Unlogged,
         };
         DatabaseLoading.Load(state);
         lock (_changing)
@@ -248,6 +249,7 @@ public sealed class DatabaseEngine : IDatabaseEngine
             UnreadablePositions = _state.UnreadablePositions,
             HasBlobs = _state.Blobs.Any,
             MergedChanges = _state.MergedChanges,
+            Unlogged = _state.Unlogged,
             PartialSums = _state.PartialSums,
         };
     }

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Collections.Frozen;
+using System.Collections.Immutable;
 using Harper.Core.Identity;
 using Harper.Core.Positions;
 using Harper.Core.Schema;
@@ -64,6 +65,11 @@ internal sealed class DatabaseState(DatabaseName name, NodeName self, IOrderedSt
 
     /// <inheritdoc cref="EngineStatistics.MergedChanges"/>
     public long MergedChanges { get; set; }
+
+    /// <inheritdoc cref="EngineStatistics.Unlogged"/>
+    public ImmutableDictionary<TableName, long> Unlogged { get; set; } = ImmutableDictionary<TableName, long>.Empty;
+
+    public void NoteUnlogged(TableName table) => Unlogged = Unlogged.SetItem(table, Commits + 1);
 
     /// <inheritdoc cref="EngineStatistics.PartialSums"/>
     public long PartialSums { get; set; }

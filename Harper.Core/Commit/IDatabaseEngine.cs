@@ -105,6 +105,9 @@ public sealed record EngineStatistics(
     /// <summary>How many changes came by copies and comparisons since the start. The log does not show them.</summary>
     public long MergedChanges { get; init; }
 
+    /// <summary>Table → the last commit since the start that changed its records without the log. Subscribers begin anew after one.</summary>
+    internal ImmutableDictionary<TableName, long> Unlogged { get; init; } = ImmutableDictionary<TableName, long>.Empty;
+
     /// <summary>How often counters of partial rows were settled since the start.</summary>
     public long PartialSums { get; init; }
 }

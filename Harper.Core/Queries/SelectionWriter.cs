@@ -40,7 +40,7 @@ public sealed class SelectionWriter
     private SelectionWriter(
         Selection? selection, DatabaseName database, TableDefinition table, ImmutableArray<string>? readable, IQueryScope scope, Shared? outer)
     {
-        (_table, _scope) = (table, scope);
+        (_table, _scope, Selection) = (table, scope, selection);
         var shared = outer ?? (_shared = selection is null ? null : new Shared());
         _form = selection?.Form ?? SelectionForm.Object;
         if (selection is null || selection is { Form: SelectionForm.Object, Attributes: [{ Name: "*" }] })
@@ -58,6 +58,8 @@ public sealed class SelectionWriter
 
     /// <summary>Whether a selected attribute that a record lacks is written as null, in a selection with a derived attribute.</summary>
     internal bool AbsentAsNull { get; init; }
+
+    internal Selection? Selection { get; }
 
     public void Write(in VisibleRecord record, Utf8JsonWriter json)
     {

@@ -15,4 +15,12 @@ public sealed record Coverage(ImmutableHashSet<(NodeName Name, string Life)> Nod
 
     /// <summary>Whether every record is here or on one of these nodes.</summary>
     public bool IsMetBy(IEnumerable<(NodeName Name, string Life)> there) => Nodes.Except(there).Count < Fewest;
+
+    /// <summary>
+    /// Whether the indexes of the nodes that answered hold every record. A node that vouched for a record may have passed it on since, so the coverage of each
+    /// of them must be met, not only that of the asker.
+    /// </summary>
+    /// <param name="areAll">Every node that the asker knows has answered, so one that does not know its coverage yet hides nothing.</param>
+    internal static bool IsComplete(IReadOnlyCollection<(NodeName Name, IndexStretch Stretch)> answers, bool areAll) =>
+        answers.All(answer => answer.Stretch.Coverage?.IsMetBy(answers.Select(each => (each.Name, each.Stretch.Life))) ?? areAll);
 }

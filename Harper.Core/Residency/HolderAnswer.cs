@@ -16,7 +16,11 @@ public sealed record SharedTable(TableName Table, string Members, string Life, b
 
 /// <summary>A stretch of one node's index.</summary>
 /// <param name="QuietMs">For how long the node has released no value of the table.</param>
-public sealed record IndexStretch(ImmutableArray<IndexPlace> Places, double QuietMs, string Life);
+public sealed record IndexStretch(ImmutableArray<IndexPlace> Places, double QuietMs, string Life)
+{
+    /// <summary>Where the records lie that the node does not hold; null: it does not know, or was not asked.</summary>
+    internal Coverage? Coverage { get; init; }
+}
 
 /// <summary>The bytes of the answers to a <see cref="HolderQuestion"/>. For malformed bytes, readers throw <see cref="InvalidDataException"/>.</summary>
 public static class HolderAnswer
@@ -75,6 +79,31 @@ public static class HolderAnswer
         var places = ImmutableArray.CreateBuilder<IndexPlace>();
         while (!from.AtEnd) places.Add(ReadPlace(ref from));
         return new IndexStretch(places.DrainToImmutable(), quiet, life);
+    }
+
+    internal static ReadOnlyMemory<byte> WithCoverage(IndexStretch stretch)
+    {
+        var bytes = new ArrayBufferWriter<byte>();
+        var to = new StoredWriter(bytes);
+        to.Number(stretch.Coverage is { } known ? known.Nodes.Count + 1 : 0);
+        foreach (var (name, life) in stretch.Coverage?.Nodes ?? [])
+        {
+            to.Text(name.Value);
+            to.Text(life);
+        }
+
+        to.Double(stretch.Coverage?.Fewest ?? 0);
+        to.Bytes(Of(stretch).Span);
+        return bytes.WrittenMemory;
+    }
+
+    internal static IndexStretch ReadIndexAndCoverage(ReadOnlyMemory<byte> bytes)
+    {
+        var from = new StoredReader(bytes);
+        var (count, nodes) = (from.Count(), ImmutableHashSet<(NodeName, string)>.Empty);
+        for (var left = count - 1; left > 0; left--) nodes = nodes.Add((new NodeName(from.Text()), from.Text()));
+        var fewest = (int)from.Double();
+        return ReadIndex(from.Rest()) with { Coverage = count == 0 ? null : new Coverage(nodes, fewest) };
     }
 
     /// <param name="rows">One for each key; null: the node has none.</param>

@@ -20,6 +20,9 @@ public enum HolderTopic : byte
 
     /// <summary>Which of these rows the node has whole, and finds not to pass a sieve.</summary>
     Misfits,
+
+    /// <summary>As <see cref="Index"/>, with the nodes on which the node relies for the records that it does not hold.</summary>
+    IndexAndCoverage,
 }
 
 /// <summary>What one node asks another about spread tables. docs/wire-protocol.md has the bytes; <see cref="HolderAnswer"/> has those of the answers.</summary>
@@ -43,7 +46,7 @@ public sealed record HolderQuestion(HolderTopic Topic, DatabaseName Database, Ta
         var question = new HolderQuestion((HolderTopic)from.Byte(), new DatabaseName(from.Text()), new TableName(from.Text()));
         var keys = new RecordKey[Bounded(from.Count())];
         for (var i = 0; i < keys.Length; i++) keys[i] = new RecordKey(from.Counted());
-        if (question.Topic != HolderTopic.Index) return question with { Keys = keys, Sieve = question.Topic == HolderTopic.Misfits ? Sieve.Read(from.Rest()) : null };
+        if (question.Topic is not (HolderTopic.Index or HolderTopic.IndexAndCoverage)) return question with { Keys = keys, Sieve = question.Topic == HolderTopic.Misfits ? Sieve.Read(from.Rest()) : null };
 
         var (attribute, descending, limit) = (from.Text(), from.Byte() != 0, Bounded(from.Number()));
         var (low, high) = (ReadBound(ref from), ReadBound(ref from));

@@ -21,18 +21,37 @@ public sealed record EventId(ImmutableDictionary<NodeName, double> Seen)
     /// </summary>
     private ImmutableDictionary<Stamp, int> Parts { get; init; } = ImmutableDictionary<Stamp, int>.Empty;
 
+    /// <summary>Null: the id comes from an earlier version, or names only a place in the logs.</summary>
+    internal EventMarks? Marks { get; init; }
+
     private const byte Form = 1;
     private const int LongestText = 64 * 1024;
 
     /// <summary>The id after the subscriber has seen all of a transaction.</summary>
-    public EventId After(Stamp transaction) => new(Seen.SetItem(transaction.Origin, transaction.Version)) { Parts = Parts.Remove(transaction) };
+    public EventId After(Stamp transaction) =>
+        new(Seen.SetItem(transaction.Origin, Math.Max(transaction.Version, Seen.GetValueOrDefault(transaction.Origin)))) { Parts = Parts.Remove(transaction) };
 
     /// <summary>The id after the subscriber has seen a transaction up to one of its changes.</summary>
     public EventId Within(Stamp transaction, int index) => this with { Parts = Parts.SetItem(transaction, index) };
 
     /// <summary>Whether the subscriber has seen a change.</summary>
     public bool Has(Stamp transaction, int index) =>
-        transaction.Version <= Seen.GetValueOrDefault(transaction.Origin) || Parts.TryGetValue(transaction, out var last) && index <= last;
+        transaction.Version <= Seen.GetValueOrDefault(transaction.Origin) || HasPart(transaction, index);
+
+    /// <summary>Whether the subscriber has seen a change of a transaction that it has not seen to its end.</summary>
+    internal bool HasPart(Stamp transaction, int index) => Parts.TryGetValue(transaction, out var last) && index <= last;
+
+    /// <summary>Whether a row has a change that the log has yet to show. One beyond the vector was merged without the log, or came in no order.</summary>
+    internal bool AwaitsMoreOf(Row row, ReplicationPositions positions)
+    {
+        return !HasAllOf(row) && (IsToCome(row.Base) || row.Patched.Any(patched => IsToCome(patched.Stamp)) || row.Adds.Any(add => IsToCome(add.Stamp)));
+
+        bool IsToCome(Stamp stamp) => stamp != default && !Has(stamp, 0) && stamp.Version <= positions.Through.GetValueOrDefault(stamp.Origin);
+    }
+
+    /// <summary>Whether a database has all changes that the subscriber has seen.</summary>
+    internal bool IsReachedBy(ReplicationPositions positions) =>
+        Seen.Select(seen => new Stamp(seen.Value, seen.Key)).Concat(Parts.Keys).All(stamp => stamp.Version <= positions.Through.GetValueOrDefault(stamp.Origin));
 
     /// <summary>Whether the subscriber has seen all changes in a row.</summary>
     public bool HasAllOf(Row row) =>
@@ -70,6 +89,7 @@ public sealed record EventId(ImmutableDictionary<NodeName, double> Seen)
             bytes.Advance(4);
         }
         foreach (var (origin, version) in Seen.OrderBy(seen => seen.Key)) Write(bytes, origin.Value, version);
+        foreach (var (name, value) in Marks?.AsOrigins() ?? []) Write(bytes, name.Value, value);
         return Base64Url.EncodeToString(bytes.WrittenSpan);
     }
 
@@ -94,7 +114,8 @@ public sealed record EventId(ImmutableDictionary<NodeName, double> Seen)
             if (!TryRead(ref bytes, out var origin, out var through) || origin.Length == 0) return null;
             seen[new NodeName(origin)] = through;
         }
-        return new EventId(seen.ToImmutable()) { Parts = parts.ToImmutable() };
+        var marks = EventMarks.TakeFrom(seen);
+        return new EventId(seen.ToImmutable()) { Parts = parts.ToImmutable(), Marks = marks };
     }
 
     private static void Write(ArrayBufferWriter<byte> to, string origin, double version)

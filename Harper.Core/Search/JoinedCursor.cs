@@ -1,6 +1,5 @@
 using Harper.Core.Keys;
 using Harper.Core.Reading;
-using Harper.Core.Values;
 
 namespace Harper.Core.Search;
 
@@ -16,29 +15,27 @@ internal sealed class JoinedCursor(AccessPath.Joined joined) : IRecordCursor
     private readonly KeyNotes<bool> _returned = new(joined.Table.Room);
     private readonly SearchCondition _condition = joined.Related.Filter!;
     private IEnumerator<VisibleRecord>? _owners;
-    private RecordKey _at;
+    private VisibleRecord? _matching;
+    private bool _isUntested;
+
+    /// <summary>How many owners of the matching record were returned without a note, and how many of them were met since the owners were last looked for.</summary>
+    private long _unnoted, _met;
 
     public VisibleRecord Current => _owners!.Current;
 
     public bool MoveNext()
     {
-        while (true)
+        while (_matching is not { } related || !NextOwner(related))
         {
-            while (_owners is not null && _owners.MoveNext())
-                if (IsNew(_owners.Current)) return true;
-            _owners?.Dispose();
-            _owners = null;
-            do
-            {
-                joined.Table.Scope.Tick();
-                if (!_related.MoveNext()) return false;
-            }
-            while (!_condition.Matches(_related.Current.Record));
-            var related = _related.Current;
-            _at = new RecordKey(related.Key.Bytes.ToArray());
-            // The values are copied, because their memory belongs to the cursor, and the search for the owners still uses them.
-            _owners = joined.Table.OwnersOf(related.Record with { Values = related.Record.Values.ToArray() }, _returned).GetEnumerator();
+            joined.Table.Scope.Tick();
+            (_matching, _unnoted) = (null, 0);
+            if (!_isUntested && !_related.MoveNext()) return false;
+            _isUntested = true;
+            if (_condition.Matches(_related.Current.Record)) _matching = _related.Current.Copy();
+            _isUntested = false;
         }
+
+        return true;
     }
 
     public void Dispose()
@@ -47,6 +44,29 @@ internal sealed class JoinedCursor(AccessPath.Joined joined) : IRecordCursor
         _related.Dispose();
     }
 
-    private bool IsNew(in VisibleRecord owner) =>
-        !_returned.Has(owner.Key) && (_returned.TryAdd(owner.Key, true) || joined.Table.FirstOf(owner.Record, _condition) == _at);
+    /// <summary>An enumerator ends with its first exception, so a move that is repeated looks for the owners anew.</summary>
+    private bool NextOwner(VisibleRecord related)
+    {
+        if (_owners is null) _met = 0;
+        (var owners, _owners) = (_owners ?? joined.Table.OwnersOf(related.Record, _returned).GetEnumerator(), null);
+        try
+        {
+            while (_owners is null && owners.MoveNext())
+                if (IsNew(owners.Current, related.Key)) _owners = owners;
+            return _owners is not null;
+        }
+        finally
+        {
+            if (_owners is null) owners.Dispose();
+        }
+    }
+
+    private bool IsNew(in VisibleRecord owner, RecordKey related)
+    {
+        if (_returned.Has(owner.Key)) return false;
+        if (_returned.TryAdd(owner.Key, true)) return true;
+        if (joined.Table.FirstOf(owner.Record, _condition) != related || ++_met <= _unnoted) return false;
+        _unnoted++;
+        return true;
+    }
 }

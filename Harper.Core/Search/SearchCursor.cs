@@ -4,7 +4,10 @@ using Harper.Core.Schema;
 
 namespace Harper.Core.Search;
 
-/// <summary>Opens a cursor over the records that a plan's access path gives.</summary>
+/// <summary>
+/// Opens a cursor over the records that a plan's access path gives. A read of a spread table may throw until its values are fetched, so every cursor here goes
+/// on rightly when a move that has thrown is repeated.
+/// </summary>
 public static class SearchCursor
 {
     public static IRecordCursor Open(IReadView view, SearchPlan plan) => plan.Path switch
@@ -50,11 +53,10 @@ public static class SearchCursor
         public bool MoveNext()
         {
             if (_read) return false;
+            var isFound = view.TryRead(table, path.Key, out _current);
+            foreach (var other in path.Others) isFound = isFound || view.TryRead(table, other, out _current);
             _read = true;
-            if (view.TryRead(table, path.Key, out _current)) return true;
-            foreach (var other in path.Others)
-                if (view.TryRead(table, other, out _current)) return true;
-            return false;
+            return isFound;
         }
 
         public void Dispose()
@@ -78,9 +80,10 @@ public static class SearchCursor
         {
             if (_scan is null)
             {
-                _scan = view.Scan(table, _start is { } start ? new RecordKey(start) : null, descending);
                 var inclusive = descending ? range.ToInclusive : range.FromInclusive;
-                if (_start is { } key && inclusive && view.TryRead(table, new RecordKey(key), out _first)) return _onFirst = true;
+                _onFirst = _start is { } key && inclusive && view.TryRead(table, new RecordKey(key), out _first);
+                _scan = view.Scan(table, _start is { } start ? new RecordKey(start) : null, descending);
+                if (_onFirst) return true;
             }
             _onFirst = false;
             return _scan.MoveNext() && !IsPast(_scan.Current.Key);

@@ -11,6 +11,7 @@ internal sealed class UnionCursor(IReadView view, SearchPlan plan, AccessPath.Un
     private readonly KeyNotes<bool>? _returned = union.Branches.Length > FewBranches ? new(new NoteRoom()) : null;
     private IRecordCursor? _branch;
     private int _index = -1;
+    private bool _isUntested;
 
     public VisibleRecord Current => _branch!.Current;
 
@@ -19,9 +20,12 @@ internal sealed class UnionCursor(IReadView view, SearchPlan plan, AccessPath.Un
         while (true)
         {
             plan.Watch?.Tick();
-            if (_branch?.MoveNext() == true)
+            if (_isUntested || _branch?.MoveNext() == true)
             {
-                if (IsOwn(_branch.Current)) return true;
+                _isUntested = true;
+                var isOwn = IsOwn(_branch!.Current);
+                _isUntested = false;
+                if (isOwn) return true;
                 continue;
             }
 

@@ -23,7 +23,8 @@ internal sealed class ValueFinder(IReadView view, TableDefinition table, string 
         var equal = new SearchCondition.Comparison([attribute], Comparator.Equals, value);
         var plan = SearchPlanner.Plan(table, new SearchQuery(equal)) with { Watch = new ScanWatch(tick, known) };
         var isScan = plan.Path is AccessPath.KeyScan && value is { Class: not ValueClass.Other, IndexKey: not null };
-        if (isScan && ++_scans == 2) _keysByValue = ReadKeys();
+        if (isScan && _scans == 1) _keysByValue = ReadKeys();
+        if (isScan) _scans++;
         return (isScan && _keysByValue is not null ? Noted(value, known) : Read(plan)).Where(record => equal.Matches(record.Record));
     }
 

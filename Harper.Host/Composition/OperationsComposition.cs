@@ -39,7 +39,14 @@ internal static class OperationsComposition
         var settings = SettingsOf(config.OperationsApi, node.Running.Services.Settings.Commit, ProcessMemory.Plan);
         var configuration = new ConfigurationStore(loader, config, TimeProvider.System);
         var writes = new TableWrites(databases, self, settings, node.Cluster.Confirmations);
-        var data = new DataAccess(databases, settings, writes, new ComputedExpressions(), node.Cluster.Spread);
+        var data = new DataAccess(databases, settings, writes, new ComputedExpressions(), node.Cluster.Spread)
+        {
+            Subscribers = new(settings.Memory)
+            {
+                Adopt = subscriber => node.Running.Root.Tell(subscriber, null),
+                RightsOf = caller => LastingRights.Of(users, sessions, caller),
+            },
+        };
         OperationCatalog? composed = null;
         var parts = new UserParts(users, new UserChanges(), tokens, sessions, name => composed!.Has(name));
         resumable = new ResumableJobs(node.Running.Jobs, Path.Combine(RootFolder.KeysOf(config), "jobs"));

@@ -69,7 +69,9 @@ internal sealed class LocalConnection(OperationDispatcher dispatcher, Caller cal
             {
                 var json = new ArrayBufferWriter<byte>();
                 if (happened.Write is { } write) EventStreams.Write(write, null, RestType.Json, json);
-                await waiting.WriteAsync(new RawEvent(happened.Id, json.WrittenMemory), ended).ConfigureAwait(false);
+                happened.For?.Sends(json.Capacity);
+                var writing = waiting.WriteAsync(new RawEvent(happened.Id, json.WrittenMemory), happened.For?.Ended ?? ended);
+                await (happened.For?.UntilEndedAsync(writing) ?? writing).ConfigureAwait(false);
             }
             waiting.Complete();
         }

@@ -6,6 +6,7 @@ using Harper.Actors.Admin;
 using Harper.Actors.Operations;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
+using Harper.Host.Http.Rest;
 using Microsoft.AspNetCore.Http;
 
 namespace Harper.Host.Http;
@@ -19,11 +20,11 @@ internal sealed class AdminEndpoint(IAdminView view, CancellationToken stopping)
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan Heartbeat = TimeSpan.FromSeconds(15);
 
-    public async Task HandleAsync(HttpContext context, PathString path, long started)
+    public async Task HandleAsync(HttpContext context, PathString path, LogInWatch watch, long started)
     {
         if (path == "/events")
         {
-            await EventsAsync(context).ConfigureAwait(false);
+            await EventsAsync(context, watch).ConfigureAwait(false);
             return;
         }
         if (!path.StartsWithSegments("/actors", out var actor)) throw OperationError.NotFound("There is /admin/access, /admin/actors, /admin/actors/{path} and /admin/events");
@@ -46,7 +47,7 @@ internal sealed class AdminEndpoint(IAdminView view, CancellationToken stopping)
         return int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var depth) ? depth : throw OperationError.Bad("'depth' must be a whole number from 0 on");
     }
 
-    private async Task EventsAsync(HttpContext context)
+    private async Task EventsAsync(HttpContext context, LogInWatch watch)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, stopping);
         context.Response.ContentType = "text/event-stream";
@@ -59,11 +60,14 @@ internal sealed class AdminEndpoint(IAdminView view, CancellationToken stopping)
         try
         {
             await foreach (var happened in view.EventsAsync(ended.Token).ConfigureAwait(false))
+            {
+                await watch.CheckAsync().ConfigureAwait(false);
                 await SendAsync(output, writing, Encode(happened), ended.Token).ConfigureAwait(false);
+            }
         }
-        catch (OperationCanceledException)
+        catch (Exception failure) when (failure is OperationCanceledException or OperationError)
         {
-            // The reader has gone, or the node stops.
+            // The reader has gone or lost its rights, or the node stops.
         }
         finally
         {

@@ -150,15 +150,8 @@ internal sealed partial class OperationsEndpoint(
     private async Task SubscribeAsync(HttpContext context, Caller caller, SearchEvents events)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, Stopping);
-        using var watch = front.Watch(context, caller, ended);
-        try
-        {
-            await EventStreams.SendEventsAsync(context, events(context.Request.Headers["Last-Event-ID"], ended.Token), ended.Token).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException) when (ended.IsCancellationRequested)
-        {
-            // The reader goes on at another node, or learns at its next try that it may not.
-        }
+        var subscribed = events(context.Request.Headers["Last-Event-ID"], ended.Token);
+        await EventStreams.SendEventsAsync(context, subscribed, front.Watch(context, caller), isResumedByClient: true, ended.Token).ConfigureAwait(false);
     }
 
     /// <summary>
@@ -233,7 +226,7 @@ internal sealed partial class OperationsEndpoint(
             return;
         }
         if (!caller.SuperUser) throw OperationError.Forbidden("The view into the actors is restricted to 'super_user' roles");
-        await admin.HandleAsync(context, path, started).ConfigureAwait(false);
+        await admin.HandleAsync(context, path, front.Watch(context, caller), started).ConfigureAwait(false);
     }
 
     /// <summary>

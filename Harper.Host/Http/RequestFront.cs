@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Harper.Actors.Operations;
 using Harper.Core.Operations;
 using Harper.Host.Configuration;
+using Harper.Host.Http.Rest;
 using Harper.Host.Security;
 using Microsoft.AspNetCore.Http;
 
@@ -10,8 +11,6 @@ namespace Harper.Host.Http;
 /// <summary>Does what the operations port and the data port have in common: checks pages of other origins, and finds out who calls.</summary>
 internal sealed class RequestFront(CorsConfig cors, Authentication authentication, ClientCertificates? clients)
 {
-    private static readonly TimeSpan WatchEvery = TimeSpan.FromSeconds(30);
-
     /// <summary>Begins the answer. Returns true if the request was a browser's preflight, which is answered then.</summary>
     public bool Begin(HttpContext context, out long started)
     {
@@ -45,34 +44,9 @@ internal sealed class RequestFront(CorsConfig cors, Authentication authenticatio
     public RecentLogIn? LogInOf(HttpContext context) =>
         clients is null && (string?)context.Request.Headers.Authorization is { Length: > 0 } header ? authentication.FindRecent(header) : null;
 
-    /// <summary>
-    /// Ends a subscription when its reader could not begin it any more: the user is gone, the password or the role has changed, or the token is too old.
-    /// </summary>
-    public Timer Watch(HttpContext context, Caller caller, CancellationTokenSource ended)
-    {
-        async void Look(object? _)
-        {
-            try
-            {
-                var now = await IdentifyAsync(context).ConfigureAwait(false);
-                if (now.User == caller.User && now.SuperUser == caller.SuperUser && now.Role.IsSameAs(caller.Role)) return;
-            }
-            catch (Exception)
-            {
-                // The reader may not subscribe any more, or has gone. An exception that left this timer would end the process.
-            }
-            try
-            {
-                await ended.CancelAsync().ConfigureAwait(false);
-            }
-            catch (ObjectDisposedException)
-            {
-                // The subscription has ended by itself.
-            }
-        }
-
-        return new Timer(Look, null, WatchEvery, WatchEvery);
-    }
+    /// <inheritdoc cref="LogInWatch"/>
+    public LogInWatch Watch(HttpContext context, Caller caller) => new(
+        caller, authentication.RightsOf(caller), () => IdentifyAsync(context), Authentication.TokenOf(context.Request.Headers.Authorization.ToString()) is not null);
 
     private async ValueTask<Caller> IdentifyByCertificateAsync(HttpContext context, ClientCertificates asked) => await authentication.IdentifyAsync(
         context.Request.Headers.Authorization, context.Connection.RemoteIpAddress, context.RequestAborted, SessionCookie.Read(context.Request),

@@ -33,7 +33,8 @@ internal sealed class ScriptResource(ExportedResource export, IsolatePool pool, 
     }
 
     public IAsyncEnumerable<ResourceEvent> SubscribeAsync(ResourceRequest request, string? after, CancellationToken cancellation) =>
-        Inherited(Connect)?.SubscribeAsync(request, after, cancellation) ?? ConnectAsync(request, cancellation);
+        Inherited(Connect)?.SubscribeAsync(request, after, cancellation)
+        ?? request.Data.Subscribers.RunAsync(request.Data.Caller, $"/{Path}", subscriber => ConnectAsync(request, subscriber.Ended), cancellation);
 
     /// <summary>Calls a static method for the code of another application. Question and answer are JSON.</summary>
     public async Task<ReadOnlyMemory<byte>> AnswerNeighbourAsync(ReadOnlyMemory<byte> question) =>

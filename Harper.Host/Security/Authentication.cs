@@ -47,6 +47,9 @@ internal sealed class Authentication(
         return new ValueTask<Caller>(Caller.Nobody);
     }
 
+    /// <inheritdoc cref="LastingRights"/>
+    public Func<bool> RightsOf(Caller caller) => LastingRights.Of(users, sessions, caller);
+
     /// <inheritdoc cref="RecentLogIns"/>
     public RecentLogIn? FindRecent(string header) => _recent.Find(header);
 

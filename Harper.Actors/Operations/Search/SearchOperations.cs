@@ -71,7 +71,7 @@ public sealed class SearchOperations(DataAccess data) : IOperationFamily
         return OperationAnswer.Streamed(new SearchRead(session, access, search, Selection, derived).WriteAsync) with
         {
             Events = (after, cancellation) => query is { Limit: null, Offset: 0, Sort: [] }
-                ? new TableEvents(session, access, query, onlyKey: null, after).ReadAsync(cancellation)
+                ? new TableEvents(new SubscribedQuery(session, access, query), after).ReadAsync(cancellation)
                 : throw OperationError.Bad("A subscription takes no 'sort', 'limit' or 'offset'"),
         };
 

@@ -135,6 +135,9 @@ internal static class CopyResolution
             }
         }
 
+        if (changed > 0 && !isLate)
+            foreach (var name in changes.Select(copied => copied.Change.Table).Distinct()) group.State.NoteUnlogged(name);
+
         // A subscriber that has seen a crossed row in the log must still be below the floor.
         if (fromOriginal && !isLate && changed > 0) OriginalCopies.Changed(group, source, mayCross ? Math.BitIncrement(changedUpTo) : changedUpTo);
         foreach (var (origin, version) in newest) RemoteResolution.Saw(group, new Stamp(version, origin));

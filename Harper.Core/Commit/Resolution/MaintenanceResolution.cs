@@ -60,6 +60,7 @@ internal static class MaintenanceResolution
             deleted++;
         }
 
+        if (deleted > 0) group.State.NoteUnlogged(table.Name);
         if (deleted > 0 && !table.Definition.IsThinned)
             TableChanges.Become(group, table, table.Stored with { Definition = table.Definition with { IsThinned = true } });
         return new CommitResult.Maintained(deleted);

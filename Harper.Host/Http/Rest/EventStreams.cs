@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Net.WebSockets;
-using System.Text;
 using System.Text.Json;
+using System.Text.Unicode;
 using Harper.Actors.Resources;
 using Harper.Actors.Transport;
 using Harper.Core.Operations;
@@ -14,7 +14,7 @@ namespace Harper.Host.Http.Rest;
 /// <summary>Sends the events of a resource to a reader that stays connected: as server-sent events, or over a WebSocket.</summary>
 internal static class EventStreams
 {
-    private const int NotLoggedIn = 3000, MaxMessageBytes = 1 << 20;
+    private const int NotLoggedIn = 3000, MaxMessageBytes = 1 << 20, MaxReasonBytes = 123;
     private static readonly TimeSpan ReaderPatience = TimeSpan.FromSeconds(30);
 
     public static bool IsWebSocket(HttpRequest request) =>
@@ -25,53 +25,50 @@ internal static class EventStreams
     /// Sends each event as a block: <c>id</c> is the reader's place, <c>data</c> says what happened. Nothing is sent before the first event is there, so that
     /// an error can still set the status.
     /// </summary>
-    public static async Task SendEventsAsync(HttpContext context, IAsyncEnumerable<ResourceEvent> events, CancellationToken ended)
+    /// <param name="isResumedByClient">The C# client reads this stream. It goes on by itself after an end, but takes the data of any event for a record.</param>
+    public static async Task SendEventsAsync(HttpContext context, IAsyncEnumerable<ResourceEvent> events, LogInWatch watch, bool isResumedByClient, CancellationToken ended)
     {
         try
         {
-            await SendBlocksAsync(context.Response, events, ended).ConfigureAwait(false);
+            await SendBlocksAsync(context, events, watch, ended).ConfigureAwait(false);
         }
         catch (OperationError error) when (context.Response.HasStarted)
         {
-            await context.Response.WriteAsync($"event: error\ndata: \"{JsonEncodedText.Encode(RestWriter.TextOf(error), RestType.Json.Options.Encoder)}\"\n\n", context.RequestAborted).ConfigureAwait(false);
+            var reason = JsonEncodedText.Encode(RestWriter.TextOf(error), RestType.Json.Options.Encoder);
+            var last = isResumedByClient && error.Status is (401 or 502 or 503 or 504) ? $": {reason}\n" : $"event: error\ndata: \"{reason}\"\n\n";
+            await context.Response.WriteAsync(last, context.RequestAborted).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (ended.IsCancellationRequested)
         {
-            // The node stops, or the reader's log-in no longer holds. The reader learns which when it subscribes again.
+            // The node stops, or the reader has gone.
         }
     }
 
-    private static async Task SendBlocksAsync(HttpResponse response, IAsyncEnumerable<ResourceEvent> events, CancellationToken ended)
+    private static async Task SendBlocksAsync(HttpContext context, IAsyncEnumerable<ResourceEvent> events, LogInWatch watch, CancellationToken ended)
     {
+        var response = context.Response;
         response.ContentType = RestType.Events.Name;
         response.Headers.CacheControl = "no-store";
         response.Headers["X-Accel-Buffering"] = "no";
-        var buffer = new ArrayBufferWriter<byte>(1024);
+        var sender = new EventSender((piece, _, cancellation) => response.Body.WriteAsync(piece, cancellation), context.Abort);
         await foreach (var happened in events.WithCancellation(ended).ConfigureAwait(false))
         {
-            buffer.ResetWrittenCount();
-            if (happened.Id is { } id) buffer.Write(Encoding.ASCII.GetBytes($"id: {id}\n"));
-            if (happened.Write is { } write)
-            {
-                buffer.Write("data: "u8);
-                Write(write, null, RestType.Json, buffer, happened.IsWhole);
-                buffer.Write("\n"u8);
-            }
-            buffer.Write("\n"u8);
-            await response.Body.WriteAsync(buffer.WrittenMemory, ended).ConfigureAwait(false);
-            await response.Body.FlushAsync(ended).ConfigureAwait(false);
+            await watch.CheckAsync().ConfigureAwait(false);
+            if (!await sender.TrySendAsync(happened, EventBlock.Write, ended).ConfigureAwait(false)) return;
         }
     }
 
     /// <summary>Sends each event as a message, with its id as <c>event</c>. Messages of the reader go to whoever listens for them.</summary>
     /// <param name="subscribe">Begins the subscription. If it fails, the reader gets its error as the reason for closing the socket.</param>
-    public static async Task SendMessagesAsync(HttpContext context, RestType type, Func<Action<Func<byte[], Task>>, ValueTask<IAsyncEnumerable<ResourceEvent>>> subscribe, CancellationToken ended)
+    public static async Task SendMessagesAsync(
+        HttpContext context, RestType type, Func<Action<Func<byte[], Task>>, ValueTask<(IAsyncEnumerable<ResourceEvent>, LogInWatch)>> subscribe, CancellationToken ended)
     {
+        var protocol = ProtocolOf(context);
         var headers = context.Response.Headers;
         headers.Connection = "Upgrade";
         headers.Upgrade = "websocket";
         headers.SecWebSocketAccept = WebSocketUpgrade.AcceptOf(context.Request.Headers.SecWebSocketKey!);
-        if (context.Request.Headers.SecWebSocketProtocol is [{ Length: > 0 } protocols, ..]) headers.SecWebSocketProtocol = protocols.Split(',')[0].Trim();
+        headers.SecWebSocketProtocol = protocol;
         var stream = await context.Features.GetRequiredFeature<IHttpUpgradeFeature>().UpgradeAsync().ConfigureAwait(false);
         using var socket = WebSocket.CreateFromStream(stream, new WebSocketCreationOptions { IsServer = true, KeepAliveInterval = TimeSpan.FromSeconds(15), KeepAliveTimeout = ReaderPatience });
         using var gone = CancellationTokenSource.CreateLinkedTokenSource(ended);
@@ -79,14 +76,19 @@ internal static class EventStreams
         var reading = ReadAsync(socket, listener.Task, gone);
         try
         {
-            var buffer = new ArrayBufferWriter<byte>(1024);
-            await foreach (var happened in (await subscribe(listener.SetResult).ConfigureAwait(false)).WithCancellation(gone.Token).ConfigureAwait(false))
+            var kind = type.IsExact ? WebSocketMessageType.Binary : WebSocketMessageType.Text;
+            var sender = new EventSender((piece, isLast, cancellation) => socket.SendAsync(piece, kind, isLast, cancellation), context.Abort);
+            LogInWatch? watch = null;
+            (var events, watch) = await subscribe(take => listener.SetResult(async message =>
+            {
+                await watch!.CheckAsync().ConfigureAwait(false);
+                await take(message).ConfigureAwait(false);
+            })).ConfigureAwait(false);
+            await foreach (var happened in events.WithCancellation(gone.Token).ConfigureAwait(false))
             {
                 listener.TrySetResult(null);
-                if (happened.Write is not { } write) continue;
-                buffer.ResetWrittenCount();
-                Write(write, happened.Id, type, buffer, happened.IsWhole);
-                await socket.SendAsync(buffer.WrittenMemory, type.IsExact ? WebSocketMessageType.Binary : WebSocketMessageType.Text, endOfMessage: true, gone.Token).ConfigureAwait(false);
+                await watch.CheckAsync().ConfigureAwait(false);
+                if (happened.Write is not null && !await sender.TrySendAsync(happened, WriteMessage, gone.Token).ConfigureAwait(false)) break;
             }
             await CloseAsync(socket, WebSocketCloseStatus.NormalClosure, null).ConfigureAwait(false);
         }
@@ -96,10 +98,26 @@ internal static class EventStreams
         }
         catch (Exception failure) when (failure is OperationCanceledException or WebSocketException or IOException)
         {
-            if (ended.IsCancellationRequested) await CloseAsync(socket, WebSocketCloseStatus.EndpointUnavailable, "The node stops, or the log-in no longer holds").ConfigureAwait(false);
+            if (ended.IsCancellationRequested) await CloseAsync(socket, WebSocketCloseStatus.EndpointUnavailable, "The node stops").ConfigureAwait(false);
         }
         await gone.CancelAsync().ConfigureAwait(false);
         await reading.ConfigureAwait(false);
+
+        void WriteMessage(ResourceEvent happened, ArrayBufferWriter<byte> to) => Write(happened.Write!, happened.Id, type, to, happened.IsWhole);
+    }
+
+    /// <summary>The first subprotocol that the client offers and that names no other format than these messages; null: it offers none.</summary>
+    private static string? ProtocolOf(HttpContext context)
+    {
+        if (context.Request.Headers.SecWebSocketVersion != "13")
+        {
+            context.Response.Headers.SecWebSocketVersion = "13";
+            throw OperationError.Bad("This node speaks version 13 of WebSocket: send 'Sec-WebSocket-Version: 13'");
+        }
+
+        var offered = context.Request.Headers.GetCommaSeparatedValues("Sec-WebSocket-Protocol");
+        return offered.Length == 0 ? null : Array.Find(offered, name => !name.StartsWith("mqtt", StringComparison.OrdinalIgnoreCase))
+            ?? throw OperationError.Bad("This node does not serve MQTT: open the socket without that subprotocol");
     }
 
     public static void Write(Action<Utf8JsonWriter> write, string? id, RestType type, ArrayBufferWriter<byte> to, bool isWhole = false)
@@ -149,9 +167,9 @@ internal static class EventStreams
         using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(2));
         try
         {
-            // WebSocket allows 123 bytes for a reason.
+            Utf8.FromUtf16(reason, new byte[MaxReasonBytes], out var fitting, out _);
             if (socket.State is WebSocketState.Open or WebSocketState.CloseReceived)
-                await socket.CloseOutputAsync(status, reason is { Length: > 100 } ? reason[..100] : reason, patience.Token).ConfigureAwait(false);
+                await socket.CloseOutputAsync(status, reason?[..fitting], patience.Token).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is OperationCanceledException or WebSocketException or IOException or ObjectDisposedException or ArgumentException)
         {

@@ -94,8 +94,8 @@ internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory
         if (method == "GET" && writer.Type == RestType.Events)
         {
             using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, stopping);
-            using var watch = front.Watch(context, caller, ended);
-            await EventStreams.SendEventsAsync(context, resource.SubscribeAsync(request, request.Header("Last-Event-ID"), ended.Token), ended.Token).ConfigureAwait(false);
+            var events = resource.SubscribeAsync(request, request.Header("Last-Event-ID"), ended.Token);
+            await EventStreams.SendEventsAsync(context, events, front.Watch(context, caller), isResumedByClient: false, ended.Token).ConfigureAwait(false);
             return;
         }
         var answer = method is "GET" or "HEAD"
@@ -123,22 +123,19 @@ internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory
         if (!front.IsWelcome(context)) throw new OperationError(403, "Pages of this origin may not open sockets here: see http.corsAccessList");
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, stopping);
         DataSession? session = null;
-        IDisposable? watch = null;
         try
         {
             await EventStreams.SendMessagesAsync(context, RestType.Choose(context.Request.Headers.Accept) ?? RestType.Json, async listen =>
             {
                 var resource = resources.Find(path.Span) ?? throw new OperationError(404, $"No resource was found to handle {path}");
                 var caller = await front.IdentifyAsync(context).ConfigureAwait(false);
-                watch = front.Watch(context, caller, ended);
                 session = data.Open(caller);
                 var request = RequestOf(context, resource, session, path, query) with { Listen = listen };
-                return resource.SubscribeAsync(request, request.Header("Last-Event-ID"), ended.Token);
+                return (resource.SubscribeAsync(request, request.Header("Last-Event-ID"), ended.Token), front.Watch(context, caller));
             }, ended.Token).ConfigureAwait(false);
         }
         finally
         {
-            watch?.Dispose();
             session?.Dispose();
         }
     }

@@ -1,9 +1,12 @@
+using System.Text.Json;
 using System.Threading.Channels;
 using Harper.Actors.Data;
 using Harper.Actors.Resources;
+using Harper.Actors.Subscribers;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
 using Harper.Core.Permissions;
+using Harper.Core.Queries;
 using Harper.Core.Rest;
 using Harper.Host.JavaScript.Engine;
 using Microsoft.ClearScript.V8.FastProxy;
@@ -30,33 +33,45 @@ internal sealed class EventCalls(ScriptServices services, ScriptValues values) :
         foreach (var id in _open.Keys.ToList()) End(id);
     }
 
-    /// <summary>Arguments: database, table, the user whose role applies, key and query as in a URL, whether the present records are left out.</summary>
+    /// <summary>Arguments: database, table, the user whose role applies, the key as in a URL, the query, whether the present records are left out.</summary>
     private long Subscribe(in V8FastArgs a)
     {
         if (_open.Count >= MaxOpen) throw new OperationError(503, $"{MaxOpen} subscriptions are open already: end() those that are no longer needed");
         var session = services.Data.Open(a.TextOrNull(2) is { } user ? services.CallerOf(user) : ScriptServices.Code);
         var table = session.Table(new DatabaseName(a.GetString(0)), new TableName(a.GetString(1)), Grants.Read);
-        var request = new ResourceRequest { Method = "GET", Target = new ResourceTarget(a.GetString(3), a.GetString(4)), Data = session, Body = GivenBody.Empty };
+        var query = new SubscribedQuery(session, table, JsonQueryReader.Read(JsonElement.Parse(values.FromScript(a.GetString(4)).Span)), new ResourceTarget(a.GetString(3), ""));
         var after = a.IsTruthy(5) ? new Core.Rest.EventId(services.Databases.Find(table.DatabaseName)!.Engine.Positions.Through).ToString() : null;
         var (events, ended) = (Channel.CreateBounded<string>(1), new CancellationTokenSource());
-        _ = PassOnAsync(session, new TableResource(table.DatabaseName, table.Definition).SubscribeAsync(request, after, ended.Token), events, ended.Token);
+        _ = PassOnAsync(session, new TableEvents(query, after).ReadAsync(ended.Token), events, ended.Token);
         _open[++_lastId] = (events, ended);
         return _lastId;
     }
 
-    private async Task PassOnAsync(DataSession session, IAsyncEnumerable<ResourceEvent> events, ChannelWriter<string> to, CancellationToken ended)
+    private async Task PassOnAsync(DataSession session, IAsyncEnumerable<ResourceEvent> events, Channel<string> channel, CancellationToken ended)
     {
         using var closing = session;
+        var to = channel.Writer;
         try
         {
             await foreach (var happened in events.ConfigureAwait(false))
-                if (happened.Write is { } write) await to.WriteAsync($"{{{values.ToScript(write)}}}", ended).ConfigureAwait(false);
+                if (happened is { Write: { } write, For: { } subscriber })
+                    await subscriber.UntilEndedAsync(HandOverAsync($"{{{values.ToScript(write)}}}", subscriber, to)).ConfigureAwait(false);
             to.Complete();
         }
         catch (Exception failure)
         {
+            // The failure frees the event that the code has not taken.
+            channel.Reader.TryRead(out _);
             to.Complete(ended.IsCancellationRequested ? null : failure);
         }
+    }
+
+    /// <summary>Ends when the code has taken the event, because until then its memory counts as the subscription's.</summary>
+    private static async ValueTask HandOverAsync(string happened, Subscriber subscriber, ChannelWriter<string> to)
+    {
+        subscriber.Sends(2L * happened.Length);
+        await to.WriteAsync(happened, subscriber.Ended).ConfigureAwait(false);
+        await to.WaitToWriteAsync(subscriber.Ended).ConfigureAwait(false);
     }
 
     private static async Task<object?> NextAsync(ChannelReader<string> events)

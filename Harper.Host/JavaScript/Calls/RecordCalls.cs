@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Harper.Actors.Data;
+using Harper.Actors.Residency;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Operations;
@@ -48,7 +49,6 @@ internal sealed class RecordCalls : IHostCalls, IDisposable
         host["write"] = Write;
         host["guard"] = Guard;
         host["search"] = Search;
-        host["checkQuery"] = (in a) => QueryOf(a.GetString(0)) is not null;
         host["nextRecords"] = (in a) => Next(a.GetInt64(0), a.IsTruthy(1));
         host["closeSearch"] = (in a) => Close(a.GetInt64(0));
         host["closeIdleSearches"] = (in _) => CloseIdle();
@@ -82,10 +82,12 @@ internal sealed class RecordCalls : IHostCalls, IDisposable
                 found = await snapshot.Session.FindAsync(table, key).ConfigureAwait(false);
             if (found is not { } record) return null;
             tagged?.RecordTag = RecordTag.Of(record.Record, table.Readable);
+            var writer = new SelectionWriter(select, table.DatabaseName, table.Definition, table.Readable, snapshot.Session);
+            if (SpreadRelations.Of(snapshot.Session, table, null, writer) is { } related) await related.PrepareAsync(record, null, default).ConfigureAwait(false);
             return _values.ToScript(json =>
             {
                 json.WriteStartArray();
-                new SelectionWriter(select, table.DatabaseName, table.Definition, table.Readable, snapshot.Session).Write(record, json);
+                writer.Write(record, json);
                 json.WriteNumberValue(record.Version);
                 if (record.ExpiresAt is { } expires) json.WriteNumberValue(expires);
                 json.WriteEndArray();

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Collections.Immutable;
 using System.Text.Json;
 using Harper.Actors.Data;
+using Harper.Actors.Residency;
 using Harper.Core.Keys;
 using Harper.Core.Queries;
 using Harper.Core.Reading;
@@ -18,6 +19,7 @@ internal sealed class ScriptSearch(ScriptTransaction transaction, Snapshot snaps
     private readonly OwnWrites? _own = transaction.WrittenTo(table);
     private readonly CancellationTokenSource _closing = new();
     private IAsyncEnumerator<VisibleRecord>? _records;
+    private SelectionWriter? _writer;
     private volatile bool _closed;
 
     public bool IsClosed => _closed;
@@ -45,8 +47,13 @@ internal sealed class ScriptSearch(ScriptTransaction transaction, Snapshot snaps
         var more = false;
         try
         {
-            _records ??= (await OpenAsync().ConfigureAwait(false)).GetAsyncEnumerator();
-            var writer = new SelectionWriter(query.Select, table.DatabaseName, table.Definition, table.Readable, snapshot.Session);
+            var writer = _writer ??= new SelectionWriter(query.Select, table.DatabaseName, table.Definition, table.Readable, snapshot.Session);
+            if (_records is null)
+            {
+                var found = await OpenAsync().ConfigureAwait(false);
+                _records = (SpreadRelations.Of(snapshot.Session, table, null, writer)?.PreparedAsync(found, _closing.Token) ?? found).GetAsyncEnumerator();
+            }
+
             var buffer = new ArrayBufferWriter<byte>(1024);
             using var json = new Utf8JsonWriter(buffer, ScriptValues.Options);
             json.WriteStartArray();

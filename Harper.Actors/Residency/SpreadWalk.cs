@@ -1,0 +1,102 @@
+using Harper.Actors.Data;
+using Harper.Core.Reading;
+using Harper.Core.Residency;
+using Harper.Core.Search;
+
+namespace Harper.Actors.Residency;
+
+/// <summary>Moves the cursor of a search that reads spread tables, and tests its records. It leaves waits for other nodes to its caller.</summary>
+internal sealed class SpreadWalk
+{
+    private readonly LentRecords _lent;
+    private readonly SearchPlan _plan;
+    private readonly SpreadRelations? _relations;
+    private readonly CancellationToken _cancellation;
+    private readonly Action _step;
+    private IRecordCursor? _cursor;
+    private bool _isOnRecord;
+    private Outcome _outcome;
+
+    private SpreadWalk(DataSession session, SpreadView view, SearchPlan plan, SpreadRelations? relations, CancellationToken cancellation)
+    {
+        (_lent, _plan, _relations, _cancellation, _step) = (session.Lent, plan, relations, cancellation, Step);
+        View = view.For(plan, relations is null ? null : records => new PagedCursor(records, this));
+    }
+
+    public enum Outcome { Found, Passed, End, NeedsRows }
+
+    /// <summary>The view for the search's own cursor.</summary>
+    public IReadView View { get; }
+
+    /// <summary>Null: the search reads no spread table.</summary>
+    public static SpreadWalk? Of(DataSession session, TableAccess table, IReadView view, SearchPlan plan, SearchQuery query, CancellationToken cancellation)
+    {
+        var relations = SpreadRelations.Of(session, table, query, null);
+        return plan.Table.Residency is null && relations is null
+            ? null
+            : new SpreadWalk(session, view as SpreadView ?? new SpreadView(view, table.Database, null, session.Lent), plan, relations, cancellation);
+    }
+
+    /// <summary>After <see cref="Outcome.NeedsRows"/> the caller awaits <see cref="FetchAsync"/> and moves again.</summary>
+    public Outcome Move(IRecordCursor cursor)
+    {
+        _cursor = cursor;
+        return (_isOnRecord || _lent.Dry is null) && _lent.TryStep(_step, _cancellation) ? _outcome : Outcome.NeedsRows;
+    }
+
+    public Task FetchAsync() => _lent.FetchAsync(_cancellation);
+
+    private void Step()
+    {
+        _outcome = Outcome.End;
+        if (!_isOnRecord && !_cursor!.MoveNext()) return;
+        _isOnRecord = true;
+
+        // A record stays partial where its holder has found that it does not match.
+        var record = _cursor!.Current.Record;
+        _outcome = PartialRow.IsWhole(record) && _plan.Filter?.Matches(record) != false ? Outcome.Found : Outcome.Passed;
+        if (_outcome == Outcome.Found && _relations is not null)
+        {
+            foreach (var term in _plan.SortInMemory) term.Value?.Invoke(record);
+        }
+
+        _isOnRecord = false;
+    }
+
+    /// <summary>Whether a record passes the conditions that need no other record, so that its related records may be needed.</summary>
+    private bool MayMatch(VisibleRecord record) => PartialRow.IsWhole(record.Record)
+        && (_plan.Filter is not SearchCondition.And all || all.Parts.All(part => part is not SearchCondition.Comparison || part.Matches(record.Record)));
+
+    /// <summary>Reads pages that grow, and fetches the related records of each at once.</summary>
+    private sealed class PagedCursor(IRecordCursor records, SpreadWalk walk) : IRecordCursor
+    {
+        private readonly Queue<VisibleRecord> _page = new();
+        private int _size = 32;
+        private long _bytes;
+        private bool _isFetched, _hasEnded;
+
+        public VisibleRecord Current { get; private set; }
+
+        public bool MoveNext()
+        {
+            if (_isFetched && _page.Count == 0) (_isFetched, _bytes, _size) = (false, 0, Math.Min(_size * 4, SpreadRelations.PageRecords));
+            if (!_isFetched)
+            {
+                while (_page.Count < _size && _bytes < SpreadRelations.PageBytes && !(_hasEnded = _hasEnded || !records.MoveNext()))
+                {
+                    _page.Enqueue(records.Current.Copy());
+                    _bytes += records.Current.Record.Values.Length;
+                }
+
+                if (_page.Count == 0) return false;
+                _isFetched = true;
+                walk._lent.Wait(cancellation => walk._relations!.FetchAsync(_page.Where(walk.MayMatch), cancellation));
+            }
+
+            Current = _page.Dequeue();
+            return true;
+        }
+
+        public void Dispose() => records.Dispose();
+    }
+}

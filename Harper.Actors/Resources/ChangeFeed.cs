@@ -1,0 +1,146 @@
+using Harper.Actors.Databases;
+using Harper.Core.Positions;
+using Harper.Core.Reading;
+using Harper.Core.Records;
+using Harper.Core.Residency;
+using Harper.Core.Rest;
+using Harper.Core.TransactionLog;
+using Harper.Core.Transactions;
+
+namespace Harper.Actors.Resources;
+
+/// <summary>Reads the changes that one subscriber has not seen from the transaction log, and knows its place there.</summary>
+internal sealed class ChangeFeed : IDisposable
+{
+    private const int StretchBytes = 256 << 10;
+
+    private readonly IDatabaseHandle _database;
+    private readonly SubscribedQuery _query;
+    private readonly Queue<LoggedTransaction> _waiting = new();
+    private readonly long _begun = Environment.TickCount64;
+    private ReplicationPositions _checked;
+    private double _readThrough;
+    private int _index;
+    private Task _bell = Task.CompletedTask, _timer = Task.CompletedTask;
+
+    /// <summary>The records that the reader began with. They may hold the first changes of the log, which are then not told again.</summary>
+    private IDisposable? _first;
+    private IReadView? _firstView;
+
+    /// <param name="positions">Read before the reader's records, so that they hold at least this much.</param>
+    /// <param name="place">Where the reader goes on; null: after the positions.</param>
+    public ChangeFeed(SubscribedQuery query, ReplicationPositions positions, EventId? place)
+    {
+        (_database, _query, _checked) = (query.Table.Database, query, positions);
+        Seen = place ?? new EventId(positions.Through);
+        Position = IsOwn(place, positions) ? place!.Marks!.Position : positions.Head;
+        _readThrough = Math.Min(Position, Seen.StartIn(positions));
+    }
+
+    public EventId Seen { get; private set; }
+
+    /// <summary>Every entry after it is new to the reader, also one that was logged out of its origin's order.</summary>
+    public double Position { get; private set; }
+
+    /// <summary>The bytes of the log that are held for their changes.</summary>
+    public long Bytes { get; private set; }
+
+    public bool HasWaiting => _waiting.Count > 0;
+
+    public bool HoldsView => _first is not null;
+
+    public static double NameOf(ReplicationPositions positions) => EventMarks.Of(StableHash.Of(positions.Incarnation.ToByteArray())) + 1;
+
+    /// <summary>Whether a place was reached in this very log.</summary>
+    public static bool IsOwn(EventId? place, ReplicationPositions positions) =>
+        place?.Marks is { } marks && marks.Log == NameOf(positions) && marks.Position <= positions.Head;
+
+    /// <summary>Takes over the reading whose records the reader was sent.</summary>
+    public void BeginsWith(SubscribedQuery.Reading first) => (_first, _firstView) = (first, first.View);
+
+    /// <summary>False: a trim or a copy has left the log without changes that the reader lacks.</summary>
+    public bool IsWhole()
+    {
+        var (before, now) = (_checked, _database.Engine.Positions);
+        _checked = now;
+        return before.Incarnation == now.Incarnation && (ReferenceEquals(before.Floor, now.Floor) || Seen.IsWithin(now));
+    }
+
+    /// <summary>Reads the next stretch of the log. False: there is none.</summary>
+    public bool Read()
+    {
+        var stretch = _database.ReadLog(_readThrough, StretchBytes);
+        if (stretch.Transactions.IsEmpty)
+        {
+            // The log shows a commit a moment after the views do.
+            if (Environment.TickCount64 - _begun > 200) Dispose();
+            return false;
+        }
+
+        _readThrough = stretch.ReadThrough;
+        foreach (var transaction in stretch.Transactions)
+        {
+            _waiting.Enqueue(transaction);
+            Bytes += transaction.Bytes;
+        }
+
+        return true;
+    }
+
+    /// <summary>The next change of the stretch that concerns the reader. From now on it counts as seen.</summary>
+    public FedChange? Next()
+    {
+        while (_waiting.TryPeek(out var transaction))
+        {
+            var (stamp, isNew) = (transaction.Stamp, transaction.Position > Position);
+            FedChange? found = null;
+            for (; found is null && _index < transaction.Changes.Length; _index++)
+            {
+                var logged = transaction.Changes[_index];
+                if (_query.IsWindow || !(logged.IsApplied || logged.IsStub) || !_query.Concerns(logged.Change)) continue;
+                if ((isNew && logged.IsApplied ? Seen.HasPart(stamp, _index) : Seen.Has(stamp, _index)) || IsInFirstView(logged, stamp)) continue;
+                found = new FedChange(logged.Change with { Key = new(logged.Change.Key.Span.ToArray()) }, stamp, transaction.Position, logged.IsStub);
+            }
+
+            if (_index < transaction.Changes.Length) Seen = Seen.Within(stamp, _index - 1);
+            else (Seen, Position, Bytes, _index) = (Seen.After(stamp), Math.Max(Position, transaction.Position), Bytes - _waiting.Dequeue().Bytes, 0);
+            if (found is not null) return found;
+        }
+
+        return null;
+    }
+
+    /// <summary>Waits until the log has more, or at most so long. Neither wait is cancelled by the other, because exceptions cost much.</summary>
+    public async Task WaitAsync(TimeSpan most, CancellationToken cancellation)
+    {
+        if (_bell.IsCompleted) _bell = _database.WaitForLogAsync(_readThrough, cancellation);
+        if (_timer.IsCompleted) _timer = Task.Delay(most, cancellation);
+        await Task.WhenAny(_bell, _timer).ConfigureAwait(false);
+
+        // The log wakes its readers on the writer's thread, which must not run what follows.
+        await Task.Yield();
+        cancellation.ThrowIfCancellationRequested();
+    }
+
+    public void Dispose()
+    {
+        _first?.Dispose();
+        (_first, _firstView) = (null, null);
+    }
+
+    /// <summary>Changes become visible in the order of the log, so the view lacks all that follow the first one it lacks.</summary>
+    private bool IsInFirstView(in LoggedChange logged, Stamp stamp)
+    {
+        if (_firstView?.Catalog.Find(logged.Change.Table) is not { } table) return false;
+        if (_firstView.ReadRow(table, logged.Change.Key) is { } row && (stamp <= row.Base || FedChange.IsIn(row, stamp))) return true;
+        if (logged.IsApplied) Dispose();
+        return false;
+    }
+}
+
+/// <param name="IsStub">The change had no effect when it was logged, perhaps because a comparison had brought it before.</param>
+internal readonly record struct FedChange(Change Change, Stamp Stamp, double Position, bool IsStub)
+{
+    public static bool IsIn(Row row, Stamp stamp) =>
+        row.Base == stamp || row.Patched.Any(patch => patch.Stamp == stamp) || row.Adds.Any(add => add.Stamp == stamp);
+}

@@ -1,0 +1,283 @@
+using System.Diagnostics;
+using System.Text.Json;
+using Harper.Actors.Subscribers;
+using Harper.Core.Commit;
+using Harper.Core.Reading;
+using Harper.Core.Records;
+using Harper.Core.Residency;
+using Harper.Core.Rest;
+using Harper.Core.Schema;
+using Harper.Core.Transactions;
+using Harper.Core.Values;
+
+namespace Harper.Actors.Resources;
+
+/// <summary>Keeps a reader's records equal to the result of its query, from its first records or its last event until it must begin anew.</summary>
+internal sealed class FollowedResult : IDisposable
+{
+    private const string LogIsShort = "The log of this node does not reach back to the last event that was seen";
+    private const string NotLogged = "Records have changed without the log, as by a comparison or 'delete_records_before'";
+    private const long MarkEveryMs = 15_000;
+
+    /// <summary>How long a reader waits for this node to get what the reader has seen at another.</summary>
+    private static readonly TimeSpan CatchUp = TimeSpan.FromSeconds(5);
+
+    /// <summary>Nothing wakes a subscription when the clock, the schema or another database moves, so it looks by itself.</summary>
+    private static readonly TimeSpan LookSoon = TimeSpan.FromMilliseconds(250), LookLater = TimeSpan.FromSeconds(1);
+
+    private readonly SubscribedQuery _query;
+    private readonly Subscriber _subscriber;
+    private readonly CancellationToken _cancellation;
+    private readonly ResultWatch? _watch;
+    private readonly RecordEvents _events;
+    private readonly double _basis;
+    private TableDefinition _definition;
+    private ChangeFeed? _feed;
+    private long _unlogged, _toldAt = Environment.TickCount64, _unloggedAt;
+
+    public FollowedResult(SubscribedQuery query, Subscriber subscriber)
+    {
+        (_query, _subscriber, _cancellation, _definition) = (query, subscriber, subscriber.Ended, query.Definition);
+        using var reading = query.Open();
+        var watched = query.IsWindow ? reading.Related().Add(query.Table) : reading.Related();
+        _watch = watched.IsEmpty ? null : new ResultWatch(watched);
+        _events = new RecordEvents(subscriber, compares: _watch is not null, query.HasCondition);
+        _basis = query.BasisOf(_definition);
+    }
+
+    /// <summary>Why the reader must begin anew; null: it need not.</summary>
+    public string? WhyAnew { get; private set; }
+
+    private IDatabaseEngine Engine => _query.Table.Database.Engine;
+
+    private long Unlogged => Engine.Counts.Unlogged.GetValueOrDefault(_definition.Name);
+
+    private HeldRecords Held => _events.Held;
+
+    /// <summary>The current records. Only the last carries an id, so that a reader that was cut off before it begins anew.</summary>
+    public async IAsyncEnumerable<ResourceEvent> BeginAsync()
+    {
+        await _subscriber.RoomAsync().ConfigureAwait(false);
+        var (reading, isEmpty) = (Start(null), true);
+        _feed!.BeginsWith(reading);
+        await foreach (var (record, isLast) in RunAsync(reading).ConfigureAwait(false))
+        {
+            isEmpty = false;
+            _events.Note(reading.Writer, record);
+            yield return new ResourceEvent(isLast ? Place() : null, RecordEvents.Put(reading.Writer, record, record.Version, record.Version));
+        }
+
+        if (isEmpty) yield return Tell(null);
+    }
+
+    /// <summary>Finds out what a reader holds that has seen the events up to a place.</summary>
+    public async Task ResumeAsync(EventId place)
+    {
+        var marks = place.Marks;
+        var isCompared = _watch is not null && marks is not null;
+        WhyAnew = marks is not null && marks.Basis != _basis ? "The rights, the schema or the table are not those of the last event that was seen"
+            : isCompared ? null
+            : await WhyLogFailsAsync(place).ConfigureAwait(false);
+        if (WhyAnew is not null) return;
+
+        await _subscriber.RoomAsync().ConfigureAwait(false);
+        using var reading = Start(isCompared ? null : place);
+        var expires = _definition.ExpirationSeconds is not null || _definition.Attributes.Any(attribute => attribute.Assigned == AssignedTime.ExpiresAt);
+        if (!isCompared && !place.IsWithin(Engine.Positions)) WhyAnew = LogIsShort;
+        else if (marks is { Due: > 0 } && marks.Due <= reading.View.Now) WhyAnew = "Records have expired since the last event that was seen";
+        else if (_watch is not null || (marks is null ? expires : marks.Due > 0))
+        {
+            await foreach (var (record, _) in RunAsync(reading).ConfigureAwait(false)) _events.Note(reading.Writer, record);
+            if (isCompared && Held.Digest != marks!.Digest) WhyAnew = "The result has changed since the last event that was seen";
+        }
+
+        Held.MayHoldMore = !isCompared;
+    }
+
+    /// <summary>The changes of the result. They end when the reader must begin anew.</summary>
+    public async IAsyncEnumerable<ResourceEvent> FollowAsync()
+    {
+        while (WhyAnew is null)
+        {
+            await _subscriber.RoomAsync().ConfigureAwait(false);
+            var hasRead = _feed!.Read();
+            if ((WhyAnew = WhyChangesFail()) is not null) break;
+            if (Held.Next?.Due is { } due && due <= Now())
+            {
+                await foreach (var expired in ExpireAsync().ConfigureAwait(false)) yield return expired;
+            }
+
+            if (hasRead)
+            {
+                await foreach (var changed in ChangesAsync().ConfigureAwait(false)) yield return changed;
+            }
+
+            if (_watch?.IsDue(Now) == true)
+            {
+                await foreach (var moved in CompareAsync().ConfigureAwait(false)) yield return moved;
+            }
+
+            if (Environment.TickCount64 - _toldAt >= MarkEveryMs) yield return Tell(null);
+            if (hasRead) _cancellation.ThrowIfCancellationRequested();
+            else await _feed.WaitAsync(_watch is null && Held.Next is null && !_feed.HoldsView ? LookLater : LookSoon, _cancellation).ConfigureAwait(false);
+        }
+    }
+
+    public void Dispose()
+    {
+        _feed?.Dispose();
+        _subscriber.Reads(0);
+        _subscriber.TryKeep(0);
+    }
+
+    private static EncodedRecord WithoutAdds(EncodedRecord patch) =>
+        RecordBuilder.Only(patch, name => RecordReader.TryFind(patch, name, out var value) && !Counter.TryReadAdd(value, out _), new ShapeCache());
+
+    /// <summary>All that tells of later changes is read before the records, so that nothing falls between the two.</summary>
+    private SubscribedQuery.Reading Start(EventId? place)
+    {
+        _watch?.BeginRun();
+        (_unlogged, _feed) = (Unlogged, new ChangeFeed(_query, Engine.Positions, place));
+        return _query.Open(_watch?.Expiry);
+    }
+
+    /// <summary>A node that lacks a change which the reader has seen would send records without it.</summary>
+    private async Task<string?> WhyLogFailsAsync(EventId place)
+    {
+        if (!place.IsWithin(Engine.Positions)) return LogIsShort;
+        if (ChangeFeed.IsOwn(place, Engine.Positions)) return Unlogged != 0 && Unlogged != place.Marks!.Unlogged ? NotLogged : null;
+        for (var started = Stopwatch.GetTimestamp(); !place.IsReachedBy(Engine.Positions); await Task.Delay(10, _cancellation).ConfigureAwait(false))
+        {
+            if (Stopwatch.GetElapsedTime(started) > CatchUp) return "This node lacks changes that were seen at another";
+        }
+
+        return null;
+    }
+
+    private string? WhyChangesFail()
+    {
+        var (before, now) = (_definition, _definition = _query.Definition);
+        if (!_feed!.IsWhole()) return LogIsShort;
+        if (!ReferenceEquals(before, now) && (!before.Derived.Equals(now.Derived) || before.Attributes.Any(attribute => now.Find(attribute.Name) is null)))
+            return "The schema of the table has changed";
+
+        // Such changes come in many commits, which share one new beginning.
+        if (Unlogged == _unlogged || Engine.Positions.Copy is not null) return null;
+        if (_unloggedAt == 0) _unloggedAt = Environment.TickCount64;
+        return Environment.TickCount64 - _unloggedAt >= LookLater.TotalMilliseconds / 2 ? NotLogged : null;
+    }
+
+    /// <summary>The records of the result, within the memory for subscribers. The cursor, its copy and the next record are held at once.</summary>
+    private async IAsyncEnumerable<(VisibleRecord Record, bool IsLast)> RunAsync(SubscribedQuery.Reading reading)
+    {
+        var largest = 0L;
+        await foreach (var found in reading.AllAsync(_cancellation).ConfigureAwait(false))
+        {
+            _subscriber.Reads(3 * (largest = Math.Max(largest, found.Record.Record.Values.Length)));
+            yield return found;
+            await _subscriber.RoomAsync().ConfigureAwait(false);
+            reading.Session.RenewDeadline();
+        }
+
+        _subscriber.Reads(0);
+    }
+
+    private async IAsyncEnumerable<ResourceEvent> ExpireAsync()
+    {
+        _subscriber.Reads(_feed!.Bytes);
+        using var reading = _query.Open();
+        while (Held.Next is var (due, key) && due <= reading.View.Now)
+        {
+            // A record that was renewed is told with its change.
+            if (reading.View.ReadRow(reading.Definition, key) is { } row && row.IsSeen(reading.View.Now)) Held.Put(key, 0, row.ExpiresAt);
+            else yield return Tell(_events.Delete(key, due, _feed.Position));
+        }
+    }
+
+    private async IAsyncEnumerable<ResourceEvent> ChangesAsync()
+    {
+        SubscribedQuery.Reading? reading = null;
+        try
+        {
+            while (true)
+            {
+                _subscriber.Reads(_feed!.Bytes);
+                if (!_feed.HasWaiting) break;
+                await _subscriber.RoomAsync().ConfigureAwait(false);
+                if (await NextEventAsync().ConfigureAwait(false) is not { } write) continue;
+                _subscriber.Reads(_feed.Bytes);
+                yield return Tell(write);
+            }
+        }
+        finally
+        {
+            reading?.Dispose();
+        }
+
+        async ValueTask<Action<Utf8JsonWriter>?> NextEventAsync()
+        {
+            if (_feed.Next() is not { } next) return null;
+            (reading ??= _query.Open(_watch?.Expiry)).Session.RenewDeadline();
+            return await EventOfAsync(reading, next).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>
+    /// A change is told as the record is now, whatever its kind: a delete may have lost against a patch. Only while the log has later changes of the record,
+    /// it shows its own values: those of a put alone, those of a patch over the current record.
+    /// </summary>
+    /// <returns>Null: the change does not concern the reader.</returns>
+    private async ValueTask<Action<Utf8JsonWriter>?> EventOfAsync(SubscribedQuery.Reading reading, FedChange fed)
+    {
+        var (change, row) = (fed.Change, reading.View.ReadRow(reading.Definition, fed.Change.Key));
+        var isPassing = _watch is null && row is not null && _feed!.Seen.AwaitsMoreOf(row, Engine.Positions);
+        if (fed.IsStub && (isPassing || row is null || !FedChange.IsIn(row, fed.Stamp))) return null;
+        var record = await reading.ReadAsync(change.Key, _cancellation).ConfigureAwait(false);
+        if (isPassing && !Referral.Is(change.Value))
+        {
+            if (change.Kind == ChangeKind.Delete) record = null;
+            else if (change.Kind == ChangeKind.Put) record = new VisibleRecord(change.Key, Placement.Hide(change.Value), 0, null);
+            else if (record is not { } current) return null;
+            else record = current with { Record = RecordBuilder.Overlay(current.Record, WithoutAdds(Placement.Hide(change.Value)), new ShapeCache()) };
+        }
+
+        if (await reading.IfFoundAsync(record, _cancellation).ConfigureAwait(false) is not { } found)
+            return _events.Delete(change.Key, fed.Stamp.Version, fed.Position);
+        _events.Note(reading.Writer, found);
+        return RecordEvents.Put(reading.Writer, found, fed.Stamp.Version, fed.Position);
+    }
+
+    private async IAsyncEnumerable<ResourceEvent> CompareAsync()
+    {
+        await _subscriber.RoomAsync().ConfigureAwait(false);
+        var work = Stopwatch.StartNew();
+        _watch!.BeginRun();
+        Held.BeginPass();
+        using var reading = _query.Open(_watch.Expiry);
+        await foreach (var (record, _) in RunAsync(reading).ConfigureAwait(false))
+        {
+            if (!_events.Note(reading.Writer, record)) continue;
+            work.Stop();
+            yield return Tell(RecordEvents.Put(reading.Writer, record, record.Version, _feed!.Position));
+            work.Start();
+        }
+
+        _watch.EndRun(work.Elapsed);
+        foreach (var key in Held.Passed()) yield return Tell(_events.Delete(key, reading.View.Now, _feed!.Position));
+    }
+
+    private double Now()
+    {
+        using var view = _query.Table.Database.OpenView();
+        return view.Now;
+    }
+
+    private ResourceEvent Tell(Action<Utf8JsonWriter>? write)
+    {
+        _toldAt = Environment.TickCount64;
+        return new ResourceEvent(Place(), write);
+    }
+
+    private string Place() =>
+        (_feed!.Seen with { Marks = new(ChangeFeed.NameOf(Engine.Positions), _feed.Position, _unlogged, Held.Next?.Due ?? 0, Held.Digest, _basis) }).ToString();
+}

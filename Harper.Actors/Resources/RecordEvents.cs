@@ -1,0 +1,84 @@
+using System.Buffers;
+using System.Text.Json;
+using Harper.Actors.Subscribers;
+using Harper.Core.Json;
+using Harper.Core.Keys;
+using Harper.Core.Operations;
+using Harper.Core.Queries;
+using Harper.Core.Reading;
+using Harper.Core.Residency;
+using Harper.Core.Rest;
+
+namespace Harper.Actors.Resources;
+
+/// <summary>Makes the events that put and delete a subscriber's records, and remembers what the subscriber then holds.</summary>
+/// <param name="compares">The query is run again, and its result compared with what was sent.</param>
+internal sealed class RecordEvents(Subscriber subscriber, bool compares, bool hasCondition)
+{
+    /// <summary>A condition alone needs the keys only to leave out deletes of records that the reader never had. That is worth about 100,000 of them.</summary>
+    private const long MostOptionalBytes = 12 << 20;
+
+    private static readonly JsonWriterOptions Exact = new() { Encoder = ExactValue.Encoder, SkipValidation = true };
+
+    public HeldRecords Held { get; } = new(listsAll: compares || hasCondition);
+
+    public static ResourceEvent Reset(string why) => new(null, json =>
+    {
+        json.WriteString("type", "reset");
+        json.WriteString("reason", $"{why}: what follows are the records as they are now");
+    })
+    { VoidsPlace = true };
+
+    /// <summary>Notes that the reader holds the record. False: it has this value already.</summary>
+    public bool Note(SelectionWriter writer, in VisibleRecord record)
+    {
+        var isNew = compares ? Held.Put(record.Key, HashOf(writer, record), null) : Held.Put(record.Key, 0, record.ExpiresAt);
+        if (!compares && Held.Bytes > MostOptionalBytes) Held.ForgetLasting();
+        if (subscriber.TryKeep(Held.Bytes) || (!compares && Held.ForgetLasting() && subscriber.TryKeep(Held.Bytes))) return isNew;
+        throw new OperationError(
+            413, "Subscriptions have no more memory for records that expire, or depend on others: subscribe to fewer records, or give the node more memory");
+    }
+
+    /// <summary>The event can be written once. It lets go of the record then, since a slow reader may keep the event for long.</summary>
+    public static Action<Utf8JsonWriter> Put(SelectionWriter writer, VisibleRecord record, double version, double position)
+    {
+        VisibleRecord? unwritten = record;
+        return json =>
+        {
+            var value = unwritten ?? throw new InvalidOperationException("The event was written before.");
+            unwritten = null;
+            WriteHead(json, value.Key, position);
+            json.WritePropertyName("value");
+            writer.Write(value, json);
+            json.WriteNumber("version", version);
+            json.WriteString("type", "put");
+        };
+    }
+
+    /// <summary>Null: the reader never had the record.</summary>
+    public Action<Utf8JsonWriter>? Delete(RecordKey key, double version, double position)
+    {
+        if (!Held.Remove(key)) return null;
+        subscriber.TryKeep(Held.Bytes);
+        return json =>
+        {
+            WriteHead(json, key, position);
+            json.WriteNumber("version", version);
+            json.WriteString("type", "delete");
+        };
+    }
+
+    private static void WriteHead(Utf8JsonWriter json, RecordKey key, double position)
+    {
+        json.WritePropertyName("id");
+        KeyCodec.WriteJson(key.Span, json);
+        json.WriteNumber("localTime", position);
+    }
+
+    private static ulong HashOf(SelectionWriter writer, in VisibleRecord record)
+    {
+        var bytes = new ArrayBufferWriter<byte>(256);
+        using (var json = new Utf8JsonWriter(bytes, Exact)) writer.Write(record, json);
+        return StableHash.Of(bytes.WrittenSpan);
+    }
+}

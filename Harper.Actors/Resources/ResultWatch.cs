@@ -1,0 +1,63 @@
+using Harper.Actors.Data;
+using Harper.Actors.Databases;
+using Harper.Core.Identity;
+using Harper.Core.Reading;
+
+namespace Harper.Actors.Resources;
+
+/// <summary>
+/// Says when a subscription must run its query again, because the log does not name the records that a change has moved: it has a limit, or reads related
+/// records. Changes that come close together share one run.
+/// </summary>
+internal sealed class ResultWatch(IEnumerable<TableAccess> tables)
+{
+    private const int StretchBytes = 256 << 10;
+
+    /// <summary>A subscription rests this many times as long as its query has worked, so that it takes at most a fifth of a processor.</summary>
+    private const int RestFactor = 4;
+
+    private readonly List<Source> _sources =
+        [.. tables.GroupBy(table => table.Database, table => table.Definition.Name).Select(names => new Source(names.Key, [.. names]))];
+
+    private long _restsUntil;
+    private bool _hasChanged;
+
+    public ExpiryWatch Expiry { get; } = new();
+
+    /// <summary>Comes before the query opens its views.</summary>
+    public void BeginRun()
+    {
+        (_hasChanged, Expiry.First) = (false, null);
+        foreach (var source in _sources) source.Begin();
+    }
+
+    public void EndRun(TimeSpan work) => _restsUntil = Environment.TickCount64 + (long)(work.TotalMilliseconds * RestFactor);
+
+    public bool IsDue(Func<double> now)
+    {
+        _hasChanged = _hasChanged || _sources.Exists(source => source.HasChanged()) || (Expiry.First is { } due && due <= now());
+        return _hasChanged && Environment.TickCount64 >= _restsUntil;
+    }
+
+    private sealed class Source(IDatabaseHandle database, HashSet<TableName> tables)
+    {
+        private (object, object, object) _beside;
+        private double _position;
+
+        /// <summary>Each of these is another object after a change that the log does not show.</summary>
+        private (object, object, object) BesideTheLog => (database.Engine.Catalog, database.Engine.Positions.Floor, database.Engine.Counts.Unlogged);
+
+        public void Begin() => (_beside, _position) = (BesideTheLog, database.Engine.Positions.Head);
+
+        public bool HasChanged()
+        {
+            for (var end = database.LogEnd; _position <= end && database.ReadLog(_position, StretchBytes) is { Transactions.IsEmpty: false } stretch;)
+            {
+                if (stretch.Transactions.Any(transaction => transaction.Changes.Any(logged => tables.Contains(logged.Change.Table)))) return true;
+                _position = stretch.ReadThrough;
+            }
+
+            return BesideTheLog != _beside;
+        }
+    }
+}

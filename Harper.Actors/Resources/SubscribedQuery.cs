@@ -1,0 +1,142 @@
+using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
+using Harper.Actors.Data;
+using Harper.Actors.Residency;
+using Harper.Core.Keys;
+using Harper.Core.Operations;
+using Harper.Core.Permissions;
+using Harper.Core.Queries;
+using Harper.Core.Reading;
+using Harper.Core.Residency;
+using Harper.Core.Rest;
+using Harper.Core.Schema;
+using Harper.Core.Search;
+using Harper.Core.Transactions;
+
+namespace Harper.Actors.Resources;
+
+/// <summary>What a subscription asks for: a table, one record, the records whose keys begin alike, or the result of a query.</summary>
+internal sealed class SubscribedQuery(DataSession reader, TableAccess table, RecordQuery query)
+{
+    private readonly RecordKey? _key;
+    private readonly (string Text, RecordKey Stored)? _prefix;
+
+    /// <summary>Asks for the record or the records that a URL names.</summary>
+    public SubscribedQuery(DataSession reader, TableAccess table, RecordQuery query, ResourceTarget target) : this(reader, table, query)
+    {
+        if (!target.IsCollection) _key = PathKey.Parse(target.Id!, table.Definition).Key;
+        else if (target.Id is { } prefix) _prefix = (prefix, KeyCodec.FromText(prefix));
+    }
+
+    public DataSession Reader => reader;
+
+    public TableAccess Table => table;
+
+    public string? After => query.After;
+
+    public bool HasCondition => query.Condition is not null;
+
+    /// <summary>Whether a record is in the result depends on the records before it.</summary>
+    public bool IsWindow => _key is null && (query.Limit is not null || query.Offset > 0);
+
+    /// <summary>The table as it is now.</summary>
+    public TableDefinition Definition => table.Database.Engine.Catalog.Find(table.Definition.Name) is { } now && now.Id == table.Definition.Id
+        ? now
+        : throw OperationError.NotFound($"Table '{this}' was dropped");
+
+    public bool Concerns(in Change change) =>
+        change.Table == table.Definition.Name && (_key is not { } only || change.Key == only)
+        && (_prefix is not { } prefix || change.Key.Span.StartsWith(prefix.Stored.Span));
+
+    /// <summary>See <see cref="EventMarks.Basis"/>. A table that is this node's alone has other records at every other node.</summary>
+    public double BasisOf(TableDefinition definition)
+    {
+        var readable = table.Permission.Attributes?.Select(attribute => attribute.Key).Where(table.MayRead).Order(StringComparer.Ordinal).Prepend("only");
+        var computed = definition.Derived.Items.Where(each => each.Relationship is null).Select(each => $"{each.Name}={each.Expression}");
+        var here = definition.IsThinned || definition.Replicate == false ? $"{table.Database.Engine.Positions.Incarnation:N}" : "";
+        var text = string.Join('\n', (readable ?? []).Concat(computed)) + here;
+        return text.Length == 0 ? 0 : EventMarks.Of(StableHash.Of(text));
+    }
+
+    /// <summary>Applies the query to the records as they are now.</summary>
+    public Reading Open(ExpiryWatch? watch = null)
+    {
+        var session = reader.Beside();
+        try
+        {
+            session.Watch = watch;
+            var access = session.Table(table.DatabaseName, table.Definition.Name, Grants.Read);
+            var search = new QueryBinding(access.DatabaseName, access.Definition, session).Bind(query);
+            return new Reading(session, access, TableReading.Below(_prefix?.Text, access, search), query.Select, _key);
+        }
+        catch
+        {
+            session.Dispose();
+            throw;
+        }
+    }
+
+    public override string ToString() => $"{table.DatabaseName}.{table.Definition.Name}";
+
+    /// <summary>The query over one snapshot.</summary>
+    internal sealed class Reading(DataSession session, TableAccess access, SearchQuery search, Selection? select, RecordKey? onlyKey) : IDisposable
+    {
+        private SpreadRelations? _related;
+        private bool _knowsRelated;
+
+        public DataSession Session => session;
+
+        public IReadView View { get; } = ((IQueryScope)session).View(access.DatabaseName);
+
+        public TableDefinition Definition => access.Definition;
+
+        public SelectionWriter Writer { get; } = new(select, access.DatabaseName, access.Definition, access.Readable, session);
+
+        /// <summary>The tables that the query reads through relationships.</summary>
+        public ImmutableArray<TableAccess> Related() =>
+        [
+            .. QueryReach.Of(access.DatabaseName, access.Definition, search, select, session).SelectMany(step => step.All())
+                .Select(step => session.Table(step.Relationship.Database, step.Relationship.Table, Grants.Read)),
+        ];
+
+        public ValueTask<VisibleRecord?> ReadAsync(RecordKey key, CancellationToken cancellation) => session.FindAsync(access, key, cancellation);
+
+        /// <summary>The record as <see cref="Writer"/> needs it; null: there is none, or it does not match.</summary>
+        public async ValueTask<VisibleRecord?> IfFoundAsync(VisibleRecord? record, CancellationToken cancellation)
+        {
+            if (record is not { } present) return null;
+            await PrepareAsync(present, search.Condition, cancellation).ConfigureAwait(false);
+            return search.Condition?.Matches(present.Record) == false ? null : session.TextsOf(access)?.WithTexts(present) ?? present;
+        }
+
+        /// <summary>The whole result, each record as <see cref="Writer"/> needs it, and whether it is the last.</summary>
+        public async IAsyncEnumerable<(VisibleRecord Record, bool IsLast)> AllAsync([EnumeratorCancellation] CancellationToken cancellation)
+        {
+            if (onlyKey is { } key)
+            {
+                var stored = await ReadAsync(key, cancellation).ConfigureAwait(false);
+                if (await IfFoundAsync(stored, cancellation).ConfigureAwait(false) is { } one) yield return (one, true);
+                yield break;
+            }
+
+            using var records = session.Search(access, search, Writer, cancellation);
+            for (var hasMore = await records.MoveNextAsync().ConfigureAwait(false); hasMore;)
+            {
+                // The cursor uses the memory of a record again when it moves on.
+                var record = records.Current.Copy();
+                hasMore = await records.MoveNextAsync().ConfigureAwait(false);
+                await PrepareAsync(record, null, cancellation).ConfigureAwait(false);
+                yield return (session.TextsOf(access)?.WithTexts(record) ?? record, !hasMore);
+                session.RenewDeadline();
+            }
+        }
+
+        public void Dispose() => session.Dispose();
+
+        private ValueTask PrepareAsync(VisibleRecord record, SearchCondition? condition, CancellationToken cancellation)
+        {
+            if (!_knowsRelated) (_related, _knowsRelated) = (SpreadRelations.Of(session, access, search, Writer), true);
+            return _related?.PrepareAsync(record, condition, cancellation) ?? default;
+        }
+    }
+}

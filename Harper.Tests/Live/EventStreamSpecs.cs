@@ -1,0 +1,115 @@
+using System.Net;
+using System.Net.WebSockets;
+using System.Text;
+using Harper.Tests.Support;
+using Xunit;
+
+namespace Harper.Tests.Live;
+
+/// <summary>The forms of server-sent events and WebSockets, who may go on reading them, and their place among the actors.</summary>
+public sealed class EventStreamSpecs(LiveNode node) : IClassFixture<LiveNode>
+{
+    [Fact]
+    public async Task Events_of_code_should_have_their_fields_and_texts_without_quotes()
+    {
+        using var answer = await node.SubscribeAsync("/Named");
+        var blocks = (await RestOfAsync(answer)).Trim('\n').Split("\n\n");
+        Assert.Equal(["event: tick\nid: 7\nretry: 500\ndata: one", "data: two\ndata: lines", """data: {"count":3}"""], blocks[..3]);
+        Assert.Equal("""data: {"event":"tick","data":"four","more":true}""", blocks[3]);
+        Assert.Matches("^event: error\n.*'event'.*line break", Assert.Single(blocks[4..]));
+    }
+
+    [Fact]
+    public async Task A_long_reason_should_be_cut_to_what_a_close_frame_holds()
+    {
+        using var socket = await ConnectAsync("/Failing", "admin");
+        Assert.Equal("", await RestOfAsync(socket));
+        Assert.EndsWith("éé", socket.CloseStatusDescription, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("99", null, "version 13")]
+    [InlineData("13", "mqtt", "MQTT")]
+    public async Task A_socket_that_this_node_does_not_speak_should_be_refused_by_name(string version, string? protocol, string reason)
+    {
+        using var answer = await node.SendAsync(
+            "GET", "/Note/", null, 9926, "admin", ("Connection", "Upgrade"), ("Upgrade", "websocket"), ("Sec-WebSocket-Key", "AAAAAAAAAAAAAAAAAAAAAA=="),
+            ("Sec-WebSocket-Version", version), ("Sec-WebSocket-Protocol", protocol));
+        Assert.Equal(HttpStatusCode.BadRequest, answer.StatusCode);
+        Assert.Contains(reason, await RestOfAsync(answer), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("dropped")]
+    [InlineData("inactive")]
+    [InlineData("password")]
+    [InlineData("narrowed")]
+    public async Task Every_kind_of_stream_should_end_before_its_next_event_when_its_user_loses_a_right(string user)
+    {
+        await node.CallAsync(new { operation = "add_role", role = user, permission = new { super_user = true } });
+        await node.CallAsync(new { operation = "add_user", username = user, password = SecuredNode.Password, role = user, active = true });
+        await node.DoAsync("PUT", "/Note/watched", new { text = "known" });
+        var search = new { operation = "search_by_value", table = "Note", attribute = "id", value = "*", get_attributes = new[] { "*" } };
+        HttpResponseMessage[] streams =
+        [
+            await node.SubscribeAsync("/Note/", user: user),
+            await node.SubscribeAsync("/Scripted/", user: user),
+            await node.SubscribeAsync("/Open", user: user),
+            await node.SendAsync("POST", "/", search, 9925, user, ("Accept", "text/event-stream")),
+            await node.SendAsync("GET", "/admin/events", null, 9925, user),
+        ];
+        Assert.All(streams, stream => Assert.Equal(HttpStatusCode.OK, stream.StatusCode));
+        using var socket = await ConnectAsync("/Note/", user);
+        await socket.ReceiveAsync(new byte[1], default);
+
+        await node.CallAsync(user switch
+        {
+            "dropped" => new { operation = "drop_user", username = user },
+            "inactive" => new { operation = "alter_user", username = user, active = false },
+            "password" => new { operation = "alter_user", username = user, password = "Other1234!" },
+            _ => (object)new { operation = "alter_role", id = user, permission = new { super_user = false } },
+        });
+        await node.DoAsync("PUT", "/Note/watched", new { text = "secret" });
+
+        var rests = await Task.WhenAll(streams.Select(RestOfAsync).Append(RestOfAsync(socket)));
+        Assert.All(rests, rest => Assert.DoesNotContain("secret", rest, StringComparison.Ordinal));
+        Assert.Equal(3000, (int)socket.CloseStatus!);
+    }
+
+    [Fact]
+    public async Task A_subscription_should_outlive_changes_of_other_users_and_have_an_actor_while_it_lasts()
+    {
+        await using var reader = new AppliedEvents();
+        reader.Follow(await node.SubscribeAsync("/Old/?select(id)"));
+        await node.CallAsync(new { operation = "add_role", role = "other", permission = new { super_user = false } });
+        await node.DoAsync("PUT", "/Old/x", new { });
+        await reader.UntilAsync("""["x"]""");
+
+        await Wait.UntilAsync(IsShownAsync, "the subscription has an actor");
+        await reader.LeaveAsync();
+        await Wait.UntilAsync(async () => !await IsShownAsync(), "its actor has ended");
+
+        async Task<bool> IsShownAsync() => (await node.DoAsync("GET", "/admin/actors", port: 9925)).Contains("\"data.Old\"", StringComparison.Ordinal);
+    }
+
+    private static async Task<string> RestOfAsync(HttpResponseMessage answer)
+    {
+        using (answer) return await answer.Content.ReadAsStringAsync().WaitAsync(Wait.Deadline);
+    }
+
+    private static async Task<string> RestOfAsync(ClientWebSocket socket)
+    {
+        var (rest, buffer) = (new StringBuilder(), new byte[4096]);
+        while (await socket.ReceiveAsync(buffer, default).WaitAsync(Wait.Deadline) is { MessageType: not WebSocketMessageType.Close } piece)
+            rest.Append(Encoding.UTF8.GetString(buffer, 0, piece.Count));
+        return rest.ToString();
+    }
+
+    private async Task<ClientWebSocket> ConnectAsync(string path, string user)
+    {
+        var socket = new ClientWebSocket();
+        socket.Options.SetRequestHeader("Authorization", SecuredNode.Basic(user));
+        await socket.ConnectAsync(new Uri($"ws://{node.Address}:9926{path}"), default);
+        return socket;
+    }
+}
