@@ -41,10 +41,15 @@ public sealed class ExportedRecordSpecs(TransferNode shared) : IClassFixture<Tra
     {
         await shared.DoAsync("""{"operation":"insert","table":"Note","records":[{"id":"1","text":"=1+1","@n":-2}]}""");
         const string guarded = "\"id\",\"text\",\"'@n\"\n\"1\",\"'=1+1\",-2";
-        Assert.Equal("200 " + guarded, await _node.AskAsync("/Note/1", headers: ("Accept", "text/csv")));
-        Assert.Equal("200 " + guarded, await _node.AskAsync("/", "POST", Search("Note"), port: 9925, headers: ("Accept", "text/csv")));
-        foreach (var (option, expected) in ((string, string)[])[("", guarded), (",\"formula_guard\":false", guarded.Replace("'", "", StringComparison.Ordinal))])
+        var bare = guarded.Replace("'", "", StringComparison.Ordinal);
+        foreach (var (accept, option, expected) in ((string, string, string)[])[
+            ("text/csv", "", guarded), ("text/csv; formula-guard=false", ",\"formula_guard\":false", bare)])
+        {
+            Assert.Equal("200 " + expected, await _node.AskAsync("/Note/1", headers: ("Accept", accept)));
+            Assert.Equal("200 " + expected, await _node.AskAsync("/Note/", headers: ("Accept", accept)));
+            Assert.Equal("200 " + expected, await _node.AskAsync("/", "POST", Search("Note"), port: 9925, headers: ("Accept", accept)));
             Assert.Equal(expected, await File.ReadAllTextAsync((await ExportAsync(Search("Note"), "csv", option)).File, TestContext.Current.CancellationToken));
+        }
 
         using var client = new HttpClient { DefaultRequestHeaders = { Authorization = NodeProcess.Basic("admin", SecuredNode.Password) } };
         using var body = new StringContent("\"id\",\"text\"\n\"1\",\"'=2+2\"", new MediaTypeHeaderValue("text/csv"));
