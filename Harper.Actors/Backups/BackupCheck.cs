@@ -36,16 +36,22 @@ public static class BackupCheck
         return folder;
     }
 
-    private static CheckedDatabase Read(DatabaseName name, IOrderedStore store, OpenEngine open, CancellationToken cancellation)
+    /// <summary>Reads every entry, because opening a store shows no damage within its files.</summary>
+    /// <exception cref="StoreException">The store is damaged.</exception>
+    internal static void ReadAll(IOrderedStore store, CancellationToken cancellation)
     {
-        using var closing = store;
         foreach (var family in Enum.GetValues<Family>())
         {
             // The store compares each block that it reads with its checksum.
             using var cursor = store.Cursor(family);
             for (cursor.Seek([]); cursor.Valid; cursor.Next()) cancellation.ThrowIfCancellationRequested();
         }
+    }
 
+    private static CheckedDatabase Read(DatabaseName name, IOrderedStore store, OpenEngine open, CancellationToken cancellation)
+    {
+        using var closing = store;
+        ReadAll(store, cancellation);
         var rows = open(name, store, now: 0).Statistics.Rows;
         return new CheckedDatabase(name, rows.Count, rows.Values.Sum());
     }

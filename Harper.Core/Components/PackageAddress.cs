@@ -9,6 +9,14 @@ public enum PackageKind { Path, Git, Registry }
 /// <param name="Revision">Of a repository: the branch, tag or commit.</param>
 public sealed partial record PackageAddress(PackageKind Kind, string Place, string Revision = "HEAD")
 {
+    private const string Range = "semver:", Below = "path:";
+
+    /// <summary>The revision is a range of versions, and means the tag of the highest one in it.</summary>
+    internal bool IsRange { get; init; }
+
+    /// <summary>The folder of the repository that holds the component; null: its top.</summary>
+    internal string? Subfolder { get; init; }
+
     /// <summary>The name of the component if the deployment gives none.</summary>
     public string Name => Ending().Replace(Place.TrimEnd('/', '\\').Split('/', '\\', ':')[^1], "");
 
@@ -16,7 +24,7 @@ public sealed partial record PackageAddress(PackageKind Kind, string Place, stri
     public static PackageAddress Parse(string text)
     {
         var address = Read(text);
-        return address.Place is "" or ['-', ..] || address.Revision is "" or ['-', ..] || text.Any(char.IsControl)
+        return address.Place is "" or ['-', ..] || address.Revision is "" or ['-', ..] || (text + address.Revision).Any(char.IsControl)
             ? throw OperationError.Bad("'package' must be the name of a package, the URL of a git repository, or the path of a folder or an archive")
             : address;
     }
@@ -29,9 +37,17 @@ public sealed partial record PackageAddress(PackageKind Kind, string Place, stri
         if (text.StartsWith("file:", StringComparison.Ordinal)) return new(PackageKind.Path, text[(text.StartsWith("file://", StringComparison.Ordinal) ? 7 : 5)..]);
         if (text is ['/' or '.', ..] or [_, ':', '\\', ..]) return new(PackageKind.Path, text);
         var parts = text.Split('#', 2);
-        var revision = parts is [_, var named] ? named.Replace("semver:", "", StringComparison.Ordinal) : "HEAD";
-        if (OnGitHub().Match(parts[0]) is { Success: true } hub) return new(PackageKind.Git, $"https://github.com/{hub.Groups[1].Value}", revision);
-        return Repository().IsMatch(parts[0]) ? new(PackageKind.Git, NpmPrefix().Replace(parts[0], ""), revision) : new(PackageKind.Registry, text);
+        var place = OnGitHub().Match(parts[0]) is { Success: true } hub ? $"https://github.com/{hub.Groups[1].Value}"
+            : Repository().IsMatch(parts[0]) ? NpmPrefix().Replace(parts[0], "") : null;
+        if (place is null) return new(PackageKind.Registry, text);
+        var address = new PackageAddress(PackageKind.Git, place);
+        foreach (var wish in parts.Skip(1).SelectMany(fragment => fragment.Split("::", StringSplitOptions.RemoveEmptyEntries)))
+        {
+            address = wish.StartsWith(Range, StringComparison.Ordinal) ? address with { Revision = Uri.UnescapeDataString(wish[Range.Length..]), IsRange = true }
+                : wish.StartsWith(Below, StringComparison.Ordinal) ? address with { Subfolder = wish[Below.Length..] }
+                : address with { Revision = wish, IsRange = false };
+        }
+        return address;
     }
 
     [GeneratedRegex(@"^(?:github:)?(\w[\w.-]*/[\w.-]+)$")]

@@ -28,8 +28,7 @@ internal static class RestoreCommand
                 if (replay is not null) await replay.PrepareAsync(database, found, cancellation).ConfigureAwait(false);
                 else await UnpackAsync(Open(from, config, output), database, folders, stores, found, cancellation).ConfigureAwait(false);
                 if (found.Count == 0) throw new CommandFailure(database is null ? "the backup holds no database" : $"the backup holds no database '{database}'");
-                // A backup that does not open must not replace any database.
-                foreach (var name in found) stores.Open(StoreMending.PendingOf(folders.FolderOf(name))).Dispose();
+                foreach (var name in found) DemandWhole(name, StoreMending.PendingOf(folders.FolderOf(name)), stores, cancellation);
                 foreach (var name in found) Replace(name, folders, stores, output);
             }
             finally
@@ -97,6 +96,20 @@ internal static class RestoreCommand
             stores.Remove(pending);
             found.Add(name);
             return pending;
+        }
+    }
+
+    /// <summary>A backup that is damaged anywhere must not replace any database.</summary>
+    private static void DemandWhole(DatabaseName name, string folder, RocksStoreFactory stores, CancellationToken cancellation)
+    {
+        try
+        {
+            using var store = stores.Open(folder);
+            BackupCheck.ReadAll(store, cancellation);
+        }
+        catch (StoreException damage)
+        {
+            throw new InvalidDataException($"database '{name}' of the backup cannot be read: {damage.Message}", damage);
         }
     }
 

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Harper.Actors.Components;
 using Harper.Actors.Resources;
+using Harper.Core.Components;
 using Harper.Core.Schema;
 using Harper.Host.Components.Packages;
 using Harper.Host.Components.Parts;
@@ -32,6 +33,7 @@ internal sealed class RunningComponents(ResourceDirectory directory, ComponentTa
             from other in _byName.Remove(name)
             from path in PathsOf(other.Value).Intersect(PathsOf(next)).Take(3)
             select $"{ComponentManifest.FileName}: the component '{other.Key}' serves {path} too; the first of the two by name answers");
+        next?.Manifest.Warnings.AddRange(SharedPaths.Warnings(next.Tables, all.Values.SelectMany(component => component.Tables)));
         var exported = all.Values.SelectMany(component => component.Tables).Where(table => table.Spec.Exported).Select(table => (table.Database, table.Spec.Name)).ToHashSet();
         try
         {

@@ -1,3 +1,4 @@
+using System.Formats.Tar;
 using Harper.Tests.Support;
 using Xunit;
 
@@ -66,7 +67,7 @@ public sealed class BackupSpecs : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_backup_should_be_had_as_a_job_too_and_a_cut_one_be_refused()
+    public async Task A_backup_should_be_had_as_a_job_too_and_a_cut_or_damaged_one_be_refused()
     {
         await _node.StartAndWaitAsync();
         await _node.CallAsync(new { operation = "create_table", table = Table, primary_key = "id" });
@@ -83,10 +84,24 @@ public sealed class BackupSpecs : IAsyncDisposable
         await _node.StopAsync();
         var (code, _, error) = await HarperCommand.RunAsync(_node.Root, "restore", cut);
         Assert.True(code == 1 && error.Length > 0, error);
+        var damaged = _folder.Below("damaged.tar");
+        await File.WriteAllBytesAsync(damaged, WithDamagedRows(bytes), TestContext.Current.CancellationToken);
+        (code, _, error) = await HarperCommand.RunAsync(_node.Root, "restore", damaged);
+        Assert.True(code == 1 && error.Contains("Nothing was changed", StringComparison.Ordinal), error);
         (code, var output, error) = await HarperCommand.RunAsync(_node.Root, "restore", file, "--database", "data");
         Assert.True(code == 0, output + error);
         await _node.StartAgainAsync();
         Assert.Single(await RowsAsync(_node));
+    }
+
+    /// <summary>Changes a byte of the first block in each file of rows, which a store does not read when it opens.</summary>
+    private static byte[] WithDamagedRows(byte[] backup)
+    {
+        var damaged = backup.ToArray();
+        using var tar = new TarReader(new MemoryStream(backup));
+        while (tar.GetNextEntry() is { } entry)
+            if (entry.Name.EndsWith(".sst", StringComparison.Ordinal)) damaged[entry.DataOffset + 5] ^= 1;
+        return damaged;
     }
 
     private static LocalNode Node(string address, string route) => new(address, ("REPLICATION_ROUTES", $"[\"{route}\"]"));

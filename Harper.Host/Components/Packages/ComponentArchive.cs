@@ -1,6 +1,6 @@
 using System.Formats.Tar;
 using System.IO.Compression;
-using System.IO.Pipelines;
+using System.Text;
 using Harper.Core.Operations;
 
 namespace Harper.Host.Components.Packages;
@@ -10,6 +10,10 @@ internal static class ComponentArchive
 {
     /// <summary>As base64 an archive must fit into one message between nodes.</summary>
     public const int MaxPackedBytes = 64 << 20;
+
+    private const int MaxNameBytes = 255, MaxPathBytes = 2048, LongestEchoed = 100;
+
+    public static string PathRule => $"A path has {MaxPathBytes} bytes at most, and a name in it {MaxNameBytes} bytes";
 
     public static byte[] Pack(FileTree tree)
     {
@@ -40,21 +44,23 @@ internal static class ComponentArchive
         Directory.CreateDirectory(folder);
         try
         {
-            // In a stream that can seek, the reader takes a cut between two files for the end.
-            using var tar = new TarReader(isZipped ? new GZipStream(archive, CompressionMode.Decompress) : PipeReader.Create(archive).AsStream());
+            using var unpacked = isZipped ? PackedBytes.OpenGzip(archive) : null;
+            var tar = new TarEntries(unpacked ?? archive, 2 * FileTree.MaxBytes);
+            var leftOut = new HashSet<string>(StringComparer.Ordinal);
             long count = 0, bytes = 0;
-            while (tar.GetNextEntry() is { } entry)
+            while (tar.Next() is { } entry)
             {
-                if (++count > FileTree.MaxEntries || entry.Length > FileTree.MaxBytes - bytes) throw FileTree.TooLarge;
-                bytes += entry.Length;
-                Write(entry, folder, warnings);
+                if (++count > FileTree.MaxEntries) throw FileTree.TooLarge;
+                bytes += Write(tar, entry, folder, FileTree.MaxBytes - bytes, leftOut, warnings);
             }
         }
-        catch (Exception failure) when (failure is InvalidDataException or EndOfStreamException or FormatException or OverflowException or NotSupportedException or InvalidOperationException)
+        catch (Exception failure) when (failure is InvalidDataException or EndOfStreamException)
         {
-            throw OperationError.Bad($"The component is not a whole tar or tar.gz archive: {failure.Message}");
+            var reason = isZipped && failure.Message.Contains("compression method", StringComparison.Ordinal) ? "its packed content is damaged" : failure.Message;
+            throw OperationError.Bad($"The component is not a whole tar or tar.gz archive: {reason}");
         }
-        return Directory.GetFileSystemEntries(folder) is [var only] && Directory.Exists(only) && Path.GetFileName(only) != "web" ? only : folder;
+        var top = Directory.GetFileSystemEntries(folder).Where(entry => Path.GetFileName(entry) != ".DS_Store").ToList();
+        return top is [var only] && Directory.Exists(only) && Path.GetFileName(only) != "web" ? only : folder;
     }
 
     /// <summary>The path of a name below a folder; null: the name leads elsewhere. Build tools write names with signs such as ~ and %, so those are allowed.</summary>
@@ -62,29 +68,45 @@ internal static class ComponentArchive
     {
         var parts = name.Split('/', '\\').Where(part => part is not ("" or ".")).ToArray();
         var leaves = Path.IsPathRooted(name) || name.Any(char.IsControl) || (OperatingSystem.IsWindows() && name.Contains(':'));
-        return leaves || parts.Any(part => part.TrimEnd('.', ' ').Length == 0 || part.Length > 255) ? null : Path.Combine([folder, .. parts]);
+        var isLong = Encoding.UTF8.GetByteCount(name) > MaxPathBytes || parts.Any(part => Encoding.UTF8.GetByteCount(part) > MaxNameBytes);
+        return leaves || isLong || parts.Any(part => part.TrimEnd('.', ' ').Length == 0) ? null : Path.Combine([folder, .. parts]);
     }
 
-    private static void Write(TarEntry entry, string folder, List<string> warnings)
+    /// <param name="leftOut">The paths of the entries that were not written. A further name of one of them is left out too.</param>
+    /// <returns>The size of the file that was written.</returns>
+    private static long Write(TarEntries tar, ArchiveEntry entry, string folder, long room, HashSet<string> leftOut, List<string> warnings)
     {
+        var shown = entry.Name.Length > LongestEchoed ? entry.Name[..LongestEchoed] + "..." : entry.Name;
         // The tar of macOS adds a file ._NAME for the attributes of each file.
-        if (entry.EntryType == TarEntryType.GlobalExtendedAttributes || Path.GetFileName(entry.Name).StartsWith("._", StringComparison.Ordinal)) return;
-        var path = Below(folder, entry.Name) ?? throw OperationError.Bad($"The archive holds '{entry.Name}', which is no path within a component");
-        if (entry.EntryType == TarEntryType.Directory)
+        if (Path.GetFileName(entry.Name).StartsWith("._", StringComparison.Ordinal)) return 0;
+        var path = Below(folder, entry.Name) ?? throw OperationError.Bad($"The archive holds '{shown}', which is no path within a component. {PathRule}");
+        var earlier = entry.Type == TarEntryType.HardLink ? Below(folder, entry.LinkName) : null;
+        if (entry.Type is not (TarEntryType.Directory or TarEntryType.RegularFile or TarEntryType.HardLink) || (earlier is not null && leftOut.Contains(earlier)))
         {
-            Directory.CreateDirectory(path);
+            if (leftOut.Add(path) && !entry.Name.Contains(FileTree.Modules + "/", StringComparison.Ordinal)) warnings.Add(FileTree.LeftOutWarning(entry.Name));
+            return 0;
         }
-        else if (entry.EntryType is TarEntryType.RegularFile or TarEntryType.V7RegularFile)
+
+        var parent = entry.Type == TarEntryType.Directory ? path : Path.GetDirectoryName(path)!;
+        var existing = parent;
+        while (!Path.Exists(existing)) existing = Path.GetDirectoryName(existing)!;
+        if (File.Exists(existing) || (parent != path && Directory.Exists(path)))
+            throw OperationError.Bad($"The archive holds '{shown}', but it has a file and a folder of the same name on that path");
+        Directory.CreateDirectory(parent);
+        if (entry.Type == TarEntryType.Directory) return 0;
+        if (entry.Type == TarEntryType.HardLink)
         {
-            Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-            using var file = File.Create(path);
-            entry.DataStream?.CopyTo(file);
-            if (file.Length != entry.Length) throw new EndOfStreamException($"it ends within {entry.Name}");
-            if (!OperatingSystem.IsWindows()) File.SetUnixFileMode(path, File.GetUnixFileMode(path) | (entry.Mode & UnixFileMode.UserExecute));
+            if (!File.Exists(earlier)) throw new InvalidDataException($"'{shown}' is a further name of a file that it does not hold");
+            var length = new FileInfo(earlier).Length;
+            if (length > room) throw FileTree.TooLarge;
+            if (earlier != path) File.Copy(earlier, path, overwrite: true);
+            return length;
         }
-        else if (!entry.Name.Contains(FileTree.Modules + "/", StringComparison.Ordinal))
-        {
-            warnings.Add($"{entry.Name}: links and devices are left out");
-        }
+
+        if (entry.Length > room) throw FileTree.TooLarge;
+        using var file = File.Create(path);
+        tar.CopyTo(file, entry.Length);
+        if (!OperatingSystem.IsWindows()) File.SetUnixFileMode(path, File.GetUnixFileMode(path) | (entry.Mode & UnixFileMode.UserExecute));
+        return entry.Length;
     }
 }

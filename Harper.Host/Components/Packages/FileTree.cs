@@ -20,10 +20,15 @@ internal sealed class FileTree
 
     public IEnumerable<(string Path, FileInfo Info)> Files => _entries.Where(entry => entry.Info is FileInfo).Select(entry => (entry.Path, (FileInfo)entry.Info));
 
+    /// <summary>A warning for each link that was not followed or leads nowhere, outside of <c>node_modules</c>.</summary>
+    public List<string> Warnings { get; } = [];
+
     /// <summary>When a file was last written, in milliseconds since 1970.</summary>
     public double ChangedAt => Files.Select(file => Math.Floor((file.Info.LastWriteTimeUtc - DateTime.UnixEpoch).TotalMilliseconds)).DefaultIfEmpty().Max();
 
     public static OperationError TooLarge => new(413, $"A component has {MaxEntries} files and {MaxBytes >> 30} GiB at most");
+
+    public static string LeftOutWarning(string path) => $"{path}: links and devices are left out";
 
     /// <param name="followsLinks">True only for folders of the operator: a link in files from elsewhere could lead to the node's keys.</param>
     public static FileTree Of(string folder, bool followsLinks = false, bool withModules = true)
@@ -40,7 +45,11 @@ internal sealed class FileTree
                 var path = prefix + found.Name;
                 // The original links its own installation into every component.
                 if (found.Name == ".git" || (found.Name == Modules && !withModules) || path is $"{Modules}/harperdb" or $"{Modules}/harper") continue;
-                if ((found.LinkTarget is null ? found : followsLinks ? found.ResolveLinkTarget(returnFinalTarget: true) : null) is not { Exists: true } entry) continue;
+                if ((found.LinkTarget is null ? found : followsLinks ? found.ResolveLinkTarget(returnFinalTarget: true) : null) is not { Exists: true } entry)
+                {
+                    if (!path.Contains(Modules + "/", StringComparison.Ordinal)) tree.Warnings.Add(LeftOutWarning(path));
+                    continue;
+                }
                 tree._entries.Add((path, entry));
                 tree._bytes += (entry as FileInfo)?.Length ?? 0;
                 if (tree._entries.Count > MaxEntries || tree._bytes > MaxBytes) throw TooLarge;

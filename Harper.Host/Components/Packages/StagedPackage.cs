@@ -23,6 +23,7 @@ internal sealed class StagedPackage(string spoolFolder, OutsideProgram programs)
     public void Unpack(Stream archive)
     {
         using (archive) _unpacked = ComponentArchive.Unpack(archive, Folder, Warnings);
+        NameEmptySubmodules();
     }
 
     public async Task FetchAsync(PackageAddress address, CancellationToken cancellation)
@@ -30,16 +31,20 @@ internal sealed class StagedPackage(string spoolFolder, OutsideProgram programs)
         switch (address.Kind)
         {
             case PackageKind.Git:
-                await programs.RunAsync(_stage, "git", ["init", "--quiet", Folder], cancellation).ConfigureAwait(false);
-                await programs.RunAsync(Folder, "git", ["fetch", "--quiet", "--depth=1", "--", address.Place, address.Revision], cancellation).ConfigureAwait(false);
-                await programs.RunAsync(Folder, "git", ["checkout", "--quiet", "FETCH_HEAD"], cancellation).ConfigureAwait(false);
+                await new GitCheckout(programs, Folder, address, cancellation).RunAsync().ConfigureAwait(false);
+                if (address.Subfolder is { } below) _unpacked = SubfolderOf(below);
+                Warnings.AddRange(FileTree.Of(Folder).Warnings);
+                NameEmptySubmodules();
                 break;
             case PackageKind.Registry:
                 await programs.RunAsync(_stage, "npm", ["pack", "--ignore-scripts", "--no-update-notifier", "--loglevel=error", "--", address.Place], cancellation).ConfigureAwait(false);
                 Unpack(File.OpenRead(Directory.GetFiles(_stage, "*.tgz").Single()));
                 break;
             case PackageKind.Path when Directory.Exists(address.Place):
-                FileTree.Of(address.Place, followsLinks: true).CopyTo(Folder, durably: false);
+                var files = FileTree.Of(address.Place, followsLinks: true);
+                files.CopyTo(Folder, durably: false);
+                Warnings.AddRange(files.Warnings);
+                NameEmptySubmodules();
                 break;
             default:
                 Unpack(File.Exists(address.Place) ? FileTree.Open(new FileInfo(address.Place)) : throw OperationError.Bad($"This node has no folder or archive {address.Place}"));
@@ -74,6 +79,25 @@ internal sealed class StagedPackage(string spoolFolder, OutsideProgram programs)
     }
 
     public void Dispose() => FileTree.Delete(_stage);
+
+    /// <summary>The folder is looked for among what the repository holds itself, because a link could lead to the node's keys.</summary>
+    private string SubfolderOf(string name) => ComponentArchive.Below(Folder, name.TrimStart('/')) is { } path
+        && (path == Folder || FileTree.Of(Folder).Entries.Any(entry => entry.Info is DirectoryInfo && entry.Info.FullName == Path.GetFullPath(path)))
+            ? path
+            : throw OperationError.Bad($"The repository has no folder '{name}' at that commit");
+
+    /// <summary>An archive of a repository, and a clone that has not fetched its submodules, hold an empty folder for each.</summary>
+    private void NameEmptySubmodules()
+    {
+        if (new FileInfo(Path.Combine(Folder, ".gitmodules")) is not { Exists: true, LinkTarget: null, Length: < 1 << 20 } list) return;
+        Warnings.AddRange(
+            from line in File.ReadLines(list.FullName)
+            let parts = line.Split('=', 2, StringSplitOptions.TrimEntries)
+            where parts is ["path", _]
+            let path = ComponentArchive.Below(Folder, parts[1].Trim('"'))
+            where Directory.Exists(path) && !Directory.EnumerateFileSystemEntries(path).Any()
+            select $"{parts[1]}: the submodule is empty; run 'git submodule update --init' before packing, or deploy the repository by its URL");
+    }
 
     /// <summary>What npm sees as package.json.</summary>
     private string NeededToRun()
