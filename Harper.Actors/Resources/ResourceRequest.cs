@@ -32,6 +32,9 @@ public sealed record ResourceRequest
     /// <summary>Names who takes the messages that the client of a WebSocket sends, before the first event. Null: the request is no WebSocket.</summary>
     public Action<Func<byte[], Task>>? Listen { get; init; }
 
+    /// <summary>Turns a message of the WebSocket's client into JSON; null: messages are text.</summary>
+    internal Func<byte[], ReadOnlyMemory<byte>>? ReadMessage { get; init; }
+
     public RequestConditions Conditions { get; init; } = RequestConditions.None;
 }
 

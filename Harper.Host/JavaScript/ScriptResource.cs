@@ -27,7 +27,8 @@ internal sealed class ScriptResource(ExportedResource export, IsolatePool pool, 
     {
         if (Inherited(request.Method) is { } table) return await table.RunAsync(request, cancellation).ConfigureAwait(false);
         DemandLogin(request);
-        var body = request.Method is "GET" or "DELETE" ? null : await ReadBodyAsync(request, cancellation).ConfigureAwait(false);
+        var hasNone = request.Method == "GET" || (request.Method == "DELETE" && request.Header("Content-Length") is null or "0" && request.Header("Transfer-Encoding") is null);
+        var body = hasNone ? null : await ReadBodyAsync(request, cancellation).ConfigureAwait(false);
         var call = CallOf(request.Method, request, body);
         return _answers.Of(call, await pool.RunAsync(call).ConfigureAwait(false));
     }
@@ -48,7 +49,7 @@ internal sealed class ScriptResource(ExportedResource export, IsolatePool pool, 
         try
         {
             if (request.Data.HasWrites) await request.Data.CommitAsync(default, cancellation).ConfigureAwait(false);
-            request.Listen?.Invoke(message => pool.RunAsync(call.Then("message", message)));
+            request.Listen?.Invoke(message => pool.RunAsync(call.Then("message", request.ReadMessage is { } read ? values.ToScript(read(message).Span) : message)));
             // The reader learns at once that it is connected, however long the first event takes.
             yield return new ResourceEvent(null, null);
             while (await pool.WaitForAsync(call.Then("pull"), cancellation).ConfigureAwait(false) is { Body: string happened })
@@ -89,7 +90,15 @@ internal sealed class ScriptResource(ExportedResource export, IsolatePool pool, 
         CheckLength(bytes.Length);
         if (bytes.IsEmpty || RecordBodies.TypeOf(request.Body.ContentType) is RecordBodyType.Csv or RecordBodyType.Unsupported
             || request.Body.ContentType?.StartsWith("text/", StringComparison.OrdinalIgnoreCase) == true) return bytes.ToArray();
-        return values.ToScript((await request.Body.ReadJsonAsync(cancellation).ConfigureAwait(false)).Span);
+        try
+        {
+            return values.ToScript((await request.Body.ReadJsonAsync(cancellation).ConfigureAwait(false)).Span);
+        }
+        catch (OperationError) when (request.Method == "DELETE")
+        {
+            // Most code ignores the body of a DELETE, so one that cannot be read comes as bytes.
+            return bytes.ToArray();
+        }
     }
 
     private void CheckLength(long bytes)

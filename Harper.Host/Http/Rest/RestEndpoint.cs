@@ -61,7 +61,8 @@ internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory
         var (path, query) = Split(context);
         if (EventStreams.IsWebSocket(context.Request))
         {
-            await SendMessagesAsync(context, path, query).ConfigureAwait(false);
+            var form = SocketForm.Of(path, RestType.Choose(context.Request.Headers.Accept) ?? RestType.Json, resources);
+            await SendMessagesAsync(context, form, query).ConfigureAwait(false);
             return;
         }
         if (resources.Find(path.Span) is not { } resource || resource.Path.Length == 0 && path.Span is OpenApi.Path)
@@ -86,7 +87,7 @@ internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory
             return;
         }
         var caller = await front.IdentifyAsync(context).ConfigureAwait(false);
-        writer.ChooseType(method is "GET" or "HEAD" or "QUERY" or "POST");
+        writer.ChooseType();
         using var session = data.Open(caller);
         session.ReadsOnlyHere = context.Request.Headers["X-Replicate-From"] == "none";
         writer.Reads = session;
@@ -100,7 +101,8 @@ internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory
         }
         var answer = method is "GET" or "HEAD"
             ? await resource.RunAsync(request, context.RequestAborted).ConfigureAwait(false)
-            : await WriteAsync(resource, request, context.RequestAborted).ConfigureAwait(false);
+            : await WriteAsync(resource, request, writer, context.RequestAborted).ConfigureAwait(false);
+        writer.DemandAccepted(answer);
         // The code of an application may write while it answers a GET.
         if (session.HasWrites) await session.CommitAsync(default, context.RequestAborted).ConfigureAwait(false);
         await writer.WriteAsync(answer, request.Conditions).ConfigureAwait(false);
@@ -118,19 +120,20 @@ internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory
         Conditions = ConditionsOf(context.Request.Headers),
     };
 
-    private async Task SendMessagesAsync(HttpContext context, ReadOnlyMemory<char> path, ReadOnlyMemory<char> query)
+    private async Task SendMessagesAsync(HttpContext context, SocketForm form, ReadOnlyMemory<char> query)
     {
+        var path = form.Path;
         if (!front.IsWelcome(context)) throw new OperationError(403, "Pages of this origin may not open sockets here: see http.corsAccessList");
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, stopping);
         DataSession? session = null;
         try
         {
-            await EventStreams.SendMessagesAsync(context, RestType.Choose(context.Request.Headers.Accept) ?? RestType.Json, async listen =>
+            await EventStreams.SendMessagesAsync(context, form.Type, async listen =>
             {
                 var resource = resources.Find(path.Span) ?? throw new OperationError(404, $"No resource was found to handle {path}");
                 var caller = await front.IdentifyAsync(context).ConfigureAwait(false);
                 session = data.Open(caller);
-                var request = RequestOf(context, resource, session, path, query) with { Listen = listen };
+                var request = RequestOf(context, resource, session, path, query) with { Listen = listen, ReadMessage = form.Read };
                 return (resource.SubscribeAsync(request, request.Header("Last-Event-ID"), ended.Token), front.Watch(context, caller));
             }, ended.Token).ConfigureAwait(false);
         }
@@ -141,11 +144,12 @@ internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory
     }
 
     /// <summary>Runs a request that may write. Its writes are committed before the client gets the answer.</summary>
-    private async ValueTask<ResourceAnswer> WriteAsync(IResource resource, ResourceRequest request, CancellationToken aborted)
+    private async ValueTask<ResourceAnswer> WriteAsync(IResource resource, ResourceRequest request, RestWriter writer, CancellationToken aborted)
     {
         using var late = CancellationTokenSource.CreateLinkedTokenSource(aborted);
         late.CancelAfter(deadline);
         var answer = await resource.RunAsync(request, late.Token).ConfigureAwait(false);
+        writer.DemandAccepted(answer);
         if (request.Data.HasWrites) await request.Data.CommitAsync(ConfirmationWish.ParseHeader(request.Header("X-Replicate-To")), late.Token).ConfigureAwait(false);
         return answer;
     }

@@ -24,6 +24,7 @@ internal sealed class RestWriter(HttpContext context, long started, string spool
     private static (ArrayBufferWriter<byte> Buffer, Utf8JsonWriter Json)? _kept;
 
     private RestType _type = RestType.Json;
+    private bool _acceptsNone;
 
     /// <summary>The methods of the resource, for answers that list them.</summary>
     public IReadOnlyList<string> Allow { get; set; } = [];
@@ -33,14 +34,19 @@ internal sealed class RestWriter(HttpContext context, long started, string spool
     /// <summary>The caller's reads, whose searches <c>Server-Timing</c> tells about.</summary>
     public DataSession? Reads { get; set; }
 
-    /// <param name="needed">True if the answer will have content, which the client must be able to read.</param>
-    /// <exception cref="OperationError">406: the client accepts none of the supported types.</exception>
-    public void ChooseType(bool needed)
+    public void ChooseType()
     {
         var chosen = RestType.Choose(context.Request.Headers.Accept);
-        if (chosen is null && needed)
+        (_type, _acceptsNone) = (chosen ?? RestType.Json, chosen is null);
+    }
+
+    /// <summary>Called before the request's writes are committed. Only the answer shows whether the resource has a content type of its own.</summary>
+    /// <exception cref="OperationError">406: the answer is a value that the client has asked for, and the client accepts no type for values.</exception>
+    public void DemandAccepted(ResourceAnswer answer)
+    {
+        if (_acceptsNone && answer is { Status: < 300, Raw: null, ContentType: null } and not { Value: null, Stream: null }
+            && context.Request.Method is "GET" or "HEAD" or "QUERY" or "POST")
             throw new OperationError(406, $"No supported content types found in Accept header, supported types include: {RestType.Supported}") { Kind = "ClientError" };
-        _type = chosen ?? RestType.Json;
     }
 
     public void WriteNothing(int status)
@@ -78,7 +84,7 @@ internal sealed class RestWriter(HttpContext context, long started, string spool
         if (answer.Modified is { } modified) headers.LastModified = RequestConditions.DateText(Math.Min(modified, (DateTime.UtcNow - DateTime.UnixEpoch).TotalMilliseconds));
         foreach (var (name, value) in answer.Headers)
         {
-            if (name.Equals("Set-Cookie", StringComparison.OrdinalIgnoreCase)) headers.Append(name, value);
+            if (name.Equals("Set-Cookie", StringComparison.OrdinalIgnoreCase) || name.Equals("Server-Timing", StringComparison.OrdinalIgnoreCase)) headers.Append(name, value);
             else headers[name] = value;
         }
         if (outcome == ConditionOutcome.NotModified) return;

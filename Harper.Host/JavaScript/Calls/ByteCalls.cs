@@ -1,7 +1,7 @@
 using System.Globalization;
-using System.IO.Compression;
 using System.Security.Cryptography;
 using System.Text;
+using Harper.Host.Components.Packages;
 using Harper.Host.JavaScript.Engine;
 
 namespace Harper.Host.JavaScript.Calls;
@@ -24,39 +24,16 @@ internal sealed class ByteCalls(ScriptSettings settings) : IHostCalls
         host["pbkdf2"] = (in a) => Rfc2898DeriveBytes.Pbkdf2(
             a.Bytes(0), a.Bytes(1), AtMost(a.GetInt32(2), MaxIterations, "iterations"), Algorithm(a.GetString(4)), AtMost(a.GetInt32(3), MaxKeyBytes, "bytes of a key"));
         host["sameBytes"] = (in a) => CryptographicOperations.FixedTimeEquals(a.Bytes(0), a.Bytes(1));
-        host["pack"] = (in a) => Pack(a.GetString(0), a.Bytes(1));
-        host["unpack"] = (in a) => Unpack(a.GetString(0), a.Bytes(1));
+        host["pack"] = (in a) => PackedBytes.Pack(Enum.Parse<Packing>(a.GetString(0)), a.Bytes(1), a.GetInt32(2));
+        host["unpack"] = (in a) => Unpack(Enum.Parse<Packing>(a.GetString(0)), a.Bytes(1), a.GetInt64(2), a.IsTruthy(3));
     }
 
     private static int AtMost(int value, int most, string what) => value <= most ? value : throw new ArgumentException($"At most {most} {what} are possible");
 
     private static HashAlgorithmName Algorithm(string name) => new(name.ToUpperInvariant().Replace("SHA-", "SHA", StringComparison.Ordinal));
 
-    private static byte[] Pack(string format, byte[] bytes)
-    {
-        using var packed = new MemoryStream();
-        using (var packing = Open(format, packed, CompressionMode.Compress)) packing.Write(bytes);
-        return packed.ToArray();
-    }
-
-    private byte[] Unpack(string format, byte[] bytes)
-    {
-        using var unpacking = Open(format, new MemoryStream(bytes), CompressionMode.Decompress);
-        using var plain = new MemoryStream();
-        var piece = new byte[16 * 1024];
-        while (unpacking.Read(piece) is var read and > 0)
-        {
-            if (plain.Length + read > settings.MaxBodyBytes) throw new InvalidDataException($"The unpacked content has more than {settings.MaxBodyBytes} bytes");
-            plain.Write(piece, 0, read);
-        }
-        return plain.ToArray();
-    }
-
-    private static Stream Open(string format, Stream stream, CompressionMode mode) => format switch
-    {
-        "gzip" => new GZipStream(stream, mode),
-        "deflate" => new ZLibStream(stream, mode),
-        "deflateRaw" => new DeflateStream(stream, mode),
-        _ => new BrotliStream(stream, mode),
-    };
+    /// <summary>Null: the content is longer than its caller allows.</summary>
+    private byte[]? Unpack(Packing packing, byte[] bytes, long maxBytes, bool mayBeCut) =>
+        PackedBytes.Unpack(packing, bytes, Math.Min(maxBytes, settings.MaxBodyBytes), mayBeCut)
+        ?? (maxBytes <= settings.MaxBodyBytes ? null : throw new InvalidDataException($"The unpacked content has more than {settings.MaxBodyBytes} bytes"));
 }

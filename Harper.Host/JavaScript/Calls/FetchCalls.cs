@@ -1,7 +1,8 @@
-using System.Net;
+using System.Net.Http.Headers;
 using System.Text.Json;
 using Harper.Core.Operations;
 using Harper.Core.Outside;
+using Harper.Host.Components.Packages;
 using Harper.Host.JavaScript.Engine;
 
 namespace Harper.Host.JavaScript.Calls;
@@ -17,8 +18,6 @@ internal sealed class FetchCalls(HttpClient client, ScriptSettings settings) : I
 
     public static SocketsHttpHandler Tune(SocketsHttpHandler handler)
     {
-        // The bound on an answer counts its unpacked bytes.
-        handler.AutomaticDecompression = DecompressionMethods.All;
         handler.PooledConnectionLifetime = TimeSpan.FromMinutes(2);
         handler.MaxConnectionsPerServer = 256;
         return handler;
@@ -63,30 +62,58 @@ internal sealed class FetchCalls(HttpClient client, ScriptSettings settings) : I
         using var message = new HttpRequestMessage(new HttpMethod(method), url) { Content = body is null ? null : new ByteArrayContent(body) };
         foreach (var header in JsonSerializer.Deserialize<string[][]>(headers)!)
             if (!message.Headers.TryAddWithoutValidation(header[0], header[1])) message.Content?.Headers.TryAddWithoutValidation(header[0], header[1]);
+        if (!message.Headers.NonValidated.Contains("Accept-Encoding")) message.Headers.TryAddWithoutValidation("Accept-Encoding", "gzip, deflate, br");
         var exchange = _running[id] = new Exchange(settings.Timeout);
         var cancellation = exchange.Token;
         try
         {
             Hold(exchange, body?.Length ?? 0);
             using var answer = await client.SendAsync(message, HttpCompletionOption.ResponseHeadersRead, cancellation).ConfigureAwait(false);
-            var named = answer.Headers.NonValidated.Concat(answer.Content.Headers.NonValidated).SelectMany(header => header.Value.Select(value => new[] { header.Key, value }));
-            var head = JsonSerializer.SerializeToUtf8Bytes(new { status = (int)answer.StatusCode, statusText = answer.ReasonPhrase, headers = named });
-            using var whole = new MemoryStream();
-            whole.Write([.. head, (byte)'\n']);
+            using var received = new MemoryStream();
             var (content, piece) = (await answer.Content.ReadAsStreamAsync(cancellation).ConfigureAwait(false), new byte[16 * 1024]);
             while (await content.ReadAsync(piece, cancellation).ConfigureAwait(false) is var read and > 0)
             {
-                if (whole.Length + read > settings.MaxBodyBytes) throw new IOException($"the answer has more than {settings.MaxBodyBytes} bytes, an eighth of javascript.maxMemory");
+                if (received.Length + read > settings.MaxBodyBytes) throw TooLong();
                 Hold(exchange, read);
-                whole.Write(piece, 0, read);
+                received.Write(piece, 0, read);
             }
-            return whole.ToArray();
+            var plain = Unpack(received.ToArray(), answer.Content.Headers, exchange);
+            var named = answer.Headers.NonValidated.Concat(answer.Content.Headers.NonValidated).SelectMany(header => header.Value.Select(value => new[] { header.Key, value }));
+            var head = JsonSerializer.SerializeToUtf8Bytes(new { status = (int)answer.StatusCode, statusText = answer.ReasonPhrase, headers = named });
+            return (byte[])[.. head, (byte)'\n', .. plain];
         }
         catch (Exception failure) when (failure is HttpRequestException or IOException or InvalidDataException or OperationCanceledException)
         {
             throw Failed(url, failure is OperationCanceledException ? "no answer within javascript.timeout" : (failure.InnerException ?? failure).Message);
         }
     }
+
+    /// <summary>Undoes the content codings, and takes them out of the headers. The unpacking of HttpClient would take content that was cut for whole.</summary>
+    private byte[] Unpack(byte[] content, HttpContentHeaders headers, Exchange exchange)
+    {
+        var codings = headers.ContentEncoding.ToList();
+        while (codings is [.., var last] && PackingOf(last, content) is { } packing)
+        {
+            if (content.Length > 0) content = PackedBytes.Unpack(packing, content, settings.MaxBodyBytes) ?? throw TooLong();
+            Hold(exchange, content.Length);
+            codings.RemoveAt(codings.Count - 1);
+            headers.ContentLength = null;
+            headers.Remove("Content-Encoding");
+            if (codings.Count > 0) headers.TryAddWithoutValidation("Content-Encoding", codings);
+        }
+        return content;
+    }
+
+    /// <summary>Some servers send <c>deflate</c> without the frame of zlib, whose first byte ends with 8.</summary>
+    private static Packing? PackingOf(string coding, byte[] content) => coding.ToUpperInvariant() switch
+    {
+        "GZIP" or "X-GZIP" => Packing.Gzip,
+        "DEFLATE" => content is [var first, ..] && (first & 0xf) != 8 ? Packing.Deflate : Packing.Zlib,
+        "BR" => Packing.Brotli,
+        _ => null,
+    };
+
+    private IOException TooLong() => new($"the answer has more than {settings.MaxBodyBytes} bytes, an eighth of javascript.maxMemory");
 
     private static OperationError Failed(string url, string reason) => new(500, $"fetch failed: {OutsideUrl.Shown(url)}: {reason}") { Kind = "TypeError" };
 

@@ -107,7 +107,7 @@ internal sealed class Isolate(int index, ConcurrentQueue<ScriptCall> shared, Scr
         var subjects = callsOf(this);
         try
         {
-            var host = new Dictionary<string, HostCall> { ["reply"] = Reply, ["refuse"] = Refuse, ["wakeIn"] = WakeIn };
+            var host = new Dictionary<string, HostCall> { ["reply"] = Reply, ["refuse"] = Refuse, ["wakeIn"] = WakeIn, ["retire"] = Retire };
             foreach (var subject in subjects) subject.AddTo(host);
             _engine = new V8Engine(settings.MaxMemory, host, Settle);
             Begin(_load);
@@ -218,6 +218,13 @@ internal sealed class Isolate(int index, ConcurrentQueue<ScriptCall> shared, Scr
     {
         var error = new OperationError(a.GetInt32(1), a.GetString(3)) { Kind = a.GetString(2) };
         End(a.GetInt64(0), keep: false)?.TrySetException(error);
+        return null;
+    }
+
+    private object? Retire(in V8FastArgs a)
+    {
+        log.Write(LogLevel.Error, $"{a.GetString(0)}, so isolate {index} is replaced");
+        _stopping = true;
         return null;
     }
 

@@ -3,6 +3,7 @@
 	'use strict';
 	const host = {};
 	const loaded = new Map();
+	const unfinished = new Set();
 
 	function require(name) {
 		let module = loaded.get(name);
@@ -10,7 +11,15 @@
 		const text = functions.script(`${name}.js`);
 		if (text === undefined) return undefined;
 		loaded.set(name, (module = { exports: {} }));
-		functions.evaluate(`/runtime/${name}.js`, `(module, require, host) => { 'use strict'; ${text}\n}`, false)(module, require, host);
+		unfinished.add(name);
+		try {
+			functions.evaluate(`/runtime/${name}.js`, `(module, require, host) => { 'use strict'; ${text}\n}`, false)(module, require, host);
+		} catch (error) {
+			loaded.delete(name);
+			throw error;
+		} finally {
+			unfinished.delete(name);
+		}
 		return module.exports;
 	}
 
@@ -32,6 +41,11 @@
 	require('bounds');
 	const entries = require('entries');
 	return (name, ...values) => {
+		// V8 runs no catch and no finally when it stops a turn.
+		if (name === 'stopped') {
+			for (const script of unfinished) loaded.delete(script);
+			unfinished.clear();
+		}
 		const result = entries[name](...values);
 		// The host would keep an object until .NET collects its garbage.
 		return typeof result === 'string' ? result : undefined;

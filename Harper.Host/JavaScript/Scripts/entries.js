@@ -1,6 +1,6 @@
 // What the host may call. An entry whose first argument is the number of a call ends with host.reply or host.refuse.
 const { settle, stopped, abandon } = require('harper/turns');
-const { resolve, moduleText } = require('modules');
+const { link, moduleText, afterStop } = require('modules');
 const { pull, message, close } = require('harper/streams');
 
 module.exports = {
@@ -10,5 +10,7 @@ module.exports = {
 	neighbour: (...values) => require('harper/neighbours').answer(...values),
 	timer: require('web/timers').fire,
 	unhandled: (reason) => require('harper/logger').logger.error('A promise was rejected, and nothing waited for it:', reason),
-	settle, stopped, abandon, resolve, moduleText, pull, message, close,
+	stopped: (reason) => afterStop(() => stopped(reason)),
+	resolve: link,
+	settle, abandon, moduleText, pull, message, close,
 };

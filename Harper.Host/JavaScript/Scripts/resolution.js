@@ -1,7 +1,10 @@
 // Finds the file that an import or a require names, by the rules of Node.js, within the application's folder.
 const path = require('node/path');
 
+/** What a package's field `browser` gives for a module that it does without. */
+const EMPTY = '/built-in/empty';
 const packages = new Map();
+const usualFiles = new Map();
 const isFile = (file) => host.fileSize(file) >= 0;
 
 function packageIn(folder) {
@@ -40,18 +43,41 @@ function mapped(map, name, kind) {
 	}
 }
 
+/** The file for browsers that a package names in place of one of its own. */
+function forBrowsers(file, from) {
+	const folder = file && foldersAbove(file).find((above) => /\/node_modules\/(@[^/]+\/)?[^/@][^/]*$/.test(above));
+	const { browser, exports } = (folder && packageIn(folder)) ?? {};
+	// A package with `exports` names its entries there.
+	const pairs = typeof browser === 'string' ? (exports ? [] : [['.', browser]]) : Object.entries(browser ?? {});
+	const [, other] = pairs.find(([usual]) => /^\.|\/|\.\w+$/.test(usual) && fileOrFolder(path.join(folder, usual)) === file) ?? [];
+	const chosen = other === false ? EMPTY : typeof other === 'string' && fileOrFolder(path.join(folder, other));
+	if (!chosen || chosen === from) return file;
+	if (chosen !== file) usualFiles.set(chosen, file);
+	return chosen;
+}
+
 /** @param kind 'import' or 'require' */
 function findFile(specifier, from, kind) {
+	const folder = foldersAbove(from).find(packageIn);
+	const own = folder?.includes('/node_modules/') ? packageIn(folder).browser : undefined;
+	const other = /^[./#]/.test(specifier) || typeof own !== 'object' ? undefined : own?.[specifier];
+	if (other === false) return EMPTY;
+	return forBrowsers((typeof other === 'string' && findUsual(other, `${folder}/package.json`, kind)) || findUsual(specifier, from, kind), from);
+}
+
+function findUsual(specifier, from, kind) {
 	if (specifier.startsWith('file:')) return fileOrFolder(require('node/url').fileURLToPath(specifier));
 	if (/^[./]/.test(specifier)) return fileOrFolder(path.resolve(path.dirname(from), specifier));
 	if (specifier.startsWith('#')) {
 		const folder = foldersAbove(from).find(packageIn);
 		const target = folder && mapped(packageIn(folder).imports ?? {}, specifier, kind);
-		return target && findFile(target, `${folder}/package.json`, kind);
+		return target && findUsual(target, `${folder}/package.json`, kind);
 	}
 	const [, name, below] = /^((?:@[^/]+\/)?[^/]*)(.*)$/s.exec(specifier);
-	for (const above of foldersAbove(from)) {
-		const folder = `${above}/node_modules/${name}`;
+	const own = foldersAbove(from).find(packageIn);
+	const places = foldersAbove(from).map((above) => `${above}/node_modules/${name}`).toArray();
+	// A package may import itself by its name.
+	for (const folder of own && packageIn(own).name === name && packageIn(own).exports ? [own] : places) {
 		if (host.fileSize(folder) === undefined) continue;
 		const exported = packageIn(folder)?.exports;
 		if (!exported) return fileOrFolder(path.normalize(folder + below));
@@ -66,4 +92,4 @@ function isDeclaredModule(file) {
 	return file.endsWith('.mjs') || (file.endsWith('.js') && folder !== undefined && packageIn(folder).type === 'module');
 }
 
-module.exports = { findFile, isDeclaredModule };
+module.exports = { EMPTY, findFile, isDeclaredModule, replacedBy: (file) => usualFiles.get(file) };

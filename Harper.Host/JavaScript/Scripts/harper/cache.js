@@ -37,6 +37,7 @@ class Cache {
 				return entry;
 			}
 			if (context?.onlyIfCached || wishes.includes('only-if-cached')) throw new HarperError(504, 'Entry is not cached');
+			if (isTarget) context.responseHeaders.append('server-timing', 'miss');
 			return this.#loadOnce(id, entry, context, wishes.includes('no-store')).then(async ({ text, isStored }) => {
 				openTransaction(context)?.resetReadSnapshot();
 				const stored = isStored && (await this.#store.read(context, id, { isTarget }));

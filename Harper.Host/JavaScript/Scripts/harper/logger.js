@@ -1,7 +1,7 @@
 // logger and console write to the node's log. The numbers are the levels of Microsoft.Extensions.Logging.
 function writers(levels, prefix = '') {
 	const writer = (level) => (...values) => {
-		if (level >= host.facts.logLevel) host.log(level, prefix + require('node/util').format(...values));
+		if (level >= host.facts.logLevel) host.log(level, prefix + require('node/util')[Symbol.for('harper.logLine')](values));
 	};
 	return Object.fromEntries(Object.entries(levels).map(([name, level]) => [name, writer(level)]));
 }

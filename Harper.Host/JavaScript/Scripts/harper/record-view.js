@@ -1,6 +1,24 @@
 // Shows a record as properties of an object, and finds out what the code has assigned to them.
 const { encode, decode } = require('harper/values');
 
+/** The original's nested objects have `set`. It is hidden from all that lists attributes, and gives way to an attribute of that name. */
+const SETTER = {
+	configurable: true,
+	get: () => setMember,
+	set(value) { setMember.call(this, 'set', value); },
+};
+
+function setMember(name, value) {
+	Object.defineProperty(this, name, { value, writable: true, enumerable: true, configurable: true });
+}
+
+function withSetter(value) {
+	if (typeof value !== 'object' || value === null) return value;
+	const isObject = Object.getPrototypeOf(value) === Object.prototype;
+	if (isObject || Array.isArray(value)) for (const inner of Object.values(value)) withSetter(inner);
+	return isObject && !Object.hasOwn(value, 'set') && Object.isExtensible(value) ? Object.defineProperty(value, 'set', SETTER) : value;
+}
+
 class RecordView {
 	#object;
 	/** The fields of the application's class, which are no attributes. */
@@ -22,7 +40,7 @@ class RecordView {
 		for (const name in this.entry?.record) if (this.#isShown(name)) delete this.#object[name];
 		this.entry = entry;
 		this.#saved = undefined;
-		for (const name in entry?.record) if (this.#isShown(name)) this.#object[name] = entry.record[name];
+		for (const name in entry?.record) if (this.#isShown(name)) this.#object[name] = withSetter(entry.record[name]);
 	}
 
 	/** Shows a record, and forgets all that was assigned. */

@@ -2,7 +2,7 @@
 const { HarperError } = require('harper/errors');
 const { logger } = require('harper/logger');
 const { beginCall, inContext } = require('harper/turns');
-const { encode } = require('harper/values');
+const { encode, decode } = require('harper/values');
 const { setTimeout, clearTimeout } = require('web/timers');
 
 const PIECE_CHARS = 64 * 1024;
@@ -66,11 +66,12 @@ const pull = (id, number) => serve(id, number, async (stream) => {
 	return done ? undefined : encode(value);
 });
 
+/** @param bytes a text if the host has read the message in the socket's content type */
 const message = (id, number, bytes) => serve(id, number, (stream) => {
 	const { incoming } = stream;
 	// Early messages are kept for code that begins to read late, but most code never reads any.
 	if (!incoming.hasReader && (stream.earlyBytes += bytes.length + 64) > PIECE_CHARS) throw new HarperError(400, 'This resource reads no messages');
-	incoming.send(parsed(host.fromUtf8(bytes)));
+	incoming.send(typeof bytes === 'string' ? decode(bytes) : parsed(host.fromUtf8(bytes)));
 	// The host reads the next message only after this reply, so a client cannot fill the isolate.
 	return incoming.hasReader ? incoming.drained() : undefined;
 });

@@ -2,7 +2,7 @@
 const { Buffer } = require('node/buffer');
 const { callbackify } = require('node/util');
 
-const pathOf = (path) => (typeof path === 'string' ? path : require('node/url').fileURLToPath(path));
+const pathOf = (path) => (typeof path === 'string' || path instanceof Buffer ? String(path) : require('node/url').fileURLToPath(path));
 const failure = (code, text) => Object.assign(new Error(`${code}: ${text}`), { code });
 
 const calls = {
@@ -13,12 +13,16 @@ const calls = {
 	},
 	readdir(path, options) {
 		const names = JSON.parse(host.fileNames(pathOf(path)));
-		return options?.withFileTypes ? names.map((name) => ({ name, ...calls.stat(`${pathOf(path)}/${name}`) })) : names;
+		const entries = names.map((name) => ({ name, parentPath: pathOf(path), ...calls.stat(`${pathOf(path)}/${name}`) }));
+		const below = (options?.recursive ? entries.filter((entry) => entry.isDirectory()) : []).flatMap(({ name }) =>
+			calls.readdir(`${pathOf(path)}/${name}`, options).map((inner) => (options.withFileTypes ? inner : `${name}/${inner}`)));
+		return [...(options?.withFileTypes ? entries : names), ...below];
 	},
-	stat(path) {
+	stat(path, options) {
 		const size = host.fileSize(pathOf(path));
-		if (size === undefined) throw failure('ENOENT', `no such file or directory, '${path}'`);
-		return { size: Math.max(size, 0), isFile: () => size >= 0, isDirectory: () => size < 0 };
+		if (size !== undefined) return { size: Math.max(size, 0), isFile: () => size >= 0, isDirectory: () => size < 0 };
+		if (options?.throwIfNoEntry === false) return undefined;
+		throw failure('ENOENT', `no such file or directory, '${path}'`);
 	},
 	access: (path) => void calls.stat(path),
 };

@@ -1,6 +1,7 @@
 // node:path. The working directory is the application's folder.
-const isAbsolute = (path) => path.startsWith('/');
-const partsOf = (path) => path.split('/').filter(Boolean);
+const text = (path) => require('checks').typed(path, 'path', 'string');
+const isAbsolute = (path) => text(path).startsWith('/');
+const partsOf = (path) => text(path).split('/').filter(Boolean);
 
 function normalize(path) {
 	const kept = [];
@@ -12,14 +13,21 @@ function normalize(path) {
 	return path.endsWith('/') && whole !== '/' ? `${whole}/` : whole;
 }
 
-const join = (...paths) => normalize(paths.filter((path) => path !== '').join('/'));
+const join = (...paths) => normalize(paths.filter((path) => text(path) !== '').join('/'));
 const resolve = (...paths) => normalize(`${paths.reduce((whole, path) => (isAbsolute(path) ? path : `${whole}/${path}`), '/app')}/.`);
-const dirname = (path) => (isAbsolute(path) ? '/' : '') + partsOf(path).slice(0, -1).join('/') || '.';
-const extname = (path) => /(?<=.)\.[^.]*$/.exec(basename(path))?.[0] ?? '';
+const extname = (path) => /(?<=.)(?<!^\.(?=\.$))\.[^.]*$/s.exec(basename(path))?.[0] ?? '';
+
+/** Where the slash before the last name stands. */
+const lastSlash = (path) => text(path).replace(/(?<!\/)\/+$/, '').lastIndexOf('/');
+
+function dirname(path) {
+	const end = lastSlash(path);
+	return end <= 0 ? (isAbsolute(path) ? '/' : '.') : end === 1 && isAbsolute(path) ? '//' : path.slice(0, end);
+}
 
 function basename(path, ending) {
 	const name = partsOf(path).at(-1) ?? '';
-	return ending && name.endsWith(ending) ? name.slice(0, -ending.length) : name;
+	return ending && name.endsWith(ending) && (name !== ending || path === ending) ? name.slice(0, -ending.length) : name;
 }
 
 function relative(from, to) {
@@ -28,7 +36,15 @@ function relative(from, to) {
 	return [...up.fill('..'), ...down].join('/');
 }
 
-const parse = (path) => ({ root: isAbsolute(path) ? '/' : '', dir: path.includes('/') ? dirname(path) : '', base: basename(path), ext: extname(path), name: basename(path, extname(path)) });
+function parse(path) {
+	const [root, base, ext] = [isAbsolute(path) ? '/' : '', basename(path), extname(path)];
+	return { root, dir: path.slice(0, Math.max(lastSlash(path), 0)) || root, base, ext, name: base.slice(0, base.length - ext.length) };
+}
 
-module.exports = { sep: '/', delimiter: ':', isAbsolute, normalize, join, resolve, dirname, basename, extname, relative, parse };
+function format({ root = '', dir, base, name = '', ext = '' }) {
+	const file = base || name + ext.replace(/^(?=[^.])/, '.');
+	return !dir || dir === root ? root + file : `${dir}/${file}`;
+}
+
+module.exports = { sep: '/', delimiter: ':', isAbsolute, normalize, join, resolve, dirname, basename, extname, relative, parse, format };
 module.exports.posix = module.exports;

@@ -1,45 +1,48 @@
 // node:util.
-const { withPlaces } = require('harper/errors');
+const check = require('checks');
+const { inspect } = require('inspect');
 const { TextEncoder, TextDecoder } = require('web/text');
 
-const [MAX_DEPTH, MAX_PARTS] = [4, 100];
+/** The log shows more levels than Node.js does, because its reader cannot ask for the rest. */
+const LOG_DEPTH = 4;
+const PROMISIFIED = Symbol.for('nodejs.util.promisify.custom');
 
-function show(value, depth) {
-	if (typeof value === 'string') return `'${value}'`;
-	if (typeof value === 'function') return `[Function: ${value.name}]`;
-	if (typeof value !== 'object' || value === null || value instanceof RegExp) return String(value);
-	if (value instanceof Error) return withPlaces(value);
-	if (value instanceof Date) return value.toJSON() ?? 'Invalid Date';
-	if (depth > MAX_DEPTH) return '[Object]';
-	const isList = Array.isArray(value) || value instanceof Set || value instanceof Map || value instanceof Uint8Array;
-	const parts = Iterator.from(isList ? value : Object.keys(value)).take(MAX_PARTS + 1)
-		.map((part, at) => (at === MAX_PARTS ? '…' : isList ? show(part, depth + 1) : `${part}: ${show(value[part], depth + 1)}`)).toArray().join(', ');
-	return (isList ? '[' : '{') + (parts && ` ${parts} `) + (isList ? ']' : '}');
-}
+const plain = (value, depth) => (typeof value === 'string' ? value : inspect(value, { depth }));
+const numeric = (convert) => (value) => inspect(typeof value === 'bigint' ? value : typeof value === 'symbol' ? NaN : convert(value));
+const hasOwnText = (value) => typeof value?.toString === 'function' && !Function.prototype.toString.call(value.toString).includes('[native code]');
+const FORMS = {
+	s: (value) => (hasOwnText(value) || typeof value === 'function' ? String(value) : plain(value, 0)),
+	d: numeric(Number), i: numeric(parseInt), f: numeric(parseFloat), j: JSON.stringify, o: (value) => inspect(value, { depth: 4 }), O: inspect, c: () => '',
+};
 
-const inspect = Object.assign((value) => show(value, 0), { custom: Symbol.for('nodejs.util.inspect.custom') });
-const plain = (value) => (typeof value === 'string' ? value : inspect(value));
-const FORMS = { s: plain, d: Number, i: parseInt, f: parseFloat, j: JSON.stringify, o: inspect, O: inspect };
-
-function format(first = '', ...rest) {
-	if (typeof first === 'string' && rest.length > 0) first = first.replace(/%([sdifjoO%])/g, (whole, form) => (form === '%' ? form : rest.length > 0 ? FORMS[form](rest.shift()) : whole));
-	return [first, ...rest].map(plain).join(' ');
+function formatTo(depth, values) {
+	const rest = values.slice(1);
+	const first = typeof values[0] === 'string' && rest.length > 0
+		? [values[0].replace(/%([sdifjoOc%])/g, (whole, form) => (form === '%' ? form : rest.length > 0 ? FORMS[form](rest.shift()) : whole))]
+		: values.slice(0, 1);
+	return [...first, ...rest].map((value) => plain(value, depth)).join(' ');
 }
 
 function promisify(call) {
-	if (call === require('web/timers').setTimeout) return require('node/timers/promises').setTimeout;
+	if (check.typed(call, 'original', 'function')[PROMISIFIED]) return call[PROMISIFIED];
+	const timer = ['setTimeout', 'setImmediate'].find((name) => call === require('web/timers')[name]);
+	if (timer) return require('node/timers/promises')[timer];
 	return function (...values) {
 		return new Promise((resolve, reject) => call.call(this, ...values, (error, result) => (error ? reject(error) : resolve(result))));
 	};
 }
 
-const callbackify = (call) => (...values) => {
-	const callback = values.pop();
-	Promise.try(call, ...values).then((result) => callback(null, result), callback);
+const callbackify = (call) => function (...values) {
+	const callback = check.typed(values.pop(), 'callback', 'function');
+	const falsy = (reason) => Object.assign(check.failure(Error, 'ERR_FALSY_VALUE_REJECTION', 'Promise was rejected with falsy value'), { reason });
+	Promise.try(() => call.apply(this, values)).then((result) => callback(null, result), (error) => callback(error || falsy(error)));
 };
 
 module.exports = {
-	format, inspect, promisify, callbackify, TextEncoder, TextDecoder,
-	inherits: (Class, Base) => void Object.setPrototypeOf(Class.prototype, Base.prototype),
+	inspect, callbackify, TextEncoder, TextDecoder,
+	format: (...values) => formatTo(2, values),
+	promisify: Object.assign(promisify, { custom: PROMISIFIED }),
+	inherits: (Class, Base) => void Object.setPrototypeOf(Object.assign(Class, { super_: Base }).prototype, Base.prototype),
 	deprecate: (call) => call,
+	[Symbol.for('harper.logLine')]: (values) => formatTo(LOG_DEPTH, values),
 };

@@ -26,7 +26,7 @@ class Headers {
 	getSetCookie() { return [...(this.#values.get('set-cookie') ?? [])]; }
 	keys() { return this.entries().map(([name]) => name); }
 	values() { return this.entries().map(([, value]) => value); }
-	forEach(action) { for (const [name, value] of this) action(value, name, this); }
+	forEach(action, self) { for (const [name, value] of this) action.call(self, value, name, this); }
 	[Symbol.iterator]() { return this.entries(); }
 
 	*entries() {

@@ -9,6 +9,12 @@ function unescape(text) {
 	}
 }
 
+function pairOf(given) {
+	const pair = typeof given === 'object' ? [...given] : [];
+	if (pair.length !== 2) throw new TypeError('Each query pair must be an iterable [name, value] tuple');
+	return pair.map(String);
+}
+
 /** Ties the parameters of a URL to its query. Returns a function that replaces them. */
 let tie;
 
@@ -25,7 +31,7 @@ class URLSearchParams {
 
 	constructor(given = '') {
 		this.#content = typeof given !== 'object' || given === null ? String(given ?? '')
-			: Array.from(given[Symbol.iterator] ? given : Object.entries(given), ([name, value]) => [String(name), String(value)]);
+			: Array.from(given[Symbol.iterator] ? given : Object.entries(given), pairOf);
 	}
 
 	get #pairs() {
@@ -54,7 +60,7 @@ class URLSearchParams {
 	entries() { return this.#pairs.values().map((pair) => [...pair]); }
 	keys() { return this.entries().map(([name]) => name); }
 	values() { return this.entries().map(([, value]) => value); }
-	forEach(action) { for (const [name, value] of this) action(value, name, this); }
+	forEach(action, self) { for (const [name, value] of this) action.call(self, value, name, this); }
 	[Symbol.iterator]() { return this.entries(); }
 	toString() { return this.#pairs.map((pair) => pair.map(escape).join('=')).join('&'); }
 }

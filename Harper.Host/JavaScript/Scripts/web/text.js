@@ -4,6 +4,11 @@ function bytesOf(value) {
 	return value instanceof ArrayBuffer ? new Uint8Array(value) : host.toUtf8(String(value));
 }
 
+function onlyBytes(value) {
+	if (!ArrayBuffer.isView(value) && !(value instanceof ArrayBuffer)) throw new TypeError('Bytes are needed here: an ArrayBuffer, a typed array or a DataView');
+	return bytesOf(value);
+}
+
 function joinBytes(pieces) {
 	const whole = new Uint8Array(pieces.reduce((length, piece) => length + piece.length, 0));
 	pieces.reduce((at, piece) => (whole.set(piece, at), at + piece.length), 0);
@@ -45,6 +50,7 @@ class TextEncoder {
 
 class TextDecoder {
 	#rest;
+	#hasBegun = false;
 	encoding = 'utf-8';
 
 	constructor(label = 'utf-8', { fatal = false, ignoreBOM = false } = {}) {
@@ -53,10 +59,11 @@ class TextDecoder {
 	}
 
 	decode(input = new Uint8Array(), { stream = false } = {}) {
-		const isFirst = !this.#rest;
-		const bytes = isFirst ? bytesOf(input) : joinBytes([this.#rest, bytesOf(input)]);
+		const isFirst = !this.#hasBegun;
+		const bytes = this.#rest ? joinBytes([this.#rest, onlyBytes(input)]) : onlyBytes(input);
 		const whole = stream ? bytes.subarray(0, wholeLength(bytes)) : bytes;
 		this.#rest = stream ? bytes.slice(whole.length) : undefined;
+		this.#hasBegun = stream && (!isFirst || whole.length > 0);
 		const text = host.fromUtf8(whole);
 		if (this.fatal && !host.sameBytes(host.toUtf8(text), whole)) throw new TypeError('The bytes are not UTF-8');
 		return isFirst && !this.ignoreBOM ? text.replace(/^\ufeff/, '') : text;
@@ -68,4 +75,12 @@ function btoa(text) {
 	return toCodes(String(text)).toBase64();
 }
 
-module.exports = { bytesOf, joinBytes, fromCodes, toCodes, TextEncoder, TextDecoder, btoa, atob: (text) => fromCodes(Uint8Array.fromBase64(String(text))) };
+function atob(text) {
+	try {
+		return fromCodes(Uint8Array.fromBase64(String(text)));
+	} catch {
+		throw new DOMException('Invalid character', 'InvalidCharacterError');
+	}
+}
+
+module.exports = { bytesOf, onlyBytes, joinBytes, fromCodes, toCodes, TextEncoder, TextDecoder, btoa, atob };
