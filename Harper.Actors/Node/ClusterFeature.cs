@@ -6,6 +6,7 @@ using Harper.Actors.Databases;
 using Harper.Actors.Membership;
 using Harper.Actors.Node;
 using Harper.Actors.Operations;
+using Harper.Actors.Operations.Cluster;
 using Harper.Actors.Operations.Overview;
 using Harper.Actors.Operations.Verification;
 using Harper.Actors.Peers;
@@ -99,7 +100,9 @@ public sealed class ClusterFeature
         Confirmations = new PeerConfirmations(View, parts.ConfirmationDeadline);
         Spread = new SpreadTables(View, parts.Clock, parts.Residency, DialAsync);
         AddAlarms(() => Spread.All.SelectMany(ResidencyReport.AlarmsOf));
-        Forwarding = new OperationForwarding(View, _calls);
+        Missed = new MissedChanges(View, parts.Clock);
+        AddAlarms(Missed.Alarms);
+        Forwarding = new OperationForwarding(View, _calls) { Missed = Missed };
         if (parts.Retained is { } retained)
         {
             View.Changed += snapshot =>
@@ -124,6 +127,8 @@ public sealed class ClusterFeature
     public IPeerAcceptor Acceptor => _acceptor;
 
     public IOperationForwarding Forwarding { get; }
+
+    internal MissedChanges Missed { get; }
 
     public OtherNodes Others => new(View, Board, _calls, _parts.Clock);
 

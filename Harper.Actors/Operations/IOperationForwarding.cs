@@ -7,6 +7,9 @@ namespace Harper.Actors.Operations;
 /// <summary>Sends an operation to every other node, over the sockets between nodes, and gathers the answers (<c>replicated: true</c>).</summary>
 public interface IOperationForwarding
 {
+    /// <summary>The name of this node, for rows that stand beside those of others.</summary>
+    internal string Self => "";
+
     /// <summary>
     /// Returns one result per known peer. If a peer fails or cannot be reached in time, its result holds the error; the method does not throw.
     /// </summary>

@@ -51,6 +51,7 @@ public sealed partial class OperationDispatcher(
             var call = new OperationCall(entry.Name, fields.Has("impersonate") ? fields.Without("impersonate") : fields, caller, origin);
             if (log.IsEnabled(LogLevel.Information)) LogCalled(caller.User ?? caller.Node, OperationText.Of(fields));
             if (permissions.Check(entry, call) is { } refused) throw refused;
+            if (origin != CallOrigin.Socket) ReplicatedFlag.Check(entry.Name, entry.Forwardable, fields);
             deadline.CancelAfter(entry.Deadline ?? settings.Deadline);
             var answer = await entry.Run(call, deadline.Token).ConfigureAwait(false);
             return entry.Forwardable && origin != CallOrigin.Socket && fields.Flag("replicated") && forwarding is not null
@@ -125,23 +126,7 @@ public sealed partial class OperationDispatcher(
         await using (writer.ConfigureAwait(false)) await answer.WriteToAsync(writer, cancellation).ConfigureAwait(false);
         using var document = JsonDocument.Parse(buffer.WrittenMemory);
         var local = document.RootElement.Clone();
-        return answer with { Stream = null, Write = output => WriteForwarded(output, local, results) };
-    }
-
-    private static void WriteForwarded(Utf8JsonWriter output, JsonElement local, IReadOnlyList<ForwardedResult> results)
-    {
-        output.WriteStartObject();
-        foreach (var property in local.EnumerateObject()) property.WriteTo(output);
-        output.WriteStartArray("replicated");
-        foreach (var result in results)
-        {
-            output.WriteStartObject();
-            foreach (var property in result.Answer.EnumerateObject().Where(property => property.Name != "node")) property.WriteTo(output);
-            output.WriteString("node", result.Node.Value);
-            output.WriteEndObject();
-        }
-        output.WriteEndArray();
-        output.WriteEndObject();
+        return answer with { Stream = null, Write = output => ReplicatedAnswer.Write(output, forwarding.Self, local, results) };
     }
 
     [LoggerMessage(Level = LogLevel.Information, Message = "{User} calls {Operation}")]

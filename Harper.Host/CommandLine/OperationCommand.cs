@@ -25,9 +25,10 @@ internal static class OperationCommand
                 CurrentFolder.AddTo(body);
                 using var client = NodeClient.Connect(CommandTarget.Take(operation, body, target ?? url, Environment.GetEnvironmentVariable));
                 var answer = await client.RunAsync(body, cancellation).ConfigureAwait(false);
-                await output.WriteLineAsync(json ? JsonSerializer.Serialize(answer, Indented) : ToYaml(answer)).ConfigureAwait(false);
+                var problem = ClusterOutcome.ProblemOf(body, answer);
+                await output.WriteLineAsync(json ? JsonSerializer.Serialize(answer, Indented) : ToYaml(ClusterOutcome.ForReader(answer, problem))).ConfigureAwait(false);
                 if (waits) await JobWait.UntilEndAsync(client, answer, errors, cancellation).ConfigureAwait(false);
-                return 0;
+                return problem is null ? 0 : throw new CommandFailure(problem);
             },
             errors,
             hint);

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Harper.Actors.Cluster;
+using Harper.Actors.Operations.Cluster;
 using Harper.Core.Components;
 using Harper.Core.Identity;
 using Harper.Core.Sessions;
@@ -11,12 +12,15 @@ namespace Harper.Host.Components;
 /// Gives the deployments for all nodes to those of this system that missed them, because they were away or joined later. A peer is asked what it has whenever
 /// it has connected anew or something was deployed here. A node without such deployments asks nobody.
 /// </summary>
-internal sealed class ComponentCatchUp(ComponentStore store, OtherNodes others, TimeProvider time, ILogger log)
+internal sealed class ComponentCatchUp(ComponentStore store, OtherNodes others, MissedChanges missed, TimeProvider time, ILogger log)
 {
     private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan LongestPause = TimeSpan.FromMinutes(10);
 
     private readonly Dictionary<NodeName, Offer> _offers = [];
+
+    /// <summary>How alarms name the deployments and drops of a component.</summary>
+    public static string SubjectOf(string component) => $"the last change of component '{component}'";
 
     public async Task RunAsync(CancellationToken stopping)
     {
@@ -46,27 +50,30 @@ internal sealed class ComponentCatchUp(ComponentStore store, OtherNodes others, 
     private async Task<bool> OfferAsync(NodeName peer, CancellationToken stopping)
     {
         List<ComponentReport> there = [];
-        if (!await TryAsync("its components", async () => there = await ComponentStatus.AskAsync(others, peer, stopping).ConfigureAwait(false)).ConfigureAwait(false)) return false;
+        if (await ProblemOfAsync("its components", async () => there = await ComponentStatus.AskAsync(others, peer, stopping).ConfigureAwait(false)).ConfigureAwait(false) is not null)
+            return false;
         var hasAll = true;
         foreach (var (name, state) in store.States)
         {
             var report = there.Find(component => component.Name == name);
-            if (state.Shared is not { } shared || !shared.IsOwedTo(report) || (report?.Shared is { } known && known.Version == shared.Version && report.Version == shared.Version)) continue;
-            hasAll &= await TryAsync(name, () => SendAsync(peer, name, state, stopping)).ConfigureAwait(false);
+            var lacks = state.Shared is { } shared && shared.IsOwedTo(report) && !(report?.Shared is { } known && known.Version == shared.Version && report.Version == shared.Version);
+            var problem = lacks ? await ProblemOfAsync(name, () => SendAsync(peer, name, state, stopping)).ConfigureAwait(false) : null;
+            missed.Note(peer, SubjectOf(name), problem);
+            hasAll &= problem is null;
         }
         return hasAll;
 
-        async Task<bool> TryAsync(string what, Func<Task> step)
+        async Task<string?> ProblemOfAsync(string what, Func<Task> step)
         {
             try
             {
                 await step().ConfigureAwait(false);
-                return true;
+                return null;
             }
             catch (Exception failure)
             {
                 if (!stopping.IsCancellationRequested) log.LogWarning("{Peer} could not be brought up to date with {What}, which is tried again: {Reason}", peer, what, failure.Message);
-                return false;
+                return failure.Message;
             }
         }
     }

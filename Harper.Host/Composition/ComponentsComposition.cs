@@ -59,8 +59,9 @@ internal sealed class ComponentsComposition : IAsyncDisposable
         var loader = new ComponentLoader(_runtimes, tables, roles, new ComponentRecords(data, databases), Resources);
         _store = new ComponentStore(config.ComponentsRoot, Path.Combine(config.RootPath, "deployments"));
         _deployments = new Deployments(config.NodeName, _store, loader, Running, schemas, trust, time, _log);
-        _catchUp = new ComponentCatchUp(_store, others, time, _log);
+        _catchUp = new ComponentCatchUp(_store, others, node.Cluster.Missed, time, _log);
         parts.Add(() => _deployments.Report().Select(ComponentStatus.Of).OfType<PartStatus>());
+        node.Cluster.AddAlarms(() => _deployments.Report().Where(report => report.Problem is not null).Select(report => $"Component '{report.Name}': {report.Problem}"));
         parts.RequireRestartWhile(() => _deployments.HasEdits);
 
         Restart = new OwnRestart(configLoader, _deployments);
@@ -69,11 +70,11 @@ internal sealed class ComponentsComposition : IAsyncDisposable
         var history = new DeploymentHistory(Path.Combine(config.RootPath, "deployments", ".history"), config.Get<long>(ConfigCatalogue.KeptPayloadSize), time, _log);
         Families =
         [
-            new DeployOperations(_deployments, _store, Stage, trust, others, databases, _rolls, history),
+            new DeployOperations(_deployments, _store, Stage, trust, others, databases, _rolls, history, node.Cluster.Missed),
             new HistoryOperations(history, trust),
             new ComponentFileOperations(_deployments, _store, trust),
             new ComponentStatus(_deployments, others),
-            new RestartOperations(Restart, _rolls, others),
+            new RestartOperations(Restart, _rolls, peers, others),
         ];
 
         StagedPackage Stage(TimeSpan deadline) => new(RootFolder.SpoolOf(config), new OutsideProgram(RootFolder.SshOf(config), deadline));

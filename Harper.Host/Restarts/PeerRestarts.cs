@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Harper.Actors.Cluster;
 using Harper.Actors.Jobs;
 using Harper.Core.Identity;
@@ -17,11 +18,13 @@ internal sealed record RestartStatus(string Life, bool Rolling, string? WaitingF
 /// <param name="patience">How long a node may take to come back, and again to catch up.</param>
 internal sealed class PeerRestarts(OtherNodes others, TimeSpan patience, TimeProvider time)
 {
-    public static readonly TimeSpan CallDeadline = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan CallDeadline = TimeSpan.FromSeconds(15);
 
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(250);
 
-    public static object RequestOf(RestartKind kind) =>
+    public TimeSpan LongestRestart => patience + (4 * CallDeadline);
+
+    private static object RequestOf(RestartKind kind) =>
         kind == RestartKind.Process ? new { operation = "restart", replicated = false } : new { operation = "restart_service", service = "http", replicated = false };
 
     public async Task<RestartStatus> StatusAsync(NodeName peer, CancellationToken cancellation) =>
@@ -43,6 +46,26 @@ internal sealed class PeerRestarts(OtherNodes others, TimeSpan patience, TimePro
         await UntilAsync("it has not come back", async () => kind == RestartKind.Components
             ? await WhyNotEndedAsync(peer, job, cancellation).ConfigureAwait(false)
             : await LifeAsync(peer, cancellation).ConfigureAwait(false) == before ? "it has not stopped" : null, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>Restarts all peers at once, and returns the list <c>replicated</c>. A peer whose components do not load has failed.</summary>
+    public async Task<JsonObject[]> RestartAllAsync(RestartKind kind, CancellationToken cancellation)
+    {
+        var answers = await others.CallAllAsync(RequestOf(kind), CallDeadline, cancellation).ConfigureAwait(false);
+        if (kind == RestartKind.Process) return answers;
+        await Task.WhenAll(answers.Where(answer => answer["job_id"] is not null).Select(async answer =>
+        {
+            try
+            {
+                var (peer, job) = (new NodeName($"{answer["node"]}"), $"{answer["job_id"]}");
+                await UntilAsync("it has not come back", () => WhyNotEndedAsync(peer, job, cancellation), cancellation).ConfigureAwait(false);
+            }
+            catch (OperationError failure)
+            {
+                (answer["status"], answer["reason"]) = ("failed", failure.Message);
+            }
+        })).ConfigureAwait(false);
+        return answers;
     }
 
     /// <summary>Completes when each node of this system has been in step with all its peers. Only the sender knows what a receiver still lacks.</summary>

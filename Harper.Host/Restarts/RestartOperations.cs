@@ -6,12 +6,13 @@ using Harper.Host.Components.Operations;
 namespace Harper.Host.Restarts;
 
 /// <summary><c>restart</c> and <c>restart_service</c> (R-SYS-01): of this node, of all at once, or of one after the other.</summary>
-internal sealed class RestartOperations(OwnRestart own, RollingRestart rolls, OtherNodes others) : IOperationFamily
+internal sealed class RestartOperations(OwnRestart own, RollingRestart rolls, PeerRestarts peers, OtherNodes others) : IOperationFamily
 {
     public IEnumerable<OperationEntry> Entries =>
     [
         ComponentCalls.Entry("restart", OperationAccess.Node, (call, cancellation) => RestartAsync(call, null, cancellation)),
-        ComponentCalls.Entry("restart_service", OperationAccess.Node, (call, cancellation) => RestartAsync(call, call.Fields.Text("service") ?? "", cancellation)),
+        ComponentCalls.Entry("restart_service", OperationAccess.Node, (call, cancellation) => RestartAsync(call, call.Fields.Text("service") ?? "", cancellation))
+            with { Deadline = peers.LongestRestart },
         ComponentCalls.Entry("restart_status", OperationAccess.Node, (_, _) =>
             Task.FromResult<object>(new RestartStatus(own.Life, rolls.Leads, WaitingFor()))),
     ];
@@ -35,9 +36,13 @@ internal sealed class RestartOperations(OwnRestart own, RollingRestart rolls, Ot
         if (call.Origin != CallOrigin.Socket && (rolling ?? (isForAll && service is not null)))
             return new { message = $"Restarting {service ?? "one node after the other"}", jobId = await rolls.StartAsync(kind, call.Caller.User, cancellation).ConfigureAwait(false) };
 
-        var replicated = call.IsForAll() ? await others.CallAllAsync(PeerRestarts.RequestOf(kind), PeerRestarts.CallDeadline, cancellation).ConfigureAwait(false) : null;
-        if (service is not null) return new { message = $"Restarting {service}", jobId = await rolls.StartAloneAsync(kind, call.Caller.User).ConfigureAwait(false), replicated };
+        // Components load beside those of the peers. A process waits for the peers' answers before it stops.
+        var job = kind == RestartKind.Components ? await rolls.StartAloneAsync(kind, call.Caller.User).ConfigureAwait(false) : null;
+        var replicated = call.IsForAll() ? await peers.RestartAllAsync(kind, cancellation).ConfigureAwait(false) : null;
+        var incomplete = ComponentCalls.IncompleteOf(replicated);
+        if (service is not null)
+            return new { message = $"Restarting {service}", jobId = job ?? await rolls.StartAloneAsync(kind, call.Caller.User).ConfigureAwait(false), incomplete, replicated };
         await own.RunAsync(kind, cancellation).ConfigureAwait(false);
-        return new { message = "Restarting HarperDB. This may take up to 60 seconds.", replicated };
+        return new { message = "Restarting HarperDB. This may take up to 60 seconds.", incomplete, replicated };
     }
 }

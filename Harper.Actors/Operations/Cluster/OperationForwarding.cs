@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text.Json;
 using Harper.Actors.Membership;
 using Harper.Actors.Operations;
+using Harper.Actors.Operations.Cluster;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
 using Harper.Core.Operations;
@@ -13,11 +14,30 @@ public sealed class OperationForwarding(MembershipView view, PeerCalls calls) : 
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(30);
 
+    /// <summary>The fields that tell two changes by one operation apart.</summary>
+    private static readonly string[] Subjects = ["database", "table", "attribute", "project", "file", "name", "deployment_id"];
+
+    internal MissedChanges? Missed { get; init; }
+
+    string IOperationForwarding.Self => view.Settings.Self.Value;
+
     public async Task<IReadOnlyList<ForwardedResult>> ForwardAsync(OperationFields fields, string? user, CancellationToken cancellation)
     {
         var request = Request(fields);
         var others = view.Current.Plan.Peers.Values.Where(peer => peer.Record is not null).ToList();
-        return await Task.WhenAll(others.Select(peer => ForwardAsync(peer, request, cancellation))).ConfigureAwait(false);
+        var results = await Task.WhenAll(others.Select(peer => ForwardAsync(peer, request, cancellation))).ConfigureAwait(false);
+        if (SubjectOf(fields) is { } subject)
+            foreach (var result in results) Missed?.Note(result.Node, subject, NodeFailure.ReasonIn(result.Answer));
+        return results;
+    }
+
+    /// <summary>Null: the operation only reads, so a node that missed it lacks nothing.</summary>
+    private static string? SubjectOf(OperationFields fields)
+    {
+        var operation = fields.Text("operation");
+        if (operation is "read_log" or "get_analytics" or "table_digest" or "residency_status") return null;
+        var names = string.Join('/', Subjects.Select(fields.Text).OfType<string>());
+        return names.Length == 0 ? operation : $"{operation} of '{(names.Length > 200 ? names[..200] : names)}'";
     }
 
     private async Task<ForwardedResult> ForwardAsync(PeerPlan peer, ReadOnlyMemory<byte> request, CancellationToken cancellation)

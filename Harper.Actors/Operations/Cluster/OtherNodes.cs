@@ -80,6 +80,7 @@ public sealed class OtherNodes(MembershipView view, PeerBoard board, PeerCalls c
             catch (PeerCallException failure)
             {
                 answer = new JsonObject { ["status"] = "failed", ["reason"] = failure.Message };
+                if (failure.Answered) answer["refused"] = true;
             }
             answer["node"] = peer.Value;
             return answer;

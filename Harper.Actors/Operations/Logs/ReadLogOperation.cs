@@ -56,7 +56,7 @@ public sealed class ReadLogOperation(string? path) : IOperationFamily
 {
     public IEnumerable<OperationEntry> Entries =>
     [
-        OperationEntry.Of("read_log", OperationAccess.SuperUser, ReadLogArguments.Parse, Read) with { IsGathered = true },
+        OperationEntry.Of("read_log", OperationAccess.SuperUser, ReadLogArguments.Parse, Read) with { IsGathered = true, Forwardable = true },
     ];
 
     private ValueTask<OperationAnswer> Read(ReadLogArguments arguments, OperationCall call, CancellationToken cancellation)

@@ -53,17 +53,13 @@ public sealed partial class MonitoringOperations(
         json.WriteEndArray();
     });
 
-    /// <summary>Adds the rows of all other nodes. A list of rows has no place for a node that fails, so the log names it, as in v5.</summary>
+    /// <summary>Adds the rows of all other nodes, and a row for each node that gave none.</summary>
     private async Task GatherAsync(OperationCall call, Utf8JsonWriter json, CancellationToken cancellation)
     {
-        foreach (var (node, answer) in await others.ForwardAsync(call.Fields, call.Caller.User, cancellation).ConfigureAwait(false))
+        foreach (var result in await others.ForwardAsync(call.Fields, call.Caller.User, cancellation).ConfigureAwait(false))
         {
-            if (JsonMembers.Find(answer, "results") is not { ValueKind: JsonValueKind.Array } rows)
-            {
-                LogLeftOut(node.Value, JsonMembers.Text(answer, "reason"));
-                continue;
-            }
-            foreach (var row in rows.EnumerateArray())
+            if (NodeFailure.ReasonIn(result.Answer) is { } reason) LogLeftOut(result.Node.Value, reason);
+            foreach (var row in ReplicatedAnswer.RowsOf(result))
             {
                 row.WriteTo(json);
                 await RecordOutput.FlushIfFullAsync(json, cancellation).ConfigureAwait(false);

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Harper.Actors.Cluster;
 using Harper.Actors.Operations;
 using Harper.Core.Operations;
@@ -10,6 +11,9 @@ namespace Harper.Host.Components.Operations;
 internal static class ComponentCalls
 {
     private const int LongestName = 200;
+
+    /// <summary>A path of fewer characters cannot be too long, and is refused in the original's words alone.</summary>
+    private const int ShortPath = 85;
 
     /// <summary>An operation whose answer is an object. Trouble with files is told to the caller, who is an operator and can mend it.</summary>
     public static OperationEntry Entry(string name, OperationAccess access, Func<OperationCall, CancellationToken, Task<object>> run) => new(name, access, async (call, cancellation) =>
@@ -27,6 +31,10 @@ internal static class ComponentCalls
     /// <summary>Whether this node passes the call on to all others.</summary>
     public static bool IsForAll(this OperationCall call) => call.Origin != CallOrigin.Socket && call.Fields.Flag("replicated");
 
+    /// <summary>The sentence about the nodes that have failed; null: none has.</summary>
+    public static string? IncompleteOf(JsonObject[]? replicated) =>
+        replicated is null ? null : NodeFailure.Summary(NodeFailure.In(JsonSerializer.SerializeToElement(replicated).EnumerateArray()), replicated.Length);
+
     /// <param name="otherwise">The name if the call gives none; null: it must give one.</param>
     public static string Project(this FieldCheck check, string? otherwise = null)
     {
@@ -42,7 +50,8 @@ internal static class ComponentCalls
     public static string PathOf(this ComponentStore store, string project, string file)
     {
         var folder = store.FolderOf(project);
-        if (ComponentArchive.Below(folder, file.TrimStart('/')) is not { } path || path == folder) throw OperationError.Bad("Invalid file path");
+        if (ComponentArchive.Below(folder, file.TrimStart('/')) is not { } path || path == folder)
+            throw OperationError.Bad(file.Length < ShortPath ? "Invalid file path" : $"Invalid file path. {ComponentArchive.PathRule}");
 
         // A link may lead out of the component, and git runs the commands that its folder names.
         for (var part = path; part.Length > folder.Length; part = Path.GetDirectoryName(part)!)

@@ -4,6 +4,7 @@ using System.Text.Json.Serialization;
 using Harper.Actors.Cluster;
 using Harper.Actors.Databases;
 using Harper.Actors.Operations;
+using Harper.Actors.Operations.Cluster;
 using Harper.Core.Components;
 using Harper.Core.Identity;
 using Harper.Core.Json;
@@ -20,7 +21,7 @@ namespace Harper.Host.Components.Operations;
 /// <param name="stage">Makes a place for the files of a deployment, given how long each program may take.</param>
 internal sealed class DeployOperations(
     Deployments deployments, ComponentStore store, Func<TimeSpan, StagedPackage> stage, PeerTrust trust, OtherNodes others, IDatabaseDirectory databases, RollingRestart rolls,
-    DeploymentHistory history) : IOperationFamily
+    DeploymentHistory history, MissedChanges missed) : IOperationFamily
 {
     private const int UsualInstallMs = 300_000;
 
@@ -90,7 +91,7 @@ internal sealed class DeployOperations(
             var forwarded = ForwardedChange.Of(name, deployed.State, deployed.Archive) with { InstallTimeout = timeout, RecordedAs = trail.Id };
             answer = await PassOnAsync(call, answer, forwarded, restart, cancellation).ConfigureAwait(false);
             trail.Succeeded(answer.Version, answer.Replicated ?? []);
-            return answer;
+            return WithoutSuccess(answer, "Deployed", name);
         }
         catch (Exception failure)
         {
@@ -111,7 +112,9 @@ internal sealed class DeployOperations(
         if (file is null)
         {
             return await deployments.DropAsync(change with { Given = change.Given is { } given ? given with { Version = null } : null }, cancellation).ConfigureAwait(false) is { } state
-                ? await PassOnAsync(call, new Answer($"Successfully dropped: {name}"), ForwardedChange.Of(name, state, null), restart, cancellation).ConfigureAwait(false)
+                ? WithoutSuccess(
+                    await PassOnAsync(call, new Answer($"Successfully dropped: {name}"), ForwardedChange.Of(name, state, null), restart, cancellation).ConfigureAwait(false),
+                    "Dropped", name)
                 : Overtaken(name);
         }
         var path = store.PathOf(name, file);
@@ -125,6 +128,11 @@ internal sealed class DeployOperations(
     {
         var deadline = PeerDeadline + TimeSpan.FromMilliseconds(change.InstallTimeout ?? 0);
         if (call.IsForAll()) answer = answer with { Replicated = await others.CallAllAsync(change with { Restart = restart == Restart.AtOnce }, deadline, cancellation).ConfigureAwait(false) };
+        foreach (var result in answer.Replicated ?? [])
+        {
+            var subject = change.File is null ? ComponentCatchUp.SubjectOf(change.Project) : $"drop_component of '{change.Project}/{change.File}'";
+            missed.Note(new NodeName($"{result["node"]}"), subject, NodeFailure.ReasonIn(JsonSerializer.SerializeToElement(result)));
+        }
         if (restart == Restart.Rolling)
         {
             // Nodes of this system run a whole change already. Only originals need a restart for it.
@@ -194,10 +202,17 @@ internal sealed class DeployOperations(
         return json.TokenType == JsonTokenType.String && json.TryGetBytesFromBase64(out var bytes) ? bytes : throw OperationError.Bad("'payload' must be a tar or tar.gz archive in base64");
     }
 
+    /// <summary>A node that is away gets the change later, so the original's message stays then. A node that has refused it will not.</summary>
+    private static Answer WithoutSuccess(Answer answer, string done, string name) => answer.Replicated is { } peers && peers.Any(peer => peer["refused"] is not null)
+        ? answer with { Message = $"{done} on {peers.Count(peer => $"{peer["status"]}" != DeploymentRecord.Failed) + 1} of {peers.Length + 1} nodes: {name}" }
+        : answer;
+
     private static Answer Overtaken(string name) => new($"Nothing was done here: a later change of {name} came first");
 
     private sealed record Answer(string Message)
     {
+        public string? Incomplete => ComponentCalls.IncompleteOf(Replicated);
+
         public Guid? DeploymentId { get; init; }
 
         public string? Version { get; init; }

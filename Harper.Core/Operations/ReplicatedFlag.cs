@@ -1,0 +1,37 @@
+using System.Collections.Frozen;
+
+namespace Harper.Core.Operations;
+
+/// <summary>Decides what <c>replicated: true</c> means for an operation. An operation that cannot carry it out refuses it, so it is never ignored.</summary>
+internal static class ReplicatedFlag
+{
+    public const string Name = "replicated";
+
+    /// <summary>These operations read the flag themselves.</summary>
+    private static readonly FrozenSet<string> Own = FrozenSet.Create(
+        StringComparer.Ordinal, "deploy_component", "drop_component", "restart", "restart_service", "get_analytics");
+
+    /// <summary>These operations work on what replicates, or on all nodes, with and without the flag.</summary>
+    private static readonly FrozenSet<string> ForAllAnyway = FrozenSet.Create(
+        StringComparer.Ordinal,
+        "insert", "update", "upsert", "delete", "transaction", "sql", "csv_data_load", "csv_file_load", "csv_url_load", "import_from_s3",
+        "search_by_id", "search_by_value", "search_by_conditions", "describe_all", "describe_database", "describe_table",
+        "create_database", "create_table", "create_attribute", "set_residency",
+        "add_node", "update_node", "remove_node", "cluster_network", "cluster_overview", "component_status", "verify_database");
+
+    /// <param name="operation">The operation's name in the catalogue.</param>
+    /// <param name="isForwardable">The operation can be sent on to the other nodes as it is.</param>
+    /// <exception cref="OperationError">400: the flag is no boolean, or asks for what the operation cannot do.</exception>
+    public static void Check(string operation, bool isForwardable, OperationFields fields)
+    {
+        if (!fields.Has(Name) || ForAllAnyway.Contains(operation)) return;
+        var check = new FieldCheck(fields);
+        var isAsked = check.Flag(Name) == true;
+        check.Throw();
+        if (!isAsked || isForwardable || Own.Contains(operation)) return;
+        var why = operation is "add_user" or "alter_user" or "drop_user" or "add_role" or "alter_role" or "drop_role"
+            ? "users and roles belong to one node, and no node takes them from another"
+            : "it concerns the node that is asked";
+        throw OperationError.Bad($"'{Name}' is not served for {operation}, because {why}. Nothing was done: leave it out, and send the operation to each node");
+    }
+}

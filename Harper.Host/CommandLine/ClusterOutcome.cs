@@ -1,0 +1,38 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Harper.Core.Operations;
+using Harper.Host.Components.Parts;
+
+namespace Harper.Host.CommandLine;
+
+/// <summary>Finds out whether an operation for several nodes was carried out on each. It reads only what originals and older nodes answer too.</summary>
+internal static class ClusterOutcome
+{
+    /// <summary>Where the operation was not carried out; null: nowhere, or the caller has asked to ignore that.</summary>
+    public static string? ProblemOf(Dictionary<string, JsonElement> request, JsonElement answer) =>
+        IsSet(request, ReplicatedFlag.Name) && !IsSet(request, "ignore_replication_errors") && FailuresOf(request, answer) is { } failures
+            // The reasons come from other nodes, and must not steer the terminal.
+            ? string.Concat(failures.Select(letter => char.IsControl(letter) ? ' ' : letter))
+            : null;
+
+    /// <summary>The answer for a reader, whose first line must not report a success when nodes have failed.</summary>
+    public static JsonElement ForReader(JsonElement answer, string? problem)
+    {
+        if (problem is null || answer.ValueKind != JsonValueKind.Object) return answer;
+        var shown = JsonObject.Create(answer)!;
+        shown["message"] = problem;
+        shown.Remove(NodeFailure.Member);
+        return JsonSerializer.SerializeToElement(shown);
+    }
+
+    private static string? FailuresOf(Dictionary<string, JsonElement> request, JsonElement answer)
+    {
+        if (answer.Member(ReplicatedFlag.Name) is { ValueKind: JsonValueKind.Array } results)
+            return NodeFailure.Summary(NodeFailure.In(results.EnumerateArray()), results.GetArrayLength());
+        var isGathered = answer.ValueKind == JsonValueKind.Array && request["operation"].ToString() is "read_log" or "get_analytics";
+        return isGathered && NodeFailure.In(answer.EnumerateArray()) is [_, ..] failures ? $"The list is incomplete. {string.Join(". ", failures)}" : null;
+    }
+
+    private static bool IsSet(Dictionary<string, JsonElement> request, string flag) =>
+        request.TryGetValue(flag, out var value) && value.GetRawText() is "true" or "\"true\"";
+}
