@@ -26,6 +26,9 @@ public sealed class ControlFeature : IRemoteView
 
     public IControlAcceptor Acceptor => _parts.Door;
 
+    /// <summary>The members by their age; empty while this node is none.</summary>
+    internal IReadOnlyList<NodeName> OldestFirst => _parts.Current?.OldestFirst ?? [];
+
     /// <summary>Returns null when this node takes no part in the control plane.</summary>
     public static ControlFeature? Create(
         Config config, MembershipView view, PeerBoard board, IPeerTransport transport, PeerSocketSettings sockets, LiveCertificates? live = null)

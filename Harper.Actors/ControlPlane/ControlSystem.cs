@@ -34,6 +34,10 @@ internal sealed class ControlSystem
         ? [.. _cluster.State.Members.Where(Counts).Select(member => _nameOf(member.Address)).OfType<NodeName>()]
         : [];
 
+    /// <summary>The members in Akka.Cluster's order of age, by which its singletons are placed too. All members see the same order.</summary>
+    public ImmutableArray<NodeName> OldestFirst =>
+        [.. _cluster.State.Members.Where(Counts).Order(Member.AgeOrdering).Select(member => _nameOf(member.Address)).OfType<NodeName>()];
+
     public ImmutableArray<NodeName> Unreachable => [.. _cluster.State.Unreachable.Select(member => _nameOf(member.Address)).OfType<NodeName>()];
 
     public bool IsMember => Counts(_cluster.SelfMember);

@@ -34,6 +34,7 @@ internal sealed class NodeActor : DescribedActor, IWithTimers
         Receive<NodeProtocol.AwaitReady>(_ => OnAwaitReady());
         Receive<DatabaseProtocol.AllOpen>(OnAllOpen);
         Receive<DatabaseProtocol.CannotOpen>(message => Lose($"Database '{message.Name}' cannot be opened: {message.Reason}"));
+        Receive<NodeProtocol.Adopt>(message => Sender.Tell(Start(message.Props, message.Name)), _ => _state == "running");
         Receive<NodeProtocol.Drain>(_ => OnDrain());
         Receive<Subscriber>(OnSubscriber);
         Receive<DrainLate>(_ => OnDrainLate());

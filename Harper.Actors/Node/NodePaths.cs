@@ -17,6 +17,9 @@ public static class NodePaths
     public const string Jobs = "jobs";
     internal const string Subscribers = "subscribers";
     public const string Admin = "admin";
+    internal const string Components = "components";
+    internal const string CatchUp = "catch-up";
+    internal const string Restarts = "restarts";
 
     /// <summary>Turns the name of a database, a table or a node into an actor name.</summary>
     public static string Escape(string name) => Uri.EscapeDataString(name) is var escaped && escaped.StartsWith('$') ? "%24" + escaped[1..] : escaped;

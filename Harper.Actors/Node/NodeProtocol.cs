@@ -19,6 +19,9 @@ public static class NodeProtocol
 
     public sealed record Failed(string Reason) : IEvent;
 
+    /// <summary>Starts a child that needs parts which the host makes only once the node runs. Answered with the child.</summary>
+    internal sealed record Adopt(Akka.Actor.Props Props, string Name) : ICommand;
+
     /// <summary>
     /// Stop in order: new work is refused, what was accepted is committed, connections close, stores close. Answered with <see cref="Drained"/>.
     /// </summary>

@@ -39,6 +39,9 @@ public sealed class RunningNode
         return new RunningNode(services, root, system);
     }
 
+    /// <summary>Starts a further child of the root, which stops with the node's features.</summary>
+    internal Task<IActorRef> AdoptAsync(Props props, string name) => _root.Ask<IActorRef>(new NodeProtocol.Adopt(props, name), Services.Settings.Life.StartTimeout);
+
     /// <summary>Whether the root of the tree takes a message, which it cannot when the threads of the actors hang.</summary>
     public async Task<bool> AnswersWithinAsync(TimeSpan deadline)
     {

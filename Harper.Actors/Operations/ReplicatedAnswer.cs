@@ -36,7 +36,7 @@ internal static class ReplicatedAnswer
         output.WriteEndArray();
     }
 
-    /// <summary>The rows that a node gave. A node that gave none is named by a row with the status <c>failed</c>, so that the list cannot pass for whole.</summary>
+    /// <summary>The rows that a node gave, or else one row with the status <c>failed</c>, so that the list cannot pass for whole.</summary>
     public static IEnumerable<JsonElement> RowsOf(ForwardedResult result)
     {
         var reason = NodeFailure.ReasonIn(result.Answer);

@@ -18,6 +18,8 @@ internal static class SupervisionPolicies
             (_, StoreLostException) => Directive.Stop,
             // Without DatabasesActor, no database has a writer.
             (NodePaths.Databases, _) => Directive.Stop,
+            // A new actor would not know of the change or the rolling restart under way, and would let a second one begin.
+            (NodePaths.Components or NodePaths.Restarts, not ActorInitializationException) => Directive.Resume,
             // All other children read their state from the databases again when they start.
             _ => Directive.Restart,
         };
@@ -38,6 +40,9 @@ internal static class SupervisionPolicies
 
     /// <summary>Below TablesActor: a table keeps no state of its own.</summary>
     public static SupervisorStrategy Tables() => new KindStrategy((_, failure) => failure is StoreLostException ? Directive.Escalate : Directive.Restart);
+
+    /// <summary>Below ComponentsActor: the catch-up learns all that it knows by asking the peers again.</summary>
+    public static SupervisorStrategy Components() => new KindStrategy((_, _) => Directive.Restart);
 
     /// <summary>Below JobsActor: failed work is not repeated. The job's row says what happened.</summary>
     public static SupervisorStrategy Jobs() => new KindStrategy((_, _) => Directive.Stop);

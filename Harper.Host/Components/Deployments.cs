@@ -1,4 +1,6 @@
 using System.Collections.Concurrent;
+using Akka.Actor;
+using Harper.Actors.Components;
 using Harper.Actors.Operations.Schema;
 using Harper.Core.Components;
 using Harper.Core.Operations;
@@ -17,16 +19,14 @@ internal sealed record ComponentChange(string Name, bool IsFromPeer, bool IsShar
 /// <param name="Archive">The files for the other nodes; null: the deployment was for this node alone.</param>
 internal sealed record Deployed(ComponentState State, byte[]? Archive, IReadOnlyList<string> Warnings);
 
-/// <summary>Makes all changes of this node's components, one at a time. The last version that worked runs until another one has loaded.</summary>
+/// <summary>Makes all changes of this node's components, each in its turn. The last version that worked runs until another one has loaded.</summary>
+/// <param name="turns">The <see cref="ComponentsActor"/>, which is started after this object.</param>
 internal sealed class Deployments(
-    string self, ComponentStore store, ComponentLoader loader, RunningComponents running, ComponentSchemas schemas, PeerTrust trust, TimeProvider time, ILogger log)
+    string self, ComponentStore store, ComponentLoader loader, RunningComponents running, ComponentSchemas schemas, PeerTrust trust, TimeProvider time, ILogger log,
+    Func<IActorRef> turns)
 {
-    private const int MaxWaiting = 32;
-
-    private readonly SemaphoreSlim _turn = new(1);
     private readonly ConcurrentDictionary<string, string> _problems = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, bool> _edited = new(StringComparer.Ordinal);
-    private int _waiting;
 
     /// <summary>Operations have changed files that were not loaded since.</summary>
     public bool HasEdits => !_edited.IsEmpty;
@@ -46,7 +46,7 @@ internal sealed class Deployments(
 
     /// <summary>Loads every component anew from its folder. One that fails does not keep the others from loading.</summary>
     /// <returns>The failures, each with the name of its component.</returns>
-    public Task<List<string>> ReloadAsync(CancellationToken cancellation) => InTurnAsync(async () =>
+    public Task<List<string>> ReloadAsync(CancellationToken cancellation) => InTurnAsync("loading", null, async () =>
     {
         var failures = new List<string>();
         _problems.Clear();
@@ -62,7 +62,8 @@ internal sealed class Deployments(
 
     /// <returns>Null: this node has a later change already.</returns>
     public Task<Deployed?> DeployAsync(
-        ComponentChange change, StagedPackage package, string? installCommand, Func<RecordFile, bool>? isLoadedElsewhere, CancellationToken cancellation) => InTurnAsync(async () =>
+        ComponentChange change, StagedPackage package, string? installCommand, Func<RecordFile, bool>? isLoadedElsewhere, CancellationToken cancellation) =>
+        InTurnAsync("deploying", change.Name, async () =>
     {
         var (name, known, files) = (change.Name, store[change.Name], FileTree.Of(package.Folder));
         if (change.Given?.IsLaterThan(known.Shared) == false) return change.Given == known.Shared ? new Deployed(known, null, []) : null;
@@ -91,7 +92,7 @@ internal sealed class Deployments(
     }, cancellation);
 
     /// <returns>Null: this node has a later change already.</returns>
-    public Task<ComponentState?> DropAsync(ComponentChange change, CancellationToken cancellation) => InTurnAsync(async () =>
+    public Task<ComponentState?> DropAsync(ComponentChange change, CancellationToken cancellation) => InTurnAsync("dropping", change.Name, async () =>
     {
         var known = store[change.Name];
         if (change.Given?.IsLaterThan(known.Shared) == false) return change.Given == known.Shared ? known : null;
@@ -100,7 +101,7 @@ internal sealed class Deployments(
     }, cancellation);
 
     /// <summary>Changes files in a component's folder. They run after the next reload, because an edit often takes several calls.</summary>
-    public Task EditAsync(string name, bool isFromPeer, Action edit, CancellationToken cancellation) => InTurnAsync(() =>
+    public Task EditAsync(string name, bool isFromPeer, Action edit, CancellationToken cancellation) => InTurnAsync("editing", name, () =>
     {
         if (store[name].IsPublishing) store.Publish(name);
         if (isFromPeer && !store[name].IsFromPeer) store.Save(name, store[name] with { IsFromPeer = true });
@@ -109,29 +110,12 @@ internal sealed class Deployments(
     }, cancellation);
 
     /// <summary>Runs work while no other changes the files.</summary>
-    public async Task<T> InTurnAsync<T>(Func<Task<T>> work, CancellationToken cancellation)
+    public async Task<T> InTurnAsync<T>(string doing, string? component, Func<Task<T>> work, CancellationToken cancellation)
     {
-        try
-        {
-            if (Interlocked.Increment(ref _waiting) > MaxWaiting) throw new OperationError(503, $"{MaxWaiting} changes of components are waiting already") { RetryAfterSeconds = 5 };
-            await _turn.WaitAsync(cancellation).ConfigureAwait(false);
-        }
-        finally
-        {
-            Interlocked.Decrement(ref _waiting);
-        }
-        try
-        {
-            return await work().ConfigureAwait(false);
-        }
-        finally
-        {
-            _turn.Release();
-        }
+        T result = default!;
+        await new ComponentTurn(doing, component, async () => result = await work().ConfigureAwait(false)).RunAsync(turns(), cancellation).ConfigureAwait(false);
+        return result;
     }
-
-    /// <summary>Waits for the change under way, and allows no further one.</summary>
-    public Task CloseAsync(TimeSpan deadline) => _turn.WaitAsync(deadline);
 
     private SharedVersion? SharedAfter(ComponentChange change, string? version) =>
         change.Given ?? (change.IsShared ? SharedVersion.After(store[change.Name].Shared, Now, self, version) : store[change.Name].Shared);

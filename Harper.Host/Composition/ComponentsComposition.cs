@@ -1,5 +1,7 @@
+using Akka.Actor;
 using Harper.Actors.Components;
 using Harper.Actors.Data;
+using Harper.Actors.Node;
 using Harper.Actors.Operations;
 using Harper.Actors.Operations.Schema;
 using Harper.Actors.Operations.Status;
@@ -31,9 +33,10 @@ internal sealed class ComponentsComposition : IAsyncDisposable
     private readonly ComponentStore _store;
     private readonly Deployments _deployments;
     private readonly RollingRestart _rolls;
-    private readonly ComponentCatchUp _catchUp;
+    private readonly RunningNode _node;
+    private readonly Props _componentsProps, _restartsProps;
     private readonly ILogger _log;
-    private Task _catchingUp = Task.CompletedTask;
+    private IActorRef? _components, _restarts;
 
     /// <param name="operations">Called only after the catalogue is complete.</param>
     public ComponentsComposition(
@@ -58,15 +61,18 @@ internal sealed class ComponentsComposition : IAsyncDisposable
         var roles = new ComponentRoles(users, databases, name => operations().Catalog.Has(name));
         var loader = new ComponentLoader(_runtimes, tables, roles, new ComponentRecords(data, databases), Resources);
         _store = new ComponentStore(config.ComponentsRoot, Path.Combine(config.RootPath, "deployments"));
-        _deployments = new Deployments(config.NodeName, _store, loader, Running, schemas, trust, time, _log);
-        _catchUp = new ComponentCatchUp(_store, others, node.Cluster.Missed, time, _log);
+        _deployments = new Deployments(config.NodeName, _store, loader, Running, schemas, trust, time, _log, () => _components!);
+        _node = node.Running;
+        var offers = new ComponentOffers(_store, others, node.Cluster.Missed, _log);
+        _componentsProps = ComponentsActor.Props(_deployments.Report, CatchUpActor.Props(offers, others, node.Running.Services.Clock));
         parts.Add(() => _deployments.Report().Select(ComponentStatus.Of).OfType<PartStatus>());
         node.Cluster.AddAlarms(() => _deployments.Report().Where(report => report.Problem is not null).Select(report => $"Component '{report.Name}': {report.Problem}"));
         parts.RequireRestartWhile(() => _deployments.HasEdits);
 
         Restart = new OwnRestart(configLoader, _deployments);
         var peers = new PeerRestarts(others, config.Get<TimeSpan>(ConfigCatalogue.RestartTimeout), time);
-        _rolls = new RollingRestart(Restart, peers, others, node.Running.Jobs, Path.Combine(config.RootPath, ".restart"));
+        _rolls = new RollingRestart(Restart, peers, others, node.Running.Jobs, Path.Combine(config.RootPath, ".restart"), () => _restarts!);
+        _restartsProps = RestartsActor.Props(new RollParts(others.Self, peers.AskStancesAsync, () => node.ControlPlane?.OldestFirst ?? []));
         var history = new DeploymentHistory(Path.Combine(config.RootPath, "deployments", ".history"), config.Get<long>(ConfigCatalogue.KeptPayloadSize), time, _log);
         Families =
         [
@@ -91,6 +97,8 @@ internal sealed class ComponentsComposition : IAsyncDisposable
     /// <summary>Loads the components, and returns what their operator should be told.</summary>
     public async Task<List<string>> StartAsync(CancellationToken cancellation)
     {
+        _components = await _node.AdoptAsync(_componentsProps, NodePaths.Components).ConfigureAwait(false);
+        _restarts = await _node.AdoptAsync(_restartsProps, NodePaths.Restarts).ConfigureAwait(false);
         try
         {
             await _rolls.ResumeAsync().ConfigureAwait(false);
@@ -99,7 +107,6 @@ internal sealed class ComponentsComposition : IAsyncDisposable
         {
             _log.LogWarning("The job that restarted this node cannot be ended: {Reason}", refusal.Message);
         }
-        _catchingUp = _catchUp.RunAsync(_stopping.Token);
         var told = SchemaFiles.Misplaced(_store.Root).Select(file => $"{file.Path}: {file.Problem}").ToList();
         foreach (var warning in told) _log.LogWarning("Schema {Warning}", warning);
         if (_store.Names().Count == 0) return told;
@@ -111,8 +118,9 @@ internal sealed class ComponentsComposition : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _stopping.CancelAsync().ConfigureAwait(false);
-        await _catchingUp.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await _deployments.CloseAsync(StopDeadline).ConfigureAwait(false);
+        var closed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _components?.Tell(new ComponentsActor.Close(closed));
+        if (_components is not null) await closed.Task.WaitAsync(StopDeadline).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await Running.DisposeAsync().ConfigureAwait(false);
         foreach (var runtime in _runtimes.Values.Where(runtime => runtime.IsValueCreated).Select(runtime => runtime.Value).OfType<IAsyncDisposable>())
             await runtime.DisposeAsync().ConfigureAwait(false);

@@ -50,6 +50,9 @@ internal sealed class NodeComposition
     /// <summary>Accepts connections of the control plane; null if there is none.</summary>
     public IControlAcceptor? Control { get; }
 
+    /// <summary>Null: the node takes no part in the control plane.</summary>
+    public ControlFeature? ControlPlane { get; init; }
+
     public static async Task<NodeComposition> StartAsync(
         HarperConfig config, Guid nodeId, Task<RocksStoreFactory> loadingStores, SecurityComposition security, IPeerCredentials credentials, ILoggerFactory loggers,
         IClock clock, Action<string> fail, CancellationToken cancellation)
@@ -112,7 +115,7 @@ internal sealed class NodeComposition
             };
             var running = await RunningNode.StartAsync(
                 system, services, monitoring.AddActors(cluster.Children, cluster) with { Control = control is null ? null : control.Props }, cancellation).ConfigureAwait(false);
-            return new NodeComposition(stores, transport, system, running, cluster, control?.Acceptor) { Monitoring = monitoring };
+            return new NodeComposition(stores, transport, system, running, cluster, control?.Acceptor) { Monitoring = monitoring, ControlPlane = control };
         }
         catch (Exception failure)
         {

@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Harper.Actors.Cluster;
 using Harper.Actors.Jobs;
+using Harper.Core.Components;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
 using Harper.Host.Components.Parts;
@@ -12,7 +13,11 @@ namespace Harper.Host.Restarts;
 /// <param name="Life">See <see cref="OwnRestart.Life"/>.</param>
 /// <param name="Rolling">The node leads a rolling restart, or is about to.</param>
 /// <param name="WaitingFor">Why no other node should go down now; null: the node is in step with all its peers.</param>
-internal sealed record RestartStatus(string Life, bool Rolling, string? WaitingFor);
+internal sealed record RestartStatus(string Life, bool Rolling, string? WaitingFor)
+{
+    /// <summary>True: the node has only claimed the lead so far. Older nodes never say so, and count as leading.</summary>
+    public bool? Claiming { get; init; }
+}
 
 /// <summary>Restarts another node, and waits for nodes.</summary>
 /// <param name="patience">How long a node may take to come back, and again to catch up.</param>
@@ -29,6 +34,21 @@ internal sealed class PeerRestarts(OtherNodes others, TimeSpan patience, TimePro
 
     public async Task<RestartStatus> StatusAsync(NodeName peer, CancellationToken cancellation) =>
         (await others.CallAsync(peer, new { operation = "restart_status" }, CallDeadline, cancellation).ConfigureAwait(false)).Deserialize<RestartStatus>(OtherNodes.Json)!;
+
+    /// <summary>Asks all peers what they do about rolling restarts. An original cannot say, and counts as idle while it is connected.</summary>
+    public Task<RollStance[]> AskStancesAsync(CancellationToken cancellation) => Task.WhenAll(others.All.Select(async peer =>
+    {
+        try
+        {
+            if (others.IsOriginal(peer)) return new RollStance(peer, RollRole.Idle, others.ConnectionWith(peer) is null ? "it is not connected" : null);
+            var status = await StatusAsync(peer, cancellation).ConfigureAwait(false);
+            return new RollStance(peer, !status.Rolling ? RollRole.Idle : status.Claiming == true ? RollRole.Claiming : RollRole.Leading);
+        }
+        catch (PeerCallException failure)
+        {
+            return new RollStance(peer, RollRole.Idle, failure.Message);
+        }
+    }));
 
     /// <summary>Completes when the peer has restarted and answers again.</summary>
     public async Task RestartAsync(NodeName peer, RestartKind kind, CancellationToken cancellation)

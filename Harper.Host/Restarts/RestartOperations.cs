@@ -1,5 +1,6 @@
 using Harper.Actors.Cluster;
 using Harper.Actors.Operations;
+using Harper.Core.Components;
 using Harper.Core.Operations;
 using Harper.Host.Components.Operations;
 
@@ -13,9 +14,14 @@ internal sealed class RestartOperations(OwnRestart own, RollingRestart rolls, Pe
         ComponentCalls.Entry("restart", OperationAccess.Node, (call, cancellation) => RestartAsync(call, null, cancellation)),
         ComponentCalls.Entry("restart_service", OperationAccess.Node, (call, cancellation) => RestartAsync(call, call.Fields.Text("service") ?? "", cancellation))
             with { Deadline = peers.LongestRestart },
-        ComponentCalls.Entry("restart_status", OperationAccess.Node, (_, _) =>
-            Task.FromResult<object>(new RestartStatus(own.Life, rolls.Leads, WaitingFor()))),
+        ComponentCalls.Entry("restart_status", OperationAccess.Node, (_, cancellation) => StatusAsync(cancellation)),
     ];
+
+    private async Task<object> StatusAsync(CancellationToken cancellation)
+    {
+        var role = await rolls.RoleAsync(cancellation).ConfigureAwait(false);
+        return new RestartStatus(own.Life, role != RollRole.Idle, WaitingFor()) { Claiming = role == RollRole.Claiming ? true : null };
+    }
 
     private string? WaitingFor() => own.Asked.IsCompleted ? $"{others.Self} is stopping" : own.HasStarted ? others.WhyNotInStep() : $"{others.Self} is starting";
 

@@ -1,6 +1,9 @@
 using System.Text.Json;
+using Akka.Actor;
 using Harper.Actors.Cluster;
+using Harper.Actors.Components;
 using Harper.Actors.Jobs;
+using Harper.Core.Components;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
 using Harper.Host.Security;
@@ -8,18 +11,19 @@ using Harper.Host.Security;
 namespace Harper.Host.Restarts;
 
 /// <summary>
-/// Restarts nodes one at a time, as a job (R-MGT-02). Two rolls never overlap: a node first says that it leads one, then asks all others, and gives way if one
-/// of them says so too or does not answer. So no lock exists that a crash could leave behind. The leader comes last, and ends its job after its own start.
+/// Restarts nodes one at a time, as a job (R-MGT-02), once this node has the lead. The leader comes last, and ends its job after its own start.
 /// </summary>
 /// <param name="noteFile">Carries the job over the restart of this node.</param>
-internal sealed class RollingRestart(OwnRestart own, PeerRestarts peers, OtherNodes others, IJobs jobs, string noteFile)
+/// <param name="restarts">The <see cref="RestartsActor"/>, which is started after this object.</param>
+internal sealed class RollingRestart(OwnRestart own, PeerRestarts peers, OtherNodes others, IJobs jobs, string noteFile, Func<IActorRef> restarts)
 {
     private const string JobType = "restart_service";
     private const int Attempts = 3;
 
-    private volatile bool _leads;
+    /// <summary>Longer than a claim can take, which its calls of peers bound. It passes only if the node stops meanwhile.</summary>
+    private static readonly TimeSpan ClaimDeadline = TimeSpan.FromMinutes(2);
 
-    public bool Leads => _leads;
+    public Task<RollRole> RoleAsync(CancellationToken cancellation) => restarts().Ask<RollRole>(new RestartsActor.ShowRole(), cancellation);
 
     /// <summary>Begins a roll over all nodes, and returns the id of its job.</summary>
     /// <exception cref="OperationError">409: another roll runs, or a node is down already.</exception>
@@ -56,7 +60,7 @@ internal sealed class RollingRestart(OwnRestart own, PeerRestarts peers, OtherNo
         var text = await File.ReadAllBytesAsync(noteFile).ConfigureAwait(false);
         File.Delete(noteFile);
         var note = JsonSerializer.Deserialize<Note>(text)!;
-        _leads = note.IsRoll;
+        if (note.IsRoll) restarts().Tell(new RestartsActor.Resume());
         await BeginAsync(() => jobs.StartAsync(note.Job, JobType, note.User, async (progress, stopping) =>
         {
             try
@@ -66,14 +70,14 @@ internal sealed class RollingRestart(OwnRestart own, PeerRestarts peers, OtherNo
             }
             finally
             {
-                if (note.IsRoll) _leads = false;
+                if (note.IsRoll) Release();
             }
         }, () => note.IsRoll ? GiveUpLead() : Task.CompletedTask)).ConfigureAwait(false);
     }
 
     private Task GiveUpLead()
     {
-        _leads = false;
+        Release();
         return Task.CompletedTask;
     }
 
@@ -100,7 +104,7 @@ internal sealed class RollingRestart(OwnRestart own, PeerRestarts peers, OtherNo
         }
         catch
         {
-            _leads = false;
+            Release();
             throw;
         }
     }
@@ -109,32 +113,11 @@ internal sealed class RollingRestart(OwnRestart own, PeerRestarts peers, OtherNo
     private async Task<string?> WhyNotLeadAsync(CancellationToken cancellation)
     {
         await others.Ready.WaitAsync(cancellation).ConfigureAwait(false);
-        if (Interlocked.Exchange(ref _leads, true)) return $"{others.Self} leads a rolling restart already";
-        var mayLead = false;
-        try
-        {
-            var objections = (await Task.WhenAll(others.All.Select(ObjectionAsync)).ConfigureAwait(false)).OfType<string>().ToList();
-            mayLead = objections.Count == 0;
-            return mayLead ? null : string.Join("; ", objections);
-        }
-        finally
-        {
-            _leads = mayLead;
-        }
-
-        async Task<string?> ObjectionAsync(NodeName peer)
-        {
-            try
-            {
-                if (others.IsOriginal(peer)) return others.ConnectionWith(peer) is null ? throw new PeerCallException("it is not connected") : null;
-                return (await peers.StatusAsync(peer, cancellation).ConfigureAwait(false)).Rolling ? $"{peer} leads a rolling restart already" : null;
-            }
-            catch (PeerCallException failure)
-            {
-                return $"{peer} cannot take part ({failure.Message}): bring it back or remove it, or restart each node by itself";
-            }
-        }
+        var verdict = await restarts().Ask<RollVerdict>(new RestartsActor.Claim(cancellation), ClaimDeadline, CancellationToken.None).ConfigureAwait(false);
+        return verdict.Objection;
     }
+
+    private void Release() => restarts().Tell(new RestartsActor.Release());
 
     private async Task<string> RollAsync(IReadOnlyList<NodeName> nodes, RestartKind kind, string? user, IJobProgress progress, CancellationToken stopping)
     {
@@ -159,7 +142,7 @@ internal sealed class RollingRestart(OwnRestart own, PeerRestarts peers, OtherNo
         finally
         {
             // A node that is stopping still leads: its next start goes on with the roll.
-            _leads = own.Asked.IsCompleted;
+            if (!own.Asked.IsCompleted) Release();
         }
     }
 

@@ -68,6 +68,7 @@ public sealed class ReplicatedFlagSpecs(TwoNodes nodes) : IClassFixture<TwoNodes
     {
         string[] roll = ["service=http", "replicated=true"];
         await _b.DoAsync(new { operation = "set_component_file", project = "broken", file = "a.graphql", payload = "type {" });
+        Assert.Matches($"(?s)^1 .*harper: .*stopped at {_b.Address}", await HarperAsync("restart_service", roll));
         Assert.Matches($"(?s)^1 .*harper: .*Not on {_b.Address}: .*a.graphql", await HarperAsync("restart_service", [.. roll, "rolling=false"]));
         await _b.DoAsync(new { operation = "drop_component", project = "broken" });
     }
@@ -75,10 +76,11 @@ public sealed class ReplicatedFlagSpecs(TwoNodes nodes) : IClassFixture<TwoNodes
     [Fact]
     public async Task An_operation_that_stays_on_one_node_should_refuse_the_flag_and_change_nothing()
     {
-        var user = new { operation = "add_user", role = "super_user", username = "everywhere", password = SecuredNode.Password, active = true, replicated = true };
+        var user = new { operation = "add_user", role = "super_user", username = "everywhere", password = "secret", active = true, replicated = true };
         await _a.RefusesAsync(user, 400, "'replicated' is not served for add_user");
         Assert.DoesNotContain("everywhere", await _a.TryAsync(new { operation = "list_users", replicated = false }));
-        foreach (var operation in (string[])["alter_user", "drop_user", "add_role", "alter_role", "drop_role", "set_status", "create_backup", "system_information"])
+        string[] others = ["alter_user", "drop_user", "add_role", "alter_role", "drop_role", "set_status", "create_backup", "system_information"];
+        foreach (var operation in others)
             await _a.RefusesAsync(new { operation, replicated = true }, 400, $"'replicated' is not served for {operation}");
         await _a.RefusesAsync(new { operation = "drop_table", table = "any", replicated = "yes" }, 400, "'replicated' must be a boolean");
     }
@@ -100,6 +102,23 @@ public sealed class ReplicatedFlagSpecs(TwoNodes nodes) : IClassFixture<TwoNodes
         Assert.Equal((_b.Address, "failed"), ((string?)lines[^1]!["node"], (string?)lines[^1]!["status"]));
         Assert.Matches($"(?s)^1 .*harper: .*{_b.Address}: .*not shown to another node", await HarperAsync("read_log", "replicated=true"));
         Assert.DoesNotContain("read_log", await AlarmsAsync(_a));
+    }
+
+    [Fact]
+    public async Task The_tree_of_actors_should_show_deployments_their_catch_up_and_one_order_for_the_lead_of_a_restart()
+    {
+        await _a.DoAsync(Application.Saying("shown", "x").Deployment("shown", replicated: true));
+        await Wait.UntilAsync(async () => await FigureAsync(_a, "components/catch-up", "inStep") == _b.Address, "the peer was asked what it has");
+        Assert.NotEqual("0", await FigureAsync(_a, "components", "running"));
+        string[] oldestFirst = [];
+        await Wait.UntilAsync(async () =>
+        {
+            oldestFirst = await Task.WhenAll(FigureAsync(_a, "restarts", "oldestFirst"), FigureAsync(_b, "restarts", "oldestFirst"));
+            return oldestFirst.All(order => order == $"{_a.Address}, {_b.Address}");
+        }, "both name the member that formed the cluster first", seen: () => string.Join(" / ", oldestFirst));
+
+        static async Task<string> FigureAsync(NodeAt node, string path, string name) =>
+            $"{JsonNode.Parse((await node.AskAsync($"/admin/actors/node/{path}", port: 9925))[4..])!["figures"]![name]}";
     }
 
     private static async Task<string> AlarmsAsync(NodeAt node) =>

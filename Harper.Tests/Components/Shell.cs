@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Harper.Tests.Support;
 using Xunit;
 
 namespace Harper.Tests.Components;
@@ -17,7 +18,7 @@ internal static class Shell
         };
         foreach (var role in (string[])["AUTHOR", "COMMITTER"])
             (start.Environment[$"GIT_{role}_NAME"], start.Environment[$"GIT_{role}_EMAIL"]) = ("spec", "spec@localhost");
-        using var shell = Process.Start(start)!;
+        using var shell = Processes.Start(start);
         var said = await Task.WhenAll(shell.StandardOutput.ReadToEndAsync(), shell.StandardError.ReadToEndAsync());
         await shell.WaitForExitAsync();
         Assert.True(shell.ExitCode == 0, said[1]);

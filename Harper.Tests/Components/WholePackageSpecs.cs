@@ -2,6 +2,7 @@ using System.Formats.Tar;
 using System.IO.Compression;
 using Harper.Core.Operations;
 using Harper.Host.Components.Packages;
+using Harper.Tests.Support;
 using Xunit;
 
 namespace Harper.Tests.Components;
@@ -49,6 +50,7 @@ public sealed class WholePackageSpecs(OneNode fixture) : IClassFixture<OneNode>
     [InlineData("--format=pax --sparse-version=0.0")]
     [InlineData("--format=pax --sparse-version=0.1")]
     [InlineData("--format=pax --sparse-version=1.0")]
+    [StartsProcesses]
     public async Task Hard_links_sparse_files_and_long_names_should_come_out_as_they_went_in(string format)
     {
         var source = NewFolder();
@@ -93,6 +95,7 @@ public sealed class WholePackageSpecs(OneNode fixture) : IClassFixture<OneNode>
     }
 
     [Fact]
+    [StartsProcesses]
     public async Task A_repository_should_be_fetched_by_every_form_of_reference_that_npm_takes()
     {
         var folder = Application.Saying("refs", "none").WriteTo(NewFolder());
@@ -107,7 +110,8 @@ public sealed class WholePackageSpecs(OneNode fixture) : IClassFixture<OneNode>
         (string Reference, string Text)[] cases =
         [
             (shortHash, "1.2.0"), ("later~2", "v1.10.0"), ("semver:1.0.0", "v1.0.0"), ("semver:1.x", "v1.10.0"), ("semver:^1.0.0", "v1.10.0"),
-            ("semver:>=1.1 <1.5 || 3", "1.2.0"), ("semver:%5E2.0.0-beta", "v2.0.0-beta.1"), ("semver:later", "later"), ("", "head"), ("path:apps/inner", "inner"),
+            ("semver:>=1.1 <1.5 || 3", "1.2.0"), ("semver:%5E2.0.0-beta", "v2.0.0-beta.1"), ("semver:later", "later"),
+            ("", "head"), ("path:apps/inner", "inner"),
         ];
         foreach (var (reference, text) in cases)
         {
@@ -122,6 +126,7 @@ public sealed class WholePackageSpecs(OneNode fixture) : IClassFixture<OneNode>
     }
 
     [Fact]
+    [StartsProcesses]
     public async Task Submodules_should_come_with_their_repository_or_stop_its_deployment()
     {
         var folder = NewFolder();
@@ -147,7 +152,8 @@ public sealed class WholePackageSpecs(OneNode fixture) : IClassFixture<OneNode>
         static Application Exporting(params string[] types) =>
             new() { ["s.graphql"] = string.Concat(types.Select(type => $"type {type} @table @export(name: \"Twin\") {{ id: ID @primaryKey }}\n")) };
 
-        Assert.Contains("'data.Ann' and 'data.Bob' are both exported as /Twin; 'data.Ann' answers", await _node.TryAsync(Exporting("Bob", "Ann").Deployment("twins")));
+        var answer = await _node.TryAsync(Exporting("Bob", "Ann").Deployment("twins"));
+        Assert.Contains("'data.Ann' and 'data.Bob' are both exported as /Twin; 'data.Ann' answers", answer);
         Assert.Contains("'data.Ann' and 'data.Cy' are both exported as /Twin", await _node.TryAsync(Exporting("Cy").Deployment("third")));
         Assert.Equal("warning", (string?)(await _node.StatusAsync("twins"))["nodes"]![0]!["status"]);
     }

@@ -28,6 +28,7 @@ public sealed class ScriptPlatformSpecs(OneScriptNode fixture) : IClassFixture<O
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
+    [StartsProcesses]
     public async Task One_script_should_print_the_same_here_as_in_Node_js()
     {
         var folder = Path.Combine(ScriptNode.Folder, "likeness");
@@ -114,11 +115,15 @@ public sealed class ScriptPlatformSpecs(OneScriptNode fixture) : IClassFixture<O
     {
         using var packed = new MemoryStream();
         const CompressionMode packing = CompressionMode.Compress;
-        using (Stream packer = coding == "gzip" ? new GZipStream(packed, packing) : coding == "br" ? new BrotliStream(packed, packing) : new ZLibStream(packed, packing))
+        using (Stream packer = coding == "gzip" ? new GZipStream(packed, packing)
+            : coding == "br" ? new BrotliStream(packed, packing) : new ZLibStream(packed, packing))
+        {
             packer.Write("the whole text"u8);
+        }
         using var server = new TcpListener(IPAddress.Parse(_node.Address), 0);
         server.Start();
-        await DeployAsync("fetching", $"export class Fetch extends Resource {{ async get() {{ return (await fetch('http://{server.LocalEndpoint}/')).text(); }} }}");
+        await DeployAsync(
+            "fetching", $"export class Fetch extends Resource {{ async get() {{ return (await fetch('http://{server.LocalEndpoint}/')).text(); }} }}");
 
         Assert.Equal("200 \"the whole text\"", await FetchAsync(packed.ToArray()));
         Assert.Matches("^500 .*fetch failed.*cut", await FetchAsync(packed.ToArray()[..^1]));

@@ -21,7 +21,7 @@ internal sealed class ComponentFileOperations(Deployments deployments, Component
         ComponentCalls.Entry("add_component", OperationAccess.SuperUser, AddAsync) with { Forwardable = true, Aliases = ["add_custom_function_project"] },
         ComponentCalls.Entry("set_component_file", OperationAccess.SuperUser, SetAsync) with { Forwardable = true },
         ComponentCalls.Entry("get_component_file", OperationAccess.SuperUser, GetAsync),
-        ComponentCalls.Entry("get_components", OperationAccess.SuperUser, (_, cancellation) => deployments.InTurnAsync(() => Task.FromResult(List()), cancellation)),
+        ComponentCalls.Entry("get_components", OperationAccess.SuperUser, (_, cancellation) => deployments.InTurnAsync("listing", null, () => Task.FromResult(List()), cancellation)),
         ComponentCalls.Entry("package_component", OperationAccess.SuperUser, PackageAsync) with { Aliases = ["package_custom_function_project"] },
     ];
 
@@ -71,7 +71,7 @@ internal sealed class ComponentFileOperations(Deployments deployments, Component
         var check = new FieldCheck(call.Fields);
         var (project, withModules, followsLinks) = (check.Project(), check.Flag("skip_node_modules") != true, check.Flag("skip_symlinks") != true);
         check.Throw();
-        return deployments.InTurnAsync(() => Directory.Exists(store.FolderOf(project))
+        return deployments.InTurnAsync("packing", project, () => Directory.Exists(store.FolderOf(project))
             ? Task.FromResult<object>(new { project, payload = ComponentArchive.Pack(FileTree.Of(store.FolderOf(project), followsLinks, withModules)) })
             : throw new OperationError(500, $"Unable to locate project '{project}'"), cancellation);
     }

@@ -130,7 +130,7 @@ internal sealed class DeployOperations(
         if (call.IsForAll()) answer = answer with { Replicated = await others.CallAllAsync(change with { Restart = restart == Restart.AtOnce }, deadline, cancellation).ConfigureAwait(false) };
         foreach (var result in answer.Replicated ?? [])
         {
-            var subject = change.File is null ? ComponentCatchUp.SubjectOf(change.Project) : $"drop_component of '{change.Project}/{change.File}'";
+            var subject = change.File is null ? ComponentOffers.SubjectOf(change.Project) : $"drop_component of '{change.Project}/{change.File}'";
             missed.Note(new NodeName($"{result["node"]}"), subject, NodeFailure.ReasonIn(JsonSerializer.SerializeToElement(result)));
         }
         if (restart == Restart.Rolling)

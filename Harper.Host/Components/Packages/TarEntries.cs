@@ -124,7 +124,8 @@ internal sealed class TarEntries(Stream archive, long maxBytes)
             var key = TextOf(rest[(blank + 1)..equals]);
             var value = rest[(equals + 1)..((int)length - 1)];
             if (key is "GNU.sparse.offset" or "GNU.sparse.numbytes") AddPiece(DecimalOf(TextOf(value)));
-            else if (key is "path" or "linkpath" or "size" or "GNU.sparse.name" or "GNU.sparse.size" or "GNU.sparse.realsize" or "GNU.sparse.major" or "GNU.sparse.map")
+            else if (key is "path" or "linkpath" or "size"
+                or "GNU.sparse.name" or "GNU.sparse.size" or "GNU.sparse.realsize" or "GNU.sparse.major" or "GNU.sparse.map")
                 attributes[key] = Encoding.UTF8.GetString(value);
             rest = rest[(int)length..];
         }

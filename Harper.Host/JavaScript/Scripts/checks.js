@@ -6,7 +6,8 @@ const failure = (Kind, code, message) => Object.assign(new Kind(message), { code
 const wrongType = (name, wanted) => failure(TypeError, 'ERR_INVALID_ARG_TYPE', `The "${name}" argument must be ${wanted}`);
 
 /** @type {(name: string, wanted: string, value: unknown) => Error} */
-const outOfRange = (name, wanted, value) => failure(RangeError, 'ERR_OUT_OF_RANGE', `The value of "${name}" is out of range. It must be ${wanted}. Received ${value}`);
+const outOfRange = (name, wanted, value) =>
+	failure(RangeError, 'ERR_OUT_OF_RANGE', `The value of "${name}" is out of range. It must be ${wanted}. Received ${value}`);
 
 /** @type {<Value>(value: Value, name: string, type: string) => Value} */
 function typed(value, name, type) {
