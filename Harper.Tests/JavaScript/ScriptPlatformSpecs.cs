@@ -47,6 +47,7 @@ public sealed class ScriptPlatformSpecs(OneScriptNode fixture) : IClassFixture<O
     [InlineData("import result from 'needs-a-window';", "\"main\"")]
     [InlineData("import result from 'mine/own';", "\"own\"")]
     [InlineData("import result from './requires.cjs';", """[1,2,"ERR_REQUIRE_ASYNC_MODULE"]""")]
+    [InlineData("import { late } from './circle.cjs'; export const mark = 1; const result = late();", "1")]
     public async Task Modules_should_be_found_and_run_as_their_authors_expect(string imports, string expected)
     {
         await _node.DoAsync(new Application
@@ -58,6 +59,7 @@ public sealed class ScriptPlatformSpecs(OneScriptNode fixture) : IClassFixture<O
             ["setup.cjs"] = "process.env.MARK = 'set';",
             ["lib.cjs"] = "exports.seen = process.env.MARK;",
             ["modern.mjs"] = "export default 1; export const two = 2;",
+            ["circle.cjs"] = "const all = require('./resources.js'); exports.late = () => all.mark;",
             ["waits.mjs"] = "await 0;",
             ["requires.cjs"] = """
                 module.exports = [require('./modern.mjs').default, require('./modern.mjs').two];

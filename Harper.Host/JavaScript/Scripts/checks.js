@@ -34,7 +34,7 @@ function bytes(value, name) {
 	return value;
 }
 
-/** @type {(signal: AbortSignal) => Error} */
+/** @type {(signal: { reason: unknown }) => Error} */
 const aborted = (signal) => Object.assign(new Error('The operation was aborted', { cause: signal.reason }), { name: 'AbortError', code: 'ABORT_ERR' });
 
 module.exports = { failure, wrongType, outOfRange, typed, number, integer, bytes, aborted };

@@ -114,7 +114,7 @@ function link(specifier, from) {
 	const names = mayWait && importedNames(host.fileText(from), specifier);
 	if (!names) return file;
 	const path = `${DEFERRED}${++lastDeferred}`;
-	deferred.set(path, { file, names, specifier });
+	deferred.set(path, { file, names, specifier, work: currentScope()?.work });
 	return path;
 }
 
@@ -151,7 +151,7 @@ function moduleText(file) {
 	linking++;
 	try {
 		// Only a module that has run shows all its exports. Those that are imported before it must run first.
-		if (isCode && !loaded.has(file)) for (const earlier of deferred.values()) commonModule(earlier.file);
+		if (isCode && !loaded.has(file)) for (const earlier of deferred.values()) if (earlier.work === currentScope()?.work) commonModule(earlier.file);
 		shelf.set(file, commonModule(file).exports);
 	} finally {
 		linking--;

@@ -150,7 +150,7 @@ const cases = [
 	() => timers.setTimeout(1, 'late', { signal: AbortSignal.abort('reason') }),
 	() => timers.setImmediate('late', { signal: AbortSignal.abort() }),
 
-	() => [new TypeError('a', { cause: 1 }), abc(), new DataView(new ArrayBuffer(2)), Object(1), new Array(3), new WeakMap(), Promise.resolve()]
+	() => [new TypeError('a', { cause: 1 }), abc(), new DataView(new ArrayBuffer(2)), Object(1), Object.assign([], { length: 3 }), new WeakMap(), Promise.resolve()]
 		.map((value) => attempt(() => [structuredClone(value)].map((copy) => [copy.constructor.name, copy.cause, copy.length, copy.byteLength]))),
 	() => [attempt(() => new TextDecoder().decode('text')), attempt(() => atob('*'))],
 	() => after(new TextDecoder(), (decoder) => [0xef, 0xbb, 0xbf, 97].map((byte) => decoder.decode(Uint8Array.of(byte), { stream: true })))[0],
