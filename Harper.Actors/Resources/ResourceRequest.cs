@@ -35,6 +35,9 @@ public sealed record ResourceRequest
     /// <summary>Turns a message of the WebSocket's client into JSON; null: messages are text.</summary>
     internal Func<byte[], ReadOnlyMemory<byte>>? ReadMessage { get; init; }
 
+    /// <summary>Set if the client accepts no content type for values. A resource that commits before it answers with a value throws it first.</summary>
+    internal Core.Operations.OperationError? RefusalOfValues { get; init; }
+
     public RequestConditions Conditions { get; init; } = RequestConditions.None;
 }
 

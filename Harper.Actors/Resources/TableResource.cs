@@ -80,6 +80,7 @@ public sealed class TableResource(DatabaseName database, TableDefinition table) 
     private async ValueTask<ResourceAnswer> CreateAsync(ResourceRequest request, CancellationToken cancellation)
     {
         if (request.Target.Rest is not "") throw NotImplemented(request.Method);
+        if (request.RefusalOfValues is { } refusal) throw refusal;
         var access = request.Data.Table(Database, Table.Name, Grants.Insert);
         CheckCollection(request);
         var body = await request.Body.ReadJsonAsync(cancellation).ConfigureAwait(false);

@@ -87,11 +87,12 @@ internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory
             return;
         }
         var caller = await front.IdentifyAsync(context).ConfigureAwait(false);
-        writer.ChooseType();
+        writer.ChooseType(method is "GET" or "HEAD" or "QUERY" or "POST");
         using var session = data.Open(caller);
         session.ReadsOnlyHere = context.Request.Headers["X-Replicate-From"] == "none";
         writer.Reads = session;
         var request = RequestOf(context, resource, session, path, query);
+        if (writer.RefusalOfValues is { } refusal) request = request with { RefusalOfValues = refusal };
         if (method == "GET" && writer.Type == RestType.Events)
         {
             using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, stopping);

@@ -24,7 +24,6 @@ internal sealed class RestWriter(HttpContext context, long started, string spool
     private static (ArrayBufferWriter<byte> Buffer, Utf8JsonWriter Json)? _kept;
 
     private RestType _type = RestType.Json;
-    private bool _acceptsNone;
 
     /// <summary>The methods of the resource, for answers that list them.</summary>
     public IReadOnlyList<string> Allow { get; set; } = [];
@@ -34,19 +33,22 @@ internal sealed class RestWriter(HttpContext context, long started, string spool
     /// <summary>The caller's reads, whose searches <c>Server-Timing</c> tells about.</summary>
     public DataSession? Reads { get; set; }
 
-    public void ChooseType()
+    /// <summary>The 406 for an answer that is a value; null: the client accepts a type for values, or has not asked for content.</summary>
+    public OperationError? RefusalOfValues { get; private set; }
+
+    /// <param name="needed">True if the answer will have content, which the client must be able to read.</param>
+    public void ChooseType(bool needed)
     {
         var chosen = RestType.Choose(context.Request.Headers.Accept);
-        (_type, _acceptsNone) = (chosen ?? RestType.Json, chosen is null);
+        if (chosen is null && needed)
+            RefusalOfValues = new OperationError(406, $"No supported content types found in Accept header, supported types include: {RestType.Supported}") { Kind = "ClientError" };
+        _type = chosen ?? RestType.Json;
     }
 
     /// <summary>Called before the request's writes are committed. Only the answer shows whether the resource has a content type of its own.</summary>
-    /// <exception cref="OperationError">406: the answer is a value that the client has asked for, and the client accepts no type for values.</exception>
     public void DemandAccepted(ResourceAnswer answer)
     {
-        if (_acceptsNone && answer is { Status: < 300, Raw: null, ContentType: null } and not { Value: null, Stream: null }
-            && context.Request.Method is "GET" or "HEAD" or "QUERY" or "POST")
-            throw new OperationError(406, $"No supported content types found in Accept header, supported types include: {RestType.Supported}") { Kind = "ClientError" };
+        if (RefusalOfValues is { } refusal && answer is { Status: < 300, Raw: null, ContentType: null } and not { Value: null, Stream: null }) throw refusal;
     }
 
     public void WriteNothing(int status)
