@@ -60,16 +60,19 @@ public sealed class SearchOperations(DataAccess data) : IOperationFamily
         var table = access.Definition;
         arguments = ForRole(arguments, access);
         var derived = SearchBinding.WantsDerived(arguments, table) ? SearchBinding.Writer(arguments, table, session) : null;
+        // Named attributes, and all those of a table without a schema, are written for every record.
+        string[]? columns = derived is null && (arguments.Wanted is not null || !(table.SchemaDefined || arguments.Database.IsSystem)) ? [] : null;
         if (arguments.Kind == SearchKind.ById)
         {
             SearchBinding.CheckAttributes(arguments, table, []);
             var keys = RecordKeys.ReadNames(arguments.Ids, table.KeyType, arguments.ErrorStatus);
-            return OperationAnswer.Streamed(new KeyRead(session, access, keys, Selection, derived).WriteAsync);
+            return OperationAnswer.Streamed(new KeyRead(session, access, keys, Selection, derived).WriteAsync) with { Columns = columns };
         }
         var query = SearchBinding.Read(arguments, table);
         var search = new QueryBinding(arguments.Database, table, session).Bind(query);
         return OperationAnswer.Streamed(new SearchRead(session, access, search, Selection, derived).WriteAsync) with
         {
+            Columns = columns,
             Events = (after, cancellation) => query is { Limit: null, Offset: 0, Sort: [] }
                 ? new TableEvents(new SubscribedQuery(session, access, query), after).ReadAsync(cancellation)
                 : throw OperationError.Bad("A subscription takes no 'sort', 'limit' or 'offset'"),
