@@ -140,7 +140,7 @@ public sealed class ChangeSpecs(MixedPair pair) : IClassFixture<MixedPair>
         for (var n = 1; n <= 40; n++)
             await pair.Ours.CallAsync(new
             {
-                operation = "transaction", database = "data",
+                operation = "transaction", database = "data", allow_skips = true,
                 operations = new object[]
                 {
                     new { operation = "upsert", table = first, records = new[] { new { id = "x", n }, new { id = $"y{n}", n } } },

@@ -72,7 +72,7 @@ public sealed class SuccessionSpecs(MixedPair pair) : IClassFixture<MixedPair>
 
     private Task RunAsync(string table, string order, int n) => pair.Ours.CallAsync(new
     {
-        operation = "transaction", database = "data",
+        operation = "transaction", database = "data", allow_skips = true,
         operations = order.Split(' ').Select<string, object>(what => what switch
         {
             "gone" => new { operation = "delete", table, ids = new[] { $"new {n - 1}" } },
