@@ -36,7 +36,7 @@ public sealed class SqlMeaningSpecs(SqlMeaningSpecs.Orders orders) : IClassFixtu
     [InlineData("SELECT id FROM o WHERE flag = 'false'", "2")]
     [InlineData("SELECT id FROM o WHERE flag <> 'false'", "1")]
     [InlineData("SELECT id FROM Visit WHERE paid <> 1", "2")]
-    [InlineData("SELECT SUM(nothing), SUM(ALL n) FROM o", "null,6")]
+    [InlineData("SELECT SUM(nothing), SUM(ALL n) FROM o", "0,6")]
     [InlineData("SELECT ALL +status, 1 IS TRUE, 0 IS FALSE, status ILIKE 'K%' FROM o WHERE id = 1", "'keep',true,true,true")]
     [InlineData("SELECT ALL - n FROM o", "-5;-1")]
     [InlineData("SELECT all FROM Visit", "1;2")]

@@ -40,7 +40,7 @@ public sealed class SqlPlanSpecs
             await CheckAsync($"SELECT a.x {from} ORDER BY a.x DESC LIMIT 9 OFFSET 2", pairs.Select(pair => pair.A.X).OrderDescending().Skip(2).Take(9).Select(x => new[] { x }));
             await CheckAsync($"SELECT DISTINCT b.id {from} ORDER BY 1", pairs.Select(pair => pair.B.Id).Distinct().Order().Select(id => new[] { id }));
             await CheckAsync($"SELECT a.x, COUNT(*), SUM(b.y), MIN(b.x) {from} GROUP BY a.x ORDER BY 1", pairs.GroupBy(pair => pair.A.X, pair => pair.B).OrderBy(group => group.Key)
-                .Select(group => new[] { group.Key, group.Count(), group.All(row => row.Y is null) ? null : group.Sum(row => row.Y), group.Min(row => row.X) }));
+                .Select(group => new[] { group.Key, group.Count(), group.Sum(row => row.Y), group.Min(row => row.X) }));
         }
         Assert.Equal(stepBytes == 1000, Directory.Exists(sql.Scratch));
 

@@ -30,7 +30,7 @@ internal static class Aggregates
     private static Func<Call, SqlRun, Aggregate>? Find(string name) => name switch
     {
         "COUNT" => (_, _) => new Count(),
-        "SUM" => (_, _) => new Sum(),
+        "SUM" => (_, _) => new Numbers(0d, NumberFunctions.Add, (sum, _) => sum),
         "AVG" or "MEAN" => (_, _) => new Numbers(0d, NumberFunctions.Add, (sum, count) => SqlValue.Of(SqlValue.Number(sum) / count)),
         "PROD" => (_, _) => new Numbers(1d, NumberFunctions.Multiply, (product, count) => count == 0 ? null : product),
         "MIN" => (_, _) => new Chosen(Operators.Less),
@@ -69,23 +69,6 @@ internal static class Aggregates
         }
 
         public override object? Result() => _count;
-    }
-
-    /// <summary>Of no rows it is 0, as in the original. Of rows that have only nulls it is null.</summary>
-    private sealed class Sum : Aggregate
-    {
-        private object? _total = 0d;
-        private bool _hasNull;
-        private bool _hasValue;
-
-        public override long Add(object? value)
-        {
-            (_hasNull, _hasValue) = (_hasNull || value is null, _hasValue || value is not null);
-            if (SqlValue.Numeric(value) is { } number) _total = NumberFunctions.Add(_total, number);
-            return 0;
-        }
-
-        public override object? Result() => _hasNull && !_hasValue ? null : _total;
     }
 
     private sealed class Numbers(object? total, Func<object?, object?, object?> add, Func<object?, long, object?> end) : Aggregate
