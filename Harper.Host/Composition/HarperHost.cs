@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Runtime;
 using Harper.Actors.Certificates;
 using Harper.Actors.Data;
+using Harper.Actors.Databases;
 using Harper.Actors.Membership;
 using Harper.Actors.Operations;
 using Harper.Actors.Resources;
@@ -57,6 +58,9 @@ internal sealed partial class HarperHost : IAsyncDisposable
 
     /// <summary>Reads and writes records for a caller; null until the node serves.</summary>
     public DataAccess? Data { get; private set; }
+
+    /// <summary>The open databases; null until the start has ended.</summary>
+    public IDatabaseDirectory? Databases => _started?.Running.Databases;
 
     /// <summary>The resources that answer on the data port; null until the node serves. Applications add their own.</summary>
     public ResourceDirectory? Resources => _components?.Resources;

@@ -1,0 +1,131 @@
+using System.Text.Json;
+
+namespace Harper.Tests.Model.Expected;
+
+/// <summary>
+/// A cluster as its users see it. There is one list of all that was ever done, and each node knows a part of it. What a node shows is that part, played in the
+/// order of the list. Nodes that reach each other know the same. There are no logs, indexes, holders or restarts here, because none of them may change an answer.
+/// </summary>
+internal sealed class ExpectedCluster(string names)
+{
+    private readonly List<Fact> _facts = [];
+    private readonly Dictionary<char, SortedSet<int>> _known = names.ToDictionary(name => name, _ => new SortedSet<int>());
+
+    /// <summary>Seconds since the history began.</summary>
+    public int Now { get; set; }
+
+    public HashSet<char> Stopped { get; } = [];
+
+    public HashSet<char> CutOff { get; } = [];
+
+    public bool IsWhole => Stopped.Count + CutOff.Count == 0;
+
+    public IEnumerable<char> Nodes => _known.Keys;
+
+    public IEnumerable<char> Connected => Nodes.Where(node => !Stopped.Contains(node) && !CutOff.Contains(node));
+
+    /// <summary>Every record that was written, whether it still exists or not.</summary>
+    public IEnumerable<(Table Table, string Key)> Written => _facts.OfType<Change>().Select(change => (change.Table, change.Key)).Distinct();
+
+    public bool Runs(char node) => _known.ContainsKey(node) && !Stopped.Contains(node);
+
+    public void Add(char node) => _known[node] = [];
+
+    public void Replicate()
+    {
+        var all = Connected.SelectMany(node => _known[node]).ToList();
+        foreach (var node in Connected) _known[node].UnionWith(all);
+    }
+
+    public Release ReleaseAt(char node) => Known(node).OfType<Deployment>().LastOrDefault()?.Release ?? Release.First;
+
+    public void Deploy(char node, Release release) => Learn(node, new Deployment(release));
+
+    public RecordValues? Get(char node, Table table, string key) => Play(node, table, key) is { } row && !HasExpired(table, row) ? row.Values : null;
+
+    /// <summary>The records that a query takes, by their keys, before any sort or limit.</summary>
+    public Dictionary<string, RecordValues> Search(char node, Query query) => (
+        from written in Written
+        where written.Table == query.Table
+        let record = Get(node, written.Table, written.Key)
+        where record is not null && (query.Filter?.Takes(path => ValueAt(node, record, path)) ?? true)
+        select (written.Key, record)).ToDictionary();
+
+    /// <summary>Whether the node must take the write. The writes of one transaction have different keys, so each is judged by itself.</summary>
+    public bool Takes(char node, Write write)
+    {
+        var exists = write.Key is not null && Get(node, write.Table, write.Key) is not null;
+        if (write.IsWrong || (write.Verb == Verb.Insert && exists) || (write.Verb == Verb.Update && !exists)) return false;
+        if (!Shop.NeedsName(write.Table, ReleaseAt(node)) || write.Verb == Verb.Delete) return true;
+        return write.Values.TryGetValue(Shop.Name.Name, out var name) ? !name.IsNull() : exists && write.Verb != Verb.Put;
+    }
+
+    /// <summary>The node that takes a write decides what it becomes, and when the record expires (docs/schemas.md).</summary>
+    public void Apply(char node, Write write)
+    {
+        var (table, key) = (write.Table, write.Key!);
+        var before = Play(node, table, key);
+        var exists = before is not null && !HasExpired(table, before);
+        var life = Now + Shop.LifeOf(table, ReleaseAt(node));
+        if (write.Verb == Verb.Delete)
+        {
+            if (exists) Learn(node, new Change(table, key, Verb.Delete, write.Values, null, null));
+        }
+        else if (write.Verb == Verb.Patch ? exists || before is null : exists && write.Verb != Verb.Put)
+        {
+            var kept = TimeInField(table, write.Values) is null ? before?.OwnTime : null;
+            Learn(node, new Change(table, key, Verb.Patch, write.Values, write.Expires ?? kept, life));
+        }
+        else
+        {
+            Learn(node, new Change(table, key, Verb.Put, write.Values, write.Expires, life));
+        }
+    }
+
+    private static int? TimeInField(Table table, RecordValues values) =>
+        table == Shop.Token && values.Member(Shop.Until.Name) is var time && !time.IsNull() ? time.GetInt32() : null;
+
+    private bool HasExpired(Table table, Row row) => (row.OwnTime ?? TimeInField(table, row.Values) ?? row.EndOfLife) <= Now;
+
+    /// <summary>Rules 1, 2 and 4: changes count in their order, a patch of no record makes one, and every addition counts.</summary>
+    private Row? Play(char node, Table table, string key)
+    {
+        Row? row = null;
+        foreach (var change in Known(node).OfType<Change>().Where(change => change.Table == table && change.Key == key))
+        {
+            var values = change.Kind == Verb.Patch ? row?.Values ?? Json.NoValues : Json.NoValues;
+            foreach (var (name, value) in change.Values)
+            {
+                if (value.IsNull()) values = values.Remove(name);
+                else if (Write.AmountOf(value) is { } amount) values = values.SetItem(name, Json.Of(amount + (values.TryGetValue(name, out var sum) ? sum.GetInt32() : 0)));
+                else values = values.SetItem(name, value);
+            }
+            row = change.Kind == Verb.Delete ? null : new Row(values, change.OwnTime, change.EndOfLife);
+        }
+        return row;
+    }
+
+    private JsonElement ValueAt(char node, RecordValues record, string path) => path.Split('.') switch
+    {
+        ["twice"] => record.TryGetValue(Shop.Count.Name, out var count) ? Json.Of(2 * count.GetInt32()) : Json.Null,
+        ["team", var name] => record.TryGetValue(Shop.TeamId.Name, out var team) ? Get(node, Shop.Team, team.ToString())?.Member(name) ?? Json.Null : Json.Null,
+        [var outer, var inner] => record.Member(outer).Member(inner),
+        _ => record.Member(path),
+    };
+
+    private IEnumerable<Fact> Known(char node) => _known[node].Select(place => _facts[place]);
+
+    private void Learn(char node, Fact fact)
+    {
+        _known[node].Add(_facts.Count);
+        _facts.Add(fact);
+    }
+
+    private abstract record Fact;
+
+    private sealed record Deployment(Release Release) : Fact;
+
+    private sealed record Change(Table Table, string Key, Verb Kind, RecordValues Values, int? OwnTime, int? EndOfLife) : Fact;
+
+    private sealed record Row(RecordValues Values, int? OwnTime, int? EndOfLife);
+}

@@ -1,0 +1,95 @@
+using System.Text.Json;
+
+namespace Harper.Tests.Model.Expected;
+
+/// <summary>An attribute that every table of the <see cref="Shop"/> has.</summary>
+/// <param name="Values">What histories write into it and search for. They are few, so that writes and searches meet.</param>
+/// <param name="Wrong">What its type must refuse.</param>
+internal sealed record Field(string Name, string Type, JsonElement[] Values, JsonElement[] Wrong)
+{
+    /// <summary>Its values mean the same in a table without declared types.</summary>
+    public bool NeedsNoType { get; init; }
+
+    public bool IsIndexed { get; init; }
+}
+
+/// <param name="Options">What stands in the brackets of <c>@table</c>.</param>
+internal sealed record Table(string Name, string Options = "")
+{
+    public bool IsDeclared => Name is not ("Loose" or "LooseCopy");
+
+    public JsonElement Key(string key) => this == Shop.Ticket ? JsonElement.Parse(key) : Json.Of(key);
+
+    public override string ToString() => Name;
+}
+
+/// <summary>A version of the application, named after what it changes in the first one.</summary>
+internal enum Release { First, PlainIsIndexed, ItemsNeedNames, ItemsExpireInsteadOfSessions }
+
+/// <summary>The application that the histories use: its tables, and the values that are hard for some road.</summary>
+internal static class Shop
+{
+    public const string Secret = "classified";
+
+    /// <summary>A life is far longer than a history takes, so that only the steps which move the clock make records expire.</summary>
+    public const int LifeSeconds = 1000;
+
+    public static readonly Table Item = new("Item"), Plain = new("Plain"), Team = new("Team"), Session = new("Session"), Token = new("Token"),
+        Ticket = new("Ticket"), Spread = new("Spread", ", replicateTo: 1"), Loose = new("Loose"), Copy = new("Copy"), LooseCopy = new("LooseCopy");
+
+    public static readonly Table[] Tables = [Item, Plain, Team, Session, Token, Ticket, Spread, Loose, Copy, LooseCopy];
+
+    /// <summary>An index holds only the first 254 bytes of a text.</summary>
+    private static readonly string Long = new('x', 254);
+
+    public static readonly Field Name = new("name", "String", Json.All(
+        "Ann", "Ann Lee", "ann", "TRUE", "NaN", "007", "12", "=1+1", "'=1", "plum (old)", "a+b&c|d", "", "Zoë 🐕", "it's \"so\",\nor not", "[1]", Long + "b", Long + "a"),
+        Json.All(new { first = "Ann" }))
+    { NeedsNoType = true, IsIndexed = true };
+
+    public static readonly Field Count = new("count", "Int", Json.All(-1, 0, 1, 2, 10), Json.All("many", 1.5, 3e9)) { NeedsNoType = true, IsIndexed = true };
+
+    public static readonly Field Tags = new("tags", "[String]", Json.Parse("""[[], ["a"], ["a", "z"], ["m"], ["z", "b"]]"""), Json.Parse("[[{}]]"))
+    { NeedsNoType = true, IsIndexed = true };
+
+    public static readonly Field TeamId = new("teamId", "ID", Json.All("a", "b"), []) { IsIndexed = true };
+
+    /// <summary>The value is the blob's content.</summary>
+    public static readonly Field Photo = new("photo", "Blob", Json.All("a dog", "a cat"), []);
+
+    /// <summary>The value is seconds since the history began. Only in <see cref="Token"/> it is the time of expiry.</summary>
+    public static readonly Field Until = new("until", "Float", Json.All(1000, 2400), []);
+
+    public static readonly Field Hidden = new("secret", "String", Json.All(Secret), []) { NeedsNoType = true };
+
+    public static readonly Field[] Fields =
+    [
+        Name, Count, Tags, TeamId, Photo, Until, Hidden,
+        new("open", "Boolean", Json.All(true, false), Json.All("banana")) { NeedsNoType = true, IsIndexed = true },
+        new("day", "Date", Json.All("1969-12-31T23:59:59.000Z", "2024-03-10T02:30:00.500Z", "2024-03-11T00:00:00.000Z"), Json.All("soon")) { IsIndexed = true },
+        new("raw", "Bytes", Json.All("cGx1bQ==", "AP8="), Json.All(true)),
+        new("address", "Address", Json.Parse("""[{"zip": 1, "city": "Oslo"}, {"zip": 2}]"""), Json.Parse("""[{"zip": "abc"}, 5]""")),
+        new("extra", "Any", Json.Parse("""[{"k": 1}, [], [[1], {"k": null}], "x", 5.5, false]"""), []) { IsIndexed = true },
+    ];
+
+    public static int? LifeOf(Table table, Release release) => table == (release == Release.ItemsExpireInsteadOfSessions ? Item : Session) ? LifeSeconds : null;
+
+    public static bool NeedsName(Table table, Release release) => table == Item && release == Release.ItemsNeedNames;
+
+    public static string Schema(Release release) =>
+        "type Address { zip: Int  city: String }\n" + string.Concat(Tables.Where(table => table.IsDeclared).Select(table => $$"""
+            type {{table}} @table(scanInterval: 3600{{table.Options}}{{(LifeOf(table, release) is { } life ? $", expiration: {life}" : "")}}) @export {
+              id: {{(table == Ticket ? "Int" : "ID")}} @primaryKey
+              {{string.Join("\n  ", Fields.Select(field => Declaration(field, table, release)))}}
+              made: Float @createdTime
+              team: Team @relationship(from: "teamId")
+              twice: Int @computed(from: "count.valueOf() * 2")
+            }
+
+            """));
+
+    private static string Declaration(Field field, Table table, Release release) => $"{field.Name}: {field.Type}"
+        + (field == Name && NeedsName(table, release) ? "!" : "")
+        + (field.IsIndexed && (table != Plain || release == Release.PlainIsIndexed) ? " @indexed" : "")
+        + (field == Until && table == Token ? " @expiresAt" : "");
+}

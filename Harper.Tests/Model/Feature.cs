@@ -1,0 +1,98 @@
+using Harper.Tests.Model.Expected;
+using Harper.Tests.Model.Roads;
+using Harper.Tests.Model.Steps;
+
+namespace Harper.Tests.Model;
+
+/// <summary>A part of the product, as far as histories use it. Each history mixes the features that its seed chooses.</summary>
+/// <param name="Odds">One history in so many has it. Features that make nodes start, deploy or wait are rare, because they are dear.</param>
+/// <param name="Prepare">Adds the tables, attributes and keys that it needs.</param>
+/// <param name="Draws">Each draws one kind of step; null: draw again.</param>
+internal sealed record Feature(string Name, int Odds, Action<Dice> Prepare, params Func<Dice, Step?>[] Draws)
+{
+    public static readonly Feature[] All =
+    [
+        new("records", 1, dice => Use(dice, dice.Pick(Shop.Item, Shop.Item, Shop.Plain, Shop.Loose), dice.Many(1, 3, () => dice.Pick(Shop.Fields))),
+            Write, Write, Write, Search, Search, dice => dice.Table() is var table ? new Read(dice.Node(), table, dice.Key(table)) : null),
+        new("odd keys", 8, dice => dice.Keys.Add(dice.Pick("a.json", "a.name", "x/y", "1", "ü %"))),
+        new("counters", 5, dice => dice.Fields.Add(Shop.Count)),
+        new("relationships", 6, dice => Use(dice, Shop.Team, Shop.TeamId, Shop.Count), Search),
+        new("transactions", 4, Nothing, Transaction),
+        new("deleting by query", 5, Nothing, DeleteFound),
+        new("writing back", 5, dice => dice.Fields.Add(dice.Pick(Shop.Photo, dice.Pick(Shop.Fields))), WriteBack),
+        new("generated keys", 8, dice => Use(dice, Shop.Ticket), GenerateKey, GenerateKey,
+            dice => dice.Commit(dice.Write(Shop.Ticket, dice.Pick(Commit.LastKey, Commit.NextKey)))),
+        new("expiry", 4, dice => Use(dice, dice.Pick(Shop.Session, Shop.Token), Shop.Until).Expires = dice.OneIn(2),
+            _ => new TimePasses(), _ => new TimePasses(), dice => new Sweep(dice.Node(), dice.Table())),
+        new("crossing writes", 3, Nothing, dice => dice.Tables.Contains(Shop.Spread) ? null : new Stall(), Write, dice => dice.OneIn(3) ? new Heal() : null),
+        new("subscribers", 5, Nothing, Subscribe, dice => new SubscriberMoves(dice.Node())),
+        new("roles", 12, dice => dice.Fields.Add(Shop.Hidden), dice => new Pry(dice.Node(), dice.Table()), dice => dice.OneIn(3) ? new RightsEnd(dice.Node()) : null),
+        new("nonsense", 8, Nothing, Nonsense.Draw),
+        new("loads and exports", 20, dice => dice.Fields.Add(Shop.Name), Load, dice => new Export(dice.Node(), dice.Table(), dice.Pick("json", "csv"))),
+        new("spread tables", 25, dice => Use(dice, Shop.Spread), dice => dice.OneIn(8) ? new ValuesMove(dice.Node()) : null),
+        new("cuts", 100, Nothing, dice => new CutOff(dice.Node()), dice => dice.OneIn(2) ? new Heal() : null),
+        new("deployments", 400, dice => Use(dice, Shop.Item, Shop.Name), dice => new Deploy(dice.Node(), dice.Pick(Enum.GetValues<Release>()))),
+        new("restarts", 400, Nothing, dice => new Stop(dice.Node()), dice => new Start(dice.Node())),
+        new("a new node", 4000, dice => dice.Nodes += "d", _ => new Join('d'), _ => new Join('d')),
+    ];
+
+    /// <param name="sure">Features that the history has whatever its seed says.</param>
+    public static List<Step> History(int seed, params string[] sure)
+    {
+        var dice = new Dice(seed);
+        var chosen = All.Where(feature => dice.OneIn(feature.Odds) || sure.Contains(feature.Name)).ToList();
+        foreach (var feature in chosen) feature.Prepare(dice);
+        var draws = chosen.SelectMany(feature => feature.Draws).ToArray();
+        return [.. dice.Many(2, 3, () => Draw(Write)), .. dice.Many(4, 10, () => Draw(draws))];
+
+        Step Draw(params Func<Dice, Step?>[] among) => dice.Pick(among)(dice) ?? Draw(among);
+    }
+
+    private static void Nothing(Dice dice)
+    {
+    }
+
+    private static Dice Use(Dice dice, Table table, params Field[] fields)
+    {
+        dice.Tables.Add(table);
+        dice.Fields.AddRange(fields);
+        return dice;
+    }
+
+    private static Commit? Write(Dice dice) => dice.Table() is var table ? dice.Commit(dice.Write(table, dice.Key(table))) : null;
+
+    private static Search Search(Dice dice) => new(dice.Node(), dice.Query(dice.Table()));
+
+    /// <summary>A table without types would get numbers beside its texts as keys, which the client's class cannot hold.</summary>
+    private static Commit? GenerateKey(Dice dice) => dice.Pick(Shop.Ticket, dice.Table()) is { IsDeclared: true } table ? dice.Commit(dice.Write(table, null)) : null;
+
+    private static Commit? Transaction(Dice dice) =>
+        dice.Commit([.. dice.Many(2, 3, dice.Table).Select(table => dice.Write(table, dice.Key(table))).DistinctBy(write => (write.Table, write.Key))]);
+
+    private static DeleteFound? DeleteFound(Dice dice)
+    {
+        var query = dice.Query(dice.Table()) with { SortBy = null, Limit = null };
+        var via = dice.Pick(Via.Rest, Via.Sql, Via.JavaScript);
+        return Vias.That(road => road.Reaches(query.Table) && road.Expresses(query)).Contains(via) ? new(dice.Node(), via, query) : null;
+    }
+
+    private static WriteBack WriteBack(Dice dice)
+    {
+        var table = dice.Table();
+        return new(dice.Node(), dice.Via(road => road.Reaches(table) && road is not SqlRoad)!.Value, table, dice.Key(table));
+    }
+
+    private static Subscribe? Subscribe(Dice dice)
+    {
+        var query = dice.Query(dice.Table()) with { SortBy = null, Limit = null };
+        return dice.Via(road => road is RestRoad or ClientRoad && road.Reaches(query.Table) && road.Expresses(query)) is { } via ? new(dice.Node(), via, query) : null;
+    }
+
+    private static Load Load(Dice dice)
+    {
+        var table = dice.Table();
+        var keys = table == Shop.Ticket ? ("1", "2") : ("a", "b");
+        var name = dice.Pick("TRUE", "NaN", "007", "12", "=1+1", "it's \"so\",\nor not");
+        return new(dice.Node(), table, [(keys.Item1, "Oslo", 1), (keys.Item2, name, dice.OneIn(2) ? null : 2)]);
+    }
+}

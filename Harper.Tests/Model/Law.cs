@@ -1,0 +1,25 @@
+namespace Harper.Tests.Model;
+
+/// <summary>What users may count on, whatever features meet.</summary>
+internal enum Law
+{
+    /// <summary>Every road gives the model's answer, with an index or without, and after a restart too.</summary>
+    RoadsAgree,
+    ValidRequestsAreTaken,
+    InvalidRequestsAreRefused,
+    GeneratedKeysAreNew,
+    ExportsLoadAsTheyWere,
+    TextStaysText,
+    SubscribersHaveTheResult,
+
+    /// <summary>All nodes end with the model's records. So a refused request, and a record that was written back as it was read, have changed nothing.</summary>
+    NodesEndEqual,
+    RolesLearnNothing,
+    NoInputGives500,
+}
+
+/// <summary>The nodes have broken a law.</summary>
+internal sealed class Difference(Law law, string what) : Exception($"{law}: {what}")
+{
+    public Law Law { get; } = law;
+}

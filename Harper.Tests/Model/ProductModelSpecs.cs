@@ -1,0 +1,45 @@
+using System.Collections.Concurrent;
+using System.Globalization;
+using Harper.Tests.Support;
+using Xunit;
+
+namespace Harper.Tests.Model;
+
+/// <summary>Generated histories run against a model of the whole product and against real nodes. docs/model.md says how to read a failure and add a feature.</summary>
+public sealed class ProductModelSpecs(Searcher searcher) : IClassFixture<Searcher>
+{
+    private static readonly string? Seeds = Environment.GetEnvironmentVariable("HARPER_MODEL_SEEDS");
+
+    [Theory]
+    [InlineData(6, "cuts", "expiry")]
+    [InlineData(3, "cuts", "spread tables", "subscribers")]
+    [InlineData(3, "restarts", "expiry", "generated keys")]
+    [InlineData(4, "deployments", "expiry")]
+    [InlineData(1, "a new node", "expiry", "spread tables")]
+    public async Task Nodes_that_come_and_go_should_keep_the_laws(int histories, params string[] features)
+    {
+        for (var seed = 0; seed < histories; seed++)
+            if (await searcher.SearchAsync(Feature.History(seed, features)) is { } story) Assert.Fail($"Seed {seed}:\n{story}");
+    }
+
+    /// <summary><c>HARPER_MODEL_SEEDS=FIRST,COUNT,CLUSTERS</c> runs other seeds than the usual ones, on so many clusters at once.</summary>
+    [Fact]
+    public async Task Any_mix_of_features_should_keep_the_laws()
+    {
+        var asked = Seeds?.Split(',').Select(number => int.Parse(number, CultureInfo.InvariantCulture)).ToArray();
+        var (first, count, clusters) = asked is null ? (0, LongRun.Scale(400, 500_000), LongRun.Scale(1, 4)) : (asked[0], asked[1], asked[2]);
+        var (seeds, stories) = (new ConcurrentQueue<int>(Enumerable.Range(first, count)), new ConcurrentQueue<string>());
+        await Task.WhenAll(Enumerable.Range(1, clusters - 1).Select(async _ =>
+        {
+            await using var another = new Searcher();
+            await SearchAsync(another);
+        }).Append(SearchAsync(searcher)));
+        Assert.True(stories.IsEmpty, $"Of {count - seeds.Count} histories:\n{string.Join("\n\n", stories)}");
+
+        async Task SearchAsync(Searcher by)
+        {
+            while (stories.Count < 5 && seeds.TryDequeue(out var seed))
+                if (await by.SearchAsync(Feature.History(seed)) is { } story) stories.Enqueue($"Seed {seed}:\n{story}");
+        }
+    }
+}

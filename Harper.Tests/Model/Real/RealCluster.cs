@@ -1,0 +1,121 @@
+using Harper.Tests.Components;
+using Harper.Tests.Model.Expected;
+using Harper.Tests.Model.Roads;
+using Harper.Tests.Model.Steps;
+using Harper.Tests.Support;
+
+namespace Harper.Tests.Model.Real;
+
+/// <summary>Nodes that run the <see cref="Shop"/>, with one clock and links that can be cut. Starting them is dear, so many histories use them in turn.</summary>
+internal sealed class RealCluster : IAsyncDisposable
+{
+    public const string FirstNodes = "abc";
+    private readonly string _prefix = Loopback.TakePrefix();
+    private readonly Dictionary<char, RealNode> _nodes = [];
+
+    public MovedClock Clock { get; } = new();
+
+    public CuttableLinks Links { get; } = new();
+
+    /// <summary>Every key that a node has generated, in any history.</summary>
+    public HashSet<(Table, string)> GeneratedKeys { get; } = [];
+
+    /// <summary>A history has left something behind that the next one must not meet.</summary>
+    public bool IsSpent { get; set; }
+
+    public RealNode this[char name] => _nodes[name];
+
+    public static async Task<RealCluster> StartAsync()
+    {
+        var cluster = new RealCluster();
+        try
+        {
+            foreach (var name in FirstNodes) await cluster.AddAsync(name);
+            return cluster;
+        }
+        catch
+        {
+            await cluster.DisposeAsync();
+            throw;
+        }
+    }
+
+    /// <summary>A later node gets tables, records and the application from the first one.</summary>
+    public async Task AddAsync(char name)
+    {
+        var node = _nodes[name] = new RealNode(name, $"{_prefix}.{_nodes.Count + 2}", Clock);
+        Links.Open(node.Address);
+        await node.StartAsync();
+        if (_nodes.Count == 1) await FurnishAsync(node);
+        else await JoinAsync(node);
+        await Clerk.HireAsync(node);
+    }
+
+    public static Task DeployAsync(RealNode node, Release release) => node.DoAsync(new Application
+    {
+        ["schema.graphql"] = Shop.Schema(release),
+        ["resources.js"] = ScriptRoad.Source,
+        ["web/release.txt"] = release.ToString(),
+    }.Deployment("shop", replicated: true));
+
+    public static Task UntilRunsAsync(RealNode node, Release release) => Wait.UntilAsync(
+        async () =>
+        {
+            try
+            {
+                return await node.RestAsync("GET", "/release.txt", accept: "*/*") == release.ToString();
+            }
+            catch (Refusal)
+            {
+                return false;
+            }
+        },
+        $"{node.Name} runs {release}");
+
+    /// <summary>Waits until each of these nodes has all changes that any of them has.</summary>
+    public async Task UntilReplicatedAsync(IEnumerable<char> names)
+    {
+        var databases = names.Select(name => _nodes[name].Data!).ToList();
+        var wanted = databases.SelectMany(database => database.Engine.Positions.Through).ToList();
+        using var deadline = new CancellationTokenSource(Wait.Deadline);
+        foreach (var database in databases)
+        {
+            while (database.LogEnd is var end && wanted.Any(origin => database.Engine.Positions.Through.GetValueOrDefault(origin.Key) < origin.Value))
+            {
+                if (deadline.IsCancellationRequested) throw new Difference(Law.NodesEndEqual, $"a node lacks changes after {Wait.Seconds} s");
+
+                // A copy brings changes without a log entry, so the log is not all that is waited for.
+                await Wait.PassAsync(TimeSpan.FromMilliseconds(50), database.WaitForLogAsync(end, deadline.Token));
+            }
+        }
+        await deadline.CancelAsync();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await Task.WhenAll(_nodes.Values.Select(node => node.DisposeAsync().AsTask()));
+        await Links.DisposeAsync();
+    }
+
+    private static async Task FurnishAsync(RealNode node)
+    {
+        await DeployAsync(node, Release.First);
+        foreach (var table in new[] { Shop.Loose.Name, Shop.LooseCopy.Name })
+        {
+            await node.DoAsync(new { operation = "create_table", table, primary_key = "id" });
+            foreach (var field in Shop.Fields.Where(field => field.NeedsNoType)) await node.DoAsync(new { operation = "create_attribute", table, attribute = field.Name });
+        }
+    }
+
+    private async Task JoinAsync(RealNode node)
+    {
+        var authorization = new { username = "admin", password = SecuredNode.Password };
+        await node.DoAsync(new { operation = "add_node", url = CuttableLinks.UrlOf(this['a'].Address), authorization });
+        await Wait.UntilAsync(() => node.Data?.Engine.Catalog.Find(new(Shop.LooseCopy.Name)) is not null, $"{node.Name} has the tables");
+        await Wait.UntilAsync(
+            async () => (await node.DoAsync(new { operation = "cluster_status" })).GetProperty("connections").GetArrayLength() == _nodes.Count - 1
+                && (await node.DoAsync(new { operation = "restart_status" })).Member("waiting_for").IsNull(),
+            $"{node.Name} is connected to all");
+        await UntilRunsAsync(node, Enum.Parse<Release>(await this['a'].RestAsync("GET", "/release.txt", accept: "*/*")));
+    }
+}

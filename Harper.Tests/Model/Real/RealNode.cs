@@ -1,0 +1,115 @@
+using System.Net.Http.Headers;
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Harper.Actors.Databases;
+using Harper.Client;
+using Harper.Core.Identity;
+using Harper.Host.Composition;
+using Harper.Host.Configuration;
+using Harper.Tests.Model.Expected;
+using Harper.Tests.Support;
+
+namespace Harper.Tests.Model.Real;
+
+/// <summary>A node's answer that is no success, or a write that it skipped.</summary>
+internal sealed class Refusal(int status, string request, string answer) : Exception($"{request} answered {status} {answer}")
+{
+    public int Status { get; } = status;
+
+    public string Answer { get; } = answer;
+}
+
+/// <summary>A whole node in this process, asked over HTTP as its users ask it. It keeps its files over a restart.</summary>
+internal sealed class RealNode(char name, string address, MovedClock clock) : IAsyncDisposable
+{
+    private static readonly UriCreationOptions AsWritten = new() { DangerousDisablePathAndQueryCanonicalization = true };
+    private static readonly JsonSerializerOptions WithoutNulls = new(JsonSerializerOptions.Web) { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull };
+    private HarperHost? _host;
+    private HttpClient _http = null!;
+
+    public char Name => name;
+
+    public string Address => address;
+
+    public TemporaryFolder Folder { get; } = new();
+
+    public HarperClient Client { get; private set; } = null!;
+
+    public IDatabaseHandle? Data => _host!.Databases!.Find(new DatabaseName("data"));
+
+    public async Task StartAsync()
+    {
+        var environment = new Dictionary<string, string>
+        {
+            ["ROOTPATH"] = Folder.Below("hdb"),
+            ["HDB_ADMIN_USERNAME"] = "admin",
+            ["HDB_ADMIN_PASSWORD"] = SecuredNode.Password,
+            ["NODE_HOSTNAME"] = address,
+            ["OPERATIONSAPI_NETWORK_DOMAINSOCKET"] = "null",
+            ["REPLICATION_PORT"] = "9933",
+            ["REPLICATION_URL"] = CuttableLinks.UrlOf(address),
+        };
+        _host = await HarperHost.StartAsync(new HarperConfigLoader(environment, []) { Clock = clock }, TextWriter.Null, TextWriter.Null, default);
+        _http = new HttpClient(new SocketsHttpHandler { UseCookies = false, UseProxy = false, MaxResponseDrainSize = 0 }) { Timeout = Wait.Deadline };
+        Client = new HarperClient(new HarperClientOptions { Urls = [$"http://{address}:9925"], Username = "admin", Password = SecuredNode.Password, Json = WithoutNulls });
+    }
+
+    public async Task StopAsync()
+    {
+        if (_host is null) return;
+        Client.Dispose();
+        _http.Dispose();
+        await _host.DisposeAsync();
+        _host = null;
+    }
+
+    public async Task<JsonElement> DoAsync(object operation, string user = "admin") =>
+        JsonElement.Parse(await ReadAsync(Request("POST", 9925, "/", operation, user), CancellationToken.None));
+
+    /// <summary>Runs an operation that starts a job, and gives the job once it is complete.</summary>
+    public async Task<JsonElement> JobAsync(object operation)
+    {
+        var (id, job) = ((await DoAsync(operation)).GetProperty("job_id"), Json.Null);
+        await Wait.UntilAsync(async () => (job = (await DoAsync(new { operation = "get_job", id }))[0]).Member("status").ToString() is "COMPLETE" or "ERROR", "the job ends");
+        return job.Member("status").ToString() == "COMPLETE" ? job : throw new Refusal(400, Json.Text(operation), job.Member("message").ToString());
+    }
+
+    public Task<string> RestAsync(string method, string path, object? body = null, string user = "admin", string accept = "application/json") =>
+        ReadAsync(Request(method, 9926, path, body, user, ("Accept", accept)), CancellationToken.None);
+
+    public async Task<Stream> EventsAsync(string path, string? after, string user, CancellationToken cancellation)
+    {
+        using var request = Request("GET", 9926, path, null, user, ("Accept", "text/event-stream"), ("Last-Event-ID", after));
+        var answer = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellation);
+        if (answer.IsSuccessStatusCode) return await answer.Content.ReadAsStreamAsync(cancellation);
+        using (answer) throw new Refusal((int)answer.StatusCode, $"events of {path}", await answer.Content.ReadAsStringAsync(cancellation));
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await StopAsync();
+        Folder.Dispose();
+    }
+
+    private HttpRequestMessage Request(string method, int port, string path, object? body, string user, params (string Name, string? Value)[] headers)
+    {
+        var request = new HttpRequestMessage(new HttpMethod(method), new Uri($"http://{address}:{port}{path}", AsWritten));
+        if (body is not null) request.Content = new StringContent(Json.Text(body), Encoding.UTF8, "application/json");
+        request.Headers.Authorization = AuthenticationHeaderValue.Parse(SecuredNode.Basic(user));
+        foreach (var (header, value) in headers.Where(header => header.Value is not null)) request.Headers.TryAddWithoutValidation(header, value);
+        return request;
+    }
+
+    private async Task<string> ReadAsync(HttpRequestMessage request, CancellationToken cancellation)
+    {
+        using (request)
+        {
+            using var answer = await _http.SendAsync(request, cancellation);
+            var text = await answer.Content.ReadAsStringAsync(cancellation);
+            if (answer.IsSuccessStatusCode) return text;
+            var body = request.Content is null ? "" : await request.Content.ReadAsStringAsync(cancellation);
+            throw new Refusal((int)answer.StatusCode, $"{request.Method} {request.RequestUri!.PathAndQuery} {body}", text);
+        }
+    }
+}

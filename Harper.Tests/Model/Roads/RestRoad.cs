@@ -1,0 +1,79 @@
+using System.Net;
+using System.Text.Json;
+using Harper.Tests.Model.Expected;
+using Harper.Tests.Model.Real;
+
+namespace Harper.Tests.Model.Roads;
+
+/// <summary>The exported tables on the data port. Queries are spelt as different clients spell them.</summary>
+internal sealed class RestRoad(RealNode node, long start) : Road(node, start)
+{
+    public override bool SortsMissingFirst => false;
+
+    public static string PathOf(Table table, string? key) => $"/{table}/{string.Join('/', (key ?? "").Split('/').Select(Uri.EscapeDataString))}";
+
+    public static string PathOf(Query query)
+    {
+        string?[] parts =
+        [
+            query.Filter is null ? null : Spell(query.Filter, query.Spelling),
+            query.SortBy is null ? null : $"sort({(query.Descending ? "-" : "")}{query.SortBy})",
+            query.Limit is null ? null : $"limit({query.Limit})",
+        ];
+        return $"/{query.Table}/?{string.Join('&', parts.OfType<string>())}".TrimEnd('?');
+    }
+
+    public override bool Reaches(Table table) => table.IsDeclared;
+
+    public override bool Expresses(Write[] writes) => writes is [{ Verb: not (Verb.Upsert or Verb.Update), HasBlob: false, Expires: null }];
+
+    public override async Task<string> WriteAsync(Write[] writes)
+    {
+        var write = writes[0];
+        if (write.Verb == Verb.Insert) return JsonElement.Parse(await Node.RestAsync("POST", PathOf(write.Table, null), Sent(write))).ToString();
+        await Node.RestAsync(write.Verb.ToString().ToUpperInvariant(), PathOf(write.Table, write.Key), write.Verb == Verb.Delete ? null : Sent(write, withKey: false));
+        return write.Key!;
+    }
+
+    public override async Task<JsonElement> GetAsync(Table table, string key)
+    {
+        try
+        {
+            return JsonElement.Parse(await Node.RestAsync("GET", PathOf(table, key)));
+        }
+        catch (Refusal missing) when (missing.Status == 404)
+        {
+            return Json.Null;
+        }
+    }
+
+    public override async Task<JsonElement> SearchAsync(Query query) => JsonElement.Parse(await (query.Spelling % 5 == 4
+        ? Node.RestAsync("QUERY", PathOf(query.Table, null), JsonQuery(query))
+        : Node.RestAsync("GET", PathOf(query))));
+
+    public override Task DeleteAsync(Query query) => Node.RestAsync("DELETE", PathOf(query));
+
+    public override async Task<Verb?> WriteBackAsync(Table table, string key)
+    {
+        await Node.RestAsync("PUT", PathOf(table, key), await GetAsync(table, key));
+        return Verb.Put;
+    }
+
+    private static string Spell(Filter filter, int spelling) => filter switch
+    {
+        Filter.Pair pair => $"({Spell(pair.Left, spelling)}{(pair.IsAnd ? '&' : '|')}{Spell(pair.Right, spelling)})",
+        Filter.Comparison { Comparator: "eq" } one => $"{one.Path}={Spell(one.Value, spelling)}",
+        Filter.Comparison { Comparator: "ne" } one => $"{one.Path}!={Spell(one.Value, spelling)}",
+        Filter.Comparison one => $"{one.Path}={one.Comparator}={Spell(one.Value, spelling)}",
+        _ => throw new ArgumentOutOfRangeException(nameof(filter)),
+    };
+
+    /// <summary>Forms write a space as <c>+</c> and leave brackets alone, and Python writes <c>True</c>.</summary>
+    private static string Spell(JsonElement value, int spelling) => (value.ValueKind, IsPlain: spelling % 2 == 0) switch
+    {
+        (JsonValueKind.String, true) => Uri.EscapeDataString(value.GetString()!),
+        (JsonValueKind.String, false) => WebUtility.UrlEncode(value.GetString()!),
+        (JsonValueKind.True or JsonValueKind.False, false) => value.ToString(),
+        _ => value.GetRawText(),
+    };
+}

@@ -1,0 +1,67 @@
+using System.Text.Json;
+using Harper.Tests.Model.Expected;
+using Harper.Tests.Model.Real;
+
+namespace Harper.Tests.Model.Roads;
+
+/// <summary>SQL, with names in backticks or double quotes, and values as parameters or literals.</summary>
+internal sealed class SqlRoad(RealNode node, long start) : Road(node, start)
+{
+    public override bool Expresses(Write[] writes) =>
+        writes is [{ HasBlob: false, Adds: false, Expires: null } and ({ Verb: Verb.Insert or Verb.Delete } or { Verb: Verb.Update }) and ({ Values.Count: > 0 } or { Verb: Verb.Delete })];
+
+    /// <summary>SQL compares a list as a whole, and has joins in place of relationships.</summary>
+    public override bool Expresses(Query query) =>
+        query.Comparisons.All(one => (one.Path != Shop.Tags.Name || one.Value.IsNull()) && !one.Path.StartsWith("team.", StringComparison.Ordinal));
+
+    public override async Task<string> WriteAsync(Write[] writes)
+    {
+        var write = writes[0];
+        var values = Sent(write, withKey: write.Verb == Verb.Insert);
+        var names = values.Keys.Select(name => $"`{name}`").ToList();
+        var answer = await (write.Verb switch
+        {
+            Verb.Insert => RunAsync($"INSERT INTO `{write.Table}` ({string.Join(", ", names)}) VALUES ({string.Join(", ", names.Select(_ => "?"))})", [.. values.Values]),
+            Verb.Update => RunAsync($"UPDATE `{write.Table}` SET {string.Join(", ", names.Select(name => name + " = ?"))} WHERE id = ?", [.. values.Values, write.Table.Key(write.Key!)]),
+            _ => RunAsync($"DELETE FROM `{write.Table}` WHERE id = ?", [write.Table.Key(write.Key!)]),
+        });
+        if (write.Verb == Verb.Update && answer.GetProperty("update_hashes").GetArrayLength() == 0) throw new Refusal(404, write.ToString(), answer.ToString());
+        return KeyOf(write, answer);
+    }
+
+    public override async Task<JsonElement> GetAsync(Table table, string key) =>
+        (await RunAsync($"SELECT * FROM `{table}` WHERE id = ?", [table.Key(key)])).EnumerateArray().SingleOrDefault(Json.Null);
+
+    public override Task<JsonElement> SearchAsync(Query query) => RunAsync("SELECT *", query);
+
+    public override Task DeleteAsync(Query query) => RunAsync("DELETE", query);
+
+    private Task<JsonElement> RunAsync(string sql, List<JsonElement> parameters) => Node.DoAsync(new { operation = "sql", sql, parameters });
+
+    private Task<JsonElement> RunAsync(string head, Query query)
+    {
+        List<JsonElement> parameters = [];
+        var sql = $"{head} FROM `{query.Table}`{(query.Filter is null ? "" : " WHERE " + Spell(query.Filter))}"
+            + $"{(query.SortBy is null ? "" : $" ORDER BY {Column(query.SortBy)}{(query.Descending ? " DESC" : "")}")}{(query.Limit is null ? "" : $" LIMIT {query.Limit}")}";
+        return RunAsync(sql, parameters);
+
+        string Spell(Filter filter) => filter switch
+        {
+            Filter.Pair pair => $"({Spell(pair.Left)} {pair.Operator} {Spell(pair.Right)})",
+            Filter.Comparison one when one.Value.IsNull() => $"{Column(one.Path)} IS NOT NULL",
+            Filter.Comparison { Comparator: "sw" or "ct" } one => $"INSTR({Column(one.Path)}, {Value(one.Value)}) {(one.Comparator == "sw" ? "= 1" : "> 0")}",
+            Filter.Comparison one =>
+                $"{Column(one.Path)} {one.Comparator switch { "eq" => "=", "ne" => "<>", "lt" => "<", "le" => "<=", "gt" => ">", _ => ">=" }} {Value(one.Value)}",
+            _ => throw new ArgumentOutOfRangeException(nameof(filter)),
+        };
+
+        string Column(string path) => path.Split('.') is [var outer, var inner] ? $"`{outer}`->{inner}" : query.Spelling % 3 == 0 ? $"\"{path}\"" : $"`{path}`";
+
+        string Value(JsonElement value)
+        {
+            if (query.Spelling % 2 == 1) return value.ValueKind == JsonValueKind.String ? $"'{value.GetString()!.Replace("'", "''", StringComparison.Ordinal)}'" : value.GetRawText();
+            parameters.Add(value);
+            return "?";
+        }
+    }
+}

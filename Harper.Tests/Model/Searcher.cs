@@ -1,0 +1,68 @@
+using Harper.Tests.Model.Real;
+using Harper.Tests.Model.Steps;
+using Harper.Tests.Support;
+
+namespace Harper.Tests.Model;
+
+/// <summary>Runs histories on one cluster after another, and shrinks those that break a law.</summary>
+public sealed class Searcher : IAsyncDisposable
+{
+    /// <summary>Seconds to wait while a history is shrunk. A wait that is too short can only keep the history longer, because the result is run once more.</summary>
+    private const int ShortPatience = 3;
+
+    /// <summary>Deleted records and logs pile up, and would make later histories slower.</summary>
+    private const int HistoriesPerCluster = 4000;
+
+    private RealCluster? _cluster;
+    private int _histories;
+
+    /// <returns>The story of the shortest history that was found to break a law; null: all laws held.</returns>
+    internal async Task<string?> SearchAsync(List<Step> steps)
+    {
+        if (await RunAsync(steps, Wait.Seconds / 2) is not { } first) return null;
+        var shrunk = await ShrinkAsync(steps, first.Law);
+        await DisposeAsync();
+        return await RunAsync(shrunk, Wait.Seconds / 2) is { } again
+            ? Story(shrunk, again)
+            : Story(steps, first) + "\n  (A shorter history did not show this on new nodes: it needs earlier histories, or a race.)";
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        if (_cluster is not null) await _cluster.DisposeAsync();
+        (_cluster, _histories) = (null, 0);
+    }
+
+    private static string Story(List<Step> steps, Difference difference) => $"  {string.Join("\n  ", steps)}\n  => {difference.Message}";
+
+    private async Task<List<Step>> ShrinkAsync(List<Step> steps, Law law)
+    {
+        for (var at = steps.Count - 1; at >= 0; at--)
+            await TryAsync([.. steps[..at], .. steps[(at + 1)..]]);
+        for (var at = 0; at < steps.Count; at++)
+            while (await steps[at].Simpler().ToAsyncEnumerable().AnyAsync(async (simpler, _) => await TryAsync([.. steps[..at], simpler, .. steps[(at + 1)..]]))) continue;
+        return steps;
+
+        async Task<bool> TryAsync(List<Step> shorter)
+        {
+            if ((await RunAsync(shorter, ShortPatience))?.Law != law) return false;
+            steps = shorter;
+            return true;
+        }
+    }
+
+    private async Task<Difference?> RunAsync(List<Step> steps, int patience)
+    {
+        if (_cluster is { IsSpent: true } || _histories++ == HistoriesPerCluster) await DisposeAsync();
+        var cluster = _cluster ??= await RealCluster.StartAsync();
+        try
+        {
+            return await World.RunAsync(cluster, steps, patience);
+        }
+        catch (Exception failure)
+        {
+            cluster.IsSpent = true;
+            throw new InvalidOperationException($"This history could not be run:\n  {string.Join("\n  ", steps)}", failure);
+        }
+    }
+}

@@ -1,0 +1,55 @@
+using System.Text.Json;
+using System.Text.RegularExpressions;
+using Harper.Tests.Model.Expected;
+using Harper.Tests.Model.Roads;
+
+namespace Harper.Tests.Model.Steps;
+
+/// <summary>Loads names and counts from CSV as people write it: with quotes only where they are needed. The first name is plainly a text.</summary>
+internal sealed record Load(char Node, Table Table, (string Key, string Name, int? Count)[] Lines) : StepAt(Node)
+{
+    private string Csv => "id,name,count\n" + string.Concat(Lines.Select(line => $"{line.Key},{Cell(line.Name)},{line.Count}\n"));
+
+    public override async Task RunAsync(World world)
+    {
+        await world.Real[Node].JobAsync(new { operation = "csv_data_load", table = Table.Name, action = "upsert", data = Csv });
+        foreach (var (key, name, count) in Lines) world.Expected.Apply(Node, new Write(Verb.Upsert, Table, key, Json.Of(new { name, count }).ToValues()));
+    }
+
+    public override string ToString() => $"{Node}: Load into {Table} {Json.Text(Csv)}";
+
+    private static string Cell(string text) => text.AsSpan().ContainsAny(",\"\n") ? $"\"{text.Replace("\"", "\"\"", StringComparison.Ordinal)}\"" : text;
+}
+
+/// <summary>Exports a table, and loads the file into an empty table of the same kind.</summary>
+internal sealed partial record Export(char Node, Table Table, string Format) : StepAt(Node)
+{
+    /// <summary>An export of a spread table fails while holders are away.</summary>
+    public override bool Applies(World world) =>
+        base.Applies(world) && (Table != Shop.Spread || world.Expected.IsWhole) && world.Expected.Search(Node, new Query(Table)).Count > 0;
+
+    public override async Task RunAsync(World world)
+    {
+        var (node, road, copy) = (world.Real[Node], world.By(Via.Operations, Node), Table.IsDeclared ? Shop.Copy : Shop.LooseCopy);
+        var (expected, file) = (world.Expected.Search(Node, new Query(Table)), node.Folder.Below($"export.{Format}"));
+        var search = OperationsRoad.Search(new Query(Table));
+        await node.JobAsync(new { operation = "export_local", format = Format, path = node.Folder.Path, filename = "export", search_operation = search });
+        if (Format == "csv" && Formula().Match(await File.ReadAllTextAsync(file)) is { Success: true } formula)
+            throw new Difference(Law.TextStaysText, $"a spreadsheet would run {formula.Value}");
+
+        await node.JobAsync(new { operation = "csv_file_load", table = copy.Name, file_path = file });
+        var (before, after) = (await road.SearchAsync(new Query(Table)), await road.SearchAsync(new Query(copy)));
+        if (World.Compare(road, expected, after.EnumerateArray()) is { } difference) throw new Difference(Law.ExportsLoadAsTheyWere, difference);
+        foreach (var (key, record) in expected) await world.CompareBlobAsync(Law.ExportsLoadAsTheyWere, Node, copy, key, record);
+        if (TimesOfCreation(before).Except(TimesOfCreation(after)).Any()) throw new Difference(Law.ExportsLoadAsTheyWere, "the times of creation differ");
+        await node.DoAsync(new { operation = "delete", table = copy.Name, ids = expected.Keys });
+    }
+
+    public override string ToString() => $"{Node}: Export {Table} as {Format} and load it";
+
+    private static IEnumerable<double> TimesOfCreation(JsonElement records) =>
+        records.EnumerateArray().Select(record => record.Member("made")).Where(made => !made.IsNull()).Select(made => made.GetDouble());
+
+    [GeneratedRegex("""(?<=^|,)"?=1\+1""", RegexOptions.Multiline)]
+    private static partial Regex Formula();
+}

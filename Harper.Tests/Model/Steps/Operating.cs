@@ -1,0 +1,142 @@
+using Harper.Core.Commit;
+using Harper.Tests.Model.Expected;
+using Harper.Tests.Model.Real;
+using Harper.Tests.Support;
+
+namespace Harper.Tests.Model.Steps;
+
+/// <summary>Breaks the sockets between a node and all others. Its users still reach it.</summary>
+internal sealed record CutOff(char Node) : StepAt(Node)
+{
+    public override Task RunAsync(World world)
+    {
+        foreach (var other in world.Expected.Nodes) world.Real.Links.Cut(world.Real[Node].Address, world.Real[other].Address);
+        world.Expected.CutOff.Add(Node);
+        return Task.CompletedTask;
+    }
+
+    public override string ToString() => $"{Node} is cut off";
+}
+
+/// <summary>Holds up all traffic between the nodes, so that writes cross without the wait for a new socket.</summary>
+internal sealed record Stall : Step
+{
+    public override bool Applies(World world) => !world.IsStalled;
+
+    public override Task RunAsync(World world)
+    {
+        world.Real.Links.HoldAfter(0);
+        world.IsStalled = true;
+        world.Expected.CutOff.UnionWith(world.Expected.Nodes);
+        return Task.CompletedTask;
+    }
+
+    public override string ToString() => "the network stalls";
+}
+
+internal sealed record Stop(char Node) : StepAt(Node)
+{
+    public override async Task RunAsync(World world)
+    {
+        foreach (var subscriber in world.Subscribers.Where(subscriber => subscriber.Node == Node)) await subscriber.DisposeAsync();
+        await world.Real[Node].StopAsync();
+        world.Expected.Stopped.Add(Node);
+    }
+
+    public override string ToString() => $"{Node} stops";
+}
+
+internal sealed record Start(char Node) : Step
+{
+    public override bool Applies(World world) => world.Expected.Stopped.Contains(Node);
+
+    public override async Task RunAsync(World world)
+    {
+        await world.Real[Node].StartAsync();
+        world.Expected.Stopped.Remove(Node);
+    }
+
+    public override string ToString() => $"{Node} starts";
+}
+
+/// <summary>Mends the network, and starts the nodes that were stopped.</summary>
+internal sealed record Heal : Step
+{
+    public override async Task RunAsync(World world)
+    {
+        var (expected, real) = (world.Expected, world.Real);
+        foreach (var node in expected.CutOff)
+            foreach (var other in expected.Nodes) real.Links.Mend(real[node].Address, real[other].Address);
+        expected.CutOff.Clear();
+        real.Links.Release();
+        world.IsStalled = false;
+        foreach (var node in expected.Stopped.ToList()) await new Start(node).RunAsync(world);
+    }
+
+    public override string ToString() => "all nodes run and reach each other";
+}
+
+internal sealed record Join(char Node) : Step
+{
+    public override bool Applies(World world) => world.Expected.IsWhole && !world.Expected.Runs(Node);
+
+    public override async Task RunAsync(World world)
+    {
+        world.Real.IsSpent = true;
+        await world.Real.AddAsync(Node);
+        world.Expected.Add(Node);
+    }
+
+    public override string ToString() => $"{Node} joins";
+}
+
+internal sealed record Deploy(char Node, Release Release) : StepAt(Node)
+{
+    /// <summary>A deployment waits for the answers of the peers whose sockets are open.</summary>
+    public override bool Applies(World world) => base.Applies(world) && !world.IsStalled;
+
+    public override async Task RunAsync(World world)
+    {
+        await RealCluster.DeployAsync(world.Real[Node], Release);
+        world.Expected.Deploy(Node, Release);
+    }
+
+    public override string ToString() => $"{Node}: Deploy {Release}";
+}
+
+/// <summary>No sum of these steps comes near a time of expiry, so the seconds that a history really takes do not count.</summary>
+internal sealed record TimePasses : Step
+{
+    private const int Seconds = 700;
+
+    public override Task RunAsync(World world)
+    {
+        world.Real.Clock.Move(TimeSpan.FromSeconds(Seconds));
+        world.Expected.Now += Seconds;
+        return Task.CompletedTask;
+    }
+
+    public override string ToString() => $"{Seconds} s pass";
+}
+
+/// <summary>What a node's timer does at intervals. It must change no answer.</summary>
+internal sealed record Sweep(char Node, Table Table) : StepAt(Node)
+{
+    public override Task RunAsync(World world) => world.Real[Node].Data!.CommitAsync(new CommitRequest.Evict(new(Table.Name), 1000));
+
+    public override string ToString() => $"{Node} looks for expired records in {Table}";
+}
+
+/// <summary>Gives the nodes time to drop the values that they need not hold. Some records stay everywhere, so the wait may be in vain.</summary>
+internal sealed record ValuesMove(char Node) : StepAt(Node)
+{
+    public override Task RunAsync(World world) => Wait.TryUntilAsync(
+        async () =>
+        {
+            var status = await world.Real[Node].DoAsync(new { operation = "residency_status", table = Shop.Spread.Name, exact_count = true });
+            return status.GetProperty("tables")[0].GetProperty("held").GetInt32() < world.Expected.Search(Node, new Query(Shop.Spread)).Count;
+        },
+        seconds: 2);
+
+    public override string ToString() => $"{Node} gives up what it need not hold";
+}

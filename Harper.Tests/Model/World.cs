@@ -1,0 +1,153 @@
+using System.Text.Json;
+using Harper.Tests.Model.Expected;
+using Harper.Tests.Model.Real;
+using Harper.Tests.Model.Roads;
+using Harper.Tests.Model.Steps;
+using Harper.Tests.Support;
+
+namespace Harper.Tests.Model;
+
+/// <summary>The model and the real nodes during one history. Steps act on both, and compare them here.</summary>
+/// <param name="patience">Seconds to wait for what the nodes do in the background.</param>
+internal sealed class World(RealCluster real, int patience)
+{
+    public RealCluster Real => real;
+
+    public int Patience => patience;
+
+    public ExpectedCluster Expected { get; } = new(RealCluster.FirstNodes);
+
+    /// <summary>When the history began, by the nodes' clock.</summary>
+    public long Start { get; } = (long)real.Clock.NowMs;
+
+    public List<Subscriber> Subscribers { get; } = [];
+
+    public Dictionary<Table, string> LastGenerated { get; } = [];
+
+    /// <summary>No byte passes between the nodes, but no socket has broken.</summary>
+    public bool IsStalled { get; set; }
+
+    /// <summary>Runs the steps, makes the cluster whole, compares everything, and leaves the cluster as it was before.</summary>
+    /// <returns>Null: all laws held.</returns>
+    public static async Task<Difference?> RunAsync(RealCluster real, IEnumerable<Step> steps, int patience)
+    {
+        var world = new World(real, patience);
+        Difference? difference = null;
+        try
+        {
+            foreach (var step in steps.Append(new Heal()).Where(step => step.Applies(world)))
+            {
+                await step.RunAsync(world);
+                await world.ReplicateAsync();
+            }
+            await world.AuditAsync();
+        }
+        catch (Difference found)
+        {
+            difference = found;
+        }
+        catch (Refusal refusal)
+        {
+            difference = new Difference(refusal.Status >= 500 ? Law.NoInputGives500 : Law.ValidRequestsAreTaken, refusal.Message);
+        }
+        await world.TidyAsync(difference is not null);
+        return difference;
+    }
+
+    public Road By(Via via, char node) => via.To(real[node], Start);
+
+    /// <summary>Sends a request that the node may refuse. A spread table may answer 502 instead, since its holders can be out of reach.</summary>
+    /// <returns>Null: it was taken.</returns>
+    public static async Task<Refusal?> AttemptAsync(Func<Task> request, params Table[] tables)
+    {
+        try
+        {
+            await request();
+            return null;
+        }
+        catch (Refusal refusal) when (refusal.Status is >= 400 and < 500 || (refusal.Status == 502 && tables.Contains(Shop.Spread)))
+        {
+            return refusal;
+        }
+    }
+
+    /// <summary>Sends a request that the node must take.</summary>
+    /// <returns>False: the holders of a spread table were out of reach.</returns>
+    public static async Task<bool> DemandAsync(Func<Task> request, params Table[] tables) => await AttemptAsync(request, tables) switch
+    {
+        null => true,
+        { Status: 502 } => false,
+        var refusal => throw refusal,
+    };
+
+    /// <summary>Says how the records of an answer differ from the model's; null: they do not.</summary>
+    public static string? Compare(Road road, IReadOnlyDictionary<string, RecordValues> expected, IEnumerable<JsonElement> answer)
+    {
+        var wanted = Json.Of(expected.OrderBy(record => record.Key, StringComparer.Ordinal).Select(record => new object[] { record.Key, Road.Shown(record.Value) }));
+        var seen = Json.Of(answer.Select(record => (Key: record.Member("id").ToString(), Values: road.Seen(record)))
+            .OrderBy(record => record.Key, StringComparer.Ordinal).Select(record => new object[] { record.Key, record.Values }));
+        return JsonElement.DeepEquals(wanted, seen) ? null : $"expected {wanted}, but saw {seen}";
+    }
+
+    /// <summary>The content of a blob, which most answers only describe.</summary>
+    public async Task CompareBlobAsync(Law law, char node, Table table, string key, RecordValues expected)
+    {
+        if (!expected.TryGetValue(Shop.Photo.Name, out var content)) return;
+        var seen = await ((ScriptRoad)By(Via.JavaScript, node)).BlobAsync(table, key);
+        if (seen != content.GetString()) throw new Difference(law, $"the blob of {table}/{key} on {node} holds '{seen}', not '{content}'");
+    }
+
+    private async Task ReplicateAsync()
+    {
+        var before = Expected.Connected.ToDictionary(node => node, Expected.ReleaseAt);
+        Expected.Replicate();
+        await real.UntilReplicatedAsync(Expected.Connected);
+        foreach (var (node, release) in before)
+            if (Expected.ReleaseAt(node) != release) await RealCluster.UntilRunsAsync(real[node], Expected.ReleaseAt(node));
+
+        // The versions of the next step are then later than all before, as the model's order assumes.
+        real.Clock.Move(TimeSpan.FromMilliseconds(1));
+    }
+
+    private async Task AuditAsync()
+    {
+        foreach (var (node, table) in Expected.Nodes.SelectMany(node => Expected.Written.Select(record => (node, record.Table)).Distinct()))
+        {
+            var (road, expected, answer) = (By(Via.Operations, node), Expected.Search(node, new Query(table)), Json.Null);
+            if (!await Wait.TryUntilAsync(() => DemandAsync(async () => answer = await road.SearchAsync(new Query(table)), table)))
+                throw new Difference(Law.NodesEndEqual, $"{node} cannot read {table}, although all nodes run");
+            if (Compare(road, expected, answer.EnumerateArray()) is { } difference) throw new Difference(Law.NodesEndEqual, $"{table} on {node}: {difference}");
+            foreach (var (key, record) in expected) await CompareBlobAsync(Law.NodesEndEqual, node, table, key, record);
+        }
+        foreach (var subscriber in Subscribers) await subscriber.CompareAsync(this);
+    }
+
+    /// <summary>The upsert before each delete also reaches a record that has expired, or that the model takes for deleted.</summary>
+    private async Task TidyAsync(bool differs)
+    {
+        foreach (var subscriber in Subscribers) await subscriber.DisposeAsync();
+        try
+        {
+            if (real.IsSpent) return;
+            await new Heal().RunAsync(this);
+            await ReplicateAsync();
+            if (Expected.ReleaseAt('a') != Release.First) await new Deploy('a', Release.First).RunAsync(this);
+            var keys = Expected.Written.Union(differs ? await StoredAsync() : []).ToList();
+            Write[] writes = [.. new[] { Verb.Upsert, Verb.Delete }.SelectMany(verb => keys.Select(key => new Write(verb, key.Table, key.Key, Json.NoValues)))];
+            if (writes.Length > 0) await By(Via.JavaScript, 'a').WriteAsync(writes);
+            await ReplicateAsync();
+        }
+        catch (Exception stuck) when (stuck is Difference or Refusal)
+        {
+            real.IsSpent = true;
+        }
+    }
+
+    private async Task<List<(Table Table, string Key)>> StoredAsync()
+    {
+        List<(Table, string)> stored = [];
+        foreach (var table in Shop.Tables)
+            stored.AddRange((await By(Via.Operations, 'a').SearchAsync(new Query(table))).EnumerateArray().Select(record => (table, record.Member("id").ToString())));
+        return stored;
+    }
+}
