@@ -53,7 +53,9 @@ internal sealed class Dice(int seed)
 
     public Write Write(Table table, string? key)
     {
-        var verb = key is null ? Pick(Verb.Insert, Verb.Upsert) : Pick(Verb.Put, Verb.Put, Verb.Patch, Verb.Upsert, Verb.Upsert, Verb.Insert, Verb.Update, Verb.Delete);
+        var verb = key is null
+            ? Pick(Verb.Insert, Verb.Upsert)
+            : Pick(Verb.Put, Verb.Put, Verb.Patch, Verb.Upsert, Verb.Upsert, Verb.Insert, Verb.Update, Verb.Delete);
         var values = Json.NoValues;
         foreach (var field in verb == Verb.Delete ? [] : FieldsOf(table).Where(_ => !OneIn(3)))
         {
@@ -89,7 +91,7 @@ internal sealed class Dice(int seed)
         return (field.Name, IsUsual: !OneIn(5)) switch
         {
             ("name", true) when Value(field).GetString() is [_, ..] text =>
-                Pick<Filter>(new Filter.Comparison(field.Name, ordered, Json.Of(text)), new Filter.Comparison(field.Name, Pick("sw", "ct"), Json.Of(text[..1]))),
+                OneIn(2) ? new(field.Name, ordered, Json.Of(text)) : new Filter.Comparison(field.Name, Pick("sw", "ct"), Json.Of(text[..1])),
             ("count", true) => new Filter.Comparison(table.IsDeclared && OneIn(3) ? "twice" : field.Name, ordered, Value(field)),
             ("day", true) => new Filter.Comparison(field.Name, ordered, Value(field)),
             ("open", true) => new Filter.Comparison(field.Name, Pick("eq", "ne"), Value(field)),

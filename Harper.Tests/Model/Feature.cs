@@ -26,7 +26,8 @@ internal sealed record Feature(string Name, int Odds, Action<Dice> Prepare, para
             _ => new TimePasses(), _ => new TimePasses(), dice => new Sweep(dice.Node(), dice.Table())),
         new("crossing writes", 3, Nothing, dice => dice.Tables.Contains(Shop.Spread) ? null : new Stall(), Write, dice => dice.OneIn(3) ? new Heal() : null),
         new("subscribers", 5, Nothing, Subscribe, dice => new SubscriberMoves(dice.Node())),
-        new("roles", 12, dice => dice.Fields.Add(Shop.Hidden), dice => new Pry(dice.Node(), dice.Table()), dice => dice.OneIn(3) ? new RightsEnd(dice.Node()) : null),
+        new("roles", 12, dice => dice.Fields.Add(Shop.Hidden),
+            dice => new Pry(dice.Node(), dice.Table()), dice => dice.OneIn(3) ? new RightsEnd(dice.Node()) : null),
         new("nonsense", 8, Nothing, Nonsense.Draw),
         new("loads and exports", 20, dice => dice.Fields.Add(Shop.Name), Load, dice => new Export(dice.Node(), dice.Table(), dice.Pick("json", "csv"))),
         new("spread tables", 25, dice => Use(dice, Shop.Spread), dice => dice.OneIn(8) ? new ValuesMove(dice.Node()) : null),
@@ -64,7 +65,8 @@ internal sealed record Feature(string Name, int Odds, Action<Dice> Prepare, para
     private static Search Search(Dice dice) => new(dice.Node(), dice.Query(dice.Table()));
 
     /// <summary>A table without types would get numbers beside its texts as keys, which the client's class cannot hold.</summary>
-    private static Commit? GenerateKey(Dice dice) => dice.Pick(Shop.Ticket, dice.Table()) is { IsDeclared: true } table ? dice.Commit(dice.Write(table, null)) : null;
+    private static Commit? GenerateKey(Dice dice) =>
+        dice.Pick(Shop.Ticket, dice.Table()) is { IsDeclared: true } table ? dice.Commit(dice.Write(table, null)) : null;
 
     private static Commit? Transaction(Dice dice) =>
         dice.Commit([.. dice.Many(2, 3, dice.Table).Select(table => dice.Write(table, dice.Key(table))).DistinctBy(write => (write.Table, write.Key))]);
@@ -85,7 +87,8 @@ internal sealed record Feature(string Name, int Odds, Action<Dice> Prepare, para
     private static Subscribe? Subscribe(Dice dice)
     {
         var query = dice.Query(dice.Table()) with { SortBy = null, Limit = null };
-        return dice.Via(road => road is RestRoad or ClientRoad && road.Reaches(query.Table) && road.Expresses(query)) is { } via ? new(dice.Node(), via, query) : null;
+        var via = dice.Via(road => road is RestRoad or ClientRoad && road.Reaches(query.Table) && road.Expresses(query));
+        return via is null ? null : new(dice.Node(), via.Value, query);
     }
 
     private static Load Load(Dice dice)

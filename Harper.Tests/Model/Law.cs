@@ -12,7 +12,7 @@ internal enum Law
     TextStaysText,
     SubscribersHaveTheResult,
 
-    /// <summary>All nodes end with the model's records. So a refused request, and a record that was written back as it was read, have changed nothing.</summary>
+    /// <summary>All nodes end with the model's records. So refused requests and records that were written back have changed nothing.</summary>
     NodesEndEqual,
     RolesLearnNothing,
     NoInputGives500,

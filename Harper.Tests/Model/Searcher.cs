@@ -7,7 +7,7 @@ namespace Harper.Tests.Model;
 /// <summary>Runs histories on one cluster after another, and shrinks those that break a law.</summary>
 public sealed class Searcher : IAsyncDisposable
 {
-    /// <summary>Seconds to wait while a history is shrunk. A wait that is too short can only keep the history longer, because the result is run once more.</summary>
+    /// <summary>Seconds to wait while a history is shrunk. The shrunk history runs once more with full patience, so haste invents no fault.</summary>
     private const int ShortPatience = 3;
 
     /// <summary>Deleted records and logs pile up, and would make later histories slower.</summary>
@@ -40,8 +40,15 @@ public sealed class Searcher : IAsyncDisposable
         for (var at = steps.Count - 1; at >= 0; at--)
             await TryAsync([.. steps[..at], .. steps[(at + 1)..]]);
         for (var at = 0; at < steps.Count; at++)
-            while (await steps[at].Simpler().ToAsyncEnumerable().AnyAsync(async (simpler, _) => await TryAsync([.. steps[..at], simpler, .. steps[(at + 1)..]]))) continue;
+            while (await SimplifyAsync(at)) continue;
         return steps;
+
+        async Task<bool> SimplifyAsync(int at)
+        {
+            foreach (var simpler in steps[at].Simpler())
+                if (await TryAsync([.. steps[..at], simpler, .. steps[(at + 1)..]])) return true;
+            return false;
+        }
 
         async Task<bool> TryAsync(List<Step> shorter)
         {

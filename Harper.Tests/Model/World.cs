@@ -83,7 +83,8 @@ internal sealed class World(RealCluster real, int patience)
     /// <summary>Says how the records of an answer differ from the model's; null: they do not.</summary>
     public static string? Compare(Road road, IReadOnlyDictionary<string, RecordValues> expected, IEnumerable<JsonElement> answer)
     {
-        var wanted = Json.Of(expected.OrderBy(record => record.Key, StringComparer.Ordinal).Select(record => new object[] { record.Key, Road.Shown(record.Value) }));
+        var wanted = Json.Of(expected.OrderBy(record => record.Key, StringComparer.Ordinal)
+            .Select(record => new object[] { record.Key, Road.Shown(record.Value) }));
         var seen = Json.Of(answer.Select(record => (Key: record.Member("id").ToString(), Values: road.Seen(record)))
             .OrderBy(record => record.Key, StringComparer.Ordinal).Select(record => new object[] { record.Key, record.Values }));
         return JsonElement.DeepEquals(wanted, seen) ? null : $"expected {wanted}, but saw {seen}";
@@ -147,7 +148,8 @@ internal sealed class World(RealCluster real, int patience)
     {
         List<(Table, string)> stored = [];
         foreach (var table in Shop.Tables)
-            stored.AddRange((await By(Via.Operations, 'a').SearchAsync(new Query(table))).EnumerateArray().Select(record => (table, record.Member("id").ToString())));
+            foreach (var record in (await By(Via.Operations, 'a').SearchAsync(new Query(table))).EnumerateArray())
+                stored.Add((table, record.Member("id").ToString()));
         return stored;
     }
 }

@@ -4,7 +4,7 @@ namespace Harper.Tests.Model.Expected;
 
 /// <summary>
 /// A cluster as its users see it. There is one list of all that was ever done, and each node knows a part of it. What a node shows is that part, played in the
-/// order of the list. Nodes that reach each other know the same. There are no logs, indexes, holders or restarts here, because none of them may change an answer.
+/// order of the list. Nodes that reach each other know the same. Logs, indexes, holders and restarts are absent, since they may change no answer.
 /// </summary>
 internal sealed class ExpectedCluster(string names)
 {
@@ -97,8 +97,8 @@ internal sealed class ExpectedCluster(string names)
             foreach (var (name, value) in change.Values)
             {
                 if (value.IsNull()) values = values.Remove(name);
-                else if (Write.AmountOf(value) is { } amount) values = values.SetItem(name, Json.Of(amount + (values.TryGetValue(name, out var sum) ? sum.GetInt32() : 0)));
-                else values = values.SetItem(name, value);
+                else if (Write.AmountOf(value) is not { } amount) values = values.SetItem(name, value);
+                else values = values.SetItem(name, Json.Of(amount + (values.TryGetValue(name, out var sum) ? sum.GetInt32() : 0)));
             }
             row = change.Kind == Verb.Delete ? null : new Row(values, change.OwnTime, change.EndOfLife);
         }

@@ -45,7 +45,8 @@ internal abstract record Filter
 
         public string Operator => IsAnd ? "and" : "or";
 
-        public override bool Takes(Func<string, JsonElement> valueAt) => IsAnd ? Left.Takes(valueAt) && Right.Takes(valueAt) : Left.Takes(valueAt) || Right.Takes(valueAt);
+        public override bool Takes(Func<string, JsonElement> valueAt) =>
+            IsAnd ? Left.Takes(valueAt) && Right.Takes(valueAt) : Left.Takes(valueAt) || Right.Takes(valueAt);
 
         public override string ToString() => $"({Left} {Operator} {Right})";
     }

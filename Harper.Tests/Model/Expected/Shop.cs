@@ -43,7 +43,8 @@ internal static class Shop
     private static readonly string Long = new('x', 254);
 
     public static readonly Field Name = new("name", "String", Json.All(
-        "Ann", "Ann Lee", "ann", "TRUE", "NaN", "007", "12", "=1+1", "'=1", "plum (old)", "a+b&c|d", "", "Zoë 🐕", "it's \"so\",\nor not", "[1]", Long + "b", Long + "a"),
+        "Ann", "Ann Lee", "ann", "TRUE", "NaN", "007", "12", "=1+1", "'=1", "plum (old)", "a+b&c|d", "", "Zoë 🐕", "it's \"so\",\nor not", "[1]",
+        Long + "b", Long + "a"),
         Json.All(new { first = "Ann" }))
     { NeedsNoType = true, IsIndexed = true };
 

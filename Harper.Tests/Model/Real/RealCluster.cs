@@ -6,7 +6,7 @@ using Harper.Tests.Support;
 
 namespace Harper.Tests.Model.Real;
 
-/// <summary>Nodes that run the <see cref="Shop"/>, with one clock and links that can be cut. Starting them is dear, so many histories use them in turn.</summary>
+/// <summary>Nodes that run the <see cref="Shop"/>, with one clock and links that can be cut. Many histories use them in turn.</summary>
 internal sealed class RealCluster : IAsyncDisposable
 {
     public const string FirstNodes = "abc";
@@ -103,7 +103,8 @@ internal sealed class RealCluster : IAsyncDisposable
         foreach (var table in new[] { Shop.Loose.Name, Shop.LooseCopy.Name })
         {
             await node.DoAsync(new { operation = "create_table", table, primary_key = "id" });
-            foreach (var field in Shop.Fields.Where(field => field.NeedsNoType)) await node.DoAsync(new { operation = "create_attribute", table, attribute = field.Name });
+            foreach (var field in Shop.Fields.Where(field => field.NeedsNoType))
+                await node.DoAsync(new { operation = "create_attribute", table, attribute = field.Name });
         }
     }
 

@@ -24,7 +24,8 @@ internal sealed class Refusal(int status, string request, string answer) : Excep
 internal sealed class RealNode(char name, string address, MovedClock clock) : IAsyncDisposable
 {
     private static readonly UriCreationOptions AsWritten = new() { DangerousDisablePathAndQueryCanonicalization = true };
-    private static readonly JsonSerializerOptions WithoutNulls = new(JsonSerializerOptions.Web) { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull };
+    private static readonly JsonSerializerOptions WithoutNulls =
+        new(JsonSerializerOptions.Web) { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull };
     private HarperHost? _host;
     private HttpClient _http = null!;
 
@@ -52,7 +53,7 @@ internal sealed class RealNode(char name, string address, MovedClock clock) : IA
         };
         _host = await HarperHost.StartAsync(new HarperConfigLoader(environment, []) { Clock = clock }, TextWriter.Null, TextWriter.Null, default);
         _http = new HttpClient(new SocketsHttpHandler { UseCookies = false, UseProxy = false, MaxResponseDrainSize = 0 }) { Timeout = Wait.Deadline };
-        Client = new HarperClient(new HarperClientOptions { Urls = [$"http://{address}:9925"], Username = "admin", Password = SecuredNode.Password, Json = WithoutNulls });
+        Client = new(new HarperClientOptions { Urls = [$"http://{address}:9925"], Username = "admin", Password = SecuredNode.Password, Json = WithoutNulls });
     }
 
     public async Task StopAsync()
@@ -71,7 +72,8 @@ internal sealed class RealNode(char name, string address, MovedClock clock) : IA
     public async Task<JsonElement> JobAsync(object operation)
     {
         var (id, job) = ((await DoAsync(operation)).GetProperty("job_id"), Json.Null);
-        await Wait.UntilAsync(async () => (job = (await DoAsync(new { operation = "get_job", id }))[0]).Member("status").ToString() is "COMPLETE" or "ERROR", "the job ends");
+        await Wait.UntilAsync(
+            async () => (job = (await DoAsync(new { operation = "get_job", id }))[0]).Member("status").ToString() is "COMPLETE" or "ERROR", "the job ends");
         return job.Member("status").ToString() == "COMPLETE" ? job : throw new Refusal(400, Json.Text(operation), job.Member("message").ToString());
     }
 

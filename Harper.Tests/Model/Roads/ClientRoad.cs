@@ -59,7 +59,8 @@ internal sealed class ClientRoad(RealNode node, long start) : Road(node, start)
     {
         IQuery<Entry> found = TableOf(query.Table);
         if (query.Filter is not null) found = found.Where(Expression.Lambda<Func<Entry, bool>>(Predicate(query.Filter), Record));
-        if (query.SortBy is not null) found = (IQuery<Entry>)Call(found, typeof(IQuery<Entry>), query.Descending ? "OrderByDescending" : "OrderBy", query.SortBy);
+        if (query.SortBy is not null)
+            found = (IQuery<Entry>)Call(found, typeof(IQuery<Entry>), query.Descending ? "OrderByDescending" : "OrderBy", query.SortBy);
         return query.Limit is { } limit ? found.Take(limit) : found;
     }
 
@@ -69,7 +70,8 @@ internal sealed class ClientRoad(RealNode node, long start) : Road(node, start)
     {
         var table = TableOf(write.Table);
         if (write.Verb == Verb.Delete) await table.DeleteAsync(write.Key!);
-        else if (write.Verb != Verb.Update) return (await (write.Verb == Verb.Insert ? table.InsertAsync(EntryOf(write)) : table.UpsertAsync(EntryOf(write)))).Written[0].ToString()!;
+        else if (write.Verb == Verb.Insert) return (await table.InsertAsync(EntryOf(write))).Written[0].ToString()!;
+        else if (write.Verb == Verb.Upsert) return (await table.UpsertAsync(EntryOf(write))).Written[0].ToString()!;
         else if (!await table.UpdateAsync(write.Key!, patch => Fill(patch, write))) throw new Refusal(404, write.ToString(), "false");
         return write.Key!;
     }
@@ -92,7 +94,8 @@ internal sealed class ClientRoad(RealNode node, long start) : Road(node, start)
 
     private static Expression Predicate(Filter filter)
     {
-        if (filter is Filter.Pair pair) return Expression.MakeBinary(pair.IsAnd ? ExpressionType.AndAlso : ExpressionType.OrElse, Predicate(pair.Left), Predicate(pair.Right));
+        if (filter is Filter.Pair pair)
+            return Expression.MakeBinary(pair.IsAnd ? ExpressionType.AndAlso : ExpressionType.OrElse, Predicate(pair.Left), Predicate(pair.Right));
         var one = (Filter.Comparison)filter;
         var property = Expression.Property(Record, PropertyOf(one.Path));
         var value = Expression.Constant(one.Value.Deserialize(property.Type), property.Type);
@@ -108,7 +111,8 @@ internal sealed class ClientRoad(RealNode node, long start) : Road(node, start)
         };
     }
 
-    private static PropertyInfo PropertyOf(string attribute) => typeof(Entry).GetProperty(attribute, BindingFlags.Public | BindingFlags.Instance | BindingFlags.IgnoreCase)!;
+    private static PropertyInfo PropertyOf(string attribute) =>
+        typeof(Entry).GetProperty(attribute, BindingFlags.Public | BindingFlags.Instance | BindingFlags.IgnoreCase)!;
 
     /// <summary>Calls a method whose first argument is a lambda that names a property.</summary>
     private static object Call(object target, Type type, string method, string attribute, params object?[] more)
@@ -132,6 +136,6 @@ internal sealed class ClientRoad(RealNode node, long start) : Road(node, start)
     private ITable<Entry> TableOf(Table table) => Node.Client.Table<Entry>(table.Name);
 
     internal sealed record Entry(
-        string? Id, string? Name, int? Count, string[]? Tags, string? TeamId, JsonElement? Photo, double? Until, string? Secret, bool? Open, DateTimeOffset? Day,
-        byte[]? Raw, JsonElement? Address, JsonElement? Extra);
+        string? Id, string? Name, int? Count, string[]? Tags, string? TeamId, JsonElement? Photo, double? Until, string? Secret, bool? Open,
+        DateTimeOffset? Day, byte[]? Raw, JsonElement? Address, JsonElement? Extra);
 }

@@ -41,10 +41,12 @@ internal sealed class OperationsRoad(RealNode node, long start) : Road(node, sta
         return Verb.Update;
     }
 
+    private static string NameOf(Write write) => write.Verb.ToString().ToLowerInvariant();
+
     private object Operation(Write write) => write switch
     {
         { Verb: Verb.Delete } => new { operation = "delete", table = write.Table.Name, ids = new[] { write.Table.Key(write.Key!) } },
-        { Expires: null } => new { operation = write.Verb.ToString().ToLowerInvariant(), table = write.Table.Name, records = new[] { Sent(write) } },
-        _ => new { operation = write.Verb.ToString().ToLowerInvariant(), table = write.Table.Name, records = new[] { Sent(write) }, expiresAt = TimeOf(write.Expires) },
+        { Expires: null } => new { operation = NameOf(write), table = write.Table.Name, records = new[] { Sent(write) } },
+        _ => new { operation = NameOf(write), table = write.Table.Name, records = new[] { Sent(write) }, expiresAt = TimeOf(write.Expires) },
     };
 }

@@ -31,7 +31,8 @@ internal sealed class RestRoad(RealNode node, long start) : Road(node, start)
     {
         var write = writes[0];
         if (write.Verb == Verb.Insert) return JsonElement.Parse(await Node.RestAsync("POST", PathOf(write.Table, null), Sent(write))).ToString();
-        await Node.RestAsync(write.Verb.ToString().ToUpperInvariant(), PathOf(write.Table, write.Key), write.Verb == Verb.Delete ? null : Sent(write, withKey: false));
+        var body = write.Verb == Verb.Delete ? null : Sent(write, withKey: false);
+        await Node.RestAsync(write.Verb.ToString().ToUpperInvariant(), PathOf(write.Table, write.Key), body);
         return write.Key!;
     }
 

@@ -53,7 +53,8 @@ internal abstract class Road(RealNode node, long start)
         {
             ("photo", _) => SomeBlob,
             ("until", JsonValueKind.Number) => Json.Of((member.Value.GetDouble() - start) / 1000),
-            ("day", JsonValueKind.String) => Json.Of(member.Value.GetDateTimeOffset().UtcDateTime.ToString("yyyy-MM-ddTHH:mm:ss.fffZ", CultureInfo.InvariantCulture)),
+            ("day", JsonValueKind.String) =>
+                Json.Of(member.Value.GetDateTimeOffset().UtcDateTime.ToString("yyyy-MM-ddTHH:mm:ss.fffZ", CultureInfo.InvariantCulture)),
             _ => member.Value,
         }));
 
@@ -77,9 +78,10 @@ internal abstract class Road(RealNode node, long start)
     }
 
     /// <summary>The key from the answer to a write of the operations API.</summary>
-    protected static string KeyOf(Write write, JsonElement answer) => write.Verb is Verb.Insert or Verb.Update && answer.GetProperty("skipped_hashes").GetArrayLength() > 0
-        ? throw new Refusal(409, write.ToString(), answer.ToString())
-        : write.Key ?? answer.GetProperty(write.Verb == Verb.Insert ? "inserted_hashes" : "upserted_hashes")[0].ToString();
+    protected static string KeyOf(Write write, JsonElement answer) =>
+        write.Verb is Verb.Insert or Verb.Update && answer.GetProperty("skipped_hashes").GetArrayLength() > 0
+            ? throw new Refusal(409, write.ToString(), answer.ToString())
+            : write.Key ?? answer.GetProperty(write.Verb == Verb.Insert ? "inserted_hashes" : "upserted_hashes")[0].ToString();
 
     private static object Condition(Filter filter) => filter switch
     {

@@ -73,7 +73,8 @@ internal sealed class ScriptRoad(RealNode node, long start) : Road(node, start)
         return Verb.Put;
     }
 
-    public async Task<string> BlobAsync(Table table, string key) => (await CallAsync(new { call = "blob", table = table.Name, id = table.Key(key) })).ToString();
+    public async Task<string> BlobAsync(Table table, string key) =>
+        (await CallAsync(new { call = "blob", table = table.Name, id = table.Key(key) })).ToString();
 
     private async Task<JsonElement> CallAsync(object call) => JsonElement.Parse(await Node.RestAsync("POST", "/Script/", call)).Member("result");
 }

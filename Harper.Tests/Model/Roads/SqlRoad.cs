@@ -7,8 +7,11 @@ namespace Harper.Tests.Model.Roads;
 /// <summary>SQL, with names in backticks or double quotes, and values as parameters or literals.</summary>
 internal sealed class SqlRoad(RealNode node, long start) : Road(node, start)
 {
+    private static readonly Dictionary<string, string> Operators =
+        new() { ["eq"] = "=", ["ne"] = "<>", ["lt"] = "<", ["le"] = "<=", ["gt"] = ">", ["ge"] = ">=" };
+
     public override bool Expresses(Write[] writes) =>
-        writes is [{ HasBlob: false, Adds: false, Expires: null } and ({ Verb: Verb.Insert or Verb.Delete } or { Verb: Verb.Update }) and ({ Values.Count: > 0 } or { Verb: Verb.Delete })];
+        writes is [{ Verb: Verb.Delete } or { Verb: Verb.Insert or Verb.Update, Values.Count: > 0, HasBlob: false, Adds: false, Expires: null }];
 
     /// <summary>SQL compares a list as a whole, and has joins in place of relationships.</summary>
     public override bool Expresses(Query query) =>
@@ -21,8 +24,11 @@ internal sealed class SqlRoad(RealNode node, long start) : Road(node, start)
         var names = values.Keys.Select(name => $"`{name}`").ToList();
         var answer = await (write.Verb switch
         {
-            Verb.Insert => RunAsync($"INSERT INTO `{write.Table}` ({string.Join(", ", names)}) VALUES ({string.Join(", ", names.Select(_ => "?"))})", [.. values.Values]),
-            Verb.Update => RunAsync($"UPDATE `{write.Table}` SET {string.Join(", ", names.Select(name => name + " = ?"))} WHERE id = ?", [.. values.Values, write.Table.Key(write.Key!)]),
+            Verb.Insert => RunAsync(
+                $"INSERT INTO `{write.Table}` ({string.Join(", ", names)}) VALUES ({string.Join(", ", names.Select(_ => "?"))})", [.. values.Values]),
+            Verb.Update => RunAsync(
+                $"UPDATE `{write.Table}` SET {string.Join(", ", names.Select(name => name + " = ?"))} WHERE id = ?",
+                [.. values.Values, write.Table.Key(write.Key!)]),
             _ => RunAsync($"DELETE FROM `{write.Table}` WHERE id = ?", [write.Table.Key(write.Key!)]),
         });
         if (write.Verb == Verb.Update && answer.GetProperty("update_hashes").GetArrayLength() == 0) throw new Refusal(404, write.ToString(), answer.ToString());
@@ -42,7 +48,8 @@ internal sealed class SqlRoad(RealNode node, long start) : Road(node, start)
     {
         List<JsonElement> parameters = [];
         var sql = $"{head} FROM `{query.Table}`{(query.Filter is null ? "" : " WHERE " + Spell(query.Filter))}"
-            + $"{(query.SortBy is null ? "" : $" ORDER BY {Column(query.SortBy)}{(query.Descending ? " DESC" : "")}")}{(query.Limit is null ? "" : $" LIMIT {query.Limit}")}";
+            + (query.SortBy is null ? "" : $" ORDER BY {Column(query.SortBy)}{(query.Descending ? " DESC" : "")}")
+            + (query.Limit is null ? "" : $" LIMIT {query.Limit}");
         return RunAsync(sql, parameters);
 
         string Spell(Filter filter) => filter switch
@@ -50,8 +57,7 @@ internal sealed class SqlRoad(RealNode node, long start) : Road(node, start)
             Filter.Pair pair => $"({Spell(pair.Left)} {pair.Operator} {Spell(pair.Right)})",
             Filter.Comparison one when one.Value.IsNull() => $"{Column(one.Path)} IS NOT NULL",
             Filter.Comparison { Comparator: "sw" or "ct" } one => $"INSTR({Column(one.Path)}, {Value(one.Value)}) {(one.Comparator == "sw" ? "= 1" : "> 0")}",
-            Filter.Comparison one =>
-                $"{Column(one.Path)} {one.Comparator switch { "eq" => "=", "ne" => "<>", "lt" => "<", "le" => "<=", "gt" => ">", _ => ">=" }} {Value(one.Value)}",
+            Filter.Comparison one => $"{Column(one.Path)} {Operators[one.Comparator]} {Value(one.Value)}",
             _ => throw new ArgumentOutOfRangeException(nameof(filter)),
         };
 
@@ -59,7 +65,8 @@ internal sealed class SqlRoad(RealNode node, long start) : Road(node, start)
 
         string Value(JsonElement value)
         {
-            if (query.Spelling % 2 == 1) return value.ValueKind == JsonValueKind.String ? $"'{value.GetString()!.Replace("'", "''", StringComparison.Ordinal)}'" : value.GetRawText();
+            if (query.Spelling % 2 == 1)
+                return value.ValueKind == JsonValueKind.String ? $"'{value.GetString()!.Replace("'", "''", StringComparison.Ordinal)}'" : value.GetRawText();
             parameters.Add(value);
             return "?";
         }

@@ -21,21 +21,23 @@ internal sealed record Nonsense(char Node, Table Table, string Method, string? P
     ];
 
     private static readonly string[] UrlPieces =
-        ["name", "count", "tags", "team", "twice", "photo", "day", ".", "=", "!=", "=gt=", "==", "*", "&", "|", "(", ")", "{", "}", ",", "sort(", "select(", "limit(", "-1", "null", "%", "%00", "1e999"];
+        "name count tags team twice photo day . = != =gt= == * & | ( ) { } , sort( select( limit( -1 null % %00 1e999".Split(' ');
 
-    private static readonly JsonElement[] Junk = [.. Json.Parse("""[null, true, -1, 1e300, "", "*", "twice", "team", "photo", [], [[]], [null], {}, {"a": 1}]"""), Json.Of(new string('x', 3000))];
+    private static readonly JsonElement[] Junk =
+        [.. Json.Parse("""[null, true, -1, 1e300, "", "*", "twice", "team", "photo", [], [[]], [null], {}, {"a": 1}]"""), Json.Of(new string('x', 3000))];
 
     public static Nonsense Draw(Dice dice)
     {
         var (node, table) = (dice.Node(), dice.Table());
         var search = OperationsRoad.Search(dice.Query(table));
+        var (body, pieces) = (JsonElement.Parse(dice.Pick(EmptyBodies)), string.Concat(dice.Many(1, 6, () => dice.Pick(UrlPieces))));
         return (table.IsDeclared ? dice.Below(5) : dice.Below(2)) switch
         {
             0 => new(node, table, "POST", null, Spoil(search, dice), MustBeRefused: false),
-            1 => new(node, table, "POST", null, Json.Text(Json.Of(search).ToValues().SetItems(JsonElement.Parse(dice.Pick(EmptyBodies)).ToValues())), MustBeRefused: true),
-            2 => new(node, table, "QUERY", $"/{table}/", dice.Pick(EmptyBodies), MustBeRefused: true),
+            1 => new(node, table, "POST", null, Json.Text(Json.Of(search).ToValues().SetItems(body.ToValues())), MustBeRefused: true),
+            2 => new(node, table, "QUERY", $"/{table}/", body.GetRawText(), MustBeRefused: true),
             3 => new(node, table, "DELETE", $"/{table}/?{dice.Pick(EmptyUrls)}", null, MustBeRefused: true),
-            _ => new(node, table, "GET", $"/{table}/{dice.Pick("?", "?", "")}{string.Concat(dice.Many(1, 6, () => dice.Pick(UrlPieces)))}", null, MustBeRefused: false),
+            _ => new(node, table, "GET", $"/{table}/{dice.Pick("?", "?", "")}{pieces}", null, MustBeRefused: false),
         };
     }
 
@@ -56,6 +58,7 @@ internal sealed record Nonsense(char Node, Table Table, string Method, string? P
         return root.ToJsonString();
 
         static IEnumerable<JsonNode> Within(JsonNode node) =>
-            (node is JsonObject members ? members.Select(member => member.Value) : node as JsonArray ?? []).OfType<JsonNode>().SelectMany(child => Within(child).Prepend(child));
+            (node is JsonObject members ? members.Select(member => member.Value) : node as JsonArray ?? [])
+                .OfType<JsonNode>().SelectMany(child => Within(child).Prepend(child));
     }
 }

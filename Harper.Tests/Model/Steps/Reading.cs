@@ -14,7 +14,8 @@ internal sealed record Read(char Node, Table Table, string Key) : StepAt(Node)
         {
             var (road, answer) = (world.By(via, Node), Json.Null);
             if (!await World.DemandAsync(async () => answer = await road.GetAsync(Table, Key), Table)) continue;
-            if (World.Compare(road, expected, answer.IsNull() ? [] : [answer]) is { } difference) throw new Difference(Law.RoadsAgree, $"by {via}: {difference}");
+            if (World.Compare(road, expected, answer.IsNull() ? [] : [answer]) is { } difference)
+                throw new Difference(Law.RoadsAgree, $"by {via}: {difference}");
         }
     }
 
@@ -33,7 +34,8 @@ internal sealed record Search(char Node, Query Query) : StepAt(Node)
             if (!await World.DemandAsync(async () => answer = await road.SearchAsync(Query), Query.Table)) continue;
 
             // A limit may cut between records that sort alike, so the values say whether the right ones came.
-            var expected = Query.Limit is null ? found : found.Where(record => answer.EnumerateArray().Any(seen => seen.Member("id").ToString() == record.Key)).ToDictionary();
+            var keys = answer.EnumerateArray().Select(record => record.Member("id").ToString());
+            var expected = Query.Limit is null ? found : found.Where(record => keys.Contains(record.Key)).ToDictionary();
             if ((World.Compare(road, expected, answer.EnumerateArray()) ?? CompareOrder(road, found.Values, answer)) is { } difference)
                 throw new Difference(Law.RoadsAgree, $"by {via}: {difference}");
         }
@@ -49,7 +51,8 @@ internal sealed record Search(char Node, Query Query) : StepAt(Node)
         var values = found.Select(record => record.Member(name)).ToLookup(value => value.IsNull());
         var sorted = values[false].Order(Comparer<JsonElement>.Create((one, other) => Query.Descending ? Json.Compare(other, one) : Json.Compare(one, other)));
         var all = road.SortsMissingFirst && !Query.Descending ? values[true].Concat(sorted) : sorted.Concat(values[true]);
-        var (expected, seen) = (Json.Of(all.Take(Query.Limit ?? int.MaxValue)), Json.Of(answer.EnumerateArray().Select(record => road.Seen(record).Member(name))));
+        var expected = Json.Of(all.Take(Query.Limit ?? int.MaxValue));
+        var seen = Json.Of(answer.EnumerateArray().Select(record => road.Seen(record).Member(name)));
         return JsonElement.DeepEquals(expected, seen) ? null : $"expected the order {expected}, but saw {seen}";
     }
 }

@@ -68,7 +68,9 @@ internal sealed record Pry(char Node, Table Table) : StepAt(Node)
         {
             var answer = "";
             var refusal = await World.AttemptAsync(
-                async () => answer = request is string path ? await node.RestAsync("GET", path, user: Clerk.Name) : (await node.DoAsync(request, Clerk.Name)).GetRawText(), Table);
+                async () => answer = request is string path
+                    ? await node.RestAsync("GET", path, user: Clerk.Name)
+                    : (await node.DoAsync(request, Clerk.Name)).GetRawText(), Table);
             var tells = refusal is null && (closed.Contains(request) || keys.Any(key => answer.Contains($"\"id\":{key}", StringComparison.Ordinal)));
             if (tells || (refusal?.Answer ?? answer).Contains(Shop.Secret, StringComparison.Ordinal))
                 throw new Difference(Law.RolesLearnNothing, $"{Json.Text(request)} answered {refusal?.Answer ?? answer}");

@@ -39,7 +39,8 @@ internal sealed class Subscriber(Via via, Query query, string user = "admin") : 
         {
             // A stream may end while a node is away. Its reader then comes back, as a browser does.
             if (Listening.IsCompleted) await ConnectAsync(world, Node);
-            await UntilAsync(() => (difference = World.Compare(world.By(via, Node), expected, Records.Values)) is null || Listening.IsCompleted, world.Patience);
+            var road = world.By(via, Node);
+            await UntilAsync(() => (difference = World.Compare(road, expected, Records.Values)) is null || Listening.IsCompleted, world.Patience);
             if (difference is null) return;
             if (!Listening.IsCompleted) break;
         }

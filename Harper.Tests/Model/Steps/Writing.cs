@@ -27,7 +27,8 @@ internal sealed record Commit(char Node, Via Via, params Write[] Writes) : StepA
         if (!isValid) throw new Difference(Law.InvalidRequestsAreRefused, $"{Node} took it");
         if (writes is [{ Key: null, Table: var table }])
         {
-            if (!world.Real.GeneratedKeys.Add((table, key)) || expected.Get(Node, table, key) is not null) throw new Difference(Law.GeneratedKeysAreNew, $"{key} was used before");
+            if (!world.Real.GeneratedKeys.Add((table, key)) || expected.Get(Node, table, key) is not null)
+                throw new Difference(Law.GeneratedKeysAreNew, $"{key} was used before");
             world.LastGenerated[table] = key;
         }
         foreach (var write in writes) expected.Apply(Node, write with { Key = write.Key ?? key });
@@ -41,7 +42,8 @@ internal sealed record Commit(char Node, Via Via, params Write[] Writes) : StepA
             .. Writes.SelectMany(write => write.Values.Keys.Select(name => Replace(write, write with { Values = write.Values.Remove(name) }))),
             .. Writes.Where(write => write.Expires is not null).Select(write => Replace(write, write with { Expires = null })),
         ];
-        return simpler.Where(writes => writes.Length > 0 && Vias.That(road => road.Expresses(writes)).Contains(Via)).Select(writes => this with { Writes = writes });
+        return simpler.Where(writes => writes.Length > 0 && Vias.That(road => road.Expresses(writes)).Contains(Via))
+            .Select(writes => this with { Writes = writes });
 
         Write[] Replace(Write write, Write by) => [.. Writes.Select(other => ReferenceEquals(other, write) ? by : other)];
     }
