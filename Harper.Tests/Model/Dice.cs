@@ -16,7 +16,7 @@ internal sealed class Dice(int seed)
 
     public List<Field> Fields { get; } = [];
 
-    public List<string> Keys { get; } = ["a", "b"];
+    public List<string> Keys { get; } = ["a"];
 
     public string Nodes { get; set; } = RealCluster.FirstNodes;
 

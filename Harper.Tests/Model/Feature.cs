@@ -15,27 +15,33 @@ internal sealed record Feature(string Name, int Odds, Action<Dice> Prepare, para
         new("records", 1, dice => Use(dice, dice.Pick(Shop.Item, Shop.Item, Shop.Plain, Shop.Loose), dice.Many(1, 3, () => dice.Pick(Shop.Fields))),
             Write, Write, Write, Search, Search, dice => dice.Table() is var table ? new Read(dice.Node(), table, dice.Key(table)) : null),
         new("odd keys", 8, dice => dice.Keys.Add(dice.Pick("a.json", "a.name", "x/y", "1", "ü %"))),
+        new("a second record", 2, dice => dice.Keys.AddRange("b", dice.Pick("b", "c"))),
         new("counters", 5, dice => dice.Fields.Add(Shop.Count)),
         new("relationships", 6, dice => Use(dice, Shop.Team, Shop.TeamId, Shop.Count), Search),
         new("transactions", 4, Nothing, Transaction),
         new("deleting by query", 5, Nothing, DeleteFound),
         new("writing back", 5, dice => dice.Fields.Add(dice.Pick(Shop.Photo, dice.Pick(Shop.Fields))), WriteBack),
         new("generated keys", 8, dice => Use(dice, Shop.Ticket), GenerateKey, GenerateKey,
-            dice => dice.Commit(dice.Write(Shop.Ticket, dice.Pick(Commit.LastKey, Commit.NextKey)))),
+            dice => dice.Commit(dice.Write(Shop.Ticket, dice.Pick(Commit.LastKey, Commit.NextKey)))) { Opening = [GenerateKey], Ending = [GenerateKey] },
         new("expiry", 4, dice => Use(dice, dice.Pick(Shop.Session, Shop.Token), Shop.Until).Expires = dice.OneIn(2),
-            _ => new TimePasses(), _ => new TimePasses(), dice => new Sweep(dice.Node(), dice.Table())),
-        new("crossing writes", 3, Nothing, dice => dice.Tables.Contains(Shop.Spread) ? null : new Stall(), Write, dice => dice.OneIn(3) ? new Heal() : null),
-        new("subscribers", 5, Nothing, Subscribe, dice => new SubscriberMoves(dice.Node())),
+            TimePasses, TimePasses) { Ending = [TimePasses, TimePasses] },
+        new("crossing writes", 3, Nothing, Write, Write, dice => dice.OneIn(2) ? Stall(dice) : new Heal()) { Opening = [Stall] },
+        new("subscribers", 5, Nothing, Subscribe, dice => new SubscriberMoves(dice.Node())) { Opening = [Subscribe] },
         new("roles", 12, dice => dice.Fields.Add(Shop.Hidden),
             dice => new Pry(dice.Node(), dice.Table()), dice => dice.OneIn(3) ? new RightsEnd(dice.Node()) : null),
         new("nonsense", 8, Nothing, Nonsense.Draw),
         new("loads and exports", 20, dice => dice.Fields.Add(Shop.Name), Load, dice => new Export(dice.Node(), dice.Table(), dice.Pick("json", "csv"))),
         new("spread tables", 25, dice => Use(dice, Shop.Spread), dice => dice.OneIn(8) ? new ValuesMove(dice.Node()) : null),
-        new("cuts", 100, Nothing, dice => new CutOff(dice.Node()), dice => dice.OneIn(2) ? new Heal() : null),
-        new("deployments", 400, dice => Use(dice, Shop.Item, Shop.Name), dice => new Deploy(dice.Node(), dice.Pick(Enum.GetValues<Release>()))),
-        new("restarts", 400, Nothing, dice => new Stop(dice.Node()), dice => new Start(dice.Node())),
-        new("a new node", 4000, dice => dice.Nodes += "d", _ => new Join('d'), _ => new Join('d')),
+        new("cuts", 100, Nothing, CutOff, dice => dice.OneIn(2) ? new Heal() : null) { Opening = [CutOff] },
+        new("deployments", 400, dice => Use(dice, Shop.Item, Shop.Name), Deploy) { Opening = [Deploy] },
+        new("restarts", 400, Nothing, dice => dice.OneIn(2) ? Stop(dice) : new Heal()) { Opening = [Stop] },
+        new("a new node", 4000, dice => dice.Nodes += "d", _ => new Join('d')) { Ending = [_ => new Join('d')] },
     ];
+
+    /// <summary>Steps that follow the first writes of every history with this feature.</summary>
+    public Func<Dice, Step?>[] Opening { get; init; } = [];
+
+    public Func<Dice, Step?>[] Ending { get; init; } = [];
 
     /// <param name="sure">Features that the history has whatever its seed says.</param>
     public static List<Step> History(int seed, params string[] sure)
@@ -44,7 +50,11 @@ internal sealed record Feature(string Name, int Odds, Action<Dice> Prepare, para
         var chosen = All.Where(feature => dice.OneIn(feature.Odds) || sure.Contains(feature.Name)).ToList();
         foreach (var feature in chosen) feature.Prepare(dice);
         var draws = chosen.SelectMany(feature => feature.Draws).ToArray();
-        return [.. dice.Many(2, 3, () => Draw(Write)), .. dice.Many(4, 10, () => Draw(draws))];
+        return
+        [
+            .. dice.Many(1, 3, () => Draw(Write)), .. chosen.SelectMany(feature => feature.Opening).Select(draw => draw(dice)).OfType<Step>(),
+            .. dice.Many(4, 9, () => Draw(draws)), .. chosen.SelectMany(feature => feature.Ending).Select(draw => draw(dice)).OfType<Step>(),
+        ];
 
         Step Draw(params Func<Dice, Step?>[] among) => dice.Pick(among)(dice) ?? Draw(among);
     }
@@ -55,12 +65,25 @@ internal sealed record Feature(string Name, int Odds, Action<Dice> Prepare, para
 
     private static Dice Use(Dice dice, Table table, params Field[] fields)
     {
+        // Steps meet more often where a history keeps to one table.
+        if (table != Shop.Team && dice.OneIn(2)) dice.Tables.Clear();
         dice.Tables.Add(table);
         dice.Fields.AddRange(fields);
         return dice;
     }
 
     private static Commit? Write(Dice dice) => dice.Table() is var table ? dice.Commit(dice.Write(table, dice.Key(table))) : null;
+
+    private static TimePasses TimePasses(Dice dice) => new(Sweeps: dice.OneIn(2));
+
+    /// <summary>A read of a spread table would wait for its deadline while the network stalls.</summary>
+    private static Stall? Stall(Dice dice) => dice.Tables.Contains(Shop.Spread) ? null : new();
+
+    private static CutOff CutOff(Dice dice) => new(dice.Node());
+
+    private static Stop Stop(Dice dice) => new(dice.Node());
+
+    private static Deploy Deploy(Dice dice) => new(dice.Node(), dice.Pick(Enum.GetValues<Release>()));
 
     private static Search Search(Dice dice) => new(dice.Node(), dice.Query(dice.Table()));
 

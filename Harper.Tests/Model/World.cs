@@ -90,6 +90,17 @@ internal sealed class World(RealCluster real, int patience)
         return JsonElement.DeepEquals(wanted, seen) ? null : $"expected {wanted}, but saw {seen}";
     }
 
+    /// <returns>False: the holders of a spread table were out of reach.</returns>
+    public Task<bool> CompareTableAsync(Law law, char node, Table table) => DemandAsync(
+        async () =>
+        {
+            var (road, expected) = (By(Via.Operations, node), Expected.Search(node, new Query(table)));
+            var answer = await road.SearchAsync(new Query(table));
+            if (Compare(road, expected, answer.EnumerateArray()) is { } difference) throw new Difference(law, $"{table} on {node}: {difference}");
+            foreach (var (key, record) in expected) await CompareBlobAsync(law, node, table, key, record);
+        },
+        table);
+
     /// <summary>The content of a blob, which most answers only describe.</summary>
     public async Task CompareBlobAsync(Law law, char node, Table table, string key, RecordValues expected)
     {
@@ -112,13 +123,10 @@ internal sealed class World(RealCluster real, int patience)
 
     private async Task AuditAsync()
     {
-        foreach (var (node, table) in Expected.Nodes.SelectMany(node => Expected.Written.Select(record => (node, record.Table)).Distinct()))
+        foreach (var (node, table) in Expected.Nodes.SelectMany(node => Expected.Tables.Select(table => (node, table))))
         {
-            var (road, expected, answer) = (By(Via.Operations, node), Expected.Search(node, new Query(table)), Json.Null);
-            if (!await Wait.TryUntilAsync(() => DemandAsync(async () => answer = await road.SearchAsync(new Query(table)), table)))
+            if (!await Wait.TryUntilAsync(() => CompareTableAsync(Law.NodesEndEqual, node, table)))
                 throw new Difference(Law.NodesEndEqual, $"{node} cannot read {table}, although all nodes run");
-            if (Compare(road, expected, answer.EnumerateArray()) is { } difference) throw new Difference(Law.NodesEndEqual, $"{table} on {node}: {difference}");
-            foreach (var (key, record) in expected) await CompareBlobAsync(Law.NodesEndEqual, node, table, key, record);
         }
         foreach (var subscriber in Subscribers) await subscriber.CompareAsync(this);
     }

@@ -27,6 +27,8 @@ internal sealed class ExpectedCluster(string names)
     /// <summary>Every record that was written, whether it still exists or not.</summary>
     public IEnumerable<(Table Table, string Key)> Written => _facts.OfType<Change>().Select(change => (change.Table, change.Key)).Distinct();
 
+    public IEnumerable<Table> Tables => Written.Select(record => record.Table).Distinct();
+
     public bool Runs(char node) => _known.ContainsKey(node) && !Stopped.Contains(node);
 
     public void Add(char node) => _known[node] = [];

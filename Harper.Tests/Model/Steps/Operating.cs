@@ -46,19 +46,6 @@ internal sealed record Stop(char Node) : StepAt(Node)
     public override string ToString() => $"{Node} stops";
 }
 
-internal sealed record Start(char Node) : Step
-{
-    public override bool Applies(World world) => world.Expected.Stopped.Contains(Node);
-
-    public override async Task RunAsync(World world)
-    {
-        await world.Real[Node].StartAsync();
-        world.Expected.Stopped.Remove(Node);
-    }
-
-    public override string ToString() => $"{Node} starts";
-}
-
 /// <summary>Mends the network, and starts the nodes that were stopped.</summary>
 internal sealed record Heal : Step
 {
@@ -70,7 +57,8 @@ internal sealed record Heal : Step
         expected.CutOff.Clear();
         real.Links.Release();
         world.IsStalled = false;
-        foreach (var node in expected.Stopped.ToList()) await new Start(node).RunAsync(world);
+        foreach (var node in expected.Stopped) await real[node].StartAsync();
+        expected.Stopped.Clear();
     }
 
     public override string ToString() => "all nodes run and reach each other";
@@ -105,26 +93,28 @@ internal sealed record Deploy(char Node, Release Release) : StepAt(Node)
 }
 
 /// <summary>No sum of these steps comes near a time of expiry, so the seconds that a history really takes do not count.</summary>
-internal sealed record TimePasses : Step
+/// <param name="Sweeps">The nodes then look for expired records, as their timers do at intervals. That must change no answer.</param>
+internal sealed record TimePasses(bool Sweeps) : Step
 {
     private const int Seconds = 700;
 
-    public override Task RunAsync(World world)
+    public override async Task RunAsync(World world)
     {
         world.Real.Clock.Move(TimeSpan.FromSeconds(Seconds));
         world.Expected.Now += Seconds;
-        return Task.CompletedTask;
+        foreach (var node in world.Expected.Nodes.Where(world.Expected.Runs))
+        {
+            foreach (var table in world.Expected.Tables)
+            {
+                if (Sweeps) await world.Real[node].Data!.CommitAsync(new CommitRequest.Evict(new(table.Name), 1000));
+                await world.CompareTableAsync(Law.RoadsAgree, node, table);
+            }
+        }
     }
 
-    public override string ToString() => $"{Seconds} s pass";
-}
+    public override IEnumerable<Step> Simpler() => Sweeps ? [new TimePasses(Sweeps: false)] : [];
 
-/// <summary>What a node's timer does at intervals. It must change no answer.</summary>
-internal sealed record Sweep(char Node, Table Table) : StepAt(Node)
-{
-    public override Task RunAsync(World world) => world.Real[Node].Data!.CommitAsync(new CommitRequest.Evict(new(Table.Name), 1000));
-
-    public override string ToString() => $"{Node} looks for expired records in {Table}";
+    public override string ToString() => $"{Seconds} s pass{(Sweeps ? ", and the nodes look for expired records" : "")}";
 }
 
 /// <summary>Gives the nodes time to drop the values that they need not hold. Some records stay everywhere, so the wait may be in vain.</summary>
