@@ -14,7 +14,7 @@ internal sealed record Feature(string Name, int Odds, Action<Dice> Prepare, para
     [
         new("records", 1, dice => Use(dice, dice.Pick(Shop.Item, Shop.Item, Shop.Plain, Shop.Loose), dice.Many(1, 3, () => dice.Pick(Shop.Fields))),
             Write, Write, Write, Search, Search, dice => dice.Table() is var table ? new Read(dice.Node(), table, dice.Key(table)) : null),
-        new("odd keys", 8, dice => dice.Keys.Add(dice.Pick("a.json", "a.name", "x/y", "1", "ü %"))),
+        new("odd keys", 8, dice => dice.Keys.Add(dice.Pick("package.json", "some.name", "x/y", "1", "ü %"))),
         new("a second record", 2, dice => dice.Keys.AddRange("b", dice.Pick("b", "c"))),
         new("counters", 5, dice => dice.Fields.Add(Shop.Count)),
         new("relationships", 6, dice => Use(dice, Shop.Team, Shop.TeamId, Shop.Count), Search),
