@@ -128,12 +128,11 @@ internal sealed class OriginalNode : NodeProcess
 
     protected override ProcessStartInfo Command()
     {
-        var shortKeys = Path.Combine(Repository.Root, "Harper.Tests", "Original", "short-keys.cjs");
         var (node, program) = Other ?? (Path.Combine(Installation, "node-20"), Path.Combine(Installation, "node_modules", "harperdb", "bin", "harperdb.js"));
-        var start = new ProcessStartInfo(node, ["--require", shortKeys, program]);
+        var start = new ProcessStartInfo(node, ["--require", Preloaded("short-keys.cjs"), program]);
         foreach (var (key, value) in _environment) start.Environment[key] = value;
         // Worker threads get this variable, but not the arguments.
-        start.Environment["NODE_OPTIONS"] = $"--require \"{Path.Combine(Repository.Root, "Harper.Tests", "Original", "code-cache.cjs")}\"";
+        start.Environment["NODE_OPTIONS"] = $"--require \"{Preloaded("code-cache.cjs")}\" --require \"{Preloaded("lazy-modules.cjs")}\"";
         start.Environment["ORIGINAL_INSTALLATION"] = Installation;
         if (ClockAhead != TimeSpan.Zero)
         {
@@ -144,4 +143,6 @@ internal sealed class OriginalNode : NodeProcess
 
         return start;
     }
+
+    private static string Preloaded(string script) => Path.Combine(Repository.Root, "Harper.Tests", "Original", script);
 }
