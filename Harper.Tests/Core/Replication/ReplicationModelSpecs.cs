@@ -36,15 +36,15 @@ public sealed class ReplicationModelSpecs
 
     /// <summary>The copy's last rows were written when its session was gone and the next one streamed already: nobody went on with it.</summary>
     [Fact]
-    public void A_copy_should_go_on_whose_source_was_gone_before_its_last_rows_were_written() => Check(1, sync: true, first: 19418, flows: true, loses: true);
+    public void A_copy_should_go_on_whose_source_was_gone_before_its_last_rows_were_written() =>
+        CheckCase(loses: true, world => world.LoseSourceOfUnwrittenCopy(), world => world.StreamedBesideOrphanedCopy);
 
     /// <summary>
     /// Local writes that went on above lost ones, and what still waited at the peer when it was asked: both hid the loss from everybody (rule 16).
     /// </summary>
-    [Theory]
-    [InlineData(585)]
-    [InlineData(1361)]
-    public void Lost_own_writes_should_come_back_also_when_newer_ones_were_made_before_anybody_was_asked(int seed) => Check(1, sync: false, seed);
+    [Fact]
+    public void Lost_own_writes_should_come_back_also_when_newer_ones_were_made_before_anybody_was_asked() =>
+        CheckCase(loses: false, world => world.LoseWritesAndWriteAgain(), world => world.WroteAboveLostWrites);
 
     /// <summary>A node that lost a write and wrote past it, while its peers had the lost one from each other's rows only.</summary>
     [Fact]
@@ -80,6 +80,25 @@ public sealed class ReplicationModelSpecs
         }
 
         Assert.True(evicted > 100, $"only {evicted} rows were evicted");
+    }
+
+    /// <summary>A seed means another history once the simulation changes. So a cluster at rest is steered towards the case, which must then occur.</summary>
+    /// <param name="loses">True: a node is gone for good, and what it alone had may take a comparison. False: nodes lose what was not synced.</param>
+    private static void CheckCase(bool loses, Action<ReplicationWorld> steer, Func<ReplicationWorld, bool> occurred)
+    {
+        var (seeds, seen) = (LongRun.Scale(20, 1000), 0);
+        for (var seed = 0; seed < seeds; seed++)
+        {
+            var world = new ReplicationWorld(seed, sync: loses, loses: loses);
+            Assert.True(world.Converges(out var why), $"seed {seed}: {why}");
+            world.WriteEverywhere();
+            Assert.True(world.Converges(out why), $"seed {seed}: {why}");
+            steer(world);
+            Assert.True(world.Converges(out why) && (loses || !world.Compared), $"seed {seed}: {why}");
+            if (occurred(world)) seen++;
+        }
+
+        Assert.True(seen >= seeds / 10, $"the case occurred in only {seen} of {seeds} histories");
     }
 
     /// <summary>How many of them needed a comparison.</summary>

@@ -125,6 +125,14 @@ internal sealed class ReplicationWorld
     /// <summary>It took a comparison to make the nodes equal.</summary>
     public bool Compared { get; private set; }
 
+    /// <summary>A session was streaming when a copy turned up whose source is gone for good.</summary>
+    public bool StreamedBesideOrphanedCopy { get; set; }
+
+    /// <summary>A node that had lost own writes made a new one before it asked anybody.</summary>
+    public bool WroteAboveLostWrites { get; private set; }
+
+    public bool IsGone(NodeName name) => !_nodes.Exists(node => node.Self == name);
+
     public Guid NextGuid()
     {
         Span<byte> bytes = stackalloc byte[16];
@@ -172,10 +180,38 @@ internal sealed class ReplicationWorld
         for (var i = 0; i < steps; i++) Step();
     }
 
-    /// <summary>A node that nobody will ever hear of again, with all that it alone had.</summary>
-    public void LoseOne()
+    public void WriteEverywhere() => _nodes.ForEach(WriteNow);
+
+    /// <summary>A node writes, and loses that while its peers take it in. It writes again before any of them hears of it.</summary>
+    public void LoseWritesAndWriteAgain()
     {
-        var gone = _flows?.TakenInParts ?? _nodes[_random.Next(_nodes.Count)];
+        var node = _nodes[_random.Next(_nodes.Count)];
+        WriteNow(node);
+        for (var i = _random.Next(40 * _nodes.Count * _nodes.Count); i > 0; i--) Move();
+        Kill(node);
+        var kept = node.Engine.Positions.Head;
+        WriteNow(node);
+        foreach (var peer in _nodes) peer.CommitSome(_random.Next(2));
+        WroteAboveLostWrites = node.Engine.Positions.Head > kept
+            && _nodes.Exists(peer => peer != node && peer.Engine.Positions.Through.GetValueOrDefault(node.Self) > kept);
+    }
+
+    /// <summary>A node trims what nobody has yet, and is gone for good while the first rows of its copy wait for a receiver's writer.</summary>
+    public void LoseSourceOfUnwrittenCopy()
+    {
+        var source = _nodes[_random.Next(_nodes.Count)];
+        foreach (var session in _sessions.Where(session => session.Sender == source).ToList()) session.Close("cut");
+        WriteNow(source);
+        source.Trim(source.Engine.Positions.Head);
+        source.CommitSome(int.MaxValue);
+        for (var i = 0; i < 5_000 && !_sessions.Exists(session => session.Sender == source && session.HasUnwrittenCopy); i++) Move();
+        LoseOne(source);
+    }
+
+    /// <summary>A node that nobody will ever hear of again, with all that it alone had.</summary>
+    public void LoseOne(SimulatedNode? gone = null)
+    {
+        gone ??= _flows?.TakenInParts ?? _nodes[_random.Next(_nodes.Count)];
         Note($"{gone.Self} is gone for good");
         foreach (var session in _sessions.Where(session => session.Receiver == gone || session.Sender == gone).ToList()) session.Close("gone");
         _nodes.Remove(gone);
@@ -318,6 +354,13 @@ internal sealed class ReplicationWorld
         }
 
         node.Enqueue(new CommitRequest.Local(writes.DrainToImmutable(), "HDB_ADMIN"), _ => { });
+    }
+
+    private void WriteNow(SimulatedNode node)
+    {
+        Time += 2 * ClocksApart;
+        Write(node);
+        node.CommitSome(int.MaxValue);
     }
 
     private void Toggle()

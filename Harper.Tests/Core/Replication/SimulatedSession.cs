@@ -53,6 +53,9 @@ internal sealed class SimulatedSession
 
     public bool IsIdle => _toReceiver.Count == 0 && _unsent.Count == 0 && _toSender.Count == 0 && _receiving.Pending == 0 && _receiving.Phase == ReceivingPhase.Streaming;
 
+    /// <summary>Rows of a copy wait for the writer, and nothing that is stored says yet that a copy has begun.</summary>
+    public bool HasUnwrittenCopy => _receiving is { Phase: ReceivingPhase.Copying, Pending: > 0 } && Receiver.Engine.Positions.Copy is null;
+
     public override string ToString() =>
         $"{Receiver.Self}<-{Sender.Self} {_receiving.Phase}/{_sending?.Phase.ToString() ?? "?"} pending {_receiving.Pending} on the way {_toReceiver.Count}/{_toSender.Count}";
 
@@ -90,6 +93,8 @@ internal sealed class SimulatedSession
     public void On(ReceivingEvent happened)
     {
         if (IsClosed) return;
+        if (_receiving is { Phase: ReceivingPhase.Streaming, HasCopied: false } && Receiver.Engine.Positions.Copy is { } copy && _world.IsGone(copy.Source))
+            _world.StreamedBesideOrphanedCopy = true;
         var (next, effects) = _receiving.On(happened, Receiver.Moment());
         _receiving = next;
         foreach (var effect in effects) Run(effect);
