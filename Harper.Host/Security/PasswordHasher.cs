@@ -17,7 +17,6 @@ internal static class PasswordHasher
 {
     private const string Pbkdf2 = "pbkdf2-sha512";
     private const string Argon2 = "argon2id";
-    private const int Rounds = 210_000;
     private const int MaxRounds = 10_000_000;
     private const int MemoryKiB = 19_456;
     private const int MaxMemoryKiB = 262_144;
@@ -25,6 +24,9 @@ internal static class PasswordHasher
     private const int Lanes = 1;
     private const int SaltBytes = 16;
     private const int HashBytes = 32;
+
+    /// <summary>The cost of new hashes. No setting changes it; only the specs lower it, for the hundreds of nodes in their own process.</summary>
+    public static int Rounds { get; set; } = 210_000;
 
     public static string Hash(string password, PasswordAlgorithm algorithm = PasswordAlgorithm.Pbkdf2)
     {

@@ -123,7 +123,7 @@ public sealed class AuthenticationSpecs : IDisposable
         await _users.EnsureAsync("admin", "secret");
         IPeerCredentials peers = Create(authorizeLocal: false);
         using var flood = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        var waiting = Enumerable.Range(0, 64).Select(_ => _verifier.HashAsync("x", flood.Token)).ToArray();
+        var waiting = Enumerable.Range(0, 64).Select(_ => _verifier.VerifyAsync(CheapPasswords.SlowHash, "x", flood.Token).AsTask()).ToArray();
         try
         {
             Assert.Equal(503, (await Assert.ThrowsAsync<OperationError>(async () => await peers.AuthenticateAsync(Basic("admin", "other"), flood.Token))).Status);

@@ -12,6 +12,9 @@ public sealed class PasswordVerifierSpecs
     private static readonly TimeSpan Memory = TimeSpan.FromSeconds(30);
     private readonly HandMovedTime _time = new();
 
+    [Fact]
+    public void A_node_should_hash_with_the_rounds_that_OWASP_asks_for() => Assert.Equal(210_000, CheapPasswords.RealRounds);
+
     /// <summary>A client that comes again and again is not stalled by a hash every time the memory would have ended.</summary>
     [Fact]
     public void A_password_in_use_should_stay_remembered()
@@ -30,7 +33,7 @@ public sealed class PasswordVerifierSpecs
     public async Task A_password_out_of_use_should_be_forgotten()
     {
         using var verifier = new PasswordVerifier(Memory, _time);
-        var stored = PasswordHasher.Hash(Password);
+        var stored = PasswordHasher.Hash(Password, PasswordAlgorithm.Argon2id);
         verifier.Remember(stored, Password);
         _time.Move(Memory);
         var verified = verifier.VerifyAsync(stored, Password, TestContext.Current.CancellationToken);
@@ -54,8 +57,9 @@ public sealed class PasswordVerifierSpecs
         var known = PasswordHasher.Hash("known");
         verifier.Remember(known, "known");
         var stored = PasswordHasher.Hash(Password);
+        // The first guesses hold the places while the others arrive.
         var guesses = Enumerable.Range(0, PasswordVerifier.MaxWaiting + 36)
-            .Select(i => verifier.VerifyAsync(i % 2 == 0 ? stored : null, $"guess {i}", TestContext.Current.CancellationToken).AsTask()).ToArray();
+            .Select(i => verifier.VerifyAsync(i < PasswordVerifier.AtOnce ? CheapPasswords.SlowHash : i % 2 == 0 ? stored : null, $"guess {i}", TestContext.Current.CancellationToken).AsTask()).ToArray();
         var refused = guesses.Where(guess => guess.IsFaulted).ToArray();
         Assert.Equal(36, refused.Length);
         Assert.All(refused, guess => Assert.Equal((503, 1), (Assert.IsType<OperationError>(guess.Exception!.InnerException).Status, ((OperationError)guess.Exception!.InnerException!).RetryAfterSeconds)));
