@@ -28,6 +28,12 @@ public sealed record TransferParts(ResumableJobs Jobs, IObjectStore Objects, IEx
 /// <summary>Creates the families of operations on this node itself: its users, jobs, logs and configuration.</summary>
 public static class NodeFamilies
 {
+    /// <summary>The form that compiled programs call.</summary>
+    public static IReadOnlyList<IOperationFamily> Create(
+        IDatabaseDirectory databases, TableWrites writes, IJobs jobs, UserParts users, IConfigurationStore configuration, ICsvReader csv,
+        OutboundPolicy outbound, string rootPath, string keys, string? logPath, Action<Utf8JsonWriter> replication) =>
+        Create(databases, writes, jobs, users, configuration, csv, outbound, rootPath, keys, logPath, replication, transfers: null);
+
     /// <param name="transfers">Null: there are no exports and no loads from S3.</param>
     /// <param name="outbound">The addresses that loads may fetch from.</param>
     /// <param name="keys">The folder whose files no operation reads.</param>

@@ -16,6 +16,10 @@ public sealed class SearchSort(ImmutableArray<SortTerm> terms, int? keep, long m
     private readonly List<Entry> _entries = [];
     private long _bytes;
 
+    /// <summary>The form that compiled programs call.</summary>
+    public SearchSort(ImmutableArray<SortTerm> terms, int? keep, long maxBytes)
+        : this(terms, keep, maxBytes, missingLast: false) { }
+
     /// <summary>The memory that the kept records take.</summary>
     public long Bytes => _bytes + 320L * _entries.Count;
 

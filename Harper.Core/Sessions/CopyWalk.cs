@@ -27,6 +27,10 @@ public static class CopyWalk
     /// </summary>
     public const int OrderVersion = 2;
 
+    /// <summary>The form that compiled programs call.</summary>
+    public static CopyChunkRead Next(IReadView view, CopyPlace place, TableFilter filter, bool toOurs, int maxRows, long maxBytes, double since) =>
+        Next(view, place, filter, toOurs, maxRows, maxBytes, since, toV5: null);
+
     /// <param name="since">Rows whose last change is not newer than this are left out.</param>
     /// <param name="toV5">Not null: each row is sent as one change, as v5 needs it.</param>
     public static CopyChunkRead Next(

@@ -8,15 +8,15 @@ using Harper.Storage.Rocks;
 namespace Harper.Tests.Architecture;
 
 /// <summary>
-/// The public members of the product's assemblies as lines of text, one per member, in the form in which <c>released-api.txt</c> keeps them. What the compiler
-/// adds to records (equality, copying, printing) is left out.
+/// The public members of the server's assemblies as lines of text, one per member, in the form in which <c>released-surface.txt</c> keeps them. What the
+/// compiler adds to records (equality, copying, printing) is left out.
 /// </summary>
 internal static class PublicSurface
 {
     private const BindingFlags Declared = BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Instance | BindingFlags.Static | BindingFlags.DeclaredOnly;
 
     private static readonly HashSet<string> OfRecords =
-        ["Equals", "GetHashCode", "ToString", "PrintMembers", "<Clone>$", "Deconstruct", "op_Equality", "op_Inequality", "EqualityContract", "CompareTo"];
+        ["Equals", "GetHashCode", "ToString", "PrintMembers", "<Clone>$", "op_Equality", "op_Inequality", "EqualityContract", "CompareTo"];
 
     private static readonly Assembly[] Products =
         [
@@ -25,10 +25,10 @@ internal static class PublicSurface
 
     public static IEnumerable<Type> Types() => Products.SelectMany(assembly => assembly.GetExportedTypes()).OrderBy(type => type.FullName, StringComparer.Ordinal);
 
-    /// <summary>Each way to use a member once: a method with the types of its parameters, and once more without those that a caller may leave out.</summary>
-    public static IEnumerable<string> Members(Type type) => type.GetMembers(Declared).Where(IsOpen).SelectMany(Lines).Distinct().Order(StringComparer.Ordinal);
+    /// <summary>Whole signatures. A question mark follows a parameter that a caller may leave out.</summary>
+    public static IEnumerable<string> Members(Type type) => type.GetMembers(Declared).Where(IsOpen).Select(Line).Distinct().Order(StringComparer.Ordinal);
 
-    private static bool IsOpen(MemberInfo member) => !OfRecords.Contains(member.Name) && !member.IsDefined(typeof(CompilerGeneratedAttribute)) && member switch
+    private static bool IsOpen(MemberInfo member) => !OfRecords.Contains(member.Name) && member switch
     {
         ConstructorInfo constructor => IsOpen(constructor) && !IsCopy(constructor),
         MethodInfo method => IsOpen(method) && !(method.IsSpecialName && !method.Name.StartsWith("op_", StringComparison.Ordinal)),
@@ -43,31 +43,32 @@ internal static class PublicSurface
     private static bool IsCopy(ConstructorInfo constructor) =>
         constructor.GetParameters() is [var only] && only.ParameterType == constructor.DeclaringType;
 
-    private static IEnumerable<string> Lines(MemberInfo member) => member switch
+    private static string Line(MemberInfo member) => member switch
     {
-        MethodBase method => Calls(method),
-        PropertyInfo property => Accessors(property),
-        _ => [member.Name],
+        ConstructorInfo constructor => $".ctor({Parameters(constructor.GetParameters())})",
+        MethodInfo method => $"{method.Name}{Arguments(method.GetGenericArguments())}({Parameters(method.GetParameters())}): {Result(method)}",
+        PropertyInfo property => Line(property),
+        FieldInfo { IsLiteral: true, DeclaringType.IsEnum: true } value => $"{value.Name} = {value.GetRawConstantValue()}",
+        FieldInfo field => $"{field.Name}: {(field.IsStatic ? "static " : "")}{Name(field.FieldType)}",
+        _ => $"{member.Name}: event {Name(((EventInfo)member).EventHandlerType!)}",
     };
 
-    private static IEnumerable<string> Calls(MethodBase method)
+    private static string Line(PropertyInfo property)
     {
-        var parameters = method.GetParameters();
-        var names = parameters.Select(parameter => Name(parameter.ParameterType)).ToList();
-        for (var count = names.Count; count >= 0; count--)
-        {
-            yield return $"{method.Name}({string.Join(", ", names.Take(count))})";
-            if (count == 0 || !parameters[count - 1].IsOptional) yield break;
-        }
+        var accessors = property.GetAccessors(nonPublic: true).Where(IsOpen).ToList();
+        var names = accessors.Select(accessor => accessor.ReturnType != typeof(void) ? "get"
+            : accessor.ReturnParameter.GetRequiredCustomModifiers().Contains(typeof(IsExternalInit)) ? "init" : "set");
+        var index = property.GetIndexParameters() is { Length: > 0 } parameters ? $"[{Parameters(parameters)}]" : "";
+        return $"{property.Name}{index} {string.Join(' ', names.Order())}: {(accessors[0].IsStatic ? "static " : "")}{Name(property.PropertyType)}";
     }
 
-    private static IEnumerable<string> Accessors(PropertyInfo property)
-    {
-        if (property.GetMethod is { } get && IsOpen(get)) yield return $"{property.Name} get";
-        if (property.SetMethod is { } set && IsOpen(set)) yield return $"{property.Name} set";
-    }
+    private static string Result(MethodInfo method) => (method.IsStatic ? "static " : "") + Name(method.ReturnType);
 
-    private static string Name(Type type) => type.IsGenericType
-        ? $"{type.Name.Split('`')[0]}<{string.Join(", ", type.GetGenericArguments().Select(Name))}>"
-        : type.HasElementType ? Name(type.GetElementType()!) + type.Name[^1] : type.Name;
+    private static string Parameters(ParameterInfo[] parameters) => string.Join(", ", parameters.Select(parameter =>
+        $"{(parameter.IsOut ? "out " : parameter.IsIn ? "in " : "")}{Name(parameter.ParameterType)} {parameter.Name}{(parameter.IsOptional ? "?" : "")}"));
+
+    private static string Arguments(Type[] types) => types is [] ? "" : $"<{string.Join(", ", types.Select(Name))}>";
+
+    private static string Name(Type type) =>
+        type.HasElementType ? Name(type.GetElementType()!) + (type.IsArray ? "[]" : type.Name[^1..]) : type.Name.Split('`')[0] + Arguments(type.GetGenericArguments());
 }

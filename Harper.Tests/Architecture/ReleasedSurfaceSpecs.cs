@@ -4,8 +4,8 @@ using Xunit;
 namespace Harper.Tests.Architecture;
 
 /// <summary>
-/// Programs written against a released version go on compiling: every public type and member that a release had is still there, under its namespace. A member may
-/// gain parameters that callers can leave out. <c>HARPER_RELEASE=1</c> adds to the list what a new release promises.
+/// Programs that were compiled against a released version go on working: every public type and member that a release had is still there, under its namespace
+/// and with its whole signature. A new parameter needs a new overload. <c>HARPER_RELEASE=1</c> adds to the list what a new release promises.
 /// </summary>
 public sealed class ReleasedSurfaceSpecs
 {
@@ -22,7 +22,7 @@ public sealed class ReleasedSurfaceSpecs
             let now = today.GetValueOrDefault(type.Key)
             from member in now is null ? ["(the type itself)"] : type.Value.Except(now)
             select $"{type.Key}: {member}";
-        Assert.Empty(missing);
+        Assert.True(!missing.Any(), "Released, and gone or changed:\n" + string.Join('\n', missing));
     }
 
     private static SortedDictionary<string, SortedSet<string>> Read(IEnumerable<string> lines)

@@ -27,6 +27,10 @@ public sealed class BulkLoadOperations : IOperationFamily
     private readonly ResumableJobs _resumable;
     private readonly IObjectStore? _objects;
 
+    /// <summary>The form that compiled programs call.</summary>
+    public BulkLoadOperations(IDatabaseDirectory databases, IJobs jobs, ICsvReader csv, TableWrites writes, OutboundPolicy outbound, string keys)
+        : this(databases, jobs, csv, writes, outbound, keys, resumable: null) { }
+
     /// <param name="outbound">The addresses that <c>csv_url_load</c> and <c>import_from_s3</c> may fetch from.</param>
     /// <param name="keys">The folder of keys; <c>csv_file_load</c> refuses its files.</param>
     /// <param name="resumable">Null: these operations start their own jobs, which are not resumed.</param>

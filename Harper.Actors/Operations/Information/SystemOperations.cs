@@ -11,6 +11,10 @@ public sealed class SystemOperations(IDatabaseDirectory databases, string rootPa
 {
     private readonly SystemInformation _information = new(databases, rootPath, replication, originalTypes);
 
+    /// <summary>The form that compiled programs call.</summary>
+    public SystemOperations(IDatabaseDirectory databases, string rootPath, Action<Utf8JsonWriter> replication)
+        : this(databases, rootPath, replication, originalTypes: false) { }
+
     public IEnumerable<OperationEntry> Entries =>
     [
         OperationEntry.Of("system_information", OperationAccess.SuperUser, Parse, Answer),

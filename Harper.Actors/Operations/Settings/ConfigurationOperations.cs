@@ -11,6 +11,10 @@ public sealed class ConfigurationOperations(IConfigurationStore configuration, N
 {
     private static readonly string[] NotSettings = ["operation", "replicated"];
 
+    /// <summary>The form that compiled programs call.</summary>
+    public ConfigurationOperations(IConfigurationStore configuration)
+        : this(configuration, parts: null) { }
+
     public IEnumerable<OperationEntry> Entries =>
     [
         OperationEntry.Of("get_configuration", OperationAccess.SuperUser, _ => 0, (_, _, _) => Get()),

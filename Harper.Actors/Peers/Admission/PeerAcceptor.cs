@@ -35,6 +35,10 @@ public sealed partial class PeerAcceptor(
     /// <summary>PeersActor, which takes the sockets over; null while the node starts or stops.</summary>
     internal volatile IActorRef? Peers;
 
+    /// <summary>The form that compiled programs call.</summary>
+    public PeerAcceptor(MembershipView view, IPeerCredentials credentials, IPeerCallOperations operations, ILogger<PeerAcceptor> log, LiveCertificates? live)
+        : this(view, credentials, operations, log, live, spread: null) { }
+
     public async Task AcceptAsync(IPeerSocket socket, SocketOrigin origin, string? authorization, CancellationToken stopping)
     {
         try

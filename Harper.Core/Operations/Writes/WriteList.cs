@@ -39,6 +39,10 @@ public sealed class WriteList(int maxRecords, long maxBytes, MemoryBudget? memor
     private int _earlierCount;
     private int _keyOrigins;
 
+    /// <summary>The form that compiled programs call.</summary>
+    public WriteList(int maxRecords, long maxBytes)
+        : this(maxRecords, maxBytes, memory: null) { }
+
     public int Count { get; private set; }
 
     public long Bytes { get; private set; }
@@ -69,6 +73,9 @@ public sealed class WriteList(int maxRecords, long maxBytes, MemoryBudget? memor
     public LocalWrite this[int index] =>
         !_writes.IsDefault ? _writes[index] : _full is null ? _growing[index]
         : index / PieceLength < _full.Count ? _full[index / PieceLength][index % PieceLength] : _growing[index % PieceLength];
+
+    /// <summary>The form that compiled programs call.</summary>
+    public void Add(in LocalWrite write) => Add(write, sentKey: default);
 
     /// <param name="sentKey">The key as the client sent it, if the key's declared type changed it.</param>
     public void Add(in LocalWrite write, RecordKey sentKey = default)

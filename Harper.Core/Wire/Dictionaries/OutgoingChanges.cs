@@ -70,6 +70,9 @@ public sealed class OutgoingChanges(NodeName self, bool batches, bool parts, lon
         return ControlFrameCodec.Encode(_dictionary.Origins.Map(subscribed));
     }
 
+    /// <summary>The form that compiled programs call.</summary>
+    public bool Offer(TableFilter offered, ReplicationPositions positions) => Offer(offered, positions, catalog: null);
+
     /// <summary>
     /// Sets what the next map tells one of our nodes: which tables this node may send, and of which origins it lacks changes itself (rules 12, 20). Returns
     /// false when the peer needs no new map.
@@ -133,6 +136,10 @@ public sealed class OutgoingChanges(NodeName self, bool batches, bool parts, lon
         // A rare large transaction must not keep its buffer for the rest of the connection's life.
         if (_entries.Capacity > KeptBytes) _entries = new ArrayBufferWriter<byte>(4096);
     }
+
+    /// <summary>The form that compiled programs call.</summary>
+    public void AppendCopied(Change change, Stamp stamp, DatabaseCatalog catalog, ICollection<byte[]> messages) =>
+        AppendCopied(change, stamp, catalog, messages, hasBlobs: false);
 
     /// <summary>
     /// Appends a row of a copy as one change with its own stamp (rule 22). Towards originals, a hundred or more neighbouring rows with the same stamp share a

@@ -14,6 +14,10 @@ public sealed class OutgoingDictionary(NodeName self, bool toOriginal = false)
     private readonly Dictionary<int, OutgoingTable> _tables = [];
     private OutgoingTable? _last;
 
+    /// <summary>The form that compiled programs call.</summary>
+    public OutgoingDictionary(NodeName self)
+        : this(self, toOriginal: false) { }
+
     public OutgoingOrigins Origins { get; } = new(self);
 
     /// <summary>Adds a map of origins (141) if the peer does not know this origin yet.</summary>

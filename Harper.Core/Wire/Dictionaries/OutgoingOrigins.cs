@@ -26,6 +26,9 @@ public sealed class OutgoingOrigins
         _last = (self, 0);
     }
 
+    /// <summary>The form that compiled programs call.</summary>
+    public bool Offer(TableFilter offered, ReplicationPositions positions) => Offer(offered, positions, dropped: null);
+
     /// <summary>Sets what later maps say about tables and positions. Returns false when the last map said the same.</summary>
     /// <param name="dropped">Tables that were dropped here.</param>
     public bool Offer(TableFilter offered, ReplicationPositions positions, TableFilter? dropped = null)

@@ -45,6 +45,9 @@ public sealed class OutgoingTable(TableDefinition definition)
         return head;
     }
 
+    /// <summary>The form that compiled programs call.</summary>
+    public ControlFrame.TableFixedStructure Announce() => Announce(toOriginal: false);
+
     /// <summary>Makes the table's description (132), which the caller sends at once.</summary>
     public ControlFrame.TableFixedStructure Announce(bool toOriginal = false)
     {
