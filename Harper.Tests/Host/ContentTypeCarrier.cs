@@ -8,7 +8,7 @@ using Xunit;
 namespace Harper.Tests.Host;
 
 /// <summary>Sends operations in CBOR to a node and reads answers in every type (R-OPS-09): what JSON cannot carry must come back as it was.</summary>
-internal sealed class ContentTypeCarrier(LocalNode node)
+internal sealed class ContentTypeCarrier(TestNode node)
 {
     private const long Above53Bits = (1L << 53) + 1;
     private static readonly BigInteger Huge = BigInteger.Pow(3, 100);

@@ -32,8 +32,7 @@ internal abstract class NodeProcess(string address) : TestNode(address)
     /// <summary>Waits for the process to end by itself.</summary>
     public async Task<int> EndAsync(int seconds = 60)
     {
-        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(seconds));
-        await _process!.WaitForExitAsync(deadline.Token);
+        await _process!.WaitForExitAsync().WaitAsync(TimeSpan.FromSeconds(seconds));
         return _process.ExitCode;
     }
 

@@ -8,16 +8,19 @@ using Xunit.v3;
 
 namespace Harper.Tests.Support;
 
-/// <summary>Starts the folders with the longest classes first, so that none of them runs alone at the end. The order is the same in every run.</summary>
+/// <summary>Starts the longest classes first, so that none of them runs alone at the end. The order is the same in every run.</summary>
 internal sealed class RunOrder : ITestCollectionOrderer
 {
-    private static readonly string[] Longest = [".Cluster.", ".Components.", ".Installing.", ".Interop.", ".V5.", ".WebConsole."];
+    private static readonly string[] Longest = ["ModelSpecs", ".PackageSpecs", ".CopySpecs", ".V5RecoverySpecs", ".ConvergenceSpecs"];
+
+    private static readonly string[] Long = [".Cluster.", ".Components.", ".Installing.", ".Interop.", ".Residency.", ".Security.", ".V5.", ".WebConsole."];
 
     public IReadOnlyCollection<TTestCollection> OrderTestCollections<TTestCollection>(IReadOnlyCollection<TTestCollection> testCollections)
         where TTestCollection : Xunit.Sdk.ITestCollection =>
     [
         .. testCollections
             .OrderByDescending(collection => Longest.Any(collection.TestCollectionDisplayName.Contains))
+            .ThenByDescending(collection => Long.Any(collection.TestCollectionDisplayName.Contains))
             .ThenBy(collection => collection.TestCollectionDisplayName.Split('.')[^1], StringComparer.Ordinal),
     ];
 }

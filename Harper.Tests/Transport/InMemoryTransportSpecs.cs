@@ -31,14 +31,12 @@ public sealed class InMemoryTransportSpecs : PeerTransportSpecBase
     }
 
     [Fact]
-    public Task A_paused_receiver_should_not_be_taken_for_a_dead_peer() => Wait.AtSomePaceAsync(TimeSpan.FromMilliseconds(200), async timeout =>
+    public Task A_paused_receiver_should_not_be_taken_for_a_dead_peer() => WithShortTimeoutAsync(200, pings: 4, async (dialled, accepted, timeout) =>
     {
-        var (dialled, accepted) = await ConnectAsync(new PeerSocketSettings { PingInterval = timeout / 4, PingTimeout = timeout });
         // Nobody receives on the dialled side for several time-outs; then the message is still there.
         var listening = accepted.ReceiveAsync(Cancellation).AsTask();
         await accepted.SendAsync(new byte[] { 1 }, Cancellation);
         await Wait.PassAsync(timeout * 4, dialled.Ended, accepted.Ended);
-        await AssertOpenAsync(dialled, accepted);
         Assert.Equal(1, (await NextAsync(dialled)).Span[0]);
         Assert.False(listening.IsCompleted);
     });

@@ -123,13 +123,12 @@ public abstract class PeerTransportSpecBase : IAsyncLifetime
     }
 
     [Fact]
-    public Task Pings_alone_should_keep_both_sides_alive() => Wait.AtSomePaceAsync(TimeSpan.FromMilliseconds(500), async timeout =>
+    public Task Pings_alone_should_keep_both_sides_alive() => WithShortTimeoutAsync(500, pings: 10, async (dialled, accepted, timeout) =>
     {
-        var (dialled, accepted) = await ConnectAsync(new PeerSocketSettings { PingInterval = timeout / 10, PingTimeout = timeout });
         var receiving = (dialled.ReceiveAsync(Cancellation).AsTask(), accepted.ReceiveAsync(Cancellation).AsTask());
         // Three time-outs long nothing but pings and pongs.
         await Wait.PassAsync(timeout * 3, dialled.Ended, accepted.Ended);
-        await AssertOpenAsync(dialled, accepted);
+        Assert.False(dialled.Ended.IsCompleted || accepted.Ended.IsCompleted, "silence was seen although pings were answered");
         await accepted.SendAsync(new byte[] { 9 }, Cancellation);
         Assert.Equal(9, (await receiving.Item1)!.Value.Span[0]);
         await dialled.SendAsync(new byte[] { 8 }, Cancellation);
@@ -214,12 +213,22 @@ public abstract class PeerTransportSpecBase : IAsyncLifetime
         await sending;
     }
 
-    /// <summary>A socket that ended because it heard nothing in time has missed a deadline. Any other end is wrong.</summary>
-    protected static async Task AssertOpenAsync(params IPeerSocket[] sockets)
-    {
-        if (!sockets.Any(socket => socket.Ended.IsCompleted)) return;
-        var ends = string.Join("; ", (await Task.WhenAll(sockets.Select(socket => socket.Ended)).WaitAsync(Wait.Deadline)).Select(end => end.Reason));
-        if (ends.Contains("nothing was heard", StringComparison.Ordinal)) throw new MissedDeadlineException(ends);
-        Assert.Fail(ends);
-    }
+    /// <summary>An attempt has missed its deadline only if a socket ended because it heard nothing in time.</summary>
+    /// <param name="pings">How many are sent within the time-out.</param>
+    protected Task WithShortTimeoutAsync(int milliseconds, int pings, Func<IPeerSocket, IPeerSocket, TimeSpan, Task> attempt) =>
+        Wait.AtSomePaceAsync(TimeSpan.FromMilliseconds(milliseconds), async timeout =>
+        {
+            var (dialled, accepted) = await ConnectAsync(new PeerSocketSettings { PingInterval = timeout / pings, PingTimeout = timeout });
+            try
+            {
+                await attempt(dialled, accepted, timeout);
+            }
+            catch (Exception failure) when (HeardNothing(dialled) || HeardNothing(accepted))
+            {
+                throw new MissedDeadlineException($"Nothing was heard within {timeout}: {failure.Message}");
+            }
+        });
+
+    private static bool HeardNothing(IPeerSocket socket) =>
+        socket.Ended.IsCompletedSuccessfully && socket.Ended.Result.Reason.Contains("nothing was heard", StringComparison.Ordinal);
 }

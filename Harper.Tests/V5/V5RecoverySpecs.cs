@@ -348,6 +348,7 @@ public sealed class V5RecoverySpecs : ClusterSpecBase
         await Wait.UntilAsync(() => first.Has("dog", 1) && first.Connected.Contains(V5), "the first has its copy");
         var second = await StartAsync(Options(Second).With(V5));
         await Wait.UntilAsync(() => second.Has("dog", 1) && second.Connected.Contains(V5), "the second has its copy");
+        await Wait.UntilAsync(() => new[] { first, second }.All(node => Engine(node).Positions.Through.ContainsKey(peer.Name)), "both copies have ended");
         var (here, there) = (Engine(first).Positions, Engine(second).Positions);
         Assert.True(here.Through[peer.Name] < there.Through[peer.Name]);
 
