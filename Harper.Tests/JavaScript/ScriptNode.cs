@@ -4,23 +4,25 @@ using Xunit;
 
 namespace Harper.Tests.JavaScript;
 
-/// <summary>A node process with applications of the folder <c>Applications</c>. Their <c>packages</c> become <c>node_modules</c>.</summary>
+/// <summary>A node with applications of the folder <c>Applications</c>. Their <c>packages</c> become <c>node_modules</c>.</summary>
 internal static class ScriptNode
 {
     public static string Folder => Path.Combine(Repository.Root, "Harper.Tests", "JavaScript", "Applications");
 
-    public static async Task<RestNode> StartAsync(string address, string application, params (string Key, string Value)[] settings)
+    public static Task<RestNode> StartAsync(string address, string application, params (string Key, string Value)[] settings) =>
+        StartAsync(new HostProcess(address, settings), application);
+
+    public static async Task<RestNode> StartAsync(TestNode server, string application)
     {
-        var node = new RestNode(address, "", settings);
+        var node = new RestNode(server, "");
         var source = Path.Combine(Folder, application);
         foreach (var file in Directory.EnumerateFiles(source, "*", SearchOption.AllDirectories))
         {
-            var target = Path.Combine(node.Process.Root, "components", "app", Path.GetRelativePath(source, file).Replace("packages/", "node_modules/", StringComparison.Ordinal));
+            var target = Path.Combine(node.Server.Root, "components", "app", Path.GetRelativePath(source, file).Replace("packages/", "node_modules/", StringComparison.Ordinal));
             Directory.CreateDirectory(Path.GetDirectoryName(target)!);
             File.Copy(file, target, overwrite: true);
         }
-        await node.Process.StartAndWaitAsync();
-        return node;
+        return await node.StartAsync();
     }
 }
 

@@ -105,7 +105,7 @@ public sealed class ScriptSpecs(Shop shop) : IClassFixture<Shop>
         Assert.Contains("rolled back", (await RunAsync("meet('late', 2); await late")).Text, StringComparison.Ordinal);
         Assert.Equal("[1]", await Node.ReadAsync("/Sale/?round=own&select(n)"));
         await Wait.UntilAsync(
-            () => File.ReadAllText(Path.Combine(Node.Process.Root, "log", "hdb.log")).Contains("RangeError: out of stock at fail (lib/failing.js:2:8)", StringComparison.Ordinal), "the log names file and line");
+            () => File.ReadAllText(Path.Combine(Node.Server.Root, "log", "hdb.log")).Contains("RangeError: out of stock at fail (lib/failing.js:2:8)", StringComparison.Ordinal), "the log names file and line");
     }
 
     [Fact]
@@ -176,8 +176,8 @@ public sealed class ScriptSpecs(Shop shop) : IClassFixture<Shop>
         const string Clerk = "clerk:Abc1234!";
         var name = new { attribute_name = "name", read = true, insert = false, update = true };
         var product = new { read = true, insert = false, update = true, delete = false, attribute_permissions = new[] { name } };
-        await Node.Process.CallAsync(new { operation = "add_role", role = "clerk", permission = new { data = new { tables = new Dictionary<string, object> { ["Product"] = product } } } });
-        await Node.Process.CallAsync(new { operation = "add_user", role = "clerk", username = "clerk", password = "Abc1234!", active = true });
+        await Node.Server.CallAsync(new { operation = "add_role", role = "clerk", permission = new { data = new { tables = new Dictionary<string, object> { ["Product"] = product } } } });
+        await Node.Server.CallAsync(new { operation = "add_user", role = "clerk", username = "clerk", password = "Abc1234!", active = true });
         await Node.DoAsync("PUT", "/Product/tea", """{"name":"Tea","cost":3}""");
         foreach (var path in new[] { "/Old/tea", "/New/tea", "/Old/?name=Tea", "/New/tea?select(id,name,cost)" })
             Assert.Equal("""{"id":"tea","name":"Tea"}""", (await Node.SendAsync("GET", path, auth: Clerk)).Text.Trim('[', ']'));
@@ -227,7 +227,7 @@ public sealed class ScriptSpecs(Shop shop) : IClassFixture<Shop>
     {
         await Node.DoAsync("PUT", "/Parcel/p", """{"zone":6}""");
         await Wait.UntilAsync(
-            async () => (await Node.Process.CallAsync(new { operation = "residency_status" })).GetRawText().Contains("Shard 7 is not defined", StringComparison.Ordinal), "the rule's shard is named");
+            async () => (await Node.Server.CallAsync(new { operation = "residency_status" })).GetRawText().Contains("Shard 7 is not defined", StringComparison.Ordinal), "the rule's shard is named");
     }
 
     [Fact]
@@ -252,7 +252,7 @@ public sealed class ScriptSpecs(Shop shop) : IClassFixture<Shop>
         using var archive = new MemoryStream();
         await using (var tar = new TarWriter(archive, leaveOpen: true))
             await tar.WriteEntryAsync(new PaxTarEntry(TarEntryType.RegularFile, "resources.js") { DataStream = new MemoryStream(Encoding.UTF8.GetBytes(code)) }, Cancellation);
-        var (status, body) = await Node.Process.RunAsync(new { operation = "deploy_component", project = "broken", payload = Convert.ToBase64String(archive.ToArray()), restart = true });
+        var (status, body) = await Node.Server.RunAsync(new { operation = "deploy_component", project = "broken", payload = Convert.ToBase64String(archive.ToArray()), restart = true });
         Assert.Equal(400, status);
         Assert.Matches($"{reason}.*{place}", body.GetProperty("error").GetString());
     }

@@ -6,13 +6,12 @@ using Xunit;
 namespace Harper.Tests.JavaScript;
 
 /// <summary>Replays requests that the original 4.7.29 answered for <c>Applications/probe</c>. An entry with <c>ours</c> says where and why this system differs.</summary>
-[StartsProcesses]
 public sealed class ScriptTranscriptSpecs
 {
     [Fact]
     public async Task The_probe_should_answer_as_it_did_on_the_original()
     {
-        await using var node = await ScriptNode.StartAsync("127.12.3.1", "probe", ("JAVASCRIPT_MAXISOLATES", "1"), ("JAVASCRIPT_MAXRUNTIME", "50s"));
+        await using var node = await ScriptNode.StartAsync(new LocalNode("127.12.3.1", ("JAVASCRIPT_MAXISOLATES", "1"), ("JAVASCRIPT_MAXRUNTIME", "50s")), "probe");
         var wrong = new List<string>();
         foreach (var entry in JsonNode.Parse(RestNode.ReadTranscript("javascript.json"))!.AsArray())
         {

@@ -37,12 +37,12 @@ public sealed class StalledSubscriberSpecs
     public async Task Hundreds_of_subscribers_that_read_nothing_should_be_cut_off_while_a_small_node_goes_on()
     {
         const string Schema = "type Page @table @export { id: ID @primaryKey, text: String }";
-        await using var node = await RestNode.StartAsync($"{Loopback.TakePrefix()}.1", Schema, ("DOTNET_GCHeapHardLimit", "10000000"));
+        await using var node = await new RestNode(new HostProcess($"{Loopback.TakePrefix()}.1", ("DOTNET_GCHeapHardLimit", "10000000")), Schema).StartAsync();
         await node.DoAsync("PUT", "/Page/small", "{}");
         var stalled = new List<TcpClient>();
         try
         {
-            for (var count = 0; count < 400; count++) stalled.Add(await SubscribeAsync(node.Process.Address));
+            for (var count = 0; count < 400; count++) stalled.Add(await SubscribeAsync(node.Server.Address));
             foreach (var id in Enumerable.Range(0, 5)) await node.DoAsync("PUT", $"/Page/{id}", $$"""{"text":"{{new string('x', 1 << 20)}}"}""");
             await Wait.UntilAsync(() => Log().Contains("was cut off", StringComparison.Ordinal), "a subscriber is cut off", seen: Log);
             Assert.Equal("""{"id":"small"}""", await node.ReadAsync("/Page/small"));
@@ -56,7 +56,7 @@ public sealed class StalledSubscriberSpecs
         Assert.Equal(1 << 20, ((string)(await reader.NextAsync())["value"]!["text"]!).Length);
         Assert.DoesNotContain("OutOfMemory", Log(), StringComparison.Ordinal);
 
-        string Log() => node.Process.Output + string.Concat(Directory.GetFiles(Path.Combine(node.Process.Root, "log")).Select(File.ReadAllText));
+        string Log() => node.Server.Output + string.Concat(Directory.GetFiles(Path.Combine(node.Server.Root, "log")).Select(File.ReadAllText));
     }
 
     private static async Task<TcpClient> SubscribeAsync(string address)

@@ -22,8 +22,8 @@ public sealed class LostNodeSpecs : IAsyncDisposable
 
     private readonly List<RestNode> _nodes =
     [
-        .. Enumerable.Range(1, 4).Select(number => new RestNode(
-            $"127.13.1.{number}", Schema, ("REPLICATION_ROUTES", Routes), ("REPLICATION_REPLICATETO", "1"), ("REPLICATION_REPAIRAFTER", Rows < 100_000 ? "2s" : "20s"))),
+        .. Enumerable.Range(1, 4).Select(number => new RestNode(new HostProcess(
+            $"127.13.1.{number}", ("REPLICATION_ROUTES", Routes), ("REPLICATION_REPLICATETO", "1"), ("REPLICATION_REPAIRAFTER", Rows < 100_000 ? "2s" : "20s")), Schema)),
     ];
 
     public async ValueTask DisposeAsync()
@@ -34,9 +34,9 @@ public sealed class LostNodeSpecs : IAsyncDisposable
     [Fact]
     public async Task Four_nodes_should_share_evenly_and_lose_one_without_a_read_that_fails()
     {
-        await Task.WhenAll(_nodes.Select(node => node.Process.StartAndWaitAsync()));
+        await Task.WhenAll(_nodes.Select(node => node.StartAsync()));
         foreach (var ids in Enumerable.Range(0, Rows).Chunk(2000))
-            await _nodes[0].Process.CallAsync(new { operation = "insert", table = "Dog", records = ids.Select(id => new { id, name = $"dog {id}", text = TextOf(id), visits = 0 }) });
+            await _nodes[0].Server.CallAsync(new { operation = "insert", table = "Dog", records = ids.Select(id => new { id, name = $"dog {id}", text = TextOf(id), visits = 0 }) });
         await _nodes[0].DoAsync("PUT", "/Owner/1", """{"region":"north","age":2147483647,"dogId":5}""");
         await UntilTwoCopiesAsync(_nodes, "in place");
         await UseRestWithoutHoldingAsync(_nodes[0]);
@@ -115,7 +115,7 @@ public sealed class LostNodeSpecs : IAsyncDisposable
         {
             foreach (var (index, node) in nodes.Index())
             {
-                var found = (await node.Process.CallAsync(new { operation = "residency_status", table = "Dog", exact_count })).GetProperty("tables");
+                var found = (await node.Server.CallAsync(new { operation = "residency_status", table = "Dog", exact_count })).GetProperty("tables");
                 if (found.GetArrayLength() == 0 || !IsCalm(tables[index] = found[0])) return false;
             }
 

@@ -16,7 +16,7 @@ internal sealed class EventReader : IAsyncDisposable
     public static async Task<EventReader> OpenAsync(RestNode node, string path, string? after, int expected = 200, string user = "admin")
     {
         var reader = new EventReader { Place = after };
-        using var request = new HttpRequestMessage(HttpMethod.Get, new Uri($"http://{node.Process.Address}:9926{path}"));
+        using var request = new HttpRequestMessage(HttpMethod.Get, new Uri($"http://{node.Server.Address}:9926{path}"));
         request.Headers.Authorization = NodeProcess.Basic(user, "Abc1234!");
         request.Headers.Accept.ParseAdd("text/event-stream");
         if (after is not null) request.Headers.Add("Last-Event-ID", after);

@@ -1,10 +1,8 @@
-using Harper.Tests.Support;
 using Xunit;
 
 namespace Harper.Tests.Rest;
 
 /// <summary>What roles may do on the data port, and what log-ins hold there.</summary>
-[StartsProcesses]
 public sealed class RestAccessSpecs
 {
     [Fact]
@@ -12,11 +10,11 @@ public sealed class RestAccessSpecs
     {
         await using var node = await RestNode.StartAsync("127.0.50.31", "type Dog @table @export { id: ID @primaryKey name: String @indexed age: Int secret: String }");
         await node.DoAsync("PUT", "/Dog/1", """{"name":"Rex","age":3,"secret":"x"}""");
-        await node.Process.CallAsync("""
+        await node.Server.CallAsync("""
             {"operation":"add_role","role":"keeper","permission":{"data":{"tables":{"Dog":{"read":true,"insert":false,"update":true,"delete":false,"attribute_permissions":[
               {"attribute_name":"name","read":true,"insert":false,"update":true},{"attribute_name":"age","read":true,"insert":false,"update":true}]}}}}}
             """);
-        await node.Process.CallAsync("""{"operation":"add_user","role":"keeper","username":"kim","password":"Abc1234!","active":true}""");
+        await node.Server.CallAsync("""{"operation":"add_user","role":"keeper","username":"kim","password":"Abc1234!","active":true}""");
 
         // A record is replaced as far as the role may write it.
         Assert.Equal(204, (await node.SendAsync("PUT", "/Dog/1", """{"name":"Max"}""", "kim:Abc1234!")).Status);

@@ -1,11 +1,9 @@
 using System.Text;
-using Harper.Tests.Support;
 using Xunit;
 
 namespace Harper.Tests.Rest;
 
 /// <summary>Proves R-DAT-07 between paths and operations: what one of them names, the other finds.</summary>
-[StartsProcesses]
 public sealed class RestKeySpecs
 {
     private const string Schema = """
@@ -40,5 +38,5 @@ public sealed class RestKeySpecs
     }
 
     private static async Task<string> CallAsync(RestNode node, string operation) =>
-        Encoding.UTF8.GetString(await node.Process.CallAsync(Encoding.UTF8.GetBytes(operation), "application/json"));
+        Encoding.UTF8.GetString(await node.Server.CallAsync(Encoding.UTF8.GetBytes(operation), "application/json"));
 }

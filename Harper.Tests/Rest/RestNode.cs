@@ -6,28 +6,32 @@ using Xunit;
 
 namespace Harper.Tests.Rest;
 
-/// <summary>A node process with an application's schema, and a client for its data port that sends URLs as they are written.</summary>
+/// <summary>A node with an application's schema, and a client for its data port that sends URLs as they are written.</summary>
 internal sealed class RestNode : IAsyncDisposable
 {
     private static readonly UriCreationOptions AsWritten = new() { DangerousDisablePathAndQueryCanonicalization = true };
 
     private readonly HttpClient _client = new(new SocketsHttpHandler { UseCookies = false, AllowAutoRedirect = false });
 
-    public RestNode(string address, string schema, params (string Key, string Value)[] environment)
+    public RestNode(TestNode server, string schema)
     {
-        Process = new HostProcess(address, environment);
-        var application = Path.Combine(Process.Root, "components", "app");
+        Server = server;
+        var application = Path.Combine(Server.Root, "components", "app");
         Directory.CreateDirectory(application);
         File.WriteAllText(Path.Combine(application, "schema.graphql"), schema);
     }
 
-    public HostProcess Process { get; }
+    public TestNode Server { get; }
 
-    public static async Task<RestNode> StartAsync(string address, string schema, params (string Key, string Value)[] environment)
+    public HostProcess Process => (HostProcess)Server;
+
+    /// <summary>Starts one in this process.</summary>
+    public static Task<RestNode> StartAsync(string address, string schema) => new RestNode(new LocalNode(address), schema).StartAsync();
+
+    public async Task<RestNode> StartAsync()
     {
-        var node = new RestNode(address, schema, environment);
-        await node.Process.StartAndWaitAsync();
-        return node;
+        await Server.StartAgainAsync();
+        return this;
     }
 
     public static string ReadTranscript(string name) => File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Transcripts", name));
@@ -40,7 +44,7 @@ internal sealed class RestNode : IAsyncDisposable
     public async Task<RestAnswer> SendAsync(
         string method, string path, byte[]? body, string? auth, string? contentType, params (string Name, string Value)[] headers)
     {
-        using var request = new HttpRequestMessage(new HttpMethod(method), new Uri($"http://{Process.Address}:9926{path}", AsWritten));
+        using var request = new HttpRequestMessage(new HttpMethod(method), new Uri($"http://{Server.Address}:9926{path}", AsWritten));
         if (auth is not null) request.Headers.Authorization = NodeProcess.Basic(auth.Split(':')[0], auth.Split(':')[1]);
         if (body is not null)
         {
@@ -71,7 +75,7 @@ internal sealed class RestNode : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _client.Dispose();
-        await Process.DisposeAsync();
+        await Server.DisposeAsync();
     }
 }
 

@@ -145,7 +145,7 @@ public sealed class RestRequestSpecs(RestRequestSpecs.SharedNode shared) : IClas
     public async Task A_subscriber_should_be_told_that_its_table_is_gone()
     {
         await using var events = await EventReader.OpenAsync(_node, "/Going/", null);
-        await _node.Process.CallAsync(new { operation = "drop_table", table = "Going" });
+        await _node.Server.CallAsync(new { operation = "drop_table", table = "Going" });
         await _node.DoAsync("PUT", "/Cat/next", "{}");
         Assert.Contains("was dropped", (await events.NextAsync()).ToString(), StringComparison.Ordinal);
         await Assert.ThrowsAsync<EndOfStreamException>(events.NextAsync);
@@ -156,14 +156,14 @@ public sealed class RestRequestSpecs(RestRequestSpecs.SharedNode shared) : IClas
     {
         var (rows, text, cancellation) = (LongRun.Scale(20_000, 1_000_000), new string('x', 1000), TestContext.Current.CancellationToken);
         foreach (var ids in Enumerable.Range(0, rows).Chunk(5000))
-            await _node.Process.CallAsync(new { operation = "insert", table = "Many", records = ids.Select(id => new { id, rank = id % 1000, text }) });
+            await _node.Server.CallAsync(new { operation = "insert", table = "Many", records = ids.Select(id => new { id, rank = id % 1000, text }) });
         foreach (var query in (string[])["limit(10)", "sort(-rank)&limit(10)", "rank=gt=500&limit(10)", "sort(-id)&limit(10)"])
             Assert.EndsWith(", 10 records read\"", (await _node.DoAsync("GET", $"/Many/?{query}")).Header("Server-Timing")!, StringComparison.Ordinal);
 
         using var client = new HttpClient();
         client.DefaultRequestHeaders.Authorization = NodeProcess.Basic("admin", SecuredNode.Password);
         client.DefaultRequestHeaders.Accept.ParseAdd("application/x-ndjson");
-        var all = new Uri($"http://{_node.Process.Address}:9926/Many/");
+        var all = new Uri($"http://{_node.Server.Address}:9926/Many/");
         var (before, most) = (_node.Process.Memory(), 0L);
         using var stopped = new StreamReader(await client.GetStreamAsync(all, cancellation));
         await _node.DoAsync("PUT", $"/Many/{rows}", "{}");
@@ -183,14 +183,14 @@ public sealed class RestRequestSpecs(RestRequestSpecs.SharedNode shared) : IClas
 
     private async Task<string> AddUserAsync(string name, string permission)
     {
-        await _node.Process.CallAsync($$"""{"operation":"add_role","role":"{{name}}","permission":{{permission}}}""");
-        await _node.Process.CallAsync(new { operation = "add_user", role = name, username = name, password = SecuredNode.Password, active = true });
+        await _node.Server.CallAsync($$"""{"operation":"add_role","role":"{{name}}","permission":{{permission}}}""");
+        await _node.Server.CallAsync(new { operation = "add_user", role = name, username = name, password = SecuredNode.Password, active = true });
         return $"{name}:{SecuredNode.Password}";
     }
 
     public sealed class SharedNode : IAsyncLifetime
     {
-        internal RestNode Node { get; } = new("127.18.1.1", """
+        internal RestNode Node { get; } = new(new HostProcess("127.18.1.1"), """
             type dog @table(database: "dev") @export { id: ID @primaryKey name: String secret: String }
             type thing @table(database: "other") { id: ID @primaryKey }
             type Home @table @export { id: ID @primaryKey name: String }
@@ -199,7 +199,7 @@ public sealed class RestRequestSpecs(RestRequestSpecs.SharedNode shared) : IClas
             type Going @table @export { id: ID @primaryKey }
             """);
 
-        public async ValueTask InitializeAsync() => await Node.Process.StartAndWaitAsync();
+        public async ValueTask InitializeAsync() => await Node.StartAsync();
 
         public ValueTask DisposeAsync() => Node.DisposeAsync();
     }

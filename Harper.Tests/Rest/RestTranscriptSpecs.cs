@@ -1,7 +1,6 @@
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Harper.Tests.Support;
 using Harper.Tests.Support.Transcripts;
 using Xunit;
 
@@ -11,7 +10,6 @@ namespace Harper.Tests.Rest;
 /// The recorded requests to the original's data port, sent in their order to a node of ours with the same schema and rows. What differs is exactly what the checked-in list
 /// says, with the reason.
 /// </summary>
-[StartsProcesses]
 public sealed class RestTranscriptSpecs
 {
     /// <summary>Rows that were there before the recording began.</summary>
@@ -89,7 +87,7 @@ public sealed class RestTranscriptSpecs
         if (entry.Body is JsonValue { } empty && empty.GetValueKind() == JsonValueKind.String && empty.GetValue<string>().Length == 0) body = [];
         if (entry.Operation is not null)
         {
-            var (status, answer) = await node.Process.RunAsync(entry.Body!.ToJsonString());
+            var (status, answer) = await node.Server.RunAsync(entry.Body!.ToJsonString());
             return new RestAnswer(status, new Dictionary<string, string> { ["content-type"] = "application/json" }, Encoding.UTF8.GetBytes(answer.GetRawText()));
         }
         return await node.SendAsync(entry.Method, entry.Path, body, entry.Auth?.Replace("Basic ", "", StringComparison.Ordinal), contentType, [.. headers]);

@@ -7,7 +7,6 @@ using Xunit;
 namespace Harper.Tests.Rest;
 
 /// <summary>What a subscriber sees of a table: the records, then each change of each node once, also when it goes on at another node.</summary>
-[StartsProcesses]
 public sealed class SubscriptionSpecs
 {
     private const string Schema = "type Dog @table @export { id: ID @primaryKey name: String @indexed age: Int }";
@@ -18,17 +17,17 @@ public sealed class SubscriptionSpecs
     [Fact]
     public async Task A_subscriber_that_is_moved_from_node_to_node_should_see_each_write_once()
     {
-        await using var one = new RestNode("127.0.50.11", Schema);
-        await using var other = new RestNode("127.0.50.12", Schema);
-        await Task.WhenAll(one.Process.StartAndWaitAsync(), other.Process.StartAndWaitAsync());
-        await one.Process.CallAsync(new { operation = "add_node", url = "ws://127.0.50.12:9933", authorization = new { username = "admin", password = "Abc1234!" } });
+        await using var one = new RestNode(new LocalNode("127.0.50.11"), Schema);
+        await using var other = new RestNode(new LocalNode("127.0.50.12"), Schema);
+        await Task.WhenAll(one.StartAsync(), other.StartAsync());
+        await one.Server.CallAsync(new { operation = "add_node", url = "ws://127.0.50.12:9933", authorization = new { username = "admin", password = "Abc1234!" } });
         await one.DoAsync("PUT", "/Dog/first", """{"name":"Ada"}""");
         await Wait.UntilAsync(async () => (await other.SendAsync("GET", "/Dog/first")).Status == 200, "the first record has crossed");
 
         using var ended = new CancellationTokenSource();
         var written = new List<string> { "first" };
         var seen = new List<string>();
-        var writing = WriteAsync(one, other, written, seen, ended.Token);
+        Task? writing = null;
         string? place = null;
         for (var move = 0; move < Moves; move++)
         {
@@ -41,9 +40,11 @@ public sealed class SubscriptionSpecs
                 seen.Add(happened["id"]!.GetValue<string>());
                 place = events.Place ?? place;
             }
+            // Of the first records only the last has a place, so the writes begin behind them.
+            writing ??= WriteAsync(one, other, written, seen, ended.Token);
         }
         await ended.CancelAsync();
-        await writing;
+        await writing!;
         await using (var rest = await EventReader.OpenAsync(one, "/Dog/", place))
             while (seen.Count < written.Count) seen.Add((await rest.NextAsync())["id"]!.GetValue<string>());
         Assert.Equal(written.Order(StringComparer.Ordinal), seen.Order(StringComparer.Ordinal));
@@ -76,7 +77,7 @@ public sealed class SubscriptionSpecs
         await SocketAsync(node);
 
         // A node that stops ends its streams in order, and that is no failure.
-        await node.Process.StopAsync();
+        await node.Server.StopAsync();
         await Assert.ThrowsAsync<EndOfStreamException>(record.NextAsync);
     }
 
@@ -84,7 +85,7 @@ public sealed class SubscriptionSpecs
     {
         using var socket = new ClientWebSocket();
         socket.Options.SetRequestHeader("Authorization", NodeProcess.Basic("admin", "Abc1234!").ToString());
-        await socket.ConnectAsync(new Uri($"ws://{node.Process.Address}:9926/Dog/"), TestContext.Current.CancellationToken);
+        await socket.ConnectAsync(new Uri($"ws://{node.Server.Address}:9926/Dog/"), TestContext.Current.CancellationToken);
         Assert.Equal("2", (await MessageAsync(socket))["id"]!.GetValue<string>());
         await node.DoAsync("PUT", "/Dog/3", """{"name":"Bob"}""");
         var message = await MessageAsync(socket);
@@ -92,7 +93,7 @@ public sealed class SubscriptionSpecs
         await socket.CloseAsync(WebSocketCloseStatus.NormalClosure, null, TestContext.Current.CancellationToken);
 
         using var nobody = new ClientWebSocket();
-        await nobody.ConnectAsync(new Uri($"ws://{node.Process.Address}:9926/Dog/"), TestContext.Current.CancellationToken);
+        await nobody.ConnectAsync(new Uri($"ws://{node.Server.Address}:9926/Dog/"), TestContext.Current.CancellationToken);
         await nobody.ReceiveAsync(new byte[1000], TestContext.Current.CancellationToken);
         Assert.Equal((3000, "AccessViolation: Must login"), ((int)nobody.CloseStatus!.Value, nobody.CloseStatusDescription));
     }
