@@ -130,6 +130,10 @@ internal sealed class FollowedResult : IDisposable
         _subscriber.TryKeep(0);
     }
 
+    /// <summary>A new attribute changes no record, but one that was dropped or has another type may.</summary>
+    private static bool ShowsAlike(TableDefinition before, TableDefinition now) => before.Derived.Equals(now.Derived)
+        && before.Attributes.All(old => now.Find(old.Name) is { } kept && (kept.Type, kept.Elements) == (old.Type, old.Elements));
+
     private static EncodedRecord WithoutAdds(EncodedRecord patch) =>
         RecordBuilder.Only(patch, name => RecordReader.TryFind(patch, name, out var value) && !Counter.TryReadAdd(value, out _), new ShapeCache());
 
@@ -158,8 +162,7 @@ internal sealed class FollowedResult : IDisposable
     {
         var (before, now) = (_definition, _definition = _query.Definition);
         if (!_feed!.IsWhole()) return LogIsShort;
-        if (!ReferenceEquals(before, now) && (!before.Derived.Equals(now.Derived) || before.Attributes.Any(attribute => now.Find(attribute.Name) is null)))
-            return "The schema of the table has changed";
+        if (!ReferenceEquals(before, now) && !ShowsAlike(before, now)) return "The schema of the table has changed";
 
         // Such changes come in many commits, which share one new beginning.
         if (Unlogged == _unlogged || Engine.Positions.Copy is not null) return null;

@@ -95,7 +95,7 @@ internal sealed class SubscribedQuery(DataSession reader, TableAccess table, Rec
         /// <summary>The tables that the query reads through relationships.</summary>
         public ImmutableArray<TableAccess> Related() =>
         [
-            .. QueryReach.Of(access.DatabaseName, access.Definition, search, select, session).SelectMany(step => step.All())
+            .. QueryReach.Of(access.DatabaseName, access.Definition, search, Writer.Selection, session).SelectMany(step => step.All())
                 .Select(step => session.Table(step.Relationship.Database, step.Relationship.Table, Grants.Read)),
         ];
 

@@ -40,7 +40,7 @@ internal sealed class LocalConnection(OperationDispatcher dispatcher, Caller cal
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation, stopping);
         var events = (answer.Events ?? throw new HarperException(406, "Only searches have events"))(after, ended.Token);
         var waiting = Channel.CreateBounded<RawEvent>(WaitingEvents);
-        var filling = Task.Run(() => FillAsync(waiting.Writer, events, ended.Token), CancellationToken.None);
+        var filling = Task.Run(() => FillAsync(waiting.Writer, events), CancellationToken.None);
         try
         {
             await foreach (var happened in waiting.Reader.ReadAllAsync(cancellation).ConfigureAwait(false)) yield return happened;
@@ -61,7 +61,7 @@ internal sealed class LocalConnection(OperationDispatcher dispatcher, Caller cal
     }
 
     /// <summary>Runs beside the subscriber, so that one who pauses holds neither a thread of the node nor, when the node stops, a view.</summary>
-    private async Task FillAsync(ChannelWriter<RawEvent> waiting, IAsyncEnumerable<ResourceEvent> events, CancellationToken ended)
+    private async Task FillAsync(ChannelWriter<RawEvent> waiting, IAsyncEnumerable<ResourceEvent> events)
     {
         try
         {
@@ -69,9 +69,9 @@ internal sealed class LocalConnection(OperationDispatcher dispatcher, Caller cal
             {
                 var json = new ArrayBufferWriter<byte>();
                 if (happened.Write is { } write) EventStreams.Write(write, null, RestType.Json, json);
-                happened.For?.Sends(json.Capacity);
-                var writing = waiting.WriteAsync(new RawEvent(happened.Id, json.WrittenMemory), happened.For?.Ended ?? ended);
-                await (happened.For?.UntilEndedAsync(writing) ?? writing).ConfigureAwait(false);
+                var subscriber = happened.For!;
+                subscriber.Sends(json.Capacity);
+                await subscriber.UntilEndedAsync(waiting.WriteAsync(new RawEvent(happened.Id, json.WrittenMemory), subscriber.Ended)).ConfigureAwait(false);
             }
             waiting.Complete();
         }

@@ -20,6 +20,7 @@ public sealed class LiveNode : IAsyncLifetime
           id: ID @primaryKey, name: String, teamId: ID @indexed, team: Team @relationship(from: teamId)
           passId: ID @indexed, pass: Pass @relationship(from: passId)
         }
+        type Fan @table @export { id: ID @primaryKey, teamId: ID @indexed, team: Team @relationship(from: teamId) @enumerable }
         type Pass @table(database: "gate", expiration: 100) @export { id: ID @primaryKey, kind: String }
         """;
 

@@ -80,6 +80,18 @@ public sealed class SubscribedResultSpecs(LiveNode node) : IClassFixture<LiveNod
     }
 
     [Fact]
+    public async Task A_whole_record_should_follow_the_related_record_that_it_always_shows()
+    {
+        await PutAsync("/Team/gold", new { league = "fourth" });
+        await PutAsync("/Fan/eve", new { teamId = "gold" });
+        await FollowAsync("/Fan/", await node.DoAsync("GET", "/Fan/"));
+        await PutAsync("/Team/gold", new { league = "fifth" });
+        var now = await node.DoAsync("GET", "/Fan/");
+        Assert.Contains("fifth", now, StringComparison.Ordinal);
+        await _reader.UntilAsync(now);
+    }
+
+    [Fact]
     public async Task A_record_should_follow_a_related_record_of_another_database_that_comes_and_expires()
     {
         await PutAsync("/Player/di", new { passId = "day" });

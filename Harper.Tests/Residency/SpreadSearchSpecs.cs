@@ -158,7 +158,8 @@ public sealed class SpreadSearchSpecs : ClusterSpecBase
         await holder.CallAsync(new { operation = "insert", table = "dog", records = ids.Select(id => new { id, name = $"dog {id}", breedId = id }) });
         await holder.CallAsync(new { operation = "insert", table = "breed", records = ids.Select(id => new { id, name = $"breed {id}", size = id % 7 }) });
         await holder.CallAsync(new { operation = "insert", table = "toy", records = ids.Select(id => new { id, name = $"toy {id}", dogId = id / 2 }) });
-        await Wait.UntilAsync(() => reader.Has("toy", Rows - 1) && CopiesOn("breed", reader).Sum() + CopiesOn("toy", reader).Sum() == 0, "the values have left");
+        await Wait.UntilAsync(
+            () => reader.Has("toy", Rows - 1) && CopiesOn("breed", reader).Sum() + CopiesOn("toy", reader).Sum() == 0, "the values have left");
 
         static TableSpec Table(string name, string indexed, params DerivedAttribute[] derived) =>
             new(new TableName(name), "id", [new(0, "id", "Int", IsPrimaryKey: true), new(1, "name", "String"), new(2, indexed, "Int", Indexed: true)])

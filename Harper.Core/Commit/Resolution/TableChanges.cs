@@ -140,6 +140,7 @@ internal static class TableChanges
             DroppedAttributes = stored.DroppedAttributes.Add(new DroppedAttribute(attribute.Name, new DroppedLife(Math.Max(attribute.Born, definition.Born), group.NextVersion))),
         });
         group.Removes = true;
+        group.State.NoteUnlogged(table.Name);
         group.RemoveRange(Family.Index, StoreKeys.Attribute(table.Id, attribute.Id));
     }
 
