@@ -118,6 +118,7 @@ internal sealed class FollowedResult : IDisposable
             }
 
             if (Environment.TickCount64 - _toldAt >= MarkEveryMs) yield return Tell(null);
+            _subscriber.EndTurn();
             if (hasRead) _cancellation.ThrowIfCancellationRequested();
             else await _feed.WaitAsync(_watch is null && Held.Next is null && !_feed.HoldsView ? LookLater : LookSoon, _cancellation).ConfigureAwait(false);
         }

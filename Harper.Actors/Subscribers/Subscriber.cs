@@ -21,6 +21,7 @@ internal sealed class Subscriber : IDisposable, INoSerializationVerificationNeed
     private readonly CancellationTokenSource _ended;
     private readonly TaskCompletionSource _done = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private OperationError? _reason;
+    private bool _hasTurn;
     private long _readBytes, _sentBytes, _counted, _keyBytes;
 
     /// <summary>Since when the reader has its event, and since when a piece of it waits for the network; 0: none does.</summary>
@@ -55,6 +56,7 @@ internal sealed class Subscriber : IDisposable, INoSerializationVerificationNeed
     {
         (_handedAt, _pieceAt, _sentBytes) = (0, 0, 0);
         Count();
+        EndTurn();
         try
         {
             if (Reason is null && !await events.MoveNextAsync().ConfigureAwait(false)) return false;
@@ -70,9 +72,20 @@ internal sealed class Subscriber : IDisposable, INoSerializationVerificationNeed
         return true;
     }
 
-    /// <summary>Comes before each read. A subscriber that holds memory goes on, because only that frees it.</summary>
-    public ValueTask RoomAsync() =>
-        _counted > 0 || _room.EventBytes < _room.EventShare ? default : new ValueTask(_room.WaitAsync(TimeSpan.FromMilliseconds(2 * PatienceMs), Ended));
+    /// <summary>Comes before each read, and begins a turn. A subscriber that holds memory goes on, because only that frees it.</summary>
+    public async ValueTask RoomAsync()
+    {
+        EndTurn();
+        if (!_room.TryEnter(isForced: _counted > 0)) await _room.WaitAsync(TimeSpan.FromMilliseconds(2 * PatienceMs), Ended).ConfigureAwait(false);
+        _hasTurn = true;
+    }
+
+    /// <summary>Comes before each long wait.</summary>
+    public void EndTurn()
+    {
+        if (_hasTurn) _room.Leave();
+        _hasTurn = false;
+    }
 
     /// <summary>Says how much of the log and of records the subscription holds now.</summary>
     public void Reads(long bytes)
@@ -86,6 +99,7 @@ internal sealed class Subscriber : IDisposable, INoSerializationVerificationNeed
     {
         _sentBytes = bytes;
         Count();
+        EndTurn();
     }
 
     /// <summary>Says that a piece of the event goes to the network now. A reader in this process may pause as long as it likes.</summary>
@@ -144,6 +158,7 @@ internal sealed class Subscriber : IDisposable, INoSerializationVerificationNeed
         (_readBytes, _sentBytes) = (0, 0);
         Count();
         TryKeep(0);
+        EndTurn();
         _done.TrySetResult();
         _ended.Dispose();
     }

@@ -12,7 +12,10 @@ internal sealed class SubscriberRoom(MemoryBudget memory)
     /// <summary>What the buffers of a connection hold while its reader takes nothing.</summary>
     private const long ConnectionBytes = 96 << 10;
 
-    private int _count, _waiting;
+    /// <summary>What a subscriber may need to read and encode an event, before its size is known: the copies of a value of 1 MB.</summary>
+    private const long TurnBytes = 10 << 20;
+
+    private int _count, _waiting, _turns;
     private long _eventBytes;
 
     /// <summary>Gives a subscriber its actor; null: there is no tree of actors.</summary>
@@ -66,17 +69,27 @@ internal sealed class SubscriberRoom(MemoryBudget memory)
         memory.Return(-events - keys);
     }
 
-    /// <summary>Waits until events take less than their share. Subscribers that hold memory and read nothing are cut off meanwhile.</summary>
+    /// <summary>Begins a turn to read and encode, if there is room. Without turns, every thread could make a large event at once.</summary>
+    public bool TryEnter(bool isForced)
+    {
+        if (EventBytes + ((Interlocked.Increment(ref _turns) - 1) * TurnBytes) < EventShare || isForced) return true;
+        Leave();
+        return false;
+    }
+
+    public void Leave() => Interlocked.Decrement(ref _turns);
+
+    /// <summary>Waits for a turn. Subscribers that hold memory and read nothing are cut off meanwhile.</summary>
     public async Task WaitAsync(TimeSpan patience, CancellationToken cancellation)
     {
         Interlocked.Increment(ref _waiting);
         try
         {
             // Waiters look at different times, so that each sees what the one before has taken.
-            for (var until = Environment.TickCount64 + patience.TotalMilliseconds; EventBytes >= EventShare;)
+            for (var until = Environment.TickCount64 + patience.TotalMilliseconds; !TryEnter(isForced: false);)
             {
                 if (Environment.TickCount64 > until) throw MemoryBudget.Short();
-                await Task.Delay(Random.Shared.Next(20, 200), cancellation).ConfigureAwait(false);
+                await Task.Delay(Random.Shared.Next(5, 200), cancellation).ConfigureAwait(false);
             }
         }
         finally

@@ -54,7 +54,8 @@ public sealed class StalledSubscriberSpecs
 
         await using var reader = await EventReader.OpenAsync(node, "/Page/4", null);
         Assert.Equal(1 << 20, ((string)(await reader.NextAsync())["value"]!["text"]!).Length);
-        Assert.DoesNotContain("OutOfMemory", Log(), StringComparison.Ordinal);
+        var failures = Log().Split("OutOfMemory")[1..];
+        Assert.True(failures.Length == 0, $"The memory ran out: {string.Join('\n', failures.Select(rest => rest[..Math.Min(900, rest.Length)]))}");
 
         string Log() => node.Server.Output + string.Concat(Directory.GetFiles(Path.Combine(node.Server.Root, "log")).Select(File.ReadAllText));
     }
