@@ -102,6 +102,11 @@ public sealed class ReplicatedFlagSpecs(TwoNodes nodes) : IClassFixture<TwoNodes
         Assert.Equal((_b.Address, "failed"), ((string?)lines[^1]!["node"], (string?)lines[^1]!["status"]));
         Assert.Matches($"(?s)^1 .*harper: .*{_b.Address}: .*not shown to another node", await HarperAsync("read_log", "replicated=true"));
         Assert.DoesNotContain("read_log", await AlarmsAsync(_a));
+
+        await _a.DoAsync(new { operation = "add_role", role = "watcher", permission = new { operations = (string[])["read_log"] } });
+        await _a.DoAsync(new { operation = "add_user", role = "watcher", username = "watcher", password = SecuredNode.Password, active = true });
+        Assert.StartsWith("200", await _a.AskAsync("/", "POST", """{"operation":"read_log"}""", "watcher", 9925));
+        Assert.StartsWith("403", await _a.AskAsync("/", "POST", """{"operation":"read_log","replicated":true}""", "watcher", 9925));
     }
 
     [Fact]

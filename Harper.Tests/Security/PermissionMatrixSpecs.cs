@@ -145,7 +145,8 @@ public sealed class PermissionMatrixSpecs : IAsyncLifetime
         var gate = new RolePermissions(new MemoryDatabases(new Harper.Core.Identity.NodeName("127.0.41.2")), users: null);
         foreach (var entry in _node.Operations.Catalog.Entries)
         {
-            var allowed = entry.Access == OperationAccess.Node || entry.Forwardable || entry.Name is "get_analytics" or "get_job" or "user_info" or "registration_info";
+            var allowed = entry.Access == OperationAccess.Node || entry is { Forwardable: true, Name: not "read_log" }
+                || entry.Name is "get_analytics" or "get_job" or "user_info" or "registration_info";
             var call = new OperationCall(entry.Name, OperationFields.ParseBody(Encoding.UTF8.GetBytes(Body(entry.Name))), peer, CallOrigin.Socket);
             Assert.True(gate.Check(entry, call) is null == allowed, $"{entry.Name} from a node");
             if (!allowed) Assert.True((await RunAsync(Body(entry.Name), peer, CallOrigin.Socket)).IsDenied, entry.Name);
