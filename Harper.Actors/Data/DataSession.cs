@@ -117,6 +117,8 @@ public sealed class DataSession : IDisposable, IQueryScope
         CheckAttributes(table, mode, record);
         WritesTo(table).TellsKey = !ReadsKeysAfterCommit;
         if (mode != WriteMode.Put || table.Permission.Attributes is not { } limited) return Writer.Add(table, mode, key, record, condition, isText, WritesTo(table), cleared: null);
+        if (RecordAttributes.Of(record.Span).Any(name => table.Permission.Missing(name, name == table.Definition.PrimaryKey, Grants.Insert) != Grants.None))
+            condition = (condition ?? WriteCondition.Known) with { MayCreate = false };
         // A put would also remove attributes that the role may not write. So this becomes an upsert that clears only the attributes that the role may update.
         var mine = limited.Where(attribute => attribute.Value.HasFlag(Grants.Update) && attribute.Key != table.Definition.PrimaryKey).Select(attribute => attribute.Key);
         return Writer.Add(table, WriteMode.Upsert, key, record, condition, isText, WritesTo(table), mine);

@@ -53,7 +53,7 @@ public static class NodeFamilies
         new RoleOperations(users.Users, users.Changes, databases, users.IsOperation),
         new TokenOperations(users.Users, users.Changes, users.Tokens, users.Sessions),
         new LogOperations(databases, jobs),
-        new ReadLogOperation(logPath),
+        new ReadLogOperation(logPath) { Databases = databases },
         new QuarantineOperations(databases),
         new ConfigurationOperations(configuration, parts),
         new StatusOperations(new NodeStatus(databases), parts ?? new NodeParts(), TimeProvider.System),

@@ -138,7 +138,8 @@ public sealed class SelectionWriter
             if (scope.Find(relationship.Database, relationship.Table) is not { } other) return null;
             part._related = new RelatedTable(relationship, table, other, scope) { OwnerDatabase = database, Room = shared.Room };
             part._shared = shared;
-            ImmutableArray<string>? readable = other.Attributes.All(attribute => scope.MayRead(relationship.Database, other, attribute.Name))
+            // Records may have attributes beyond the schema. No attribute has the empty name, so it stands for those.
+            ImmutableArray<string>? readable = other.Attributes.Select(attribute => attribute.Name).Append("").All(name => scope.MayRead(relationship.Database, other, name))
                 ? null : [.. other.Attributes.Select(attribute => attribute.Name).Where(name => scope.MayRead(relationship.Database, other, name))];
             part._inner = new SelectionWriter(EnumerableAttributes.AddTo(selected.Inner, other, isRelated: true), relationship.Database, other, readable, scope, shared);
             return part;

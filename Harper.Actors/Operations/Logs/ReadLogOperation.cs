@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using Harper.Actors.Databases;
 using Harper.Core.Operations;
 
 namespace Harper.Actors.Operations.Logs;
@@ -54,6 +55,9 @@ internal sealed record ReadLogArguments(string? Level, DateTimeOffset? From, Dat
 /// <param name="path">Null: the node writes no log file.</param>
 public sealed class ReadLogOperation(string? path) : IOperationFamily
 {
+    /// <summary>Shows which tables a role may not read; null: that is not known, and a role gets no line that quotes a request.</summary>
+    internal IDatabaseDirectory? Databases { get; init; }
+
     public IEnumerable<OperationEntry> Entries =>
     [
         OperationEntry.Of("read_log", OperationAccess.SuperUser, ReadLogArguments.Parse, Read) with { IsGathered = true, Forwardable = true },
@@ -69,7 +73,7 @@ public sealed class ReadLogOperation(string? path) : IOperationFamily
             {
                 // The node may write to the file, or rotate it, during the read.
                 using var log = new StreamReader(new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete));
-                foreach (var line in arguments.Choose(LogLine.Read(log))) Write(writer, line);
+                foreach (var line in arguments.Choose(LogSight.Of(call.Caller, Databases, LogLine.Read(log)))) Write(writer, line);
             }
 
             writer.WriteEndArray();
