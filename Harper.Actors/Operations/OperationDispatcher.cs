@@ -16,6 +16,9 @@ public sealed partial class OperationDispatcher(
     OperationCatalog catalog, IOperationPermissions permissions, IOperationForwarding? forwarding, OperationSettings settings,
     ILogger<OperationDispatcher> log)
 {
+    /// <summary>A body above this part of the memory for requests can use all of it once it is parsed.</summary>
+    private const int LargeBodyPart = 32;
+
     private int _inFlight;
 
     /// <summary>Operations whose handlers are running now.</summary>
@@ -57,6 +60,11 @@ public sealed partial class OperationDispatcher(
             return entry.Forwardable && origin != CallOrigin.Socket && fields.Flag("replicated") && forwarding is not null
                 ? await ForwardAsync(answer, call, forwarding, deadline.Token).ConfigureAwait(false)
                 : answer;
+        }
+        catch (OutOfMemoryException) when (fields.All.Values.Sum(field => (long)field.Length) > settings.Memory.Limit / LargeBodyPart)
+        {
+            // A large body that does not fit while the node has little else to do will not fit later either.
+            return AnswerTo(settings.Memory.Refusal(0, settings.Memory.Used), operation);
         }
         catch (Exception failure) when (failure is not OperationCanceledException || !cancellation.IsCancellationRequested)
         {

@@ -63,6 +63,12 @@ internal sealed class RequestBody : IDisposable
             body.Dispose();
             throw TooLarge(most);
         }
+        catch (IOException failure) when (failure.InnerException is OverflowException)
+        {
+            // Kestrel reports this one fault of a request as if the connection had failed.
+            body.Dispose();
+            throw OperationError.Bad("The size of a chunk of the body is too large to be a number");
+        }
         catch
         {
             body.Dispose();

@@ -77,7 +77,8 @@ public sealed class JobOperations(IDatabaseDirectory databases) : IOperationFami
     private ValueTask<OperationAnswer> Get(string id, OperationCall call, CancellationToken cancellation) =>
         Answer((view, table, writer) =>
         {
-            if (view.TryRead(table, KeyCodec.FromText(id), out var job) && MaySee(call.Caller, JobTable.Read(job.Record))) Write(writer, job.Record, converted: false);
+            if (NameKey.Of(id) is { } key && view.TryRead(table, key, out var job) && MaySee(call.Caller, JobTable.Read(job.Record)))
+                Write(writer, job.Record, converted: false);
         });
 
     private ValueTask<OperationAnswer> Search((double From, double To) range, OperationCall call, CancellationToken cancellation) =>
