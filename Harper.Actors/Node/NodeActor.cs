@@ -48,7 +48,8 @@ internal sealed class NodeActor : DescribedActor, IWithTimers
 
     protected override void PreStart() => _databases = Start(DatabasesActor.Props(_services), NodePaths.Databases);
 
-    protected override SupervisorStrategy SupervisorStrategy() => SupervisionPolicies.Node((child, failure) => _failures[child.Path.Name] = failure.Message);
+    protected override SupervisorStrategy SupervisorStrategy() => SupervisionPolicies.Node(
+        (child, failure) => _failures[child.Path.Name] = (failure is ActorInitializationException ? failure.GetBaseException() : failure).Message);
 
     protected override string DescribeState() => _failure is null ? _state : $"lost: {_failure}";
 

@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Harper.Actors.Operations;
 using Harper.Core.Operations;
+using Harper.Core.Storage;
 using Harper.Host.Components.Packages;
 
 namespace Harper.Host.Components.Operations;
@@ -99,7 +100,8 @@ internal sealed class ComponentFileOperations(Deployments deployments, Component
         if (entry is FileInfo file) return new JsonObject { ["name"] = file.Name, ["mtime"] = TextOf(file.LastWriteTimeUtc), ["size"] = file.Length };
         // A component may be a link. Links within it are not followed, since they may lead in circles.
         var below = depth > MaxShownDepth || (depth > 1 && entry.LinkTarget is not null) ? [] : ((DirectoryInfo)entry).EnumerateFileSystemInfos();
-        var shown = below.Where(child => child.Name is not (['.', ..] or FileTree.Modules)).OrderBy(child => child.Name, StringComparer.Ordinal);
+        var shown = below.Where(child => child.Name is not (['.', ..] or FileTree.Modules or DiskFolders.LostAndFound))
+            .OrderBy(child => child.Name, StringComparer.Ordinal);
         return new JsonObject { ["name"] = entry.Name, ["entries"] = new JsonArray([.. shown.Select(child => Describe(child, depth + 1))]) };
     }
 
