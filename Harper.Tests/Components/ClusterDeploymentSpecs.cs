@@ -22,7 +22,7 @@ public sealed class ClusterDeploymentSpecs : IAsyncLifetime
 
     public async ValueTask DisposeAsync() => await Task.WhenAll(All.Select(node => node.DisposeAsync().AsTask()));
 
-    [Fact]
+    [Fact, StartsProcesses]
     public async Task Every_node_should_end_with_the_last_deployment_that_it_may_take()
     {
         await Task.WhenAll(All.Select(node => node.DoAsync(Application.Saying("site", node.Address).Deployment("site", replicated: true))));

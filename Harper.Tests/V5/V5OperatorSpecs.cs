@@ -9,6 +9,7 @@ using Xunit;
 namespace Harper.Tests.V5;
 
 /// <summary>What an operator of v5 runs on all nodes, as v5 forwards it, and what that operator reads here afterwards.</summary>
+[StartsProcesses]
 public sealed class V5OperatorSpecs : IAsyncLifetime
 {
     private const string V5 = "127.21.1.5";
