@@ -91,8 +91,7 @@ internal sealed record Feature(string Name, int Odds, Action<Dice> Prepare, para
     private static Commit? GenerateKey(Dice dice) =>
         dice.Pick(Shop.Ticket, dice.Table()) is { IsDeclared: true } table ? dice.Commit(dice.Write(table, null)) : null;
 
-    private static Commit? Transaction(Dice dice) =>
-        dice.Commit([.. dice.Many(2, 3, dice.Table).Select(table => dice.Write(table, dice.Key(table))).DistinctBy(write => (write.Table, write.Key))]);
+    private static Commit? Transaction(Dice dice) => dice.Commit([.. dice.Many(2, 3, dice.Table).Select(table => dice.Write(table, dice.Key(table)))]);
 
     private static DeleteFound? DeleteFound(Dice dice)
     {

@@ -53,13 +53,20 @@ internal sealed class ExpectedCluster(string names)
         where record is not null && (query.Filter?.Takes(path => ValueAt(node, record, path)) ?? true)
         select (written.Key, record)).ToDictionary();
 
-    /// <summary>Whether the node must take the write. The writes of one transaction have different keys, so each is judged by itself.</summary>
-    public bool Takes(char node, Write write)
+    /// <summary>Whether the node must take a transaction. Each write sees those before it.</summary>
+    /// <param name="deletesMustFind">The delete of a record that does not exist fails the transaction.</param>
+    public bool Takes(char node, Write[] writes, bool deletesMustFind = false)
     {
-        var exists = write.Key is not null && Get(node, write.Table, write.Key) is not null;
-        if (write.IsWrong || (write.Verb == Verb.Insert && exists) || (write.Verb == Verb.Update && !exists)) return false;
-        if (!Shop.NeedsName(write.Table, ReleaseAt(node)) || write.Verb == Verb.Delete) return true;
-        return write.Values.TryGetValue(Shop.Name.Name, out var name) ? !name.IsNull() : exists && write.Verb != Verb.Put;
+        var before = _facts.Count;
+        var isTaken = writes.All(write =>
+        {
+            var isValid = IsValid(node, write, deletesMustFind);
+            if (isValid && write.Key is not null) Apply(node, write);
+            return isValid;
+        });
+        _known[node].RemoveWhere(place => place >= before);
+        _facts.RemoveRange(before, _facts.Count - before);
+        return isTaken;
     }
 
     /// <summary>The node that takes a write decides what it becomes, and when the record expires (docs/schemas.md).</summary>
@@ -86,6 +93,15 @@ internal sealed class ExpectedCluster(string names)
 
     private static int? TimeInField(Table table, RecordValues values) =>
         table == Shop.Token && values.Member(Shop.Until.Name) is var time && !time.IsNull() ? time.GetInt32() : null;
+
+    private bool IsValid(char node, Write write, bool deletesMustFind)
+    {
+        var exists = write.Key is not null && Get(node, write.Table, write.Key) is not null;
+        if (write.Verb == Verb.Delete) return exists || !deletesMustFind;
+        if (write.IsWrong || (write.Verb == Verb.Insert && exists) || (write.Verb == Verb.Update && !exists)) return false;
+        if (!Shop.NeedsName(write.Table, ReleaseAt(node))) return true;
+        return write.Values.TryGetValue(Shop.Name.Name, out var name) ? !name.IsNull() : exists && write.Verb != Verb.Put;
+    }
 
     private bool HasExpired(Table table, Row row) => (row.OwnTime ?? TimeInField(table, row.Values) ?? row.EndOfLife) <= Now;
 

@@ -33,8 +33,6 @@ internal sealed record Write(Verb Verb, Table Table, string? Key, RecordValues V
 
     public bool IsWrong => Shop.Fields.Any(one => one.Wrong.Any(wrong => JsonElement.DeepEquals(wrong, Values.Member(one.Name))));
 
-    public bool HasBlob => !Values.Member(Shop.Photo.Name).IsNull();
-
     public static JsonElement Addition(int amount) => Json.Of(new { __op__ = "add", value = amount });
 
     public static int? AmountOf(JsonElement value) => value.Member("__op__").IsNull() ? null : value.GetProperty("value").GetInt32();

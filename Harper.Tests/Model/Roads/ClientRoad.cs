@@ -15,7 +15,7 @@ internal sealed class ClientRoad(RealNode node, long start) : Road(node, start)
     public override bool Reaches(Table table) => table != Shop.Ticket;
 
     /// <summary>A class cannot hold a value of the wrong type, and this client leaves out the properties that are null.</summary>
-    public override bool Expresses(Write[] writes) => writes.All(write => write is { HasBlob: false, IsWrong: false, Expires: null } && write.Verb switch
+    public override bool Expresses(Write[] writes) => writes.All(write => write is { IsWrong: false, Expires: null } && write.Verb switch
     {
         Verb.Insert or Verb.Upsert => !write.Adds && !write.Values.Values.Any(value => value.IsNull()),
         _ => write.Verb is Verb.Update or Verb.Delete,

@@ -25,7 +25,7 @@ internal sealed class RestRoad(RealNode node, long start) : Road(node, start)
 
     public override bool Reaches(Table table) => table.IsDeclared;
 
-    public override bool Expresses(Write[] writes) => writes is [{ Verb: not (Verb.Upsert or Verb.Update), HasBlob: false, Expires: null }];
+    public override bool Expresses(Write[] writes) => writes is [{ Verb: not (Verb.Upsert or Verb.Update), Expires: null }];
 
     public override async Task<string> WriteAsync(Write[] writes)
     {

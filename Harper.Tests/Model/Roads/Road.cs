@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using System.Text.Json;
 using Harper.Tests.Model.Expected;
 using Harper.Tests.Model.Real;
@@ -65,6 +66,8 @@ internal abstract class Road(RealNode node, long start)
     {
         var values = write.Values;
         if (values.Member(Shop.Until.Name) is var until && !until.IsNull()) values = values.SetItem(Shop.Until.Name, Json.Of(TimeOf(until.GetInt32())));
+        if (values.Member(Shop.Photo.Name).GetString() is { } content)
+            values = values.SetItem(Shop.Photo.Name, Json.Of(new { contentType = "image/png", base64 = Encoding.UTF8.GetBytes(content) }));
         return withKey && write.Key is not null ? values.SetItem("id", write.Table.Key(write.Key)) : values;
     }
 

@@ -23,7 +23,7 @@ internal sealed class ScriptRoad(RealNode node, long start) : Road(node, start)
           async write({ writes }) {
             const keys = [];
             for (const { verb, table, id, record, expiresAt } of writes) {
-              if (record.photo) record.photo = createBlob(Buffer.from(record.photo), { type: 'image/png' });
+              if (record.photo) record.photo = createBlob(Buffer.from(record.photo.base64, 'base64'), { type: record.photo.contentType });
               const made = await verbs[verb](tables[table], id, record, expiresAt ? { expiresAt } : undefined);
               keys.push(id ?? made);
             }

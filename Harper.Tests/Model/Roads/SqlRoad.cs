@@ -11,7 +11,7 @@ internal sealed class SqlRoad(RealNode node, long start) : Road(node, start)
         new() { ["eq"] = "=", ["ne"] = "<>", ["lt"] = "<", ["le"] = "<=", ["gt"] = ">", ["ge"] = ">=" };
 
     public override bool Expresses(Write[] writes) =>
-        writes is [{ Verb: Verb.Delete } or { Verb: Verb.Insert or Verb.Update, Values.Count: > 0, HasBlob: false, Adds: false, Expires: null }];
+        writes is [{ Verb: Verb.Delete } or { Verb: Verb.Insert or Verb.Update, Values.Count: > 0, Adds: false, Expires: null }];
 
     /// <summary>SQL compares a list as a whole, and has joins in place of relationships.</summary>
     public override bool Expresses(Query query) =>

@@ -17,12 +17,11 @@ internal sealed record Commit(char Node, Via Via, params Write[] Writes) : StepA
     {
         Write[] writes = [.. Writes.Select(write => write with { Key = KeyOf(write, world) })];
         var (expected, key) = (world.Expected, "");
-        var isValid = writes.All(write => expected.Takes(Node, write));
 
-        // A record that is gone already is what its delete wants, but a transaction may count on having removed it.
-        var mayBeRefused = writes.Length > 1 && writes.Any(write => write.Verb == Verb.Delete && expected.Get(Node, write.Table, write.Key!) is null);
+        // In JavaScript a delete says that the record shall be gone, as it does by itself on every road.
+        var isValid = expected.Takes(Node, writes, deletesMustFind: writes.Length > 1 && Via != Via.JavaScript);
         var refusal = await World.AttemptAsync(async () => key = await world.By(Via, Node).WriteAsync(writes), [.. writes.Select(write => write.Table)]);
-        if (refusal is { Status: not 502 } && isValid && !mayBeRefused) throw refusal;
+        if (refusal is { Status: not 502 } && isValid) throw refusal;
         if (refusal is not null) return;
         if (!isValid) throw new Difference(Law.InvalidRequestsAreRefused, $"{Node} took it");
         if (writes is [{ Key: null, Table: var table }])
@@ -76,7 +75,7 @@ internal sealed record WriteBack(char Node, Via Via, Table Table, string Key) : 
 {
     /// <summary>Roads differ in whether they show missing attributes as null, and only writes that cross could tell that from no change.</summary>
     public override bool Applies(World world) => world.Expected.IsWhole && base.Applies(world)
-        && world.Expected.Get(Node, Table, Key) is { } record && world.Expected.Takes(Node, new Write(Verb.Put, Table, Key, record));
+        && world.Expected.Get(Node, Table, Key) is { } record && world.Expected.Takes(Node, [new Write(Verb.Put, Table, Key, record)]);
 
     public override async Task RunAsync(World world)
     {
