@@ -55,7 +55,7 @@ internal sealed class Dice(int seed)
     {
         var verb = key is null
             ? Pick(Verb.Insert, Verb.Upsert)
-            : Pick(Verb.Put, Verb.Put, Verb.Patch, Verb.Upsert, Verb.Upsert, Verb.Insert, Verb.Update, Verb.Delete);
+            : Pick(Verb.Put, Verb.Put, Verb.Upsert, Verb.Upsert, Verb.Upsert, Verb.Insert, Verb.Update, Verb.Delete);
         var values = Json.NoValues;
         foreach (var field in verb == Verb.Delete ? [] : FieldsOf(table).Where(_ => !OneIn(3)))
         {
@@ -63,7 +63,7 @@ internal sealed class Dice(int seed)
             {
                 0 when table.IsDeclared && field.Wrong.Length > 0 => Pick(field.Wrong),
                 1 or 2 => Json.Null,
-                > 10 when field == Shop.Count && verb is Verb.Patch or Verb.Upsert or Verb.Update && key is not null => Expected.Write.Addition(Pick(1, -3)),
+                > 10 when field == Shop.Count && verb is Verb.Upsert or Verb.Update && key is not null => Expected.Write.Addition(Pick(1, -3)),
                 _ => Value(field),
             });
         }

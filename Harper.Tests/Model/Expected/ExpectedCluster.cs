@@ -43,7 +43,7 @@ internal sealed class ExpectedCluster(string names)
 
     public void Deploy(char node, Release release) => Learn(node, new Deployment(release));
 
-    public RecordValues? Get(char node, Table table, string key) => Play(node, table, key) is { } row && !HasExpired(table, row) ? row.Values : null;
+    public RecordValues? Get(char node, Table table, string key) => Living(node, table, key)?.Values;
 
     /// <summary>The records that a query takes, by their keys, before any sort or limit.</summary>
     public Dictionary<string, RecordValues> Search(char node, Query query) => (
@@ -73,17 +73,16 @@ internal sealed class ExpectedCluster(string names)
     public void Apply(char node, Write write)
     {
         var (table, key) = (write.Table, write.Key!);
-        var before = Play(node, table, key);
-        var exists = before is not null && !HasExpired(table, before);
+        var before = Living(node, table, key);
         var life = Now + Shop.LifeOf(table, ReleaseAt(node));
         if (write.Verb == Verb.Delete)
         {
-            if (exists) Learn(node, new Change(table, key, Verb.Delete, write.Values, null, null));
+            if (before is not null) Learn(node, new Change(table, key, Verb.Delete, write.Values, null, null));
         }
-        else if (write.Verb == Verb.Patch ? exists || before is null : exists && write.Verb != Verb.Put)
+        else if (before is not null && write.Verb != Verb.Put)
         {
-            var kept = TimeInField(table, write.Values) is null ? before?.OwnTime : null;
-            Learn(node, new Change(table, key, Verb.Patch, write.Values, write.Expires ?? kept, life));
+            var kept = TimeInField(table, write.Values) is null ? before.OwnTime : null;
+            Learn(node, new Change(table, key, Verb.Update, write.Values, write.Expires ?? kept, life));
         }
         else
         {
@@ -103,15 +102,16 @@ internal sealed class ExpectedCluster(string names)
         return write.Values.TryGetValue(Shop.Name.Name, out var name) ? !name.IsNull() : exists && write.Verb != Verb.Put;
     }
 
-    private bool HasExpired(Table table, Row row) => (row.OwnTime ?? TimeInField(table, row.Values) ?? row.EndOfLife) <= Now;
+    private Row? Living(char node, Table table, string key) =>
+        Play(node, table, key) is { } row && !((row.OwnTime ?? TimeInField(table, row.Values) ?? row.EndOfLife) <= Now) ? row : null;
 
-    /// <summary>Rules 1, 2 and 4: changes count in their order, a patch of no record makes one, and every addition counts.</summary>
+    /// <summary>Rules 1, 2 and 4: changes count in their order, an update of a deleted record makes it anew, and every addition counts.</summary>
     private Row? Play(char node, Table table, string key)
     {
         Row? row = null;
         foreach (var change in Known(node).OfType<Change>().Where(change => change.Table == table && change.Key == key))
         {
-            var values = change.Kind == Verb.Patch ? row?.Values ?? Json.NoValues : Json.NoValues;
+            var values = change.Kind == Verb.Update ? row?.Values ?? Json.NoValues : Json.NoValues;
             foreach (var (name, value) in change.Values)
             {
                 if (value.IsNull()) values = values.Remove(name);

@@ -7,9 +7,6 @@ internal enum Verb
     /// <summary>Replaces the record, or creates it.</summary>
     Put,
 
-    /// <summary>Changes attributes, also of a record that only another node knows.</summary>
-    Patch,
-
     /// <summary>Creates the record, or else changes its attributes.</summary>
     Upsert,
 

@@ -20,7 +20,7 @@ internal sealed class OperationsRoad(RealNode node, long start) : Road(node, sta
         };
     }
 
-    public override bool Expresses(Write[] writes) => writes.All(write => write.Verb is not (Verb.Put or Verb.Patch));
+    public override bool Expresses(Write[] writes) => writes.All(write => write.Verb != Verb.Put);
 
     public override async Task<string> WriteAsync(Write[] writes)
     {

@@ -25,14 +25,14 @@ internal sealed class RestRoad(RealNode node, long start) : Road(node, start)
 
     public override bool Reaches(Table table) => table.IsDeclared;
 
-    public override bool Expresses(Write[] writes) => writes is [{ Verb: not (Verb.Upsert or Verb.Update), Expires: null }];
+    public override bool Expresses(Write[] writes) => writes is [{ Verb: not Verb.Update, Expires: null } and not { Verb: Verb.Upsert, Key: null }];
 
     public override async Task<string> WriteAsync(Write[] writes)
     {
         var write = writes[0];
         if (write.Verb == Verb.Insert) return JsonElement.Parse(await Node.RestAsync("POST", PathOf(write.Table, null), Sent(write))).ToString();
         var body = write.Verb == Verb.Delete ? null : Sent(write, withKey: false);
-        await Node.RestAsync(write.Verb.ToString().ToUpperInvariant(), PathOf(write.Table, write.Key), body);
+        await Node.RestAsync(write.Verb switch { Verb.Put => "PUT", Verb.Upsert => "PATCH", _ => "DELETE" }, PathOf(write.Table, write.Key), body);
         return write.Key!;
     }
 

@@ -13,7 +13,7 @@ namespace Harper.Tests.Model.Roads;
 /// <param name="start">When the history began, in milliseconds since 1970. The model counts seconds from there.</param>
 internal abstract class Road(RealNode node, long start)
 {
-    /// <summary>Only JavaScript shows the content of a blob with its record, so the model compares contents apart.</summary>
+    /// <summary>Most answers only describe a blob, so the model compares contents apart.</summary>
     private static readonly JsonElement SomeBlob = Json.Of("a blob");
 
     protected RealNode Node => node;

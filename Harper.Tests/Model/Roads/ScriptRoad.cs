@@ -45,7 +45,7 @@ internal sealed class ScriptRoad(RealNode node, long start) : Road(node, start)
 
     public override bool SortsMissingFirst => false;
 
-    public override bool Expresses(Write[] writes) => writes.All(write => write is not ({ Verb: Verb.Patch } or { Verb: Verb.Upsert, Key: null })
+    public override bool Expresses(Write[] writes) => writes.All(write => write is not { Verb: Verb.Upsert, Key: null }
         && (write.Expires is null || (write.Verb == Verb.Put && writes.Length == 1)));
 
     public override async Task<string> WriteAsync(Write[] writes) => (await CallAsync(new
