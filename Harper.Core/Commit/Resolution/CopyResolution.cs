@@ -164,7 +164,7 @@ internal static class CopyResolution
     {
         wasHere = false;
         if (!RowHealing.Admit(group, row, rest, compared?.Taken)) return false;
-        var isMerged = !(compared is not null && RowHealing.IsAddedUp(group, row, copied)) && Merge(group, row, copied, out wasHere);
+        var isMerged = !RowHealing.IsAddedUp(group, row, copied) && Merge(group, row, copied, out wasHere);
         var isTimed = RowHealing.TakeTime(group, row, copied);
         if (isTimed && !isMerged) group.State.MergedChanges++;
         return isMerged || isTimed;

@@ -88,15 +88,19 @@ public sealed class ExpiryHealingSpecs : ExpiryScenes
         Assert.Equal("id=k user=ann", A.Read("k"));
     }
 
-    [Fact]
-    public void A_comparison_should_not_count_an_addition_again_that_only_one_node_has_added_up()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_comparison_or_a_copy_should_not_count_an_addition_again_that_only_one_node_has_added_up(bool copies)
     {
         A.Write(Insert("k", ("n", 1)));
         A.Write(Update("k", ("n", Add(2))));
         Stream(A, B);
         Pass(1);
         Settle(A);
-        Compare(A, B);
+        if (copies) Copy(B, A);
+        if (copies) Copy(A, B);
+        else Compare(A, B);
         Assert.Equal(("id=k n=3", "id=k n=3"), (A.Read("k"), B.Read("k")));
     }
 
