@@ -20,7 +20,7 @@ public sealed class CoveredOriginSpecs : ClusterSpecBase
         await origin.WriteAsync("data", "cat", 1);
         await origin.WriteAsync("data", "dog", 1);
         await AddAsync(less, origin, takes: NoCats);
-        await Wait.UntilAsync(() => less.Has("data", "dog", 1), "the others flow");
+        await Wait.UntilAsync(() => HasCopied(less) && less.Has("data", "dog", 1), "the others flow");
 
         // The only one that it can copy from when it joins.
         await origin.DisposeAsync();
@@ -52,11 +52,11 @@ public sealed class CoveredOriginSpecs : ClusterSpecBase
         await origin.WriteAsync("data", "cat", 1);
         await origin.WriteAsync("data", "dog", 1);
         await AddAsync(more, origin, All);
-        await Wait.UntilAsync(() => more.Has("data", "cat", 1), "one takes everything");
+        await Wait.UntilAsync(() => HasCopied(more) && more.Has("data", "cat", 1), "one takes everything");
         await more.DisposeAsync();
         var less = await StartAsync("127.0.0.3");
         await AddAsync(less, origin, takes: NoCats);
-        await Wait.UntilAsync(() => less.Has("data", "dog", 1), "the other takes less");
+        await Wait.UntilAsync(() => HasCopied(less) && less.Has("data", "dog", 1), "the other takes less");
         await origin.DisposeAsync();
         Nodes.Remove(origin);
 
@@ -79,11 +79,11 @@ public sealed class CoveredOriginSpecs : ClusterSpecBase
         await origin.WriteAsync("data", "dog", 1);
         var (cats, dogs) = (await StartAsync("127.0.0.3"), await StartAsync("127.0.0.4"));
         await AddAsync(cats, origin, takes: [new { database = "data", excludeTables = new[] { "dog" } }, new { database = "system" }]);
-        await Wait.UntilAsync(() => cats.Has("data", "cat", 1), "one takes the cats");
+        await Wait.UntilAsync(() => HasCopied(cats) && cats.Has("data", "cat", 1), "one takes the cats");
         await cats.DisposeAsync();
         await AddAsync(dogs, origin, takes: NoCats);
         await origin.WriteAsync("data", "dog", 2);
-        await Wait.UntilAsync(() => dogs.Has("data", "dog", 2), "the other takes the dogs, and is further on");
+        await Wait.UntilAsync(() => HasCopied(dogs) && dogs.Has("data", "dog", 2), "the other takes the dogs, and is further on");
         await origin.DisposeAsync();
         Nodes.Remove(origin);
 
