@@ -90,7 +90,21 @@ public sealed class DataSession : IDisposable, IQueryScope
         _ticks = Slices(cancellation);
         var plan = SearchPlanner.Plan(DefinitionOf(table), query) with { Watch = new ScanWatch(((IQueryScope)this).Tick) };
         var spread = SpreadWalk.Of(this, table, ViewOf(table), plan, query, cancellation);
-        return LastSearch = new RecordStream(spread?.View ?? ViewOf(table), spread, plan, query, _settings, cancellation) { Counts = table.Counts };
+        return LastSearch = new RecordStream(spread?.View ?? ViewOf(table), spread, plan, query, _settings, cancellation)
+        {
+            Counts = table.Counts,
+            Session = this,
+            Ticks = _ticks,
+        };
+    }
+
+    /// <summary>Several searches of a session may be open, so scans and computed values heed the deadline and the cancellation of the one that moves.</summary>
+    internal void Heed(ReadSlices? ticks) => _ticks = ticks;
+
+    /// <summary>The cancellation of a search that has ended must not end other reads.</summary>
+    internal void Forget(ReadSlices? ticks)
+    {
+        if (_ticks == ticks) (_ticks, _reading) = (null, default);
     }
 
     /// <summary>The same search, whose records come when the writer has the related records that other nodes hold.</summary>

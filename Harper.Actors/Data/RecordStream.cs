@@ -62,6 +62,11 @@ public sealed class RecordStream : IDisposable
     /// <summary>How the records are found, and how many were looked at until now.</summary>
     public string Describe() => $"{PlanText.Of(_plan)}, {Looked} {(_ended ? "" : "or more ")}records read";
 
+    internal DataSession? Session { get; init; }
+
+    /// <summary>The deadline and the cancellation for those parts of the search that cannot yield their thread.</summary>
+    internal ReadSlices? Ticks { get; init; }
+
     /// <summary>False: there are no more records. Nearly always completes at once.</summary>
     /// <exception cref="Core.Operations.OperationError">504: the search took too long. 413: too much would have to be sorted.</exception>
     public ValueTask<bool> MoveNextAsync() => _prepared?.MoveNextAsync() ?? MoveAsync();
@@ -79,17 +84,23 @@ public sealed class RecordStream : IDisposable
         }
     }
 
-    internal void RenewDeadline() => _slices.RenewDeadline();
+    internal void RenewDeadline()
+    {
+        _slices.RenewDeadline();
+        Ticks?.RenewDeadline();
+    }
 
     public void Dispose()
     {
         _sorted?.Dispose();
         _lease?.Dispose();
         _cursor.Dispose();
+        Session?.Forget(Ticks);
     }
 
     private ValueTask<bool> MoveAsync()
     {
+        Session?.Heed(Ticks);
         var step = _left <= 0 ? Step.End : Next();
         return step == Step.Pause ? GoOnAsync() : ValueTask.FromResult(IsFound(step));
     }

@@ -21,6 +21,8 @@ internal sealed class GuardedView(IReadView view, EngineGuard guard) : IReadView
 
     public IRecordCursor Scan(TableDefinition table, RecordKey? after = null, bool descending = false) => view.Scan(table, after, descending);
 
+    public IRecordCursor Scan(TableDefinition table, RecordKey? after, bool descending, ScanWatch? watch) => view.Scan(table, after, descending, watch);
+
     public IRowCursor ScanRows(TableDefinition table, RecordKey? after = null) => view.ScanRows(table, after);
 
     public IRecordCursor ScanIndex(TableDefinition table, AttributeDefinition attribute, IndexRange range, bool descending = false) =>

@@ -82,6 +82,10 @@ internal sealed class SpreadView(IReadView local, IDatabaseHandle database, Spre
         ? Own(local.Scan(table, after, descending))
         : Scan(table, new(table.Incarnation, null, Copy(after?.Bytes), null, default, descending), () => Over(table, local.Scan(table, after, descending), Sieve));
 
+    /// <summary>Other readers may share the scan of a spread table, so the deadline of one must not end it.</summary>
+    public IRecordCursor Scan(TableDefinition table, RecordKey? after, bool descending, ScanWatch? watch) =>
+        table.Residency is null ? Own(local.Scan(table, after, descending, watch)) : Scan(table, after, descending);
+
     public IRowCursor ScanRows(TableDefinition table, RecordKey? after = null)
     {
         var rows = local.ScanRows(table, after);

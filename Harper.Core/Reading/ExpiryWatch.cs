@@ -33,6 +33,9 @@ internal sealed class ExpiryWatch
         public IRecordCursor Scan(TableDefinition table, RecordKey? after = null, bool descending = false) =>
             new Cursor(view.Scan(table, after, descending), this);
 
+        IRecordCursor IReadView.Scan(TableDefinition table, RecordKey? after, bool descending, ScanWatch? search) =>
+            new Cursor(view.Scan(table, after, descending, search), this);
+
         public IRecordCursor ScanIndex(TableDefinition table, AttributeDefinition attribute, IndexRange range, bool descending = false) =>
             new Cursor(view.ScanIndex(table, attribute, range, descending), this);
 

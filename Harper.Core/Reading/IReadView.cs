@@ -28,6 +28,9 @@ public interface IReadView : IDisposable
     /// <summary>Returns records in key order, beginning after <paramref name="after"/> in the direction of the scan.</summary>
     IRecordCursor Scan(TableDefinition table, RecordKey? after = null, bool descending = false);
 
+    /// <summary>The same scan for a search, which may end it among deleted and expired rows.</summary>
+    internal IRecordCursor Scan(TableDefinition table, RecordKey? after, bool descending, ScanWatch? watch) => Scan(table, after, descending);
+
     /// <summary>Returns rows in key order, deleted and expired ones included. For copies and digests.</summary>
     IRowCursor ScanRows(TableDefinition table, RecordKey? after = null);
 

@@ -38,8 +38,10 @@ internal sealed class ReadView(DatabaseState state, DatabaseCatalog catalog, ISt
         return RowCodec.Read(value.Written.ToArray(), Names(table));
     }
 
-    public IRecordCursor Scan(TableDefinition table, RecordKey? after = null, bool descending = false) =>
-        new RecordScan(new RowScan(snapshot.Cursor(Family.Rows), table, Names(table), after, descending), table, new VisibleRecords(now));
+    public IRecordCursor Scan(TableDefinition table, RecordKey? after = null, bool descending = false) => Scan(table, after, descending, watch: null);
+
+    public IRecordCursor Scan(TableDefinition table, RecordKey? after, bool descending, ScanWatch? watch) =>
+        new RecordScan(new RowScan(snapshot.Cursor(Family.Rows), table, Names(table), after, descending), table, new VisibleRecords(now), watch);
 
     public IRowCursor ScanRows(TableDefinition table, RecordKey? after = null) =>
         new RowScan(snapshot.Cursor(Family.Rows), table, Names(table), after, descending: false);

@@ -32,7 +32,7 @@ internal sealed class OrderedCursor(IReadView view, SearchPlan plan, AccessPath.
 
             if (_part == SortPlace.Missing || (_part == SortPlace.Other && (path.OnlyValues || !_hasMissing))) return false;
             _cursor.Dispose();
-            _cursor = view.Scan(plan.Table, null, plan.Order?.KeysDescend ?? false);
+            _cursor = view.Scan(plan.Table, null, plan.Order?.KeysDescend ?? false, plan.Watch);
             _part++;
         }
     }

@@ -14,7 +14,7 @@ public static class SearchCursor
     {
         AccessPath.ByKey one => new OneRecord(view, plan.Table, one),
         AccessPath.KeyScan scan when IsEmpty(scan.Range) => NoRecords.Instance,
-        AccessPath.KeyScan scan => new KeyRangeCursor(view, plan.Table, scan.Range, plan.Descending),
+        AccessPath.KeyScan scan => new KeyRangeCursor(view, plan.Table, scan.Range with { Watch = plan.Watch }, plan.Descending),
         AccessPath.IndexScan scan when IsEmpty(scan.Range) => NoRecords.Instance,
         AccessPath.IndexScan scan => view.ScanIndex(plan.Table, scan.Attribute, scan.Range with { Watch = plan.Watch }, plan.Descending),
         AccessPath.Ordered ordered => new OrderedCursor(view, plan, ordered),
@@ -82,7 +82,7 @@ public static class SearchCursor
             {
                 var inclusive = descending ? range.ToInclusive : range.FromInclusive;
                 _onFirst = _start is { } key && inclusive && view.TryRead(table, new RecordKey(key), out _first);
-                _scan = view.Scan(table, _start is { } start ? new RecordKey(start) : null, descending);
+                _scan = view.Scan(table, _start is { } start ? new RecordKey(start) : null, descending, range.Watch);
                 if (_onFirst) return true;
             }
             _onFirst = false;

@@ -52,7 +52,7 @@ internal sealed class ValueFinder(IReadView view, TableDefinition table, string 
     private KeyNotes<List<RecordKey>>? ReadKeys()
     {
         var (byValue, scratch, found) = (new KeyNotes<List<RecordKey>>(room), new ByteBuilder(64), new List<(int Start, int Length)>());
-        using var records = view.Scan(table);
+        using var records = view.Scan(table, null, false, new ScanWatch(tick));
         while (!room.IsFull && records.MoveNext())
         {
             tick();

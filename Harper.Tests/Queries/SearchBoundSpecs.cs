@@ -78,6 +78,36 @@ public sealed class SearchBoundSpecs
     }
 
     [Fact]
+    public async Task A_search_should_end_at_its_deadline_among_deleted_rows()
+    {
+        using var late = await StartAsync(100, new OperationSettings { ReadDeadline = TimeSpan.Zero, ReadSlice = TimeSpan.Zero });
+        await late.Sql.Node.DoAsync($$"""{"operation":"delete","table":"T","ids":[{{string.Join(',', Enumerable.Range(0, 100))}}]}""");
+        Assert.StartsWith("504", await late.UrlAsync("T", "name=nobody"), StringComparison.Ordinal);
+    }
+
+    /// <summary>A script that leaves an inner loop early cancels that search, which has the session of the outer one.</summary>
+    [Theory]
+    [InlineData("total=ge=0", true)]
+    [InlineData("total=ge=0", false)]
+    [InlineData("k=ge=0&loose=ge=0", true)]
+    public async Task A_search_should_go_on_when_another_of_its_session_is_cancelled(string query, bool isClosed)
+    {
+        using var node = await StartAsync(100, new OperationSettings { ReadSlice = TimeSpan.Zero });
+        using var session = node.Data.Open(OperationNode.Admin);
+        var table = session.Table(DatabaseName.Data, new TableName("T"), Grants.Read);
+        var search = new QueryBinding(table.DatabaseName, table.Definition, session).Bind(UrlQueryParser.Parse(query));
+        using var outer = session.Search(table, search, TestContext.Current.CancellationToken);
+        var inner = session.Search(table, search, new CancellationToken(true));
+        if (isClosed) inner.Dispose();
+
+        var found = 0;
+        while (await outer.MoveNextAsync()) found++;
+
+        if (!isClosed) inner.Dispose();
+        Assert.Equal(100, found);
+    }
+
+    [Fact]
     public async Task A_path_or_an_order_beyond_its_limit_should_be_refused()
     {
         using var node = await StartAsync(2);
