@@ -27,15 +27,21 @@ public sealed class Patch<T>
     }
 
     /// <summary>Adds to a number. When several nodes add at the same time, all additions count.</summary>
-    /// <exception cref="NotSupportedException">The property is a decimal.</exception>
+    /// <exception cref="NotSupportedException">The property is a decimal, and a float64 cannot hold the amount exactly, as with 0.1.</exception>
     public Patch<T> Add<TValue>(Expression<Func<T, TValue?>> property, TValue amount) where TValue : struct, INumber<TValue>
     {
         var attribute = AttributeOf(property);
-        if (attribute.PlainType() == typeof(decimal))
-            throw new NotSupportedException($"Nodes add in float64, where 0.1 + 0.2 is not 0.3: keep '{attribute.Name}' as a long in its smallest unit, or as a double");
-        Attributes[attribute.Name] = new JsonObject { ["__op__"] = "add", ["value"] = NodeOf(attribute, amount) };
+        var sent = attribute.ToJson(amount);
+        if (attribute.PlainType() == typeof(decimal) && !IsBinaryFraction(sent))
+            throw new NotSupportedException(
+                $"Nodes add in float64, which cannot hold {sent} exactly: keep '{attribute.Name}' as a long in its smallest unit, or as a double");
+        Attributes[attribute.Name] = new JsonObject { ["__op__"] = "add", ["value"] = sent.Deserialize<JsonNode>() };
         return this;
     }
+
+    /// <summary>A decimal has at most 28 places, so 28 doublings make it whole if any number of them does.</summary>
+    private static bool IsBinaryFraction(JsonElement amount) =>
+        amount.ValueKind != JsonValueKind.Number || !amount.TryGetDecimal(out var number) || decimal.IsInteger(number % 1 * (1 << 28));
 
     private JsonPropertyInfo AttributeOf(LambdaExpression property) =>
         AttributePath.Of(property.Body, _table.Client.Json).Steps is [var attribute] && !Attributes.ContainsKey(attribute.Name)
