@@ -57,6 +57,10 @@ public sealed class SchemaChangeSpecs(WritingNode node)
             warning => Assert.Matches("Town.zip: 1 record.*berlin.*ranges", warning),
             warning => Assert.Matches("Town.day: 1 record", warning),
             warning => Assert.Matches("Town.mayor: 1 record.*required", warning));
+
+        Assert.Contains("update the field with a value that follows it", (string)answer["warnings"]![0]!, StringComparison.Ordinal);
+        Assert.Equal("204", await node.AskAsync("PATCH", "/Town/berlin", """{"zip":10115}"""));
+        Assert.Contains("berlin", await node.AskAsync("GET", "/Town/?zip=gt=10000"), StringComparison.Ordinal);
     }
 
     [Fact]

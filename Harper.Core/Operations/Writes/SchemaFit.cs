@@ -38,7 +38,7 @@ internal static class SchemaFit
             .. changed.Zip(found).Where(pair => pair.Second.Count > 0).Select(pair =>
                 $"{view.Catalog.Database}.{after.Name}.{pair.First.Name}: {pair.Second.Count} {(pair.Second.Count == 1 ? "record does" : "records do")} "
                 + $"not follow the schema ({pair.Second.Example}). Such records stay as they are, "
-                + "and ranges and sorting miss or misplace a value of another type: write them anew"),
+                + "and ranges and sorting miss or misplace a value of another type: in each, update the field with a value that follows it"),
         ];
         var unsure = changed.Where(attribute => before.Find(attribute.Name) is not null || !attribute.Nullable).Select(attribute => attribute.Name).ToList();
         if (isCut && unsure.Count > 0)
