@@ -1,7 +1,9 @@
 using System.Collections.Frozen;
 using System.Globalization;
+using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Harper.Core.Operations.Writes;
 
 namespace Harper.Core.BulkLoad;
 
@@ -63,7 +65,7 @@ public static partial class CellCoercion
                 break;
             default:
                 // Lists, nested types and blobs are JSON. The table's own check reports a value that does not fit.
-                if (IsContainer(cell)) json.WriteRawValue(cell);
+                if (IsContainer(cell) && (rules.Type != "Blob" || IsBlob(cell))) json.WriteRawValue(cell);
                 else json.WriteStringValue(cell);
                 break;
         }
@@ -173,6 +175,13 @@ public static partial class CellCoercion
     };
 
     internal static bool IsNull(string cell) => cell is "null" or "NULL" or "undefined" or "NaN" or @"\N"; // MySQL and PostgreSQL write \N.
+
+    /// <summary>Any other JSON in the cell of a blob is its text.</summary>
+    private static bool IsBlob(string container)
+    {
+        var json = new Utf8JsonReader(Encoding.UTF8.GetBytes(container));
+        return json.Read() && JsonBlob.Fits(ref json);
+    }
 
     private static bool IsJson(string cell)
     {
