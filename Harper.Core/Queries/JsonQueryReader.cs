@@ -25,6 +25,12 @@ public static class JsonQueryReader
     private static readonly string[] OfSort = ["attribute", "descending", "next"];
     private static readonly string[] OfSelected = ["name", "select", "selectAsArray"];
 
+    /// <summary>Hints about how to search, which change no answer.</summary>
+    private static readonly string[] Hints = ["allowFullScan", "enforceExecutionOrder", "lazy", "estimated_count", "hash_attribute", "__typename"];
+
+    /// <summary>What programs name their conditions by. In the query itself such a member would be meant as a condition.</summary>
+    private static readonly string[] Labels = ["id", "key", "label", "comment", "description"];
+
     /// <exception cref="OperationError">400: the JSON is not a query.</exception>
     public static RecordQuery Read(JsonElement query)
     {
@@ -53,7 +59,7 @@ public static class JsonQueryReader
     internal static ImmutableArray<QuerySort> Sorts(JsonElement sort)
     {
         if (sort.ValueKind == JsonValueKind.Array) return [.. sort.EnumerateArray().SelectMany(term => Sorts(term))];
-        if (sort.ValueKind == JsonValueKind.Null) return [];
+        if (sort.ValueKind is JsonValueKind.Null or JsonValueKind.False || (sort.ValueKind == JsonValueKind.String && sort.ValueEquals(""))) return [];
         if (sort.ValueKind != JsonValueKind.Object) throw OperationError.Bad("'sort' must be an object with 'attribute', and perhaps 'descending' and 'next'");
         CheckMembers(sort, OfSort, "'sort'");
         var path = ConditionParser.Path(Find(sort, "attribute")) ?? throw OperationError.Bad("'sort.attribute' is required");
@@ -108,7 +114,9 @@ public static class JsonQueryReader
     {
         foreach (var member in item.EnumerateObject())
         {
-            if (member.Value.ValueKind == JsonValueKind.Null || known.Contains(member.Name)) continue;
+            if (member.Value.ValueKind == JsonValueKind.Null || known.Contains(member.Name) || Hints.Contains(member.Name)) continue;
+            if (member is { Name: "explain" or "negate" or "negated", Value.ValueKind: JsonValueKind.False }) continue;
+            if ((known == OfTest || known == OfGroup) && Labels.Contains(member.Name)) continue;
             throw OperationError.Bad(member.Name is "target" or "distance"
                 ? $"{what} has '{member.Name}', but the search for near vectors is not available on this node"
                 : $"{what} cannot have '{member.Name[..Math.Min(member.Name.Length, 60)]}': its members are {string.Join(", ", known)}");
@@ -119,7 +127,7 @@ public static class JsonQueryReader
     private static string? Word(JsonElement item, string name) => JsonMembers.Find(item, name)?.ToString();
 
     private static bool Flag(JsonElement item, string name) =>
-        Word(item, name) is { } word && (Spelled.Truth(word) ?? throw OperationError.Bad($"'{name}' must be true or false"));
+        Word(item, name) is { Length: > 0 } word && (Spelled.Truth(word) ?? throw OperationError.Bad($"'{name}' must be true or false"));
 
     private static Selection Selected(JsonElement select, JsonElement owner, int depth)
     {

@@ -17,20 +17,50 @@ public ref struct UrlQueryParser
     private const int MaxTests = 1000;
 
     private readonly ReadOnlySpan<char> _text;
+    private readonly bool _pairsBrackets;
     private int _at;
     private int _tests;
     private RecordQuery _query = new();
 
-    private UrlQueryParser(ReadOnlySpan<char> text) => _text = text;
+    private UrlQueryParser(ReadOnlySpan<char> text, bool pairsBrackets)
+    {
+        _text = text;
+        _pairsBrackets = pairsBrackets;
+    }
 
     /// <param name="text">The part of the URL after the question mark, as it was sent.</param>
     /// <exception cref="OperationError">400: the query is malformed. The message names the place.</exception>
     public static RecordQuery Parse(ReadOnlySpan<char> text)
     {
         if (text.IsEmpty) return RecordQuery.Everything;
-        var parser = new UrlQueryParser(text);
-        var condition = parser.Group('\0', 0);
-        return parser._query with { Condition = condition };
+        try
+        {
+            return new UrlQueryParser(text, pairsBrackets: true).Query();
+        }
+        catch (OperationError)
+        {
+            // A value may open a bracket that it does not close, and then the next one ends its group.
+            if (TryUnpaired(text) is { } query) return query;
+            throw;
+        }
+    }
+
+    private static RecordQuery? TryUnpaired(ReadOnlySpan<char> text)
+    {
+        try
+        {
+            return new UrlQueryParser(text, pairsBrackets: false).Query();
+        }
+        catch (OperationError)
+        {
+            return null;
+        }
+    }
+
+    private RecordQuery Query()
+    {
+        var condition = Group('\0', 0);
+        return _query with { Condition = condition };
     }
 
     /// <summary>Reads conditions up to the character that ends the group.</summary>
@@ -104,8 +134,8 @@ public ref struct UrlQueryParser
         for (; _at < _text.Length; _at++)
         {
             var sign = _text[_at];
-            if (sign == '(') parentheses++;
-            else if (sign == '[') brackets++;
+            if (sign == '(' && _pairsBrackets) parentheses++;
+            else if (sign == '[' && _pairsBrackets) brackets++;
             else if (sign is '&' or '|' || (sign == ')' && --parentheses < 0) || (sign == ']' && --brackets < 0)) return;
         }
     }

@@ -19,6 +19,7 @@ public sealed class ConditionMeaningSpecs(ConditionMeaningSpecs.Pantry pantry) :
     [InlineData("grams=gt=+600", "2")]
     [InlineData("name=plum%20(old)", "3")]
     [InlineData("(name=plum+(old)|grams=500)&sort(+id)", "1 3")]
+    [InlineData("(grams=500|name=:()&on=true", "1")]
     [InlineData("on=True", "1")]
     [InlineData("on!=False", "1")]
     [InlineData("on=0", "2")]
@@ -48,6 +49,10 @@ public sealed class ConditionMeaningSpecs(ConditionMeaningSpecs.Pantry pantry) :
     [InlineData("'conditions':[{'attribute':'name','comparator':'contains','value':{'a':1}}]", "")]
     [InlineData("'conditions':[{'attribute':'loud','value':'ANN LEE','comparator':null}]", "1")]
     [InlineData("'conditions':[{'attribute':'later','value':1}]", "")]
+    [InlineData("'conditions':[{'attribute':'grams','value':500}],'allowFullScan':true,'enforceExecutionOrder':true,'explain':false", "1")]
+    [InlineData("'conditions':[{'id':1,'conditions':[{'id':2,'label':'Light','attribute':'grams','value':500,'negate':false}]}]", "1")]
+    [InlineData("'conditions':[{'attribute':'grams','value':500}],'sort':false", "1")]
+    [InlineData("'conditions':[{'attribute':'grams','value':500}],'sort':{'attribute':'grams','descending':'','next':''}", "1")]
     public async Task A_condition_in_json_should_find_the_same_as_query_and_as_operation(string members, string ids)
     {
         Assert.Equal(ids, await _node.QueryAsync("Jar", $"{{{members}}}"));
@@ -79,6 +84,7 @@ public sealed class ConditionMeaningSpecs(ConditionMeaningSpecs.Pantry pantry) :
 
     [Theory]
     [InlineData("{'condition':[{'attribute':'grams','value':1}]}", "condition")]
+    [InlineData("{'label':'Light'}", "label")]
     [InlineData("{'select':[{'name':'shelf','sort':{'attribute':'name'}}]}", "sort")]
     public async Task A_query_with_an_unknown_member_should_be_refused(string query, string cause) =>
         AssertRefused(cause, await _node.QueryAsync("Jar", query));

@@ -28,6 +28,8 @@ public sealed class SqlMeaningSpecs(SqlMeaningSpecs.Orders orders) : IClassFixtu
     [InlineData("SELECT id FROM o WHERE day BETWEEN DATE('2020-01-05') AND NOW() - 1000", "1;2")]
     [InlineData("SELECT id FROM o WHERE NOW() - day > 0", "1;2")]
     [InlineData("SELECT id FROM o WHERE DATE(day) = '2020-02-05'", "2")]
+    [InlineData("SELECT id FROM o WHERE DATE(day) >= '2020'", "1;2")]
+    [InlineData("SELECT id FROM o WHERE DATE(day) BETWEEN '2020-02' AND '2021'", "2")]
     [InlineData("SELECT id FROM o WHERE ms < CURRENT_DATE AND __createdtime__ > '2020-01-01'", "1")]
     [InlineData("SELECT id FROM Visit WHERE DATE(at) = '2020-01-05'", "1")]
     [InlineData("SELECT o.id FROM o JOIN Visit v ON v.at > o.day WHERE v.id = 1", "1")]

@@ -16,6 +16,9 @@ internal sealed class TimeComparisons(BoundTable[] tables, SqlText text)
             throw text.Invalid(call.At, $"{shown.Name} gives a text: calculate with DATE_ADD or DATE_SUB(time, 7, 'days')");
         var readsTimes = call.IsComparison ? Array.Exists(call.Arguments, IsTime) : call.Name == "-" && Array.Exists(call.Arguments, IsNumericTime);
         if (!readsTimes) return call;
+        // A text that is no time, such as a bare year, has an order only with the text of a time.
+        var hasText = Array.Exists(call.Arguments, argument => argument is Literal literal && DateFunctions.AsTime(literal.Value) is string);
+        if (hasText && !Array.Exists(call.Arguments, IsNumericTime)) return call;
         // Compared with a day, DATE(time) means the day of that time.
         var hasDay = call.IsComparison && Array.Exists(call.Arguments, IsDay);
         return call with { Arguments = Array.ConvertAll(call.Arguments, argument => AsTime(hasDay ? AsDay(argument) : argument)) };

@@ -49,6 +49,8 @@ class RequestTarget extends URLSearchParams {
 RequestTarget.prototype.sort = undefined;
 
 const OF_QUERY = ['conditions', 'operator', 'select', 'get_attributes', 'sort', 'limit', 'offset', 'operation', 'database', 'schema', 'table'];
+// Hints about how to search change no answer.
+const HINTS = ['allowFullScan', 'enforceExecutionOrder', 'lazy', 'hash_attribute', '__typename'];
 const isSingle = (value) => typeof value !== 'object' || value === null || value instanceof Date;
 const isKey = (value) => isSingle(value) || (Array.isArray(value) && value.length > 0 && value.every(isSingle));
 
@@ -79,7 +81,8 @@ const isGroup = ({ operator, conditions }) => conditions != null && operator != 
 /** The body of a QUERY. Its conditions become one group, so that a client's "or" cannot get around a condition that the code adds. */
 function clientQuery(body) {
 	const isPlain = !isKey(body) && !Array.isArray(body) && !body.attribute && !(body instanceof RequestTarget);
-	const unknown = isPlain && Object.keys(body).find((name) => body[name] != null && !OF_QUERY.includes(name));
+	const asksNothing = (name) => body[name] == null || HINTS.includes(name) || (name === 'explain' && body[name] === false);
+	const unknown = isPlain && Object.keys(body).find((name) => !asksNothing(name) && !OF_QUERY.includes(name));
 	if (unknown) throw new HarperError(400, `A query cannot have '${unknown}': its members are ${OF_QUERY.join(', ')}`);
 	const { conditions, operator, select = body?.get_attributes, sort, limit, offset } = queryTarget(body);
 	return targetOf({ conditions: isGroup({ operator, conditions }) ? [{ operator, conditions }] : (conditions ?? []), select, sort, limit, offset });
