@@ -60,6 +60,9 @@ internal static class TableReading
         }) with { Columns = ColumnsOf(query.Select) };
     }
 
+    private static bool SaysSomething(ReadOnlySpan<byte> body) =>
+        body.Trim(" \t\r\n"u8) is { IsEmpty: false } text && !text.SequenceEqual("{}"u8) && !text.SequenceEqual("null"u8);
+
     private static string[]? ColumnsOf(Selection? select) => select is { Form: SelectionForm.Object } && select.Attributes.All(selected => selected.Name != "*")
         ? [.. select.Attributes.Select(selected => selected.Name)]
         : null;
@@ -68,6 +71,8 @@ internal static class TableReading
     public static async Task DeleteAsync(ResourceRequest request, TableAccess access, CancellationToken cancellation)
     {
         var query = UrlQueryParser.Parse(request.Target.Query);
+        if (query.Condition is null && SaysSomething((await request.Body.ReadAsync(cancellation).ConfigureAwait(false)).Span))
+            throw OperationError.Bad("DELETE would ignore its body and delete all records: put the conditions into the URL, or send no body");
         // A commit closes the views of its session, so the search reads through a session of its own.
         using var reading = request.Data.Beside();
         var search = Below(request.Target.Id, access, new QueryBinding(access.DatabaseName, access.Definition, reading).Bind(query));
