@@ -56,6 +56,9 @@ public interface IResourceBody
     /// <summary>The body as JSON, whatever its content type. Values that JSON has no form for are in it as <see cref="Core.Json.ExactValue"/>.</summary>
     /// <exception cref="Core.Operations.OperationError">400: it cannot be read. 415: no such content type.</exception>
     ValueTask<ReadOnlyMemory<byte>> ReadJsonAsync(CancellationToken cancellation);
+
+    /// <summary>The body as a record of the table, whose types decide which cells of CSV are texts.</summary>
+    internal ValueTask<ReadOnlyMemory<byte>> ReadRecordAsync(Core.Schema.TableDefinition table, CancellationToken cancellation) => ReadJsonAsync(cancellation);
 }
 
 /// <summary>An empty body, or one that is in memory already.</summary>

@@ -71,7 +71,7 @@ public sealed class TableResource(DatabaseName database, TableDefinition table) 
         var access = request.Data.Table(Database, Table.Name, Grants.Update);
         var condition = request.Conditions.OfWrite(access.Readable);
         if (!access.Permission.Granted.HasFlag(Grants.Insert)) condition = condition is null ? WriteCondition.Known : condition with { MayCreate = false };
-        var body = await request.Body.ReadJsonAsync(cancellation).ConfigureAwait(false);
+        var body = await request.Body.ReadRecordAsync(access.Definition, cancellation).ConfigureAwait(false);
         var key = await NamedRecord.ToWriteAsync(request, access, body, cancellation).ConfigureAwait(false);
         request.Data.Write(access, mode, key, body, condition, request.Body.IsTextOnly);
         return ResourceAnswer.Done;
@@ -83,7 +83,7 @@ public sealed class TableResource(DatabaseName database, TableDefinition table) 
         if (request.RefusalOfValues is { } refusal) throw refusal;
         var access = request.Data.Table(Database, Table.Name, Grants.Insert);
         CheckCollection(request);
-        var body = await request.Body.ReadJsonAsync(cancellation).ConfigureAwait(false);
+        var body = await request.Body.ReadRecordAsync(access.Definition, cancellation).ConfigureAwait(false);
         request.Data.ReadsKeysAfterCommit = true;
         request.Data.Write(access, WriteMode.Insert, null, body, WriteCondition.New, request.Body.IsTextOnly);
         // The commit comes before the answer is made, because it may replace a generated key.

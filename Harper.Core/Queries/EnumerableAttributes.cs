@@ -15,6 +15,6 @@ internal static class EnumerableAttributes
         if (asked.Form != SelectionForm.Object || asked.Attributes.All(attribute => attribute.Name != "*")) return selection;
         var added = table.Derived.Items.Where(one => one.IsEnumerable && (!isRelated || one.Relationship is null))
             .Where(one => asked.Attributes.All(attribute => attribute.Name != one.Name)).Select(one => new SelectedAttribute(one.Name)).ToList();
-        return added.Count == 0 ? selection : asked with { Attributes = [.. asked.Attributes, .. added], HasUndeclared = asked.Attributes.Length == 1 };
+        return added.Count == 0 ? selection : asked with { Attributes = [.. asked.Attributes, .. added] };
     }
 }

@@ -16,11 +16,7 @@ public enum SelectionForm : byte
 }
 
 /// <summary>The part of a record that an answer contains.</summary>
-public sealed record Selection(ImmutableArray<SelectedAttribute> Attributes, SelectionForm Form = SelectionForm.Object)
-{
-    /// <summary>The first attribute is <c>*</c>, and stands also for those that the table does not declare.</summary>
-    internal bool HasUndeclared { get; init; }
-}
+public sealed record Selection(ImmutableArray<SelectedAttribute> Attributes, SelectionForm Form = SelectionForm.Object);
 
 /// <param name="Name">An attribute, derived ones included. <c>*</c> means all that the record holds, <c>$id</c> its key, and <c>$updatedtime</c> its
 /// version.</param>

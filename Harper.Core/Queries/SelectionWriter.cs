@@ -49,8 +49,8 @@ public sealed class SelectionWriter
             _plain = readable is { } names ? new JsonSelection(names, absentAsNull: false) : null;
             return;
         }
-        _beginsWhole = selection.HasUndeclared && readable is null;
-        _parts = [.. selection.Attributes.Skip(_beginsWhole ? 1 : 0).SelectMany(attribute => attribute.Name == "*" ? All(readable) : [attribute])
+        _beginsWhole = _form == SelectionForm.Object && readable is null && selection.Attributes.Any(attribute => attribute.Name == "*");
+        _parts = [.. selection.Attributes.SelectMany(attribute => attribute.Name != "*" ? [attribute] : _beginsWhole ? [] : All(readable))
             .Select(attribute => Part.Of(attribute, database, table, scope, shared!))
             .Where(part => part is not null).Select(part => part!)];
         if (_form == SelectionForm.Object && !_beginsWhole && _parts.All(part => part.IsPlain)) _plain = new JsonSelection([.. _parts.Select(part => part.Name)], absentAsNull: false);
@@ -92,7 +92,7 @@ public sealed class SelectionWriter
         Part.Of(new SelectedAttribute(name), database, table, scope, new Shared { Start = json.BytesCommitted + json.BytesPending })
             ?.TryWrite(record, record.Record, [], null, json) == true;
 
-    /// <summary>A record may still hold a value from the time before its attribute became a derived one.</summary>
+    /// <summary>The record without the attributes that are selected by name, so that none is written twice.</summary>
     private EncodedRecord Stored(EncodedRecord record)
     {
         foreach (var part in _parts)
@@ -160,7 +160,7 @@ public sealed class SelectionWriter
             if (_derived is not null) return TryWriteValue(scope.Compute(table, _derived, record.Record).Span, name, json);
             var path = above.Add(Name);
             if (!AttributePath.TryReach(from, path, out var reader) || reader.Kind == ValueKind.Undefined) return false;
-            if (selected.Inner is not { } inner)
+            if (selected.Inner is not { } inner || inner.Attributes.Any(attribute => attribute.Name == "*"))
             {
                 if (name is { } whole) json.WritePropertyName(whole);
                 JsonRecordWriter.WriteValue(ref reader, json, 0);

@@ -29,6 +29,9 @@ public sealed record SearchArguments(SearchKind Kind, DatabaseName Database, Tab
 
     public int Offset { get; init; }
 
+    /// <summary>The names beside an asterisk. They add computed attributes and relationships, which the asterisk does not stand for.</summary>
+    internal ImmutableArray<string> BesideAll { get; init; } = [];
+
     /// <summary>The status with which the original answers an error in this search. Where the original gave its error no status, that is 500.</summary>
     public int ErrorStatus => Kind == SearchKind.ByConditions ? 400 : 500;
 
@@ -77,16 +80,21 @@ public sealed record SearchArguments(SearchKind Kind, DatabaseName Database, Tab
         };
     }
 
-    private static SearchArguments Common(SearchKind kind, FieldCheck check, string database, string table) =>
-        new(kind, new DatabaseName(database), new TableName(table), AttributesOf(check))
+    private static SearchArguments Common(SearchKind kind, FieldCheck check, string database, string table)
+    {
+        var names = AttributesOf(check);
+        var hasAll = names?.Contains("*") == true;
+        return new(kind, new DatabaseName(database), new TableName(table), hasAll ? null : names)
         {
+            BesideAll = hasAll ? names!.Value.Remove("*") : [],
             Sort = SortOf(check),
             Reverse = (check.Flag("reverse") ?? false) || (check.Flag("desc") ?? false),
             Limit = check.Count("limit", 1),
             Offset = check.Count("offset", 0) ?? 0,
         };
+    }
 
-    /// <summary><c>select</c> overrides <c>get_attributes</c>. An asterisk anywhere in the list stands for all attributes.</summary>
+    /// <summary><c>select</c> overrides <c>get_attributes</c>.</summary>
     private static ImmutableArray<string>? AttributesOf(FieldCheck check)
     {
         var name = check.Fields.Has("select") ? "select" : "get_attributes";
@@ -96,11 +104,7 @@ public sealed record SearchArguments(SearchKind Kind, DatabaseName Database, Tab
         else if (list.GetArrayLength() == 0) check.Problem($"'{name}' must contain at least 1 items");
         else if (list.EnumerateArray().Any(item => item.ValueKind is not (JsonValueKind.String or JsonValueKind.Number)))
             check.Problem($"'{name}' must be an array of attribute names");
-        else
-        {
-            var names = list.EnumerateArray().Select(item => item.ToString()).Distinct().ToImmutableArray();
-            return names.Contains("*") ? null : names;
-        }
+        else return list.EnumerateArray().Select(item => item.ToString()).Distinct().ToImmutableArray();
         return null;
     }
 

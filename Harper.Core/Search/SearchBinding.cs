@@ -33,26 +33,33 @@ public static class SearchBinding
             Reverse = arguments.Reverse,
             Limit = arguments.Limit,
             Offset = arguments.Offset,
-            Select = Wanted(arguments),
+            Select = Wanted(arguments, table),
             Rules = QueryRules.OfOperations,
         };
     }
 
     /// <summary>Whether the answer shall have a computed attribute or related records.</summary>
     internal static bool WantsDerived(SearchArguments arguments, TableDefinition table) =>
-        arguments.Wanted?.Any(name => table.Derived.Find(name) is not null) == true;
+        !table.Derived.Items.IsEmpty && DerivedNames(arguments, table).Any();
 
     /// <summary>The writer for a search that <see cref="WantsDerived"/>.</summary>
-    /// <exception cref="OperationError">403: the caller may not read a related table.</exception>
+    /// <exception cref="OperationError">403: the caller may not read one of these attributes, or a related table.</exception>
     internal static SelectionWriter Writer(SearchArguments arguments, TableDefinition table, IQueryScope scope)
     {
-        foreach (var name in arguments.Wanted ?? [])
+        foreach (var name in DerivedNames(arguments, table))
+        {
+            scope.CheckReadable(arguments.Database, table, name);
             if (table.Derived.Find(name)?.Relationship is { } related) scope.Table(related.Database, related.Table);
-        return new SelectionWriter(Wanted(arguments), arguments.Database, table, null, scope) { AbsentAsNull = true };
+        }
+        return new SelectionWriter(Wanted(arguments, table), arguments.Database, table, null, scope) { AbsentAsNull = true };
     }
 
-    private static Selection? Wanted(SearchArguments arguments) =>
-        arguments.Wanted is { } wanted ? new Selection([.. wanted.Select(name => new SelectedAttribute(name))]) : null;
+    private static IEnumerable<string> DerivedNames(SearchArguments arguments, TableDefinition table) =>
+        (arguments.Wanted ?? []).Concat(arguments.BesideAll).Where(name => table.Derived.Find(name) is not null);
+
+    private static Selection? Wanted(SearchArguments arguments, TableDefinition table) => arguments.Wanted is null && !WantsDerived(arguments, table)
+        ? null
+        : new Selection([.. (arguments.Wanted ?? ["*"]).Union(DerivedNames(arguments, table)).Select(name => new SelectedAttribute(name))]);
 
     /// <summary>Throws if the search names attributes that the table does not have or that no caller may read.</summary>
     public static void CheckAttributes(SearchArguments arguments, TableDefinition table, IEnumerable<string> searched)

@@ -22,6 +22,11 @@ public sealed class TransferNode : IAsyncLifetime
         type Copy @table @export { {{Fields}} }
         type Asset @table { id: ID @primaryKey  file: Blob }
         type Spare @table { id: ID @primaryKey  file: Blob }
+        type Owner @table { id: ID @primaryKey  name: String }
+        type Pet @table @export {
+          id: ID @primaryKey  age: Int  ownerId: ID  owner: Owner @relationship(from: "ownerId")  months: Int @computed(from: "age * 12")
+        }
+        type Parcel @table @export { {{Fields}}  file: Blob  note: String }
         type Dated @table @export { id: ID @primaryKey  text: String  made: Date @createdTime }
         """;
 

@@ -13,6 +13,8 @@ namespace Harper.Actors.Operations.BulkLoad;
 /// <summary>Encodes records as a write would, but writes nothing. So a load knows line by line what the table refuses before it begins.</summary>
 internal sealed class RecordCheck(TableWrites writes, LoadArguments arguments)
 {
+    public DerivedColumns Derived { get; } = new();
+
     /// <summary>Returns the batch without the records that the table refuses. The account names those.</summary>
     public RecordBatch Sift(RecordBatch batch, LoadAccount account)
     {
@@ -50,6 +52,7 @@ internal sealed class RecordCheck(TableWrites writes, LoadArguments arguments)
         try
         {
             var (list, database) = writes.Begin(arguments.Database, 400);
+            list.Derived = Derived;
             writes.Add(ToWrite(records) with { Keys = arguments.Options.GenerateKeys ? PlaceholderKey.Instance : KeyRequired.Instance }, database, list);
             return null;
         }

@@ -94,6 +94,7 @@ internal sealed class RecordLoad(IDatabaseDirectory databases, ICsvReader csv, T
         // Records are counted and not batches, because another version of the node may have cut the file into other batches.
         var (done, read) = (account.Total, 0L);
         if (input.File?.Note is { } note) account.Note([note]);
+        account.Note(_check.Derived.Notes);
         account.Note(file.Notes);
         try
         {
@@ -155,9 +156,8 @@ internal sealed class RecordLoad(IDatabaseDirectory databases, ICsvReader csv, T
     /// <summary>A batch that has begun is not cancelled, so that the job's account of it is true.</summary>
     private async Task<WriteOutcome> CommitAsync(WriteArguments records)
     {
-        if (_creation?.MayBeIn(records.Items.Span) != true) return await writes.WriteAsync(records, caller.User).ConfigureAwait(false);
-        var (list, database) = writes.Encode(records);
-        _creation.Keep(records.Items.Span, list);
+        var (list, database) = writes.Encode(records, _check.Derived);
+        if (_creation?.MayBeIn(records.Items.Span) == true) _creation.Keep(records.Items.Span, list);
         return new WriteOutcome(list, await writes.CommitAsync(database, list, caller.User, records.Confirmation, CancellationToken.None).ConfigureAwait(false));
     }
 

@@ -4,6 +4,7 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using Harper.Core.BulkLoad;
 using Harper.Core.Operations;
+using Harper.Core.Schema;
 using Harper.Host.BulkLoad;
 using Harper.Host.Http.ContentTypes;
 using Microsoft.AspNetCore.WebUtilities;
@@ -52,11 +53,13 @@ internal static class RecordBodies
 
     /// <summary>Reads a record from a header and one row. An empty cell means that the record does not have the attribute.</summary>
     /// <param name="isGuarded">Whether texts have a <see cref="FormulaGuard"/>; null: if the header is in quotes, as in this node's answers.</param>
-    public static ReadOnlyMemory<byte> FromCsv(ReadOnlyMemory<byte> body, bool? isGuarded)
+    /// <param name="table">Null: every cell is a text.</param>
+    public static ReadOnlyMemory<byte> FromCsv(ReadOnlyMemory<byte> body, bool? isGuarded, TableDefinition? table)
     {
         var (csv, text) = (new CsvHelperReader(), TextOf(body));
         var header = text.AsSpan(0, Math.Min(text.Length, HeaderSample)).TrimStart().ToString().Split('\r', '\n')[0];
-        var rows = csv.Read(new StringReader(text), new CsvLayout { Separator = csv.ProposeSeparator(header) ?? ',' }).Take(3).Select(row => row.Cells).ToList();
+        var read = csv.Read(new StringReader(text), new CsvLayout { Separator = csv.ProposeSeparator(header) ?? ',', WithQuotes = true }).Take(3).ToList();
+        var rows = read.ConvertAll(row => row.Cells);
         if (isGuarded ?? header.StartsWith('"')) rows = rows.ConvertAll(row => Array.ConvertAll(row, FormulaGuard.Remove));
         if (rows.Count != 2) throw OperationError.Bad("A record in CSV is a header and one row; load several with csv_data_load");
         if (rows[1].Skip(rows[0].Length).Any(cell => cell.Length > 0))
@@ -65,8 +68,13 @@ internal static class RecordBodies
         return Write(json =>
         {
             json.WriteStartObject();
-            foreach (var (name, value) in rows[0].Zip(rows[1]))
-                if (value.Length > 0) json.WriteString(name, value);
+            // Quotes mark texts only where the header is in quotes too, as in this node's answers.
+            var quoted = read[0].Quoted?.Contains(false) == false ? read[1].Quoted : null;
+            foreach (var (index, (name, cell)) in rows[0].Zip(rows[1]).Index())
+            {
+                if (table is not null) BodyCell.Write(json, name, cell, table.Find(name)?.Type, quoted?[index]);
+                else if (cell.Length > 0) json.WriteString(name, cell);
+            }
             json.WriteEndObject();
         });
     }

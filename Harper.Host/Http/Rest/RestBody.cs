@@ -1,5 +1,6 @@
 using Harper.Actors.Resources;
 using Harper.Core.Operations;
+using Harper.Core.Schema;
 using Harper.Host.Http.ContentTypes;
 using Microsoft.AspNetCore.Http;
 
@@ -27,7 +28,11 @@ internal sealed class RestBody(HttpRequest request, string spoolFolder) : IResou
         return _body.Bytes;
     }
 
-    public async ValueTask<ReadOnlyMemory<byte>> ReadJsonAsync(CancellationToken cancellation)
+    public ValueTask<ReadOnlyMemory<byte>> ReadJsonAsync(CancellationToken cancellation) => ReadJsonAsync(null, cancellation);
+
+    ValueTask<ReadOnlyMemory<byte>> IResourceBody.ReadRecordAsync(TableDefinition table, CancellationToken cancellation) => ReadJsonAsync(table, cancellation);
+
+    private async ValueTask<ReadOnlyMemory<byte>> ReadJsonAsync(TableDefinition? table, CancellationToken cancellation)
     {
         var bytes = await ReadAsync(cancellation).ConfigureAwait(false);
         return RecordBodies.TypeOf(ContentType) switch
@@ -35,7 +40,7 @@ internal sealed class RestBody(HttpRequest request, string spoolFolder) : IResou
             RecordBodyType.Cbor => CborBody.ToJson(bytes, exact: true),
             RecordBodyType.MessagePack => MessagePackBody.ToJson(bytes, exact: true),
             RecordBodyType.Form => RecordBodies.FromForm(bytes),
-            RecordBodyType.Csv => RecordBodies.FromCsv(bytes, CsvStyle.GuardIn(ContentType)),
+            RecordBodyType.Csv => RecordBodies.FromCsv(bytes, CsvStyle.GuardIn(ContentType), table),
             RecordBodyType.Ndjson => RecordBodies.FromNdjson(bytes),
             RecordBodyType.Json => JsonBody.Check(bytes),
             _ => throw new OperationError(415, $"Unsupported Media Type: {ContentType}. Send application/json, application/cbor, application/x-msgpack, application/x-ndjson, text/csv or application/x-www-form-urlencoded"),
