@@ -84,7 +84,9 @@ public static class DatabaseMending
 
         var count = new ByteBuilder(16);
         MetaKeys.Write(count, MetaKind.RowCount, table.Id);
-        MetaKeys.Put(batch, count.Written, new ByteBuilder(16).Number(table.Rows));
+        var value = new ByteBuilder(16).Number(table.Rows);
+        table.KeyMarks.Write(value);
+        MetaKeys.Put(batch, count.Written, value);
         Write(state, batch, index);
     }
 
