@@ -67,9 +67,9 @@ internal static class DatabaseLoading
         switch (kind)
         {
             case MetaKind.Format:
-                var format = parser.Byte();
-                if (format is MetaKeys.Format or MetaKeys.SpreadFormat) break;
-                throw new StoreException(StoreFault.UnknownFormat, $"database '{state.Name}' was written in format {format}; this program reads format {MetaKeys.Format} and {MetaKeys.SpreadFormat}");
+                var format = state.Format = parser.Byte();
+                if (format is >= MetaKeys.Format and <= MetaKeys.EvictedFormat) break;
+                throw new StoreException(StoreFault.UnknownFormat, $"database '{state.Name}' was written in format {format}; this program reads format {MetaKeys.Format} to {MetaKeys.EvictedFormat}");
             case MetaKind.Table:
                 state.ById[first] = new TableState(TableCodec.Read(first, value), state.Origins);
                 state.LastTableId = Math.Max(state.LastTableId, first);

@@ -42,6 +42,9 @@ internal sealed class DatabaseState(DatabaseName name, NodeName self, IOrderedSt
 
     public int LastTableId { get; set; }
 
+    /// <summary>The stored format. It only rises, and only with the first entry that an earlier version would misread.</summary>
+    public byte Format { get; set; } = MetaKeys.Format;
+
     /// <summary>The contents of blobs to which rows refer.</summary>
     public BlobContents Blobs => field ??= new BlobContents(this);
 

@@ -44,7 +44,7 @@ internal sealed class GroupSealing
         group.State.Blobs.Seal(group);
         group.SealReceipts();
         foreach (var table in group.ChangedTables) WriteTable(group.Batch, table);
-        if (group.SchemaChanged && group.ChangedTables.Any(table => table.Definition.Residency is not null)) WriteFormat(group.Batch, MetaKeys.SpreadFormat);
+        if (group.SchemaChanged && group.ChangedTables.Any(table => table.Definition.Residency is not null)) RaiseFormat(group, MetaKeys.SpreadFormat);
         var positions = group.Positions with { Head = group.Head };
         if (positions.Skipped is (var opened, null) && group.Head > opened)
             positions = positions with { Skipped = (opened, group.Logged is [var first, ..] ? first.Position : group.Head) };
@@ -62,6 +62,13 @@ internal sealed class GroupSealing
         MetaKeys.Put(batch, key.Written, new ByteBuilder(16).Byte(format));
     }
 
+    private static void RaiseFormat(CommitGroup group, byte format)
+    {
+        if (group.State.Format >= format) return;
+        group.State.Format = format;
+        WriteFormat(group.Batch, format);
+    }
+
     private void WriteRows(CommitGroup group)
     {
         foreach (var row in group.Touched)
@@ -74,6 +81,7 @@ internal sealed class GroupSealing
             StoreKeys.Row(_key.Clear(), row.Table.Id, row.Key.Span);
             if (row.Current is { } current)
             {
+                if (current.IsEvicted) RaiseFormat(group, MetaKeys.EvictedFormat);
                 RowCodec.WriteHead(current, _value.Clear(), row.Table.Shapes);
                 var values = current.Value.Values.Span;
                 if (values.Length > LongValueBytes) group.Batch.Put(Family.Rows, _key.Written, _value.Written, values);

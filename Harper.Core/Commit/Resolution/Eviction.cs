@@ -18,6 +18,7 @@ internal static class Eviction
     /// <summary>The tombstone makes a later patch a put while other nodes, which settle in their own time, may still have the values.</summary>
     private const double TombstoneMs = 3_600_000;
 
+    /// <summary>No renewal comes for a row that stays on its node, so it becomes a plain tombstone, which needs no newer format.</summary>
     public static Row Evict(CommitGroup group, TableState table, Row row) =>
         table.Definition.Replicate == false || LocalTables.IsLocal(group.State.Name, table.Name) ? Tombstone(row, group.Now) : row with { IsEvicted = true };
 
@@ -25,7 +26,7 @@ internal static class Eviction
     public static double NextStepAt(Row row) => Math.Max(row.Latest.Version, row.ExpiresAt ?? 0) + (row.HasValues ? RenewalMs : TombstoneMs);
 
     /// <summary>Null: nothing is left.</summary>
-    public static Row? NextStep(Row row, double now) => row.HasValues ? Tombstone(row, now) : null;
+    public static Row? NextStep(Row row, double now) => row.HasValues ? Tombstone(row, now) with { IsEvicted = true } : null;
 
     /// <summary>Whether the table has rows to evict. Any thread may ask; a table without times is looked at only once.</summary>
     public static bool IsDue(IOrderedStore store, TableState table, double now)
@@ -40,5 +41,5 @@ internal static class Eviction
     }
 
     /// <summary>The tombstone has a time that has passed, so that digests and copies leave it out like the expired row.</summary>
-    private static Row Tombstone(Row row, double now) => new(row.Latest, false, EncodedRecord.Empty, [], [], now) { IsEvicted = true };
+    private static Row Tombstone(Row row, double now) => new(row.Latest, false, EncodedRecord.Empty, [], [], now);
 }

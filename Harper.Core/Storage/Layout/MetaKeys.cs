@@ -44,6 +44,9 @@ internal static class MetaKeys
     /// <summary>The format of a database in which a table was spread. Earlier versions would take the marks in its partial rows for values.</summary>
     public const byte SpreadFormat = 2;
 
+    /// <summary>The format of a database in which a row was evicted. Version 0.1.0 would take such a row for counted and indexed.</summary>
+    public const byte EvictedFormat = 3;
+
     public static void Write(ByteBuilder to, MetaKind kind, int first = 0, int second = 0)
     {
         to.Byte((byte)kind);
