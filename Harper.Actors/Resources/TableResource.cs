@@ -58,6 +58,8 @@ public sealed class TableResource(DatabaseName database, TableDefinition table) 
     {
         if (!request.Target.IsDescription && !request.Target.IsCollection) throw OperationError.Bad($"QUERY searches the table: send it to /{Path}/");
         var access = request.Data.Table(Database, Table.Name, Grants.Read);
+        if (FilteredBy(request, access).FirstOrDefault() is { } filtered)
+            throw OperationError.Bad($"QUERY would ignore the condition on {filtered} in its URL: put it into the body");
         var body = await request.Body.ReadJsonAsync(cancellation).ConfigureAwait(false);
         using var query = System.Text.Json.JsonDocument.Parse(body);
         return TableReading.Collection(request, access, JsonQueryReader.Read(query.RootElement.Clone()));
@@ -69,6 +71,8 @@ public sealed class TableResource(DatabaseName database, TableDefinition table) 
         if (request.Target.IsDescription || request.Target.IsCollection)
             throw new OperationError(400, $"{request.Method} writes one record: name its key, as in /{Path}/KEY");
         var access = request.Data.Table(Database, Table.Name, Grants.Update);
+        if (request.Target.Query.Length > 0 && IgnoredByWrite(request, access) is { } filtered)
+            throw OperationError.Bad($"{request.Method} would ignore the condition on {filtered}: read the record, and write it with If-Match");
         var condition = request.Conditions.OfWrite(access.Readable);
         if (!access.Permission.Granted.HasFlag(Grants.Insert)) condition = condition is null ? WriteCondition.Known : condition with { MayCreate = false };
         var body = await request.Body.ReadRecordAsync(access.Definition, cancellation).ConfigureAwait(false);
@@ -97,25 +101,33 @@ public sealed class TableResource(DatabaseName database, TableDefinition table) 
         if (request.Target.IsDescription) throw new OperationError(400, $"DELETE /{Path}/ deletes all records, and DELETE /{Path}/KEY one; the table itself is dropped with the operation drop_table");
         var access = request.Data.Table(Database, Table.Name, Grants.Delete);
         CheckCollection(request);
-        if (!request.Target.IsCollection && FilteredBy(request.Target.Query, access) is { } filtered)
+        if (!request.Target.IsCollection && NamesIn(request.Target.Query)
+                .FirstOrDefault(name => name != access.Definition.PrimaryKey && (!access.MayRead(name) || IsAttribute(name, access))) is { } filtered)
             throw OperationError.Bad($"DELETE of one record would ignore the condition on {filtered}: send it to /{Path}/?{access.Definition.PrimaryKey}=KEY&…");
         if (request.Target.IsCollection) await TableReading.DeleteAsync(request, access, cancellation).ConfigureAwait(false);
         else request.Data.Delete(access, await NamedRecord.ToDeleteAsync(request, access, cancellation).ConfigureAwait(false), request.Conditions.OfWrite(access.Readable));
         return ResourceAnswer.Json(json => json.WriteBooleanValue(true));
     }
 
-    /// <summary>An attribute that the query compares; null: it has only other parameters, such as those that get past a cache.</summary>
-    private static string? FilteredBy(string query, TableAccess access)
+    /// <summary>The readable attributes that the URL compares. Other parameters, such as those that get past a cache, are no conditions.</summary>
+    private static IEnumerable<string> FilteredBy(ResourceRequest request, TableAccess access) =>
+        NamesIn(request.Target.Query).Where(name => access.MayRead(name) && IsAttribute(name, access));
+
+    private static string? IgnoredByWrite(ResourceRequest request, TableAccess access) =>
+        FilteredBy(request, access).FirstOrDefault(name => name != access.Definition.PrimaryKey);
+
+    private static bool IsAttribute(string name, TableAccess access) =>
+        access.Definition.Find(name) is not null || access.Definition.Derived.Find(name) is not null;
+
+    private static IEnumerable<string> NamesIn(string query)
     {
         try
         {
-            var table = access.Definition;
-            return ConditionParser.Attributes(UrlQueryParser.Parse(query).Condition).FirstOrDefault(name =>
-                name != table.PrimaryKey && (!access.MayRead(name) || table.Find(name) is not null || table.Derived.Find(name) is not null));
+            return ConditionParser.Attributes(UrlQueryParser.Parse(query).Condition);
         }
         catch (OperationError)
         {
-            return null;
+            return [];
         }
     }
 
