@@ -8,7 +8,7 @@ resources:
 images:
   - name: harper-dotnet
     newName: harper-dotnet # the image of the Dockerfile, in your registry
-    newTag: 0.1.0
+    newTag: 0.2.0
 configMapGenerator:
   - name: harper-start
     files: [start.sh]
