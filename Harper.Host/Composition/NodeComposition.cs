@@ -58,9 +58,7 @@ internal sealed class NodeComposition
         IClock clock, Action<string> fail, CancellationToken cancellation)
     {
         var transport = new WebSocketTransport(security.Certificates.Tls);
-        AkkaLogBridge.Loggers = loggers;
-        // Passed as configuration and not as a setup: with a setup Akka first looks for an app.config, and loads an XML reader for it.
-        var system = ActorSystem.Create("harper", security.Hocon);
+        var system = AkkaLogBridge.StartSystem("harper", security.Hocon, loggers);
         var monitoring = new MonitoringComposition(config, security.Certificates.View, loggers);
         var stores = await loadingStores.ConfigureAwait(false);
         try

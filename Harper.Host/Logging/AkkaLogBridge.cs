@@ -1,4 +1,6 @@
+using System.Collections.Concurrent;
 using Akka.Actor;
+using Akka.Configuration;
 using Akka.Event;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -12,17 +14,32 @@ namespace Harper.Host.Logging;
 /// </summary>
 internal sealed class AkkaLogBridge : ReceiveActor
 {
+    private const string NumberKey = "harper-log-bridge";
+
+    /// <summary>Akka makes a bridge by its type's name, so each finds its node's log here. A program may start several nodes at once.</summary>
+    private static readonly ConcurrentDictionary<int, ILoggerFactory> Logs = new();
+    private static int _lastNumber;
+
     private readonly ILoggerFactory _loggers;
     private readonly Dictionary<Type, ILogger> _byClass = [];
 
-    /// <summary>Must be set before the actor system starts, because that creates the bridge by its type's name. There is one host per process.</summary>
-    public static ILoggerFactory Loggers { get; set; } = NullLoggerFactory.Instance;
-
     public AkkaLogBridge()
     {
-        _loggers = Loggers;
+        _loggers = Logs.GetValueOrDefault(Context.System.Settings.Config.GetInt(NumberKey), NullLoggerFactory.Instance);
         Receive<LogEvent>(OnEvent);
         Receive<InitializeLogger>(_ => Sender.Tell(new LoggerInitialized()));
+    }
+
+    /// <summary>Starts an actor system whose bridge writes to these loggers.</summary>
+    public static ActorSystem StartSystem(string name, Config config, ILoggerFactory loggers)
+    {
+        var number = Interlocked.Increment(ref _lastNumber);
+        Logs[number] = loggers;
+
+        // Passed as configuration and not as a setup: with a setup Akka first looks for an app.config, and loads an XML reader for it.
+        var system = ActorSystem.Create(name, ConfigurationFactory.ParseString($"{NumberKey} = {number}").WithFallback(config));
+        system.RegisterOnTermination(() => Logs.TryRemove(number, out _));
+        return system;
     }
 
     private void OnEvent(LogEvent entry)
