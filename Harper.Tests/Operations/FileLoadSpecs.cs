@@ -191,7 +191,7 @@ public sealed class FileLoadSpecs : IDisposable
     [Fact]
     public async Task Refused_lines_should_be_named_in_the_job_and_the_others_loaded_when_that_is_asked_for()
     {
-        var rows = Enumerable.Range(1, 3000).Select(i => i % 20 == 0 ? $",N{i}\n" : i == 2501 ? "a/b,\"x\ny\"\n" : $"{i},\"N\n{i}\"\n");
+        var rows = Enumerable.Range(1, 3000).Select(i => i % 20 == 0 ? $",N{i}\n" : i == 2501 ? new string('k', 3000) + ",\"x\ny\"\n" : $"{i},\"N\n{i}\"\n");
         var file = Encoding.UTF8.GetBytes("id,name\n" + string.Concat(rows));
         var load = await _node.LoadAsync(file);
         Assert.StartsWith("Nothing was loaded, because 151 lines were refused: line 40 has no value", load.Message, StringComparison.Ordinal);
