@@ -46,6 +46,8 @@ public sealed record SearchArguments(SearchKind Kind, DatabaseName Database, Tab
             SearchKind.ByValue => ByValue(check, database, table),
             _ => ByConditions(check, database, table),
         };
+        if (kind != SearchKind.ByConditions && check.Fields.Element("conditions") is { ValueKind: JsonValueKind.Array } conditions && conditions.GetArrayLength() > 0)
+            throw OperationError.Bad("This search would ignore 'conditions': send them with search_by_conditions");
         check.Throw(arguments.ErrorStatus);
         return arguments;
     }

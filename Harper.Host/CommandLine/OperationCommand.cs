@@ -13,6 +13,7 @@ internal static class OperationCommand
     private static readonly string[] Names =
     [
         "username", "role", "id", "database", "schema", "table", "attribute", "search_attribute", "primary_key", "hash_attribute", "project", "name", "status",
+        "install_command",
     ];
 
     public static Task<int> RunAsync(

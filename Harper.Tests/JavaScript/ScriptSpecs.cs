@@ -54,6 +54,7 @@ public sealed class ScriptSpecs(Shop shop) : IClassFixture<Shop>
     [InlineData("return Maker.search([{ attribute: 'name', comparator: 'lt', value: 0.5, target: [1] }]).toArray()", 400, "near vectors")]
     [InlineData("await Maker.subscribe({ conditions: [{ attribute: 'name', value: 'a', negate: true }] })", 400, "negate")]
     [InlineData("const body = new Uint8Array(33 << 20); return fetch('http://127.12.1.1:9926/Guestbook', { method: 'POST', body })", 500, "hold more than half")]
+    [InlineData("Maker.delete({ id: 'nobody', conditions: [{ attribute: 'name', value: 'a' }] })", 400, "would ignore")]
     [InlineData("Maker.delete(undefined)", 400, "A key is")]
     [InlineData("Maker.delete({ id: undefined })", 400, "conditions")]
     [InlineData("return Quote.get('broken')", 502, "no quote")]

@@ -19,6 +19,23 @@ public sealed class MisplacedConditionSpecs(TransferNode shared) : IClassFixture
     }
 
     [Theory]
+    [InlineData("search_by_value")]
+    [InlineData("search_by_id")]
+    public Task A_search_that_reads_no_conditions_should_refuse_them(string operation) => shared.Node.RefusesAsync(
+        new
+        {
+            operation,
+            table = "Note",
+            attribute = "id",
+            value = "*",
+            ids = new[] { "1" },
+            get_attributes = new[] { "*" },
+            conditions = new[] { new { attribute = "text", value = "other" } },
+        },
+        400,
+        "search_by_conditions");
+
+    [Theory]
     [InlineData("PUT", "/Note/1?text=other", """{"text":"new"}""", "400", "old")]
     [InlineData("PATCH", "/Note/1?text=other", """{"text":"new"}""", "400", "old")]
     [InlineData("QUERY", "/Note/?id=other", "{}", "400", "old")]

@@ -150,6 +150,9 @@ class Table extends Resource {
 
 	delete(given) {
 		const target = this.#aim(given);
+		// The query of a URL may be parameters for the class, so only conditions that code has written count here.
+		if (!target.isCollection && target.conditions?.length > 0 && target.search === undefined)
+			throw new HarperError(400, `delete of one record would ignore the conditions: make its ${this.#store.primaryKey} one of them`);
 		if (!target.isCollection) return this.#write('delete', 'Delete', target.id, undefined, () => true);
 		// An object in place of a key is mostly a mistake, which must not empty the table.
 		if (!target.conditions && target !== this.#admitted?.target) throw new HarperError(400, 'delete needs a key or conditions; { conditions: [] } means all records');
