@@ -29,17 +29,28 @@ public sealed class ProductModelSpecs(Searcher searcher) : IClassFixture<Searche
         var asked = Seeds?.Split(',').Select(number => int.Parse(number, CultureInfo.InvariantCulture)).ToArray();
         var (first, count, clusters) = asked is null ? (0, LongRun.Scale(400, 500_000), LongRun.Scale(1, 4)) : (asked[0], asked[1], asked[2]);
         var (seeds, stories) = (new ConcurrentQueue<int>(Enumerable.Range(first, count)), new ConcurrentQueue<string>());
+        var done = 0;
         await Task.WhenAll(Enumerable.Range(1, clusters - 1).Select(async _ =>
         {
             await using var another = new Searcher();
             await SearchAsync(another);
         }).Append(SearchAsync(searcher)));
-        Assert.True(stories.IsEmpty, $"Of {count - seeds.Count} histories:\n{string.Join("\n\n", stories)}");
+        Assert.True(stories.IsEmpty, $"Of {done} histories:\n{string.Join("\n\n", stories)}");
 
         async Task SearchAsync(Searcher by)
         {
             while (stories.Count < 5 && seeds.TryDequeue(out var seed))
-                if (await by.SearchAsync(Feature.History(seed)) is { } story) stories.Enqueue($"Seed {seed}:\n{story}");
+            {
+                if (await by.SearchAsync(Feature.History(seed)) is { } story) Tell(stories, $"Seed {seed}:\n{story}");
+                if (Interlocked.Increment(ref done) % 1000 == 0) Console.WriteLine($"{done} histories, {stories.Count} break a law");
+            }
         }
+    }
+
+    /// <summary>A run of hours says at once what it has found.</summary>
+    private static void Tell(ConcurrentQueue<string> stories, string story)
+    {
+        stories.Enqueue(story);
+        Console.WriteLine(story);
     }
 }

@@ -143,7 +143,7 @@ internal sealed class World(RealCluster real, int patience)
             if (Expected.ReleaseAt('a') != Release.First) await new Deploy('a', Release.First).RunAsync(this);
             var keys = Expected.Written.Union(differs ? await StoredAsync() : []).ToList();
             Write[] writes = [.. new[] { Verb.Upsert, Verb.Delete }.SelectMany(verb => keys.Select(key => new Write(verb, key.Table, key.Key, Json.NoValues)))];
-            if (writes.Length > 0) await By(Via.JavaScript, 'a').WriteAsync(writes);
+            if (writes.Length > 0) await By(Via.Operations, 'a').WriteAsync(writes);
             await ReplicateAsync();
         }
         catch (Exception stuck) when (stuck is Difference or Refusal)
