@@ -78,7 +78,10 @@ public sealed class MachineHabitSpecs : IDisposable
     [Fact, StartsProcesses]
     public async Task A_node_should_say_when_it_can_open_no_connection_and_when_it_last_started()
     {
-        await using var node = await new HostProcess(Loopback.TakePrefix() + ".2").StartAndWaitAsync();
+        // The runtime ends a process that cannot start a thread, which takes a file too. So this node has made all of its threads before the files run out.
+        await using var node = await new HostProcess(
+            Loopback.TakePrefix() + ".2", ("DOTNET_ThreadPool_ForceMaxWorkerThreads", "2"), ("DOTNET_ThreadPool_ThreadsToKeepAlive", "-1"),
+            ("DOTNET_TieredCompilation", "0")).StartAndWaitAsync();
         // The node may end a connection before it has answered on it, while it starts again.
         Task<string> AskAsync(string rest) =>
             Shell.RunAsync(_folder.Path, $"curl -s --noproxy '*' -u 'admin:{SecuredNode.Password}' http://{node.Address}:9925/{rest} || true");
