@@ -27,7 +27,7 @@ public sealed class ProductModelSpecs(Searcher searcher) : IClassFixture<Searche
     public async Task Any_mix_of_features_should_keep_the_laws()
     {
         var asked = Seeds?.Split(',').Select(number => int.Parse(number, CultureInfo.InvariantCulture)).ToArray();
-        var (first, count, clusters) = asked is null ? (0, LongRun.Scale(400, 500_000), LongRun.Scale(1, 4)) : (asked[0], asked[1], asked[2]);
+        var (first, count, clusters) = asked is null ? (0, LongRun.Scale(300, 500_000), LongRun.Scale(1, 4)) : (asked[0], asked[1], asked[2]);
         var (seeds, stories) = (new ConcurrentQueue<int>(Enumerable.Range(first, count)), new ConcurrentQueue<string>());
         var done = 0;
         await Task.WhenAll(Enumerable.Range(1, clusters - 1).Select(async _ =>

@@ -90,7 +90,7 @@ internal sealed class ExpectedCluster(string names)
         }
     }
 
-    private static int? TimeInField(Table table, RecordValues values) =>
+    public static int? TimeInField(Table table, RecordValues values) =>
         table == Shop.Token && values.Member(Shop.Until.Name) is var time && !time.IsNull() ? time.GetInt32() : null;
 
     private bool IsValid(char node, Write write, bool deletesMustFind)

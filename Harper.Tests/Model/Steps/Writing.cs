@@ -11,7 +11,8 @@ internal sealed record Commit(char Node, Via Via, params Write[] Writes) : StepA
     public const string LastKey = "(last generated)", NextKey = "(next to be generated)";
 
     public override bool Applies(World world) =>
-        base.Applies(world) && Writes.All(write => write.Key is not (LastKey or NextKey) || world.LastGenerated.ContainsKey(write.Table));
+        base.Applies(world) && !ComesBackToExpired(world.Expected.Now)
+        && Writes.All(write => write.Key is not (LastKey or NextKey) || world.LastGenerated.ContainsKey(write.Table));
 
     public override async Task RunAsync(World world)
     {
@@ -48,6 +49,10 @@ internal sealed record Commit(char Node, Via Via, params Write[] Writes) : StepA
     }
 
     public override string ToString() => $"{Node}, by {Via}: {string.Join<Write>(" and ", Writes)}";
+
+    /// <summary>No page says whether a transaction still finds a record that it has itself written with a time in the past.</summary>
+    private bool ComesBackToExpired(int now) => Writes.GroupBy(write => (write.Table, write.Key)).SelectMany(ofOneRecord => ofOneRecord.SkipLast(1))
+        .Any(write => (write.Expires ?? ExpectedCluster.TimeInField(write.Table, write.Values)) <= now);
 
     private static string? KeyOf(Write write, World world) => write.Key switch
     {
