@@ -475,14 +475,10 @@ public sealed class V5StepSpecs : ClusterSpecBase
     public async Task Node_records_should_be_announced_with_no_attribute_that_v5_does_not_declare()
     {
         string[] declared = ["name", "subscriptions", "system_info", "url", "routes", "ca", "ca_info", "replicates", "revoked_certificates", "__createdtime__", "__updatedtime__"];
-        var node = await StartAsync(new ClusterNodeOptions(Here) { Network = Network }.With(V5));
-        await Wait.UntilAsync(
-            () => node.Databases.Find(DatabaseName.System)!.Engine.Positions.Through.Count > 0 && node.Board.Find(new NodeName(V5)) is not null,
-            "the node has its own record and its plan");
+        await StartAsync(new ClusterNodeOptions(Here) { Network = Network }.With(V5));
         await using var socket = await DialAsync(new V5Node(V5) { Database = DatabaseName.System });
         await socket.AskAsync(0, database: DatabaseName.System);
-        await Wait.UntilAsync(
-            () => socket.All<ControlFrame.TableFixedStructure>().Any(), "a node record comes", seen: () => socket.Ended.IsCompleted ? $"closed: {socket.Ended.Result}" : "open");
+        await Wait.UntilAsync(() => socket.All<ControlFrame.TableFixedStructure>().Any(), "a node record comes");
 
         Assert.Empty(socket.All<ControlFrame.DbSchema>().SelectMany(schema => schema.Tables).SelectMany(table => table.Attributes)
             .Concat(socket.All<ControlFrame.TableFixedStructure>().SelectMany(table => table.Attributes)).Select(attribute => attribute.Name).Except(declared));

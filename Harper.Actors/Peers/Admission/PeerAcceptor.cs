@@ -32,8 +32,19 @@ public sealed partial class PeerAcceptor(
 
     private readonly RefusalLog _refusals = new(TimeProvider.System);
 
-    /// <summary>PeersActor, which takes the sockets over; null while the node starts or stops.</summary>
-    internal volatile IActorRef? Peers;
+    private readonly TaskCompletionSource _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile IActorRef? _peers;
+
+    /// <summary>PeersActor, which takes the sockets over; null while the node starts.</summary>
+    internal IActorRef? Peers
+    {
+        get => _peers;
+        set
+        {
+            _peers = value;
+            _started.TrySetResult();
+        }
+    }
 
     /// <summary>The form that compiled programs call.</summary>
     public PeerAcceptor(MembershipView view, IPeerCredentials credentials, IPeerCallOperations operations, ILogger<PeerAcceptor> log, LiveCertificates? live)
@@ -185,6 +196,9 @@ public sealed partial class PeerAcceptor(
             await socket.CloseAsync(new PeerClose(PeerClose.Policy, "Node name mismatch")).ConfigureAwait(false);
             return;
         }
+
+        // PeersActor starts a moment after the node records are read. A peer that was turned away for that would wait for its back-off.
+        await _started.Task.WaitAsync(StartDeadline).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (Peers is not { } peers)
         {
             await socket.CloseAsync(new PeerClose(PeerClose.GoingAway, "starting or stopping")).ConfigureAwait(false);
