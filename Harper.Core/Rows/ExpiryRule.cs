@@ -57,6 +57,10 @@ internal readonly record struct ExpiryRule(double? LifeMs, string? Field)
         return isOfField ? change.Expiring(kept.ExpiresAt, ExpirySource.Field) : ByTable(change, version);
     }
 
+    /// <summary>Whether the time that a patch writes into the field replaces the own time of an earlier write in its transaction.</summary>
+    public bool MovesToField(in Change change) =>
+        Field is not null && change is { Kind: ChangeKind.Patch, ExpiresAt: null } && TimeIn(RowOverlay.Find(change.Value, Field).Span) is not null;
+
     /// <summary>Gives a change its time if its writer, an original or an older node, has not fixed one.</summary>
     public Change Assume(in Change change, double version)
     {

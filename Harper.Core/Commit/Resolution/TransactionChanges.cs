@@ -38,7 +38,9 @@ internal sealed class TransactionChanges
     {
         if (row.Transaction == _transaction)
         {
-            _changes[row.ChangeIndex] = ChangeFolding.Fold(_changes[row.ChangeIndex], change, _group.Shapes);
+            var earlier = _changes[row.ChangeIndex];
+            if (row.Table.Expiry.MovesToField(change)) earlier = earlier with { ExpiresAt = null };
+            _changes[row.ChangeIndex] = ChangeFolding.Fold(earlier, change, _group.Shapes);
             return;
         }
 

@@ -24,6 +24,17 @@ public sealed class ExpirySpecs : ExpiryScenes
     }
 
     [Fact]
+    public void A_time_in_the_field_should_replace_the_own_time_of_an_earlier_write_of_the_same_transaction()
+    {
+        DeclareAll(null, hasField: true);
+        A.Write(Insert("k", ("user", "ann")) with { ExpiresAt = Start + Second }, Update("k", ("until", Start + Day)));
+        Pass(2 * Second);
+        Assert.NotNull(A.Read("k"));
+        Pass(Day);
+        Assert.Null(A.Read("k"));
+    }
+
+    [Fact]
     public void A_patch_should_keep_the_time_that_a_write_gave_until_the_field_gets_one()
     {
         DeclareAll(3, hasField: true);
