@@ -9,6 +9,9 @@ namespace Harper.Tests.Model;
 /// <summary>Draws the parts of one history from its seed. Each history keeps to a few tables, keys, attributes and values, so that its steps meet.</summary>
 internal sealed class Dice(int seed)
 {
+    /// <summary>How deep conditions are nested.</summary>
+    private const int Depth = 2;
+
     private readonly Random _random = new(seed);
     private readonly Dictionary<Field, JsonElement[]> _values = [];
 
@@ -77,7 +80,7 @@ internal sealed class Dice(int seed)
     public Query Query(Table table)
     {
         var sortable = FieldsOf(table).Where(field => field.IsIndexed && field.Type != "Any").Select(field => field.Name).ToArray();
-        var query = new Query(table, OneIn(5) ? null : Filter(table, depth: 2)) { Spelling = Below(30) };
+        var query = new Query(table, OneIn(5) ? null : Filter(table, Depth)) { Spelling = Below(30) };
         return sortable.Length == 0 || OneIn(2) ? query : query with { SortBy = Pick(sortable), Descending = OneIn(2), Limit = OneIn(2) ? Pick(1, 2) : null };
     }
 
@@ -95,7 +98,8 @@ internal sealed class Dice(int seed)
             ("count", true) => new Filter.Comparison(table.IsDeclared && OneIn(3) ? "twice" : field.Name, ordered, Value(field)),
             ("day", true) => new Filter.Comparison(field.Name, ordered, Value(field)),
             ("open", true) => new Filter.Comparison(field.Name, Pick("eq", "ne"), Value(field)),
-            ("tags", true) => new Filter.Comparison(field.Name, Pick("eq", "lt", "gt"), Json.Of(Pick("a", "m"))),
+            // Two bounds on a list must be met by one element (docs/differences.md), which the model does not know. So a bound on a list stands alone.
+            ("tags", true) => new Filter.Comparison(field.Name, depth == Depth ? Pick("eq", "lt", "gt") : "eq", Json.Of(Pick("a", "m"))),
             ("address", true) => new Filter.Comparison("address.zip", ordered, Json.Of(Pick(1, 2))),
             ("teamId", true) => new Filter.Comparison("team.count", ordered, Value(Shop.Count)),
             _ => new Filter.Comparison(field.Name, "ne", Json.Null),
