@@ -33,9 +33,14 @@ internal sealed partial record Export(char Node, Table Table, string Format) : S
         var (node, road, copy) = (world.Real[Node], world.By(Via.Operations, Node), Table.IsDeclared ? Shop.Copy : Shop.LooseCopy);
         var (expected, file) = (world.Expected.Search(Node, new Query(Table)), node.Folder.Below($"export.{Format}"));
         var search = OperationsRoad.Search(new Query(Table));
-        await node.JobAsync(new { operation = "export_local", format = Format, path = node.Folder.Path, filename = "export", search_operation = search });
+        var job = await node.JobAsync(new { operation = "export_local", format = Format, path = node.Folder.Path, filename = "export", search_operation = search });
         if (Format == "csv" && Formula().Match(await File.ReadAllTextAsync(file)) is { Success: true } formula)
             throw new Difference(Law.TextStaysText, $"a spreadsheet would run {formula.Value}");
+
+        // Without a type, CSV cannot tell a list from a text that spells one. An export may change such a text if it says so.
+        var spellsJson = !Table.IsDeclared && expected.Values.Any(record => record.Member(Shop.Name.Name).GetString() is ['[', ..]);
+        if (spellsJson && job.Member("message").ToString() is var message && message.Contains("'name'", StringComparison.Ordinal)
+            && message.Contains("JSON", StringComparison.Ordinal)) return;
 
         await node.JobAsync(new { operation = "csv_file_load", table = copy.Name, file_path = file });
         var (before, after) = (await road.SearchAsync(new Query(Table)), await road.SearchAsync(new Query(copy)));
