@@ -91,6 +91,9 @@ internal sealed class SubscriptionPump
     /// <summary>Copies rows to v5 once more; null for other peers, and for the log of a third node.</summary>
     public V5Rounds? Rounds { get; init; }
 
+    /// <summary>Milliseconds of a clock that never goes back.</summary>
+    public Func<long> Ticks { get; init; } = static () => Environment.TickCount64;
+
     public StreamStop Stop { get; } = new();
 
     private bool NeedsWholeRows => Spread is var (tables, peer) && tables.NeedsWholeRows(_database, peer, _work.Copy!.Filter);
@@ -328,7 +331,7 @@ internal sealed class SubscriptionPump
         var isOurs = _work.Kind == PeerKind.Ours;
         if (!isOurs)
         {
-            _changes.Contested.Passes(_settled(), Environment.TickCount64);
+            _changes.Contested.Passes(_settled(), Ticks());
             foreach (var transaction in stretch.Transactions)
                 if (!_work.Plan.Wants(transaction.Stamp.Origin)) _changes.Contested.Taken(transaction);
         }
@@ -390,7 +393,7 @@ internal sealed class SubscriptionPump
         // After a start the log may end beyond its last entry, and settlement waits until that end is confirmed.
         var waited = stretch.Transactions.IsEmpty
             ? _unstated || (!isOurs && selected.Passed > _after)
-            : drained && selected.Skipped && selected.Send.IsEmpty && (_ear.EndedByTime || (!isOurs && Environment.TickCount64 >= _stateAt));
+            : drained && selected.Skipped && selected.Send.IsEmpty && (_ear.EndedByTime || (!isOurs && Ticks() >= _stateAt));
         _after = selected.Passed;
         if (selected.Skipped || (isOurs && selected.Send.Length > 0)) _unstated = true;
         else if (selected.Send.Length > 0) _unstated = false;
@@ -399,7 +402,7 @@ internal sealed class SubscriptionPump
             _unstated = false;
             // An original confirms only a position that stands in a data message.
             if (_after > _stated) _messages.Add(isOurs ? ControlFrameCodec.Encode(new ControlFrame.SequenceIdUpdate(_after)) : OutgoingChanges.PositionOnly(_after));
-            _stateAt = Environment.TickCount64 + (long)StatePosition.TotalMilliseconds;
+            _stateAt = Ticks() + (long)StatePosition.TotalMilliseconds;
             _stated = Math.Max(_stated, _after);
         }
 

@@ -16,11 +16,14 @@ internal sealed class V5Rounds(SubscriptionParts parts, SubscriptionWork work)
     private GivenCopy _stored;
     private long _nextAt;
 
+    /// <inheritdoc cref="SubscriptionPump.Ticks"/>
+    public Func<long> Ticks { get; init; } = static () => Environment.TickCount64;
+
     /// <summary>Null until the first <see cref="PrepareAsync"/>.</summary>
     public CrossedRows? Crossed { get; private set; }
 
     /// <summary>How long the stream may wait for the log; null: as long as it takes.</summary>
-    public TimeSpan? Patience => Crossed?.Given.Open is null ? null : TimeSpan.FromMilliseconds(Math.Max(0, _nextAt - Environment.TickCount64));
+    public TimeSpan? Patience => Crossed?.Given.Open is null ? null : TimeSpan.FromMilliseconds(Math.Max(0, _nextAt - Ticks()));
 
     /// <summary>Called before each read of the stream. Returns rows that go first, if any.</summary>
     /// <param name="streamed">Up to where the log is sent; null while rows or blobs are.</param>
@@ -37,7 +40,7 @@ internal sealed class V5Rounds(SubscriptionParts parts, SubscriptionWork work)
         // Spread rows come from other nodes, for which none of the few threads of the streams may wait.
         var round = streamed is not { } position || Patience != TimeSpan.Zero ? null
             : _database.Engine.Catalog.HasSpreadTables ? await SpreadView.OnOwnThreadAsync(() => NextRound(Crossed, position), cancellation).ConfigureAwait(false)
-            : await Task.Run(() => NextRound(Crossed, position), cancellation).ConfigureAwait(false);
+            : NextRound(Crossed, position);
         if (Crossed.Given == _stored) return round;
 
         // A full disk refuses this, which must not keep the rows from leaving it.
@@ -52,7 +55,7 @@ internal sealed class V5Rounds(SubscriptionParts parts, SubscriptionWork work)
         using var view = new SpreadView(_database.OpenView(), _database, parts.Spread?.Tables);
         crossed.AwayUntil = parts.AwayUntil();
         var round = crossed.NextRound(view, after => _database.ReadLog(after, 2 * parts.Settings.StretchBytes), streamed, parts.Settings.CopyChunkBytes);
-        _nextAt = Environment.TickCount64 + (crossed.HasMore ? 0 : (long)CrossedRows.QuietMs);
+        _nextAt = Ticks() + (crossed.HasMore ? 0 : (long)CrossedRows.QuietMs);
         return round;
     }
 }
