@@ -11,6 +11,8 @@ namespace Harper.Bench.Load;
 /// </summary>
 internal sealed class RawConnection : IDisposable
 {
+    public static readonly string Credentials = Convert.ToBase64String(Encoding.ASCII.GetBytes($"{BenchNode.User}:{BenchNode.Password}"));
+
     private static readonly byte[] HeadEnd = "\r\n\r\n"u8.ToArray();
     private readonly Socket _socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
     private byte[] _buffer = new byte[64 << 10];
@@ -29,10 +31,9 @@ internal sealed class RawConnection : IDisposable
     /// <summary>A whole request. Without a body it says nothing of one.</summary>
     public static byte[] Request(string method, string path, string? body = null)
     {
-        var credentials = Convert.ToBase64String(Encoding.ASCII.GetBytes($"{BenchNode.User}:{BenchNode.Password}"));
         var bytes = Encoding.UTF8.GetBytes(body ?? "");
         var content = body is null ? "" : $"Content-Type: application/json\r\nContent-Length: {bytes.Length}\r\n";
-        return [.. Encoding.ASCII.GetBytes($"{method} {path} HTTP/1.1\r\nHost: bench\r\nAuthorization: Basic {credentials}\r\n{content}\r\n"), .. bytes];
+        return [.. Encoding.ASCII.GetBytes($"{method} {path} HTTP/1.1\r\nHost: bench\r\nAuthorization: Basic {Credentials}\r\n{content}\r\n"), .. bytes];
     }
 
     /// <summary>Sends a request and returns the answer's body, which is valid until the next call.</summary>

@@ -13,7 +13,7 @@ internal sealed class PostgresPair(SystemUnderTest system, string parent) : SqlP
     private const int Port = 5499;
 
     /// <summary>PostgreSQL refuses to run as root.</summary>
-    private static readonly string[] AsUser = Environment.IsPrivilegedProcess ? ["setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups"] : ["env"];
+    public static readonly string[] AsUser = Environment.IsPrivilegedProcess ? ["setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups"] : ["env"];
 
     /// <summary>The newest server of Debian's packages; null: none is installed.</summary>
     public static SystemUnderTest? Find() =>

@@ -1,0 +1,101 @@
+using System.Globalization;
+using System.Text.Json;
+using Harper.Bench.Load;
+using Harper.Bench.Systems;
+
+namespace Harper.Bench.Queries;
+
+/// <param name="First">The first time that our node was asked, with whatever it had to compile and to read from its files.</param>
+internal sealed record QueryFigures(string Name, double First, double Ours, double Postgres, bool IsRight)
+{
+    public double Ratio => Ours / Postgres;
+}
+
+/// <summary>Both systems with tables of one size. It asks them the same queries, compares the answers and measures the CPU of each server.</summary>
+internal sealed class QueryRun : IDisposable
+{
+    /// <summary>A node compiles a method well only after 4,096 calls.</summary>
+    private const int WarmUpRequests = 6000;
+
+    private const double QuickMilliseconds = 5;
+
+    private readonly BenchNode _node;
+    private readonly PostgresServer _postgres;
+
+    /// <param name="folder">Tables that an earlier run has left in it are used again.</param>
+    public QueryRun(SystemUnderTest ours, SystemUnderTest postgres, string folder, int rows)
+    {
+        var loaded = Path.Combine(folder, "loaded");
+        if (Directory.Exists(folder) && !File.Exists(loaded)) Directory.Delete(folder, recursive: true);
+        _postgres = new PostgresServer(postgres, Path.Combine(folder, "postgres"));
+        _node = new BenchNode(ours, "ours", "127.0.0.52", folder);
+        _node.AddApplication("queries", ("schema.graphql", QueryTables.Schema), ("config.yaml", "rest: true\ngraphqlSchema:\n  files: '*.graphql'\n"));
+        _node.Start();
+        using var client = new BenchClient(_node.Operations);
+        Wait.Until("the node has the tables", TimeSpan.FromMinutes(1), () => client.Try("""{"operation":"describe_table","table":"person"}""").Status == 200);
+        if (File.Exists(loaded)) return;
+        QueryTables.Load(client, rows);
+        QueryTables.Load(_postgres.Connection, rows);
+        File.WriteAllText(loaded, "");
+    }
+
+    public long ResidentBytes => _node.Usage.ResidentBytes;
+
+    public IEnumerable<QueryFigures> Measure(BenchQuery[] queries, bool warmUp)
+    {
+        using RawConnection operations = new(_node.Operations), rest = new(_node.Rest);
+        using HttpClient http = new() { DefaultRequestHeaders = { { "Authorization", $"Basic {RawConnection.Credentials}" } } };
+        var asks = Array.ConvertAll(queries, query =>
+        {
+            var (connection, request) = query.IsRest ? (rest, RawConnection.Request("GET", query.Ours)) : (operations, RawConnection.Request(query.Ours));
+            return (Action)(() => connection.Send(request));
+        });
+        AwaitRest();
+        var first = Array.ConvertAll(asks, Once);
+        var quick = warmUp ? asks.Where((ask, place) => first[place] < 1000 && Once(ask) < QuickMilliseconds).ToArray() : [];
+        for (var request = 0; quick.Length > 0 && request < WarmUpRequests; request++) quick[request % quick.Length]();
+        AwaitRest();
+        foreach (var (place, query) in queries.Index())
+        {
+            var isRight = Lines(query, RowsOf(http, query)).SequenceEqual(Lines(query, _postgres.Rows(query.Postgres)));
+            var ours = first[place] > 2000 ? first[place] : QueryCost.Milliseconds(_node.ProcessId, asks[place]);
+            var postgres = QueryCost.Milliseconds(_postgres.Connection.ProcessID, () => _postgres.Rows(query.Postgres));
+            yield return new QueryFigures(query.Name, first[place], ours, postgres, isRight);
+        }
+    }
+
+    public void Dispose()
+    {
+        _node.Dispose();
+        _postgres.Dispose();
+    }
+
+    private static IEnumerable<string> Lines(BenchQuery query, IEnumerable<IEnumerable<object>> rows)
+    {
+        var lines = rows.Select(row => string.Join('|',
+            row.Select(value => value as string ?? Convert.ToDouble(value, CultureInfo.InvariantCulture).ToString("G12", CultureInfo.InvariantCulture))));
+        return query.IsOrdered ? lines : lines.Order(StringComparer.Ordinal);
+    }
+
+    private IEnumerable<IEnumerable<object>> RowsOf(HttpClient http, BenchQuery query)
+    {
+        using var request = query.IsRest ? new HttpRequestMessage(HttpMethod.Get, $"http://{_node.Rest}{query.Ours}")
+            : new HttpRequestMessage(HttpMethod.Post, $"http://{_node.Operations}/") { Content = new StringContent(query.Ours, null, "application/json") };
+        using var response = http.Send(request);
+        var answer = JsonSerializer.Deserialize<JsonElement>(response.Content.ReadAsStream());
+        return answer.ValueKind == JsonValueKind.Object
+            ? answer.GetProperty("attributes").EnumerateArray().Select(attribute => new object[] { attribute.GetProperty("attribute").ToString() })
+            : answer.EnumerateArray().Select(row => row.EnumerateObject()
+                .Select(column => column.Value.ValueKind == JsonValueKind.Number ? column.Value.GetDouble() : (object)column.Value.ToString()));
+    }
+
+    private double Once(Action ask)
+    {
+        var before = QueryCost.Used(_node.ProcessId);
+        ask();
+        return QueryCost.Used(_node.ProcessId) - before;
+    }
+
+    /// <summary>Waits until the node has merged its files and compiled its code, which would count as the CPU of the next queries.</summary>
+    private void AwaitRest() => Wait.Until("the node rests", TimeSpan.FromMinutes(5), () => Once(() => Thread.Sleep(500)) < 10);
+}
