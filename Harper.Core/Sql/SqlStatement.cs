@@ -83,9 +83,9 @@ public sealed class SqlStatement
     /// <summary>How the statement reads; null: it reads nothing.</summary>
     private SelectPlan? PlanOf(SqlRun run) => _statement switch
     {
-        SelectStatement select => new SelectPlanner(select, run).Plan(),
-        InsertStatement { Query: { } query } => new SelectPlanner(query, run).Plan(),
-        ChangeStatement change => new SelectPlanner(
+        SelectStatement select => new SelectBinder(select, run).Plan(),
+        InsertStatement { Query: { } query } => new SelectBinder(query, run).Plan(),
+        ChangeStatement change => new SelectBinder(
             new SelectStatement(change.Values.ConvertAll(value => new SelectItem(value, "")), [change.Table], change.Where) { Limit = change.Limit }, run).PlanChange(),
         _ => null,
     };

@@ -10,7 +10,11 @@ internal sealed class ColumnBinder
 
     private readonly SqlRun _run;
     private readonly TimeComparisons _times;
+    private readonly List<int> _aggregateSlots = [];
     private int _parts;
+
+    /// <summary>For values that name no table.</summary>
+    public ColumnBinder(SqlRun run) : this([], run) { }
 
     public ColumnBinder(List<TableSource> sources, SqlRun run)
     {
@@ -30,6 +34,13 @@ internal sealed class ColumnBinder
     public int Width { get; private set; }
 
     public int NewSlot() => Width++;
+
+    /// <summary>Each plan of a SELECT gets the same slots, so that planning it again does not widen its rows.</summary>
+    public int SlotOfAggregate(int number)
+    {
+        if (number == _aggregateSlots.Count) _aggregateSlots.Add(NewSlot());
+        return _aggregateSlots[number];
+    }
 
     public Field KeyOf(int table) => FieldOf(Tables[table].Source.At, table, Tables[table].Definition.PrimaryKey);
 

@@ -18,8 +18,8 @@ internal static class JoinPlanner
         List<Expression> rest = [];
         for (var table = 1; table < tables.Length; table++)
         {
-            if (tables[table].Source is not { On: { } written, Join: var kind }) continue;
-            foreach (var condition in Split(binder.Bind(written, visible: table + 1)))
+            if (tables[table] is not { On: { } bound, Source.Join: var kind }) continue;
+            foreach (var condition in Split(bound))
                 (TablesOf(condition) == 1UL << table && !kind.HasFlag(JoinKind.Right) ? own : on)[table].Add(condition);
         }
         foreach (var condition in where is null ? [] : Split(where))

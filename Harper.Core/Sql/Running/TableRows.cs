@@ -25,7 +25,9 @@ internal sealed class TableRows(TablePlan plan, int width, SqlRun run)
     /// <summary>How many records were read, whether they passed the filter or not.</summary>
     public long Read { get; private set; }
 
-    public async IAsyncEnumerable<object?[]> ReadAsync(SearchQuery query)
+    public IAsyncEnumerable<object?[]> ReadAsync(SearchQuery query) => plan.Table.Rows?.ReadAsync(plan, width, run) ?? SearchAsync(query);
+
+    private async IAsyncEnumerable<object?[]> SearchAsync(SearchQuery query)
     {
         await foreach (var record in run.Host.SearchAsync(plan.Table.Source.Database, plan.Table.Source.Table, query).ConfigureAwait(false))
         {

@@ -17,7 +17,7 @@ internal static class WriteRows
     {
         if (query is not null && query.Names.Length != insert.Columns.Count)
             throw run.Text.Invalid(insert.Query!.Items[0].Value.At, $"expected {insert.Columns.Count} values, one for each column, but found {query.Names.Length}");
-        var (binder, formulas) = (new ColumnBinder([], run), new Formulas(run));
+        var (binder, formulas) = (new ColumnBinder(run), new Formulas(run));
         var rows = query is not null ? SelectRows.Of(query, run)
             : insert.Rows.Select(row => SelectRows.Project(formulas.Of(row.Select(value => value is Literal ? value : binder.Bind(value))), [], run)).ToAsyncEnumerable();
         await foreach (var row in rows.ConfigureAwait(false))
@@ -29,6 +29,7 @@ internal static class WriteRows
 
     public static async IAsyncEnumerable<SqlWrite> ChangesAsync(ChangeStatement change, SelectPlan plan, SqlRun run)
     {
+        if (plan.Final is { } final) plan = await final().ConfigureAwait(false);
         var table = plan.Tables[0].Table.Definition;
         ImmutableArray<string> read = [.. plan.Tables[0].Table.Slots.Keys.Where(name => name != table.PrimaryKey)];
         // A computed attribute may depend on any other.
@@ -36,7 +37,8 @@ internal static class WriteRows
         var setKey = change.Columns.IndexOf(table.PrimaryKey);
         var left = plan.Limit;
         var rows = new TableRows(plan.Tables[0], plan.Width, run);
-        await foreach (var row in rows.ReadAsync(plan.Tables[0].Query).ConfigureAwait(false))
+        var found = rows.ReadAsync(plan.Tables[0].Query);
+        await foreach (var row in (plan.AfterJoins?.Invoke(found) ?? found).ConfigureAwait(false))
         {
             if (!Formulas.Holds(plan.Filter, row)) continue;
             if (left-- == 0) yield break;

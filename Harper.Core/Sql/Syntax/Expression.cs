@@ -48,6 +48,9 @@ internal sealed record Column(int At, string[] Table, string? Name) : Expression
 /// <param name="Type">The declared type; null: none.</param>
 internal sealed record Field(int At, int Table, int Slot, string Name, string? Type) : Expression(At);
 
+/// <summary>How an expression is known to give a time: as a number or a date, as a text, as the text of a day, or as the text of DATE.</summary>
+internal enum TimeKind : byte { None, Number, Text, Day, DateText }
+
 /// <summary>A function or an operator, with its name in capitals.</summary>
 internal sealed record Call(int At, string Name, Expression[] Arguments, bool Distinct = false) : Expression(At)
 {
