@@ -49,7 +49,7 @@ public sealed class OwnWritesSpecs : IAsyncDisposable
         _peer.Signal("CONT");
         var updated = await updating;
         Assert.Equal("[30]", updated.GetProperty("update_hashes").GetRawText());
-        Assert.Contains("they are fetched back", _node.Output, StringComparison.Ordinal);
+        await _node.UntilLoggedAsync("they are fetched back");
         await UntilEqualAsync(40);
         var rows = await _peer.CallAsync(new { operation = "search_by_id", table = Table, ids = new[] { 1, 30, 40 }, get_attributes = All });
         Assert.Equal([2, 3, 0], rows.EnumerateArray().Select(row => row.GetProperty("age").GetInt32()));
@@ -91,7 +91,7 @@ public sealed class OwnWritesSpecs : IAsyncDisposable
             await _node.StopAsync();
         }
         while (!await WaitsAsync(rows++));
-        Assert.Contains("127.0.52.2 did not say whether own writes are lost here", _node.Output, StringComparison.Ordinal);
+        await _node.UntilLoggedAsync("127.0.52.2 did not say whether own writes are lost here");
         Assert.False((await _node.CallAsync(new { operation = "cluster_status" })).TryGetProperty("waiting_writes", out _));
     }
 

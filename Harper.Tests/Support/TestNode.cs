@@ -71,6 +71,9 @@ internal abstract class TestNode : IAsyncDisposable
         }
     }, $"the node {Address} answers", seconds: 120);
 
+    /// <summary>A node writes its log on a thread of its own, so a line may come after the effect that it reports.</summary>
+    public Task UntilLoggedAsync(string text) => Wait.UntilAsync(() => Output.Contains(text, StringComparison.Ordinal), $"{Address} logs \"{text}\"");
+
     protected virtual bool IsReady => true;
 
     /// <summary>The same node again over the same folder.</summary>
