@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Harper.Core.Positions;
 using Harper.Core.Wire.Control;
 
 namespace Harper.Core.Sessions;
@@ -55,6 +56,14 @@ internal static class OriginalClock
     /// </summary>
     public static double RereadFrom(ReceivingSteps step) => Math.Max(
         step.State.Since ?? RequestPlanner.AllRetained, step.State.ClockAtCopy - MarginMs ?? step.Moment.Positions.Cursors.GetValueOrDefault(step.Context.Peer));
+
+    /// <summary>
+    /// Gives a copy the start that 4.7 does not state: the place from which its log follows. The floor rises up to there, so that nodes which follow this
+    /// node's log get the copied rows too (rule 13). Copied node records are logged, and need no floor.
+    /// </summary>
+    public static CopyCursor WithStart(ReceivingSteps step, CopyCursor cursor, double? position) =>
+        cursor.Rows == 0 || position is not { } stated || step.Context.Database.IsSystem ? cursor
+            : cursor with { StartPosition = stated > 0 ? stated : Math.Max(RequestPlanner.AllRetained, RereadFrom(step)) };
 
     private static double? TimeIn(JsonElement answer) =>
         answer.TryGetProperty("time", out var time) && time.ValueKind == JsonValueKind.Object && time.TryGetProperty("current", out var current)

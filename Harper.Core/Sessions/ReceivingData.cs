@@ -198,6 +198,7 @@ internal static class ReceivingData
         var start = position == 0 ? OriginalClock.PositionAfterCopy(step.State) : position;
         LateRows.OnCopyEnd(step, start);
         var issuer = step.State.Awaiting.IsEmpty ? start : null;
+        if (step.State.Kind == PeerKind.Original4) cursor = OriginalClock.WithStart(step, cursor, position);
         step.Apply(new CommitRequest.CopyComplete(cursor, issuer) { Rest = rest }, step.State.IsOurs ? cursor.StartPosition : stated);
     }
 

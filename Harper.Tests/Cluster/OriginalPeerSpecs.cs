@@ -37,10 +37,7 @@ public sealed class OriginalPeerSpecs : IAsyncDisposable
     [Fact]
     public async Task A_recorded_copy_should_become_rows_tombstones_and_a_cursor_that_a_restart_goes_on_from()
     {
-        var frames = WireVectors.Root.GetProperty("sessions").EnumerateArray().Single(session => session.GetProperty("id").GetString() == "peer-full-copy")
-            .GetProperty("frames").EnumerateArray().Where(frame => frame.GetProperty("from").GetString() == Original)
-            .Select(frame => WireVectors.Hex(frame)).ToList();
-        _network.Listen($"{Original}:9933", new PeerSocketSettings(), (socket, _) => PlayAsync(socket, frames));
+        PlayRecordedCopy();
         await StartAsync();
 
         // Its log must reach back to what it is asked for later, and it was recorded long ago.
@@ -65,6 +62,25 @@ public sealed class OriginalPeerSpecs : IAsyncDisposable
         _node = await RestartAsync();
         await Wait.UntilAsync(() => Requests().Any(), "it asks again");
         Assert.Equal(now, Requests().First().Entries[0].StartTime);
+    }
+
+    /// <summary>Rule 13: the rows of a copy are in no log.</summary>
+    [Fact]
+    public async Task Rows_copied_from_an_original_should_reach_a_node_of_ours_that_only_follows_the_log()
+    {
+        const string far = "127.0.0.15";
+        _node = await ClusterNode.StartAsync(new ClusterNodeOptions("127.0.0.14") { Network = _network, Databases = ["wiredb"] }.With(Original, far));
+        await _node.TryCallAsync(new { operation = "create_database", database = "wiredb" });
+        await WriteAsync(1);
+        await using var follower = await ClusterNode.StartAsync(new ClusterNodeOptions(far) { Network = _network, Databases = ["wiredb"] }.With(_node.Name));
+        await follower.TryCallAsync(new { operation = "create_database", database = "wiredb" });
+        await Wait.UntilAsync(() => follower.Has("wiredb", "cat", 1) && follower.Databases.Find(Wiredb)!.Engine.Positions.Copy is null, "it has made its copy");
+
+        PlayRecordedCopy();
+        await Wait.UntilAsync(() => Read("p3").Contains("age:3", StringComparison.Ordinal), "the original's rows are here");
+        await Wait.UntilAsync(() => Rows(follower) == Rows(_node), "the follower has them too", 20, () => $"{Rows(follower)} of {Rows(_node)}");
+
+        static long Rows(ClusterNode node) => node.Databases.Find(Wiredb)!.Engine.Statistics.Rows.Sum(table => table.Value);
     }
 
     [Fact]
@@ -151,6 +167,14 @@ public sealed class OriginalPeerSpecs : IAsyncDisposable
         foreach (var table in view.Catalog.Tables.Values)
             if (view.TryRead(table, KeyCodec.FromText(key), out var record)) return WireVectors.Describe(record.Record);
         return "nothing";
+    }
+
+    private void PlayRecordedCopy()
+    {
+        var frames = WireVectors.Root.GetProperty("sessions").EnumerateArray().Single(session => session.GetProperty("id").GetString() == "peer-full-copy")
+            .GetProperty("frames").EnumerateArray().Where(frame => frame.GetProperty("from").GetString() == Original)
+            .Select(frame => WireVectors.Hex(frame)).ToList();
+        _network.Listen($"{Original}:9933", new PeerSocketSettings(), (socket, _) => PlayAsync(socket, frames));
     }
 
     /// <summary>The recorded acceptor: answers NODE_NAME with its own, and a request for a copy or for its whole log with all it was recorded to send.</summary>

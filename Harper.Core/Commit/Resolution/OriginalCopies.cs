@@ -5,7 +5,7 @@ using Harper.Core.Records;
 namespace Harper.Core.Commit;
 
 /// <summary>
-/// Says how much of the log a copy from v5 makes incomplete (rule 13). The copy moves the vector to the time of its start. If the floor rose as far, every other
+/// Says how much of the log a copy from an original makes incomplete (rule 13). The copy moves the vector to the time of its start. If the floor rose as far, every other
 /// node of ours that had copied from the same idle v5 a little earlier would need a whole copy from here.
 /// </summary>
 internal static class OriginalCopies

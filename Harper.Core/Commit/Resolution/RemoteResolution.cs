@@ -22,7 +22,7 @@ internal static class RemoteResolution
             return SetAside(group, request, "the version is not a time", null);
         var through = group.Positions.Through.GetValueOrDefault(origin);
         var complete = IsComplete(group, request);
-        if (version <= through && complete && !MayBeLost(group, transaction.Stamp) && !MayBeLacking(group, transaction)) return Known(group, request);
+        if (version <= through && complete && !request.FromOriginal && !MayBeLost(group, transaction.Stamp) && !MayBeLacking(group, transaction)) return Known(group, request);
         if (version > group.Now + group.State.Settings.MaxClockAheadMs)
             return SetAside(group, request, $"the version is {version - group.Now:0} ms ahead of this node's clock", version - group.State.Settings.MaxClockAheadMs);
         if (complete && GapBefore(group, request) is { } gap) return gap;
