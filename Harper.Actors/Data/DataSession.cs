@@ -98,6 +98,15 @@ public sealed class DataSession : IDisposable, IQueryScope
         };
     }
 
+    /// <summary>How many records match the condition of a query.</summary>
+    internal async ValueTask<long> CountAsync(TableAccess table, SearchQuery query, CancellationToken cancellation = default)
+    {
+        using var records = Search(table, new SearchQuery(query.Condition), cancellation);
+        var count = 0L;
+        while (await records.MoveNextAsync().ConfigureAwait(false)) count++;
+        return count;
+    }
+
     /// <summary>Several searches of a session may be open, so scans and computed values heed the deadline and the cancellation of the one that moves.</summary>
     internal void Heed(ReadSlices? ticks) => _ticks = ticks;
 

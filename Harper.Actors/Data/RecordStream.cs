@@ -62,6 +62,8 @@ public sealed class RecordStream : IDisposable
     /// <summary>How the records are found, and how many were looked at until now.</summary>
     public string Describe() => $"{PlanText.Of(_plan)}, {Looked} {(_ended ? "" : "or more ")}records read";
 
+    internal SearchReport Report => new(PlanText.Of(_plan), Looked, Looked, 0, Looked);
+
     internal DataSession? Session { get; init; }
 
     /// <summary>The deadline and the cancellation for those parts of the search that cannot yield their thread.</summary>

@@ -18,6 +18,9 @@ public abstract record SearchCondition
     /// <summary>A group calls it for each of its parts, because so many may test one record that the deadline passes meanwhile.</summary>
     internal Action? Tick { get; init; }
 
+    /// <summary>The condition was made from conditions of SQL, and finds exactly their rows.</summary>
+    internal bool IsExact { get; init; }
+
     /// <summary>
     /// Joins conditions that must all hold. A lower and an upper bound for the same attribute become one range, as with <c>between</c>: in a list, one element
     /// must lie within both bounds.

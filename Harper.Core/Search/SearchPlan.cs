@@ -53,4 +53,7 @@ public sealed record SearchPlan(
     internal bool TurnsTies { get; init; }
 
     internal ScanWatch? Watch { get; init; }
+
+    /// <summary>The plan is one plain scan of a range of keys.</summary>
+    internal bool IsTableScan => Path is AccessPath.KeyScan && SortInMemory.IsEmpty && !Descending;
 }

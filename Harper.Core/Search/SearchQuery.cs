@@ -30,4 +30,16 @@ public sealed record SearchQuery(SearchCondition? Condition)
     /// last in descending order.
     /// </summary>
     public bool MissingLast { get; init; }
+
+    /// <summary>The reader takes the records in any order.</summary>
+    internal bool AnyOrder { get; init; }
+
+    /// <summary>The only attributes that the reader looks at, so that an index alone may answer; null: it needs whole records, with their versions.</summary>
+    internal IReadOnlyCollection<string>? Needs { get; init; }
+
+    /// <summary>The reader will probably stop after so many records, though there is no limit.</summary>
+    internal long? Expected { get; init; }
+
+    /// <summary>The answer is a <see cref="SearchReport"/> in place of the records.</summary>
+    internal bool Explain { get; init; }
 }
