@@ -18,8 +18,7 @@ public sealed class FlowOperationSpecs : ClusterSpecBase
         var (local, remote) = (await StartAsync("127.0.0.2"), await StartAsync("127.0.0.3"));
         // The table and even its database come later (R-SUB-10).
         await SubscribeAsync(local, "add_node", publish: true, subscribe: false);
-        Assert.Contains(
-            local.Log.Lines, line => line.Contains("deprecated", StringComparison.Ordinal) && line.Contains("For one direction in production use sends and receives", StringComparison.Ordinal));
+        await local.Log.UntilAsync("deprecated", "For one direction in production use sends and receives");
         Assert.Equal("""[{"database":"dev","table":"my-table","publish":false,"subscribe":true}]""", await ListAsync(remote, local));
         Assert.Equal("""[{"database":"dev","table":"my-table","publish":true,"subscribe":false}]""", await ListAsync(local, remote));
 
@@ -70,7 +69,7 @@ public sealed class FlowOperationSpecs : ClusterSpecBase
             sendsTo = new object[] { new { database = "data", excludeTables = new[] { "cat" } }, new { database = "system" } },
             receivesFrom = new object[] { new { database = "data" }, new { database = "system" } },
         });
-        Assert.Contains(a.Log.Lines, line => line.Contains("'system' should not be replicated", StringComparison.Ordinal));
+        await a.Log.UntilAsync("'system' should not be replicated");
         await a.WriteAsync("data", "cat", 1);
         await a.WriteAsync("data", "dog", 2);
         await b.WriteAsync("data", "cat", 5);

@@ -31,6 +31,9 @@ public sealed class SpreadSearchSpecs : ClusterSpecBase
         var (a, b, c, d) = (await JoinAsync(), await JoinAsync(), await JoinAsync(), await JoinAsync());
         await a.CallAsync(new { operation = "create_table", table = "dog", primary_key = "id", replicateTo = 1 });
         await a.CallAsync(new { operation = "insert", table = "dog", records = Enumerable.Range(0, Rows).Select(id => new { id, age = 3 }) });
+
+        // There are two copies of everything also while the insert has reached only two nodes.
+        await Wait.UntilAsync(() => Nodes.TrueForAll(node => CopiesOn("dog", node).Sum() > 0), "the insert has reached every node");
         await Wait.UntilAsync(() => CopiesOn("dog", a, b, c, d).All(copies => copies == 2), "each record has two copies");
         foreach (var node in new[] { a, b, c }) await Task.WhenAll(node.Faulty!.CutAsync(d.Name), d.Faulty!.CutAsync(node.Name));
         await Wait.UntilAsync(() => CopiesOn("dog", a, b, c).All(copies => copies == 2) && TableOf(b).Status is { IsChecking: false }, "it is repaired");

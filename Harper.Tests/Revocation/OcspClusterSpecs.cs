@@ -80,7 +80,7 @@ public sealed class OcspClusterSpecs : IAsyncDisposable
             await Wait.UntilAsync(() => Refused(closed, peer, reason), $"{path}: the reason is shown: {reason}", 60);
             await peer.InsertAsync(path[1..], 1, "Penny");
             await Wait.UntilAsync(() => open.Has(path[1..], 1), $"{path}: rows cross", 60);
-            Assert.Contains(_cluster.Log.Lines, line => line.Contains(name, StringComparison.Ordinal) && line.Contains("fail-open", StringComparison.Ordinal));
+            await _cluster.Log.UntilAsync(name, "fail-open");
             Assert.DoesNotContain(name, closed.Connected);
         }
     }

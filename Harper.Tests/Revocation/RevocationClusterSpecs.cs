@@ -61,7 +61,7 @@ public sealed class RevocationClusterSpecs : IAsyncDisposable
         await Wait.UntilAsync(() => open.Connected.Length == 1 && other.Connected.Length == 1, "both are connected");
         await other.InsertAsync("dog", 1, "Penny");
         await Wait.UntilAsync(() => open.Has("dog", 1), "rows cross");
-        Assert.Contains(_cluster.Log.Lines, line => line.Contains("127.0.43.7", StringComparison.Ordinal) && line.Contains("fail-open", StringComparison.Ordinal));
+        await _cluster.Log.UntilAsync("127.0.43.7", "fail-open");
     }
 
     private IssuedCertificate Issue(string name) => Authority.Issue(name, new Issuing { ListedAt = _server.Url + "/list" });

@@ -12,6 +12,10 @@ public sealed class CapturedLog : ILoggerProvider, ILogger
 
     public void Add(string line) => _lines.Enqueue(line);
 
+    /// <summary>Waits for a line with all of these parts. Actors log by a message, so a line may come after the effect that it reports.</summary>
+    public Task UntilAsync(params string[] parts) => Wait.UntilAsync(
+        () => _lines.Any(line => parts.All(part => line.Contains(part, StringComparison.Ordinal))), $"the log says {string.Join(" and ", parts)}");
+
     public ILogger CreateLogger(string categoryName) => this;
 
     public IDisposable? BeginScope<TState>(TState state)
