@@ -4,7 +4,7 @@
 #   ./test.sh            the whole run
 #   ./test.sh --quick    the specs that start no process, built without analyzers; needs only the SDK
 #   ./test.sh --long     the soaks too (a million histories, 100 kills, ...): hours
-#   ./test.sh -- ARGS    ARGS go to the test runner, for example -- --filter-class '*RowMergeSpecs'
+#   ./test.sh -- ARGS    ARGS go to the test runner, for example -- --filter-class '*DialPlannerSpecs'
 #
 # Ends with the slowest classes, a line "N passed, N failed" and a non-zero exit when anything failed or was skipped.
 set -uo pipefail
