@@ -205,14 +205,14 @@ public sealed class DataSession : IDisposable, IQueryScope
 
     public bool HasWrites => _writes.Count > 0;
 
-    private WriteList WritesTo(TableAccess table)
+    internal WriteList WritesTo(TableAccess table)
     {
         if (!_writes.TryGetValue(table.DatabaseName, out var open)) _writes[table.DatabaseName] = open = Writer.Begin(table.DatabaseName, 404);
         if (!table.Definition.Derived.Items.IsEmpty) open.Writes.Derived ??= new ShownValues(_access, Caller, table.DatabaseName);
         return open.Writes;
     }
 
-    private void CheckAttributes(TableAccess table, WriteMode mode, ReadOnlyMemory<byte> records)
+    internal void CheckAttributes(TableAccess table, WriteMode mode, ReadOnlyMemory<byte> records)
     {
         if (table.Permission.Attributes is null) return;
         var needed = mode switch

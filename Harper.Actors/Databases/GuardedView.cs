@@ -34,6 +34,8 @@ internal sealed class GuardedView(IReadView view, EngineGuard guard) : IReadView
 
     public IEnumerable<BlobPiece> ReadBlobs(Stamp stamp) => view.ReadBlobs(stamp);
 
+    public ReadOnlyMemory<byte> ReadProperties(TableDefinition table, in VisibleRecord record) => view.ReadProperties(table, record);
+
     public BlobPart? ReadBlob(string file, long offset) => view.ReadBlob(file, offset);
 
     public bool HasBlobs => view.HasBlobs;

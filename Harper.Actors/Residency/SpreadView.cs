@@ -110,6 +110,8 @@ internal sealed class SpreadView(IReadView local, IDatabaseHandle database, Spre
 
     public IEnumerable<BlobPiece> ReadBlobs(Stamp stamp) => local.ReadBlobs(stamp);
 
+    public ReadOnlyMemory<byte> ReadProperties(TableDefinition table, in VisibleRecord record) => local.ReadProperties(table, record);
+
     public BlobPart? ReadBlob(string file, long offset) => local.ReadBlob(file, offset);
 
     public void Dispose()

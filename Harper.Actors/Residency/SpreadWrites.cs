@@ -44,7 +44,7 @@ internal static class SpreadWrites
 
     private static bool NeedsValues(LocalWrite write, DatabaseCatalog catalog)
     {
-        if (catalog.Find(write.Table) is not { Residency: not null } table) return false;
+        if (write.Mode == WriteMode.Publish || catalog.Find(write.Table) is not { Residency: not null } table) return false;
         if (write.Condition is { ComparesTags: true } || write.MayDescribeBlobs || (write.Mode != WriteMode.Insert && HasTextForBlob(write, table))) return true;
         if (!write.HasAdds) return false;
         for (var reader = new RecordReader(write.Value); reader.MoveNext();)

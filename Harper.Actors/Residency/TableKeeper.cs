@@ -5,6 +5,7 @@ using Harper.Core.Records;
 using Harper.Core.Residency;
 using Harper.Core.Schema;
 using Harper.Core.TransactionLog;
+using Harper.Core.Transactions;
 
 namespace Harper.Actors.Residency;
 
@@ -132,7 +133,7 @@ internal sealed class TableKeeper(SpreadTable table)
 
     private List<RecordKey> ChangedIn(LogStretch stretch)
     {
-        var keys = stretch.Transactions.SelectMany(transaction => transaction.Changes).Where(logged => logged.Change.Table == table.Name)
+        var keys = stretch.Transactions.SelectMany(transaction => transaction.Changes).Where(logged => logged.Change.Table == table.Name && logged.Change.Kind != ChangeKind.Message)
             .Select(logged => logged.Change.Key).Distinct().Select(key => new RecordKey(key.Span.ToArray())).ToList();
         keys.ForEach(_waiting.Changed);
         return keys;

@@ -2,7 +2,6 @@ using Harper.Actors.Databases;
 using Harper.Core.Positions;
 using Harper.Core.Reading;
 using Harper.Core.Records;
-using Harper.Core.Residency;
 using Harper.Core.Rest;
 using Harper.Core.TransactionLog;
 using Harper.Core.Transactions;
@@ -49,11 +48,9 @@ internal sealed class ChangeFeed : IDisposable
 
     public bool HoldsView => _first is not null;
 
-    public static double NameOf(ReplicationPositions positions) => EventMarks.Of(StableHash.Of(positions.Incarnation.ToByteArray())) + 1;
-
     /// <summary>Whether a place was reached in this very log.</summary>
     public static bool IsOwn(EventId? place, ReplicationPositions positions) =>
-        place?.Marks is { } marks && marks.Log == NameOf(positions) && marks.Position <= positions.Head;
+        place?.Marks is { } marks && marks.Log == EventMarks.LogOf(positions) && marks.Position <= positions.Head;
 
     /// <summary>Takes over the reading whose records the reader was sent.</summary>
     public void BeginsWith(SubscribedQuery.Reading first) => (_first, _firstView) = (first, first.View);

@@ -283,5 +283,5 @@ internal sealed class FollowedResult : IDisposable
     }
 
     private string Place() =>
-        (_feed!.Seen with { Marks = new(ChangeFeed.NameOf(Engine.Positions), _feed.Position, _unlogged, Held.Next?.Due ?? 0, Held.Digest, _basis) }).ToString();
+        (_feed!.Seen with { Marks = new(EventMarks.LogOf(Engine.Positions), _feed.Position, _unlogged, Held.Next?.Due ?? 0, Held.Digest, _basis) }).ToString();
 }

@@ -53,7 +53,7 @@ internal sealed class ResultWatch(IEnumerable<TableAccess> tables)
         {
             for (var end = database.LogEnd; _position <= end && database.ReadLog(_position, StretchBytes) is { Transactions.IsEmpty: false } stretch;)
             {
-                if (stretch.Transactions.Any(transaction => transaction.Changes.Any(logged => tables.Contains(logged.Change.Table)))) return true;
+                if (stretch.Transactions.Any(transaction => transaction.Changes.Any(logged => !logged.IsMessage && tables.Contains(logged.Change.Table)))) return true;
                 _position = stretch.ReadThrough;
             }
 

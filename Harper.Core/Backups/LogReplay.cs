@@ -42,7 +42,7 @@ public static class LogReplay
         foreach (var entry in Entries(later, database.Positions.Head).TakeWhile(entry => entry.Position <= untilMs))
         {
             cancellation.ThrowIfCancellationRequested();
-            var transaction = new Transaction(entry.Stamp, entry.User, [.. entry.Changes.Where(change => change.IsApplied).Select(change => change.Change)]);
+            var transaction = new Transaction(entry.Stamp, entry.User, [.. entry.Changes.Where(change => change.IsTaken).Select(change => change.Change)]);
             tables.Prepare(transaction, entry.Position);
             var hasBlobs = entry.Changes.Any(change => change.Held == HeldKind.WithBlobs);
             if (hasBlobs)
@@ -59,7 +59,7 @@ public static class LogReplay
             if (entry.Changes.IsEmpty && previous > through) previous = through;
             var under = later.Positions.Covers.GetValueOrDefault(entry.Stamp.Origin);
             Commit(database, new CommitRequest.Remote(transaction, previous, Via, FromOriginal: false, null) { HasBlobs = hasBlobs, Under = under }, entry.Position);
-            if (entry.Changes.Any(change => !change.IsApplied && !change.IsStub)) setAside++;
+            if (entry.Changes.Any(change => !change.IsTaken && !change.IsStub)) setAside++;
             else transactions++;
         }
 

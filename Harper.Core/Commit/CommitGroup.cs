@@ -78,6 +78,11 @@ internal sealed class CommitGroup(DatabaseState state, CommitScratch scratch, do
 
     public void SealReceipts() => _receipts?.Seal();
 
+    public KeptProperties Properties => field ??= new KeptProperties(this);
+
+    /// <summary>The group stores a message, or the properties of one.</summary>
+    public bool HasMessages { get; set; }
+
     public long BeginTransaction() => ++_transaction;
 
     /// <summary>The memory for the changes of the transaction that is being resolved. Only one transaction may use it at a time.</summary>

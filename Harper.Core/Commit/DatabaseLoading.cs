@@ -68,8 +68,8 @@ internal static class DatabaseLoading
         {
             case MetaKind.Format:
                 var format = state.Format = parser.Byte();
-                if (format is >= MetaKeys.Format and <= MetaKeys.EvictedFormat) break;
-                throw new StoreException(StoreFault.UnknownFormat, $"database '{state.Name}' was written in format {format}; this program reads format {MetaKeys.Format} to {MetaKeys.EvictedFormat}");
+                if (format is >= MetaKeys.Format and <= MetaKeys.MessageFormat) break;
+                throw new StoreException(StoreFault.UnknownFormat, $"database '{state.Name}' was written in format {format}; this program reads format {MetaKeys.Format} to {MetaKeys.MessageFormat}");
             case MetaKind.Table:
                 state.ById[first] = new TableState(TableCodec.Read(first, value), state.Origins);
                 state.LastTableId = Math.Max(state.LastTableId, first);

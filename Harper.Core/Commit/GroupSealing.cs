@@ -43,6 +43,8 @@ internal sealed class GroupSealing
             if (table.IsDropped) group.State.Blobs.DropTable(table.Id);
         group.State.Blobs.Seal(group);
         group.SealReceipts();
+        if (group.HasMessages) RaiseFormat(group, MetaKeys.MessageFormat);
+        if (group.State.Format >= MetaKeys.MessageFormat) group.Properties.Seal();
         foreach (var table in group.ChangedTables) WriteTable(group.Batch, table);
         if (group.SchemaChanged && group.ChangedTables.Any(table => table.Definition.Residency is not null)) RaiseFormat(group, MetaKeys.SpreadFormat);
         var positions = group.Positions with { Head = group.Head };

@@ -50,7 +50,7 @@ internal static class MissedRows
         ImmutableArray<string>.Builder? added = null;
         foreach (var logged in transaction.Changes)
         {
-            if (logged.Change.Table != table.Name || logged.IsStub || logged.Held != HeldKind.None) continue;
+            if (logged.Change.Table != table.Name || !logged.IsApplied || logged.Held != HeldKind.None) continue;
             DynamicAttributes.Add(group, table, logged.Change, ref added);
             group.Apply(group.Find(table, logged.Change.Key), logged.Change, transaction.Stamp);
         }

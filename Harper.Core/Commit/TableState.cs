@@ -59,6 +59,9 @@ internal sealed class TableState(StoredTable stored, OriginTable origins)
 
     public LogTable InLog => new(Id, Name, Shapes);
 
+    /// <summary>Whether any row has <see cref="KeptProperties"/>, or had them since the start; null: not looked up yet.</summary>
+    public bool? HasProperties { get; set; }
+
     /// <summary>A row with a time of expiry was written since the start. Any thread may read this.</summary>
     public bool GotTimes { get; set; }
 

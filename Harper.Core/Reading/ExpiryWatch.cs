@@ -47,6 +47,8 @@ internal sealed class ExpiryWatch
 
         public IEnumerable<BlobPiece> ReadBlobs(Stamp stamp) => view.ReadBlobs(stamp);
 
+        public ReadOnlyMemory<byte> ReadProperties(TableDefinition table, in VisibleRecord record) => view.ReadProperties(table, record);
+
         public BlobPart? ReadBlob(string file, long offset) => view.ReadBlob(file, offset);
 
         public void Dispose() => view.Dispose();

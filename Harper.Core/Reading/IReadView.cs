@@ -59,6 +59,9 @@ public interface IReadView : IDisposable
 
     /// <summary>False: no record refers to a stored blob.</summary>
     bool HasBlobs => false;
+
+    /// <summary>The properties of the retained publish that made the record; empty: it has none.</summary>
+    internal ReadOnlyMemory<byte> ReadProperties(TableDefinition table, in VisibleRecord record) => default;
 }
 
 public static class ReadViewContents

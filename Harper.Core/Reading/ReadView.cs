@@ -82,6 +82,9 @@ internal sealed class ReadView(DatabaseState state, DatabaseCatalog catalog, ISt
 
     public BlobPart? ReadBlob(string file, long offset) => BlobContents.Read(snapshot, file, offset);
 
+    public ReadOnlyMemory<byte> ReadProperties(TableDefinition table, in VisibleRecord record) =>
+        state.Format < MetaKeys.MessageFormat ? default : KeptProperties.Read(snapshot, table.Id, record.Key, record.Version);
+
     public bool HasBlobs => state.Blobs.Any;
 
     public void Dispose() => snapshot.Dispose();

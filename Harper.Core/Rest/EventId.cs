@@ -4,6 +4,7 @@ using System.Buffers.Text;
 using System.Collections.Immutable;
 using System.Text;
 using Harper.Core.Identity;
+using Harper.Core.Messages;
 using Harper.Core.Positions;
 using Harper.Core.Records;
 
@@ -23,6 +24,9 @@ public sealed record EventId(ImmutableDictionary<NodeName, double> Seen)
 
     /// <summary>Null: the id comes from an earlier version, or names only a place in the logs.</summary>
     internal EventMarks? Marks { get; init; }
+
+    /// <summary>Null: the id was not read from a text, and says nothing of entries that were logged out of order.</summary>
+    internal LooseMarks? Loose { get; init; }
 
     private const byte Form = 1;
     private const int LongestText = 64 * 1024;
@@ -90,6 +94,7 @@ public sealed record EventId(ImmutableDictionary<NodeName, double> Seen)
         }
         foreach (var (origin, version) in Seen.OrderBy(seen => seen.Key)) Write(bytes, origin.Value, version);
         foreach (var (name, value) in Marks?.AsOrigins() ?? []) Write(bytes, name.Value, value);
+        foreach (var (name, value) in Loose?.AsOrigins() ?? []) Write(bytes, name.Value, value);
         return Base64Url.EncodeToString(bytes.WrittenSpan);
     }
 
@@ -114,8 +119,8 @@ public sealed record EventId(ImmutableDictionary<NodeName, double> Seen)
             if (!TryRead(ref bytes, out var origin, out var through) || origin.Length == 0) return null;
             seen[new NodeName(origin)] = through;
         }
-        var marks = EventMarks.TakeFrom(seen);
-        return new EventId(seen.ToImmutable()) { Parts = parts.ToImmutable(), Marks = marks };
+        var (marks, loose) = (EventMarks.TakeFrom(seen), LooseMarks.TakeFrom(seen));
+        return new EventId(seen.ToImmutable()) { Parts = parts.ToImmutable(), Marks = marks, Loose = loose };
     }
 
     private static void Write(ArrayBufferWriter<byte> to, string origin, double version)

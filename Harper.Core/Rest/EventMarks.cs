@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
 using Harper.Core.Identity;
+using Harper.Core.Positions;
+using Harper.Core.Residency;
 
 namespace Harper.Core.Rest;
 
@@ -19,6 +21,8 @@ internal sealed record EventMarks(double Log, double Position, double Unlogged, 
 
     /// <summary>As much of a hash as a mark holds.</summary>
     public static double Of(ulong hash) => hash >> 12;
+
+    public static double LogOf(ReplicationPositions positions) => Of(StableHash.Of(positions.Incarnation.ToByteArray())) + 1;
 
     /// <summary>Takes the marks out of the origins of an id; null: it has none.</summary>
     public static EventMarks? TakeFrom(ImmutableDictionary<NodeName, double>.Builder origins)

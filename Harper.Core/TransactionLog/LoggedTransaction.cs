@@ -24,7 +24,13 @@ public sealed record LoggedTransaction(
 public readonly record struct LoggedChange(Change Change, bool IsStub, HeldKind Held = HeldKind.None)
 {
     /// <summary>The change was applied to a row of this node.</summary>
-    public bool IsApplied => !IsStub && Held is HeldKind.None or HeldKind.WithBlobs;
+    public bool IsApplied => IsTaken && Change.Kind != ChangeKind.Message;
+
+    /// <summary>It is a message that subscribers of this node get.</summary>
+    internal bool IsMessage => IsTaken && Change.Kind == ChangeKind.Message;
+
+    /// <summary>It is an applied change or a message.</summary>
+    internal bool IsTaken => !IsStub && Held is HeldKind.None or HeldKind.WithBlobs;
 }
 
 /// <summary>A stretch of the log.</summary>

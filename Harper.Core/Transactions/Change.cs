@@ -14,6 +14,9 @@ public enum ChangeKind : byte
     /// <summary>The row is deleted; a tombstone with the change's stamp stays.</summary>
     Delete = 2,
 
+    /// <summary>A published message. It is logged and replicated, and changes no row (rule 35).</summary>
+    Message = 3,
+
     /// <summary>Only the given attributes are set; <c>{"__op__": "add", "value": n}</c> increments one.</summary>
     Patch = 5,
 }

@@ -28,6 +28,9 @@ public enum WriteMode : byte
 
     /// <summary>Writes nothing: only its condition is judged.</summary>
     Check,
+
+    /// <summary>A message, whatever is there.</summary>
+    Publish,
 }
 
 /// <summary>Where the key of a write comes from.</summary>

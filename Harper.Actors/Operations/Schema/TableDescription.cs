@@ -121,7 +121,7 @@ internal static class TableDescription
         var log = database.Engine.ReadLogBackwards(double.MaxValue, LogLookBackBytes);
         double? last = null;
         foreach (var transaction in log.Transactions)
-            if (transaction.Changes.Any(change => change.Change.Table == table.Name)) last = Math.Max(last ?? 0, transaction.Stamp.Version);
+            if (transaction.Changes.Any(change => change.Change.Table == table.Name && !change.IsMessage)) last = Math.Max(last ?? 0, transaction.Stamp.Version);
         return last;
     }
 }

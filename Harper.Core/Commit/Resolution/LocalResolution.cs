@@ -32,6 +32,13 @@ internal static class LocalResolution
         CommitResult.Rejected? skipped = null;
         foreach (ref readonly var write in request.Writes.AsSpan())
         {
+            if (write.Mode == WriteMode.Publish)
+            {
+                done.Add(true);
+                changes.AddMessage(new Change(write.Table, write.Key, ChangeKind.Message, write.Value));
+                continue;
+            }
+
             var table = group.State.Tables[write.Table];
             var (row, exists) = NamedRow.Find(group, table, write, request.SentKeys is { } sent && sent.TryGetValue(done.Count, out var key) ? key : default, changes);
             if (write.KeyOrigin != KeyOrigin.Given)
@@ -75,6 +82,7 @@ internal static class LocalResolution
         var logged = changes.ApplyAll(stamp, out _);
         if (TooLargeRow(group, changes) is { } grown) return grown;
         if (CounterRange.Refuse(request.Writes, changes) is { } left) return left;
+        changes.KeepMessages(stamp);
         group.Log(stamp, group.Positions.Through.GetValueOrDefault(stamp.Origin), request.User, logged);
         group.Positions = group.Positions with { Through = group.Positions.Through.SetItem(stamp.Origin, stamp.Version), HasHistory = true };
         return new CommitResult.Written(stamp, done.MoveToImmutable(), added);

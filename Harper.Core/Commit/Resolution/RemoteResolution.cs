@@ -51,6 +51,7 @@ internal static class RemoteResolution
         var logged = changes.ApplyAll(transaction.Stamp, out var changed);
         var inOrder = !double.IsNaN(previous);
         RepeatedChanges.OnApplied(group, changes, transaction.Stamp, request, inOrder, changed);
+        changes.KeepMessages(transaction.Stamp);
         if (inOrder || changed) group.Log(transaction.Stamp, previous, transaction.User, logged);
         if (inOrder) AdvanceThrough(group, transaction.Stamp, request?.Under);
         else if (changed) Saw(group, transaction.Stamp);
@@ -99,7 +100,14 @@ internal static class RemoteResolution
         var changes = new TransactionChanges(group, group.BeginTransaction());
         foreach (ref readonly var change in transaction.Changes.AsSpan())
         {
-            var row = TableChanges.FindOrMake(group, change.Table) is { } table && transaction.Stamp.Version >= table.Definition.Began ? group.Find(table, change.Key) : null;
+            var table = TableChanges.FindOrMake(group, change.Table);
+            if (change.Kind == ChangeKind.Message)
+            {
+                changes.AddMessage(change);
+                continue;
+            }
+
+            var row = table is not null && transaction.Stamp.Version >= table.Definition.Began ? group.Find(table, change.Key) : null;
             if (row is null || RepeatedChanges.WasTaken(group, row, change.Kind, transaction.Stamp, request)) changes.AddUnapplied(change);
             else changes.Add(row, change);
         }

@@ -27,6 +27,8 @@ internal sealed class TransactionChanges
 
     public int Count => _changes.Count;
 
+    public bool HasMessages { get; private set; }
+
     public ref readonly Change this[int index] => ref CollectionsMarshal.AsSpan(_changes)[index];
 
     public PendingRow? Row(int index) => _rows[index];
@@ -58,6 +60,22 @@ internal sealed class TransactionChanges
     {
         _changes.Add(change);
         _rows.Add(null);
+    }
+
+    /// <summary>Adds a message. It has no row, so it is never folded.</summary>
+    public void AddMessage(in Change message)
+    {
+        HasMessages = true;
+        AddUnapplied(message);
+    }
+
+    /// <summary>Notes the messages of a transaction that is logged.</summary>
+    public void KeepMessages(Stamp stamp)
+    {
+        if (!HasMessages) return;
+        _group.HasMessages = true;
+        for (var i = 0; i < _changes.Count; i++)
+            if (this[i].Kind == ChangeKind.Message) _group.Properties.Add(this[i], stamp);
     }
 
     /// <summary>Gives the changes of a local write their times of expiry, which then travel with them (rule 10).</summary>

@@ -47,6 +47,9 @@ internal static class MetaKeys
     /// <summary>The format of a database in which a row was evicted. Version 0.1.0 would take such a row for counted and indexed.</summary>
     public const byte EvictedFormat = 3;
 
+    /// <summary>The format of a database that has had a message. Earlier versions would take one in the log for a change of its row.</summary>
+    public const byte MessageFormat = 4;
+
     public static void Write(ByteBuilder to, MetaKind kind, int first = 0, int second = 0)
     {
         to.Byte((byte)kind);

@@ -247,7 +247,7 @@ public sealed class OutgoingChanges(NodeName self, bool batches, bool parts, lon
         if (isStub) action |= AuditAction.Stub;
         else if (hasValue)
         {
-            action |= change.Kind == ChangeKind.Put ? AuditAction.FullValue : AuditAction.PartialValue;
+            action |= change.Kind == ChangeKind.Patch ? AuditAction.PartialValue : AuditAction.FullValue;
             if (batches && change.IsExpiryFixed) action |= AuditAction.FixedExpiry | ((uint)change.ExpirySource << AuditAction.ExpirySourceShift);
             head = table.HeadOf(shape);
             value = change.Value.Values.Span;

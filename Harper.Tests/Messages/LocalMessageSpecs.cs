@@ -1,0 +1,112 @@
+using System.Text;
+using Harper.Core.Commit;
+using Harper.Core.Keys;
+using Harper.Core.Messages;
+using Harper.Core.Operations;
+using Harper.Core.Operations.Writes;
+using Harper.Core.Schema;
+using Harper.Core.Storage;
+using Harper.Core.Storage.Layout;
+using Harper.Core.Transactions;
+using Harper.Tests.Support;
+using Xunit;
+using static Harper.Tests.Support.Records;
+
+namespace Harper.Tests.Messages;
+
+/// <summary>Messages as entries of the log (rule 35), and the properties of retained publishes (rule 37).</summary>
+public sealed class LocalMessageSpecs : IDisposable
+{
+    private static readonly RecordKey Rex = KeyCodec.FromText("rex");
+    private readonly TestDatabase _database = new();
+
+    public void Dispose() => _database.Dispose();
+
+    [Fact]
+    public void Messages_to_one_key_should_be_logged_one_by_one_and_change_no_row()
+    {
+        _database.Write(Insert("rex", ("age", 4)));
+        var (row, attributes) = (_database.Row("rex")!, _database.Table.Attributes);
+        _database.Write(_database.Publish("rex", """{"a":1}"""), _database.Publish("rex", "\"woof\""), _database.Publish("none", "[1,2]", "qos"));
+        _database.Reopen();
+
+        Assert.Equal(["""{"a":1}""", "\"woof\"", "[1,2]"], _database.Heard());
+        Assert.Equal("qos"u8, Message.Of(_database.Log()[^1].Changes[2].Change.Value).Properties.Span);
+        Assert.Equal((row.Latest, "age=4 id=rex"), (_database.Row("rex")!.Latest, _database.Read("rex")));
+        Assert.Null(_database.Row("none"));
+        Assert.Equal(attributes.Length, _database.Table.Attributes.Length);
+    }
+
+    [Fact]
+    public void A_refused_transaction_should_publish_nothing_and_only_a_message_should_raise_the_format()
+    {
+        var refused = _database.Commit(new CommitRequest.Local([_database.Publish("rex", "1"), Insert("rex") with { Condition = WriteCondition.Known }], null));
+        Assert.IsType<CommitResult.Rejected>(refused);
+        Assert.Empty(_database.Heard());
+        Assert.Equal(MetaKeys.Format, Format());
+
+        _database.Write(_database.Publish("rex", "1"));
+        Assert.Equal(MetaKeys.MessageFormat, Format());
+    }
+
+    [Theory]
+    [InlineData(0, 0)]
+    [InlineData(5, 254)]
+    [InlineData(70_000, 70_000)]
+    public void Bytes_and_properties_of_any_length_should_come_back(int length, int properties)
+    {
+        var bytes = Enumerable.Range(0, length).Select(i => (byte)i).ToArray();
+        var write = MessageEncoder.Of(_database.Table).Encode(Message.TableKey, bytes, "image/png", new byte[properties]);
+        _database.Write(write);
+
+        var message = Message.Of(_database.Log()[^1].Changes[0].Change.Value);
+        Assert.True(Message.TryReadBytes(message.Payload, out var type, out var read));
+        Assert.Equal(("image/png", properties, 2), (type, message.Properties.Length, message.Payload.Shape.Count));
+        Assert.Equal(bytes, read.ToArray());
+    }
+
+    [Theory]
+    [InlineData("""{"age":"old"}""", "age")]
+    [InlineData("""{"age":1,"more":2}""", "more is not allowed")]
+    [InlineData("{}", "age is required")]
+    [InlineData("3", "sealed")]
+    [InlineData("{", "no JSON")]
+    [InlineData("", "no JSON")]
+    public void A_message_should_be_checked_by_the_schema(string json, string refusal)
+    {
+        var table = _database.Table with { Sealed = true, Attributes = _database.Table.Attributes.Add(new AttributeDefinition(2, "age", "Int", Nullable: false)) };
+        var error = Assert.Throws<OperationError>(() => MessageEncoder.Of(table).Encode(Rex, Encoding.UTF8.GetBytes(json), default));
+        Assert.Equal(400, error.Status);
+        Assert.Contains(refusal, error.Message, StringComparison.Ordinal);
+        Assert.Throws<OperationError>(() => MessageEncoder.Of(table).Encode(Rex, "text"u8, Message.OctetStream, default));
+    }
+
+    [Fact]
+    public void The_properties_of_a_put_should_stay_beside_its_row_until_the_row_changes()
+    {
+        _database.Write(Insert("rex", ("age", 4)), Message.NoteOn(TestDatabase.Dogs, Rex, "qos 2"u8));
+        _database.Reopen();
+        Assert.Equal(("qos 2", "age=4 id=rex"), (Properties(), _database.Read("rex")));
+        Assert.Empty(_database.Heard());
+
+        _database.Write(Insert("rex", ("age", 5)) with { Mode = WriteMode.Put });
+        Assert.Equal("", Properties());
+        using var cursor = _database.Store.Cursor(Family.Index);
+        cursor.Seek(KeptProperties.PrefixOf(_database.Table.Id));
+        Assert.False(cursor.Valid);
+    }
+
+    private string Properties()
+    {
+        using var view = _database.Engine.OpenView(_database.Now);
+        Assert.True(view.TryRead(_database.Table, Rex, out var record));
+        return Encoding.UTF8.GetString(view.ReadProperties(_database.Table, record).Span);
+    }
+
+    private byte Format()
+    {
+        var value = new ByteBuilder(16);
+        Assert.True(_database.Store.TryGet(Family.Meta, [(byte)MetaKind.Format], value));
+        return value.Written[0];
+    }
+}
