@@ -78,7 +78,7 @@ internal static class RivalsCommand
         if (PostgresPair.Find() is { } postgres) yield return new Rival(postgres, () => new PostgresPair(postgres, settings.Folder).Start());
         else Console.WriteLine("PostgreSQL is left out: install the package postgresql");
         if (GaleraPair.Find() is { } galera) yield return new Rival(galera, () => new GaleraPair(galera, settings.Folder).Start());
-        else Console.WriteLine("Galera is left out: install the packages mariadb-server, mariadb-backup, galera-4 and socat");
+        else Console.WriteLine($"Galera is left out: install {string.Join(", ", GaleraPair.Lacking)}");
     }
 
     private sealed record Rival(SystemUnderTest System, Func<IContender> Start);

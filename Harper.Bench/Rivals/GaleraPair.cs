@@ -13,8 +13,17 @@ internal sealed class GaleraPair(SystemUnderTest system, string parent) : SqlPai
     private const string Provider = "/usr/lib/galera/libgalera_smm.so";
     private const int Port = 3399;
 
-    /// <summary>The server of Debian's packages; null: it is not installed.</summary>
-    public static SystemUnderTest? Find() => File.Exists(Server) && File.Exists(Provider)
+    /// <summary>A node that joins runs the script for transfers of state even if it needs none, and that script needs the last three.</summary>
+    private static readonly (string Package, string File)[] Needs =
+    [
+        ("mariadb-server", Server), ("galera-4", Provider), ("mariadb-backup", "/usr/bin/mariadb-backup"), ("socat", "/usr/bin/socat"), ("iproute2", "/bin/ss"),
+    ];
+
+    /// <summary>The packages of Debian that are not installed.</summary>
+    public static IEnumerable<string> Lacking => Needs.Where(need => !File.Exists(need.File)).Select(need => need.Package);
+
+    /// <summary>The server of Debian's packages; null: one of them is not installed.</summary>
+    public static SystemUnderTest? Find() => !Lacking.Any()
         ? new SystemUnderTest("Galera", Tool.Run(Server, "--version")!.Split(' ', StringSplitOptions.RemoveEmptyEntries)[2], [Server]) : null;
 
     public override DbConnection Open(int node)

@@ -81,7 +81,14 @@ internal abstract class SqlPair(string parent, string stopSignal) : IContender
         _servers.Push(server);
         RunningNodes.Add(server);
         Wait.Until($"the server on {Addresses[node]} answers", Deadline, () =>
-            server.HasExited ? throw new BenchFailure($"a server stopped while starting: {string.Join(' ', File.ReadLines(log).TakeLast(3))}") : Answers(node, probe), pauseMs: 100);
+            server.HasExited ? throw new BenchFailure($"a server stopped while starting: {CauseIn(log)}") : Answers(node, probe), pauseMs: 100);
+    }
+
+    /// <summary>A server logs many lines while it shuts down, so its first errors say more than its last words.</summary>
+    private static string CauseIn(string log)
+    {
+        var errors = File.ReadLines(log).Where(line => line.Contains("ERROR", StringComparison.Ordinal) || line.Contains("FATAL", StringComparison.Ordinal)).Take(3).ToList();
+        return string.Join(' ', errors.Count > 0 ? errors : File.ReadLines(log).TakeLast(3));
     }
 
     protected bool Answers(int node, string statement)
