@@ -9,6 +9,7 @@ using Harper.Core.Identity;
 using Harper.Core.Operations;
 using Harper.Core.Operations.Writes;
 using Harper.Core.Search;
+using Harper.Core.Vectors;
 
 namespace Harper.Actors.Data;
 
@@ -26,6 +27,8 @@ public sealed class DataAccess(
 
     internal SubscriberRoom Subscribers { get; init; } = new(settings.Memory);
 
+    internal VectorRoom Vectors { get; init; } = new(settings.Memory.Limit / 3);
+
     internal TableWrites Writes => writes ?? throw new InvalidOperationException("This session only reads.");
 
     internal SpreadTables Spread => spread ?? throw OperationError.Bad("This node is part of no cluster, so records cannot lie on other nodes");
@@ -33,7 +36,7 @@ public sealed class DataAccess(
     public DataSession Open(Caller caller) => new(this, databases, settings, _roles, computed, caller);
 
     /// <summary>The same access under other limits, such as the longer deadline of a job.</summary>
-    public DataAccess With(OperationSettings other) => new(databases, other, writes, computed, spread) { Subscribers = Subscribers };
+    public DataAccess With(OperationSettings other) => new(databases, other, writes, computed, spread) { Subscribers = Subscribers, Vectors = Vectors };
 
     /// <summary>Lets a function say where the records of a table lie, until the result is disposed. Of several for one table, the newest counts.</summary>
     public Task<IDisposable> SetResidencyAsync(DatabaseName database, TableName table, ResidencyFunction function) => Spread.SetFunctionAsync(database, table, function);

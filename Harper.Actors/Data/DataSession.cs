@@ -95,6 +95,7 @@ public sealed class DataSession : IDisposable, IQueryScope
             Counts = table.Counts,
             Session = this,
             Ticks = _ticks,
+            Replan = query.Near is null || spread is not null ? null : NearPlanning.Of(query, plan, ViewOf(table), _access.Vectors),
         };
     }
 

@@ -14,14 +14,17 @@ public sealed class RecordStream : IDisposable
 {
     private const long MaxSortBytes = 64L << 20;
 
-    private readonly SearchPlan _plan;
-    private readonly IRecordCursor _cursor;
+    private readonly IReadView _view;
+    private readonly SearchQuery _query;
+    private readonly MemoryBudget _memory;
     private readonly ReadSlices _slices;
     private readonly SpreadWalk? _spread;
     private readonly CancellationToken _cancellation;
-    private readonly SearchSort? _sort;
-    private readonly IndexOrder? _order;
-    private readonly MemoryLease? _lease;
+    private SearchPlan _plan;
+    private IRecordCursor _cursor;
+    private SearchSort? _sort;
+    private IndexOrder? _order;
+    private MemoryLease? _lease;
     private IEnumerator<VisibleRecord>? _sorted;
     private IAsyncEnumerator<VisibleRecord>? _prepared;
     private VisibleRecord _current;
@@ -31,15 +34,23 @@ public sealed class RecordStream : IDisposable
 
     internal RecordStream(IReadView view, SpreadWalk? spread, SearchPlan plan, SearchQuery query, OperationSettings settings, CancellationToken cancellation)
     {
-        (_plan, _spread, _cancellation) = (plan, spread, cancellation);
+        (_view, _query, _memory, _spread, _cancellation) = (view, query, settings.Memory, spread, cancellation);
         _slices = new ReadSlices(settings, cancellation);
         _skip = query.Offset;
         _left = query.Limit ?? int.MaxValue;
+        Begin(plan);
+    }
+
+    [System.Diagnostics.CodeAnalysis.MemberNotNull(nameof(_plan), nameof(_cursor))]
+    private void Begin(SearchPlan plan)
+    {
+        (_plan, _sort, _order) = (plan, null, null);
+        var (view, query) = (_view, _query);
         int? keep = query.Limit is { } limit ? (int)Math.Min((long)limit + query.Offset, int.MaxValue) : null;
-        if (!plan.SortInMemory.IsEmpty) (_sort, _lease) = (new SearchSort(plan.SortInMemory, keep, MaxSortBytes, query.MissingLast), new MemoryLease(settings.Memory));
+        if (!plan.SortInMemory.IsEmpty) (_sort, _lease) = (new SearchSort(plan.SortInMemory, keep, MaxSortBytes, query.MissingLast), new MemoryLease(_memory));
         if (plan.Order is { } order)
         {
-            _lease = new MemoryLease(settings.Memory);
+            _lease = new MemoryLease(_memory);
             _order = new IndexOrder(view, plan, order, () => new SearchSort(order.Terms, keep, MaxSortBytes, query.MissingLast));
         }
 
@@ -63,6 +74,9 @@ public sealed class RecordStream : IDisposable
     public string Describe() => $"{PlanText.Of(_plan)}, {Looked} {(_ended ? "" : "or more ")}records read";
 
     internal SearchReport Report => new(PlanText.Of(_plan), Looked, Looked, 0, Looked);
+
+    /// <summary>Awaited before the first move. A plan that it returns takes the place of the stream's own.</summary>
+    internal Func<ReadSlices, ValueTask<SearchPlan?>>? Replan { get; set; }
 
     internal DataSession? Session { get; init; }
 
@@ -102,9 +116,22 @@ public sealed class RecordStream : IDisposable
 
     private ValueTask<bool> MoveAsync()
     {
+        if (Replan is { } replan) return ReplanAsync(replan);
         Session?.Heed(Ticks);
         var step = _left <= 0 ? Step.End : Next();
         return step == Step.Pause ? GoOnAsync() : ValueTask.FromResult(IsFound(step));
+    }
+
+    private async ValueTask<bool> ReplanAsync(Func<ReadSlices, ValueTask<SearchPlan?>> replan)
+    {
+        Replan = null;
+        if (await replan(_slices).ConfigureAwait(false) is { } better)
+        {
+            _cursor.Dispose();
+            Begin(better);
+        }
+
+        return await MoveAsync().ConfigureAwait(false);
     }
 
     private async ValueTask<bool> GoOnAsync()

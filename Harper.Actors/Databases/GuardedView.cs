@@ -40,6 +40,8 @@ internal sealed class GuardedView(IReadView view, EngineGuard guard) : IReadView
 
     public bool HasBlobs => view.HasBlobs;
 
+    public (Core.Vectors.TableVectors Indexes, long Commit)? VectorsOf(TableDefinition table) => view.VectorsOf(table);
+
     public void Dispose()
     {
         if (Interlocked.Exchange(ref _disposed, 1) != 0) return;

@@ -114,6 +114,8 @@ internal sealed class SpreadView(IReadView local, IDatabaseHandle database, Spre
 
     public BlobPart? ReadBlob(string file, long offset) => local.ReadBlob(file, offset);
 
+    public (Core.Vectors.TableVectors Indexes, long Commit)? VectorsOf(TableDefinition table) => local.VectorsOf(table);
+
     public void Dispose()
     {
         Lent.Clear();

@@ -9,6 +9,7 @@ using Harper.Core.Rest;
 using Harper.Core.Schema;
 using Harper.Core.Search;
 using Harper.Core.Transactions;
+using Harper.Core.Vectors;
 
 namespace Harper.Actors.Resources;
 
@@ -150,7 +151,7 @@ public sealed class TableResource(DatabaseName database, TableDefinition table) 
                 if (attribute.Type is { } type) json.WriteString("type", type);
                 if (attribute.Elements is { } elements) json.WriteString("elements", elements);
                 if (attribute.IsPrimaryKey) json.WriteBoolean("isPrimaryKey", true);
-                if (attribute.Indexed) json.WriteBoolean("indexed", true);
+                VectorDeclarations.Describe(definition, attribute, json);
                 json.WriteEndObject();
             }
             foreach (var attribute in definition.Derived.Items.Where(attribute => access.MayRead(attribute.Name)))

@@ -98,7 +98,12 @@ public sealed class DatabaseEngine : IDatabaseEngine
 
     public IReadView OpenView(double now)
     {
-        lock (_changing) return new ReadView(_state, _catalog, _state.Store.Snapshot(), _statistics, now);
+        lock (_changing)
+        {
+            // The statistics are read first, so that they count no commit that the snapshot lacks.
+            var statistics = _statistics;
+            return new ReadView(_state, _catalog, _state.Store.Snapshot(), statistics, now);
+        }
     }
 
     public bool TryReadLatest(DatabaseCatalog catalog, TableDefinition table, RecordKey key, double now, out VisibleRecord record)

@@ -46,6 +46,7 @@ internal sealed class GroupSealing
         if (group.HasMessages) RaiseFormat(group, MetaKeys.MessageFormat);
         if (group.State.Format >= MetaKeys.MessageFormat) group.Properties.Seal();
         foreach (var table in group.ChangedTables) WriteTable(group.Batch, table);
+        foreach (var table in group.ChangedTables) table.VectorIndexes?.Begin(group.State.Commits + 1);
         if (group.SchemaChanged && group.ChangedTables.Any(table => table.Definition.Residency is not null)) RaiseFormat(group, MetaKeys.SpreadFormat);
         var positions = group.Positions with { Head = group.Head };
         if (positions.Skipped is (var opened, null) && group.Head > opened)
@@ -93,6 +94,7 @@ internal sealed class GroupSealing
 
             if (mayHaveBlobs) group.State.Blobs.Count(row.Table.Id, row.Stored?.Value ?? EncodedRecord.Empty, row.Current?.Value ?? EncodedRecord.Empty);
             Count(row);
+            row.Table.VectorIndexes?.Note(group.State.Commits + 1, row.Key, row.Stored, row.Current, row.Table.Rows);
             row.Table.Touches(row.Key);
             _index.Add(row);
             if (_index.Bytes > IndexBytes) _index.WriteTo(group.Batch);

@@ -55,6 +55,9 @@ internal sealed class TableState(StoredTable stored, OriginTable origins)
     /// <summary>Stored behind the number of rows, which nearly every batch with a generated key writes anyway.</summary>
     public KeyMarks KeyMarks { get; } = new();
 
+    /// <summary>Null: the table has none. Any thread may read this.</summary>
+    public Vectors.TableVectors? VectorIndexes { get; private set; } = stored.DroppedAt is null ? Vectors.TableVectors.Of(stored.Definition) : null;
+
     public ExpiryRule Expiry => _expiry ??= ExpiryRule.Of(Definition);
 
     public LogTable InLog => new(Id, Name, Shapes);
@@ -133,6 +136,7 @@ internal sealed class TableState(StoredTable stored, OriginTable origins)
     public void Become(StoredTable next)
     {
         Stored = next;
+        VectorIndexes = IsDropped ? null : Vectors.TableVectors.After(VectorIndexes, Definition);
         _expiry = null;
         _plans.Clear();
         (_lastShape, _lastPlan) = (null, null);

@@ -3,6 +3,7 @@ using System.Text.Json;
 using Harper.Core.Identity;
 using Harper.Core.Residency;
 using Harper.Core.Schema;
+using Harper.Core.Vectors;
 using static Harper.Core.Json.JsonMembers;
 
 namespace Harper.Core.Operations;
@@ -18,12 +19,14 @@ public sealed record CreateTableArguments(DatabaseName Database, TableSpec Table
         var check = new FieldCheck(fields);
         var database = check.Database();
         var table = check.RequiredName("table");
-        var declared = DeclaredAttributes(check);
+        var vectors = new Dictionary<string, VectorMeasure>(StringComparer.Ordinal);
+        var declared = DeclaredAttributes(check, vectors);
         var primaryKey = declared?.FirstOrDefault(attribute => attribute.IsPrimaryKey)?.Name;
         if (fields.Has("primary_key") || primaryKey is null) primaryKey = check.RequiredName("primary_key");
         var spec = new TableSpec(new TableName(table), primaryKey, declared is null ? Dynamic(primaryKey) : WithKey(declared, primaryKey))
         {
             SchemaDefined = declared is not null,
+            NestedTypes = VectorDeclarations.AddTo(null, vectors),
             ExpirationSeconds = check.Seconds("expiration"),
             Audit = check.Flag("audit") ?? true,
             Replicate = check.Flag("replicate"),
@@ -51,7 +54,7 @@ public sealed record CreateTableArguments(DatabaseName Database, TableSpec Table
         return [.. attributes];
     }
 
-    private static List<AttributeDefinition>? DeclaredAttributes(FieldCheck check)
+    private static List<AttributeDefinition>? DeclaredAttributes(FieldCheck check, Dictionary<string, VectorMeasure> vectors)
     {
         if (!check.Fields.Has("attributes") || check.Fields.IsNull("attributes")) return null;
         var list = check.Fields.Element("attributes")!.Value;
@@ -65,7 +68,7 @@ public sealed record CreateTableArguments(DatabaseName Database, TableSpec Table
             if (Attribute(item, attributes.Count, check) is { } attribute)
             {
                 if (attributes.Exists(other => other.Name == attribute.Name)) check.Problem($"attribute '{attribute.Name}' is declared twice");
-                else attributes.Add(attribute);
+                else attributes.Add(WithVectors(attribute, item, check, vectors));
             }
         return attributes;
     }
@@ -83,11 +86,19 @@ public sealed record CreateTableArguments(DatabaseName Database, TableSpec Table
         var (type, elements) = AttributeTypes.Parse(Text(item, "type"));
         if (Text(item, "elements") is { } given) elements = given;
         if (AttributeTypes.Problem(name ?? "", type, elements) is { } unknown) check.Problem(unknown);
-        if (Find(item, "indexed") is { ValueKind: JsonValueKind.Object } indexed && Find(indexed, "type") is { } kind)
-            check.Problem($"'attributes[{index}].indexed' asks for an index of type {kind}, which is not available on this node: there are only ordered indexes");
         return name is null ? null : new AttributeDefinition(
             0, name, type, Set(item, "indexed") ?? false, Set(item, "is_primary_key") ?? Set(item, "isPrimaryKey") ?? false,
             Set(item, "nullable") ?? true, Times(item, name), elements);
+    }
+
+    /// <summary>An index with a type is one of vectors, and takes the place of the ordered one.</summary>
+    private static AttributeDefinition WithVectors(AttributeDefinition attribute, JsonElement item, FieldCheck check, Dictionary<string, VectorMeasure> vectors)
+    {
+        if (Find(item, "indexed") is not { ValueKind: JsonValueKind.Object } indexed || Find(indexed, "type") is not { } type) return attribute;
+        var measure = VectorDeclarations.Read(attribute, type.ToString(), Find(indexed, "distance")?.ToString(), out var problem);
+        if (measure is null) check.Problem($"attribute '{attribute.Name}' gets no index: {problem}");
+        else vectors[attribute.Name] = measure.Value;
+        return attribute with { Indexed = false };
     }
 
     private static AssignedTime Times(JsonElement item, string name) =>

@@ -4,6 +4,7 @@ using Harper.Core.Json;
 using Harper.Core.Operations;
 using Harper.Core.Search;
 using Harper.Core.Values;
+using Harper.Core.Vectors;
 
 namespace Harper.Core.Queries;
 
@@ -18,11 +19,15 @@ public static class JsonQueryReader
 
     /// <summary>With the members that name the operation and its table, so that the body of <c>search_by_conditions</c> can be sent as it is.</summary>
     private static readonly string[] OfQuery =
-        ["conditions", "operator", "select", "get_attributes", "selectAsArray", "sort", "reverse", "limit", "offset", "operation", "database", "schema", "table"];
+    [
+        "conditions", "operator", "select", "get_attributes", "selectAsArray", "sort", "reverse", "limit", "offset", "explain",
+        "operation", "database", "schema", "table",
+    ];
 
     private static readonly string[] OfGroup = ["conditions", "operator"];
-    private static readonly string[] OfTest = ["attribute", "comparator", "value", "search_attribute", "search_type", "search_value", "urlType", "operator"];
-    private static readonly string[] OfSort = ["attribute", "descending", "next"];
+    private static readonly string[] OfTest =
+        ["attribute", "comparator", "value", "search_attribute", "search_type", "search_value", "urlType", "operator", "target", "distance"];
+    private static readonly string[] OfSort = ["attribute", "descending", "next", "target", "distance"];
     private static readonly string[] OfSelected = ["name", "select", "selectAsArray"];
 
     /// <summary>Hints about how to search, which change no answer.</summary>
@@ -37,7 +42,7 @@ public static class JsonQueryReader
         if (query.ValueKind == JsonValueKind.Array) return new RecordQuery { Condition = Outermost(query, null) };
         if (query.ValueKind != JsonValueKind.Object) throw OperationError.Bad("A query is an object with 'conditions', 'select', 'sort', 'limit' or 'offset'");
         CheckMembers(query, OfQuery, "A query");
-        return new RecordQuery
+        return Nearness.Selected(new RecordQuery
         {
             Condition = Find(query, "conditions") is { } conditions ? Outermost(conditions, Word(query, "operator")) : null,
             Select = (Find(query, "select") ?? Find(query, "get_attributes")) is { } select ? Selected(select, query, 0) : null,
@@ -45,7 +50,8 @@ public static class JsonQueryReader
             Reverse = Flag(query, "reverse"),
             Limit = Whole(query, "limit"),
             Offset = Whole(query, "offset") ?? 0,
-        };
+            Explain = Flag(query, "explain"),
+        });
     }
 
     /// <summary>Reads a list of at least one condition.</summary>
@@ -63,7 +69,8 @@ public static class JsonQueryReader
         if (sort.ValueKind != JsonValueKind.Object) throw OperationError.Bad("'sort' must be an object with 'attribute', and perhaps 'descending' and 'next'");
         CheckMembers(sort, OfSort, "'sort'");
         var path = ConditionParser.Path(Find(sort, "attribute")) ?? throw OperationError.Bad("'sort.attribute' is required");
-        return [new QuerySort(path, Flag(sort, "descending")), .. Find(sort, "next") is { } next ? Sorts(next) : []];
+        var term = new QuerySort(path, Flag(sort, "descending")) { Near = Nearness.Read(sort, "sort") };
+        return [term, .. Find(sort, "next") is { } next ? Sorts(next) : []];
     }
 
     /// <summary>Without conditions a query finds every record. An empty choice would find none, and is mostly a list that came out empty.</summary>
@@ -106,7 +113,7 @@ public static class JsonQueryReader
         // A value that came from a URL is a text until the attribute's type says what it means.
         QueryValue operand = Text(item, "urlType") is { } type && value.ValueKind == JsonValueKind.String
             ? new QueryValue.Text(value.GetString()!, type.Length == 0 ? null : type) : new QueryValue.Json(value);
-        return new QueryCondition.Test(path, comparator, operand);
+        return new QueryCondition.Test(path, comparator, operand) { Near = Nearness.Read(item, label) };
     }
 
     /// <summary>A member that is not understood would be left out, and the search would answer another question. A null asks for nothing.</summary>
@@ -117,9 +124,7 @@ public static class JsonQueryReader
             if (member.Value.ValueKind == JsonValueKind.Null || known.Contains(member.Name) || Hints.Contains(member.Name)) continue;
             if (member is { Name: "explain" or "negate" or "negated", Value.ValueKind: JsonValueKind.False }) continue;
             if ((known == OfTest || known == OfGroup) && Labels.Contains(member.Name)) continue;
-            throw OperationError.Bad(member.Name is "target" or "distance"
-                ? $"{what} has '{member.Name}', but the search for near vectors is not available on this node"
-                : $"{what} cannot have '{member.Name[..Math.Min(member.Name.Length, 60)]}': its members are {string.Join(", ", known)}");
+            throw OperationError.Bad($"{what} cannot have '{member.Name[..Math.Min(member.Name.Length, 60)]}': its members are {string.Join(", ", known)}");
         }
     }
 

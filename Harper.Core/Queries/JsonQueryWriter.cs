@@ -13,6 +13,7 @@ public static class JsonQueryWriter
         Conditions(query.Condition switch { null => [], QueryCondition.All all => all.Parts, var one => [one] }, json);
         if (query.Limit is { } limit) json.WriteNumber("limit", limit);
         if (query.Offset > 0) json.WriteNumber("offset", query.Offset);
+        if (query.Explain) json.WriteBoolean("explain", true);
         if (query.Select is { } select) Select(select, json);
         Sort("sort", query.Sort.AsSpan(), json);
         json.WriteEndObject();

@@ -1,10 +1,12 @@
 using System.Collections.Immutable;
+using System.Text.Json;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
 using Harper.Core.Reading;
 using Harper.Core.Schema;
 using Harper.Core.Search;
 using Harper.Core.Values;
+using Harper.Core.Vectors;
 
 namespace Harper.Core.Queries;
 
@@ -27,20 +29,34 @@ public sealed class QueryBinding(DatabaseName database, TableDefinition table, I
     {
         if (query.Sort.Length > MaxSortTerms) throw OperationError.Bad($"A sort has at most {MaxSortTerms} attributes");
         var binding = new QueryBinding(database, table, scope) { Rules = query.Rules, Room = new NoteRoom() };
-        return new SearchQuery(query.Condition is { } condition ? binding.Bind(condition) : null)
+        return NearSearch.Complete(new SearchQuery(query.Condition is { } condition ? binding.Bind(condition) : null)
         {
             Sort = [.. query.Sort.Select(binding.Bind)],
             Reverse = query.Reverse,
             Limit = query.Limit,
             Offset = query.Offset,
             MissingLast = query.Rules.MissingLast,
-        };
+            Explain = query.Explain,
+        });
+    }
+
+    /// <summary>The distance of the vector at a path from a target.</summary>
+    internal DistanceTo Bind(ImmutableArray<string> path, Nearness near)
+    {
+        path = Checked(path);
+        var derived = table.Derived.Find(path[0]);
+        if (derived?.Relationship is not null) throw OperationError.Bad($"{path[0]} is a relationship: search its own table for near vectors");
+        if (path is [var name] && table.Find(name) is { } attribute && !VectorDeclarations.MayHoldVectors(attribute))
+            throw OperationError.Bad($"{name} is declared as no list of numbers, so it has no vectors to compare with a 'target'");
+        var measure = near.Measure ?? (path.Length == 1 ? VectorDeclarations.Find(table, path[0]) : null) ?? VectorMeasure.Cosine;
+        return new DistanceTo(path, near.Target, measure) { Computed = derived is null ? null : ValueOf(path) };
     }
 
     private SearchCondition Bind(QueryCondition condition) => condition switch
     {
         QueryCondition.All all => SearchCondition.All(all.Parts.Select(Bind)) with { Tick = scope.Tick },
         QueryCondition.Any any => new SearchCondition.Or([.. any.Parts.Select(Bind)]) { Tick = scope.Tick },
+        QueryCondition.Test { Near: { } near } test => Threshold(Bind(test.Path, near), test),
         QueryCondition.Test test => Bind(test.Path, test),
         _ => throw new InvalidOperationException($"No binding for {condition.GetType().Name}."),
     };
@@ -58,8 +74,14 @@ public sealed class QueryBinding(DatabaseName database, TableDefinition table, I
         return new SearchCondition.Related(path[0], related, Within(related).Bind(path[1..], test));
     }
 
+    private static SearchCondition.Near Threshold(DistanceTo distance, QueryCondition.Test test) =>
+        test is { Comparator: Comparator.LessThan or Comparator.LessThanEqual, Value: QueryValue.Json { Value.ValueKind: JsonValueKind.Number } bound }
+            ? new SearchCondition.Near(distance, bound.Value.GetDouble(), IsInclusive: test.Comparator == Comparator.LessThanEqual)
+            : throw OperationError.Bad("A condition with a 'target' has the comparator lt or le, and the greatest distance as its value");
+
     private SortTerm Bind(QuerySort sort)
     {
+        if (sort.Near is { } near) return NearSearch.Term(Bind(sort.Path, near), sort.Descending);
         var path = Checked(sort.Path);
         return table.Derived.Find(path[0]) is null
             ? new SortTerm(path, sort.Descending) { IsKey = path is [var only] && only == table.PrimaryKey }

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Text.Json;
 using Harper.Core.Search;
+using Harper.Core.Vectors;
 
 namespace Harper.Core.Queries;
 
@@ -27,11 +28,18 @@ public sealed record RecordQuery
     /// <summary>Whether the whole order is reversed.</summary>
     internal bool Reverse { get; init; }
 
+    /// <summary>The answer says how the records are found, instead of holding them.</summary>
+    internal bool Explain { get; init; }
+
     internal QueryRules Rules { get; init; } = QueryRules.OfRest;
 }
 
 /// <param name="Path">An attribute, or the way to one through relationships and nested objects.</param>
-public sealed record QuerySort(ImmutableArray<string> Path, bool Descending);
+public sealed record QuerySort(ImmutableArray<string> Path, bool Descending)
+{
+    /// <summary>Null: the values themselves are sorted.</summary>
+    internal Nearness? Near { get; init; }
+}
 
 /// <summary>Which records a query selects.</summary>
 public abstract record QueryCondition
@@ -45,7 +53,11 @@ public abstract record QueryCondition
     public sealed record Any(ImmutableArray<QueryCondition> Parts) : QueryCondition;
 
     /// <param name="Path">An attribute, or the way to one through relationships and nested objects.</param>
-    public sealed record Test(ImmutableArray<string> Path, Comparator Comparator, QueryValue Value) : QueryCondition;
+    public sealed record Test(ImmutableArray<string> Path, Comparator Comparator, QueryValue Value) : QueryCondition
+    {
+        /// <summary>Null: the value itself is compared.</summary>
+        internal Nearness? Near { get; init; }
+    }
 }
 
 /// <summary>The value with which a condition compares.</summary>

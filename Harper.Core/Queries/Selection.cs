@@ -21,4 +21,8 @@ public sealed record Selection(ImmutableArray<SelectedAttribute> Attributes, Sel
 /// <param name="Name">An attribute, derived ones included. <c>*</c> means all that the record holds, <c>$id</c> its key, and <c>$updatedtime</c> its
 /// version.</param>
 /// <param name="Inner">The part of a related record or nested object that is selected; null: all of it.</param>
-public sealed record SelectedAttribute(string Name, Selection? Inner = null);
+public sealed record SelectedAttribute(string Name, Selection? Inner = null)
+{
+    /// <summary>What <c>$distance</c> measures; null for other names.</summary>
+    internal QuerySort? From { get; init; }
+}

@@ -9,6 +9,7 @@ using Harper.Core.Reading;
 using Harper.Core.Schema;
 using Harper.Core.Search;
 using Harper.Core.Values;
+using Harper.Core.Vectors;
 
 namespace Harper.Core.Queries;
 
@@ -118,6 +119,7 @@ public sealed class SelectionWriter
         private static readonly JavaScriptEncoder Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping;
 
         private DerivedAttribute? _derived;
+        private DistanceTo? _distance;
         private RelatedTable? _related;
         private SelectionWriter? _inner;
         private Shared? _shared;
@@ -132,6 +134,11 @@ public sealed class SelectionWriter
         public static Part? Of(SelectedAttribute selected, DatabaseName database, TableDefinition table, IQueryScope scope, Shared shared)
         {
             if (selected.Name is "$id" or "$updatedtime") return new Part(selected, table, scope);
+            if (selected.Name == DistanceTo.Name)
+            {
+                var from = selected.From ?? throw Nearness.NoTarget();
+                return new Part(selected, table, scope) { _distance = new QueryBinding(database, table, scope).Bind(from.Path, from.Near!) };
+            }
             if (!scope.MayRead(database, table, selected.Name)) return null;
             var part = new Part(selected, table, scope) { _derived = table.Derived.Find(selected.Name) };
             if (part._derived?.Relationship is not { } relationship) return part;
@@ -156,6 +163,7 @@ public sealed class SelectionWriter
                 else json.WriteNumberValue(record.Version);
                 return true;
             }
+            if (_distance is not null) return TryWriteValue(_distance.Encoded(record.Record).Span, name, json);
             if (_related is not null) return TryWriteRelated(record, name, json);
             if (_derived is not null) return TryWriteValue(scope.Compute(table, _derived, record.Record).Span, name, json);
             var path = above.Add(Name);

@@ -197,6 +197,7 @@ public ref struct UrlQueryParser
             "select" => _query with { Select = SelectionParser.Parse(arguments, open) },
             "sort" => _query with { Sort = SortOf(arguments) },
             "limit" => LimitOf(arguments, open),
+            "explain" when arguments.IsEmpty => _query with { Explain = true },
             "after" => _query with { After = ResourceTarget.Decode(arguments) },
             _ => throw Wrong($"unknown query function call {name}", start + 1 + name.Length),
         };

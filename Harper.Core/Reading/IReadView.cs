@@ -62,6 +62,9 @@ public interface IReadView : IDisposable
 
     /// <summary>The properties of the retained publish that made the record; empty: it has none.</summary>
     internal ReadOnlyMemory<byte> ReadProperties(TableDefinition table, in VisibleRecord record) => default;
+
+    /// <summary>The table's indexes of vectors, and a commit that the view surely has; null: the view offers none.</summary>
+    internal (Vectors.TableVectors Indexes, long Commit)? VectorsOf(TableDefinition table) => null;
 }
 
 public static class ReadViewContents

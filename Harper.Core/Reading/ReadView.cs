@@ -87,6 +87,9 @@ internal sealed class ReadView(DatabaseState state, DatabaseCatalog catalog, ISt
 
     public bool HasBlobs => state.Blobs.Any;
 
+    public (Vectors.TableVectors Indexes, long Commit)? VectorsOf(TableDefinition table) =>
+        state.ById.GetValueOrDefault(table.Id)?.VectorIndexes is { } indexes ? (indexes, statistics.Commits) : null;
+
     public void Dispose() => snapshot.Dispose();
 
     private IRowDictionary Names(TableDefinition table) =>

@@ -23,7 +23,8 @@ public static class ConditionParser
 
     /// <summary>The condition of a search by value or by conditions; null: it finds every record.</summary>
     internal static QueryCondition? Read(SearchArguments arguments) =>
-        arguments.Kind == SearchKind.ByValue ? TestOf(arguments.Attribute, arguments.Value) : JsonQueryReader.Conditions(arguments.Value, arguments.Operator);
+        arguments.Kind == SearchKind.ByValue ? TestOf(arguments.Attribute, arguments.Value)
+        : arguments.IsNearestOfAll ? null : JsonQueryReader.Conditions(arguments.Value, arguments.Operator);
 
     /// <summary>Binds a condition on stored attributes. <see cref="QueryBinding"/> also follows relationships and computes values.</summary>
     internal static SearchCondition Bind(QueryCondition condition, TableDefinition table) => condition switch
@@ -66,8 +67,9 @@ public static class ConditionParser
     public static string? ValueType(ImmutableArray<string> path, TableDefinition table) =>
         path.Length > 1 || table.Find(path[0]) is not { } attribute ? null : attribute.Type == AttributeTypes.Array ? attribute.Elements : attribute.Type;
 
-    private static SearchCondition.Comparison Bind(QueryCondition.Test test, TableDefinition table) =>
-        TestBinding.Of(test.Path, test, ValueType(test.Path, table), table, QueryRules.OfOperations);
+    private static SearchCondition.Comparison Bind(QueryCondition.Test test, TableDefinition table) => test.Near is not null
+        ? throw Operations.OperationError.Bad("A condition cannot have a 'target' here")
+        : TestBinding.Of(test.Path, test, ValueType(test.Path, table), table, QueryRules.OfOperations);
 
     private static QueryCondition.Test? TestOf(ImmutableArray<string> path, JsonElement value)
     {

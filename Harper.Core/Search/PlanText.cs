@@ -12,6 +12,7 @@ public static class PlanText
         AccessPath.KeyScan => "range of keys",
         AccessPath.IndexScan scan => $"index {scan.Attribute.Name}",
         AccessPath.Ordered ordered => $"index {ordered.Attribute.Name} in order",
+        AccessPath.Nearest near => $"vectors {near.Search.Distance.Path[0]}",
         AccessPath.Joined joined => $"related records ({Of(joined.Related)})",
         AccessPath.Union union => string.Join(" or ", union.Branches.Select(branch => Of(branch.Path)).Distinct()),
         _ => path.GetType().Name,

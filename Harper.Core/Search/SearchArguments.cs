@@ -23,6 +23,9 @@ public sealed record SearchArguments(SearchKind Kind, DatabaseName Database, Tab
 
     public ImmutableArray<SortTerm> Sort { get; init; } = [];
 
+    /// <summary><see cref="Sort"/> as the client wrote it, with its targets; default: there is no more to say.</summary>
+    internal ImmutableArray<QuerySort> Order { get; init; }
+
     public bool Reverse { get; init; }
 
     public int? Limit { get; init; }
@@ -31,6 +34,10 @@ public sealed record SearchArguments(SearchKind Kind, DatabaseName Database, Tab
 
     /// <summary>The names beside an asterisk. They add computed attributes and relationships, which the asterisk does not stand for.</summary>
     internal ImmutableArray<string> BesideAll { get; init; } = [];
+
+    /// <summary>The search asks for the nearest of all records, so it needs no conditions.</summary>
+    internal bool IsNearestOfAll => Order is { IsDefault: false } and [{ Near: not null }, ..]
+        && (Value.ValueKind == JsonValueKind.Undefined || (Value.ValueKind == JsonValueKind.Array && Value.GetArrayLength() == 0 && Operator is null));
 
     /// <summary>The status with which the original answers an error in this search. Where the original gave its error no status, that is 500.</summary>
     public int ErrorStatus => Kind == SearchKind.ByConditions ? 400 : 500;
@@ -74,7 +81,8 @@ public sealed record SearchArguments(SearchKind Kind, DatabaseName Database, Tab
 
     private static SearchArguments ByConditions(FieldCheck check, string database, string table)
     {
-        if (!check.Fields.Has("conditions")) check.Problem("'conditions' is required");
+        var isNear = check.Fields.Element("sort") is { ValueKind: JsonValueKind.Object } sort && sort.TryGetProperty("target", out _);
+        if (!check.Fields.Has("conditions") && !isNear) check.Problem("'conditions' is required");
         return Common(SearchKind.ByConditions, check, database, table) with
         {
             Value = check.Fields.Element("conditions") ?? default,
@@ -85,11 +93,13 @@ public sealed record SearchArguments(SearchKind Kind, DatabaseName Database, Tab
     private static SearchArguments Common(SearchKind kind, FieldCheck check, string database, string table)
     {
         var names = AttributesOf(check);
+        var order = check.Fields.Element("sort") is { } sort ? JsonQueryReader.Sorts(sort) : [];
         var hasAll = names?.Contains("*") == true;
         return new(kind, new DatabaseName(database), new TableName(table), hasAll ? null : names)
         {
             BesideAll = hasAll ? names!.Value.Remove("*") : [],
-            Sort = SortOf(check),
+            Sort = order.IsEmpty ? [] : [.. order.Select(term => new SortTerm(term.Path, term.Descending))],
+            Order = order,
             Reverse = (check.Flag("reverse") ?? false) || (check.Flag("desc") ?? false),
             Limit = check.Count("limit", 1),
             Offset = check.Count("offset", 0) ?? 0,
@@ -109,7 +119,4 @@ public sealed record SearchArguments(SearchKind Kind, DatabaseName Database, Tab
         else return list.EnumerateArray().Select(item => item.ToString()).Distinct().ToImmutableArray();
         return null;
     }
-
-    private static ImmutableArray<SortTerm> SortOf(FieldCheck check) =>
-        check.Fields.Element("sort") is { } sort ? [.. JsonQueryReader.Sorts(sort).Select(term => new SortTerm(term.Path, term.Descending))] : [];
 }

@@ -3,6 +3,7 @@ using Harper.Core.Json;
 using Harper.Core.Operations;
 using Harper.Core.Queries;
 using Harper.Core.Schema;
+using Harper.Core.Vectors;
 
 namespace Harper.Core.Search;
 
@@ -26,21 +27,21 @@ public static class SearchBinding
     {
         var condition = ConditionParser.Read(arguments);
         CheckAttributes(arguments, table, arguments.Attribute.Take(1).Concat(ConditionParser.Attributes(condition)));
-        return new RecordQuery
+        return Nearness.Selected(new RecordQuery
         {
             Condition = condition,
-            Sort = [.. arguments.Sort.Select(term => new QuerySort(term.Path, term.Descending))],
+            Sort = !arguments.Order.IsDefault ? arguments.Order : [.. arguments.Sort.Select(term => new QuerySort(term.Path, term.Descending))],
             Reverse = arguments.Reverse,
             Limit = arguments.Limit,
             Offset = arguments.Offset,
             Select = Wanted(arguments, table),
             Rules = QueryRules.OfOperations,
-        };
+        });
     }
 
-    /// <summary>Whether the answer shall have a computed attribute or related records.</summary>
+    /// <summary>Whether the answer shall have a computed attribute, related records or a distance.</summary>
     internal static bool WantsDerived(SearchArguments arguments, TableDefinition table) =>
-        !table.Derived.Items.IsEmpty && DerivedNames(arguments, table).Any();
+        (!table.Derived.Items.IsEmpty && DerivedNames(arguments, table).Any()) || WantsDistance(arguments);
 
     /// <summary>The writer for a search that <see cref="WantsDerived"/>.</summary>
     /// <exception cref="OperationError">403: the caller may not read one of these attributes, or a related table.</exception>
@@ -51,20 +52,25 @@ public static class SearchBinding
             scope.CheckReadable(arguments.Database, table, name);
             if (table.Derived.Find(name)?.Relationship is { } related) scope.Table(related.Database, related.Table);
         }
-        return new SelectionWriter(Wanted(arguments, table), arguments.Database, table, null, scope) { AbsentAsNull = true };
+        var selection = WantsDistance(arguments) && arguments.Kind != SearchKind.ById ? Read(arguments, table).Select : Wanted(arguments, table);
+        return new SelectionWriter(selection, arguments.Database, table, null, scope) { AbsentAsNull = true };
     }
+
+    private static bool WantsDistance(SearchArguments arguments) =>
+        arguments.Wanted?.Contains(DistanceTo.Name) == true || arguments.BesideAll.Contains(DistanceTo.Name);
 
     private static IEnumerable<string> DerivedNames(SearchArguments arguments, TableDefinition table) =>
         (arguments.Wanted ?? []).Concat(arguments.BesideAll).Where(name => table.Derived.Find(name) is not null);
 
     private static Selection? Wanted(SearchArguments arguments, TableDefinition table) => arguments.Wanted is null && !WantsDerived(arguments, table)
         ? null
-        : new Selection([.. (arguments.Wanted ?? ["*"]).Union(DerivedNames(arguments, table)).Select(name => new SelectedAttribute(name))]);
+        : new Selection([.. (arguments.Wanted ?? ["*"]).Union(DerivedNames(arguments, table)).Union(WantsDistance(arguments) ? [DistanceTo.Name] : [])
+            .Select(name => new SelectedAttribute(name))]);
 
     /// <summary>Throws if the search names attributes that the table does not have or that no caller may read.</summary>
     public static void CheckAttributes(SearchArguments arguments, TableDefinition table, IEnumerable<string> searched)
     {
-        var unknown = searched.Concat(arguments.Sort.Select(term => term.Path[0])).Concat(arguments.Wanted ?? [])
+        var unknown = searched.Concat(arguments.Sort.Select(term => term.Path[0])).Concat(arguments.Wanted?.Remove(DistanceTo.Name) ?? [])
             .Where(name => (table.Find(name) is null && table.Derived.Find(name) is null) || SecretAttributes.IsSecret(arguments.Database, table.Name, name))
             .Distinct().ToList();
         if (unknown.Count == 0) return;

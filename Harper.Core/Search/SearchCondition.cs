@@ -90,6 +90,14 @@ public abstract record SearchCondition
             : !Test.IsStored && ValueMatch.MatchesFrom(AttributePath.Undefined, Test);
     }
 
+    /// <summary>Finds records whose vector lies within a distance from a target.</summary>
+    internal sealed record Near(Vectors.DistanceTo Distance, double Bound, bool IsInclusive) : SearchCondition
+    {
+        public override IEnumerable<string> Attributes => [Distance.Path[0]];
+
+        public override bool Matches(in EncodedRecord record) => Distance.Of(record) is { } far && (far < Bound || (IsInclusive && far == Bound));
+    }
+
     /// <summary>Finds records with a related record that matches the inner condition.</summary>
     public sealed record Related(string Name, RelatedTable Table, SearchCondition Inner) : SearchCondition
     {

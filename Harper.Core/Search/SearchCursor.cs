@@ -18,6 +18,7 @@ public static class SearchCursor
         AccessPath.IndexScan scan when IsEmpty(scan.Range) => NoRecords.Instance,
         AccessPath.IndexScan scan => view.ScanIndex(plan.Table, scan.Attribute, scan.Range with { Watch = plan.Watch }, plan.Descending),
         AccessPath.Ordered ordered => new OrderedCursor(view, plan, ordered),
+        AccessPath.Nearest near => new Vectors.NearestCursor(view, plan, near.Search, near.Sketches, near.Target),
         AccessPath.Joined joined => new JoinedCursor(joined),
         AccessPath.Union union => new UnionCursor(view, plan, union),
         _ => throw new InvalidOperationException($"No cursor for {plan.Path.GetType().Name}."),

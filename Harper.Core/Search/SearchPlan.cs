@@ -32,6 +32,9 @@ public abstract record AccessPath
         internal bool OnlyValues { get; init; }
     }
 
+    /// <summary>The records that have a vector, the nearest first.</summary>
+    internal sealed record Nearest(Vectors.NearSearch Search, Vectors.Sketches Sketches, Vectors.SketchedTarget Target) : AccessPath;
+
     /// <summary>The owners of the related records that a plan for the other table finds.</summary>
     public sealed record Joined(RelatedTable Table, SearchPlan Related) : AccessPath;
 

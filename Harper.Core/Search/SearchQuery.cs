@@ -11,6 +11,9 @@ public sealed record SortTerm(ImmutableArray<string> Path, bool Descending)
 
     /// <summary>The term is the primary key, so records are compared as the table orders them.</summary>
     internal bool IsKey { get; init; }
+
+    /// <summary>The distance that <see cref="Value"/> computes; null: it computes none.</summary>
+    internal Vectors.DistanceTo? Distance { get; init; }
 }
 
 /// <summary>A search whose conditions are parsed for its table. Without a condition it finds every record.</summary>
@@ -20,6 +23,9 @@ public sealed record SearchQuery(SearchCondition? Condition)
 
     /// <summary>Whether the whole order is reversed.</summary>
     public bool Reverse { get; init; }
+
+    /// <summary>Null: no index of vectors could help.</summary>
+    internal Vectors.NearSearch? Near { get; init; }
 
     public int? Limit { get; init; }
 

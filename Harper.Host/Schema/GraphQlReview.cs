@@ -45,8 +45,7 @@ internal sealed class GraphQlReview(GraphQLDocument document, Action<GraphQLLoca
             var own = field.Name.StringValue;
             if (!seen.Add(own)) problem(field.Location, $"type {name}: field {own} is declared twice");
             CheckDirectives(field, OfFields, $"type {name}: field {own}");
-            if (GraphQlTable.IndexType(field) is { } kind)
-                problem(field.Location, $"type {name}: field {own} gets no index: the type {kind} is not available on this node, and neither is the search for near vectors");
+            if (GraphQlTable.MeasureOf(field, out var why) is null && why.Length > 0) problem(field.Location, $"type {name}: field {own} gets no index: {why}");
             // The type of a relationship may be declared elsewhere, so it is not checked.
             if (!GraphQlDirectives.Has(field, "relationship")) CheckType(name, own, field.Type);
             if (!GraphQlDirectives.Has(field, "primaryKey")) continue;

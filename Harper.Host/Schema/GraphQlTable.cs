@@ -3,6 +3,7 @@ using GraphQLParser.AST;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
 using Harper.Core.Schema;
+using Harper.Core.Vectors;
 
 namespace Harper.Host.Schema;
 
@@ -43,7 +44,7 @@ internal static class GraphQlTable
             Exported = GraphQlDirectives.Find(type, "export") is { } export && GraphQlDirectives.Flag(export, "rest") != false,
             ExportPath = ExportPath(type, name, problems),
             Derived = derived,
-            NestedTypes = nested,
+            NestedTypes = VectorDeclarations.AddTo(nested, VectorsOf(type)),
             Residency = GraphQlResidency.Read(type, directive, attributes, problems),
             Replicate = GraphQlDirectives.Flag(directive, "replicate")
                 ?? (GraphQlDirectives.Find(type, "replicate") is { } own ? GraphQlDirectives.Flag(own, "if") ?? true : null),
@@ -90,8 +91,28 @@ internal static class GraphQlTable
             GraphQlDirectives.Has(field, "primaryKey"), nullable, assigned, elements);
     }
 
-    /// <summary>The special kind of index that a field asks for, such as HNSW; null: none. This node has only ordered indexes.</summary>
-    public static string? IndexType(GraphQLFieldDefinition field) =>
+    /// <summary>The measure of the field's index of vectors; null: it has none.</summary>
+    /// <param name="problem">Not empty: why the field does not get the index that it asks for.</param>
+    public static VectorMeasure? MeasureOf(GraphQLFieldDefinition field, out string problem)
+    {
+        problem = "";
+        if (IndexType(field) is not { } type) return null;
+        var distance = GraphQlDirectives.Text(GraphQlDirectives.Find(field, "indexed")!, "distance");
+        if (Attribute(field) is { } attribute) return VectorDeclarations.Read(attribute, type, distance, out problem);
+        problem = $"an index of type {type} needs a stored field";
+        return null;
+    }
+
+    private static Dictionary<string, VectorMeasure> VectorsOf(GraphQLObjectTypeDefinition type)
+    {
+        var vectors = new Dictionary<string, VectorMeasure>(StringComparer.Ordinal);
+        foreach (var field in type.Fields?.Items ?? [])
+            if (MeasureOf(field, out _) is { } measure) vectors[field.Name.StringValue] = measure;
+        return vectors;
+    }
+
+    /// <summary>The special kind of index that a field asks for, such as HNSW; null: none.</summary>
+    private static string? IndexType(GraphQLFieldDefinition field) =>
         GraphQlDirectives.Find(field, "indexed") is { } indexed ? GraphQlDirectives.Text(indexed, "type") : null;
 
     public static (string Type, string? Elements, bool Nullable) TypeOf(GraphQLType type) => type switch

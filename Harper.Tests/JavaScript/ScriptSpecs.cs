@@ -51,7 +51,7 @@ public sealed class ScriptSpecs(Shop shop) : IClassFixture<Shop>
     [InlineData("Maker.delete([])", 400, "conditions")]
     [InlineData("return Maker.search({ name: 'Acme' }).toArray()", 400, "cannot have 'name'")]
     [InlineData("await Maker.delete({ operator: 'or', conditions: [] })", 400, "at least 1")]
-    [InlineData("return Maker.search([{ attribute: 'name', comparator: 'lt', value: 0.5, target: [1] }]).toArray()", 400, "near vectors")]
+    [InlineData("return Maker.search([{ attribute: 'name', comparator: 'lt', value: 0.5, target: [1] }]).toArray()", 400, "no list of numbers")]
     [InlineData("await Maker.subscribe({ conditions: [{ attribute: 'name', value: 'a', negate: true }] })", 400, "negate")]
     [InlineData("const body = new Uint8Array(33 << 20); return fetch('http://127.12.1.1:9926/Guestbook', { method: 'POST', body })", 500, "hold more than half")]
     [InlineData("Maker.delete({ id: 'nobody', conditions: [{ attribute: 'name', value: 'a' }] })", 400, "would ignore")]

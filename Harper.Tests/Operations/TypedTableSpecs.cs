@@ -137,8 +137,8 @@ public sealed class TypedTableSpecs : IAsyncLifetime
     [InlineData("type A { id: ID @primaryKey }", "line 1: type A has no @table, so it makes no table")]
     [InlineData("type A @table @indexed { id: ID }", "line 1: type A: @indexed belongs to a field and has no effect here")]
     [InlineData("\ntype A @table { name: String }", "line 2: type A: no field is marked @primaryKey, and there is no field 'id' to take its place")]
-    [InlineData("type A @table { id: ID v: [Float] @indexed(type: \"HNSW\") }",
-        "line 1: type A: field v gets no index: the type HNSW is not available on this node, and neither is the search for near vectors")]
+    [InlineData("type A @table { id: ID v: [Float] @indexed(type: \"IVF\") }",
+        "line 1: type A: field v gets no index: there is no index of type IVF, only HNSW")]
     [InlineData("type A @table { id: ID address: Place } type Place { city: String }", null)]
     public void What_was_misspelt_should_be_said_with_its_line_and_the_nearest_word(string schema, string? said) =>
         Assert.Equal(said is null ? [] : [said], new GraphQlSchemaReader().Read(schema).Places.Select(problem => problem.ToString()));

@@ -68,8 +68,8 @@ public sealed class ConditionMeaningSpecs(ConditionMeaningSpecs.Pantry pantry) :
     [InlineData("'conditions':[{'attribute':'grams','comparator':5,'value':1}]", "comparator")]
     [InlineData("'conditions':[{'attribute':'grams','value':1,'negate':true}]", "negate")]
     [InlineData("'conditions':[{'attribute':'grams','value':1,'conditions':[{'attribute':'grams','value':2}]}]", "attribute")]
-    [InlineData("'conditions':[{'attribute':'grams','comparator':'lt','value':0.5,'target':[1,0]}]", "vectors")]
-    [InlineData("'conditions':[{'attribute':'grams','value':1}],'sort':{'attribute':'grams','target':[1,0]}", "vectors")]
+    [InlineData("'conditions':[{'attribute':'grams','comparator':'lt','value':0.5,'target':[1,0]}]", "no list of numbers")]
+    [InlineData("'conditions':[{'attribute':'grams','value':1}],'sort':{'attribute':'grams','target':[1,0]}", "no list of numbers")]
     [InlineData("'conditions':[{'attribute':'grams','value':1}],'sort':{'attribute':'grams','order':'desc'}", "order")]
     [InlineData("'conditions':[{'attribute':'grams','value':1}],'sort':{'attribute':'grams','descending':'yes'}", "descending")]
     [InlineData("'conditions':[{'attribute':'grams','value':1}],'sort':'grams'", "'sort'")]
@@ -123,9 +123,9 @@ public sealed class ConditionMeaningSpecs(ConditionMeaningSpecs.Pantry pantry) :
     public async Task An_unknown_kind_of_index_should_be_refused_by_name()
     {
         var answer = await _node.Sql.Node.CallAsync("""
-            {"operation":"create_table","table":"doc","primary_key":"id","attributes":[{"name":"v","type":"[Float]","indexed":{"type":"HNSW"}}]}
+            {"operation":"create_table","table":"doc","primary_key":"id","attributes":[{"name":"v","type":"[Float]","indexed":{"type":"IVF"}}]}
             """);
-        AssertRefused("HNSW", $"{answer.Status} {answer.Error}");
+        AssertRefused("IVF", $"{answer.Status} {answer.Error}");
     }
 
     private static void AssertRefused(string cause, string answer)

@@ -7,6 +7,7 @@ using Harper.Core.Operations;
 using Harper.Core.Permissions;
 using Harper.Core.Reading;
 using Harper.Core.Schema;
+using Harper.Core.Vectors;
 
 namespace Harper.Actors.Operations.Schema;
 
@@ -50,7 +51,7 @@ internal static class TableDescription
         // A role that may read the whole table sees its attributes here; the original shows it none (D38).
         var permission = sight.On(database.Name, table.Name);
         foreach (var attribute in table.Attributes)
-            if (permission.Knows(attribute.Name, attribute.IsPrimaryKey)) WriteAttribute(json, attribute);
+            if (permission.Knows(attribute.Name, attribute.IsPrimaryKey)) WriteAttribute(json, table, attribute);
         foreach (var attribute in computed ? table.Derived.Items : [])
             if (attribute.Relationship is null && permission.Knows(attribute.Name, false)) WriteComputed(json, attribute);
         json.WriteEndArray();
@@ -77,14 +78,14 @@ internal static class TableDescription
     }
 
     /// <summary>Writes only the properties that are set, like the original.</summary>
-    private static void WriteAttribute(Utf8JsonWriter json, AttributeDefinition attribute)
+    private static void WriteAttribute(Utf8JsonWriter json, TableDefinition table, AttributeDefinition attribute)
     {
         json.WriteStartObject();
         json.WriteString("attribute", attribute.Name);
         if (attribute.Type is { } type) json.WriteString("type", type);
         if (attribute.Elements is { } elements) json.WriteString("elements", elements);
         if (attribute.IsPrimaryKey) json.WriteBoolean("is_primary_key", true);
-        else if (attribute.Indexed) json.WriteBoolean("indexed", true);
+        else VectorDeclarations.Describe(table, attribute, json);
         if (!attribute.Nullable && !attribute.IsPrimaryKey) json.WriteBoolean("nullable", false);
         // The time attributes of dynamic tables are known by their names. The original marks only declared ones.
         if (attribute.Assigned == AssignedTime.Updated && attribute.Name != CreateTableArguments.UpdatedTime) json.WriteBoolean("assigned_updated_time", true);

@@ -10,6 +10,7 @@ using Harper.Core.Permissions;
 using Harper.Core.Queries;
 using Harper.Core.Schema;
 using Harper.Core.Search;
+using Harper.Core.Vectors;
 
 namespace Harper.Actors.Operations.Search;
 
@@ -35,7 +36,8 @@ public sealed class SearchOperations(DataAccess data) : IOperationFamily
     /// </summary>
     private static AccessDemand Demand(SearchArguments arguments) => AccessDemand.Of(
         arguments.Database, arguments.Table, Grants.Read,
-        (arguments.Wanted ?? []).Concat(ConditionParser.Attributes(arguments)).Concat(arguments.Sort.Select(term => term.Path[0])));
+        (arguments.Wanted?.Remove(DistanceTo.Name) ?? []).Concat(ConditionParser.Attributes(arguments))
+            .Concat(arguments.Sort.Select(term => term.Path[0])));
 
     /// <summary>"All attributes" means all that the role may read.</summary>
     private static SearchArguments ForRole(SearchArguments arguments, TableAccess access) =>

@@ -5,10 +5,12 @@ namespace Harper.Core.Commit;
 /// <summary>Changes the rules of a table that exists, by a declaration on this node or after one on a peer.</summary>
 internal static class TableRules
 {
-    /// <summary>Gives an attribute other rules. An index stays once it is built.</summary>
+    /// <summary>Gives an attribute other rules. An index stays once it is built, unless an index of vectors takes its place.</summary>
     public static void Alter(CommitGroup group, TableState table, AttributeDefinition present, AttributeDefinition wanted)
     {
-        var next = wanted with { Id = present.Id, Indexed = present.Indexed || wanted.Indexed, IsPrimaryKey = present.IsPrimaryKey };
+        var isIndexed = (present.Indexed || wanted.Indexed) && Vectors.VectorDeclarations.Find(table.Definition, present.Name) is null;
+        if (present.Indexed && !isIndexed) group.RemoveRange(Storage.Family.Index, Storage.Layout.StoreKeys.Attribute(table.Id, present.Id));
+        var next = wanted with { Id = present.Id, Indexed = isIndexed, IsPrimaryKey = present.IsPrimaryKey };
         if (next != present) TableChanges.ReplaceAttribute(group, table, present, next);
     }
 

@@ -17,7 +17,7 @@ internal sealed record Nonsense(char Node, Table Table, string Method, string? P
         """{"conditions": [{"operator": "or", "conditions": []}]}""",
         """{"conditions": [{"attribute": "count", "comparator": "near", "value": 1}]}""",
         """{"conditions": [{"attribute": "count", "value": 1}], "operator": "xor"}""",
-        """{"conditions": [{"attribute": "count", "value": 1}], "sort": {"attribute": "tags", "target": [1, 0]}}""",
+        """{"conditions": [{"attribute": "count", "value": 1}], "sort": {"attribute": "tags", "target": [1, "near"]}}""",
     ];
 
     private static readonly string[] UrlPieces =

@@ -1,0 +1,63 @@
+using Harper.Core.Reading;
+using Harper.Core.Schema;
+using Harper.Core.Search;
+
+namespace Harper.Core.Vectors;
+
+/// <summary>What an index of vectors can do for a search. The search's own condition and sort say all the same, so every other plan is right too.</summary>
+/// <param name="Within">No record that is farther away matches.</param>
+/// <param name="IsOrder">The search wants the nearest first, and records of the same distance by their keys.</param>
+internal sealed record NearSearch(DistanceTo Distance, double Within, bool IsOrder)
+{
+    /// <summary>
+    /// Completes a bound search. A sort by distance leaves out the records that have no vector, and a threshold without a sort gives the nearest first.
+    /// </summary>
+    public static SearchQuery Complete(SearchQuery query)
+    {
+        var thresholds = Thresholds(query.Condition).ToList();
+        var first = query.Sort.IsEmpty ? null : query.Sort[0].Distance;
+        if (thresholds.Count == 0 && first is null) return query;
+        if (query.Sort.IsEmpty) query = query with { Sort = [Term(first = thresholds[0].Distance, descending: false)] };
+        var isOrder = first is not null && query is { Reverse: false, Sort: [{ Descending: false }] or [{ Descending: false }, { IsKey: true, Descending: false }] };
+        var distance = isOrder || thresholds.Count == 0 ? first! : thresholds[0].Distance;
+        var within = thresholds.Where(one => one.Distance.IsSame(distance)).Select(one => one.Bound).DefaultIfEmpty(double.PositiveInfinity).Min();
+        if (first is not null && !thresholds.Exists(one => one.Distance.IsSame(first)))
+        {
+            SearchCondition hasVector = new SearchCondition.Near(first, double.PositiveInfinity, IsInclusive: true);
+            query = query with
+            {
+                Condition = query.Condition switch
+                {
+                    null => hasVector,
+                    SearchCondition.And all => all with { Parts = all.Parts.Add(hasVector) },
+                    var one => new SearchCondition.And([one, hasVector]),
+                },
+            };
+        }
+        return isOrder || (thresholds.Count > 0 && !query.Reverse) ? query with { Near = new NearSearch(distance, within, isOrder) } : query;
+    }
+
+    /// <summary>The path names the distance, so that nobody takes the term for the order of the attribute itself.</summary>
+    public static SortTerm Term(DistanceTo distance, bool descending) =>
+        new(distance.Path.Add(DistanceTo.Name), descending) { Value = distance.Encoded, Distance = distance };
+
+    /// <summary>The index that can serve the search; null: there is none, or records lie on other nodes.</summary>
+    public (VectorIndex Index, long Commit)? IndexIn(IReadView view, TableDefinition table) =>
+        table.Residency is null && Distance is { Path: [var attribute], Computed: null } && view.VectorsOf(table) is var (vectors, commit)
+            && vectors.Find(attribute, Distance.Measure) is { } index ? (index, commit) : null;
+
+    /// <summary>The plan that reads through sketches, in place of the given one; null: they say nothing about the target.</summary>
+    public SearchPlan? Plan(SearchPlan ordinary, SearchQuery query, Sketches sketches)
+    {
+        if (SketchedTarget.Of(sketches.Space, Distance.Target) is not { } target) return null;
+        var path = new AccessPath.Nearest(this, sketches, target);
+        return new SearchPlan(ordinary.Table, path, query.Condition, false, IsOrder ? [] : query.Sort) { Watch = ordinary.Watch };
+    }
+
+    private static IEnumerable<SearchCondition.Near> Thresholds(SearchCondition? condition) => condition switch
+    {
+        SearchCondition.Near near => [near],
+        SearchCondition.And all => all.Parts.SelectMany(Thresholds),
+        _ => [],
+    };
+}
