@@ -3,6 +3,8 @@ using System.Buffers.Binary;
 using System.Text.Json.Nodes;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
+using Harper.Core.Records;
+using Harper.Core.Transactions;
 using Harper.Core.Wire.Control;
 
 namespace Harper.Tests.V5;
@@ -19,6 +21,17 @@ internal sealed record V5Change(double Version, NodeName Origin, V5Table Table, 
 
     /// <summary>The nodes that hold the record; null: all.</summary>
     public string[]? Holders { get; init; }
+
+    public double? ExpiresAt { get; init; }
+
+    public bool IsPatch => (Action & 0x0F) == 5;
+
+    public static V5Change Of(Change change, Stamp stamp, V5Table table)
+    {
+        var action = change.Kind switch { ChangeKind.Put => ScriptedNode.PutAction, ChangeKind.Patch => ScriptedNode.PatchAction, _ => ScriptedNode.DeleteAction };
+        var value = change.Kind == ChangeKind.Delete ? null : V5Receiving.JsonOf(change.Value);
+        return new V5Change(stamp.Version, stamp.Origin, table, new RecordKey(change.Key.Bytes.ToArray()), action, value) { ExpiresAt = change.ExpiresAt };
+    }
 }
 
 /// <summary>Data messages as v5 frames them.</summary>
@@ -30,8 +43,11 @@ internal sealed class V5Message
 
     public bool IsEmpty => _out.WrittenCount <= 8;
 
+    public double Time { get; private set; }
+
     public void Begin(double time)
     {
+        Time = time;
         _out.ResetWrittenCount();
         Double(time);
     }
@@ -40,7 +56,7 @@ internal sealed class V5Message
     {
         var key = change.Key.Span;
         var head = new ArrayBufferWriter<byte>(32 + key.Length);
-        Varint(head, change.Action);
+        Varint(head, change.Action | (change.ExpiresAt is null ? 0 : 0x1000u));
         Varint(head, (uint)origin);
         Varint(head, (uint)change.Table.Id);
         Varint(head, (uint)key.Length);
@@ -48,6 +64,12 @@ internal sealed class V5Message
         BinaryPrimitives.WriteDoubleBigEndian(head.GetSpan(8), change.Version);
         head.Advance(8);
         if (change.Holders is not null) Varint(head, ResidencyId);
+        if (change.ExpiresAt is { } expiresAt)
+        {
+            BinaryPrimitives.WriteDoubleBigEndian(head.GetSpan(8), expiresAt);
+            head.Advance(8);
+        }
+
         Varint(head, 0);
         Varint(_out, (uint)(head.WrittenCount + value.Length));
         _out.Write(head.WrittenSpan);

@@ -37,7 +37,7 @@ public sealed class ReplicationModelSpecs
     /// <summary>The copy's last rows were written when its session was gone and the next one streamed already: nobody went on with it.</summary>
     [Fact]
     public void A_copy_should_go_on_whose_source_was_gone_before_its_last_rows_were_written() =>
-        CheckCase(loses: true, world => world.LoseSourceOfUnwrittenCopy(), world => world.StreamedBesideOrphanedCopy);
+        CheckCase(loses: true, world => world.LoseSourceOfUnwrittenCopy(), world => world.Reached.ContainsKey(Branch.StreamedBesideOrphanedCopy));
 
     /// <summary>
     /// Local writes that went on above lost ones, and what still waited at the peer when it was asked: both hid the loss from everybody (rule 16).

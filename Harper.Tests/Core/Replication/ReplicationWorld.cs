@@ -4,6 +4,7 @@ using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Schema;
 using Harper.Core.Sessions;
+using Harper.Core.TransactionLog;
 using Harper.Core.Transactions;
 using Harper.Core.Verification;
 using Harper.Tests.Core.Convergence;
@@ -14,39 +15,33 @@ namespace Harper.Tests.Core.Replication;
 /// A cluster in virtual time, from a seed: nodes write, links come and go, messages are late, sessions break anywhere, nodes are killed between any two
 /// effects and lose what was not synced, logs are trimmed, copies are interrupted.
 /// </summary>
-internal sealed class ReplicationWorld
+internal sealed class ReplicationWorld : SimulatedNetwork
 {
     private static readonly TableName Table = new("t"), Other = new("u");
 
     /// <summary>More than the clocks of any two nodes differ.</summary>
     private const double ClocksApart = 50;
 
-    private readonly Random _random;
     private readonly ModelChanges _changes;
     private readonly List<SimulatedNode> _nodes = [];
     private readonly Dictionary<(int Low, int High), bool> _links = [];
-    private readonly List<SimulatedSession> _sessions = [];
-    private readonly List<string> _notes = [];
     private readonly bool _sync;
-    private readonly SimulatedFlows? _flows;
     private bool _drops;
-    private long _ids;
     private bool _lost;
 
     /// <param name="flows">What passes between the nodes changes from time to time.</param>
     /// <param name="drops">The table is dropped on any node at any time, and made again on any that has none; in the end it was dropped on all after everything, and made again on one.</param>
     /// <param name="loses">One of them, of which each of the others takes one table, will be gone for good.</param>
-    public ReplicationWorld(int seed, bool sync, bool flows = false, bool loses = false, bool drops = false)
+    public ReplicationWorld(int seed, bool sync, bool flows = false, bool loses = false, bool drops = false) : base(seed)
     {
         _drops = drops;
-        _random = new Random(seed);
-        _changes = new ModelChanges(_random);
+        _changes = new ModelChanges(Chance);
         _sync = sync;
-        var count = loses ? _random.Next(3, 6) : _random.Next(2, 6);
-        for (var i = 0; i < count; i++) _nodes.Add(new SimulatedNode(this, i, _random.Next(-20, 20), sync, drops ? ClocksApart : null));
+        var count = loses ? Chance.Next(3, 6) : Chance.Next(2, 6);
+        for (var i = 0; i < count; i++) _nodes.Add(new SimulatedNode(this, i, Chance.Next(-20, 20), sync, drops ? ClocksApart : null));
         for (var i = 0; i < count; i++)
-            for (var j = i + 1; j < count; j++) _links[(i, j)] = _random.Next(10) < 7;
-        if (flows) _flows = new SimulatedFlows(_random, _nodes, [Table, Other]) { TakenInParts = loses ? _nodes[^1] : null };
+            for (var j = i + 1; j < count; j++) _links[(i, j)] = Chance.Next(10) < 7;
+        if (flows) Flows = new SimulatedFlows(Chance, _nodes, [Table, Other]) { TakenInParts = loses ? _nodes[^1] : null };
         foreach (var name in Tables)
         {
             Make(_nodes[0], name);
@@ -67,26 +62,20 @@ internal sealed class ReplicationWorld
 
     private static void Drop(SimulatedNode node, TableName name) => node.Enqueue(new CommitRequest.Schema([new SchemaEdit.DropTable(name)]), _ => { });
 
-    /// <summary>Told to whoever receives from the node, as the actors do.</summary>
-    public void SchemaChanged(SimulatedNode node)
-    {
-        foreach (var session in _sessions.Where(session => session.Sender == node).ToList()) session.OnSender(new SendingEvent.SchemaChanged(node.Name));
-    }
-
     /// <summary>What is written from here on is in the last life of the table; what is on its way still may be of any other.</summary>
     public void BeginLastLife()
     {
         // Whether a life that a node had not heard of began before the drop or after it, clocks cannot tell below that.
         Time += 2 * ClocksApart;
-        foreach (var node in _nodes.OrderBy(_ => _random.Next()).ToList())
+        foreach (var node in _nodes.OrderBy(_ => Chance.Next()).ToList())
         {
             Drop(node, Table);
             node.CommitSome(int.MaxValue);
-            for (var i = _random.Next(20); i > 0; i--) Move();
+            for (var i = Chance.Next(20); i > 0; i--) Move();
         }
 
         // Some heard of a life between the drops of others, or still would.
-        foreach (var session in _sessions.ToList()) session.Close("cut");
+        foreach (var session in Sessions.ToList()) session.Close("cut");
         foreach (var node in _nodes)
         {
             Drop(node, Table);
@@ -95,85 +84,35 @@ internal sealed class ReplicationWorld
 
         Time += 2 * ClocksApart;
         _drops = false;
-        var maker = _nodes[_random.Next(_nodes.Count)];
+        var maker = _nodes[Chance.Next(_nodes.Count)];
         Make(maker, Table);
         maker.CommitSome(int.MaxValue);
         Note($"{maker.Self} makes the table again");
     }
 
-    /// <summary>Null: everything passes everywhere.</summary>
-    public SimulatedFlows? Flows => _flows;
-
-    private IEnumerable<TableName> Tables => _flows is null ? [Table] : [Table, Other];
+    private IEnumerable<TableName> Tables => Flows is null ? [Table] : [Table, Other];
 
     /// <summary>Null: every node holds every row.</summary>
     public SimulatedResidency? Residency { get; private set; }
 
     /// <summary>From now on the table is spread, under rules that change.</summary>
-    public SimulatedResidency Spread(int fewestCopies, bool settles) => Residency = new SimulatedResidency(_random, _nodes, Table, IsLinked, fewestCopies, settles);
+    public SimulatedResidency Spread(int fewestCopies, bool settles) => Residency = new SimulatedResidency(Chance, _nodes, Table, IsLinked, fewestCopies, settles);
 
     /// <summary>Null: no record expires.</summary>
     public SimulatedExpiry? Expiry { get; private set; }
 
     /// <summary>From now on records expire, and nodes evict them.</summary>
-    public SimulatedExpiry Expire(bool hasField) => Expiry = new SimulatedExpiry(_random, _nodes, Table, hasField);
-
-    public double Time { get; private set; } = 1_764_000_000_000;
-
-    public IEnumerable<string> Notes => _notes;
+    public SimulatedExpiry Expire(bool hasField) => Expiry = new SimulatedExpiry(Chance, _nodes, Table, hasField);
 
     /// <summary>It took a comparison to make the nodes equal.</summary>
     public bool Compared { get; private set; }
 
-    /// <summary>A session was streaming when a copy turned up whose source is gone for good.</summary>
-    public bool StreamedBesideOrphanedCopy { get; set; }
-
     /// <summary>A node that had lost own writes made a new one before it asked anybody.</summary>
     public bool WroteAboveLostWrites { get; private set; }
 
-    public bool IsGone(NodeName name) => !_nodes.Exists(node => node.Self == name);
+    public override bool IsGone(NodeName name) => !_nodes.Exists(node => node.Self == name);
 
-    public Guid NextGuid()
-    {
-        Span<byte> bytes = stackalloc byte[16];
-        _random.NextBytes(bytes);
-        return new Guid(bytes);
-    }
-
-    public void Note(string text)
-    {
-        if (_notes.Count > 400) _notes.RemoveRange(0, 200);
-        _notes.Add($"{Time - 1_764_000_000_000:0} {text}");
-    }
-
-    public void Coordinate(SimulatedNode node, Func<CopyCoordination, (CopyCoordination, ImmutableArray<CoordinationEffect>)> decide)
-    {
-        var (next, effects) = decide(node.Coordination);
-        node.Coordination = next;
-        foreach (var effect in effects)
-        {
-            if (effect.ForSenders is { } told)
-            {
-                foreach (var session in _sessions.Where(session => session.Sender == node).ToList()) session.OnSender(told);
-                continue;
-            }
-
-            _sessions.FirstOrDefault(session => session.Id == effect.Session && session.Receiver == node)?.On(effect switch
-            {
-                CoordinationEffect.GiveTurn turn => new ReceivingEvent.TurnGiven(turn.Copy),
-                CoordinationEffect.Yield => ReceivingEvent.Yield.Instance,
-                CoordinationEffect.AskAgain => ReceivingEvent.AskAgain.Instance,
-                CoordinationEffect.Direct direct => (ReceivingEvent)new ReceivingEvent.DirectChanged(direct.Others),
-                _ => throw new ArgumentOutOfRangeException(nameof(decide)),
-            });
-        }
-    }
-
-    public void Closed(SimulatedSession session)
-    {
-        _sessions.Remove(session);
-        Coordinate(session.Receiver, state => state.Left(session.Id));
-    }
+    public override void Logged(SimulatedNode node, ImmutableArray<LoggedTransaction> logged) => Residency?.Logged(node, logged);
 
     public void Run(int steps)
     {
@@ -185,13 +124,13 @@ internal sealed class ReplicationWorld
     /// <summary>A node writes, and loses that while its peers take it in. It writes again before any of them hears of it.</summary>
     public void LoseWritesAndWriteAgain()
     {
-        var node = _nodes[_random.Next(_nodes.Count)];
+        var node = _nodes[Chance.Next(_nodes.Count)];
         WriteNow(node);
-        for (var i = _random.Next(40 * _nodes.Count * _nodes.Count); i > 0; i--) Move();
+        for (var i = Chance.Next(40 * _nodes.Count * _nodes.Count); i > 0; i--) Move();
         Kill(node);
         var kept = node.Engine.Positions.Head;
         WriteNow(node);
-        foreach (var peer in _nodes) peer.CommitSome(_random.Next(2));
+        foreach (var peer in _nodes) peer.CommitSome(Chance.Next(2));
         WroteAboveLostWrites = node.Engine.Positions.Head > kept
             && _nodes.Exists(peer => peer != node && peer.Engine.Positions.Through.GetValueOrDefault(node.Self) > kept);
     }
@@ -199,21 +138,21 @@ internal sealed class ReplicationWorld
     /// <summary>A node trims what nobody has yet, and is gone for good while the first rows of its copy wait for a receiver's writer.</summary>
     public void LoseSourceOfUnwrittenCopy()
     {
-        var source = _nodes[_random.Next(_nodes.Count)];
-        foreach (var session in _sessions.Where(session => session.Sender == source).ToList()) session.Close("cut");
+        var source = _nodes[Chance.Next(_nodes.Count)];
+        foreach (var session in Sessions.Where(session => session.Sender == source).ToList()) session.Close("cut");
         WriteNow(source);
         source.Trim(source.Engine.Positions.Head);
         source.CommitSome(int.MaxValue);
-        for (var i = 0; i < 5_000 && !_sessions.Exists(session => session.Sender == source && session.HasUnwrittenCopy); i++) Move();
+        for (var i = 0; i < 5_000 && !Sessions.Exists(session => session.Sender == source && session.HasUnwrittenCopy); i++) Move();
         LoseOne(source);
     }
 
     /// <summary>A node that nobody will ever hear of again, with all that it alone had.</summary>
     public void LoseOne(SimulatedNode? gone = null)
     {
-        gone ??= _flows?.TakenInParts ?? _nodes[_random.Next(_nodes.Count)];
+        gone ??= Flows?.TakenInParts ?? _nodes[Chance.Next(_nodes.Count)];
         Note($"{gone.Self} is gone for good");
-        foreach (var session in _sessions.Where(session => session.Receiver == gone || session.Sender == gone).ToList()) session.Close("gone");
+        foreach (var session in Sessions.Where(session => session.Receiver == gone || session.Sender == gone).ToList()) session.Close("gone");
         _nodes.Remove(gone);
         _lost = true;
     }
@@ -226,7 +165,7 @@ internal sealed class ReplicationWorld
             Run(stepsApart);
             return node.Backup();
         });
-        foreach (var session in _sessions.ToList()) session.Close("stopped");
+        foreach (var session in Sessions.ToList()) session.Close("stopped");
         foreach (var (node, backup) in _nodes.Zip(backups)) node.Restore(backup);
     }
 
@@ -234,13 +173,13 @@ internal sealed class ReplicationWorld
     {
         // Those that are left hear of each other from neighbours alone.
         foreach (var link in _links.Keys.ToList()) _links[link] = !_lost || _nodes.FindIndex(node => node.Index == link.High) - _nodes.FindIndex(node => node.Index == link.Low) == 1;
-        foreach (var session in _sessions.Where(session => !IsLinked(session.Receiver, session.Sender)).ToList()) session.Close("link down");
-        _flows?.OpenAll();
+        foreach (var session in Sessions.Where(session => !IsLinked(session.Receiver, session.Sender)).ToList()) session.Close("link down");
+        Flows?.OpenAll();
         Residency?.Heal();
         Expiry?.Heal();
         for (var i = 0; i < 60_000; i++)
         {
-            Time += _random.Next(3);
+            Time += Chance.Next(3);
             Move();
             if (i % 200 == 0 && IsQuiet() && Differences() is null)
             {
@@ -257,7 +196,7 @@ internal sealed class ReplicationWorld
         }
 
         why = Differences() ?? "the sessions do not come to rest";
-        why += "\n" + string.Join('\n', _sessions) + "\n" + string.Join('\n', _nodes.Select(Describe)) + "\n" + string.Join('\n', _notes.TakeLast(40));
+        why += "\n" + string.Join('\n', Sessions) + "\n" + string.Join('\n', _nodes.Select(Describe)) + "\n" + LastNotes;
         return false;
     }
 
@@ -280,7 +219,7 @@ internal sealed class ReplicationWorld
         // What heals takes a new incarnation where own writes came back: then the sessions begin anew.
         for (var i = 0; i < 20_000; i++)
         {
-            Time += _random.Next(3);
+            Time += Chance.Next(3);
             Move();
         }
 
@@ -301,19 +240,19 @@ internal sealed class ReplicationWorld
 
     private void Step()
     {
-        Time += _random.Next(3);
-        var node = _nodes[_random.Next(_nodes.Count)];
+        Time += Chance.Next(3);
+        var node = _nodes[Chance.Next(_nodes.Count)];
 
         // Values are given up only when changes have arrived, so nodes get more done between two events.
-        for (var i = Residency is null ? 0 : _random.Next(60); i > 0; i--) Move();
-        switch (_random.Next(1000))
+        for (var i = Residency is null ? 0 : Chance.Next(60); i > 0; i--) Move();
+        switch (Chance.Next(1000))
         {
             case < 120: Write(node); break;
             case < 135: Toggle(); break;
             case < 145: Kill(node); break;
             case < 155 when Residency is not { Settles: true }: Trim(node); break;
-            case < 165 when _sessions.Count > 0: _sessions[_random.Next(_sessions.Count)].Close("cut"); break;
-            case < 195 when _flows is not null: _flows.Change(); break;
+            case < 165 when Sessions.Count > 0: Sessions[Chance.Next(Sessions.Count)].Close("cut"); break;
+            case < 195 when Flows is not null: Flows.Change(); break;
             case < 170 when _drops && node.Engine.Catalog.Find(Table) is null: Make(node, Table); break;
             case < 170 when _drops: Drop(node, Table); break;
             default: Move(); break;
@@ -322,30 +261,28 @@ internal sealed class ReplicationWorld
 
     private void Move()
     {
-        _flows?.Tell(_sessions);
+        Flows?.Tell(Sessions);
         Residency?.Move();
         Expiry?.Move();
-        var (receiver, sender) = (_nodes[_random.Next(_nodes.Count)], _nodes[_random.Next(_nodes.Count)]);
-        if (receiver.HasCommits && _random.Next(3) == 0) receiver.CommitSome(_random.Next(1, 5));
+        var (receiver, sender) = (_nodes[Chance.Next(_nodes.Count)], _nodes[Chance.Next(_nodes.Count)]);
+        if (receiver.HasCommits && Chance.Next(3) == 0) receiver.CommitSome(Chance.Next(1, 5));
         if (receiver == sender || !IsLinked(receiver, sender)) return;
-        var session = _sessions.FirstOrDefault(each => each.Receiver == receiver && each.Sender == sender);
+        var session = Sessions.FirstOrDefault(each => each.Receiver == receiver && each.Sender == sender);
         if (session is not null)
         {
-            session.Step(_random.Next(10));
+            session.Step(Chance.Next(10));
             return;
         }
 
-        session = new SimulatedSession(this, ++_ids, receiver, sender);
-        _sessions.Add(session);
-        session.Open();
+        Dial(receiver, sender);
     }
 
     private void Write(SimulatedNode node)
     {
-        var table = _flows is null || _random.Next(2) == 0 ? Table : Other;
+        var table = Flows is null || Chance.Next(2) == 0 ? Table : Other;
         if (node.Engine.Catalog.Find(table) is null) return;
         var writes = ImmutableArray.CreateBuilder<LocalWrite>();
-        foreach (var key in Enumerable.Range(0, 12).OrderBy(_ => _random.Next()).Take(_random.Next(1, 4)))
+        foreach (var key in Enumerable.Range(0, 12).OrderBy(_ => Chance.Next()).Take(Chance.Next(1, 4)))
         {
             var change = _changes.Next();
             var mode = change.Kind switch { ChangeKind.Delete => WriteMode.Delete, ChangeKind.Put => WriteMode.Put, _ => WriteMode.Patch };
@@ -365,10 +302,10 @@ internal sealed class ReplicationWorld
 
     private void Toggle()
     {
-        var link = _links.Keys.ElementAt(_random.Next(_links.Count));
+        var link = _links.Keys.ElementAt(Chance.Next(_links.Count));
         _links[link] = !_links[link];
         if (_links[link]) return;
-        foreach (var session in _sessions.Where(session => Between(session, link)).ToList()) session.Close("link down");
+        foreach (var session in Sessions.Where(session => Between(session, link)).ToList()) session.Close("link down");
     }
 
     private static bool Between(SimulatedSession session, (int Low, int High) link) =>
@@ -377,8 +314,8 @@ internal sealed class ReplicationWorld
     private void Kill(SimulatedNode node)
     {
         Note($"{node.Self} is killed");
-        foreach (var session in _sessions.Where(session => session.Receiver == node || session.Sender == node).ToList()) session.Close("killed");
-        node.Kill(node.Unsynced == 0 ? 0 : _random.Next(node.Unsynced + 1));
+        foreach (var session in Sessions.Where(session => session.Receiver == node || session.Sender == node).ToList()) session.Close("killed");
+        node.Kill(node.Unsynced == 0 ? 0 : Chance.Next(node.Unsynced + 1));
         Residency?.Killed(node);
     }
 
@@ -387,14 +324,14 @@ internal sealed class ReplicationWorld
         // What was written to a table whose birth the node has not heard of yet is not trimmed within days.
         if (_drops && node.Engine.Catalog.Find(Table) is null) return;
         var log = node.Engine.ReadLog(0, int.MaxValue).Transactions;
-        if (log.Length > 3) node.Trim(log[_random.Next(log.Length - 1)].Position);
+        if (log.Length > 3) node.Trim(log[Chance.Next(log.Length - 1)].Position);
     }
 
-    private bool IsLinked(SimulatedNode one, SimulatedNode other) => _links[(Math.Min(one.Index, other.Index), Math.Max(one.Index, other.Index))];
+    private bool IsLinked(SimulatedMember one, SimulatedMember other) => _links[(Math.Min(one.Index, other.Index), Math.Max(one.Index, other.Index))];
 
     private bool IsQuiet() =>
-        _sessions.Count == (_lost ? 2 * (_nodes.Count - 1) : _nodes.Count * (_nodes.Count - 1)) && _sessions.All(session => session.IsIdle) && _nodes.All(node => !node.HasCommits && node.Engine.Positions.Copy is null)
-        && _flows?.IsTold != false;
+        Sessions.Count == (_lost ? 2 * (_nodes.Count - 1) : _nodes.Count * (_nodes.Count - 1)) && Sessions.All(session => session.IsIdle) && _nodes.All(node => !node.HasCommits && node.Engine.Positions.Copy is null)
+        && Flows?.IsTold != false;
 
     private string? Differences()
     {

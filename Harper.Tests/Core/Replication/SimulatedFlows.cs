@@ -9,16 +9,16 @@ namespace Harper.Tests.Core.Replication;
 /// </summary>
 internal sealed class SimulatedFlows(Random random, IReadOnlyList<SimulatedNode> nodes, IReadOnlyList<TableName> tables)
 {
-    private readonly Dictionary<(SimulatedNode Receiver, SimulatedNode Sender), Flow> _flows = [];
+    private readonly Dictionary<(SimulatedMember Receiver, SimulatedMember Sender), Flow> _flows = [];
 
     public bool IsTold => _flows.Values.All(flow => flow.Wanted == flow.AtReceiver && flow.Wanted == flow.AtSender);
 
     /// <summary>Each of the others takes one table of what this node has, always the same one, or none, and may have what the others take from them alone.</summary>
     public SimulatedNode? TakenInParts { get; init; }
 
-    public TableFilter AtReceiver(SimulatedNode receiver, SimulatedNode sender) => Of(receiver, sender).AtReceiver;
+    public TableFilter AtReceiver(SimulatedMember receiver, SimulatedMember sender) => Of(receiver, sender).AtReceiver;
 
-    public TableFilter AtSender(SimulatedNode receiver, SimulatedNode sender) => Of(receiver, sender).AtSender;
+    public TableFilter AtSender(SimulatedMember receiver, SimulatedMember sender) => Of(receiver, sender).AtSender;
 
     public void Change()
     {
@@ -64,7 +64,7 @@ internal sealed class SimulatedFlows(Random random, IReadOnlyList<SimulatedNode>
         }
     }
 
-    private Flow Of(SimulatedNode receiver, SimulatedNode sender)
+    private Flow Of(SimulatedMember receiver, SimulatedMember sender)
     {
         if (_flows.TryGetValue((receiver, sender), out var flow)) return flow;
         var part = receiver.Index % (tables.Count + 1);

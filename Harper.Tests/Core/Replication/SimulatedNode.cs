@@ -5,36 +5,37 @@ using Harper.Core.Reading;
 using Harper.Core.Sessions;
 using Harper.Core.Storage.Memory;
 using Harper.Core.TransactionLog;
+using Xunit;
 
 namespace Harper.Tests.Core.Replication;
 
-/// <summary>A node of a simulated cluster: the real engine over a disk in memory, a queue of commits, a clock that is wrong.</summary>
-internal sealed class SimulatedNode : IDatabaseHandle
+/// <summary>A node of ours in a simulated cluster: the real engine over a disk in memory, and a queue of commits.</summary>
+internal sealed class SimulatedNode : SimulatedMember, IDatabaseHandle
 {
-    private readonly ReplicationWorld _world;
+    private readonly SimulatedNetwork _world;
     private readonly Queue<(CommitRequest Request, Action<CommitResult> Answer)> _commits = new();
     private readonly List<double> _holds = [];
     private readonly EngineSettings _settings;
     private MemoryStore _store = new();
+    private bool _commitsAtOnce;
 
     /// <param name="clocksApart">By how much clocks may differ; null: as in a real node.</param>
-    public SimulatedNode(ReplicationWorld world, int index, double skew, bool sync, double? clocksApart = null)
+    public SimulatedNode(SimulatedNetwork world, int index, double skew, bool sync, double? clocksApart = null) : base(world, index, skew)
     {
         _world = world;
-        Self = new NodeName($"127.0.0.{index + 2}");
-        Index = index;
-        Skew = skew;
         _settings = EngineSettings.Default with { Sync = sync, MaxClockAheadMs = clocksApart ?? EngineSettings.Default.MaxClockAheadMs };
         Engine = Open();
     }
 
-    public int Index { get; }
+    public override PeerKind Kind => PeerKind.Ours;
 
-    public NodeName Self { get; }
+    /// <summary>Grows with each commit group, so that a stream knows when there may be news.</summary>
+    public long Commits { get; private set; }
 
-    public double Skew { get; }
+    public Dictionary<NodeName, V5Handover> Handovers { get; } = [];
 
-    public double Now => _world.Time + Skew;
+    /// <summary>What its sessions wrote to the log as warnings.</summary>
+    public List<string> Warnings { get; } = [];
 
     public DatabaseEngine Engine { get; private set; }
 
@@ -48,6 +49,24 @@ internal sealed class SimulatedNode : IDatabaseHandle
 
     public event Action<IDatabaseHandle>? SchemaChanged;
 
+    public override IReceivingEnd Dial(SimulatedSession session) => new OurReceivingEnd(session, this);
+
+    public override ISendingEnd Accept(SimulatedSession session) => new OurSendingEnd(session, this);
+
+    public void Warn(string text)
+    {
+        Warnings.Add(text);
+        _world.Note(text);
+    }
+
+    /// <summary>Runs code that would wait for the writer or the log, so that it goes on in this very step.</summary>
+    public void WithoutWaiting(Func<Task> waits)
+    {
+        _commitsAtOnce = true;
+        Assert.True(waits().IsCompletedSuccessfully, "the code failed, or waits for something that the simulation does not run");
+        _commitsAtOnce = false;
+    }
+
     public SessionMoment Moment() => new(Now, Engine.Positions, Engine.Catalog);
 
     public void Enqueue(CommitRequest request, Action<CommitResult> answer) => _commits.Enqueue((request, answer));
@@ -59,7 +78,8 @@ internal sealed class SimulatedNode : IDatabaseHandle
         while (group.Count < most && _commits.TryDequeue(out var next)) group.Add(next);
         if (group.Count == 0) return;
         var outcome = Engine.Commit([.. group.Select(each => each.Request)], Now);
-        _world.Residency?.Logged(this, outcome.Logged);
+        Commits++;
+        _world.Logged(this, outcome.Logged);
         for (var i = 0; i < group.Count; i++)
         {
             if (ReplicationTrace.IsOn) ReplicationTrace.Write(_world.Time, Self, group[i].Request, outcome.Results[i]);
@@ -68,7 +88,7 @@ internal sealed class SimulatedNode : IDatabaseHandle
 
         if (!outcome.SchemaChanged) return;
         SchemaChanged?.Invoke(this);
-        _world.SchemaChanged(this);
+        _world.TellSenders(this, new SendingEvent.SchemaChanged(Name));
     }
 
     /// <summary>Killed: what waits is gone; without syncing also the newest of what was written.</summary>
@@ -76,6 +96,7 @@ internal sealed class SimulatedNode : IDatabaseHandle
     {
         _commits.Clear();
         _holds.Clear();
+        Handovers.Clear();
         SchemaChanged = null;
         Coordination = CopyCoordination.Empty;
         if (!_settings.Sync) _store.LosePower(surviving);
@@ -101,6 +122,7 @@ internal sealed class SimulatedNode : IDatabaseHandle
 
     public Task<CommitResult> CommitAsync(CommitRequest request)
     {
+        if (_commitsAtOnce) return Task.FromResult(Engine.Commit([request], Now).Results[0]);
         var answer = new TaskCompletionSource<CommitResult>();
         Enqueue(request, result => answer.SetResult(result));
         return answer.Task;
@@ -110,7 +132,8 @@ internal sealed class SimulatedNode : IDatabaseHandle
 
     public LogStretch ReadLog(double after, int maxBytes) => Engine.ReadLog(after, maxBytes);
 
-    public Task WaitForLogAsync(double after, CancellationToken cancellation) => throw new InvalidOperationException("the simulation does not wait");
+    public Task WaitForLogAsync(double after, CancellationToken cancellation) =>
+        _commitsAtOnce ? Task.CompletedTask : throw new InvalidOperationException("the simulation does not wait");
 
     public IDisposable HoldLog(double after)
     {
