@@ -10,6 +10,7 @@ using Harper.Core.Identity;
 using Harper.Core.Reading;
 using Harper.Core.Sessions;
 using Harper.Core.TransactionLog;
+using Harper.Core.Transactions;
 using Harper.Core.Values;
 using Harper.Core.Wire.Control;
 using Harper.Core.Wire.Dictionaries;
@@ -290,7 +291,7 @@ internal sealed class SubscriptionPump
         foreach (var held in stretch.Transactions)
         {
             var transaction = held.Entry.Transaction;
-            var passing = transaction.Changes.RemoveAll(change => !LocalTables.MayPass(view.Catalog, change.Table, plan.Filter));
+            var passing = transaction.Changes.RemoveAll(change => change.Kind == ChangeKind.Message || !LocalTables.MayPass(view.Catalog, change.Table, plan.Filter));
             if ((passing.IsEmpty && !transaction.Changes.IsEmpty) || transaction.Stamp.Version <= plan.Since) continue;
             foreach (var piece in view.ReadBlobs(transaction.Stamp).Concat(view.ReadContents(transaction))) _changes.AppendBlob(piece, _messages);
             _changes.AppendHeld(held with { Entry = held.Entry with { Transaction = transaction with { Changes = passing } } }, _messages);
@@ -383,8 +384,10 @@ internal sealed class SubscriptionPump
             if (isOurs) AppendBlobs(transaction);
             if (_changes.CarriesTraces) _database.Meter?.Traces?.Announce(_database.Name, transaction.Stamp, _messages);
             var last = isStated && drained && i == selected.Send.Length - 1 && !selected.Skipped;
-            _changes.Append(transaction, catalog, last && !isOurs ? selected.Passed : null, _messages);
-            if (last && !isOurs) _stated = selected.Passed;
+            // An original cannot know a message again, so it must never ask from before one that it has.
+            double? stated = isOurs ? null : last ? selected.Passed : isStated && transaction.Changes.Any(static logged => logged.IsMessage) ? transaction.Position : null;
+            _changes.Append(transaction, catalog, stated, _messages);
+            _stated = stated ?? _stated;
         }
 
         _changes.Flush(_messages);

@@ -53,6 +53,9 @@ public abstract record CommitRequest
         /// counts as received only with the last of them.
         /// </summary>
         public bool IsPiece { get; init; }
+
+        /// <summary>The run that brought the messages of the transaction; null: it has none, or cannot come twice.</summary>
+        internal Messages.MessageRun? Run { get; init; }
     }
 
     /// <summary>Rows of a base copy, merged by their true stamps, not logged (rules 9, 21, 22). Empty when only the cursor moves.</summary>

@@ -50,6 +50,8 @@ internal sealed class DatabaseState(DatabaseName name, NodeName self, IOrderedSt
 
     public ReplicationPositions Positions { get; set; } = new() { Incarnation = Guid.Empty, Head = 0 };
 
+    public HeardMessages Heard => field ??= new HeardMessages(Positions.Head, !Positions.Cursors.IsEmpty);
+
     public OwnWriteClaims OwnWriteClaims { get; set; } = OwnWriteClaims.None;
 
     /// <summary>The last row that the running copy brought to this process. The stored cursor may stand before it.</summary>

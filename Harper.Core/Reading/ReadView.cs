@@ -83,7 +83,9 @@ internal sealed class ReadView(DatabaseState state, DatabaseCatalog catalog, ISt
     public BlobPart? ReadBlob(string file, long offset) => BlobContents.Read(snapshot, file, offset);
 
     public ReadOnlyMemory<byte> ReadProperties(TableDefinition table, in VisibleRecord record) =>
-        state.Format < MetaKeys.MessageFormat ? default : KeptProperties.Read(snapshot, table.Id, record.Key, record.Version);
+        state.Format < MetaKeys.MessageFormat || state.ById.GetValueOrDefault(table.Id) is null or { HasProperties: false }
+            ? default
+            : KeptProperties.Read(snapshot, table.Id, record.Key, record.Version);
 
     public bool HasBlobs => state.Blobs.Any;
 

@@ -30,6 +30,9 @@ public static class WireCapabilities
     /// <summary>The sender says with PATIENCE when few confirmations are enough.</summary>
     public const string Patience = "patience-1";
 
+    /// <summary>The node takes published messages. An earlier version drops them, but would take one with a blob for a put.</summary>
+    internal const string Messages = "messages-1";
+
     /// <summary>Everything that this version announces.</summary>
-    public static readonly System.Collections.Immutable.ImmutableArray<string> All = [Batches, Parts, Credit, Vectors, Held, Traces, Holders, Patience];
+    public static readonly System.Collections.Immutable.ImmutableArray<string> All = [Batches, Parts, Credit, Vectors, Held, Traces, Holders, Patience, Messages];
 }

@@ -3,6 +3,7 @@ using Harper.Actors.Data;
 using Harper.Actors.Databases;
 using Harper.Core.Json;
 using Harper.Core.Keys;
+using Harper.Core.Messages;
 using Harper.Core.Residency;
 using Harper.Core.TransactionLog;
 using Harper.Core.Transactions;
@@ -73,6 +74,7 @@ internal sealed class LogAnswer(IDatabaseHandle database, LogArguments arguments
     private string OperationOf(in Change change) => change switch
     {
         { Kind: ChangeKind.Delete } => "delete",
+        { Kind: ChangeKind.Message } => "message",
         _ when IsByKey => "upsert",
         { Operation: OriginatingOperation.Insert } => "insert",
         { Operation: OriginatingOperation.Update } => "update",
@@ -99,6 +101,7 @@ internal sealed class LogAnswer(IDatabaseHandle database, LogArguments arguments
         foreach (var change in changes)
         {
             if (change.Change.Kind == ChangeKind.Delete) json.WriteNullValue();
+            else if (change.Change.Kind == ChangeKind.Message) Message.Of(change.Change.Value).WriteJson(json, readable);
             else if (readable is not null) JsonRecordWriter.Write(change.Change.Value, readable, json);
             else JsonRecordWriter.Write(Placement.Hide(change.Change.Value), json);
         }

@@ -1,5 +1,6 @@
 using Harper.Actors.Databases;
 using Harper.Core.Identity;
+using Harper.Core.Messages;
 using Harper.Core.TransactionLog;
 
 namespace Harper.Actors.Operations.Logs;
@@ -22,7 +23,7 @@ internal static class LogWalk
             foreach (var transaction in stretch.Transactions)
             {
                 if (transaction.Stamp.Version < from || transaction.Stamp.Version > to) continue;
-                var changes = transaction.Changes.Where(change => change.IsApplied && change.Change.Table == table).ToList();
+                var changes = transaction.Changes.Where(change => change.Change.Table == table && IsShown(change)).ToList();
                 if (changes.Count > 0) yield return new TableTransaction(transaction, changes);
             }
 
@@ -30,4 +31,6 @@ internal static class LogWalk
             after = stretch.ReadThrough;
         }
     }
+
+    private static bool IsShown(in LoggedChange logged) => logged.IsApplied || (logged.IsMessage && !Message.Of(logged.Change.Value).IsNote);
 }

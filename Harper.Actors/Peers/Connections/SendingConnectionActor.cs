@@ -74,6 +74,7 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
             services.Self, capabilities.Contains(WireCapabilities.Batches), capabilities.Contains(WireCapabilities.Parts), held: capabilities.Contains(WireCapabilities.Held))
         {
             CarriesTraces = capabilities.Contains(WireCapabilities.Traces), CarriesPatience = capabilities.Contains(WireCapabilities.Patience),
+            SkipsMessages = capabilities.Contains(WireCapabilities.Batches) && !capabilities.Contains(WireCapabilities.Messages),
         };
         _credit = new CreditGate(capabilities.Contains(WireCapabilities.Credit));
         var isReplicated = services.Replicated().Includes(name) || !connection.Sends.IsNone;

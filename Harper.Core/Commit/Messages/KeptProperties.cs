@@ -1,7 +1,9 @@
 using System.Buffers.Binary;
 using Harper.Core.Keys;
 using Harper.Core.Messages;
+using Harper.Core.Reading;
 using Harper.Core.Records;
+using Harper.Core.Schema;
 using Harper.Core.Storage;
 using Harper.Core.Storage.Layout;
 using Harper.Core.Transactions;
@@ -28,6 +30,25 @@ internal sealed class KeptProperties(CommitGroup group)
         return snapshot.TryGet(Family.Index, KeyOf(table, key), value) && BinaryPrimitives.ReadDoubleBigEndian(value.Written) == version
             ? value.Written[sizeof(double)..].ToArray()
             : default(ReadOnlyMemory<byte>);
+    }
+
+    /// <summary>The note that follows a row in a copy between ours; null: the row has no properties.</summary>
+    public static CopiedChange? NoteOf(IReadView view, TableDefinition table, RecordKey key, Row row)
+    {
+        if (view.ReadProperties(table, new VisibleRecord(key, row.Value, row.Latest.Version, null)) is not { IsEmpty: false } properties) return null;
+        var note = Message.NoteOn(table.Name, new RecordKey(key.Span.ToArray()), properties.Span);
+        return new CopiedChange(new Change(table.Name, note.Key, ChangeKind.Message, note.Value), row.Latest);
+    }
+
+    /// <summary>Takes the notes out of a chunk of a copy, and returns its rows.</summary>
+    public static CommitRequest.CopyChunk TakeFrom(CommitGroup group, CommitRequest.CopyChunk chunk)
+    {
+        var rows = chunk.Changes.RemoveAll(static copied => copied.Change.Kind == ChangeKind.Message);
+        if (rows.Length == chunk.Changes.Length) return chunk;
+        group.HasMessages = true;
+        foreach (var (note, stamp) in chunk.Changes.Where(static copied => copied.Change.Kind == ChangeKind.Message))
+            if (TableChanges.FindOrMake(group, note.Table) is not null) group.Properties.Add(note, stamp);
+        return chunk with { Changes = rows };
     }
 
     /// <summary>Takes the properties if the message is a note.</summary>

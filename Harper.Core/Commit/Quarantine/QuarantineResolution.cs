@@ -195,6 +195,7 @@ internal static class QuarantineResolution
     /// </summary>
     private static bool Put(CommitGroup group, StoredQuarantine stored, Keys.RecordKey? copiedRow)
     {
+        group.HasMessages |= stored.Entry.Transaction.Changes.Any(static change => change.Kind == ChangeKind.Message);
         var key = new ByteBuilder(32);
         QuarantineCodec.WriteKey(key, stored.Entry.Transaction.Stamp, group.State.Origins, copiedRow);
         var value = new ByteBuilder(1024);

@@ -17,6 +17,7 @@ internal static class CopyResolution
 {
     public static CommitResult Resolve(CommitGroup group, CommitRequest.CopyChunk request)
     {
+        request = KeptProperties.TakeFrom(group, request);
         CopySweep.Run(group, request);
 
         // The copy before this one was cut, and may have had another source.

@@ -16,6 +16,11 @@ internal static class RemoteResolution
     public static CommitResult Resolve(CommitGroup group, CommitRequest.Remote request)
     {
         if (request.HasBlobs) request = request with { Transaction = WithContents(group, request) };
+        return request.Run is { IsUnversioned: true } ? MessageResolution.Unversioned(group, request) : Merge(group, request);
+    }
+
+    public static CommitResult Merge(CommitGroup group, CommitRequest.Remote request)
+    {
         var transaction = request.Transaction;
         var (version, origin) = transaction.Stamp;
         if (!double.IsFinite(version) || version <= 0)
@@ -51,11 +56,13 @@ internal static class RemoteResolution
         var logged = changes.ApplyAll(transaction.Stamp, out var changed);
         var inOrder = !double.IsNaN(previous);
         RepeatedChanges.OnApplied(group, changes, transaction.Stamp, request, inOrder, changed);
+        var isHeard = changes.HasMessages && MessageResolution.Sift(group, transaction.Stamp, request, inOrder, ref logged);
         changes.KeepMessages(transaction.Stamp);
-        if (inOrder || changed) group.Log(transaction.Stamp, previous, transaction.User, logged);
+        if (inOrder || changed || isHeard) group.Log(transaction.Stamp, previous, transaction.User, logged);
+        if (isHeard) MessageResolution.Logged(group, transaction.Stamp.Origin, request, inOrder);
         if (inOrder) AdvanceThrough(group, transaction.Stamp, request?.Under);
         else if (changed) Saw(group, transaction.Stamp);
-        return changed || inOrder;
+        return changed || inOrder || isHeard;
     }
 
     /// <summary>Raises the origin's version. Tables whose changes a filter kept out on the way no longer count as complete up to it.</summary>

@@ -19,11 +19,13 @@ public readonly record struct Intake(Transaction Transaction, int Dropped, strin
     /// <summary>Some values refer to blobs, whose content comes separately.</summary>
     public bool HasBlobs { get; init; }
 
+    internal bool HasMessages { get; init; }
+
     public static Intake Of(ReceivingContext context, DatabaseCatalog catalog, ReceivedTransaction received)
     {
         var dropped = 0;
         string? problem = null;
-        var (plain, hasBlobs) = (true, false);
+        var (plain, hasBlobs, hasMessages) = (true, false, false);
         foreach (ref readonly var change in received.Changes.AsSpan())
         {
             if (!Passes(context, catalog, change.Change.Table))
@@ -31,7 +33,8 @@ public readonly record struct Intake(Transaction Transaction, int Dropped, strin
                 if (LocalTables.IsLocal(context.Database, change.Change.Table)) dropped++;
                 plain = false;
             }
-            else if (change.Kind == ReceivedKind.Blobs) hasBlobs = true;
+            else if (change.Kind is ReceivedKind.Blobs or ReceivedKind.Message)
+                (hasBlobs, hasMessages) = (hasBlobs || change.Kind == ReceivedKind.Blobs, hasMessages || change.Change.Kind == ChangeKind.Message);
             else if (change.Kind != ReceivedKind.Change)
             {
                 plain = false;
@@ -41,8 +44,9 @@ public readonly record struct Intake(Transaction Transaction, int Dropped, strin
 
         var changes = ImmutableArray.CreateBuilder<Change>(received.Changes.Length);
         foreach (ref readonly var change in received.Changes.AsSpan())
-            if (plain || (change.Kind is ReceivedKind.Change or ReceivedKind.Blobs && Passes(context, catalog, change.Change.Table))) changes.Add(change.Change);
-        return new Intake(new Transaction(received.Stamp, received.User, changes.DrainToImmutable()), dropped, problem) { HasBlobs = hasBlobs };
+            if (plain || (change.Kind is ReceivedKind.Change or ReceivedKind.Blobs or ReceivedKind.Message && Passes(context, catalog, change.Change.Table)))
+                changes.Add(change.Change);
+        return new Intake(new Transaction(received.Stamp, received.User, changes.DrainToImmutable()), dropped, problem) { HasBlobs = hasBlobs, HasMessages = hasMessages };
     }
 
     /// <summary>Sets the whole transaction aside, with everything that could be read of it. Values that cannot be decoded are kept as raw bytes.</summary>
@@ -71,7 +75,7 @@ public readonly record struct Intake(Transaction Transaction, int Dropped, strin
 
     private static HeldKind KindOf(ReceivedKind kind) => kind switch
     {
-        ReceivedKind.Change => HeldKind.Plain,
+        ReceivedKind.Change or ReceivedKind.Message => HeldKind.Plain,
         ReceivedKind.Blobs => HeldKind.Blobs,
         ReceivedKind.Invalidate => HeldKind.Invalidate,
         ReceivedKind.Relocate => HeldKind.Relocate,

@@ -4,6 +4,7 @@ using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Membership;
 using Harper.Core.Positions;
+using Harper.Core.Transactions;
 using Harper.Core.Wire.Control;
 using Harper.Core.Wire.Data;
 
@@ -242,7 +243,7 @@ internal static class ReceivingData
                 var at = (received.Change.Table, received.Change.Key);
                 if (last != at) complete = last;
                 last = at;
-                if (received.Kind is ReceivedKind.Stub or ReceivedKind.Ignored or ReceivedKind.Message) continue;
+                if (received.Kind is ReceivedKind.Stub or ReceivedKind.Ignored || (received.Change.Kind == ChangeKind.Message && !step.State.IsOurs)) continue;
                 if (!Intake.Passes(context, step.Moment.Catalog, received.Change.Table))
                 {
                     if (LocalTables.IsLocal(context.Database, received.Change.Table)) dropped++;
@@ -252,7 +253,7 @@ internal static class ReceivingData
                 // Only what originals send is checked here. Ours leave out old rows themselves, and send a row as several changes, of which some may be older
                 // than the row.
                 if (!step.State.IsOurs && received.Stamp.Version <= cursor.Since) continue;
-                if (received.Kind == ReceivedKind.Change) changes.Add(new CopiedChange(received.Change, received.Stamp));
+                if (received.Kind is ReceivedKind.Change or ReceivedKind.Message) changes.Add(new CopiedChange(received.Change, received.Stamp));
                 else if (received.Kind == ReceivedKind.Blobs) ReceivingBlobs.OnRow(step, transaction with { Stamp = received.Stamp, Changes = [received] });
                 else
                 {
@@ -332,13 +333,14 @@ internal static class ReceivingData
             return;
         }
 
-        // This node must not assign a version that another node has seen already (rule 16).
-        if (transaction.Stamp.Origin == context.Self && transaction.Stamp.Version > PeerMarks.Known(step.Moment.Positions, context.Self))
+        // This node must not assign a version that another node has seen already (rule 16). The version of a message from 4.7 may be anybody's.
+        var run = intake.HasMessages ? state.Run : null;
+        if (transaction.Stamp.Origin == context.Self && run is not { IsUnversioned: true } && transaction.Stamp.Version > PeerMarks.Known(step.Moment.Positions, context.Self))
             step.Apply(new CommitRequest.OwnWritesAhead(transaction.Stamp.Version, null) { Claimant = context.Peer }, null);
         step.Apply(new CommitRequest.Remote(intake.Transaction, transaction.Previous, context.Peer, !isOurs, issuer)
         {
             Under = state.Passing.Under(transaction.Stamp.Origin), HasBlobs = intake.HasBlobs && ReceivingBlobs.Claim(step, transaction) is not null,
-            IsPiece = transaction.IsPiece,
+            IsPiece = transaction.IsPiece, Run = run,
         }, position, bytes);
     }
 

@@ -80,6 +80,7 @@ internal static class ReceivingFrames
     private static void OnMap(ReceivingSteps step, ControlFrame.NodeNameToIdMap map)
     {
         if (!step.State.CopyEnding) step.State = step.State with { AwaitsReread = false };
+        step.State = step.State with { Run = step.State.AskedRun?.Again() };
         Answered(step);
         RelayedOrigins.OnMap(step, map);
         if (step.State.IsOurs) CoveredOrigins.OnMap(step, map);

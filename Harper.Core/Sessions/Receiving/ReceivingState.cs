@@ -246,6 +246,11 @@ public sealed record ReceivingState
     /// <summary>The position to store and confirm once nothing waits for blobs any more.</summary>
     public double? Withheld { get; init; }
 
+    /// <summary>The run that the last request asks for, and the one that is coming. A map of origins stands between two runs.</summary>
+    internal Messages.MessageRun? AskedRun { get; init; }
+
+    internal Messages.MessageRun? Run { get => field ?? AskedRun; init; }
+
     public SessionClose? End { get; init; }
 
     public bool IsOurs => Kind == PeerKind.Ours;

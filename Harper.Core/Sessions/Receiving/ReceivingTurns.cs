@@ -175,6 +175,8 @@ internal static class ReceivingTurns
             Excluded = [.. request.ExcludedNodes],
             OwnTables = LocalTables.Declared(moment.Catalog),
             HasRequested = true,
+            Run = state.Run,
+            AskedRun = new Messages.MessageRun(state.Kind == PeerKind.Original4, request.Entries),
             OwnWritesAskedAt = state.Kind == PeerKind.Original4 && (!state.HasRequested || state.OwnWritesAskedAt is not null)
                 && request.Entries.Any(entry => entry.Name == context.Self) || asksV5 ? moment.Now : null,
             CopyWanted = false,

@@ -161,6 +161,7 @@ public static class SendPlanner
         }
 
         if (kind == PeerKind.Original5) plan = PastOwnCopies(plan, self, positions);
+        plan = plan with { HeardTo = SentMessages.HeardTo(self, peer, request, positions) };
         return new SendAnswer.Stream(plan with { After = plan.Starts.IsEmpty ? positions.Head : plan.Starts.Values.Min() });
     }
 
@@ -236,6 +237,8 @@ public static class SendPlanner
     /// <param name="passed">The position up to which the peer has the entries that were logged out of order, which no vector shows.</param>
     private static double ScanStart(SendPlan plan, ReplicationPositions positions, double passed)
     {
+        // The peer has confirmed past the entries of an original that it then read itself, and may have lost that original since.
+        if (positions.Cursors.Keys.Any(plan.Wants)) passed = Math.Max(0, passed - RequestPlanner.RelayOverlapMs);
         var after = passed < positions.UnorderedTo ? passed : positions.Head;
         foreach (var (origin, through) in positions.Through)
         {

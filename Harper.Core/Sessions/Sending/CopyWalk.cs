@@ -49,6 +49,12 @@ public static class CopyWalk
             var before = changes.Count;
             rows++;
             if (row.Latest.Version > since && IsCopied(row, toOurs, view.Now)) bytes += Add(view, table, cursor.Key, row, original, toV5 is not null, changes);
+            if (toOurs && changes.Count > before && KeptProperties.NoteOf(view, table, cursor.Key, row) is { } note)
+            {
+                changes.Add(note);
+                bytes += note.Change.Value.Values.Length;
+            }
+
             if (toV5 is { } raise && changes.Count > before) changes[before] = raise.Of(changes[before], row);
             if (rows < maxRows && bytes < maxBytes) continue;
             return new CopyChunkRead(changes.DrainToImmutable(), new CopyPlace(table.Name, Owned(cursor.Key)), rows, bytes);

@@ -68,6 +68,7 @@ public sealed class LogSelection(SendPlan plan, NodeName self)
 
             var kept = Filter(entry, catalog);
             if (Withheld is not null) kept = kept.RemoveAll(each => Withheld(each.Change));
+            if (Plan.HeardTo?.GetValueOrDefault(origin) is > 0 and var heardTo) kept = SentMessages.Without(kept, entry, heardTo);
             if (kept.IsEmpty && !entry.Changes.IsEmpty)
             {
                 skipped = true;

@@ -18,6 +18,9 @@ public sealed record SendPlan(
     /// <summary>A copy to this node moved its clock to here without an entry. v5 is told so, or it would seem to have been away during that copy.</summary>
     public double Reaches { get; init; }
 
+    /// <inheritdoc cref="SentMessages.HeardTo"/>
+    internal ImmutableDictionary<NodeName, double>? HeardTo { get; init; }
+
     public bool Wants(NodeName origin) => !Excluded.Contains(origin) && (!OnlyStarts || Starts.ContainsKey(origin));
 }
 

@@ -56,11 +56,14 @@ internal readonly struct ChangeDecoder(IncomingDictionary dictionary, int messag
         if (!fromOriginal && (record.Action & AuditAction.FixedExpiry) != 0) change = change.Expiring(ExpiryRule.Bounded(record.ExpiresAt), record.ExpirySource);
         var received = new ReceivedChange(Classify(record), change, stamp) { ResidencyId = record.ResidencyId };
         if (!KeyCodec.IsWellFormed(key.Span)) return Undecodable(received, record, "the key is no key");
-        if (received.Kind is ReceivedKind.Stub or ReceivedKind.Ignored || !record.HasValue) return received;
+        if (received.Kind is ReceivedKind.Stub or ReceivedKind.Ignored || (!record.HasValue && received.Kind != ReceivedKind.Message)) return received;
         try
         {
-            var decoded = WireRecordDecoder.Decode(record.Value.Span, table.Structures, _buffer);
-            received = received with { Change = change with { Value = decoded.Record } };
+            var isOfOriginal = fromOriginal && received.Kind == ReceivedKind.Message;
+            var decoded = isOfOriginal
+                ? WireRecordDecoder.DecodeMessage(record.HasValue ? record.Value.Span : [Token.Null], table.Structures, _buffer)
+                : WireRecordDecoder.Decode(record.Value.Span, table.Structures, _buffer);
+            received = received with { Change = isOfOriginal ? new Change(table.Name, key, change.Kind, decoded.Record) : change with { Value = decoded.Record } };
             return decoded.ContainsBlob || record.HasBlobs
                 ? received with { Kind = ReceivedKind.Blobs, Raw = record.Value.ToArray(), BlobFiles = decoded.BlobFiles }
                 : received;
@@ -86,7 +89,10 @@ internal readonly struct ChangeDecoder(IncomingDictionary dictionary, int messag
     };
 
     private static ChangeKind Kind(in AuditRecord record) =>
-        record.IsTombstone ? ChangeKind.Delete : record.Type is AuditType.Patch or AuditType.Invalidate ? ChangeKind.Patch : ChangeKind.Put;
+        record.IsTombstone ? ChangeKind.Delete
+        : record.Type is AuditType.Patch or AuditType.Invalidate ? ChangeKind.Patch
+        : record.Type == AuditType.Message ? ChangeKind.Message
+        : ChangeKind.Put;
 
     /// <summary>Copies the key, so that a key that is kept does not keep its whole message in memory.</summary>
     private RecordKey Copy(ReadOnlySpan<byte> key)

@@ -36,7 +36,7 @@ public sealed class ContestedTransactions
     /// </summary>
     public bool Sends(LoggedTransaction transaction)
     {
-        var isContested = transaction.Changes.Count(static change => change.IsApplied) is > 1 and < Unconditioned && (_sent.HasOneOf(transaction) || _taken.HasOneOf(transaction));
+        var isContested = transaction.Changes.Count(static change => change.IsTaken) is > 1 and < Unconditioned && (_sent.HasOneOf(transaction) || _taken.HasOneOf(transaction));
         _sent.Add(transaction);
         Count();
         return isContested;

@@ -4,6 +4,7 @@ using System.Collections.Immutable;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
+using Harper.Core.Messages;
 using Harper.Core.Positions;
 using Harper.Core.Records;
 using Harper.Core.Residency;
@@ -122,9 +123,9 @@ public sealed class OutgoingChanges(NodeName self, bool batches, bool parts, lon
         // The buffer gets its final size at once; doubling it step by step would take two or three times the memory.
         if (transaction.Bytes > KeptBytes) _entries = new ArrayBufferWriter<byte>(transaction.Bytes + EntryBytes * transaction.Changes.Length + KeptBytes / 8);
         var apart = !batches && Contested.Sends(transaction);
-        foreach (var logged in transaction.Changes)
+        foreach (var logged in batches ? transaction.Changes : MessagesLast(transaction.Changes))
         {
-            if (!batches && !logged.IsApplied) continue;
+            if (!batches && !logged.IsTaken) continue;
             var before = _entries.WrittenCount;
             Entry(logged.Change, logged.IsStub, logged.Held, transaction.Stamp.Version, origin, batches ? null : transaction.User, catalog, messages);
             if (!batches && before > 0 && _entries.WrittenCount > (apart ? before : maxMessageBytes)) CutBefore(before, transaction.Stamp.Version, messages);
@@ -161,6 +162,9 @@ public sealed class OutgoingChanges(NodeName self, bool batches, bool parts, lon
         Entry(change, isStub: false, hasBlobs ? HeldKind.WithBlobs : HeldKind.None, stamp.Version, _dictionary.Origins.IdOf(stamp.Origin), user: null, catalog, messages);
         if (_entries.WrittenCount >= BatchWriter.AimedAtBytes) EndCopied(messages);
     }
+
+    /// <summary>The peer is one of ours that has not announced <see cref="WireCapabilities.Messages"/>.</summary>
+    internal bool SkipsMessages { get; init; }
 
     public bool CarriesHeld => held && batches;
 
@@ -218,6 +222,12 @@ public sealed class OutgoingChanges(NodeName self, bool batches, bool parts, lon
         in Change change, bool isStub, HeldKind held, double version, int origin, string? user, DatabaseCatalog catalog, ICollection<byte[]> messages)
     {
         if (catalog.FindInLog(change.Table) is not { } definition) return;
+        if (change.Kind == ChangeKind.Message)
+        {
+            if (!isStub && !SkipsMessages) MessageEntry(change, held, version, origin, user, definition, messages);
+            return;
+        }
+
         var hasValue = change.Kind != ChangeKind.Delete && !isStub && held != HeldKind.Relocate;
         if (hasValue && change.Value.Shape.IsReferral)
         {
@@ -247,7 +257,7 @@ public sealed class OutgoingChanges(NodeName self, bool batches, bool parts, lon
         if (isStub) action |= AuditAction.Stub;
         else if (hasValue)
         {
-            action |= change.Kind == ChangeKind.Patch ? AuditAction.PartialValue : AuditAction.FullValue;
+            action |= change.Kind == ChangeKind.Put ? AuditAction.FullValue : AuditAction.PartialValue;
             if (batches && change.IsExpiryFixed) action |= AuditAction.FixedExpiry | ((uint)change.ExpirySource << AuditAction.ExpirySourceShift);
             head = table.HeadOf(shape);
             value = change.Value.Values.Span;
@@ -256,6 +266,23 @@ public sealed class OutgoingChanges(NodeName self, bool batches, bool parts, lon
         AuditRecordWriter.Write(
             _entries, action, origin, definition.Id, change.Key.Span, version, isStub ? null : ExpiryRule.ToSend(change, definition),
             isStub ? OriginatingOperation.None : change.Operation, _user.Write(user), head, value);
+    }
+
+    /// <summary>An original gives the version of a message to a record that is missing, and would then take a put of the same transaction for an old one.</summary>
+    private static ImmutableArray<LoggedChange> MessagesLast(ImmutableArray<LoggedChange> changes) =>
+        changes.Any(static logged => logged.IsMessage) ? [.. changes.OrderBy(static logged => logged.IsMessage)] : changes;
+
+    /// <summary>An original gets the payload alone, and no notes.</summary>
+    private void MessageEntry(in Change change, HeldKind held, double version, int origin, string? user, TableDefinition definition, ICollection<byte[]> messages)
+    {
+        var message = batches ? new Message(change.Value) : Messages.Message.Of(change.Value);
+        if (message.IsNote) return;
+        var shape = message.IsBare ? Shape.Empty : batches ? message.Payload.Shape : message.Payload.Shape.OnOriginals;
+        var table = _dictionary.Prepare(definition, shape, messages);
+        var action = (uint)AuditType.Message | AuditAction.FullValue | (held is HeldKind.Blobs or HeldKind.WithBlobs ? AuditAction.Blobs : 0);
+        AuditRecordWriter.Write(
+            _entries, action, origin, definition.Id, change.Key.Span, version, null, OriginatingOperation.None, _user.Write(user),
+            message.IsBare ? default : table.HeadOf(shape), message.Payload.Values.Span);
     }
 
     private Shape OnOriginals(in Change change)

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Text;
+using Harper.Core.Messages;
 using Harper.Core.Values;
 
 namespace Harper.Core.Wire.Records;
@@ -21,6 +22,23 @@ public static class WireRecordDecoder
         if (shared is null || !FlatValues.AreAll(value[1..], shared.Count)) return Transcode(value, shared, structures, buffer);
         new ValueWriter(buffer).Raw(value[1..]);
         return new DecodedRecord(new EncodedRecord(shared, buffer.EndRecord()), false, false);
+    }
+
+    /// <summary>Reads what was published on an original, which may be any value, as the value of a <see cref="Message"/>.</summary>
+    internal static DecodedRecord DecodeMessage(ReadOnlySpan<byte> value, RecordStructures structures, RecordBuffer buffer)
+    {
+        if (value is [(>= 0x20 and < Token.FixArray) or Token.Map16 or Token.Map32, ..] or [Token.FixExtension1 or Token.FixExtension2, Token.TypeRecord, ..])
+        {
+            var decoded = Decode(value, structures, buffer);
+            return decoded with { Record = new Message(decoded.Record).ToValue() };
+        }
+
+        buffer.BeginRecord();
+        var values = new WireValue(structures, buffer, value.Length);
+        var reader = new ValueReader(value);
+        values.Attribute(ref reader);
+        CheckEnd(reader);
+        return new DecodedRecord(Message.OfBare(buffer.EndRecord()).ToValue(), false, values.ContainsBlob) { BlobFiles = values.BlobFiles };
     }
 
     /// <summary>Null: the record is of another encoding.</summary>

@@ -165,7 +165,10 @@ internal static class ReceivingBlobs
         var intake = Intake.Of(step.Context, step.Moment.Catalog, transaction);
         step.Apply(
             waiting.IsCopied ? RowOf(step, transaction)
-            : intake.Problem is null ? new CommitRequest.Remote(intake.Transaction, transaction.Previous, peer, true, cursor) { Under = step.State.Passing.Under(transaction.Stamp.Origin), HasBlobs = true }
+            : intake.Problem is null ? new CommitRequest.Remote(intake.Transaction, transaction.Previous, peer, true, cursor)
+            {
+                Under = step.State.Passing.Under(transaction.Stamp.Origin), HasBlobs = true, Run = intake.HasMessages ? step.State.Run : null,
+            }
             : Intake.SetAside(step.Context, transaction, cursor, isOurs: false) with { BlobFiles = files }, start is null ? withheld : null);
 
         // A copy is confirmed with its cursor, because a socket to v5 may be left as soon as it is confirmed.
