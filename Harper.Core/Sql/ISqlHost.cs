@@ -26,6 +26,12 @@ public interface ISqlHost
     /// <summary>Each record is valid until the next one is asked for.</summary>
     IAsyncEnumerable<VisibleRecord> SearchAsync(DatabaseName database, TableName table, SearchQuery query);
 
+    /// <summary>How many records a search would give.</summary>
+    internal ValueTask<long> CountAsync(DatabaseName database, TableName table, SearchQuery query) => SearchAsync(database, table, query).LongCountAsync();
+
+    /// <summary>Some attributes of all records that a search would give, in its order, and of others; null: searching is quicker.</summary>
+    internal IBlockCursor? ScanBlocks(DatabaseName database, TableName table, SearchQuery query, string[] attributes) => null;
+
     /// <summary>The record with the long texts that are stored beside it.</summary>
     VisibleRecord WithTexts(DatabaseName database, TableName table, in VisibleRecord record);
 

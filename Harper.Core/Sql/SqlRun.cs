@@ -20,6 +20,9 @@ internal sealed class SqlRun(ISqlHost host, SqlText text, long heldBytes)
 
     public SqlText Text => text;
 
+    /// <summary>Null: nobody asks what the steps have done.</summary>
+    public Running.StepNotes? Notes { get; init; }
+
     /// <summary>Counts memory that a step keeps over many rows. A negative number gives it back.</summary>
     public void Hold(long bytes) => host.Memory.Need(_held += bytes);
 
@@ -35,6 +38,11 @@ internal sealed class SqlRun(ISqlHost host, SqlText text, long heldBytes)
         _made = 0;
         return host.PauseIfDueAsync();
     }
+
+    /// <summary>The same for a step that awaits nothing. Not null: the statement must wait for this before it goes on.</summary>
+    public Task? NextRow() => Pending(NextRowAsync());
+
+    private static Task? Pending(ValueTask pause) => pause.IsCompletedSuccessfully ? null : pause.AsTask();
 
     public T Compiled<T>(string language, string pattern, Func<string, string, T> compile) where T : class
     {

@@ -1,14 +1,11 @@
-using System.Buffers;
 using System.Text.Json;
 using Harper.Core.Identity;
-using Harper.Core.Json;
 using Harper.Core.Memory;
 using Harper.Core.Operations;
 using Harper.Core.Sql.Planning;
 using Harper.Core.Sql.Running;
 using Harper.Core.Sql.Syntax;
 using Harper.Core.Transactions;
-using Harper.Core.Values;
 
 namespace Harper.Core.Sql;
 
@@ -26,13 +23,17 @@ public sealed class SqlStatement
     private readonly SqlText _text;
     private readonly Statement _statement;
     private readonly long _bytes;
+    private readonly bool _isAnalyzed;
 
     private SqlStatement(string text, object? parameters, long bytes)
     {
         (_text, _bytes) = (new SqlText(text), bytes);
         var tokens = new SqlTokens(_text);
         IsExplained = tokens.Take("EXPLAIN");
+        var at = tokens.Current.At;
+        _isAnalyzed = IsExplained && tokens.Take("ANALYZE");
         _statement = new StatementParser(tokens, parameters).Parse();
+        if (_isAnalyzed && Target is not null) throw _text.Invalid(at, "EXPLAIN ANALYZE runs its statement, so it takes only a SELECT");
     }
 
     public bool IsExplained { get; }
@@ -67,10 +68,10 @@ public sealed class SqlStatement
     /// </summary>
     public Func<Utf8JsonWriter, Func<ValueTask>, ValueTask> Read(ISqlHost host)
     {
-        var run = new SqlRun(host, _text, _bytes);
+        var run = new SqlRun(host, _text, _bytes) { Notes = _isAnalyzed ? new StepNotes() : null };
         var plan = PlanOf(run);
-        var (names, rows) = IsExplained ? (PlanSteps.Columns, PlanSteps.Of(plan, Target).ToAsyncEnumerable()) : (plan!.Names, SelectRows.Of(plan, run));
-        return (json, written) => WriteAsync(names, rows, json, written);
+        if (IsExplained && !_isAnalyzed) return (json, written) => AnswerRows.WriteAsync(PlanSteps.Columns, PlanSteps.Of(plan, Target), json, written);
+        return (json, written) => AnswerRows.WriteAsync(plan!, run, json, written);
     }
 
     /// <summary>The writes that an INSERT, an UPDATE or a DELETE comes to.</summary>
@@ -89,19 +90,4 @@ public sealed class SqlStatement
             new SelectStatement(change.Values.ConvertAll(value => new SelectItem(value, "")), [change.Table], change.Where) { Limit = change.Limit }, run).PlanChange(),
         _ => null,
     };
-
-    private static async ValueTask WriteAsync(string[] names, IAsyncEnumerable<object?[]> rows, Utf8JsonWriter json, Func<ValueTask> written)
-    {
-        var shape = new Shape([.. names]);
-        var values = new ArrayBufferWriter<byte>();
-        json.WriteStartArray();
-        await foreach (var row in rows.ConfigureAwait(false))
-        {
-            values.ResetWrittenCount();
-            for (var index = 0; index < names.Length; index++) SqlCodec.Encode(row[index], new ValueWriter(values));
-            JsonRecordWriter.Write(new EncodedRecord(shape, values.WrittenMemory), json);
-            await written().ConfigureAwait(false);
-        }
-        json.WriteEndArray();
-    }
 }

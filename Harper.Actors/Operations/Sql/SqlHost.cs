@@ -31,11 +31,10 @@ internal sealed class SqlHost(DataSession session, SqlSettings settings) : ISqlH
 
     public double NextRandom() => Random.Shared.NextDouble();
 
-    public async IAsyncEnumerable<VisibleRecord> SearchAsync(DatabaseName database, TableName table, SearchQuery query)
-    {
-        using var records = session.Search(Open(database, table), query, _cancellation);
-        while (await records.MoveNextAsync().ConfigureAwait(false)) yield return records.Current;
-    }
+    public IAsyncEnumerable<VisibleRecord> SearchAsync(DatabaseName database, TableName table, SearchQuery query) =>
+        new FoundRecords(session, Open(database, table), query, _cancellation);
+
+    ValueTask<long> ISqlHost.CountAsync(DatabaseName database, TableName table, SearchQuery query) => session.CountAsync(Open(database, table), query, _cancellation);
 
     public VisibleRecord WithTexts(DatabaseName database, TableName table, in VisibleRecord record) => session.TextsOf(Open(database, table))?.WithTexts(record) ?? record;
 

@@ -1,3 +1,4 @@
+using Harper.Core.Sql.Cells;
 using Harper.Core.Sql.Syntax;
 
 namespace Harper.Core.Sql.Functions;
@@ -7,6 +8,9 @@ internal abstract class Aggregate
 {
     /// <returns>The bytes by which the state has grown.</returns>
     public abstract long Add(object? value);
+
+    /// <inheritdoc cref="Add(object?)"/>
+    public virtual long Add(in Cell value) => Add(value.Box());
 
     public abstract object? Result();
 }
@@ -30,11 +34,11 @@ internal static class Aggregates
     private static Func<Call, SqlRun, Aggregate>? Find(string name) => name switch
     {
         "COUNT" => (_, _) => new Count(),
-        "SUM" => (_, _) => new Numbers(0d, NumberFunctions.Add, (sum, _) => sum),
-        "AVG" or "MEAN" => (_, _) => new Numbers(0d, NumberFunctions.Add, (sum, count) => SqlValue.Of(SqlValue.Number(sum) / count)),
+        "SUM" => (_, _) => new Total(isMean: false),
+        "AVG" or "MEAN" => (_, _) => new Total(isMean: true),
         "PROD" => (_, _) => new Numbers(1d, NumberFunctions.Multiply, (product, count) => count == 0 ? null : product),
-        "MIN" => (_, _) => new Chosen(Operators.Less),
-        "MAX" => (_, _) => new Chosen(Operators.Greater),
+        "MIN" => (_, _) => new Extreme(-1),
+        "MAX" => (_, _) => new Extreme(1),
         "FIRST" => (_, _) => new Chosen((first, _) => first),
         "LAST" => (_, _) => new Chosen((_, last) => last),
         "VAR" => (_, _) => new Spread((squares, count) => squares / (count - 1)),
@@ -62,9 +66,11 @@ internal static class Aggregates
     {
         private double _count;
 
-        public override long Add(object? value)
+        public override long Add(object? value) => Add(Cell.Unbox(value));
+
+        public override long Add(in Cell value)
         {
-            if (value is not null) _count++;
+            if (!value.IsNull) _count++;
             return 0;
         }
 
@@ -128,14 +134,5 @@ internal static class Aggregates
         }
 
         public override object? Result() => end(_values);
-    }
-
-    private sealed class EachOnce(Aggregate inner) : Aggregate
-    {
-        private readonly HashSet<object?> _seen = new(SqlOrder.Equality);
-
-        public override long Add(object? value) => _seen.Add(value) ? SqlValue.Size(value) + 32 + inner.Add(value) : 0;
-
-        public override object? Result() => inner.Result();
     }
 }

@@ -24,6 +24,10 @@ internal sealed record BoundSelect(ColumnBinder Binder, List<SelectItem> Items, 
     /// <summary>An aggregate or a window gives another value if the rows come in another order.</summary>
     public bool DependsOnOrder { get; init; }
 
+    /// <summary>The answer is the same in whatever order the rows come: it has one group, or ORDER BY names all keys of the groups.</summary>
+    public bool TakesAnyOrder => IsGrouped && !DependsOnOrder && !HasWindows
+        && (Keys.Count == 0 || (!Distinct && Keys.Count * Order.Count < 1000 && Keys.TrueForAll(key => Order.Exists(term => term.Value.IsSameAs(key)))));
+
     /// <summary>Windows sort the rows anew, so the order in which a table is read is not that of the answer.</summary>
     public bool HasWindows { get; init; }
 

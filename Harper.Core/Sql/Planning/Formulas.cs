@@ -10,6 +10,8 @@ namespace Harper.Core.Sql.Planning;
 /// <param name="aggregate">Returns the slot for an aggregate's result; null: aggregates cannot stand here.</param>
 internal sealed class Formulas(SqlRun run, Func<Call, int>? aggregate = null)
 {
+    public SqlRun Run => run;
+
     public static bool IsConstant(Expression expression) => expression switch
     {
         Call call => !IsRandom(call) && !Aggregates.Is(call) && Array.TrueForAll(call.Arguments, IsConstant),

@@ -1,59 +1,76 @@
-using System.Numerics;
 using Harper.Core.Search;
+using Harper.Core.Sql.Cells;
 using Harper.Core.Sql.Syntax;
 
 namespace Harper.Core.Sql.Planning;
 
-/// <summary>Puts each condition at the earliest step that can check it, and chooses how each table is joined. Tables are joined in the order of the statement.</summary>
-internal static class JoinPlanner
+/// <summary>Puts each condition at the earliest step that can check it, and chooses in which order and how the tables are joined.</summary>
+internal sealed class JoinPlanner
 {
-    /// <summary>In a set of tables: the expression gives another value each time, so it must stay where it was written.</summary>
-    private const ulong Chance = 1UL << 63;
+    private readonly BoundTable[] _tables;
+    private readonly Formulas _formulas;
 
-    public static (TablePlan[] Tables, Formula? Filter) Plan(ColumnBinder binder, Expression? where, Formulas formulas)
+    public JoinPlanner(BoundTable[] tables, Expression? where, Formulas formulas)
     {
-        var tables = binder.Tables;
-        var own = Array.ConvertAll(tables, _ => new List<Expression>());
-        var on = Array.ConvertAll(tables, _ => new List<Expression>());
-        List<Expression> rest = [];
-        for (var table = 1; table < tables.Length; table++)
+        (_tables, _formulas, Conditions) = (tables, formulas, new JoinConditions(tables, where, formulas));
+        Alone = new TablePlan[tables.Length];
+        for (var number = 0; number < tables.Length; number++)
         {
-            if (tables[table] is not { On: { } bound, Source.Join: var kind }) continue;
-            foreach (var condition in Split(bound))
-                (TablesOf(condition) == 1UL << table && !kind.HasFlag(JoinKind.Right) ? own : on)[table].Add(condition);
+            var (table, own) = (tables[number], Conditions.Own[number]);
+            var query = new SearchQuery(own.Count == 0 ? null : new SearchConditions(table.Definition, formulas).All(own));
+            Alone[number] = new TablePlan(table, query, RowFormula.All(own, formulas)) { Run = formulas.Run, Number = number, Kind = Conditions.Kinds[number] };
         }
-        foreach (var condition in where is null ? [] : Split(where))
-        {
-            var named = TablesOf(condition);
-            var last = BitOperations.Log2(named);
-            if (last >= tables.Length || MayBeMissing(tables, last)) rest.Add(condition);
-            else if (BitOperations.PopCount(named) <= 1) own[last].Add(condition);
-            else (tables[last].Source.Join == JoinKind.Inner ? on[last] : rest).Add(condition);
-        }
-        return ([.. tables.Select((table, number) => PlanTable(table, 1UL << number, own[number], on[number], formulas))], formulas.All(rest));
+        Filter = RowFormula.All(Conditions.Rest, formulas);
     }
 
-    /// <summary>Whether an outer join may put nulls in place of the table's row. WHERE must see those nulls.</summary>
-    public static bool MayBeMissing(BoundTable[] tables, int table) =>
-        tables[table].Source.Join.HasFlag(JoinKind.Left) || tables.Skip(table + 1).Any(later => later.Source.Join.HasFlag(JoinKind.Right));
+    public JoinConditions Conditions { get; }
 
-    private static TablePlan PlanTable(BoundTable table, ulong self, List<Expression> own, List<Expression> on, Formulas formulas)
+    /// <summary>How each table is read by itself, in the order of the statement.</summary>
+    public TablePlan[] Alone { get; }
+
+    /// <inheritdoc cref="SelectPlan.Filter"/>
+    public RowFormula? Filter { get; }
+
+    /// <summary>The tables in the order in which they are joined.</summary>
+    public TablePlan[] Join(JoinWish wish)
     {
-        var equal = on.OfType<Call>().Where(call => call.Name == "=")
-            .SelectMany(call => new (Expression Left, Expression Right)[] { (call.Arguments[0], call.Arguments[1]), (call.Arguments[1], call.Arguments[0]) })
-            .Where(pair => TablesOf(pair.Right) == self && TablesOf(pair.Left) is var earlier and > 0 && earlier < self).ToList();
-        // Of several equalities an index serves only one, which may fit most records. Then reading the table once is safer.
-        var (value, field) = equal.Find(pair => pair.Right is Field right && table.Definition.Find(right.Name) is { } attribute
-            && (attribute.IsPrimaryKey || (attribute.Indexed && equal.Count == 1)));
-        return new TablePlan(
-            table, new SearchQuery(new SearchConditions(table.Definition, formulas).All(own)), formulas.All(own), formulas.All(on),
-            formulas.Of(equal.Select(pair => pair.Left)), formulas.Of(equal.Select(pair => pair.Right)),
-            field is Field searched && !table.Source.Join.HasFlag(JoinKind.Right) ? (searched, formulas.Of(value)) : null);
+        var sizes = Array.ConvertAll(Alone, SizeOf);
+        var (order, joined) = (new JoinOrder(_tables, sizes, Conditions, wish), 0UL);
+        return [.. order.Choose().Select(step =>
+        {
+            var (keys, settled) = (order.Keys(step.Table, joined), order.Settled(step.Table, joined));
+            var decides = settled.ToLookup(condition => condition.Owner is not null || Conditions.Kinds[step.Table] == JoinKind.Inner, condition => condition.Value);
+            joined |= 1UL << step.Table;
+            return Alone[step.Table] with
+            {
+                On = RowFormula.All([.. decides[true]], _formulas),
+                After = RowFormula.All([.. decides[false]], _formulas),
+                LeftKey = RowFormula.Of(keys.Select(key => key.Left), _formulas),
+                RightKey = RowFormula.Of(keys.Select(key => key.Right), _formulas),
+                Lookup = step.Lookup is var (field, value) ? (field, RowFormula.Of(value, _formulas)) : null,
+                ReadingCost = sizes[step.Table].ReadingCost + (sizes[step.Table].Rows * JoinCosts.Hold),
+                Estimate = step.Rows,
+            };
+        })];
     }
 
-    private static IEnumerable<Expression> Split(Expression condition) => condition is Call { Name: "AND" } all ? all.Arguments.SelectMany(Split) : [condition];
-
-    /// <summary>A bit for each table that the expression reads.</summary>
-    private static ulong TablesOf(Expression expression) =>
-        expression.Parts().Aggregate(0UL, (tables, part) => tables | (part is Field field ? 1UL << field.Table : Formulas.IsRandom(part) ? Chance : 0));
+    public static TableSize SizeOf(TablePlan plan)
+    {
+        var conditions = plan.Filter?.Source switch { null => 0, Call { Name: "AND" } parts => parts.Arguments.Length, _ => 1 };
+        var (table, condition) = (plan.Table, plan.Query.Condition);
+        // A condition that no search knows is taken to keep a third of the rows.
+        var unknown = condition is null || table.Rows is not null ? conditions : condition.IsExact ? 0 : conditions - ((condition as SearchCondition.And)?.Parts.Length ?? 1);
+        var share = Math.Pow(1d / 3, Math.Clamp(unknown, 0, 4));
+        if (table.Rows is { Estimate: var guess }) return new TableSize(guess, guess * share, guess * JoinCosts.Scan);
+        var view = plan.Run.Host.Scope.View(table.Source.Database);
+        var records = Math.Max(1, view.Count(table.Definition, exact: false));
+        var found = condition is null ? records : Math.Clamp(SearchEstimates.Of(view, table.Definition, condition), 1, records);
+        var cost = (condition is null ? null : SearchPlanner.Plan(table.Definition, plan.Query).Path) switch
+        {
+            null or AccessPath.KeyScan { Range: { From: null, To: null } } => records * JoinCosts.Scan,
+            AccessPath.KeyScan => found * JoinCosts.Scan,
+            _ => Math.Min(records * JoinCosts.Scan, found * JoinCosts.Fetch),
+        };
+        return new TableSize(records, Math.Max(1, found * share), JoinCosts.Search(table) + cost);
+    }
 }

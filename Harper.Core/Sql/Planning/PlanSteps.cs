@@ -1,4 +1,5 @@
 using Harper.Core.Search;
+using Harper.Core.Sql.Running;
 
 namespace Harper.Core.Sql.Planning;
 
@@ -7,31 +8,52 @@ internal static class PlanSteps
 {
     public static readonly string[] Columns = ["step", "table", "how"];
 
+    /// <summary>Those of EXPLAIN ANALYZE: the rows that a step was expected to give, those that it gave, and the records or entries that it looked at.</summary>
+    public static readonly string[] AnalyzedColumns = [.. Columns, "estimate", "rows", "read"];
+
     public static IEnumerable<object?[]> Of(SelectPlan? plan, SqlTarget? target)
     {
-        foreach (var step in plan is null ? [] : Reading(plan)) yield return step;
+        foreach (var step in plan is null ? [] : Reading(plan, notes: null)) yield return step;
         if (target is not null) yield return [target.Mode.ToString().ToLowerInvariant(), $"{target.Database}.{target.Table}", "one transaction"];
     }
 
-    private static IEnumerable<object?[]> Reading(SelectPlan plan)
+    /// <summary>The steps of a plan that has run. Those of its sub-selects have no figures.</summary>
+    public static IEnumerable<object?[]> Analyzed(SelectPlan plan, StepNotes notes) =>
+        Reading(plan, notes).Select(step => step.Length < AnalyzedColumns.Length ? [.. step, null, null, null] : step);
+
+    private static IEnumerable<object?[]> Reading(SelectPlan plan, StepNotes? notes)
     {
-        foreach (var (number, table) in plan.Tables.Index())
+        var rows = 1d;
+        foreach (var (place, table) in plan.Tables.Index())
         {
-            var (source, definition) = table.Table;
             foreach (var step in table.Table.Rows?.Steps ?? []) yield return step;
-            var search = table.Table.Rows is not null ? "its rows" : PlanText.Of(SearchPlanner.Plan(definition, table.Query));
+            var (source, note) = (table.Table.Source, notes?.Of(table));
             var name = table.Table.Rows is null ? $"{source.Database}.{source.Table}" : source.Alias ?? source.Table.Value;
-            var how = number == 0 ? search
-                : table.Lookup is var (field, _) ? $"{(field.Name == definition.PrimaryKey ? "by key" : $"index {field.Name}")}, for each row"
-                : $"{search}, {(table.LeftKey.Length > 0 ? "matched by hash" : "compared with every row")}";
-            yield return [number == 0 ? "read" : $"{source.Join.ToString().ToLowerInvariant()} join", name, how];
-            if (number == 0 && plan.KeySlot is not null) yield return ["sort", null, "by key"];
+            object?[] read = [place == 0 ? "read" : $"{table.Kind.ToString().ToLowerInvariant()} join", name, How(table, place, note)];
+            if (note is not null) rows = table.Estimate ?? JoinPlanner.SizeOf(table).Rows;
+            yield return note is null ? read : [.. read, Math.Round(rows), (double)note.Rows, table.Table.Rows is null ? (double)note.Read : null];
         }
-        if (plan.Filter is not null) yield return ["filter", null, "each joined row"];
-        if (plan.Groups is { } groups) yield return ["group", null, groups.Key.Length == 0 ? "all rows into one" : "by hash"];
+        if (plan.Filter is not null) yield return Step("filter", "each joined row", rows / 3);
+        if (plan.KeySlots.Length > 0) yield return Step("sort", "by key", rows, "keys");
+        if (plan.Groups is { } groups) yield return groups.Key.Length == 0 ? Step("group", "all rows into one", 1) : Step("group", "by hash", rows / 10);
         foreach (var step in plan.InnerSteps) yield return step;
-        if (plan.Distinct) yield return ["distinct", null, "by hash"];
-        if (plan.Sort.Length > 0) yield return ["sort", null, plan.Limit is null ? "all rows" : $"keeping the first {plan.Offset + plan.Limit}"];
-        if (plan.Limit is not null || plan.Offset > 0) yield return ["limit", null, $"skip {plan.Offset}, take {plan.Limit?.ToString() ?? "all"}"];
+        if (plan.Distinct) yield return Step("distinct", "by hash", rows / 10);
+        var wanted = plan.Offset + plan.Limit;
+        if (plan.Sort.Length > 0) yield return Step("sort", wanted is null ? "all rows" : $"keeping the first {wanted}", Math.Min(rows, wanted ?? rows));
+        if (plan.Limit is not null || plan.Offset > 0)
+            yield return Step("limit", $"skip {plan.Offset}, take {plan.Limit?.ToString() ?? "all"}", Math.Clamp(rows - plan.Offset, 0, plan.Limit ?? rows));
+
+        object?[] Step(string step, string how, double estimate, string? noted = null) =>
+            notes is null ? [step, null, how] : [step, null, how, Math.Ceiling(rows = estimate), (double)notes.Of(plan, noted ?? step).Rows, null];
+    }
+
+    private static string How(TablePlan table, int place, StepNote? note)
+    {
+        var (source, definition) = table.Table;
+        var search = table.Table.Rows is not null ? "its rows" : PlanText.Of(CostPlanner.Plan(table.Run.Host.Scope.View(source.Database), definition, table.Query));
+        if (place == 0) return search;
+        var once = $"{search}, {(table.LeftKey.Length > 0 ? "matched by hash" : "compared with every row")}";
+        if (table.Lookup is not var (field, _)) return once;
+        return $"{(field.Name == definition.PrimaryKey ? "by key" : $"index {field.Name}")}, for each row{(note is { IsHashed: true } ? $", then {once}" : "")}";
     }
 }

@@ -29,7 +29,7 @@ internal abstract class RowSource
             for (var column = 0; column < slots.Length; column++)
                 if (slots[column] >= 0) row[slots[column]] = values[column];
             if (key >= 0) row[key] = number++;
-            if (Formulas.Holds(plan.Filter, row)) yield return row;
+            if (Formulas.Holds(plan.Filter?.General, row)) yield return row;
         }
     }
 }

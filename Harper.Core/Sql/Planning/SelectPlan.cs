@@ -1,5 +1,6 @@
 using Harper.Core.Schema;
 using Harper.Core.Search;
+using Harper.Core.Sql.Cells;
 using Harper.Core.Sql.Functions;
 using Harper.Core.Sql.Syntax;
 
@@ -17,10 +18,14 @@ internal delegate IAsyncEnumerable<object?[]> RowStep(IAsyncEnumerable<object?[]
 /// <param name="Values">The columns of the answer, and after them the values to sort by.</param>
 /// <param name="Sort">Empty: the rows come in the wanted order.</param>
 internal sealed record SelectPlan(
-    TablePlan[] Tables, Formula? Filter, GroupPlan? Groups, string[] Names, Formula[] Values, bool Distinct, Direction[] Sort, long Offset, long? Limit, int Width)
+    TablePlan[] Tables, RowFormula? Filter, GroupPlan? Groups, string[] Names, RowFormula[] Values, bool Distinct, Direction[] Sort, long Offset, long? Limit,
+    int Width)
 {
-    /// <summary>The rows of the first table are sorted by this slot, their key, before any other step; null: their order does not matter.</summary>
-    public int? KeySlot { get; init; }
+    /// <summary>The joined rows are sorted by these slots, the keys of their tables, before any other step.</summary>
+    public int[] KeySlots { get; init; } = [];
+
+    /// <summary>The rows come in the order of the first term of <see cref="Sort"/>.</summary>
+    public bool IsSortedByFirst { get; init; }
 
     /// <summary>Follows <see cref="Filter"/>: the conditions and values that need a sub-select for each row.</summary>
     public RowStep? AfterJoins { get; init; }
@@ -49,15 +54,50 @@ internal sealed record BoundTable(TableSource Source, TableDefinition Definition
 
 /// <summary>How a table is read, and joined to those before it.</summary>
 /// <param name="Query">Finds all records that pass <paramref name="Filter"/>, and perhaps others.</param>
-/// <param name="On">The whole condition of the join.</param>
-/// <param name="LeftKey">With <paramref name="RightKey"/>: the values that the condition wants to be equal.</param>
-/// <param name="Lookup">The key or indexed attribute by which each row's partners are searched; null: the table is read once.</param>
-internal sealed record TablePlan(BoundTable Table, SearchQuery Query, Formula? Filter, Formula? On, Formula[] LeftKey, Formula[] RightKey, (Field Field, Formula Value)? Lookup)
+internal sealed record TablePlan(BoundTable Table, SearchQuery Query, RowFormula? Filter)
 {
-    /// <summary>No sort follows, so the join must not read its table in parts, which changes the order of the rows.</summary>
+    /// <summary>The run that the plan was made for.</summary>
+    public required SqlRun Run { get; init; }
+
+    /// <summary>Its place in the statement.</summary>
+    public int Number { get; init; }
+
+    public JoinKind Kind { get; init; }
+
+    /// <summary>The whole condition of the join.</summary>
+    public RowFormula? On { get; init; }
+
+    /// <summary>Removes rows after an outer join.</summary>
+    public RowFormula? After { get; init; }
+
+    /// <summary>With <see cref="RightKey"/>: the values that the condition wants to be equal.</summary>
+    public RowFormula[] LeftKey { get; init; } = [];
+
+    public RowFormula[] RightKey { get; init; } = [];
+
+    /// <summary>The key or indexed attribute by which each row's partners are searched; null: the table is read once.</summary>
+    public (Field Field, RowFormula Value)? Lookup { get; init; }
+
+    /// <summary>Of reading the table once and holding its rows (<see cref="JoinCosts"/>).</summary>
+    public double ReadingCost { get; init; }
+
+    /// <summary>How many rows the join is expected to give; null: the statement has no join.</summary>
+    public double? Estimate { get; init; }
+
+    /// <summary>The join must hand on its rows in their order, also when it goes through files.</summary>
     public bool KeepsOrder { get; init; }
+
+    /// <summary>The slot of its key, if the rows must be sorted by it before they are matched.</summary>
+    public int? SortsBy { get; init; }
+
+    /// <summary>All aggregates of the only group are COUNT(*), and get the number of records that the search finds.</summary>
+    public bool IsCounted { get; init; }
 }
 
-internal sealed record GroupPlan(Formula[] Key, AggregatePlan[] Aggregates, Formula? Having);
+internal sealed record GroupPlan(RowFormula[] Key, AggregatePlan[] Aggregates, RowFormula? Having)
+{
+    /// <inheritdoc cref="BoundSelect.TakesAnyOrder"/>
+    public bool AnyOrder { get; init; }
+}
 
-internal sealed record AggregatePlan(int Slot, Formula Value, Func<Aggregate> Begin);
+internal sealed record AggregatePlan(int Slot, RowFormula Value, Func<Aggregate> Begin);

@@ -1,54 +1,87 @@
-using System.Buffers;
-using Harper.Core.Values;
+using Harper.Core.Sql.Cells;
+using Harper.Core.Storage.Layout;
 
 namespace Harper.Core.Sql.Running;
 
-/// <summary>Rows that wait in the scratch file. They are written once, and read in the same order as often as needed.</summary>
-internal sealed class RowFile(SqlRun run)
+/// <summary>Rows that wait in the scratch file, each with a number. They are written once, and read in the same order as often as needed.</summary>
+/// <param name="slots">Those that are kept of each row.</param>
+/// <param name="memoryBytes">So many bytes stay in memory.</param>
+internal sealed class RowFile(int[] slots, SqlRun run, long memoryBytes = 0)
 {
     private const int BlockBytes = 16 * 1024;
 
-    private readonly List<(long Offset, int Length)> _blocks = [];
-    private ArrayBufferWriter<byte>? _open;
+    private readonly List<(long Offset, int Length, byte[]? Kept)> _blocks = [];
+    private ByteBuilder? _open;
+    private long _kept;
 
-    public void Add(object?[] row)
+    public long Count { get; private set; }
+
+    public void Add(Cell[] row, long number = 0)
     {
-        // The row itself is no level of its values.
-        SqlCodec.Encode(row, new ValueWriter(_open ??= new ArrayBufferWriter<byte>(2 * BlockBytes)), depth: -1);
-        if (_open.WrittenCount >= BlockBytes) Flush();
+        CellCodec.Write(Cell.Of(number), _open ??= new ByteBuilder());
+        Count++;
+        if (CellCodec.Write(row, slots, _open).Length >= BlockBytes) Flush();
     }
 
-    public IEnumerable<object?[]> Read()
+    /// <summary>Ends the writing.</summary>
+    public void Close()
     {
         Flush();
         _open = null;
-        return ReadBlocks();
     }
 
-    private IEnumerable<object?[]> ReadBlocks()
+    /// <summary>Fills the slots with row after row, and gives the number of each.</summary>
+    public IEnumerable<long> Read(Cell[] row)
     {
-        foreach (var (offset, length) in _blocks)
+        Close();
+        return ReadBlocks(row);
+    }
+
+    /// <summary>Gives back the memory.</summary>
+    public void Clear()
+    {
+        run.Hold(-_kept);
+        _blocks.Clear();
+        _kept = 0;
+    }
+
+    private IEnumerable<long> ReadBlocks(Cell[] row)
+    {
+        byte[] buffer = [];
+        try
         {
-            run.Hold(length);
-            var block = new byte[length];
-            run.Host.ReadScratch(offset, block);
-            for (var at = 0; at < length;) yield return Next(block, ref at);
-            run.Hold(-length);
+            foreach (var (offset, length, kept) in _blocks)
+            {
+                if (kept is null && buffer.Length < length)
+                {
+                    run.Hold(length + 1024 - buffer.Length);
+                    buffer = new byte[length + 1024];
+                }
+                if (kept is null) run.Host.ReadScratch(offset, buffer.AsSpan(0, length));
+                for (var at = 0; at < length;)
+                {
+                    var number = CellCodec.Read(kept ?? buffer, ref at).Number;
+                    CellCodec.Read(kept ?? buffer, ref at, row, slots);
+                    yield return (long)number;
+                }
+            }
         }
-    }
-
-    private static object?[] Next(byte[] block, ref int at)
-    {
-        var reader = new ValueReader(block.AsSpan(at));
-        var row = (object?[])SqlCodec.Decode(ref reader)!;
-        at += reader.Position;
-        return row;
+        finally
+        {
+            run.Hold(-buffer.Length);
+        }
     }
 
     private void Flush()
     {
-        if (_open is not { WrittenCount: > 0 }) return;
-        _blocks.Add((run.Host.WriteScratch(_open.WrittenSpan), _open.WrittenCount));
-        _open.ResetWrittenCount();
+        if (_open is not { Length: > 0 and var length }) return;
+        if (_kept + length > memoryBytes) _blocks.Add((run.Host.WriteScratch(_open.Written), length, null));
+        else
+        {
+            run.Hold(length);
+            _kept += length;
+            _blocks.Add((0, length, _open.Written.ToArray()));
+        }
+        _open.Clear();
     }
 }

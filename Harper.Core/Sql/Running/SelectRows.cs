@@ -1,25 +1,23 @@
+using Harper.Core.Sql.Cells;
 using Harper.Core.Sql.Planning;
+using Harper.Core.Sql.Syntax;
 
 namespace Harper.Core.Sql.Running;
 
-/// <summary>Runs a plan. Each step pulls rows from the one before it, so a statement reads no more than its answer needs.</summary>
-internal static class SelectRows
+/// <summary>Runs a plan. Each step pulls rows from the one before it (<see cref="RowFlow"/>), so a statement reads no more than its answer needs.</summary>
+internal sealed class SelectRows(SelectPlan plan, SqlRun run)
 {
-    public static IAsyncEnumerable<object?[]> Of(SelectPlan plan, SqlRun run)
+    /// <summary>A step that sorts its rows back into their order numbers them in the last slot.</summary>
+    private Cell[] _row = new Cell[plan.Width + 1];
+
+    /// <summary>Begins with the columns of the answer.</summary>
+    public Cell[] Answer { get; } = new Cell[plan.Values.Length + 1];
+
+    public static async IAsyncEnumerable<object?[]> Of(SelectPlan plan, SqlRun run)
     {
-        if (plan.Final is { } final) return FinalAsync(final, run);
-        var rows = plan.Tables is [var first, ..] ? new TableRows(first, plan.Width, run).ReadAsync(first.Query) : AsyncEnumerable.Repeat(new object?[plan.Width], 1);
-        if (plan.KeySlot is { } key)
-            rows = SortAsync(rows.Select(object?[] (row) => [.. row, row[key]]), new RowSorter([default], keep: null, run), run).Select(row => row[..^1]);
-        foreach (var table in plan.Tables.Skip(1)) rows = new JoinedRows(table, plan.Width, run).To(rows);
-        if (plan.Filter is not null) rows = rows.Where(row => Formulas.Holds(plan.Filter, row));
-        if (plan.AfterJoins is { } afterJoins) rows = afterJoins(rows);
-        if (plan.Groups is { } groups) rows = new GroupedRows(groups, plan.Width, run).OfAsync(rows).Where(row => Formulas.Holds(groups.Having, row));
-        if (plan.AfterGroups is { } afterGroups) rows = afterGroups(rows);
-        rows = rows.Select(row => Project(plan.Values, row, run));
-        if (plan.Distinct) rows = new GroupedRows(new GroupPlan([.. plan.Names.Select((_, column) => Formulas.Slot(column))], [], null), plan.Values.Length, run).OfAsync(rows);
-        if (plan.Sort.Length > 0) rows = SortAsync(rows, new RowSorter(plan.Sort, plan.Offset + plan.Limit, run), run);
-        return plan is { Limit: null, Offset: 0 } ? rows : PageAsync(rows, plan.Offset, plan.Limit ?? long.MaxValue);
+        while (plan.Final is { } final) plan = await final().ConfigureAwait(false);
+        var select = new SelectRows(plan, run);
+        await foreach (var row in RowFlow.BoxedAsync(select.Rows(), select.Answer, plan.Values.Length).ConfigureAwait(false)) yield return row;
     }
 
     public static object?[] Project(Formula[] values, object?[] row, SqlRun run)
@@ -29,28 +27,94 @@ internal static class SelectRows
         return projected;
     }
 
-    private static async IAsyncEnumerable<object?[]> FinalAsync(Func<ValueTask<SelectPlan>> final, SqlRun run)
+    public IEnumerable<Task?> Rows()
     {
-        await foreach (var row in Of(await final().ConfigureAwait(false), run).ConfigureAwait(false)) yield return row;
+        var rows = plan is { Tables: [{ IsCounted: true } table], Groups: { } counts } ? Noted(Counted(table, counts, _row).Where(counts.Having, _row), "group") : Grouped();
+        if (plan.AfterGroups is { } afterGroups) rows = Through(afterGroups, rows);
+        rows = Projected(rows);
+        if (plan.Distinct) rows = Noted(new GroupedRows([.. plan.Names.Select((_, column) => new CellFormula.Slot(column))], [], Answer, run).Of(rows), "distinct");
+        var wanted = plan.Offset + plan.Limit;
+        if (plan.IsSortedByFirst && wanted is { } enough) rows = UpToTies(rows, enough);
+        if (plan.Sort.Length > 0) rows = Noted(new CellSorter(RowSorter.TermsFirst(plan.Values.Length, plan.Sort.Length), plan.Sort, wanted, run).Of(rows, Answer), "sort");
+        return plan is { Limit: null, Offset: 0 } ? rows : Noted(Page(rows, plan.Offset, plan.Limit ?? long.MaxValue), "limit");
     }
 
-    private static async IAsyncEnumerable<object?[]> SortAsync(IAsyncEnumerable<object?[]> rows, RowSorter sorter, SqlRun run)
+    private IEnumerable<Task?> Grouped()
     {
-        await foreach (var row in rows.ConfigureAwait(false)) sorter.Add(row);
-        foreach (var row in sorter.InOrder())
+        var rows = Joined();
+        if (plan.Filter is not null) rows = Noted(rows.Where(plan.Filter, _row), "filter");
+        if (plan.KeySlots.Length > 0)
         {
-            await run.NextRowAsync().ConfigureAwait(false);
-            yield return row;
+            var slots = plan.KeySlots.Union(plan.Tables.SelectMany(table => table.Table.Slots.Values)).ToArray();
+            rows = Noted(new CellSorter(slots, new Direction[plan.KeySlots.Length], keep: null, run).Of(rows, _row), "keys");
+        }
+        if (plan.AfterJoins is { } afterJoins) rows = Through(afterJoins, rows);
+        if (plan.Groups is not { } groups) return rows;
+        rows = new GroupedRows(RowFormula.CellsOf(groups.Key), groups.Aggregates, _row, run) { AnyOrder = groups.AnyOrder }.Of(rows);
+        return Noted(rows.Where(groups.Having, _row), "group");
+    }
+
+    private IEnumerable<Task?> Joined()
+    {
+        if (plan.Tables is not [var first, ..]) return [null];
+        var rows = Noted(new TableRows(first, _row, run).Rows(), "", first);
+        for (var number = 1; number < plan.Tables.Length; number++)
+        {
+            var table = plan.Tables[number];
+            int[] before = [.. plan.Tables.Take(number).SelectMany(earlier => earlier.Table.Slots.Values)];
+            rows = Noted(new JoinedRows(table, before, _row, run).To(rows).Where(table.After, _row), "", table);
+        }
+        return rows;
+    }
+
+    private IEnumerable<Task?> Counted(TablePlan table, GroupPlan counts, Cell[] row)
+    {
+        var counting = run.Host.CountAsync(table.Table.Source.Database, table.Table.Source.Table, table.Query).AsTask();
+        yield return counting;
+        run.Notes?.Of(table).Rows = counting.Result;
+        foreach (var aggregate in counts.Aggregates) row[aggregate.Slot] = Cell.Of(counting.Result);
+        yield return null;
+    }
+
+    /// <summary>The step may hold rows back, so what follows it gets a row of its own.</summary>
+    private IEnumerable<Task?> Through(RowStep step, IEnumerable<Task?> rows)
+    {
+        var boxed = step(RowFlow.BoxedAsync(rows, _row, plan.Width));
+        return RowFlow.Unboxed(boxed, _row = new Cell[_row.Length], RowFlow.Slots(plan.Width));
+    }
+
+    private IEnumerable<Task?> Projected(IEnumerable<Task?> rows)
+    {
+        var values = RowFormula.CellsOf(plan.Values);
+        foreach (var wait in rows)
+        {
+            for (var column = 0; wait is null && column < values.Length; column++)
+                if ((Answer[column] = values[column].Of(_row)).Kind >= CellKind.Text) run.Make(Answer[column].Size());
+            yield return wait;
         }
     }
 
-    private static async IAsyncEnumerable<object?[]> PageAsync(IAsyncEnumerable<object?[]> rows, long skip, long take)
+    /// <summary>Of rows that come in the order of the first term, only those that tie with the last wanted one can still change the page.</summary>
+    private IEnumerable<Task?> UpToTies(IEnumerable<Task?> rows, long wanted)
     {
-        await foreach (var row in rows.ConfigureAwait(false))
+        var (term, last) = (plan.Values.Length - plan.Sort.Length, default(Cell));
+        foreach (var wait in rows)
         {
-            if (skip-- > 0) continue;
-            yield return row;
-            if (--take == 0) yield break;
+            if (wait is null && --wanted == 0) last = Answer[term].Copy();
+            if (wait is null && wanted < 0 && CellOrder.Compare(Answer[term], last) != 0) yield break;
+            yield return wait;
+        }
+    }
+
+    private IEnumerable<Task?> Noted(IEnumerable<Task?> rows, string step, object? part = null) => run.Notes?.Counted(rows, part ?? plan, step) ?? rows;
+
+    private static IEnumerable<Task?> Page(IEnumerable<Task?> rows, long skip, long take)
+    {
+        foreach (var wait in rows)
+        {
+            if (wait is null && skip-- > 0) continue;
+            yield return wait;
+            if (wait is null && --take == 0) yield break;
         }
     }
 }

@@ -1,65 +1,141 @@
+using System.Runtime.InteropServices;
 using Harper.Core.Reading;
 using Harper.Core.Schema;
 using Harper.Core.Search;
+using Harper.Core.Sql.Cells;
 using Harper.Core.Sql.Planning;
 using Harper.Core.Values;
 
 namespace Harper.Core.Sql.Running;
 
-/// <summary>Reads the records of one table as rows. Only the attributes that the statement names are decoded.</summary>
-internal sealed class TableRows(TablePlan plan, int width, SqlRun run)
+/// <summary>Reads the records of one table into its slots of the row. Only the attributes that the statement names are decoded.</summary>
+internal sealed class TableRows(TablePlan plan, Cell[] row, SqlRun run)
 {
     private const int MaxShapes = 256;
 
     private static readonly Shape OneValue = new(["value"]);
 
-    private readonly (DerivedAttribute Attribute, int Slot)[] _computed =
+    private readonly string[] _names = [.. plan.Table.Slots.Keys];
+    private readonly int[] _slots = [.. plan.Table.Slots.Values];
+    private readonly (DerivedAttribute Attribute, int Slot)[] _computed = plan.Table.Definition.Derived.Items.IsEmpty ? [] :
         [.. plan.Table.Definition.Derived.Items.Where(derived => plan.Table.Slots.ContainsKey(derived.Name)).Select(derived => (derived, plan.Table.Slots[derived.Name]))];
 
-    /// <summary>For each attribute of a shape its slot or -1, up to the last attribute that has one.</summary>
-    private readonly Dictionary<Shape, int[]> _slots = [];
+    private readonly StepNote? _note = run.Notes?.Of(plan);
 
-    /// <summary>The record of the last row; valid until the next one is asked for.</summary>
+    /// <summary>For each attribute of a shape its slot or -1, up to the last attribute that has one.</summary>
+    private Dictionary<Shape, int[]>? _slotsByShape;
+    private (Shape? Shape, int[] Slots) _last;
+
+    /// <summary>The record of the last row of a <see cref="Search"/>; valid until the next one is asked for.</summary>
     public VisibleRecord Record { get; private set; }
 
-    /// <summary>How many records were read, whether they passed the filter or not.</summary>
+    /// <summary>How many records its searches gave, whether they passed the filter or not.</summary>
     public long Read { get; private set; }
 
-    public IAsyncEnumerable<object?[]> ReadAsync(SearchQuery query) => plan.Table.Rows?.ReadAsync(plan, width, run) ?? SearchAsync(query);
-
-    private async IAsyncEnumerable<object?[]> SearchAsync(SearchQuery query)
+    /// <summary>The rows that pass the filter.</summary>
+    public IEnumerable<Task?> Rows()
     {
-        await foreach (var record in run.Host.SearchAsync(plan.Table.Source.Database, plan.Table.Source.Table, query).ConfigureAwait(false))
+        if (plan.Table.Rows is { } source) return RowFlow.Unboxed(source.ReadAsync(plan, row.Length - 1, run), row, _slots);
+        return _computed.Length == 0 ? FromBlocks(plan.Query with { Needs = _names }) : Search(plan.Query);
+    }
+
+    public IEnumerable<Task?> Search(SearchQuery query)
+    {
+        var filter = ReferenceEquals(query.Condition, plan.Query.Condition) && query.Condition is { IsExact: true } ? null : plan.Filter?.Cells;
+        var records = run.Host.SearchAsync(plan.Table.Source.Database, plan.Table.Source.Table, query).GetAsyncEnumerator();
+        try
         {
-            await run.NextRowAsync().ConfigureAwait(false);
-            Read++;
-            var row = Decode(Record = record);
-            if (Formulas.Holds(plan.Filter, row)) yield return row;
+            while (true)
+            {
+                if (RowFlow.Pending(records.MoveNextAsync(), out var hasRecord) is { } moving)
+                {
+                    yield return moving;
+                    hasRecord = moving.Result;
+                }
+                if (!hasRecord) yield break;
+                if (run.NextRow() is { } pause) yield return pause;
+                Read++;
+                Decode(Record = records.Current);
+                if (filter is null || filter.Test(row) == true) yield return null;
+            }
+        }
+        finally
+        {
+            if (_note is not null && records is IReportsSearch { Report: var report }) _note.Read += Math.Max(report.RecordsRead, report.EntriesRead);
+            RowFlow.Close(records);
         }
     }
 
-    private object?[] Decode(VisibleRecord record)
+    /// <summary>Reads the table in blocks of columns if the search would scan it, and searches otherwise.</summary>
+    private IEnumerable<Task?> FromBlocks(SearchQuery query)
     {
-        var row = new object?[width];
-        var reader = new RecordReader(record.Record);
-        foreach (var slot in SlotsOf(record.Record.Shape))
+        using var blocks = run.Host.ScanBlocks(plan.Table.Source.Database, plan.Table.Source.Table, query, _names);
+        if (blocks is null)
         {
-            reader.MoveNext();
-            if (slot < 0) continue;
-            row[slot] = SqlCodec.Decode(reader.Value);
-            if (!SqlCodec.HasBlob(row[slot])) continue;
-            var alone = record with { Record = new EncodedRecord(OneValue, reader.Value.ToArray()) };
-            row[slot] = SqlCodec.Decode(run.Host.WithTexts(plan.Table.Source.Database, plan.Table.Source.Table, alone).Record.Values.Span);
+            foreach (var wait in Search(query)) yield return wait;
+            yield break;
         }
-        foreach (var (attribute, slot) in _computed) row[slot] = SqlCodec.Decode(run.Host.Scope.Compute(plan.Table.Definition, attribute, record.Record).Span);
-        return row;
+        var (filter, places) = (plan.Filter?.Cells, new int[_slots.Length]);
+        while (blocks.Next() is { } block)
+        {
+            run.Host.CheckDeadline();
+            _note?.Read += block.Rows;
+            Array.Clear(places);
+            for (var left = block.Rows; left > 0; left--)
+            {
+                if (run.NextRow() is { } pause) yield return pause;
+                Decode(block.Columns, places);
+                if (filter is null || filter.Test(row) == true) yield return null;
+            }
+        }
+    }
+
+    private void Decode(byte[][] columns, int[] places)
+    {
+        for (var column = 0; column < columns.Length; column++) Decode(columns[column], ref places[column], _slots[column], default);
+    }
+
+    private void Decode(in VisibleRecord record)
+    {
+        foreach (var slot in _slots) row[slot] = default;
+        var values = MemoryMarshal.TryGetArray(record.Record.Values, out var segment) ? segment : record.Record.Values.ToArray();
+        var at = values.Offset;
+        foreach (var slot in ReferenceEquals(record.Record.Shape, _last.Shape) ? _last.Slots : SlotsOf(record.Record.Shape))
+        {
+            if (slot < 0) at += ValueLength.Of(values.Array.AsSpan(at));
+            else Decode(values.Array!, ref at, slot, record);
+        }
+        foreach (var (attribute, slot) in _computed)
+            row[slot] = Cell.Unbox(SqlCodec.Decode(run.Host.Scope.Compute(plan.Table.Definition, attribute, record.Record).Span));
+    }
+
+    private void Decode(byte[] bytes, ref int at, int slot, in VisibleRecord record)
+    {
+        var start = at;
+        ref var cell = ref row[slot];
+        cell = CellCodec.Read(bytes, ref at);
+        if (cell.Kind == CellKind.Boxed && SqlCodec.HasBlob(cell.Box())) cell = WithTexts(record, bytes[start..at]);
+    }
+
+    private Cell WithTexts(in VisibleRecord record, byte[] value)
+    {
+        var alone = record with { Record = new EncodedRecord(OneValue, value) };
+        return Cell.Unbox(SqlCodec.Decode(run.Host.WithTexts(plan.Table.Source.Database, plan.Table.Source.Table, alone).Record.Values.Span));
     }
 
     private int[] SlotsOf(Shape shape)
     {
-        if (_slots.TryGetValue(shape, out var slots)) return slots;
-        if (_slots.Count == MaxShapes) _slots.Clear();
-        slots = [.. shape.Names.Select(name => plan.Table.Slots.GetValueOrDefault(name, -1))];
-        return _slots[shape] = slots[..(slots.AsSpan().LastIndexOfAnyExcept(-1) + 1)];
+        if (_last.Shape is not null)
+        {
+            if (_slotsByShape is not { Count: < MaxShapes }) _slotsByShape = [];
+            _slotsByShape[_last.Shape] = _last.Slots;
+        }
+        if (_slotsByShape?.ContainsKey(shape) != true)
+        {
+            var all = new int[shape.Count];
+            for (var place = 0; place < all.Length; place++) all[place] = plan.Table.Slots.GetValueOrDefault(shape.Names[place], -1);
+            return (_last = (shape, all[..(all.AsSpan().LastIndexOfAnyExcept(-1) + 1)])).Slots;
+        }
+        return (_last = (shape, _slotsByShape[shape])).Slots;
     }
 }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Harper.Core.Keys;
+using Harper.Core.Sql.Cells;
 using Harper.Core.Sql.Planning;
 using Harper.Core.Sql.Syntax;
 using Harper.Core.Transactions;
@@ -36,14 +37,15 @@ internal static class WriteRows
         var seen = read.Any(name => table.Find(name) is null) ? default(ImmutableArray<string>?) : read;
         var setKey = change.Columns.IndexOf(table.PrimaryKey);
         var left = plan.Limit;
-        var rows = new TableRows(plan.Tables[0], plan.Width, run);
-        var found = rows.ReadAsync(plan.Tables[0].Query);
+        var (cells, newValues) = (new Cell[plan.Width + 1], Array.ConvertAll(plan.Values, value => value.General));
+        var rows = new TableRows(plan.Tables[0], cells, run);
+        var found = RowFlow.BoxedAsync(rows.Search(plan.Tables[0].Query), cells, plan.Width);
         await foreach (var row in (plan.AfterJoins?.Invoke(found) ?? found).ConfigureAwait(false))
         {
-            if (!Formulas.Holds(plan.Filter, row)) continue;
+            if (!Formulas.Holds(plan.Filter?.General, row)) continue;
             if (left-- == 0) yield break;
             var key = new RecordKey(rows.Record.Key.Bytes.ToArray());
-            var values = SelectRows.Project(plan.Values, row, run);
+            var values = SelectRows.Project(newValues, row, run);
             if (setKey >= 0 && !Names(values[setKey], key, table.KeyType))
                 throw run.Text.Invalid(change.Values[setKey].At, $"the primary key {table.PrimaryKey} cannot be changed: insert a new record and delete the old one");
             run.Hold(ConditionBytes);

@@ -1,0 +1,70 @@
+using System.Runtime.CompilerServices;
+using System.Text;
+
+namespace Harper.Core.Sql.Cells;
+
+internal enum CellKind : byte { Null, Truth, Number, Date, Text, Boxed }
+
+/// <summary>
+/// A value of SQL without an object of its own. A text is a view of the bytes that it was read from, and is valid as long as these. A computed text, a list or
+/// any other value stays boxed.
+/// </summary>
+internal readonly struct Cell
+{
+    private readonly object? _held;
+    private readonly long _bits;
+
+    private Cell(CellKind kind, object? held, long bits) => (Kind, _held, _bits) = (kind, held, bits);
+
+    public CellKind Kind { get; }
+
+    public bool IsNull => Kind == CellKind.Null;
+
+    public bool IsNumeric => Kind is CellKind.Number or CellKind.Date;
+
+    /// <summary>Of a number, or the milliseconds of a date.</summary>
+    public double Number => BitConverter.Int64BitsToDouble(_bits);
+
+    public ReadOnlySpan<byte> Text => new(Unsafe.As<byte[]>(Kind == CellKind.Text ? _held : null), (int)(_bits >> 32), (int)_bits);
+
+    public bool? Truth => Kind switch { CellKind.Null => null, CellKind.Truth => _bits != 0, CellKind.Number => Number != 0, _ => SqlValue.Truth(Box()) };
+
+    public static Cell Of(double number) => new(CellKind.Number, null, BitConverter.DoubleToInt64Bits(number));
+
+    public static Cell Of(bool? truth) => truth is { } known ? new Cell(CellKind.Truth, null, known ? 1 : 0) : default;
+
+    /// <inheritdoc cref="SqlValue.Of(double?)"/>
+    public static Cell OfResult(double number) => double.IsFinite(number) ? Of(number + 0d) : default;
+
+    public static Cell OfText(byte[] bytes, int start, int length) => new(CellKind.Text, bytes, ((long)start << 32) | (uint)length);
+
+    public static Cell OfDate(double milliseconds) => new(CellKind.Date, null, BitConverter.DoubleToInt64Bits(milliseconds));
+
+    public static Cell Unbox(object? value) => value switch
+    {
+        null => default,
+        double number => Of(number),
+        bool truth => Of(truth),
+        SqlDate date => OfDate(date.Milliseconds),
+        _ => new Cell(CellKind.Boxed, value, 0),
+    };
+
+    public object? Box() => Kind switch
+    {
+        CellKind.Number => Number,
+        CellKind.Text => Encoding.UTF8.GetString(Text),
+        CellKind.Truth => SqlValue.Of(_bits != 0),
+        CellKind.Date => new SqlDate(Number),
+        _ => _held,
+    };
+
+    /// <summary>The value as it would be read back from bytes, in which half of a surrogate pair becomes another character.</summary>
+    public Cell AsStored() => Kind != CellKind.Boxed ? this
+        : _held is string text && Encoding.UTF8.GetBytes(text) is var bytes ? OfText(bytes, 0, bytes.Length) : Unbox(SqlCodec.Decode(SqlCodec.Encode(_held)));
+
+    /// <summary>The value with bytes of its own.</summary>
+    public Cell Copy() => Kind == CellKind.Text ? OfText(Text.ToArray(), 0, (int)_bits) : this;
+
+    /// <inheritdoc cref="SqlValue.Size"/>
+    public long Size() => Kind switch { CellKind.Text => 32 + (2L * (int)_bits), CellKind.Boxed => SqlValue.Size(_held), _ => 32 };
+}

@@ -1,0 +1,70 @@
+using Harper.Core.Sql.Functions;
+using Harper.Core.Sql.Planning;
+using Harper.Core.Sql.Syntax;
+
+namespace Harper.Core.Sql.Cells;
+
+/// <summary>Turns a checked expression into a formula over cells. Each part that has no such form keeps its general formula.</summary>
+internal readonly struct CellFormulas(Formulas formulas)
+{
+    /// <summary>The general formula of an aggregate takes a slot, so it must not be made twice.</summary>
+    public CellFormula Of(Expression whole, Formula general) => whole is Field field ? new CellFormula.Slot(field.Slot)
+        : (whole.Parts().All(IsPlain) ? Unboxed(whole) : null) ?? Boxing(whole, general);
+
+    private static bool IsPlain(Expression part) => part is Call call ? !Aggregates.Is(call) : part is Field or Literal || Formulas.IsConstant(part);
+
+    private static CellFormula.Boxing Boxing(Expression whole, Formula general) =>
+        new(general, whole.Parts().All(IsPlain) ? [.. whole.Parts().OfType<Field>().Select(field => field.Slot).Distinct()] : null);
+
+    private static Cell Stored(object? value) => Cell.Unbox(value) is var cell && value is string text && !text.AsSpan().ContainsAnyInRange('\uD800', '\uDFFF') ? cell.AsStored() : cell;
+
+    private CellFormula Of(Expression part) => Unboxed(part) ?? Boxing(part, formulas.Of(part));
+
+    private CellFormula? Unboxed(Expression part) => part switch
+    {
+        Field field => new CellFormula.Slot(field.Slot),
+        Literal literal => new CellFormula.Constant(Stored(literal.Value)),
+        Call call => Unboxed(call),
+        _ => null,
+    };
+
+    private CellFormula? Unboxed(Call call) => (call.Name, call.Arguments) switch
+    {
+        ("AND" or "OR", var parts) => new CellCondition.Junction(Array.ConvertAll(parts, Of), decisive: call.Name == "OR"),
+        ("NOT", [var inner]) => new CellCondition.Not(Of(inner)),
+        ("=" or "<>" or "<" or "<=" or ">" or ">=", [var left, var right]) => Comparison(call.Name, Operand(left, right), Operand(right, left)),
+        ("BETWEEN", [Field field, var low, var high]) when Formulas.IsConstant(high) =>
+            new CellCondition.Junction([Comparison(">=", Of(field), Operand(low, field)), Comparison("<=", Of(field), Operand(high, field))], decisive: false),
+        ("IS", [var inner, Literal { Value: null }]) => new CellCondition.IsNull(Of(inner)),
+        ("IN", [var sought, _, ..]) when call.Arguments.Skip(1).All(Formulas.IsConstant) => Among(sought, call.Arguments[1..]),
+        ("LIKE", [Field field, Literal { Value: string text }]) when PlainPattern.Of(text) is { } pattern =>
+            new CellCondition.Like(Of(field), pattern, Boxing(call, formulas.Of(call))),
+        ("CASE" or "IF" or "IIF", var parts) => new CellFormula.Choice(Array.ConvertAll(parts, Of)),
+        ("COALESCE" or "IFNULL", var parts) => new CellFormula.FirstKnown(Array.ConvertAll(parts, Of)),
+        ("+" or "-" or "*" or "/" or "%", [var left, var right]) => new CellFormula.Arithmetic(call.Name[0], Of(left), Of(right), OfBoxes(call)),
+        _ => null,
+    };
+
+    private CellCondition.Comparison Comparison(string sign, CellFormula left, CellFormula right) => new(sign, left, right, formulas.Run);
+
+    private CellFormula Operand(Expression operand, Expression other) =>
+        other is Field && Formulas.IsConstant(operand) ? new CellFormula.Constant(Stored(formulas.Constant(operand, other))) : Of(operand);
+
+    private CellCondition.Among Among(Expression sought, Expression[] items)
+    {
+        var constants = new HashSet<Cell>(CellOrder.Equality);
+        foreach (var item in items)
+        {
+            formulas.Run.Host.CheckDeadline();
+            constants.Add(Stored(formulas.Constant(item, sought)));
+        }
+        return new CellCondition.Among(Of(sought), constants, formulas.Run);
+    }
+
+    /// <summary>The general operator, applied to two values that are computed already.</summary>
+    private Func<object?, object?, object?> OfBoxes(Call call)
+    {
+        var general = formulas.Of(call with { Arguments = [new Field(call.At, 0, 0, "", null), new Field(call.At, 0, 1, "", null)] });
+        return (left, right) => general([left, right]);
+    }
+}

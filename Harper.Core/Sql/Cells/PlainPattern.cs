@@ -1,0 +1,47 @@
+using System.Text;
+
+namespace Harper.Core.Sql.Cells;
+
+/// <summary>A pattern of LIKE that has only ASCII and percent signs, matched against stored bytes.</summary>
+internal sealed class PlainPattern
+{
+    /// <summary>The general formula heeds the deadline, so it takes the texts whose search may take long.</summary>
+    private const int MaxPatternChars = 256, MaxTextBytes = 16 << 10;
+
+    private readonly byte[][] _parts;
+
+    /// <summary>The Kelvin sign is the only other character that is a case of an ASCII letter.</summary>
+    private readonly bool _hasK;
+    private byte[] _lowered = [];
+
+    private PlainPattern(string lowered) => (_parts, _hasK) = (Array.ConvertAll(lowered.Split('%'), Encoding.ASCII.GetBytes), lowered.Contains('k'));
+
+    public static PlainPattern? Of(string pattern) =>
+        pattern.Length <= MaxPatternChars && Ascii.IsValid(pattern) && !pattern.Contains('_') ? new PlainPattern(pattern.ToLowerInvariant()) : null;
+
+    /// <summary>Null: only the general formula can tell.</summary>
+    public bool? Fits(ReadOnlySpan<byte> text)
+    {
+        if (text.Length > MaxTextBytes || (_hasK && text.IndexOf("\u212A"u8) >= 0)) return null;
+        var (first, last) = (_parts[0], _parts[^1]);
+        if (_parts.Length == 1) return Ascii.EqualsIgnoreCase(text, first);
+        if (text.Length < first.Length + last.Length) return false;
+        if (!Ascii.EqualsIgnoreCase(text[..first.Length], first) || !Ascii.EqualsIgnoreCase(text[^last.Length..], last)) return false;
+        var rest = _parts.Length == 2 ? default : Lowered(text[first.Length..^last.Length]);
+        for (var part = 1; part < _parts.Length - 1; part++)
+        {
+            var at = rest.IndexOf(_parts[part]);
+            if (at < 0) return false;
+            rest = rest[(at + _parts[part].Length)..];
+        }
+        return true;
+    }
+
+    private ReadOnlySpan<byte> Lowered(ReadOnlySpan<byte> text)
+    {
+        if (_lowered.Length < text.Length) _lowered = new byte[2 * text.Length];
+        Ascii.ToLower(text, _lowered, out var at);
+        for (; at < text.Length; at++) _lowered[at] = (byte)(char.IsAsciiLetterUpper((char)text[at]) ? text[at] | 0x20 : text[at]);
+        return _lowered.AsSpan(0, text.Length);
+    }
+}

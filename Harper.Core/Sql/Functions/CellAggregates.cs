@@ -1,0 +1,57 @@
+using Harper.Core.Sql.Cells;
+
+namespace Harper.Core.Sql.Functions;
+
+/// <summary>SUM, and AVG. The total is boxed only while it is a big integer.</summary>
+internal sealed class Total(bool isMean) : Aggregate
+{
+    private Cell _total = Cell.Of(0d);
+    private long _count;
+
+    public override long Add(object? value)
+    {
+        if (SqlValue.Numeric(value) is { } number) (_total, _count) = (Cell.Unbox(NumberFunctions.Add(_total.Box(), number)), _count + 1);
+        return 0;
+    }
+
+    public override long Add(in Cell value)
+    {
+        if (!value.IsNumeric || _total.Kind != CellKind.Number) return Add(value.Box());
+        _total = Cell.OfResult(_total.Number + value.Number);
+        _count++;
+        return 0;
+    }
+
+    public override object? Result() => isMean ? SqlValue.Of(SqlValue.Number(_total.Box()) / _count) : _total.Box();
+}
+
+/// <summary>MIN with the sign -1, and MAX with 1. Of equal values the first is kept.</summary>
+internal sealed class Extreme(int sign) : Aggregate
+{
+    private Cell _chosen;
+
+    public override long Add(object? value) => Add(Cell.Unbox(value));
+
+    public override long Add(in Cell value)
+    {
+        if (value.IsNull || (!_chosen.IsNull && Math.Sign(CellOrder.Compare(value, _chosen)) != sign)) return 0;
+        var before = _chosen.Size();
+        _chosen = value.Copy();
+        return _chosen.Size() - before;
+    }
+
+    public override object? Result() => _chosen.Box();
+}
+
+/// <summary>An aggregate with DISTINCT.</summary>
+internal sealed class EachOnce(Aggregate inner) : Aggregate
+{
+    private readonly HashSet<Cell> _seen = new(CellOrder.Equality);
+
+    public override long Add(object? value) => Add(Cell.Unbox(value));
+
+    public override long Add(in Cell value) =>
+        (value.Kind == CellKind.Text && _seen.Contains(value)) || !_seen.Add(value.Copy()) ? 0 : value.Size() + 32 + inner.Add(value);
+
+    public override object? Result() => inner.Result();
+}

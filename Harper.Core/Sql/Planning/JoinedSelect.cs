@@ -1,0 +1,74 @@
+using Harper.Core.Sql.Syntax;
+
+namespace Harper.Core.Sql.Planning;
+
+/// <summary>
+/// Plans the joins of a SELECT so that no choice changes the order of its answer: rows that ORDER BY leaves equal come by the keys of their tables, in the
+/// order in which the statement names these.
+/// </summary>
+internal sealed class JoinedSelect
+{
+    private readonly BoundSelect _select;
+
+    public JoinedSelect(BoundSelect select, JoinPlanner joins)
+    {
+        (_select, Order) = (select, [.. select.Order]);
+        var isPlain = select is { IsGrouped: false, Distinct: false, HasWindows: false };
+        var (leader, inOrder) = isPlain && select.Limit is not null && !joins.Conditions.IsFixed ? Leader(joins.Alone) : default;
+        Tables = joins.Join(new JoinWish(NeedsOrder: !select.TakesAnyOrder, inOrder is null ? null : leader, select.Offset + select.Limit ?? 0));
+        var isMoved = Tables.Where((table, place) => table.Number != place).Any();
+        var isLed = inOrder is not null && Tables[0].Number == leader;
+        var isShuffled = isMoved || !TableOrder.IsInKeyOrder(Tables[0]);
+        var first = Tables[0].Query;
+        Tables[0] = Tables[0] with
+        {
+            Query = isLed ? inOrder! with { Expected = (long)Tables[0].Estimate!.Value + 1 } : first with { AnyOrder = isShuffled || select.TakesAnyOrder },
+        };
+        for (var place = 1; place < Tables.Length; place++) Tables[place] = Joined(Tables[place], keepsOrder: !isMoved && !select.TakesAnyOrder);
+        if (isLed && !isMoved && Order.Count <= 1) Order.Clear();
+        else if (isPlain && (isShuffled || isLed)) Order.AddRange(Keys(isMoved).Select(key => new OrderTerm(key, default)));
+        else if (isShuffled && !select.TakesAnyOrder) KeepFirstRows(isMoved);
+        IsSortedByFirst = isLed && Order.Count > 0;
+    }
+
+    public TablePlan[] Tables { get; }
+
+    public List<OrderTerm> Order { get; }
+
+    /// <inheritdoc cref="SelectPlan.KeySlots"/>
+    public int[] KeySlots { get; private set; } = [];
+
+    /// <inheritdoc cref="SelectPlan.IsSortedByFirst"/>
+    public bool IsSortedByFirst { get; }
+
+    /// <summary>The table whose search can give the rows in the order of the first term, so that a page needs only the first of them.</summary>
+    private (int Table, Search.SearchQuery? InOrder) Leader(TablePlan[] tables) => Order switch
+    {
+        [] => (0, TableOrder.IsInKeyOrder(tables[0]) ? tables[0].Query : null),
+        [{ Value: Field field } term, ..] when tables[field.Table].Kind == JoinKind.Inner => (field.Table, TableOrder.QueryFor(tables[field.Table], term, isPage: true)),
+        _ => default,
+    };
+
+    private TablePlan Joined(TablePlan table, bool keepsOrder)
+    {
+        var sorts = keepsOrder && !TableOrder.IsInKeyOrder(table);
+        return table with
+        {
+            KeepsOrder = keepsOrder,
+            SortsBy = sorts ? _select.Binder.KeyOf(table.Number).Slot : null,
+            Query = table.Query with { AnyOrder = sorts || !keepsOrder },
+        };
+    }
+
+    /// <summary>In the written order the partners of a row come by their keys anyway.</summary>
+    private IEnumerable<Field> Keys(bool isMoved) => Enumerable.Range(0, isMoved ? Tables.Length : 1).Select(_select.Binder.KeyOf);
+
+    /// <summary>The order of the joins must not change which row, or which group, comes first.</summary>
+    private void KeepFirstRows(bool isMoved)
+    {
+        var isOfFirstTable = _select.Keys.TrueForAll(key => key.Parts().All(part => part is Call or Literal or Field { Table: 0 }));
+        if (_select is { IsGrouped: true, Distinct: false, DependsOnOrder: false, HasWindows: false } && isOfFirstTable)
+            Order.Add(new OrderTerm(new Call(_select.Keys[0].At, "MIN", [_select.Binder.KeyOf(0)]), default));
+        else KeySlots = [.. Keys(isMoved).Select(key => key.Slot)];
+    }
+}
