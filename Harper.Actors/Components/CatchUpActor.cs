@@ -67,7 +67,7 @@ internal sealed class CatchUpActor : DescribedActor, IWithTimers
         if (_components.Mark is not { Length: > 0 } mark) return;
         var (members, stopping) = (_others.All, _stopping.Token);
         foreach (var removed in _offers.Keys.Except(members).ToList()) _offers.Remove(removed);
-        foreach (var peer in members.Where(peer => _others.KindOf(peer) == PeerKind.Ours))
+        foreach (var peer in members.Where(peer => _others.KindOf(peer).Dialect.KnowsOurOperations == true))
         {
             if (_others.ConnectionWith(peer) is not { } connection) continue;
             var last = _offers.GetValueOrDefault(peer);

@@ -116,7 +116,7 @@ internal sealed class ControlPlaneActor : DescribedActor, IWithTimers
     }
 
     private static bool IsOfOurKind(PeerStatus peer) => peer.Databases.Values.Any(database =>
-        database.Receiving?.PeerKind == PeerKind.Ours || database.Sending?.PeerKind == PeerKind.Ours);
+        database.Receiving?.PeerKind.Dialect.KnowsOurOperations == true || database.Sending?.PeerKind.Dialect.KnowsOurOperations == true);
 
     private static string Names(ImmutableArray<NodeName> names) => string.Join(", ", names.Order());
 

@@ -101,7 +101,7 @@ internal sealed class ClocksActor : DescribedActor, IWithTimers
     }
 
     private bool IsOriginal(NodeName peer) =>
-        _watch.Board.Find(peer) is { } known && known.Databases.Values.Any(database => (database.Receiving ?? database.Sending)?.PeerKind is PeerKind.Original4 or PeerKind.Original5);
+        _watch.Board.Find(peer) is { } known && known.Databases.Values.Any(database => (database.Receiving ?? database.Sending)?.PeerKind.Dialect.KnowsOurOperations == false);
 
     private void OnAnswered(Answered answered)
     {

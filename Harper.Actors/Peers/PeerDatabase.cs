@@ -102,7 +102,7 @@ internal sealed class PeerDatabase(DatabaseName name)
     }
 
     /// <summary>How soon the peer is dialled again for this database.</summary>
-    public ReconnectPolicy Reconnect(ReconnectPolicy policy) => _kind is PeerKind.Original4 or PeerKind.Original5 ? policy.TowardsOriginals : policy;
+    public ReconnectPolicy Reconnect(ReconnectPolicy policy) => _kind.Dialect.Reconnect(policy);
 
     /// <summary>
     /// Called for <c>system</c> when the plan has changed. Databases and tables are made on a node because a peer announces them on this connection. So the
@@ -128,7 +128,7 @@ internal sealed class PeerDatabase(DatabaseName name)
     public string? CopyTo(NodeName peer)
     {
         if (Sending is not { } sending || SendingStatus is not { Connected: true } status) return $"{peer} has no connection to this node for database '{Name}'";
-        if (status.PeerKind == PeerKind.Ours) return $"{peer} can fetch it itself: run resync_database there, with 'from'";
+        if (status.PeerKind.Dialect.Sending.AsksForItsCopies) return $"{peer} can fetch it itself: run resync_database there, with 'from'";
         sending.Tell(ConnectionProtocol.CopyTo.Instance);
         return null;
     }

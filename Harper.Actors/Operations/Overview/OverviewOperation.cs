@@ -68,5 +68,5 @@ internal sealed class OverviewOperation(MembershipView view, PeerBoard board, Ow
         }
     }
 
-    private static bool IsOriginal(ConnectionStatus? connection) => connection?.PeerKind is PeerKind.Original4 or PeerKind.Original5;
+    private static bool IsOriginal(ConnectionStatus? connection) => connection?.PeerKind.Dialect.KnowsOurOperations == false;
 }

@@ -36,7 +36,7 @@ public sealed class OtherNodes(MembershipView view, PeerBoard board, PeerCalls c
     /// <summary>Unknown until the peer has connected once.</summary>
     public PeerKind KindOf(NodeName peer) => SocketsOf(peer).Select(socket => socket.PeerKind).FirstOrDefault(kind => kind != PeerKind.Unknown);
 
-    public bool IsOriginal(NodeName peer) => KindOf(peer) is PeerKind.Original4 or PeerKind.Original5;
+    public bool IsOriginal(NodeName peer) => KindOf(peer).Dialect.KnowsOurOperations == false;
 
     /// <summary>The number of an open connection, which changes when the peer was away; null: none is open.</summary>
     public int? ConnectionWith(NodeName peer) => board.Find(peer)?.Databases.Values
@@ -90,7 +90,7 @@ public sealed class OtherNodes(MembershipView view, PeerBoard board, PeerCalls c
     private static bool IsBehind(ConnectionStatus? socket) => socket is { Connected: true } and ({ Copying: true } or { LagMs: > KeepingUpMs });
 
     private bool IsSilentOriginal(ConnectionStatus? sending) =>
-        sending is { PeerKind: not PeerKind.Ours, Copying: false, SendingPosition: null, LagMs: > SilentMs } && clock.NowMs - (sending.LastProgressAt ?? 0) > SilentMs;
+        sending is { PeerKind.Dialect.Sending.ConfirmsAll: false, Copying: false, SendingPosition: null, LagMs: > SilentMs } && clock.NowMs - (sending.LastProgressAt ?? 0) > SilentMs;
 
     private IEnumerable<ConnectionStatus> SocketsOf(NodeName peer) =>
         board.Find(peer)?.Databases.Values.SelectMany(database => (ConnectionStatus?[])[database.Receiving, database.Sending]).OfType<ConnectionStatus>() ?? [];

@@ -140,7 +140,7 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
         {
             case ReceivingEffect.Apply apply: _toApply.Add(apply); break;
             case ReceivingEffect.Send send:
-                if (send.Frame is ControlFrame.SubscriptionRequest && _state.IsOurs) Grant();
+                if (send.Frame is ControlFrame.SubscriptionRequest) Grant();
                 Send(send.Frame);
                 break;
             case ReceivingEffect.AskTurn ask: _services.Coordinator.Tell(new SessionProtocol.AskTurn(ask.Copy)); break;
@@ -178,11 +178,11 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
         if (_credit.Consumed(error.Bytes)) Grant();
     }
 
-    /// <summary>Gives a peer that runs this system as much credit as is free here.</summary>
+    /// <summary>Gives a peer that counts its credit as much credit as is free here.</summary>
     private void Grant()
     {
-        if (!_state.IsOurs || !_state.Theirs!.Capabilities.Contains(WireCapabilities.Credit)) return;
-        _credit.Resize(_state.CopyTurn ? _services.Settings.CopyWindowBytes : _services.Settings.InboundBytes);
+        if (_state.Theirs?.Capabilities.Contains(WireCapabilities.Credit) != true) return;
+        _credit.Resize(_state.Copying.HasTurn ? _services.Settings.CopyWindowBytes : _services.Settings.InboundBytes);
         Send(new ControlFrame.ByteCredit(_credit.Grant()));
     }
 
@@ -211,7 +211,7 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
         if (_shell.IsClosing) return;
         FlushApply();
         _lastError = reason;
-        _state = _state with { Phase = ReceivingPhase.Ended };
+        _state = _state.Cut();
         _shell.Close(code, reason);
         Context.Parent.Tell(new ConnectionProtocol.Ended(
             Status() with { Connected = false, State = "closed" }, new ConnectionEnd(kind, code, reason, _state.MadeProgress) { Handover = V5Handover.Of(_state) }));

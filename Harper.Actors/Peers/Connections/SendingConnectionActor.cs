@@ -140,8 +140,8 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
     {
         var before = _state.Phase;
         if (_database is null && happened is SendingEvent.SchemaChanged) _database = _services.Databases.Find(_connection.First.Database);
-        if (_state.Kind == PeerKind.Original5 || happened is SendingEvent.FrameReceived { Frame: ControlFrame.SubscriptionRequest })
-            _state = _state with { Context = _state.Context with { Removed = _services.Removed() } };
+        if (_state.Dialect.WatchesRemovals || happened is SendingEvent.FrameReceived { Frame: ControlFrame.SubscriptionRequest })
+            _state = _state.WithRemoved(_services.Removed());
         var (next, effects) = _state.On(happened, Moment(), _services.Clock.NowMs);
         if (next.Confirmed != _state.Confirmed && next.Confirmed is { } confirmed)
         {
@@ -246,7 +246,7 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
         {
             if (database.Name.IsSystem || (only is { } name && database.Name != name)) continue;
             var catalog = database.Engine.Catalog;
-            var tables = SchemaAnnouncement.Of(catalog, _services.Sends(_connection.Peer, LocalDatabase.Of(catalog)), withOptions: _state.Kind == PeerKind.Ours);
+            var tables = SchemaAnnouncement.Of(catalog, _services.Sends(_connection.Peer, LocalDatabase.Of(catalog)), _state.Dialect.KnowsOptions);
             if (!tables.IsEmpty) Send(new ControlFrame.DbSchema(tables, database.Name));
         }
     }
@@ -267,7 +267,7 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
         if (_shell.IsClosing) return;
         _lastError = reason;
         var madeProgress = _state.Confirmed is not null;
-        _state = _state with { Phase = SendingPhase.Ended };
+        _state = _state.Cut();
         _shell.Close(code, reason);
         Context.Parent.Tell(new ConnectionProtocol.Ended(Status() with { Connected = false }, new ConnectionEnd(kind, code, reason, madeProgress)));
         Context.Stop(Self);

@@ -1,45 +1,85 @@
-using Harper.Core.Wire.Data;
+using System.Collections.Immutable;
+using Harper.Core.Identity;
+using Harper.Core.Records;
+using Harper.Core.Wire.Control;
 
 namespace Harper.Core.Sessions;
+
+/// <summary>What a receiving session knows of nodes other than its peer.</summary>
+[WrittenBy(typeof(ReceivingRelay))]
+internal sealed record RelayState
+{
+    /// <summary>Nodes whose changes of this database should come here, reachable or not.</summary>
+    public ImmutableHashSet<NodeName> Members { get; init; } = [];
+
+    /// <summary>The other peers that send their own changes directly.</summary>
+    public ImmutableHashSet<NodeName> Direct { get; init; } = [];
+
+    /// <summary>The names in the last map of origins (141).</summary>
+    public ImmutableHashSet<NodeName> Mapped { get; init; } = [];
+
+    /// <summary>Origins of which the peer passed on changes that it cannot have. The set only grows.</summary>
+    public ImmutableHashSet<NodeName> Distrusted { get; init; } = [];
+
+    /// <summary>Origins whose unasked changes raise no alarm, or no further one. The set only grows.</summary>
+    public ImmutableHashSet<NodeName> Reported { get; init; } = [];
+
+    /// <summary>The origins whose changes should not come from this peer.</summary>
+    public ImmutableHashSet<NodeName> Unwanted => Direct.Union(Distrusted);
+}
 
 /// <summary>
 /// Judges changes that a peer passes on in another node's name. They are taken only when they were asked for and can be true (rule 18, ADR 0012).
 /// </summary>
 internal static class ReceivingRelay
 {
-    /// <summary>
-    /// Returns true when nothing of the transaction is taken. The changes of an excluded origin come from that origin itself, which was asked for all of them.
-    /// Once the origin is out of reach, this peer is asked for them.
-    /// </summary>
-    public static bool Refuses(ReceivingSteps step, ReceivedTransaction transaction)
+    public static void OnDirect(ReceivingSteps step, ImmutableHashSet<NodeName> others)
     {
-        var (state, context) = (step.State, step.Context);
-        var (version, origin) = transaction.Stamp;
-        if (transaction.Changes.IsEmpty && !state.IsOurs) return false;
+        step.Relay = step.Relay with { Direct = others };
+        if (step.State.Phase == ReceivingPhase.Streaming) step.Dialect.OnDirect(step);
+    }
 
-        // An original may send changes of this node, because it is asked for those that are lost here (rule 16).
-        if (origin == context.Peer || (origin == context.Self && !state.IsOurs)) return false;
-        if (state.Excluded.Contains(origin) || state.Distrusted.Contains(origin))
-        {
-            Count(step);
+    public static void OnMembers(ReceivingSteps step, ImmutableHashSet<NodeName> members)
+    {
+        step.Relay = step.Relay with { Members = members };
+        step.Dialect.OnMembers(step);
+    }
 
-            // What was on its way when the request was made is no lie, so it is not reported.
-            if (state.Phase != ReceivingPhase.Streaming || state.Reported.Contains(origin)) return true;
-            step.State = step.State with { Reported = state.Reported.Add(origin) };
-            step.Alarm(origin == context.Self
-                ? $"{context.Peer} sends changes in the name of this node, which were not asked for: they are not taken"
-                : $"{context.Peer} sends changes in the name of {origin}, which were not asked of it: they are taken from {origin} alone");
-            return true;
-        }
+    public static void OnMap(ReceivingSteps step, ControlFrame.NodeNameToIdMap map) => step.Relay = step.Relay with { Mapped = [.. map.Ids.Keys] };
 
-        // Changes that an original relays move no position, and wait in quarantine when they are ahead of time.
-        if (!state.IsOurs || RelayTrust.CanBeKnown(version, step.Moment.Now)) return false;
-        Count(step);
-        step.State = step.State with { Distrusted = state.Distrusted.Add(origin) };
-        step.Alarm($"{context.Peer} passes on a change of {origin} at {version:R}, which is {version - step.Moment.Now:0} ms ahead: it cannot have it; nothing of {origin} is taken from it any more; compare the clocks");
-        if (state.Phase == ReceivingPhase.Streaming) ReceivingTurns.Request(step, copy: false);
+    /// <summary>Changes of these origins may be on their way although they are excluded now. That is no lie, so it raises no alarm.</summary>
+    public static void Excuse(ReceivingSteps step, IEnumerable<NodeName> origins) =>
+        step.Relay = step.Relay with { Reported = step.Relay.Reported.Union(origins) };
+
+    /// <summary>
+    /// Returns true when changes of this origin were not asked for. They come from the origin itself, which was asked for all of them. Once the origin is out
+    /// of reach, this peer is asked for them.
+    /// </summary>
+    public static bool RefusesUnasked(ReceivingSteps step, NodeName origin)
+    {
+        var context = step.Context;
+        if (origin == context.Peer || !(step.Asked.Excluded.Contains(origin) || step.Relay.Distrusted.Contains(origin))) return false;
+        ReceivingFigures.OnDisbelieved(step);
+
+        // What was on its way when the request was made is no lie, so it is not reported.
+        if (step.State.Phase != ReceivingPhase.Streaming || step.Relay.Reported.Contains(origin)) return true;
+        step.Relay = step.Relay with { Reported = step.Relay.Reported.Add(origin) };
+        step.Alarm(origin == context.Self
+            ? $"{context.Peer} sends changes in the name of this node, which were not asked for: they are not taken"
+            : $"{context.Peer} sends changes in the name of {origin}, which were not asked of it: they are taken from {origin} alone");
         return true;
     }
 
-    private static void Count(ReceivingSteps step) => step.State = step.State with { Disbelieved = step.State.Disbelieved + 1 };
+    /// <summary>Returns true when the peer cannot have a change of this stamp yet. Nothing of that origin is taken from it afterwards.</summary>
+    public static bool RefusesFuture(ReceivingSteps step, Stamp stamp)
+    {
+        var (version, origin) = stamp;
+        if (origin == step.Context.Peer || RelayTrust.CanBeKnown(version, step.Moment.Now)) return false;
+        ReceivingFigures.OnDisbelieved(step);
+        step.Relay = step.Relay with { Distrusted = step.Relay.Distrusted.Add(origin) };
+        step.Alarm($"{step.Context.Peer} passes on a change of {origin} at {version:R}, which is {version - step.Moment.Now:0} ms ahead: it cannot have it; "
+            + $"nothing of {origin} is taken from it any more; compare the clocks");
+        if (step.State.Phase == ReceivingPhase.Streaming) ReceivingRequests.Send(step, copy: false);
+        return true;
+    }
 }

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
+using Harper.Core.Positions;
 
 namespace Harper.Core.Sessions;
 
@@ -8,14 +9,14 @@ namespace Harper.Core.Sessions;
 /// <param name="After">The log is read strictly after this position.</param>
 /// <param name="Starts">Origin → where it starts: a version when <paramref name="ByVersion"/>, else a position of this log.</param>
 /// <param name="ByVersion">True between ours: an origin's changes above a version are sent (rule 12). False: entries above a position are.</param>
-/// <param name="OnlyStarts">True for 4.7: only origins that the request names are sent. False: every origin that is not excluded, from 0 when it is not
+/// <param name="OnlyStarts">True: only origins that the request names are sent. False: every origin that is not excluded, from 0 when it is not
 /// named.</param>
 /// <param name="Ends">Origin → the last position to send, for entries of the request that had an end.</param>
 public sealed record SendPlan(
     double After, ImmutableDictionary<NodeName, double> Starts, bool ByVersion, bool OnlyStarts, ImmutableHashSet<NodeName> Excluded,
     ImmutableDictionary<NodeName, double> Ends, TableFilter Filter)
 {
-    /// <summary>A copy to this node moved its clock to here without an entry. v5 is told so, or it would seem to have been away during that copy.</summary>
+    /// <summary>A copy to this node moved its clock to here without an entry. The stream states that position.</summary>
     public double Reaches { get; init; }
 
     /// <inheritdoc cref="SentMessages.HeardTo"/>
@@ -27,7 +28,7 @@ public sealed record SendPlan(
 /// <summary>A base copy and the stream that follows it.</summary>
 /// <param name="Start">Where the walk begins: after this key of this table.</param>
 /// <param name="Vector">The rows are complete up to this vector, which is fixed before the walk (rule 21).</param>
-/// <param name="StartPosition">The position of this log at that moment, which originals are told.</param>
+/// <param name="StartPosition">The position of this log at that moment.</param>
 /// <param name="Then">What is streamed after the copy.</param>
 /// <param name="KeepAfter">The log is kept from this position on while the copy lives.</param>
 public sealed record CopyPlan(
@@ -46,6 +47,13 @@ public sealed record CopyPlan(
 
     /// <summary>Rows whose last change is not newer than this are left out (R-SYN-05).</summary>
     public double Since { get; init; }
+
+    /// <summary>
+    /// The vector of a whole copy. Changes of this node that no peer gave back are gone. The vector passes over their versions, or the copy would never be
+    /// enough for the peer.
+    /// </summary>
+    internal static ImmutableDictionary<NodeName, double> VectorOfAll(ReplicationPositions positions, NodeName self) =>
+        PeerMarks.RecoversOwn(positions, self) ? positions.CopyVector.SetItem(self, positions.Floor[self]) : positions.CopyVector;
 }
 
 /// <summary>A place in the walk of a copy.</summary>

@@ -1,5 +1,4 @@
 using Harper.Core.Identity;
-using Harper.Core.Wire.Control;
 
 namespace Harper.Core.Sessions;
 
@@ -15,32 +14,31 @@ internal static class RelayedOrigins
     /// </summary>
     public const double Patience = 3_000;
 
-    public static void OnMap(ReceivingSteps step, ControlFrame.NodeNameToIdMap map)
+    public static void OnMap(ReceivingSteps step)
     {
-        step.State = step.State with { Mapped = [.. map.Ids.Keys] };
-        if (MayAsk(step) && Missing(step.State).Any(step.State.Mapped.Contains)) ReceivingTurns.Request(step, copy: false);
+        if (MayAsk(step) && Missing(step).Any(step.Relay.Mapped.Contains)) ReceivingRequests.Send(step, copy: false);
     }
 
     public static void OnTick(ReceivingSteps step)
     {
-        if (!MayAsk(step) || !Missing(step.State).Any())
+        if (!MayAsk(step) || !Missing(step).Any())
         {
-            step.State = step.State with { RelayWantedSince = null };
+            step.Original4 = step.Original4 with { RelayWantedSince = null };
             return;
         }
 
-        var since = step.State.RelayWantedSince ?? step.Moment.Now;
-        step.State = step.State with { RelayWantedSince = since };
-        if (step.Moment.Now - since >= Patience) ReceivingTurns.Request(step, copy: false);
+        var since = step.Original4.RelayWantedSince ?? step.Moment.Now;
+        step.Original4 = step.Original4 with { RelayWantedSince = since };
+        if (step.Moment.Now - since >= Patience) ReceivingRequests.Send(step, copy: false);
     }
 
     /// <summary>Asks only once the original's copy is complete, because a request before that would be for the log alone.</summary>
     private static bool MayAsk(ReceivingSteps step) =>
-        step.State is { Kind: PeerKind.Original4, Phase: ReceivingPhase.Streaming } && step.Moment.Positions.Cursors.ContainsKey(step.Context.Peer);
+        step.State.Phase == ReceivingPhase.Streaming && step.Moment.Positions.Cursors.ContainsKey(step.Context.Peer);
 
-    private static IEnumerable<NodeName> Missing(ReceivingState state) => Of(state).Where(origin => !state.Origins.Contains(origin));
+    private static IEnumerable<NodeName> Missing(ReceivingSteps step) => Of(step).Where(origin => !step.Asked.Origins.Contains(origin));
 
     /// <summary>The nodes whose changes the peer is asked for besides its own.</summary>
-    public static IEnumerable<NodeName> Of(ReceivingState state) => state.Mapped.Concat(state.Members.Where(member => !state.Mapped.Contains(member)))
-        .Where(origin => origin != state.Context.Self && origin != state.Context.Peer && !state.Direct.Contains(origin) && !state.Distrusted.Contains(origin));
+    public static IEnumerable<NodeName> Of(ReceivingSteps step) => step.Relay.Mapped.Concat(step.Relay.Members.Where(member => !step.Relay.Mapped.Contains(member)))
+        .Where(origin => origin != step.Context.Self && origin != step.Context.Peer && !step.Relay.Direct.Contains(origin) && !step.Relay.Distrusted.Contains(origin));
 }

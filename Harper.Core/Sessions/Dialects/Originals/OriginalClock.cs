@@ -25,37 +25,33 @@ internal static class OriginalClock
     /// <summary>Asks the peer for its time. For a copy this is sent right before the request.</summary>
     public static void Ask(ReceivingSteps step)
     {
-        step.State = step.State with { ClockAskedAt = step.Moment.Now, ClockAtCopy = null };
+        step.Original = step.Original with { ClockAskedAt = step.Moment.Now, ClockAtCopy = null };
         OriginalQuestion.Time.Ask(step);
     }
 
-    public static void OnAnswer(ReceivingSteps step, ControlFrame.OperationResponse answer)
+    /// <summary>The time at which the question was asked, by the earlier of the two clocks; null when this answer does not say it.</summary>
+    public static double? OnAnswer(ReceivingSteps step, ControlFrame.OperationResponse answer)
     {
-        if (!OriginalQuestion.Time.IsAnsweredBy(answer) || step.State.ClockAskedAt is not { } asked) return;
-        step.State = step.State with { ClockAskedAt = null };
-        if (step.Moment.Now - asked > AnswerWithinMs || OriginalQuestion.Read(answer, TimeIn) is not { } time) return;
-        if (step.State.Kind == PeerKind.Original5)
-        {
-            V5Positions.OnTime(step, Math.Min(time, asked) - MarginMs);
-            return;
-        }
-
-        step.State = step.State with { ClockAtCopy = Math.Min(time, asked) };
+        if (!OriginalQuestion.Time.IsAnsweredBy(answer) || step.Original.ClockAskedAt is not { } asked) return null;
+        step.Original = step.Original with { ClockAskedAt = null };
+        return step.Moment.Now - asked > AnswerWithinMs || OriginalQuestion.Read(answer, TimeIn) is not { } time ? null : Math.Min(time, asked);
     }
+
+    public static void KeepForCopy(ReceivingSteps step, double time) => step.Original = step.Original with { ClockAtCopy = time };
 
     /// <summary>
     /// From where to ask for the original's log after a copy that it ended without a position. Null when the original did not say its time, or when the copy
     /// may be incomplete: it brought no row (perhaps it is slow, and repeating it costs nothing).
     /// </summary>
-    public static double? PositionAfterCopy(ReceivingState state) =>
-        state is { Kind: PeerKind.Original4, WasEmpty: false, Copy.Rows: > 0 } && state.ClockAtCopy - MarginMs is { } position and > 0 ? position : null;
+    public static double? PositionAfterCopy(ReceivingSteps step) =>
+        !step.Original.WasEmpty && step.Copying.Cursor is { Rows: > 0 } && step.Original.ClockAtCopy - MarginMs is { } position and > 0 ? position : null;
 
     /// <summary>
     /// From where the log is asked for as soon as a copy has ended. By itself 4.7 goes on from the newest row that it has copied, so it never sends what was
     /// written before that to rows which its walk had passed.
     /// </summary>
     public static double RereadFrom(ReceivingSteps step) => Math.Max(
-        step.State.Since ?? RequestPlanner.AllRetained, step.State.ClockAtCopy - MarginMs ?? step.Moment.Positions.Cursors.GetValueOrDefault(step.Context.Peer));
+        step.Copying.Since ?? OriginalRequests.AllRetained, step.Original.ClockAtCopy - MarginMs ?? step.Moment.Positions.Cursors.GetValueOrDefault(step.Context.Peer));
 
     /// <summary>
     /// Gives a copy the start that 4.7 does not state: the place from which its log follows. The floor rises up to there, so that nodes which follow this
@@ -63,7 +59,7 @@ internal static class OriginalClock
     /// </summary>
     public static CopyCursor WithStart(ReceivingSteps step, CopyCursor cursor, double? position) =>
         cursor.Rows == 0 || position is not { } stated || step.Context.Database.IsSystem ? cursor
-            : cursor with { StartPosition = stated > 0 ? stated : Math.Max(RequestPlanner.AllRetained, RereadFrom(step)) };
+            : cursor with { StartPosition = stated > 0 ? stated : Math.Max(OriginalRequests.AllRetained, RereadFrom(step)) };
 
     private static double? TimeIn(JsonElement answer) =>
         answer.TryGetProperty("time", out var time) && time.ValueKind == JsonValueKind.Object && time.TryGetProperty("current", out var current)

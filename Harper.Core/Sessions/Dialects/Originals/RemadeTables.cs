@@ -20,31 +20,29 @@ internal static class RemadeTables
 {
     public static void OnTables(ReceivingSteps step, ImmutableArray<AnnouncedTable> tables)
     {
-        if (step.State.IsOurs || tables.IsDefault) return;
         foreach (var table in tables)
         {
-            var before = step.State.TablesSeen.GetValueOrDefault(table.Table) ?? new TableOfOriginal(table);
+            var before = step.Original.TablesSeen.GetValueOrDefault(table.Table) ?? new TableOfOriginal(table);
             Keep(step, before with { Announced = table }, isNew: IsBare(table) && !IsBare(before.Announced));
         }
     }
 
     public static void OnId(ReceivingSteps step, AnnouncedTable table, int id)
     {
-        if (step.State.IsOurs) return;
-        var before = step.State.TablesSeen.GetValueOrDefault(table.Table) ?? new TableOfOriginal(table);
+        var before = step.Original.TablesSeen.GetValueOrDefault(table.Table) ?? new TableOfOriginal(table);
         if (before.Id != id) Keep(step, before with { Announced = table, Id = id }, isNew: before.Id is not null);
     }
 
     public static void OnChanges(ReceivingSteps step, ReceivedTransaction transaction)
     {
-        if (step.State.IsOurs || step.Moment.Catalog.Dropped.Count == 0) return;
+        if (step.Moment.Catalog.Dropped.Count == 0) return;
         foreach (var received in transaction.Changes) OnChange(step, received.Change.Table, received.Stamp.Version);
     }
 
     /// <summary>The new table begins with its first change, so that no row of the dropped one comes back from the log.</summary>
     private static void OnChange(ReceivingSteps step, TableName table, double version)
     {
-        if (DroppedHere(step, table) is not { } dropped || !step.State.TablesSeen.TryGetValue(table, out var seen) || seen.Handled == dropped) return;
+        if (DroppedHere(step, table) is not { } dropped || !step.Original.TablesSeen.TryGetValue(table, out var seen) || seen.Handled == dropped) return;
         if (!Intake.Passes(step.Context, step.Moment.Catalog, table)) return;
         Keep(step, seen with { Handled = dropped }, isNew: false);
         if (seen.Follows == dropped)
@@ -57,7 +55,7 @@ internal static class RemadeTables
     {
         var name = table.Announced.Table;
         if (isNew) table = table with { Follows = DroppedHere(step, name), Handled = null };
-        step.State = step.State with { TablesSeen = step.State.TablesSeen.SetItem(name, table) };
+        step.Original = step.Original with { TablesSeen = step.Original.TablesSeen.SetItem(name, table) };
     }
 
     private static int? DroppedHere(ReceivingSteps step, TableName table) =>

@@ -6,6 +6,16 @@ using Harper.Core.Wire.Control;
 
 namespace Harper.Core.Sessions;
 
+/// <summary>When a session last looked whether the peer has tables that lack changes here, and how often it did so in vain.</summary>
+[WrittenBy(typeof(CoveredOrigins))]
+internal sealed record LackingSearch
+{
+    /// <summary>0: the session looks as soon as the peer says which tables it has.</summary>
+    public double At { get; init; }
+
+    public int Vain { get; init; }
+}
+
 /// <summary>
 /// Finds tables that lack changes here, and copies them. A vector says up to which version an origin's changes are here. Some tables still lack changes when
 /// these came through a filter that lets fewer tables pass: of this node, of the peer, or of a node that the peer has them from. This node copies such tables
@@ -22,49 +32,51 @@ internal static class CoveredOrigins
     public static void OnMap(ReceivingSteps step, ControlFrame.NodeNameToIdMap map)
     {
         // All that this node ever wants of the database system passes. Tables that are local to this node are never lacking.
-        var offered = step.Context.Database.IsSystem ? TableFilter.All : (map.Offered ?? TableFilter.All).Or(step.State.OwnTables);
-        var (at, vain) = step.State.LackingSought;
+        var offered = step.Context.Database.IsSystem ? TableFilter.All : (map.Offered ?? TableFilter.All).Or(step.Asked.OwnTables);
+        var (at, vain) = (step.Lacking.At, step.Lacking.Vain);
         var before = vain > News ? Lacking(step).Tables : null;
-        step.State = step.State with { Passing = new PassingTables(offered, map.Covers, step.Context.Filter) { Through = map.Through, Parts = map.Parts, Dropped = map.Dropped } };
+        step.IsOffered(new PassingTables(offered, map.Covers, step.Context.Filter) { Through = map.Through, Parts = map.Parts, Dropped = map.Dropped });
 
         // The peer has more than before, so this node looks again soon. After many looks in vain it would wait long.
-        if (before is not null && !before.Includes(Lacking(step).Tables)) step.State = step.State with { LackingSought = (at, News) };
+        if (before is not null && !before.Includes(Lacking(step).Tables)) Looked(step, at, News);
         if (at == 0) Seek(step, mayAskHow: false);
     }
 
     public static void OnTick(ReceivingSteps step)
     {
-        var (at, vain) = step.State.LackingSought;
+        var (at, vain) = (step.Lacking.At, step.Lacking.Vain);
         if (step.Moment.Now - at >= AskAgainMs * (1 << Math.Min(vain, MaxDoublings))) Seek(step, mayAskHow: true);
     }
 
     /// <param name="mayAskHow">This node may send a request only to hear how far the peer is, which the peer says with each answer.</param>
     private static void Seek(ReceivingSteps step, bool mayAskHow)
     {
-        var (state, positions) = (step.State, step.Moment.Positions);
-        if (state is not { IsOurs: true, Phase: ReceivingPhase.Streaming } || !positions.HasHistory) return;
+        var (before, positions) = (step.Lacking.Vain, step.Moment.Positions);
+        if (step.State.Phase != ReceivingPhase.Streaming || !positions.HasHistory) return;
         var (lacking, isBehind) = Lacking(step);
 
         // The count falls step by step. Otherwise a node that lacks something again and again would copy all the time.
         if (lacking.IsNone && !isBehind)
         {
-            if (state.LackingSought is { Vain: > 0 } sought) step.State = state with { LackingSought = (step.Moment.Now, sought.Vain - 1) };
+            if (before > 0) Looked(step, step.Moment.Now, before - 1);
             return;
         }
 
         // When the first copy left out old rows, one table cannot be copied alone: all newer rows are copied with it. So this is done as rarely as possible.
-        var vain = positions.Since is null ? state.LackingSought.Vain + 1 : MaxDoublings;
+        var vain = positions.Since is null ? before + 1 : MaxDoublings;
         if (!lacking.IsNone)
         {
-            step.State = state with { LackingSought = (step.Moment.Now, vain) };
+            Looked(step, step.Moment.Now, vain);
             ReceivingTurns.AskForCopy(step, widenedFrom: TableFilter.All.Without(lacking));
             return;
         }
 
         // The time 0 makes this node look at the peer's answer as soon as it comes.
-        step.State = state with { LackingSought = (mayAskHow ? 0 : step.Moment.Now, mayAskHow ? vain : state.LackingSought.Vain) };
-        if (mayAskHow) ReceivingTurns.Request(step, copy: false);
+        Looked(step, mayAskHow ? 0 : step.Moment.Now, mayAskHow ? vain : before);
+        if (mayAskHow) ReceivingRequests.Send(step, copy: false);
     }
+
+    private static void Looked(ReceivingSteps step, double at, int vain) => step.Lacking = new LackingSearch { At = at, Vain = vain };
 
     /// <summary>
     /// The tables of which a copy from this peer would bring something new. <c>IsBehind</c> says that there are others: the peer has them in full, but only up
@@ -80,7 +92,7 @@ internal static class CoveredOrigins
         var dropped = state.Passing.Dropped.Or(TableFilter.Only(step.Moment.Catalog.Dropped.Keys));
         foreach (var (origin, covered) in positions.Covers)
         {
-            if (origin != state.Context.Peer && (state.Direct.Contains(origin) || state.Distrusted.Contains(origin))) continue;
+            if (origin != state.Context.Peer && (state.Relay.Direct.Contains(origin) || state.Relay.Distrusted.Contains(origin))) continue;
             var whole = (state.Passing.Under(origin) ?? TableFilter.All).Without(covered).Without(dropped);
             if (origin == state.Context.Self || state.Passing.Through is not { } reached || !(reached.GetValueOrDefault(origin) < positions.Through.GetValueOrDefault(origin)))
             {

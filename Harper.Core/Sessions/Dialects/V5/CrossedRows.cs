@@ -45,7 +45,7 @@ public sealed class CrossedRows(NodeName self, NodeName peer, TableFilter filter
     public bool HasMore { get; private set; }
 
     /// <summary>
-    /// See <see cref="SendingState.AwayUntil"/>. v5 may lack the additions of a member that was away, and would add them to a row that holds them. So such a
+    /// See <see cref="SupplyState.AwayUntil"/>. v5 may lack the additions of a member that was away, and would add them to a row that holds them. So such a
     /// row waits.
     /// </summary>
     public ImmutableDictionary<NodeName, double> AwayUntil { get; set; } = ImmutableDictionary<NodeName, double>.Empty;

@@ -16,42 +16,36 @@ internal static class V5BlobRetries
     /// <summary>When to dial again for the content that this piece ends. Null: it has come, or is given up.</summary>
     public static double? OnEnd(ReceivingSteps step, ControlFrame.BlobChunk chunk)
     {
-        var (state, before, file) = (step.State, step.Context.Before, chunk.FileId);
-        if (state.Kind != PeerKind.Original5) return null;
+        var (state, before, file) = (step.V5, step.Context.Before, chunk.FileId);
         if (chunk is { Error: null } or { ErrorCode: "ENOENT" } or { ErrorStatus: 404 or 500 })
         {
-            step.State = state with { BlobTries = state.BlobTries.Remove(file) };
+            step.V5 = state with { BlobTries = state.BlobTries.Remove(file) };
             return null;
         }
 
-        var all = step.Moment.Now - state.BlobFailureAt > ForgetMs ? state.BlobTries.Clear() : state.BlobTries;
+        var all = step.Moment.Now - step.Blobs.FailedAt > ForgetMs ? state.BlobTries.Clear() : state.BlobTries;
         var tries = before.BlobTries.GetValueOrDefault(file);
 
         // A row of a copy comes again only with the whole copy, so that is tried once.
-        var isCopied = state is { Phase: ReceivingPhase.Copying, CopyEnding: false } || state.Awaiting.Exists(waiting => waiting.IsCopied && waiting.Files.Contains(file));
+        var isCopied = step.State.TakesRows || step.Blobs.Awaiting.Exists(waiting => waiting.IsCopied && waiting.Files.Contains(file));
         if (tries >= MaxTries || (tries == 0 && all.Count >= MaxFiles) || (isCopied && before.RepeatsCopy))
         {
             step.Alarm($"{step.Context.Peer} cannot read its blob {file} ({chunk.Error}): the row is stored without the content");
             return null;
         }
 
-        step.State = state with { BlobTries = all.SetItem(file, tries + 1) };
+        step.V5 = state with { BlobTries = all.SetItem(file, tries + 1) };
         return step.Moment.Now + (FirstPauseMs * (1 << tries));
     }
 
-    public static bool Holds(ReceivingState state, AwaitingBlobs waiting) => DueAt(state, waiting) is not null;
-
     public static bool Redials(ReceivingSteps step)
     {
-        var state = step.State;
-        if (state.Phase == ReceivingPhase.Copying || !state.Awaiting.Exists(waiting => DueAt(state, waiting) <= step.Moment.Now) || FinishesCopy(state)) return false;
+        if (step.State.Phase == ReceivingPhase.Copying || !step.Blobs.Awaiting.Exists(waiting => step.Blobs.RetryAt(waiting) <= step.Moment.Now) || FinishesCopy(step)) return false;
         step.Close(SessionClose.Resume("a blob could not be read yet, and is asked for again"));
         return true;
     }
 
     /// <summary>The last contents of a copy or its cursor are on their way. A copied row that a retry holds needs the copy again in any case.</summary>
-    private static bool FinishesCopy(ReceivingState state) =>
-        state is { HasCopied: true, Confirmed: null } && !state.Awaiting.Exists(waiting => waiting.IsCopied && Holds(state, waiting));
-
-    private static double? DueAt(ReceivingState state, AwaitingBlobs waiting) => waiting.Files.Min(file => state.Blobs.GetValueOrDefault(file).RetryAt);
+    private static bool FinishesCopy(ReceivingSteps step) =>
+        step.State is { Copying.IsDone: true, Confirming.Durable: null } && !step.Blobs.Awaiting.Exists(waiting => waiting.IsCopied && step.Blobs.Holds(waiting));
 }

@@ -1,5 +1,3 @@
-using System.Collections.Immutable;
-using Harper.Core.Identity;
 using Harper.Core.Wire.Control;
 
 namespace Harper.Core.Sessions;
@@ -26,19 +24,14 @@ internal static class V5Copies
     public static bool AwaitsItsChanges(SendingSteps step)
     {
         var (state, positions) = (step.State, step.Moment!.Value.Positions);
-        if (state.Kind != PeerKind.Original5) return false;
         var since = state.WaitingSince ?? step.Now;
 
         // Two nodes that have just met dial each other at once. The copy from v5 gets the time to begin, and the one to v5 then waits for its end.
         if (!positions.Cursors.ContainsKey(state.Named)) return state.HasTables && positions.HasHistory && !step.Context.Database.IsSystem && step.Now - since < QuietMs;
         var through = positions.Through.Where(origin => origin.Key != state.Context.Self).Sum(origin => Math.Min(origin.Value, since));
-        if (state.Heard.At < since || state.Heard.Through != through || (state.IsApart && step.Now - since < ApartMs)) step.State = state with { Heard = (through, step.Now) };
-        return step.Now - step.State.Heard.At < QuietMs;
+        if (step.V5.Heard.At < since || step.V5.Heard.Through != through || (step.Supply.IsApart && step.Now - since < ApartMs)) step.V5 = step.V5 with { Heard = (through, step.Now) };
+        return step.Now - step.V5.Heard.At < QuietMs;
     }
-
-    /// <inheritdoc cref="SendingState.AwayUntil"/>
-    public static ImmutableDictionary<NodeName, double> AwayUntil(ImmutableDictionary<NodeName, double> before, ImmutableHashSet<NodeName> away, double now) =>
-        before.ToImmutableDictionary(member => member.Key, member => Math.Min(member.Value, now)).SetItems(away.Select(member => KeyValuePair.Create(member, double.PositiveInfinity)));
 
     /// <summary>Begins a round of <see cref="CrossedRows"/> at this position of the stream.</summary>
     public static ControlFrame.CopyStart StartOfRound(double streamed) => new(streamed + RoundLeadMs, RoundOrder);

@@ -26,7 +26,7 @@ public sealed record V5Handover
     /// <summary>How many times the usual wait v5 has to begin a copy. A slow node would otherwise be left on every socket.</summary>
     internal int Patience { get; init; } = 1;
 
-    /// <inheritdoc cref="ReceivingState.AwaySince"/>
+    /// <inheritdoc cref="V5State.AwaySince"/>
     internal ImmutableDictionary<NodeName, double> AwaySince { get; init; } = ImmutableDictionary<NodeName, double>.Empty;
 
     /// <summary>The files that v5 could not read yet, and on how many sockets.</summary>
@@ -36,18 +36,19 @@ public sealed record V5Handover
     {
         var before = ended.Context.Before;
         if (ended.Kind != PeerKind.Original5) return ended.Kind == PeerKind.Unknown || ended.AwaitsVersion ? before : None;
-        var open = ended.HasCopied ? None : before;
-        var lostRows = ended.Awaiting.FindAll(waiting => waiting.IsCopied && (ended.HasCopied || ended.CopyEnding));
+        var (v5, blobs, copy) = (ended.Dialects.V5, ended.Dialects.Blobs, ended.Copying);
+        var open = copy.IsDone ? None : before;
+        var lostRows = blobs.Awaiting.FindAll(waiting => waiting.IsCopied && (copy.IsDone || copy.Stage == CopyStage.Ending));
         return new V5Handover
         {
-            WantsCopy = ended.CopyWanted || open.WantsCopy || !lostRows.IsEmpty,
-            WantsResync = ended.ResyncWanted || open.WantsResync || (before.WantsResync && !lostRows.IsEmpty),
-            RepeatsCopy = open.RepeatsCopy || lostRows.Exists(row => V5BlobRetries.Holds(ended, row)),
-            WasUnanswered = ended.Probe == ProbeState.Unanswered,
-            ServesNoTables = ended is { Probe: ProbeState.Answered, TheirTables.IsEmpty: true },
-            Patience = ended is { CopyTurn: true, Copy: null, Leaving: not null } ? Math.Min(2 * open.Patience, MaxPatience) : open.Patience,
-            AwaySince = ended.AwaySince,
-            BlobTries = ended.BlobTries,
+            WantsCopy = ended.Wish.IsWanted || open.WantsCopy || !lostRows.IsEmpty,
+            WantsResync = ended.Wish.IsResync || open.WantsResync || (before.WantsResync && !lostRows.IsEmpty),
+            RepeatsCopy = open.RepeatsCopy || lostRows.Exists(blobs.Holds),
+            WasUnanswered = v5.Probe == ProbeState.Unanswered,
+            ServesNoTables = v5.Probe == ProbeState.Answered && ended.Dialects.Original.Tables.IsEmpty,
+            Patience = copy.Stage == CopyStage.Asked && v5.Stage == V5Stage.Leaving ? Math.Min(2 * open.Patience, MaxPatience) : open.Patience,
+            AwaySince = v5.AwaySince,
+            BlobTries = v5.BlobTries,
         };
     }
 }

@@ -18,32 +18,29 @@ internal static class V5Origins
     public const double Patience = 30_000;
 
     /// <summary>The nodes whose changes should not come from this peer. The peer and this node are not considered here.</summary>
-    public static ImmutableHashSet<NodeName> Excluded(ReceivingState state, double now) =>
-        state.Direct.Union(state.Distrusted).Union(state.Members.Except(Lost(state, now)));
+    public static ImmutableHashSet<NodeName> Excluded(ReceivingSteps step) => step.Relay.Unwanted.Union(step.Relay.Members.Except(Lost(step)));
 
     /// <summary>Excludes nodes that send directly now, or have just become members.</summary>
     public static void Follow(ReceivingSteps step)
     {
-        var state = step.State;
-        if (state is not { Kind: PeerKind.Original5, Phase: ReceivingPhase.Streaming }) return;
-        var come = Excluded(state, step.Moment.Now).Remove(step.Context.Peer).Except(state.Excluded);
+        if (step.State.Phase != ReceivingPhase.Streaming) return;
+        var come = Excluded(step).Remove(step.Context.Peer).Except(step.Asked.Excluded);
         if (come.IsEmpty) return;
         step.Send(new ControlFrame.SubscriptionUpdate([.. come.Order()], []));
-
-        // Changes of these nodes that are on their way are no lie, so they are not reported.
-        step.State = state with { Excluded = state.Excluded.Union(come), Reported = state.Reported.Union(come) };
+        ReceivingRequests.OnExcluded(step, come);
+        ReceivingRelay.Excuse(step, come);
     }
 
     public static void OnTick(ReceivingSteps step)
     {
-        var (state, now) = (step.State, step.Moment.Now);
-        if (state.Kind != PeerKind.Original5) return;
-        var away = state.Members.Except(state.Direct).Except(state.Distrusted).Remove(step.Context.Peer).Remove(step.Context.Self);
-        var since = state.AwaySince.RemoveRange(state.AwaySince.Keys.Where(name => !away.Contains(name)));
-        step.State = state = state with { AwaySince = since.AddRange(away.Where(name => !since.ContainsKey(name)).Select(name => KeyValuePair.Create(name, now))) };
-        if (state.Phase == ReceivingPhase.Streaming && !state.Excluded.Remove(step.Context.Self).IsSubsetOf(Excluded(state, now)))
+        var (before, now) = (step.V5.AwaySince, step.Moment.Now);
+        var away = step.Relay.Members.Except(step.Relay.Unwanted).Remove(step.Context.Peer).Remove(step.Context.Self);
+        var since = before.RemoveRange(before.Keys.Where(name => !away.Contains(name)));
+        step.V5 = step.V5 with { AwaySince = since.AddRange(away.Where(name => !since.ContainsKey(name)).Select(name => KeyValuePair.Create(name, now))) };
+        if (step.State.Phase == ReceivingPhase.Streaming && !step.Asked.Excluded.Remove(step.Context.Self).IsSubsetOf(Excluded(step)))
             V5Redial.Leaves(step, "the changes of a node that is away are wanted");
     }
 
-    private static IEnumerable<NodeName> Lost(ReceivingState state, double now) => state.AwaySince.Where(away => now - away.Value >= Patience).Select(away => away.Key);
+    private static IEnumerable<NodeName> Lost(ReceivingSteps step) =>
+        step.V5.AwaySince.Where(away => step.Moment.Now - away.Value >= Patience).Select(away => away.Key);
 }

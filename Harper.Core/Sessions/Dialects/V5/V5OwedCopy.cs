@@ -1,4 +1,3 @@
-using Harper.Core.Commit;
 using Harper.Core.Membership;
 using Harper.Core.Wire.Control;
 
@@ -9,31 +8,22 @@ internal static class V5OwedCopy
 {
     /// <summary>Why this request is answered with a copy from the beginning; null when none is owed, or v5 goes on with it.</summary>
     public static string? Reason(SendingState state, ControlFrame.SubscriptionRequest request) =>
-        state.OwesCopy && Applies(state) && AsksForLog(request) ? "it did not confirm the last copy" : null;
+        state.Given.OwesCopy && !state.IsRelay && AsksForLog(request) ? "it did not confirm the last copy" : null;
 
     public static void OnCopy(SendingSteps step, ControlFrame.SubscriptionRequest request, CopyPlan plan, TableFilter offered)
     {
-        if (!Applies(step.State) || plan.Only is not null || !(step.State.OwesCopy || AsksForLog(request))) return;
-        step.Remember(new PositionUpdate.OwesCopy(step.State.Named, true));
-        step.State = step.State with { OwesCopy = true, OwedTicks = 0, Giving = (plan.StartPosition, offered) };
+        if (step.State.IsRelay || plan.Only is not null || !(step.Given.OwesCopy || AsksForLog(request))) return;
+        GivenTables.Owe(step, plan.StartPosition, offered);
+        step.V5 = step.V5 with { OwedTicks = 0 };
     }
 
     /// <summary>v5 confirms less than it has while it saves blobs, and never makes up for it. So it is asked again, in pauses that double.</summary>
     public static void OnTick(SendingSteps step)
     {
-        if (step.State is not { Kind: PeerKind.Original5, IsRelay: false, Phase: SendingPhase.Streaming or SendingPhase.Confirming, Giving: { } giving }) return;
-        step.State = step.State with { OwedTicks = step.State.OwedTicks + 1 };
-        if (int.IsPow2(step.State.OwedTicks)) step.Add(new SendingEffect.AskConfirmation(giving.Position));
+        if (step.State is not { IsRelay: false, Phase: SendingPhase.Streaming or SendingPhase.Confirming, Given.Giving: { } giving }) return;
+        step.V5 = step.V5 with { OwedTicks = step.V5.OwedTicks + 1 };
+        if (int.IsPow2(step.V5.OwedTicks)) step.Add(new SendingEffect.AskConfirmation(giving.Position));
     }
-
-    public static void OnConfirmed(SendingSteps step)
-    {
-        if (!step.State.OwesCopy) return;
-        step.Remember(new PositionUpdate.OwesCopy(step.State.Named, false));
-        step.State = step.State with { OwesCopy = false };
-    }
-
-    private static bool Applies(SendingState state) => state is { Kind: PeerKind.Original5, IsRelay: false };
 
     private static bool AsksForLog(ControlFrame.SubscriptionRequest request) => (V5Copies.BeforeCutRound(request) ?? request).Entries[0].StartTime > 0;
 }

@@ -14,17 +14,21 @@ namespace Harper.Core.Sessions;
 internal static class V5OwnWrites
 {
     /// <summary>Asks in front of the first request of a connection. A request for a copy needs no question, because the copy would bring the changes.</summary>
-    public static void Ask(ReceivingSteps step) => OriginalQuestion.Status.Ask(step);
+    public static void Ask(ReceivingSteps step)
+    {
+        OriginalQuestion.Status.Ask(step);
+        ReceivingFromOriginal.AwaitOwnWrites(step, step.Moment.Now);
+    }
 
     public static void OnAnswer(ReceivingSteps step, ControlFrame.OperationResponse answer)
     {
-        if (!OriginalQuestion.Status.IsAnsweredBy(answer) || step.State.Kind != PeerKind.Original5) return;
-        step.State = step.State with { OwnWritesAskedAt = null };
+        if (!OriginalQuestion.Status.IsAnsweredBy(answer)) return;
+        ReceivingFromOriginal.AwaitOwnWrites(step, null);
         var (context, positions) = (step.Context, step.Moment.Positions);
         if (OriginalQuestion.Read(answer, status => ReceivedOf(context, status)) is not { } received || !PeerMarks.IsOfLostLog(positions, context.Self, received)) return;
         step.Alarm($"{context.Peer} has writes of this node up to {received:R}, which are not in the log here: they are fetched back");
         step.Apply(new CommitRequest.OwnWritesAhead(received, context.Peer), null);
-        step.State = step.State with { HandshakeLeft = step.State.Pending };
+        step.HandshakeEndsHere();
     }
 
     private static double? ReceivedOf(ReceivingContext context, JsonElement status)

@@ -1,4 +1,3 @@
-using Harper.Core.Commit;
 using Harper.Core.Identity;
 
 namespace Harper.Core.Sessions;
@@ -22,35 +21,24 @@ internal static class V5Positions
     /// </summary>
     public static void OnTick(ReceivingSteps step)
     {
-        var (state, now) = (step.State, step.Moment.Now);
-        if (state is not { Kind: PeerKind.Original5, Phase: ReceivingPhase.Streaming, Pending: 0, Awaiting.IsEmpty: true } || now - state.QuietAskedAt < AskEveryMs) return;
+        var (state, now) = (step.V5, step.Moment.Now);
+        if (step.State is not { Phase: ReceivingPhase.Streaming, Pending: 0 } || !step.Blobs.Awaiting.IsEmpty || now - state.QuietAskedAt < AskEveryMs) return;
 
         // The request that includes a lost member is due soon. v5 answers it with a copy if all its logs begin after the position.
         var old = state.AwaySince.IsEmpty ? OldMs : QuietMs + OriginalClock.MarginMs;
-        if (now - (state.LastReceivedAt ?? 0) < QuietMs || !step.Moment.Positions.Cursors.TryGetValue(step.Context.Peer, out var cursor) || now - cursor < old) return;
-        step.State = state with { QuietAskedAt = now };
+        if (now - (step.Figures.LastReceivedAt ?? 0) < QuietMs || !step.Moment.Positions.Cursors.TryGetValue(step.Context.Peer, out var cursor) || now - cursor < old) return;
+        step.V5 = state with { QuietAskedAt = now };
         OriginalClock.Ask(step);
     }
 
     /// <param name="time">By the peer's clock, less what a commit and the way of the answer may take.</param>
     public static void OnTime(ReceivingSteps step, double time)
     {
-        if (step.State is not { Phase: ReceivingPhase.Streaming, Awaiting.IsEmpty: true } || time <= 0) return;
-        step.Apply(new CommitRequest.Positions([new PositionUpdate.Cursor(step.Context.Peer, Cursor(step, time, step.Context.Peer)!.Value)]), null);
+        if (step.State.Phase != ReceivingPhase.Streaming || !step.Blobs.Awaiting.IsEmpty || time <= 0) return;
+        OriginalCursor.Store(step, Cursor(step, time, step.Context.Peer), null);
     }
 
-    /// <summary>
-    /// The position from which to ask for the peer's log after this one. It is never before a position that was reached already. Only positions of v5 are
-    /// changed.
-    /// </summary>
-    /// <param name="origin">The origin of the change that the position follows; default when there is none, or it is not known.</param>
-    public static double? Cursor(ReceivingSteps step, double? stated, NodeName origin = default)
-    {
-        if (stated is not { } position || step.State.Kind != PeerKind.Original5) return stated;
-        var peer = step.Context.Peer;
-        var own = origin == peer ? position : Math.Min(position, step.Moment.Now - RequestPlanner.RelayOverlapMs);
-        var reached = Math.Max(own, Math.Max(step.State.CursorAt, step.Moment.Positions.Cursors.GetValueOrDefault(peer)));
-        step.State = step.State with { CursorAt = reached };
-        return reached;
-    }
+    /// <inheritdoc cref="OriginalCursor.After"/>
+    public static double Cursor(ReceivingSteps step, double position, NodeName origin) =>
+        OriginalCursor.Raise(step, origin == step.Context.Peer ? position : Math.Min(position, step.Moment.Now - OriginalRequests.RelayOverlapMs));
 }

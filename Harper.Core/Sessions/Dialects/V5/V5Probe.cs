@@ -15,18 +15,25 @@ internal static class V5Probe
     /// <summary>Returns true when the socket only waits for an answer. That needs no turn, because nothing is taken.</summary>
     public static bool Begins(ReceivingSteps step)
     {
-        var (state, before) = (step.State, step.Context.Before);
-        if (state.Kind != PeerKind.Original5 || !(before.WasUnanswered || (state.WasEmpty && !before.ServesNoTables))) return false;
-        ReceivingTurns.Request(step, copy: false, step.Moment.Now + AheadMs);
-        step.State = step.State with { Probe = ProbeState.Unanswered, CopyWanted = state.CopyWanted, ResyncWanted = state.ResyncWanted };
+        var (wish, before) = (step.Wish, step.Context.Before);
+        if (!(before.WasUnanswered || (step.Original.WasEmpty && !before.ServesNoTables))) return false;
+        ReceivingRequests.Send(step, copy: false, step.Moment.Now + AheadMs);
+        step.V5 = step.V5 with { Probe = ProbeState.Unanswered };
+        if (wish.IsWanted) ReceivingTurns.WantCopy(step, wish.IsResync);
         return true;
+    }
+
+    /// <summary>v5 has not begun the copy, and has not shown that it got the request.</summary>
+    public static void OnCopyUnanswered(ReceivingSteps step)
+    {
+        if (step.V5 is { AwaitedSetup.IsEmpty: false } or { Announced: null }) step.V5 = step.V5 with { Probe = ProbeState.Unanswered };
     }
 
     /// <summary>Returns true when this answer was all that the socket waited for.</summary>
     public static bool Ends(ReceivingSteps step)
     {
-        if (step.State.Probe != ProbeState.Unanswered) return false;
-        step.State = step.State with { Probe = ProbeState.Answered };
+        if (step.V5.Probe != ProbeState.Unanswered) return false;
+        step.V5 = step.V5 with { Probe = ProbeState.Answered };
         return V5Redial.Leaves(step, "the database is served now");
     }
 }

@@ -9,16 +9,17 @@ internal static class V5Redial
     /// <summary>Returns true when the socket has had its one request. From then on only contents of blobs are taken.</summary>
     public static bool Leaves(ReceivingSteps step, string reason)
     {
-        if (step.State is not { Kind: PeerKind.Original5, HasRequested: true }) return false;
-        step.State = step.State with { Phase = ReceivingPhase.Waiting, Origins = [], Leaving = reason };
+        if (!step.Asked.WasSent) return false;
+        step.Withdrawn();
+        step.V5 = step.V5 with { Stage = V5Stage.Leaving, LeavesBecause = reason };
         return true;
     }
 
     /// <summary>A copy has no position until its last contents are stored. Two sources that cut each other off before that would copy in turns for ever.</summary>
     public static void CloseWhenDue(ReceivingSteps step)
     {
-        if (step.State is not { Leaving: { } reason, Phase: ReceivingPhase.Waiting } state) return;
-        if (state is { HasCopied: true, Confirmed: null } and not { Awaiting.IsEmpty: true, Pending: 0 }) return;
-        step.Close(SessionClose.Resume(reason));
+        if (step.V5.Stage != V5Stage.Leaving || step.State.Phase != ReceivingPhase.Waiting) return;
+        if (step.State is { Copying.IsDone: true, Confirming.Durable: null } && !(step.Blobs.Awaiting.IsEmpty && step.State.Pending == 0)) return;
+        step.Close(SessionClose.Resume(step.V5.LeavesBecause));
     }
 }

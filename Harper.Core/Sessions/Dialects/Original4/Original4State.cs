@@ -1,0 +1,29 @@
+namespace Harper.Core.Sessions;
+
+/// <summary>
+/// AskingVersion ──answer or deadline──► Following ──a copy ends without a position──► Rereading ──141──► Following. These stages lie within the session's phases.
+/// </summary>
+internal enum Original4Stage : byte
+{
+    Following,
+
+    /// <summary>The peer may be an early v5. The session's phase is Waiting, and it asks for no turn.</summary>
+    AskingVersion,
+
+    /// <summary>The stream that follows a copy is passed over until the next request is answered (<see cref="OriginalClock.RereadFrom"/>).</summary>
+    Rereading,
+}
+
+/// <summary>What a receiving session keeps for 4.7.</summary>
+[WrittenBy(typeof(ReceivingFromOriginal4))]
+internal sealed record Original4State
+{
+    public Original4Stage Stage { get; init; }
+
+    /// <summary>Counts only at <see cref="Original4Stage.AskingVersion"/>.</summary>
+    public double VersionAskedAt { get; init; }
+
+    /// <summary>Since when there are nodes that neither send directly nor were asked for on this socket.</summary>
+    [WrittenBy(typeof(RelayedOrigins))]
+    public double? RelayWantedSince { get; init; }
+}

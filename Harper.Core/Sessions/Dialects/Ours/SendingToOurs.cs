@@ -1,0 +1,122 @@
+using System.Collections.Immutable;
+using Harper.Core.Identity;
+using Harper.Core.Membership;
+using Harper.Core.Positions;
+using Harper.Core.Wire.Control;
+
+namespace Harper.Core.Sessions;
+
+/// <summary>Serves a node of this system, which asks by vector and numbers its requests for copies.</summary>
+internal sealed class SendingToOurs : SendingDialect
+{
+    public override bool KnowsOptions => true;
+
+    public override bool AsksForItsCopies => true;
+
+    public override bool ConfirmsAll => true;
+
+    /// <summary>
+    /// The floor for a peer that asks by vector. A trimmed entry that was out of order may have put the floor above the vector here, which no copy could reach.
+    /// </summary>
+    public static ImmutableDictionary<NodeName, double> Floor(ReplicationPositions positions, NodeName self)
+    {
+        var floors = positions.Floor;
+        foreach (var (origin, floor) in positions.Floor)
+            if (origin != self && positions.Through.GetValueOrDefault(origin) is var through && floor > through) floors = floors.SetItem(origin, through);
+        return floors;
+    }
+
+    /// <summary>When the database was set back, the vector that the peer has of it is void, and the peer must hear so.</summary>
+    public override bool ClosesOutdated(SendingSteps step)
+    {
+        if (step.Moment is not { } here || here.Positions.Incarnation == step.State.Incarnation) return false;
+        step.Close(SessionClose.Resume("the database was set back"));
+        return true;
+    }
+
+    /// <summary>The peer itself remembers which tables it did not ask for.</summary>
+    public override TableFilter Offered(SendingContext context, ControlFrame.SubscriptionRequest request) => context.Filter;
+
+    public override SendAnswer Plan(
+        SendingContext context, NodeName peer, ControlFrame.SubscriptionRequest request, ReplicationPositions positions, string? copy, TableFilter? added)
+    {
+        var (self, filter) = (context.Self, SendingRequests.Agreed(context, request));
+        positions = positions with { Floor = Floor(positions, self) };
+        var starts = request.Entries.ToImmutableDictionary(entry => entry.Name, entry => entry.StartTime);
+        var resume = request.Entries[0].CopyResume;
+        if (resume is null && starts.GetValueOrDefault(self) > PeerMarks.Known(positions, self)) return new SendAnswer.OwnWritesAhead(starts[self]);
+
+        var plan = new SendPlan(0, starts, ByVersion: true, OnlyStarts: false, SendingRequests.Excluded(request), Ends: [], filter);
+        var since = resume?.Since ?? 0;
+        var confirmed = positions.Confirmed.GetValueOrDefault(peer, positions.Head);
+        if ((resume is null ? added : resume.Only?.Or(added ?? TableFilter.None)) is { } only && !BelowFloor(plan, positions, out _))
+        {
+            var then = plan with { After = ScanStart(plan, positions, confirmed) };
+            return new SendAnswer.Copy(
+                new CopyPlan(CopyPlace.Beginning, positions.CopyVector, positions.Head, then, then.After) { Since = since, Only = only.And(filter) },
+                copy ?? "it takes more tables than before");
+        }
+
+        if (copy is not null) return FullCopy(plan, positions, copy, self, since);
+        if (resume is { Table: not null } && resume.OrderVersion == CopyWalk.OrderVersion)
+        {
+            // What was copied so far is as of the request's vector, and the rest will be as of this node's vector. So the stream goes on from the smaller of
+            // the two.
+            var onwards = plan with { Starts = ReceivingCopy.Smaller(starts, positions.CopyVector) };
+            if (!BelowFloor(onwards, positions, out _))
+            {
+                onwards = onwards with { After = ScanStart(onwards, positions, resume.StartTime) };
+                var place = new CopyPlace(resume.Table, resume.After);
+                return new SendAnswer.Copy(
+                    new CopyPlan(place, positions.CopyVector, resume.StartTime, onwards, onwards.After) { Since = since }, "it goes on where it was cut");
+            }
+        }
+
+        if (resume is not null) return FullCopy(plan, positions, "the peer asked for it", self, since);
+        if (BelowFloor(plan, positions, out var origin))
+            return FullCopy(plan, positions, $"the log of {origin} does not reach back to {starts.GetValueOrDefault(origin):R}", self, since: 0);
+        return new SendAnswer.Stream(plan with { After = ScanStart(plan, positions, confirmed) });
+    }
+
+    private static SendAnswer.Copy FullCopy(SendPlan plan, ReplicationPositions positions, string reason, NodeName self, double since)
+    {
+        // What waits in quarantine is not in the rows. It lies before the head in the log, so the stream must begin early enough to bring it.
+        var vector = CopyPlan.VectorOfAll(positions, self);
+        var then = plan with { Starts = vector };
+        then = then with { After = ScanStart(then, positions, positions.Head) };
+        return new SendAnswer.Copy(new CopyPlan(CopyPlace.Beginning, vector, positions.Head, then, then.After) { Since = since }, reason);
+    }
+
+    /// <summary>Whether the plan starts below the floor of an origin. Then what is left of the log is no answer (rule 13).</summary>
+    private static bool BelowFloor(SendPlan plan, ReplicationPositions positions, out NodeName origin)
+    {
+        foreach (var (candidate, floor) in positions.Floor)
+        {
+            origin = candidate;
+            if (plan.Wants(candidate) && plan.Starts.GetValueOrDefault(candidate) < floor) return true;
+        }
+
+        origin = default;
+        return false;
+    }
+
+    /// <summary>
+    /// The position after which the log is read. No entry's version is above its position (rule 11), so what an origin wrote after a version lies after that
+    /// position. An origin does not set the start back when the peer has all of it that is here.
+    /// </summary>
+    /// <param name="passed">The position up to which the peer has the entries that were logged out of order, which no vector shows.</param>
+    private static double ScanStart(SendPlan plan, ReplicationPositions positions, double passed)
+    {
+        // The peer has confirmed past the entries of an original that it then read itself, and may have lost that original since.
+        if (positions.Cursors.Keys.Any(plan.Wants)) passed = Math.Max(0, passed - OriginalRequests.RelayOverlapMs);
+        var after = passed < positions.UnorderedTo ? passed : positions.Head;
+        foreach (var (origin, through) in positions.Through)
+        {
+            if (!plan.Wants(origin)) continue;
+            var start = plan.Starts.GetValueOrDefault(origin);
+            if (start < through) after = Math.Min(after, start);
+        }
+
+        return after;
+    }
+}

@@ -1,0 +1,33 @@
+using Harper.Core.Commit;
+
+namespace Harper.Core.Sessions;
+
+/// <summary>How far a session must follow the peer's log before the last copy holds whole transactions only.</summary>
+[WrittenBy(typeof(CopyCatchUp))]
+internal sealed record CatchUpState
+{
+    /// <summary>The position up to which the peer's log must be applied. Null: nothing is lacking, or the copy came from another peer.</summary>
+    public double? To { get; init; }
+
+    /// <summary>The position for which this session already told the writer that it is reached.</summary>
+    public double? Told { get; init; }
+}
+
+/// <summary>
+/// Follows what the last copy still lacks. That is stored, so it outlives sessions and processes (rule 23). The session with the source says when all of it is
+/// here. While the source is away, any session says so once the source's vector is reached.
+/// </summary>
+internal static class CopyCatchUp
+{
+    public static void Follow(ReceivingSteps step)
+    {
+        var (phase, rest) = (step.State.Phase, step.Moment.Positions.Rest);
+        var isSource = rest?.Source == step.Context.Peer;
+        double? to = isSource && phase is ReceivingPhase.Requested or ReceivingPhase.Streaming ? rest!.Head : null;
+        if (step.CatchUp.To != to) step.CatchUp = step.CatchUp with { To = to };
+        if (rest is null || phase != ReceivingPhase.Streaming || step.CatchUp.Told == rest.Head) return;
+        if (isSource ? (step.Confirming.Durable ?? 0) < rest.Head : !rest.IsReachedBy(step.Moment.Positions.Through, step.Context.Self)) return;
+        step.CatchUp = step.CatchUp with { Told = rest.Head };
+        step.Remember(new PositionUpdate.CaughtUp(rest.Source, rest.Head));
+    }
+}

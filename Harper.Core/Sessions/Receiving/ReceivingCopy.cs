@@ -1,0 +1,173 @@
+using System.Collections.Immutable;
+using Harper.Core.Commit;
+using Harper.Core.Identity;
+using Harper.Core.Keys;
+using Harper.Core.Membership;
+using Harper.Core.Positions;
+using Harper.Core.Transactions;
+using Harper.Core.Wire.Control;
+using Harper.Core.Wire.Data;
+
+namespace Harper.Core.Sessions;
+
+/// <summary>Takes a copy, in the order of these methods: asked, begun, rows, end, stored (rules 21, 22).</summary>
+internal static class ReceivingCopy
+{
+    public static void OnRequested(ReceivingSteps step, PlannedRequest request, bool copy) => step.Copying = step.Copying with
+    {
+        Stage = copy ? CopyStage.Asked : CopyStage.None,
+        Number = copy ? step.Copying.Number + 1 : step.Copying.Number,
+        IsResync = step.Wish.IsResync,
+        Since = request.Since,
+        Resumes = request.Resumes,
+        Cursor = null,
+    };
+
+    /// <summary>
+    /// A source begins a copy when it was asked for one. It also begins one when its log does not reach back to what was asked (rule 13), or when it may send
+    /// more than before (rule 20). Then this node asks for a copy in its turn, and takes nothing of the one that came unasked.
+    /// </summary>
+    public static void OnStart(ReceivingSteps step, ControlFrame.CopyStart start)
+    {
+        var state = step.State;
+        if (state.Phase == ReceivingPhase.Waiting) return;
+        if (state.Copying.Stage is CopyStage.Asked or CopyStage.Running && step.Dialect.Answers(state, start)) Begin(step, start);
+        // This copy began before the request arrived. The source will still answer the request.
+        else if (state is { Copying.HasTurn: true, Phase: ReceivingPhase.Requested }) return;
+        else if (state.TakesRows) step.Close(SessionClose.Resume("a copy began within another"));
+        else ReceivingTurns.AskForCopy(step, widenedFrom: start.Source is { IsPartial: true } ? step.Context.Filter : null);
+    }
+
+    /// <summary>Stores where the copy begins before any of its rows (rule 21).</summary>
+    /// <param name="start">Null: the dialect has no marker for the start of a copy.</param>
+    public static void Begin(ReceivingSteps step, ControlFrame.CopyStart? start)
+    {
+        var (context, moment) = (step.Context, step.Moment);
+        var vector = start?.Source?.Vector ?? ImmutableDictionary<NodeName, double>.Empty;
+        var impossible = RelayTrust.Impossible(vector, context.Peer, context.Self, moment.Now);
+        if (!impossible.IsEmpty)
+        {
+            vector = vector.RemoveRange(impossible);
+            step.Alarm($"{context.Peer} claims to hold changes from the future of {string.Join(", ", impossible)}: it is not believed; "
+                + "compare the clocks, and look at who runs that node");
+        }
+
+        var cursor = step.Copying.Resumes is { } cut && start?.StartTime == cut.StartPosition ? Resumed(step, cut, vector) : Fresh(step, start, vector);
+        var measure = CopyMeasure.From(new CopyBeginning(moment.Now, cursor.Rows, cursor.Bytes), start?.Source?.Records);
+        step.CopyBegins();
+        step.Copying = step.Copying with { Stage = CopyStage.Running, Cursor = cursor, LastRow = null, Resumes = null, Measure = measure };
+        if (vector.TryGetValue(context.Self, out var own) && own > PeerMarks.Known(moment.Positions, context.Self))
+            step.Apply(new CommitRequest.OwnWritesAhead(own, context.Peer), null);
+        step.Apply(new CommitRequest.CopyChunk([], cursor), null);
+    }
+
+    /// <summary>Hands the rows of consecutive messages to the writer as one chunk, together with the cursor.</summary>
+    public static void OnRows(ReceivingSteps step, List<ReceivedTransaction> rows, long bytes)
+    {
+        // Rows of a copy that was stopped, or that was not asked for, belong to no cursor.
+        if (step.State is not { TakesRows: true, Copying.Cursor: { } cursor }) return;
+        var (context, dialect) = (step.Context, step.Dialect);
+        var (since, copiesNotes) = (dialect.CopiesOldRows ? cursor.Since : null, dialect.CopiesNotes);
+        var changes = ImmutableArray.CreateBuilder<CopiedChange>(rows.Sum(row => row.Changes.Length));
+        var (dropped, setAside) = (0L, 0L);
+        (TableName Table, RecordKey Key)? last = step.Copying.LastRow, complete = null;
+        foreach (var transaction in rows)
+        {
+            foreach (ref readonly var received in transaction.Changes.AsSpan())
+            {
+                var at = (received.Change.Table, received.Change.Key);
+                if (last != at) complete = last;
+                last = at;
+                if (received.Kind is ReceivedKind.Stub or ReceivedKind.Ignored || (received.Change.Kind == ChangeKind.Message && !copiesNotes)) continue;
+                if (!Intake.Passes(context, step.Moment.Catalog, received.Change.Table))
+                {
+                    if (LocalTables.IsLocal(context.Database, received.Change.Table)) dropped++;
+                    continue;
+                }
+
+                if (received.Stamp.Version <= since) continue;
+                if (received.Kind is ReceivedKind.Change or ReceivedKind.Message) changes.Add(new CopiedChange(received.Change, received.Stamp));
+                else if (received.Kind == ReceivedKind.Blobs) dialect.OnRowWithBlobs(step, Alone(transaction, received));
+                else
+                {
+                    setAside++;
+                    step.Apply(Intake.SetAside(context, Alone(transaction, received), null, dialect.ChainsChanges, isCopied: true), null);
+                }
+            }
+        }
+
+        // The end of a message may cut a row, however few rows the message holds. So the cursor stays before the last row until the next one is seen.
+        if (complete is { } whole) cursor = cursor with { Table = whole.Table, After = whole.Key };
+        cursor = cursor with { Rows = cursor.Rows + rows.Sum(row => row.Changes.Length), Bytes = cursor.Bytes + bytes };
+        var measure = step.Copying.Measure?.Seeing(new CopyBeginning(step.Moment.Now, cursor.Rows, cursor.Bytes));
+        step.Copying = step.Copying with { Cursor = cursor, LastRow = last, Measure = measure };
+        ReceivingFigures.OnRows(step, changes.Count, bytes, dropped, setAside);
+        step.Apply(new CommitRequest.CopyChunk(changes.DrainToImmutable(), cursor), null, bytes);
+    }
+
+    /// <summary>The copy that runs brings only the tables that both filters let pass.</summary>
+    public static void OnFilter(ReceivingSteps step, TableFilter filter)
+    {
+        if (step.Copying.Cursor is { } cursor) step.Copying = step.Copying with { Cursor = cursor with { Filter = cursor.Filter.And(filter) } };
+    }
+
+    /// <summary>The last row has come. Returns the cursor that the dialect hands to the writer with the end of the copy.</summary>
+    public static CopyCursor End(ReceivingSteps step)
+    {
+        var cursor = step.Copying.Cursor!;
+        step.Copying = step.Copying with { Stage = CopyStage.Ending };
+        if (step.State.Passing.Dropped is not { IsNone: false } dropped) return cursor;
+
+        // Tables that were dropped at the source meanwhile did not come in full.
+        var kept = cursor.Vector.Keys.ToImmutableDictionary(origin => origin, _ => TableFilter.All.Without(dropped));
+        return cursor with { Covers = Both(cursor.Covers, kept) };
+    }
+
+    public static void OnStored(ReceivingSteps step) => step.Copying = step.Copying with
+    {
+        Stage = CopyStage.None,
+        Cursor = null,
+        Completed = step.Copying.Completed + 1,
+        IsDone = step.Dialect.CopiesOnce,
+    };
+
+    public static CommitRequest.BlobRows WithBlobs(ReceivingSteps step, ReceivedTransaction row) =>
+        new([.. row.Changes.Select(change => new CopiedChange(change.Change, change.Stamp))], step.Context.Peer);
+
+    /// <summary>The vector of a copy that two sources served one after the other: the smaller version of each origin.</summary>
+    public static ImmutableDictionary<NodeName, double> Smaller(ImmutableDictionary<NodeName, double> first, ImmutableDictionary<NodeName, double> second)
+    {
+        var both = ImmutableDictionary.CreateBuilder<NodeName, double>();
+        foreach (var (origin, version) in first)
+            if (second.TryGetValue(origin, out var other)) both[origin] = Math.Min(version, other);
+        return both.ToImmutable();
+    }
+
+    private static CopyCursor Fresh(ReceivingSteps step, ControlFrame.CopyStart? start, ImmutableDictionary<NodeName, double> vector) => new(
+        step.Context.Peer, step.Dialect.IncarnationOf(step.State), vector, start?.StartTime ?? 0, null, default, 0, 0, step.Moment.Positions.HasHistory)
+    {
+        // A copy that begins anew brings the tables that were asked for, even when more are wanted by now.
+        Filter = step.Context.Filter.And(step.Copying.Cursor?.Filter ?? TableFilter.All),
+        Since = step.Copying.Since,
+        IsPartial = start?.Source is { IsPartial: true },
+        Only = start?.Source?.Only ?? TableFilter.None,
+        Covers = step.State.Passing.Of(vector.Keys),
+        Parts = step.State.Passing.PassingParts(step.Moment.Catalog),
+    };
+
+    private static CopyCursor Resumed(ReceivingSteps step, CopyCursor cut, ImmutableDictionary<NodeName, double> vector) => cut with
+    {
+        Filter = cut.Filter.And(step.Context.Filter),
+        Source = step.Context.Peer,
+        SourceIncarnation = step.Dialect.IncarnationOf(step.State),
+        Vector = Smaller(cut.Vector, vector),
+        Covers = Both(cut.Covers, step.State.Passing.Of(vector.Keys)),
+        Parts = OriginParts.None,
+    };
+
+    private static ReceivedTransaction Alone(ReceivedTransaction rows, in ReceivedChange row) => rows with { Stamp = row.Stamp, Changes = [row] };
+
+    private static ImmutableDictionary<NodeName, TableFilter> Both(
+        ImmutableDictionary<NodeName, TableFilter> one, ImmutableDictionary<NodeName, TableFilter> other) =>
+        other.Aggregate(one, (both, more) => both.SetItem(more.Key, both.GetValueOrDefault(more.Key, TableFilter.All).And(more.Value)));
+}

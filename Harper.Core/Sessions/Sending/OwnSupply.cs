@@ -1,0 +1,80 @@
+using System.Collections.Immutable;
+using Harper.Core.Identity;
+using Harper.Core.Positions;
+
+namespace Harper.Core.Sessions;
+
+/// <summary>What a sending session has heard of this node's receiving sessions for the same database.</summary>
+[WrittenBy(typeof(OwnSupply))]
+internal sealed record SupplyState
+{
+    /// <summary>The peers that surely have everything that is here and not in the log, because this node copied it from them.</summary>
+    public ImmutableHashSet<NodeName> Sources { get; init; } = [];
+
+    /// <summary>This node's own copy ended while it sent one to the peer. So this node has more by now than it told the peer.</summary>
+    public bool GotMore { get; init; }
+
+    /// <summary>Some member does not stream to this node.</summary>
+    public bool IsApart { get; init; }
+
+    /// <summary>Member → when it last began to stream to this node; infinity while it does not.</summary>
+    public ImmutableDictionary<NodeName, double> AwayUntil { get; init; } = ImmutableDictionary<NodeName, double>.Empty;
+}
+
+/// <summary>Decides what a sending session does while this node's own database is incomplete, and when it has become complete.</summary>
+internal static class OwnSupply
+{
+    public const string Copied = "the database was copied";
+
+    /// <summary>After this long a copy is served in any case. Otherwise two nodes whose copies from each other were cut would wait for each other.</summary>
+    private const double CopyAnywayAfterMs = 30_000;
+
+    public static void OnSources(SendingSteps step, ImmutableHashSet<NodeName> peers) => step.Supply = step.Supply with { Sources = peers };
+
+    public static void OnReach(SendingSteps step, SendingEvent.ReachChanged reach)
+    {
+        var back = step.Supply.AwayUntil.ToImmutableDictionary(member => member.Key, member => Math.Min(member.Value, step.Now));
+        var away = reach.Away.Select(member => KeyValuePair.Create(member, double.PositiveInfinity));
+        step.Supply = step.Supply with { IsApart = reach.IsApart, AwayUntil = back.SetItems(away) };
+    }
+
+    public static void OnCopy(SendingSteps step, bool copying)
+    {
+        switch (step.State.Phase)
+        {
+            // Without the peer's confirmation this node would copy to it again, and two nodes that copy from each other would never come to an end.
+            case SendingPhase.Streaming when step.Given.Giving is not null: step.AwaitConfirmation(); break;
+            case SendingPhase.Streaming: step.Dialect.OnOwnCopy(step, copying); break;
+            case SendingPhase.Waiting when !copying: SendingTurns.Serve(step); break;
+            // The peer was served a copy in spite of this node's own copy, from before the rows that came here since.
+            case SendingPhase.Copying when !copying: step.Supply = step.Supply with { GotMore = true }; break;
+        }
+    }
+
+    /// <summary>A stream begins, which tells the peer all that this node has.</summary>
+    public static void OnToldAll(SendingSteps step) => step.Supply = step.Supply with { GotMore = false };
+
+    /// <summary>Whether a request must wait, because another node is the better source for now.</summary>
+    public static bool HoldsBack(SendingSteps step) => IsIncomplete(step) && !IsOverdue(step);
+
+    /// <summary>
+    /// The database is incomplete while this node copies it, while lost changes of this node are being fetched back, after it was set back, and for a copy also
+    /// when this node's first copy left out old rows.
+    /// </summary>
+    private static bool IsIncomplete(SendingSteps step) =>
+        step.Moment is { Positions: var positions } && (positions.Copy is not null || PeerMarks.RecoversOwn(positions, step.Context.Self)
+            || (positions.Since is not null && SendingRequests.AsksForCopy(step.State))
+            || (positions.SetBackAt is not null && positions.PeerIncarnations.ContainsValue(Incarnations.Void)));
+
+    /// <summary>
+    /// Whether a waiting peer is served although this node's own copy runs. A stream is not, but a copy is, because this node's copy may be waiting for that
+    /// very peer.
+    /// </summary>
+    private static bool IsOverdue(SendingSteps step)
+    {
+        if (step.State.Phase != SendingPhase.Waiting || step.Moment is not { } moment) return false;
+        var waited = step.Now - step.State.WaitingSince > CopyAnywayAfterMs;
+        if (moment.Positions.Copy is not { } copy) return waited;
+        return SendingRequests.AsksForCopy(step.State) && ((copy.Source == step.State.Named && !step.Dialect.AwaitsMerge(copy)) || waited);
+    }
+}
