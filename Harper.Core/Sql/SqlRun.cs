@@ -23,6 +23,8 @@ internal sealed class SqlRun(ISqlHost host, SqlText text, long heldBytes)
     /// <summary>Null: nobody asks what the steps have done.</summary>
     public Running.StepNotes? Notes { get; init; }
 
+    public long Held => _held;
+
     /// <summary>Counts memory that a step keeps over many rows. A negative number gives it back.</summary>
     public void Hold(long bytes) => host.Memory.Need(_held += bytes);
 

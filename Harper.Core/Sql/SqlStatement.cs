@@ -84,10 +84,11 @@ public sealed class SqlStatement
     /// <summary>How the statement reads; null: it reads nothing.</summary>
     private SelectPlan? PlanOf(SqlRun run) => _statement switch
     {
-        SelectStatement select => new SelectBinder(select, run).Plan(),
-        InsertStatement { Query: { } query } => new SelectBinder(query, run).Plan(),
+        SelectStatement select => new SelectBinder(select, [], run).Plan(),
+        InsertStatement { Query: { } query } => new SelectBinder(query, _statement.With, run).Plan(),
         ChangeStatement change => new SelectBinder(
-            new SelectStatement(change.Values.ConvertAll(value => new SelectItem(value, "")), [change.Table], change.Where) { Limit = change.Limit }, run).PlanChange(),
+            new SelectStatement(change.Values.ConvertAll(value => new SelectItem(value, "")), [change.Table], change.Where) { Limit = change.Limit },
+            change.With, run).PlanChange(),
         _ => null,
     };
 }

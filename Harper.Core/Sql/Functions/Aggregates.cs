@@ -21,12 +21,14 @@ internal static class Aggregates
     public static bool Has(string name) => Find(name) is not null;
 
     /// <summary>MIN and MAX of several values are functions of one row.</summary>
-    public static bool Is(Call call) => Has(call.Name) && call is { Arguments.Length: 1 } or { Name: "GROUP_CONCAT", Arguments: [_, Literal { Value: string }] };
+    public static bool Is(Call call) => call.Detail is OrderedAggregate
+        || Has(call.Name) && call is { Arguments.Length: 1 } or { Name: "GROUP_CONCAT", Arguments: [_, Literal { Value: string }] };
 
-    public static bool DependsOnOrder(Call call) => call.Name is "FIRST" or "LAST" or "ARRAY" or "GROUP_CONCAT" or "MODE";
+    public static bool DependsOnOrder(Call call) => call.Name is "FIRST" or "LAST" or "ARRAY" or "GROUP_CONCAT" or "MODE" or OrderedAggregate.Name;
 
     public static Func<Aggregate> Of(Call call, SqlRun run)
     {
+        if (call.Detail is OrderedAggregate ordered) return () => ordered.Begin(run);
         var begin = Find(call.Name)!;
         return () => call.Distinct ? new EachOnce(begin(call, run)) : begin(call, run);
     }

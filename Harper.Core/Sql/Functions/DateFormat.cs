@@ -6,7 +6,7 @@ namespace Harper.Core.Sql.Functions;
 /// <summary>Writes a time by a format in the notation of moment.js, which the original uses.</summary>
 internal static partial class DateFormat
 {
-    private const int MaxChars = 200;
+    public const int MaxChars = 200;
 
     public static string Of(DateTimeOffset time, string format) => format.Length > MaxChars
         ? throw new FormatException($"a format has at most {MaxChars} characters") : Tokens().Replace(format, token => Part(time, token.Value));

@@ -29,7 +29,8 @@ internal static class DateFunctions
         new("CURRENT_TIME", 0, 0, (_, run) => DateFormat.Of(run.Host.Now, "HH:mm:ss.SSS")),
         new("GET_SERVER_TIME", 0, 0, (_, run) => DateFormat.Of(run.Host.Now, Iso)),
         new("DATE", 0, 1, (values, run) => (values is [var value] ? TimeOf(value) : run.Host.Now) is { } time ? DateFormat.Of(time, Iso) : null),
-        OfTime("DATE_FORMAT", 2, 2, (time, values) => DateFormat.Of(time, Text(values[1])!)),
+        OfTime("DATE_FORMAT", 2, 2, (time, values) =>
+            Text(values[1]) is { } format && OtherFormats.IsOfMySql(format) ? OtherFormats.MySql(time, format) : DateFormat.Of(time, Text(values[1])!)),
         OfTime("EXTRACT", 2, 2, (time, values) => DateFormat.Of(time, UnitOf(values[1]).Format)),
         OfTime("DATE_ADD", 3, 3, (time, values) => Add(time, Number(values[1]), UnitOf(values[2]))),
         OfTime("DATE_SUB", 3, 3, (time, values) => Add(time, -Number(values[1]), UnitOf(values[2]))),
@@ -48,6 +49,20 @@ internal static class DateFunctions
         var since = value is string { Length: <= 100 } text && TypedValue.TryDate(text, out var parsed) ? parsed : value is bool ? null : Number(value);
         return since is >= Earliest and <= Latest ? DateTimeOffset.FromUnixTimeMilliseconds((long)since) : null;
     }
+
+    /// <summary>Whether a function takes a part of a time, as EXTRACT does.</summary>
+    public static bool IsPart(string name) => name is "EPOCH" or "DOW" or "ISODOW" or "DOY" || (SpanOf(name) is not null && SqlFunction.Find(name) is not null);
+
+    /// <summary>The length of a unit such as <c>days</c>; null: the word is none.</summary>
+    public static (double Months, double Milliseconds)? SpanOf(string word)
+    {
+        var name = word.ToLowerInvariant().TrimEnd('s') switch { "mon" => "month", "min" => "minute", "sec" => "second", var other => other };
+        return Array.Find(Units, unit => unit.Name == name) is { } found ? (found.Months, found.Milliseconds) : null;
+    }
+
+    /// <summary>Null: the months are no whole number, or lead out of the calendar.</summary>
+    public static double? Shifted(double time, double months, double milliseconds) =>
+        (months == 0 ? time : double.IsInteger(months) && TimeOf(time) is { } known ? AfterMonths(known, months) : null) + milliseconds;
 
     private static SqlFunction OfTime(string name, int least, int most, Func<DateTimeOffset, object?[], object?> apply) =>
         new(name, least, most, (values, _) => TimeOf(values[0]) is { } time ? apply(time, values) : null);

@@ -9,10 +9,13 @@ internal sealed record SqlFunction(string Names, int Least, int Most, Func<objec
     public const int Many = 1000;
 
     private static readonly Dictionary<string, SqlFunction> ByName =
-        ((SqlFunction[])[.. Operators.All, .. NumberFunctions.All, .. TextFunctions.All, .. DateFunctions.All, .. GeoFunctions.All])
+        ((SqlFunction[])[.. Operators.All, .. NumberFunctions.All, .. TextFunctions.All, .. DateFunctions.All, .. GeoFunctions.All,
+            .. CalendarFunctions.All, .. CommonFunctions.All])
         .SelectMany(function => function.Names.Split(' ').Select(name => KeyValuePair.Create(name, function))).ToDictionary(StringComparer.Ordinal);
 
-    public string Arity => Least != Most ? $"{Least} to {Most} arguments" : Least == 1 ? "1 argument" : $"{Least} arguments";
+    public string Arity => ArityOf(Least, Most);
+
+    public static string ArityOf(int least, int most) => least != most ? $"{least} to {most} arguments" : least == 1 ? "1 argument" : $"{least} arguments";
 
     public static SqlFunction? Find(string name) => ByName.GetValueOrDefault(name);
 }

@@ -27,7 +27,8 @@ internal static class TextFunctions
         new("LIKE", 2, 3, (values, run) => Matches(values[0], run.Compiled(values is [_, _, var escape] ? "%" + Text(escape) : "%", Text(values[1])!, Like))),
         new("REGEXP_LIKE", 2, 3, (values, run) => Matches(values[0], run.Compiled(values is [_, _, var flags] ? "/" + Text(flags) : "/", Text(values[1])!, Pattern))),
         OfOne("LOWER LCASE", text => text.ToLowerInvariant()), OfOne("UPPER UCASE", text => text.ToUpperInvariant()),
-        OfOne("TRIM", text => text.Trim()), OfOne("LTRIM", text => text.TrimStart()), OfOne("RTRIM", text => text.TrimEnd()),
+        Trimming("TRIM BTRIM", (text, letters) => text.Trim(letters)), Trimming("LTRIM", (text, letters) => text.TrimStart(letters)),
+        Trimming("RTRIM", (text, letters) => text.TrimEnd(letters)),
     ];
 
     /// <summary>Leaves out nulls.</summary>
@@ -54,6 +55,10 @@ internal static class TextFunctions
         ? throw new FormatException("both texts are too long to search one in the other") : text.IndexOf(sought, StringComparison.Ordinal);
 
     private static SqlFunction OfOne(string names, Func<string, string> apply) => new(names, 1, 1, (values, _) => apply(Text(values[0])!));
+
+    /// <summary>Without letters a text loses its white space.</summary>
+    private static SqlFunction Trimming(string names, Func<string, char[]?, string> trim) => new(names, 1, 2, (values, _) =>
+        values is [_, ""] ? Text(values[0]) : trim(Text(values[0])!, values is [_, var letters] ? [.. Text(letters)!.Distinct()] : null));
 
     private static string Replace(string text, string old, string replacement, SqlRun run)
     {

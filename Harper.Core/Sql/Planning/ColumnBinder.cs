@@ -1,30 +1,32 @@
+using Harper.Core.Operations;
+using Harper.Core.Sql.Functions;
+using Harper.Core.Sql.Nesting;
 using Harper.Core.Sql.Syntax;
+using Harper.Core.Sql.Windows;
 
 namespace Harper.Core.Sql.Planning;
 
 /// <summary>Finds the attribute that each column means, and gives it a slot. Every column passes through here, so this is where the role is asked.</summary>
 internal sealed class ColumnBinder
 {
-    /// <summary>An alias or the subject of a CASE counts each time it is used, because nesting them multiplies the work.</summary>
-    private const int MaxParts = 200_000;
-
     private readonly SqlRun _run;
     private readonly TimeComparisons _times;
     private readonly List<int> _aggregateSlots = [];
-    private int _parts;
+    private readonly UsingColumns _using = new();
 
     /// <summary>For values that name no table.</summary>
-    public ColumnBinder(SqlRun run) : this([], run) { }
+    public ColumnBinder(SqlRun run) : this([], new SelectScope(new StatementState(run))) { }
 
-    public ColumnBinder(List<TableSource> sources, SqlRun run)
-    {
-        _run = run;
-        Tables = [.. sources.Select(source => new BoundTable(source, run.Host.Scope.Table(source.Database, source.Table)))];
-        _times = new TimeComparisons(Tables, run.Text);
-        HashSet<string> names = [];
-        if (sources.Find(source => !names.Add(source.Alias ?? $"{source.Database}.{source.Table}")) is { } twice)
-            throw run.Text.Invalid(twice.At, $"{twice.Alias ?? twice.Table.Value} names two tables: give each an alias of its own");
-    }
+    public ColumnBinder(BoundTable[] tables, SelectScope scope) =>
+        (Tables, Scope, _run, _times) = (tables, scope, scope.Run, new TimeComparisons(tables, scope.Run.Text));
+
+    public SelectScope Scope { get; }
+
+    /// <summary>The windows that the SELECT names.</summary>
+    public List<(string Name, Window Window)> Windows { get; init; } = [];
+
+    /// <summary>Those that stand in the expressions which were bound.</summary>
+    public List<SubSelect> SubSelects { get; } = [];
 
     public BoundTable[] Tables { get; }
 
@@ -44,6 +46,36 @@ internal sealed class ColumnBinder
 
     public Field KeyOf(int table) => FieldOf(Tables[table].Source.At, table, Tables[table].Definition.PrimaryKey);
 
+    /// <summary>What is known of a bound value as the column of a sub-select.</summary>
+    public SourceColumn Describe(Expression value, string name) =>
+        new(name, value switch { Field field => field.Type, Call { Detail: ILateValue late } => late.Column.Type, _ => null }, _times.KindOf(value));
+
+    /// <summary>Binds the conditions of the joins. It comes first, since USING decides what names and the asterisk mean.</summary>
+    public void BindJoins()
+    {
+        foreach (var (number, table) in Tables.Index())
+        {
+            var at = table.Source.At;
+            if (table.Source.On is { } on) table.On = Bind(on, visible: number + 1);
+            else table.On = Conditions.All(table.Source.Using.Select(name =>
+            {
+                var column = new Column(at, [], name);
+                var (left, right) = (Own([.. Enumerable.Range(0, number)]), Own([number]));
+                _using.Add(name, [.. Enumerable.Range(0, number + 1).Where(owner => Has(owner, name))], table.Source.Join, left, right);
+                return Settle(new Call(at, "=", [left, right]));
+
+                Expression Own(List<int> tables) => Resolve(column, name, null, tables) ?? throw Unknown(column, name, tables);
+            }));
+        }
+    }
+
+    /// <summary>Counts a bound value that is used once more, by its alias or its number.</summary>
+    public Expression Again(Expression bound)
+    {
+        Scope.State.CountParts(bound.At, bound.Parts().Count());
+        return bound;
+    }
+
     /// <summary>Binds an item of the SELECT. An asterisk gives all attributes that the caller may read.</summary>
     public IEnumerable<SelectItem> Expand(SelectItem item)
     {
@@ -55,25 +87,29 @@ internal sealed class ColumnBinder
 
         var tables = TablesOf(all, Tables.Length);
         if (tables.Count == 0) throw _run.Text.Invalid(all.At, $"{all} names no table of the statement");
-        return from table in tables
-               from attribute in Tables[table].Definition.Attributes
-               where Has(table, attribute.Name)
-               select new SelectItem(Bind(FieldOf(all.At, table, attribute.Name)), attribute.Name);
+        return (all.Table is [] ? _using.Items : []).Concat(
+            from table in tables
+            from attribute in Tables[table].Definition.Attributes
+            where Has(table, attribute.Name) && !(all.Table is [] && _using.Covers(table, attribute.Name))
+            select new SelectItem(Bind(FieldOf(all.At, table, attribute.Name)), attribute.Name));
     }
 
     /// <param name="aliases">The bound items of the SELECT, for names that no table has.</param>
     /// <param name="visible">How many tables the expression may name; null: all.</param>
     public Expression Bind(Expression expression, List<SelectItem>? aliases = null, int? visible = null)
     {
-        _run.Host.CheckDeadline();
-        if (++_parts > MaxParts) throw _run.Text.Invalid(expression.At, $"a statement has at most {MaxParts} columns, values and operators");
+        Scope.State.CountParts(expression.At, 1);
         return expression switch
         {
-            Call { Name: "COUNT", Arguments: [Column { Name: null, Table: [] }], Distinct: false } count => count with { Arguments = [new Literal(count.At, true)] },
-            Call call => Bind(call, aliases, visible),
+            Call { Name: "COUNT", Arguments: [Column { Name: null, Table: [] }], Distinct: false, Detail: null } count =>
+                count with { Arguments = [new Literal(count.At, true)] },
+            Call { Detail: SubQuery query } call =>
+                SubSelect.Bind(call.At, query, Array.ConvertAll(call.Arguments, value => Bind(value, aliases, visible)), this, visible ?? Tables.Length),
+            Call call => Bind(Spellings.Plain(call, Windows, _run.Text), aliases, visible),
             Literal { MayBeName: true, Value: string word } => NamesColumn(word, aliases, visible ?? Tables.Length)
                 ? Bind(new Column(expression.At, [], word), aliases, visible) : QuotedWords.AsText(expression),
-            Column { Name: { } name } column => Resolve(column, name, aliases, TablesOf(column, visible ?? Tables.Length)),
+            Column { Name: { } name } column =>
+                Find(column, aliases, visible ?? Tables.Length) ?? throw Unknown(column, name, TablesOf(column, visible ?? Tables.Length)),
             Column => throw _run.Text.Invalid(expression.At, "* can only be selected or counted"),
             _ => expression,
         };
@@ -90,19 +126,44 @@ internal sealed class ColumnBinder
             throw _run.Text.Invalid(all.At, $"{all.Value} is a keyword here and also a column: put the column in backticks, or leave out the keyword");
     }
 
-    private Call Bind(Call written, List<SelectItem>? aliases, int? visible)
+    /// <summary>The column of a table, an alias, or the column of a SELECT further out; null: there is none.</summary>
+    public Expression? Find(Column column, List<SelectItem>? aliases, int visible)
     {
-        if (!Formulas.Knows(written)) throw _run.Text.Invalid(written.At, $"there is no function {written.Name}");
+        var tables = TablesOf(column, visible);
+        // A table that has an alias still answers to its name, but only if no table further out does.
+        var isNamedHere = column.Table is [] || tables.Exists(table => Tables[table].Source.Alias is not { } alias || column.Table is [var name] && alias == name);
+        if (!isNamedHere && Scope.Outer?.Find(column) is { } outer) return outer;
+        return Resolve(column, column.Name!, aliases, tables) ?? (column.Table is [] ? Scope.Outer?.Find(column) : null);
+    }
+
+    private Expression Bind(Call written, List<SelectItem>? aliases, int? visible)
+    {
+        if (written.Detail is null && !Formulas.Knows(written))
+            throw _run.Text.Invalid(written.At, WindowCall.NeedsOver(written.Name) ? $"{written.Name} needs OVER (...)"
+                : Unsupported.Function(written.Name) ?? $"there is no function {written.Name}");
         var call = written with { Arguments = Array.ConvertAll(QuotedWords.Settle(written), argument => Bind(argument, aliases, visible)) };
         if (call.Name is "AND" or "OR") Array.ForEach(call.Arguments, argument => CheckCondition(argument));
         if (Tables.Length > 0 && QuotedWords.Compares(call) && Formulas.IsConstant(call) && QuotedWords.NameIn(written, IsWrite) is { Value: string name } word
             && !NamesColumn(name, aliases, visible ?? Tables.Length))
             Bind(new Column(word.At, [], SqlText.Short(name)), aliases, visible);
-        return WithTruths(WithNumbers(_times.Aligned(call)));
+        // In standard SQL such an aggregate belongs to the outer SELECT.
+        if (Scope.Outer is not null && Aggregates.Is(call) && OuterValues.IsIn(call) && !call.Parts().Any(part => part is Field))
+            throw _run.Text.Invalid(call.At, "an aggregate of only outer columns is not supported: compute it in a SELECT in FROM");
+        return Settle(call);
     }
 
-    private bool NamesColumn(string word, List<SelectItem>? aliases, int visible) =>
-        Enumerable.Range(0, visible).Any(table => Has(table, word)) || aliases?.Exists(item => item.Name == word) == true;
+    /// <summary>Decides how a comparison reads its sides. One of outer columns with constants is left to the SELECT that knows their types.</summary>
+    private Expression Settle(Call call)
+    {
+        if (!call.IsComparison || Scope.Outer is not { } outer || !OuterValues.IsIn(call)
+            || !Array.TrueForAll(call.Arguments, value => value is Literal or Call { Detail: OuterValue }))
+            return WithTruths(WithNumbers(_times.Aligned(call)));
+        var arguments = Array.ConvertAll(call.Arguments, value => value is Call { Detail: OuterValue passed } ? outer.Arguments[passed.Place] : value);
+        return outer.Pass(outer.Binder.Settle(call with { Arguments = arguments }));
+    }
+
+    public bool NamesColumn(string word, List<SelectItem>? aliases, int visible) =>
+        Enumerable.Range(0, visible).Any(table => Has(table, word)) || aliases?.Exists(item => item.Name == word) == true || Scope.Outer?.Names(word) == true;
 
     /// <summary>As in the original, the texts 'true' and 'false' also stand for the booleans, where no type says which is meant.</summary>
     private static Call WithTruths(Call call)
@@ -127,17 +188,24 @@ internal sealed class ColumnBinder
         return call with { Arguments = [.. call.Arguments, .. spelled.Select(literal => literal with { Value = SqlValue.Numeric(literal.Value) })] };
     }
 
-    private Expression Resolve(Column column, string name, List<SelectItem>? aliases, List<int> tables)
+    private Expression? Resolve(Column column, string name, List<SelectItem>? aliases, List<int> tables)
     {
         var owners = tables.FindAll(table => Has(table, name));
         if (owners is [var owner]) return FieldOf(column.At, owner, name);
-        if (column.Table is [] && aliases?.Find(item => item.Name == name) is { } alias) return Bind(alias.Value);
+        if (column.Table is [] && _using.Find(name, owners) is { } shared) return Again(shared);
+        if (column.Table is [] && aliases?.Find(item => item.Name == name) is { } alias) return Again(alias.Value);
         if (owners.Count > 1) throw _run.Text.Error(column.At, $"ambiguous column reference {column}");
-        // A role gets the same refusal for a hidden attribute as for one that does not exist.
-        foreach (var table in tables) _run.Host.Scope.CheckReadable(Tables[table].Source.Database, Tables[table].Definition, name);
+        // A role gets the same refusal for a hidden attribute as for one that does not exist, and never a column of an outer SELECT in its place.
+        foreach (var table in tables.Where(table => Tables[table].Rows is null))
+            _run.Host.Scope.CheckReadable(Tables[table].Source.Database, Tables[table].Definition, name);
+        return null;
+    }
+
+    private OperationError Unknown(Column column, string name, List<int> tables)
+    {
         var meant = tables.SelectMany(table => Tables[table].Definition.Attributes.Select(attribute => attribute.Name).Where(known => Has(table, known)))
             .FirstOrDefault(known => known.Equals(name, StringComparison.OrdinalIgnoreCase));
-        throw _run.Text.Error(column.At, $"unknown column {column}{(meant is null ? "" : $": names are case-sensitive, and there is {meant}")}");
+        return _run.Text.Error(column.At, $"unknown column {column}{(meant is null ? "" : $": names are case-sensitive, and there is {meant}")}");
     }
 
     private List<int> TablesOf(Column column, int visible)
@@ -155,12 +223,14 @@ internal sealed class ColumnBinder
     private bool Has(int table, string name)
     {
         var (source, definition) = Tables[table];
+        if (Tables[table].Rows is not null) return definition.Find(name) is not null;
         return (definition.Find(name) is not null || definition.Derived.Find(name) is { Relationship: null }) && _run.Host.Scope.MayRead(source.Database, definition, name);
     }
 
-    private Field FieldOf(int at, int table, string name)
+    public Field FieldOf(int at, int table, string name)
     {
         if (!Tables[table].Slots.TryGetValue(name, out var slot)) Tables[table].Slots[name] = slot = NewSlot();
-        return new Field(at, table, slot, name, Tables[table].Definition.Find(name)?.Type);
+        var attribute = Tables[table].Definition.Find(name);
+        return new Field(at, table, slot, name, attribute?.Type) { Time = attribute is null ? default : Tables[table].Rows?.Columns[attribute.Id].Time ?? default };
     }
 }

@@ -1,7 +1,9 @@
 using System.Buffers;
 using Harper.Core.Schema;
 using Harper.Core.Sql.Functions;
+using Harper.Core.Sql.Nesting;
 using Harper.Core.Sql.Syntax;
+using Harper.Core.Sql.Windows;
 using Harper.Core.Values;
 
 namespace Harper.Core.Sql.Planning;
@@ -14,6 +16,7 @@ internal sealed class Formulas(SqlRun run, Func<Call, int>? aggregate = null)
 
     public static bool IsConstant(Expression expression) => expression switch
     {
+        Call { Detail: not (null or ILateValue { IsKnown: true }) } => false,
         Call call => !IsRandom(call) && !Aggregates.Is(call) && Array.TrueForAll(call.Arguments, IsConstant),
         _ => expression is Literal,
     };
@@ -37,7 +40,8 @@ internal sealed class Formulas(SqlRun run, Func<Call, int>? aggregate = null)
     public object? Constant(Expression constant, Expression compared)
     {
         var value = constant is Literal literal ? literal.Value : Of(constant)([]);
-        if (compared is not Field { Type: { } type }) return value;
+        // Values of rows are not converted, whether they are known while planning or not.
+        if (compared is not Field { Type: { } type } || (constant is Call && constant.Parts().Any(part => part is Call { Detail: ILateValue }))) return value;
         run.Make(SqlValue.Size(value));
         if (type == "Boolean" && value is double or string && Spelled.Truth(SqlValue.Text(value)!) is { } truth) return SqlValue.Of(truth);
         var converted = new ArrayBufferWriter<byte>();
@@ -62,6 +66,8 @@ internal sealed class Formulas(SqlRun run, Func<Call, int>? aggregate = null)
 
     private Formula OfCall(Call call)
     {
+        if (call.Detail is ILateValue late) return late.FormulaOf(Of(call.Arguments));
+        if (call.Detail is WindowCall) throw run.Text.Invalid(call.At, "OVER can stand in SELECT and ORDER BY, and not within an aggregate or a window");
         if (Aggregates.Is(call))
             return Slot(aggregate?.Invoke(call) ?? throw run.Text.Invalid(call.At, $"{call.Name} can stand in SELECT, HAVING and ORDER BY, and not within another aggregate"));
         if (call.Distinct) throw run.Text.Invalid(call.At, "DISTINCT belongs into an aggregate of one value");

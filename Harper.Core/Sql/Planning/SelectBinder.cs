@@ -1,62 +1,130 @@
 using Harper.Core.Sql.Functions;
+using Harper.Core.Sql.Nesting;
 using Harper.Core.Sql.Syntax;
+using Harper.Core.Sql.Windows;
 
 namespace Harper.Core.Sql.Planning;
 
-/// <summary>Binds the clauses of one SELECT, and checks that they fit together.</summary>
-internal sealed class SelectBinder(SelectStatement select, SqlRun run)
+/// <summary>Binds the clauses of one SELECT, checks that they fit together, and has it planned.</summary>
+internal sealed class SelectBinder
 {
-    private readonly ColumnBinder _binder = new(select.From, run);
+    private readonly SelectStatement _select;
+    private readonly SqlRun _run;
+    private readonly ColumnBinder _binder;
+    private readonly int? _outerUses;
+    private readonly bool _joinsUseOuter;
+    private List<SelectItem> _items = [];
 
-    public SelectPlan Plan()
+    /// <param name="with">The WITH before a write.</param>
+    public SelectBinder(SelectStatement select, List<CommonTable> with, SqlRun run) : this(select, new SelectScope(new StatementState(run)).With(with)) { }
+
+    private SelectBinder(SelectStatement select, SelectScope scope)
     {
-        select.Quantifiers.ForEach(_binder.CheckQuantifier);
-        var items = Items();
-        var where = select.Where is null ? null : _binder.CheckCondition(_binder.Bind(select.Where, items));
-        foreach (var (number, table) in _binder.Tables.Index()) table.On = table.Source.On is { } on ? _binder.Bind(on, visible: number + 1) : null;
-        var keys = select.GroupBy.ConvertAll(key => _binder.Bind(ByPlace(key, items) ?? key, items));
-        var having = select.Having is null ? null : _binder.Bind(select.Having, items);
-        var order = select.OrderBy.ConvertAll(term => term with { Value = _binder.Bind(ByPlace(term.Value, items) ?? ByName(term.Value, items) ?? term.Value, items) });
-        var shown = items.Select(item => item.Value).Concat(order.Select(term => term.Value)).Append(having).OfType<Expression>().ToList();
-        var isGrouped = keys.Count > 0 || having is not null || shown.Exists(value => value.Parts().OfType<Call>().Any(Aggregates.Is));
+        (_select, _run, _outerUses) = (select, scope.Run, scope.Outer?.Uses);
+        scope = scope.With(select.With);
+        _binder = new ColumnBinder(FromTables.Bind(select.From, scope), scope) { Windows = select.Windows };
+        _binder.BindJoins();
+        _joinsUseOuter = UsesOuter;
+    }
+
+    private bool UsesOuter => _binder.Scope.Outer?.Uses != _outerUses;
+
+    /// <summary>Binds a SELECT that stands within a statement.</summary>
+    /// <param name="ignoresOrder">Its reader gives the same result for any order of the rows.</param>
+    public static RowSource RowsOf(SelectStatement select, SelectScope scope, bool ignoresOrder = false)
+    {
+        var inner = new SelectBinder(select, scope);
+        var plan = inner.Plan(ignoresOrder && select is { Limit: null, Offset: 0 });
+        return new SelectSource(plan, [.. inner._items.Zip(plan.Names, (item, name) => inner._binder.Describe(item.Value, name))], scope.Run);
+    }
+
+    public SelectPlan Plan(bool ignoresOrder = false)
+    {
+        _select.Quantifiers.ForEach(_binder.CheckQuantifier);
+        var items = _items = Items();
+        var where = _select.Where is null ? null : _binder.CheckCondition(_binder.Bind(_select.Where, items));
+        var keys = _select.GroupBy.ConvertAll(key => ByPlace(key) ?? _binder.Bind(key, items));
+        var having = _select.Having is null ? null : _binder.Bind(_select.Having, items);
+        var order = _select.OrderBy.ConvertAll(term => term with { Value = Term(term.Value) });
+        var first = _select.DistinctOn is [_, ..] on ? WindowCall.IsFirst(on.ConvertAll(Term), order) : null;
+        var shown = items.Select(item => item.Value).Concat(order.Select(term => term.Value)).Append(having).Append(first).OfType<Expression>().ToList();
+        var calls = shown.SelectMany(value => value.Parts()).OfType<Call>().ToList();
+        var (isGrouped, hasWindows) = (keys.Count > 0 || having is not null || calls.Exists(Aggregates.Is), calls.Exists(call => call.Detail is WindowCall));
         if (isGrouped) shown.ForEach(value => CheckGrouped(value, keys));
         var bound = new BoundSelect(_binder, items, where)
         {
-            Names = NamesOf(items), Keys = keys, Having = having, Order = order, IsGrouped = isGrouped, Distinct = select.Distinct, Offset = select.Offset,
-            Limit = select.Limit, DependsOnOrder = shown.Exists(value => value.Parts().OfType<Call>().Any(Aggregates.DependsOnOrder)),
+            Names = NamesOf(items),
+            Keys = keys,
+            Having = having,
+            Order = order,
+            IsGrouped = isGrouped,
+            Distinct = _select.Distinct,
+            Offset = _select.Offset,
+            Limit = _select.Limit == 0 ? 1 : _select.Limit,
+            HasWindows = hasWindows,
+            DependsOnOrder = hasWindows || calls.Exists(Aggregates.DependsOnOrder),
         };
-        return new SelectPlanner(bound, run).Plan();
+        // Within a statement LIMIT 0 means no rows, which no step of a plan expects.
+        if (_select.Limit == 0) return Planned(bound, first, Plain) with { Final = null, Limit = 0 };
+        return Planned(bound, first, ignoresOrder ? select => Plain(select) with { Sort = [] } : Plain);
+
+        SelectPlan Plain(BoundSelect select) => new SelectPlanner(select, _run).Plan();
     }
 
     public SelectPlan PlanChange()
     {
         _binder.IsWrite = true;
-        var items = select.Items.ConvertAll(item => item with { Value = _binder.Bind(QuotedWords.AsText(item.Value)) });
-        var where = select.Where is null ? null : _binder.CheckCondition(_binder.Bind(select.Where));
-        return new SelectPlanner(new BoundSelect(_binder, items, where) { Limit = select.Limit }, run).PlanChange();
+        var items = _select.Items.ConvertAll(item => item with { Value = _binder.Bind(QuotedWords.AsText(item.Value)) });
+        var where = _select.Where is null ? null : _binder.CheckCondition(_binder.Bind(_select.Where));
+        var bound = new BoundSelect(_binder, items, where) { Limit = _select.Limit };
+        if (_binder.SubSelects.Count == 0) return Plain(bound);
+        var computed = new ComputedSlots(_binder);
+        bound = bound with { Where = computed.Take(where), Items = items.ConvertAll(item => item with { Value = computed.Lift(item.Value) }) };
+        return Late(bound with { AfterJoins = computed.StepOf(new Formulas(_run)) }, Plain, _binder.SubSelects.SelectMany(sub => sub.Steps));
+
+        SelectPlan Plain(BoundSelect select) => new SelectPlanner(select, _run).PlanChange();
+    }
+
+    private SelectPlan Planned(BoundSelect bound, Expression? first, Func<BoundSelect, SelectPlan> plan)
+    {
+        if (_binder.SubSelects.Count == 0 && !bound.HasWindows && !UsesOuter) return plan(bound);
+        var (lifted, steps) = InnerSteps.Lift(bound, first);
+        return Late(lifted, plan, steps);
+    }
+
+    /// <summary>The first plan finds the mistakes and serves EXPLAIN.</summary>
+    private SelectPlan Late(BoundSelect bound, Func<BoundSelect, SelectPlan> plan, IEnumerable<object?[]> steps)
+    {
+        var matching = UsesOuter && !_joinsUseOuter ? OuterMatching.Of(bound) : null;
+        var isLate = UsesOuter || _binder.SubSelects.Exists(sub => !sub.IsForEachRow);
+        return plan(bound) with
+        {
+            Final = isLate ? new LatePlan(bound, plan, UsesOuter, matching).FinalAsync : null,
+            InnerSteps = matching is null ? steps : steps.Prepend(matching.Step),
+        };
     }
 
     /// <summary>As in the original, an asterisk leaves out the columns that the statement selects by name.</summary>
     private List<SelectItem> Items()
     {
-        var bound = select.Items.ConvertAll(item => (IsAll: item.Value is Column { Name: null }, Items: _binder.Expand(item).ToList()));
+        var bound = _select.Items.ConvertAll(item => (IsAll: item.Value is Column { Name: null }, Items: _binder.Expand(item).ToList()));
         var named = bound.Where(item => !item.IsAll).SelectMany(item => item.Items).Select(PlaceOf).ToHashSet();
         return [.. bound.SelectMany(item => item.Items.Where(one => !item.IsAll || !named.Contains(PlaceOf(one))))];
 
         static (string Name, int? Slot) PlaceOf(SelectItem item) => (item.Name, (item.Value as Field)?.Slot);
     }
 
-    private Expression? ByPlace(Expression term, List<SelectItem> items) => term is not Literal { Value: double place } ? null
-        : double.IsInteger(place) && place >= 1 && place <= items.Count ? items[(int)place - 1].Value
-        : throw run.Text.Invalid(term.At, $"expected the number of a column, from 1 to {items.Count}");
+    private Expression? ByPlace(Expression term) => term is not Literal { Value: double place } ? null
+        : double.IsInteger(place) && place >= 1 && place <= _items.Count ? _binder.Again(_items[(int)place - 1].Value)
+        : throw _run.Text.Invalid(term.At, $"expected the number of a column, from 1 to {_items.Count}");
 
     /// <summary>A text counts as a name, because sorting by a constant would silently do nothing.</summary>
-    private static Expression? ByName(Expression term, List<SelectItem> items) => term switch
+    private Expression Term(Expression term)
     {
-        Column { Table: [] } column => items.Find(item => item.Name == column.Name)?.Value,
-        Literal { Value: string name } => items.Find(item => item.Name == name)?.Value ?? new Column(term.At, [], SqlText.Short(name)),
-        _ => null,
-    };
+        var name = term switch { Column { Table: [] } column => column.Name, Literal { Value: string text } => text, _ => null };
+        if (_items.Find(item => item.Name == name) is { } named) return _binder.Again(named.Value);
+        return ByPlace(term) ?? _binder.Bind(term is Literal && name is not null ? new Column(term.At, [], SqlText.Short(name)) : term, _items);
+    }
 
     /// <summary>Columns of the same name are numbered, as in the original: id, id1, id2.</summary>
     private static string[] NamesOf(List<SelectItem> items)
@@ -74,11 +142,11 @@ internal sealed class SelectBinder(SelectStatement select, SqlRun run)
 
     private void CheckGrouped(Expression value, List<Expression> keys)
     {
-        run.Host.CheckDeadline();
+        _run.Host.CheckDeadline();
         if (keys.Exists(value.IsSameAs)) return;
         if (value is Call call && !Aggregates.Is(call)) Array.ForEach(call.Arguments, argument => CheckGrouped(argument, keys));
         // A group by the primary key has one value for every attribute of that table.
         if (value is Field field && !keys.Exists(_binder.KeyOf(field.Table).IsSameAs))
-            throw run.Text.Invalid(field.At, $"{field.Name} has many values in a group: add it to GROUP BY, or use an aggregate such as FIRST({field.Name})");
+            throw _run.Text.Invalid(field.At, $"{field.Name} has many values in a group: add it to GROUP BY, or use an aggregate such as FIRST({field.Name})");
     }
 }

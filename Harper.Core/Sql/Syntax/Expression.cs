@@ -16,12 +16,17 @@ internal abstract record Expression(int At)
         }
     }
 
+    /// <summary>This expression with other parts. A part for which the function gives null stays, and is searched further.</summary>
+    public Expression Replace(Func<Expression, Expression?> other) =>
+        other(this) ?? (this is Call call ? call with { Arguments = Array.ConvertAll(call.Arguments, argument => argument.Replace(other)) } : this);
+
     /// <summary>Whether two bound expressions say the same, wherever they stand.</summary>
     public bool IsSameAs(Expression other) => (this, other) switch
     {
         (Literal one, Literal another) => ReferenceEquals(one.Value, another.Value) || SqlOrder.Compare(one.Value, another.Value) == 0,
         (Field one, Field another) => one.Slot == another.Slot,
-        (Call one, Call another) => one.Name == another.Name && one.Distinct == another.Distinct && one.Arguments.Length == another.Arguments.Length
+        (Call one, Call another) => one.Name == another.Name && one.Distinct == another.Distinct && Equals(one.Detail, another.Detail)
+            && one.Arguments.Length == another.Arguments.Length
             && one.Arguments.Zip(another.Arguments).All(pair => pair.First.IsSameAs(pair.Second)),
         _ => false,
     };
@@ -46,14 +51,21 @@ internal sealed record Column(int At, string[] Table, string? Name) : Expression
 /// <param name="Table">The number of its table in the statement.</param>
 /// <param name="Slot">The place of its value in a row.</param>
 /// <param name="Type">The declared type; null: none.</param>
-internal sealed record Field(int At, int Table, int Slot, string Name, string? Type) : Expression(At);
+internal sealed record Field(int At, int Table, int Slot, string Name, string? Type) : Expression(At)
+{
+    /// <summary>What is known of a column that a sub-select computes.</summary>
+    public TimeKind Time { get; init; }
+}
 
-/// <summary>How an expression is known to give a time: as a number or a date, as a text, as the text of a day, or as the text of DATE.</summary>
-internal enum TimeKind : byte { None, Number, Text, Day, DateText }
+/// <summary>How an expression is known to give a time: a number or a date, one at which a day begins, a text, the text of a day, or that of DATE.</summary>
+internal enum TimeKind : byte { None, Number, Midnight, Text, Day, DateText }
 
 /// <summary>A function or an operator, with its name in capitals.</summary>
 internal sealed record Call(int At, string Name, Expression[] Arguments, bool Distinct = false) : Expression(At)
 {
+    /// <summary>What a call has besides its arguments: a sub-select, a window or an order.</summary>
+    public object? Detail { get; init; }
+
     /// <summary>The first argument is compared with each of the others.</summary>
     public bool IsComparison => Name is "=" or "<>" or "<" or "<=" or ">" or ">=" or "BETWEEN" or "IN";
 

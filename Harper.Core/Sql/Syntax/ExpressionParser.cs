@@ -1,4 +1,5 @@
 using Harper.Core.Operations;
+using Harper.Core.Sql.Functions;
 
 namespace Harper.Core.Sql.Syntax;
 
@@ -9,15 +10,15 @@ internal sealed class ExpressionParser(SqlTokens tokens, object? parameters)
     /// <summary>Parsing and evaluation are recursive, and an overflow of the stack would end the process.</summary>
     private const int MaxDepth = 100;
 
-    /// <summary>A short statement can name one long list many times.</summary>
-    private const int MaxListed = 100_000;
-
-    private int _listed;
+    private QueryParser? _queries;
+    private ComparisonParser? _comparisons;
     private int _depth;
     private int _questionMarks;
 
     /// <inheritdoc cref="SelectStatement.Quantifiers"/>
-    public List<SqlToken> Quantifiers { get; } = [];
+    public List<SqlToken> Quantifiers { get; set; } = [];
+
+    public QueryParser Queries => _queries ??= new QueryParser(tokens, this);
 
     /// <summary>Takes DISTINCT or ALL, and returns whether it was DISTINCT. ALL is not reserved, so it is a column where no value follows.</summary>
     public bool Quantifier()
@@ -31,6 +32,19 @@ internal sealed class ExpressionParser(SqlTokens tokens, object? parameters)
     }
 
     public Expression Parse() => Nested(() => Chain("OR", () => Chain("AND", Negation)));
+
+    /// <summary>The expression after a word; null: that word is not next.</summary>
+    public Expression? After(string word) => tokens.Take(word) ? Parse() : null;
+
+    /// <summary>What follows an opening parenthesis, up to the closing one: a sub-select, or one or more values.</summary>
+    public List<Expression> Enclosed()
+    {
+        var at = tokens.Current.At;
+        if (Queries.IsAtQuery) return [new SubQuery(Queries.Closed(), SubQueryKind.Value).Of(at)];
+        var values = tokens.List(Parse);
+        return values is [Call { Detail: SubQuery { Kind: SubQueryKind.Value } first } call] && Queries.IsAtMore
+            ? [call with { Detail = first with { Query = Queries.Closed(first.Query) } }] : tokens.Before(")", values);
+    }
 
     /// <summary>A number of rows, written out or as a parameter.</summary>
     public long Count()
@@ -47,7 +61,7 @@ internal sealed class ExpressionParser(SqlTokens tokens, object? parameters)
             throw OperationError.Bad($"'parameters' has {given.Length} values, but the statement takes {_questionMarks}");
     }
 
-    private Expression Nested(Func<Expression> parse)
+    public T Nested<T>(Func<T> parse)
     {
         if (++_depth > MaxDepth) throw TooDeep(tokens.Current.At);
         var parsed = parse();
@@ -55,7 +69,9 @@ internal sealed class ExpressionParser(SqlTokens tokens, object? parameters)
         return parsed;
     }
 
-    private Call Make(int at, string name, params Expression[] arguments) => new Call(at, name, arguments) is { Depth: <= MaxDepth } call ? call : throw TooDeep(at);
+    public Call Make(int at, string name, params Expression[] arguments) => Checked(new Call(at, name, arguments));
+
+    private Call Checked(Call call) => call.Depth <= MaxDepth ? call : throw TooDeep(call.At);
 
     private OperationError TooDeep(int at) => tokens.Source.Invalid(at, $"expressions may be nested at most {MaxDepth} deep");
 
@@ -68,66 +84,62 @@ internal sealed class ExpressionParser(SqlTokens tokens, object? parameters)
         return Make(first.At, word, [.. parts]);
     }
 
-    private Expression Negation() => tokens.Current.Is("NOT") ? Make(tokens.Take().At, "NOT", Nested(Negation)) : Comparison();
+    private Expression Negation() =>
+        tokens.Current.Is("NOT") ? Make(tokens.Take().At, "NOT", Nested(Negation)) : (_comparisons ??= new ComparisonParser(tokens, this)).Parse();
 
-    private Expression Comparison()
-    {
-        var left = Sum();
-        var at = tokens.Current.At;
-        if (tokens.TakeAny("=", "==", "<>", "!=", "<", "<=", ">", ">=") is { } sign) return Make(at, sign switch { "==" => "=", "!=" => "<>", _ => sign }, left, Sum());
-        var isTest = tokens.Take("IS");
-        var negated = tokens.Take("NOT");
-        var test = isTest ? Make(at, "IS", left, Keyword() ?? throw tokens.Expected("NULL, TRUE or FALSE")) : Predicate(at, left);
-        return negated ? Make(at, "NOT", test ?? throw tokens.Expected("BETWEEN, IN, LIKE or REGEXP")) : test ?? left;
-    }
-
-    private Call? Predicate(int at, Expression left)
-    {
-        switch (tokens.TakeAny("BETWEEN", "IN", "LIKE", "ILIKE", "REGEXP"))
-        {
-            case "BETWEEN":
-                var low = Sum();
-                tokens.Expect("AND");
-                return Make(at, "BETWEEN", left, low, Sum());
-            case "IN":
-                tokens.Expect("(");
-                var items = Until(")");
-                if (items is not [Literal { Value: object?[] list }]) return Make(at, "IN", [left, .. items]);
-                if ((_listed += list.Length) > MaxListed) throw tokens.Source.Invalid(at, $"the lists of IN may take at most {MaxListed} values from parameters");
-                return Make(at, "IN", [left, .. list.Select(item => new Literal(at, item))]);
-            case "LIKE" or "ILIKE":
-                var pattern = Sum();
-                return tokens.Take("ESCAPE") ? Make(at, "LIKE", left, pattern, Sum()) : Make(at, "LIKE", left, pattern);
-            case "REGEXP":
-                return Make(at, "REGEXP_LIKE", left, Sum());
-            default:
-                return null;
-        }
-    }
-
-    private Expression Sum()
+    public Expression Sum()
     {
         var left = Product();
-        while (tokens.TakeAny("+", "-", "||") is { } sign) left = Make(left.At, sign, left, Product());
+        while (tokens.TakeAny("+", "-", "||") is { } sign) left = Apply(left.At, sign, left, Product());
         return left;
     }
 
     private Expression Product()
     {
         var left = Signed();
-        while (tokens.TakeAny("*", "/", "%") is { } sign) left = Make(left.At, sign, left, Signed());
+        while ((tokens.TakeAny("*", "/", "%") ?? (BeginsOperand(tokens.Next) ? tokens.TakeAny("DIV") : null)) is { } sign) left = Apply(left.At, sign, left, Signed());
         return left;
     }
+
+    /// <summary>Decides whether a word that is not reserved is an operator here, or a name.</summary>
+    private static bool BeginsOperand(SqlToken next) =>
+        next.Kind == TokenKind.Number || SqlTokens.IsName(next) || ((string[])["(", "-", "+", "?", "$", ":", "CASE"]).Any(next.Is);
+
+    private Call Apply(int at, string sign, Expression left, Expression right) => Checked(Intervals.Apply(sign, left, right) ?? new Call(at, sign, [left, right]));
 
     private Expression Signed()
     {
         var at = tokens.Current.At;
-        if (tokens.Take("-")) return Make(at, "*", new Literal(at, -1d), Nested(Signed));
+        if (tokens.Take("-")) return Apply(at, "*", new Literal(at, -1d), Nested(Signed));
         if (tokens.Take("+")) return Make(at, "+x", Nested(Signed));
         var value = Primary();
-        while (tokens.Take("->"))
-            value = Make(at, "->", value, tokens.Current.Kind is TokenKind.Number or TokenKind.Symbol ? Primary() : new Literal(at, tokens.Name("a name or a place")));
-        return value;
+        while (true)
+        {
+            if (tokens.Take("->")) value = tokens.Take(">") ? Make(at, "CAST", Within(value), new Literal(at, new object?[] { "TEXT" })) : Within(value);
+            else if (tokens.Next.Is(":") && tokens.Take(":") && tokens.Take(":")) value = new CallParser(tokens, this).Cast(at, value);
+            else return value;
+        }
+    }
+
+    private Call Within(Expression whole)
+    {
+        var name = tokens.Current.Kind is TokenKind.Number or TokenKind.Symbol ? Primary() : new Literal(whole.At, tokens.Name("a name or a place"));
+        return Make(whole.At, name is Literal { Value: string and ['$', '.' or '[', ..] } ? "JSON_EXTRACT" : "->", whole, name);
+    }
+
+    /// <summary>A value that begins with its type, such as <c>DATE '2020-01-05'</c>; null: the word is a name.</summary>
+    private Expression? Typed()
+    {
+        var (at, next) = (tokens.Current.At, tokens.Next);
+        if (next.Is("[") && tokens.Take("ARRAY")) return Primary();
+        if (next is { Kind: TokenKind.Text, Value: [>= '0' and <= '9', _, _, _, '-', ..] } && tokens.TakeAny("DATE", "TIMESTAMP") is { } type)
+            return DateFunctions.TimeOf(tokens.Take().Value) is null ? throw tokens.Source.Invalid(next.At, "expected a time in ISO 8601")
+                : Make(at, "CAST", new Literal(next.At, next.Value), new Literal(at, new object?[] { type }));
+        if (!tokens.Current.Is("INTERVAL")) return null;
+        // A column may have this name, and be followed by an operator or its alias.
+        var isInterval = next.Is("-") || SqlTokens.IsName(next) ? Intervals.IsCounted(tokens.Source.Value.AsSpan(next.At))
+            : next.Kind == TokenKind.Text || (BeginsOperand(next) && !next.Is("+"));
+        return isInterval && tokens.Take("INTERVAL") ? Checked(Intervals.Parse(at, Nested(Signed), tokens)) : null;
     }
 
     private Expression Primary()
@@ -135,15 +147,14 @@ internal sealed class ExpressionParser(SqlTokens tokens, object? parameters)
         var at = tokens.Current.At;
         if (tokens.Current.Kind == TokenKind.Number) return new Literal(at, SqlValue.Numeric(tokens.Take().Value) ?? throw tokens.Source.Invalid(at, "this number is too large"));
         if (tokens.Current.Kind == TokenKind.Text && !tokens.Next.Is(".")) return new Literal(at, tokens.Take().Value) { MayBeName = tokens.Source.Value[at] == '"' };
-        if (tokens.Current.Is("INTERVAL") && tokens.Next.Kind is TokenKind.Text or TokenKind.Number) throw tokens.Source.Invalid(at, Unsupported.Interval);
-        if (tokens.Current.Is("SELECT")) throw tokens.Source.Invalid(at, Unsupported.SubSelect);
+        if (tokens.Current.Is("SELECT")) throw tokens.Source.Invalid(at, "a SELECT within a statement needs parentheses of its own");
+        if (tokens.Current.Kind == TokenKind.Word && Typed() is { } typed) return typed;
         if (Keyword() is { } keyword) return keyword;
         switch (tokens.TakeAny("(", "@[", "[", "{", "?", "$", ":", "CASE"))
         {
             case "(":
-                var inner = Parse();
-                tokens.Expect(")");
-                return inner;
+                var inner = Enclosed();
+                return inner is [var only] ? only : Make(at, ComparisonParser.RowName, [.. inner]);
             case "@[" or "[":
                 return Make(at, "[]", [.. Until("]")]);
             case "{":
@@ -157,11 +168,12 @@ internal sealed class ExpressionParser(SqlTokens tokens, object? parameters)
             case "CASE":
                 return Case(at);
         }
-        if (tokens.Current.Kind == TokenKind.Word && tokens.Next.Is("(") && (tokens.IsAtName || tokens.Current.Is("LEFT") || tokens.Current.Is("RIGHT"))) return Function();
+        if (tokens.Current.Kind == TokenKind.Word && tokens.Next.Is("(") && (tokens.IsAtName || tokens.Current.Is("LEFT") || tokens.Current.Is("RIGHT")))
+            return new CallParser(tokens, this).Parse();
         return tokens.TakeAny("CURRENT_TIMESTAMP", "CURRENT_DATE", "CURRENT_TIME") is { } clock ? Make(at, clock) : ColumnName();
     }
 
-    private Literal? Keyword()
+    public Literal? Keyword()
     {
         var at = tokens.Current.At;
         return tokens.TakeAny("NULL", "UNDEFINED", "TRUE", "FALSE") is { } word ? new Literal(at, word is "NULL" or "UNDEFINED" ? null : word == "TRUE") : null;
@@ -180,12 +192,7 @@ internal sealed class ExpressionParser(SqlTokens tokens, object? parameters)
     private Literal Parameter(int at, string name) => parameters is SqlObject named && named.TryGetValue(name, out var value)
         ? new Literal(at, value) : throw tokens.Source.Invalid(at, $"parameter '{name}' has no value: send an object as 'parameters'");
 
-    private List<Expression> Until(string end)
-    {
-        var items = tokens.Current.Is(end) ? [] : tokens.List(Parse);
-        tokens.Expect(end);
-        return items;
-    }
+    public List<Expression> Until(string end) => tokens.Before(end, tokens.Current.Is(end) ? [] : tokens.List(Parse));
 
     /// <summary>The arguments are pairs of a condition and its result, and then the result of ELSE.</summary>
     private Call Case(int at)
@@ -203,43 +210,6 @@ internal sealed class ExpressionParser(SqlTokens tokens, object? parameters)
         parts.Add(tokens.Take("ELSE") ? Parse() : new Literal(at, null));
         tokens.Expect("END");
         return Make(at, "CASE", [.. parts]);
-    }
-
-    private Call Function()
-    {
-        var (at, name) = (tokens.Current.At, tokens.Name("a function").ToUpperInvariant());
-        tokens.Expect("(");
-        if (name is "CAST" or "CONVERT") return Cast(at, isTypeFirst: name == "CONVERT");
-        if (name == "EXTRACT" && tokens.Next.Is("FROM"))
-        {
-            var unit = tokens.Name("a part of a date").ToUpperInvariant();
-            tokens.Take();
-            return Make(at, unit, [.. Until(")")]);
-        }
-        var distinct = Quantifier();
-        return Make(at, name, [.. Until(")")]) with { Distinct = distinct };
-    }
-
-    private Call Cast(int at, bool isTypeFirst)
-    {
-        var first = isTypeFirst ? TypeName() : Parse();
-        tokens.Expect(isTypeFirst ? "," : "AS");
-        var cast = isTypeFirst ? Make(at, "CAST", Parse(), first) : Make(at, "CAST", first, TypeName());
-        tokens.Expect(")");
-        return cast;
-    }
-
-    /// <summary>A list of the type's name and the sizes after it.</summary>
-    private Literal TypeName()
-    {
-        var at = tokens.Current.At;
-        List<object?> type = [tokens.Name("a type").ToUpperInvariant()];
-        if (tokens.Take("("))
-        {
-            type.AddRange(tokens.List<object?>(() => (double)Count(), most: 2));
-            tokens.Expect(")");
-        }
-        return new Literal(at, type.ToArray());
     }
 
     private Column ColumnName()

@@ -51,7 +51,9 @@ internal sealed class SqlTokens
     /// <summary>Where the last token that was taken ends.</summary>
     public int TakenEnd { get; private set; }
 
-    public bool IsAtName => Current.Kind == TokenKind.QuotedName || (Current.Kind == TokenKind.Word && !Reserved.Contains(Current.Value));
+    public bool IsAtName => IsName(Current);
+
+    public static bool IsName(SqlToken token) => token.Kind == TokenKind.QuotedName || (token.Kind == TokenKind.Word && !Reserved.Contains(token.Value));
 
     public SqlToken Take()
     {
@@ -79,6 +81,16 @@ internal sealed class SqlTokens
     {
         if (!Take(word)) throw Expected(char.IsLetter(word[0]) ? word : $"'{word}'");
     }
+
+    /// <summary>Returns what was parsed, and takes the word that must follow it.</summary>
+    public T Before<T>(string word, T parsed)
+    {
+        Expect(word);
+        return parsed;
+    }
+
+    /// <summary>WINDOW is not reserved, so it is an alias unless the name of a window follows.</summary>
+    public string? Alias() => Take("AS") || (IsAtName && !(Current.Is("WINDOW") && IsName(Next))) || Current.Kind == TokenKind.Text ? Name("an alias") : null;
 
     /// <summary>Takes a name where nothing else can stand, so that reserved words and texts count as names too.</summary>
     public string Name(string what) => Current.Kind is not (TokenKind.Word or TokenKind.QuotedName or TokenKind.Text) ? throw Expected(what)
@@ -124,13 +136,16 @@ internal sealed class SqlTokens
             _ when _at == _text.Length => (TokenKind.End, ""),
             '\'' or '"' => (TokenKind.Text, Quoted(Peek())),
             '`' => (TokenKind.QuotedName, Quoted('`')),
-            '[' when _literals == 0 => (TokenKind.QuotedName, Quoted(']')),
+            '[' when _literals == 0 && !FollowsArray() => (TokenKind.QuotedName, Quoted(']')),
             var first when char.IsAsciiDigit(first) || (first == '.' && char.IsAsciiDigit(Peek(1))) => (TokenKind.Number, Number()),
             var first when char.IsLetter(first) || first == '_' => (TokenKind.Word, Word()),
             _ => (TokenKind.Symbol, Symbol()),
         };
         return new SqlToken(kind, value, start, _at);
     }
+
+    private bool FollowsArray() => _text.AsSpan(0, _at).EndsWith("ARRAY", StringComparison.OrdinalIgnoreCase)
+        && (_at == 5 || !(char.IsLetterOrDigit(_text[_at - 6]) || _text[_at - 6] is '_' or '.'));
 
     private void SkipBlanks()
     {

@@ -2,11 +2,20 @@ using Harper.Core.Identity;
 
 namespace Harper.Core.Sql.Syntax;
 
-internal abstract record Statement;
+internal abstract record Statement
+{
+    public List<CommonTable> With { get; init; } = [];
+}
 
 internal sealed record SelectStatement(List<SelectItem> Items, List<TableSource> From, Expression? Where) : Statement
 {
+    /// <summary>It only reads the query that was written in parentheses.</summary>
+    public bool IsInParentheses { get; init; }
+
     public bool Distinct { get; init; }
+
+    /// <summary>Of the rows that agree in these values only the first is kept.</summary>
+    public List<Expression> DistinctOn { get; init; } = [];
 
     /// <summary>Where the word ALL was read as the opposite of DISTINCT.</summary>
     public List<SqlToken> Quantifiers { get; init; } = [];
@@ -14,6 +23,8 @@ internal sealed record SelectStatement(List<SelectItem> Items, List<TableSource>
     public List<Expression> GroupBy { get; init; } = [];
 
     public Expression? Having { get; init; }
+
+    public List<(string Name, Window Window)> Windows { get; init; } = [];
 
     public List<OrderTerm> OrderBy { get; init; } = [];
 
@@ -38,7 +49,19 @@ internal sealed record SelectItem(Expression Value, string Name);
 [Flags]
 internal enum JoinKind : byte { Inner = 0, Left = 1, Right = 2, Full = Left | Right }
 
-internal sealed record TableSource(int At, DatabaseName Database, TableName Table, string? Alias = null, JoinKind Join = JoinKind.Inner, Expression? On = null);
+internal sealed record TableSource(int At, DatabaseName Database, TableName Table, string? Alias = null, JoinKind Join = JoinKind.Inner, Expression? On = null)
+{
+    /// <summary>The database was written, so the name is none that WITH gives.</summary>
+    public bool HasDatabase { get; init; }
+
+    /// <summary>Stands in place of a table, whose name then only serves EXPLAIN.</summary>
+    public Relation? Rows { get; init; }
+
+    /// <summary>New names for the first columns of <see cref="Rows"/>.</summary>
+    public List<string> Columns { get; init; } = [];
+
+    public List<string> Using { get; init; } = [];
+}
 
 internal sealed record OrderTerm(Expression Value, Direction Direction);
 

@@ -1,171 +1,91 @@
-using Harper.Core.Identity;
-
 namespace Harper.Core.Sql.Syntax;
 
 /// <summary>Parses one statement in the dialect of the original.</summary>
 internal sealed class StatementParser(SqlTokens tokens, object? parameters)
 {
-    private const int MaxTables = 32;
-    private const int MaxTerms = 100;
-    private const int MaxColumns = 10_000;
-
     private readonly ExpressionParser _expressions = new(tokens, parameters);
+
+    private QueryParser Queries => _expressions.Queries;
 
     public Statement Parse()
     {
+        var with = Queries.With();
         var at = tokens.Current.At;
-        Statement statement = tokens.TakeAny("SELECT", "INSERT", "UPDATE", "DELETE", "CREATE", "DROP", "ALTER", "TRUNCATE", "SHOW", "DESCRIBE") switch
+        Statement statement = tokens.TakeAny("INSERT", "UPDATE", "DELETE", "REPLACE", "MERGE", "CREATE", "DROP", "ALTER", "TRUNCATE", "SHOW", "DESCRIBE") switch
         {
-            "SELECT" => Select(),
-            "INSERT" => Insert(),
+            "INSERT" => Insert(hasWith: with.Count > 0),
             "UPDATE" => Update(),
             "DELETE" => Delete(),
+            null when tokens.Current.Is("(") || (Queries.IsAtQuery && !tokens.Current.Is("WITH")) => Select(),
             null => throw tokens.Expected("SELECT, INSERT, UPDATE or DELETE"),
+            var other and ("REPLACE" or "MERGE") => throw tokens.Source.Invalid(at, $"{other} is not supported: use the operation upsert"),
             var other => throw tokens.Source.Invalid(at, $"{other} is not supported: use operations such as create_table, drop_table and describe_all"),
         };
-        at = tokens.Current.At;
-        if (tokens.TakeAny("UNION", "INTERSECT", "EXCEPT") is { } word) throw tokens.Source.Invalid(at, $"{word} is not supported: send each SELECT by itself");
         var ended = tokens.Take(";");
         if (tokens.Current.Kind != TokenKind.End)
             throw ended ? tokens.Source.Invalid(tokens.Current.At, "a request holds one statement: send this one by itself") : tokens.Expected("the end of the statement");
         _expressions.CheckParametersUsed();
-        return statement;
+        return with.Count == 0 ? statement : statement with { With = with };
     }
 
+    /// <summary>The original reads LIMIT 0 as no paging at all, and feathers-harperdb counts its rows that way.</summary>
     private SelectStatement Select()
     {
-        var distinct = _expressions.Quantifier();
-        long? top = (tokens.Next.Kind == TokenKind.Number || tokens.Next.Is("(")) && tokens.Take("TOP") ? _expressions.Count() : null;
-        var select = Paged(new SelectStatement(tokens.List(Item, MaxColumns), tokens.Take("FROM") ? From() : [], Clause("WHERE"))
-        {
-            Distinct = distinct, GroupBy = By("GROUP", _expressions.Parse), Having = Clause("HAVING"), OrderBy = By("ORDER", Order), Limit = top,
-            Quantifiers = _expressions.Quantifiers,
-        });
-        // The original reads LIMIT 0 as no paging at all, and feathers-harperdb counts its rows that way.
+        var select = Queries.Parse();
         return select.Limit == 0 ? select with { Limit = null, Offset = 0 } : select;
     }
 
-    private SelectStatement Paged(SelectStatement select)
+    private TableSource Table() => new FromParser(tokens, _expressions).Table();
+
+    private TableSource Aliased() => Table() with { Alias = tokens.Alias(), HasDatabase = true };
+
+    private InsertStatement Insert(bool hasWith)
     {
-        if (Limit() is { } first)
-        {
-            if (tokens.Take(",")) return select with { Offset = first, Limit = _expressions.Count() };
-            select = select with { Limit = first };
-        }
-        if (tokens.Take("OFFSET"))
-        {
-            select = select with { Offset = _expressions.Count() };
-            tokens.TakeAny("ROWS", "ROW");
-        }
-        if (select.Limit is not null || tokens.TakeAny("FETCH", "LIMIT") is null) return select;
-        tokens.TakeAny("NEXT", "FIRST");
-        select = select with { Limit = _expressions.Count() };
-        tokens.TakeAny("ROWS", "ROW");
-        tokens.Take("ONLY");
-        return select;
-    }
-
-    private Expression? Clause(string word) => tokens.Take(word) ? _expressions.Parse() : null;
-
-    private List<T> By<T>(string word, Func<T> term)
-    {
-        if (!tokens.Take(word)) return [];
-        tokens.Expect("BY");
-        return tokens.List(term, MaxTerms);
-    }
-
-    private OrderTerm Order()
-    {
-        var value = _expressions.Parse();
-        var descending = tokens.TakeAny("ASC", "DESC") == "DESC";
-        var nullsLast = tokens.Take("NULLS") ? (tokens.TakeAny("FIRST", "LAST") ?? throw tokens.Expected("FIRST or LAST")) == "LAST" : descending;
-        return new OrderTerm(value, new Direction(descending, nullsLast));
-    }
-
-    private SelectItem Item()
-    {
-        var start = tokens.Current.At;
-        var value = _expressions.Parse();
-        var written = tokens.Source.Value[start..tokens.TakenEnd];
-        var isFunction = value is Call call && written.StartsWith(call.Name, StringComparison.OrdinalIgnoreCase);
-        return new SelectItem(value, (value is Column { Name: null } ? "*" : Alias()) ?? (value as Column)?.Name ?? (isFunction ? NameOf(value) : null) ?? written);
-    }
-
-    /// <summary>The original's name for a function of columns, such as <c>ROUND(weight,1)</c>; null: it has none.</summary>
-    private string? NameOf(Expression expression) => expression switch
-    {
-        Column column => column.ToString(),
-        Literal { Value: string text } when tokens.Source.Value[expression.At] is '\'' or '"' => $"'{text}'",
-        Literal { Value: double number } => SqlValue.Text(number),
-        Call { Name: not ("CASE" or "NOT") } call when char.IsLetter(call.Name[0]) && Array.ConvertAll(call.Arguments, NameOf) is var names && Array.IndexOf(names, null) < 0 =>
-            $"{(call.Name is ['G', 'E', 'O', ..] ? tokens.Source.Value.Substring(call.At, call.Name.Length) : call.Name)}({string.Join(',', names)})",
-        _ => null,
-    };
-
-    private string? Alias() => tokens.Take("AS") || tokens.IsAtName || tokens.Current.Kind == TokenKind.Text ? tokens.Name("an alias") : null;
-
-    private List<TableSource> From()
-    {
-        List<TableSource> tables = [Aliased()];
-        while (tokens.TakeAny(",", "JOIN", "CROSS", "INNER", "LEFT", "RIGHT", "FULL", "OUTER") is { } word)
-        {
-            var kind = word switch { "LEFT" => JoinKind.Left, "RIGHT" => JoinKind.Right, "FULL" or "OUTER" => JoinKind.Full, _ => JoinKind.Inner };
-            if (kind != JoinKind.Inner) tokens.Take("OUTER");
-            if (word is not ("," or "JOIN")) tokens.Expect("JOIN");
-            if (tables.Count == MaxTables) throw tokens.Source.Invalid(tokens.Current.At, $"a statement may join at most {MaxTables} tables");
-            tables.Add(Aliased() with { Join = kind, On = word is "," or "CROSS" ? null : Clause("ON") ?? throw tokens.Expected("ON") });
-        }
-        return tables;
-    }
-
-    private TableSource Aliased() => Table() with { Alias = Alias() };
-
-    private TableSource Table()
-    {
-        var (at, first) = (tokens.Current.At, tokens.Name("a table"));
-        return tokens.Take(".") ? new TableSource(at, new DatabaseName(first), new TableName(tokens.Name("a table"))) : new TableSource(at, DatabaseName.Data, new TableName(first));
-    }
-
-    private InsertStatement Insert()
-    {
+        if (tokens.Current.Is("OR") || (tokens.Current.Is("IGNORE") && tokens.Next.Is("INTO")))
+            throw tokens.Source.Invalid(tokens.Current.At, $"INSERT {tokens.Current.Value} is not supported: use the operation upsert, or allow_skips");
         tokens.Take("INTO");
         var table = Table();
         if (!tokens.Take("(")) throw tokens.Expected("the columns in parentheses");
         HashSet<string> seen = [];
-        var columns = tokens.List(() => Written(table, seen), MaxColumns);
-        tokens.Expect(")");
-        return (tokens.TakeAny("VALUES", "VALUE", "SELECT") ?? throw tokens.Expected("VALUES or SELECT")) == "SELECT"
-            ? new InsertStatement(table, columns, [], Select())
-            : new InsertStatement(table, columns, tokens.List(() => Row(columns.Count)), null);
-    }
-
-    private List<Expression> Row(int columns)
-    {
-        var at = tokens.Current.At;
-        tokens.Expect("(");
-        var values = tokens.List(_expressions.Parse);
-        tokens.Expect(")");
-        return values.Count == columns ? values : throw tokens.Source.Invalid(at, $"expected {columns} values, one for each column, but found {values.Count}");
+        var columns = tokens.Before(")", tokens.List(() => Written(table, seen), QueryParser.MaxColumns));
+        var (at, selects) = (tokens.Current.At, Queries.Count);
+        if (tokens.TakeAny("VALUES", "VALUE") is null)
+            return new InsertStatement(table, columns, [], Queries.IsAtQuery || tokens.Current.Is("(") ? Select() : throw tokens.Expected("VALUES or SELECT"));
+        var rows = Queries.Rows(columns.Count);
+        return Queries.Count == selects && !hasWith ? new InsertStatement(table, columns, rows, null)
+            : new InsertStatement(table, columns, [], QueryParser.AllOf(at, new ValuesList(rows)));
     }
 
     private ChangeStatement Update()
     {
         var table = Aliased();
+        RefuseJoin("UPDATE");
         tokens.Expect("SET");
         HashSet<string> seen = [];
-        var set = tokens.List(() => (Column: Written(table, seen), Value: Clause("=") ?? throw tokens.Expected("'='")), MaxColumns);
-        return new ChangeStatement(table, set.ConvertAll(one => one.Column), set.ConvertAll(one => one.Value), Clause("WHERE"), Limit());
+        var set = tokens.List(() => (Column: Written(table, seen), Value: _expressions.After("=") ?? throw tokens.Expected("'='")), QueryParser.MaxColumns);
+        RefuseJoin("UPDATE");
+        return new ChangeStatement(table, set.ConvertAll(one => one.Column), set.ConvertAll(one => one.Value), _expressions.After("WHERE"), Limit());
     }
 
     private ChangeStatement Delete()
     {
         tokens.Expect("FROM");
         var table = Aliased();
+        RefuseJoin("DELETE");
         // "DELETE FROM dog rex" is more likely a forgotten WHERE than a wish to delete everything.
-        return new ChangeStatement(table, [], [], Clause("WHERE") ?? (table.Alias is null ? null : throw tokens.Expected("WHERE")), Limit());
+        return new ChangeStatement(table, [], [], _expressions.After("WHERE") ?? (table.Alias is null ? null : throw tokens.Expected("WHERE")), Limit());
     }
 
-    private long? Limit() => tokens.Take("LIMIT") ? _expressions.Count() : null;
+    private void RefuseJoin(string verb)
+    {
+        var at = tokens.Current.At;
+        if (tokens.TakeAny("FROM", "USING", "JOIN", "INNER", "LEFT") is { } word)
+            throw tokens.Source.Invalid(at, $"{verb} with {word} is not supported: read the other table in a sub-select");
+    }
+
+    private long? Limit() => tokens.Take("LIMIT") ? _expressions.Count()
+        : !tokens.Current.Is("ORDER") ? null
+        : throw tokens.Source.Invalid(tokens.Current.At, "ORDER BY is not supported in a write: use WHERE id IN (SELECT id ... ORDER BY ... LIMIT n)");
 
     private string Written(TableSource table, HashSet<string> seen)
     {

@@ -3,34 +3,48 @@ namespace Harper.Core.Sql.Syntax;
 /// <summary>Names the parts of other dialects that are missing here, so that a writer does not search for a slip of the pen.</summary>
 internal static class Unsupported
 {
-    public const string SubSelect = "a SELECT within a statement is not supported: use a join";
-
-    public const string Interval = "INTERVAL is not supported: use DATE_ADD or DATE_SUB(time, 7, 'days')";
-
     /// <summary>Why the parser cannot go on at a token; null: no missing part is known to begin there.</summary>
     /// <param name="taken">The token before it, which may have passed for an alias or a column.</param>
     public static string? At(SqlToken taken, SqlToken current, SqlToken next)
     {
-        if (current.Is("(") && next.Is("SELECT")) return SubSelect;
-        if (current.Is("DISTINCT") && next.Is("FROM")) return "IS DISTINCT FROM is not supported: compare with <> and IS NULL";
-        if (taken.Is("DISTINCT") && current.Is("ON")) return "DISTINCT ON is not supported: use GROUP BY with FIRST";
         if (current.Is("ON") && (next.Is("CONFLICT") || next.Is("DUPLICATE"))) return $"ON {next.Value} is not supported: use the operation upsert";
-        if (current.Is(":") && next.Is(":")) return ":: is not supported: use CAST";
-        return Of(current) ?? Of(taken);
+        if (current.Kind == TokenKind.Symbol && current.Value is "^" or "&" or "|")
+            return $"the operator {current.Value} is not supported: there are POWER, MOD, AND, OR and ||";
+        return Of(current, next) ?? Of(taken, current);
     }
 
-    private static string? Of(SqlToken token) => token.Kind != TokenKind.Word ? null : token.Value.ToUpperInvariant() switch
+    /// <summary>Why there is no such function; null: no other dialect is known to have it.</summary>
+    public static string? Function(string name) => name switch
     {
-        "OVER" or "WINDOW" => "OVER is not supported: there are no window functions",
-        "FILTER" => "FILTER is not supported: put a CASE into the aggregate",
-        "WITHIN" => "WITHIN GROUP is not supported",
-        "USING" => "USING is not supported: join with ON",
-        "NATURAL" => "NATURAL JOIN is not supported: join with ON",
-        "WITH" => "WITH is not supported: use a join",
+        "ROLLUP" or "CUBE" or "GROUPING" => $"{name} is not supported: add the totals with UNION ALL",
+        "UNNEST" => "UNNEST is not supported: search a list with x = ANY(list), or take it apart with SEARCH_JSON",
+        "VARIANCE" => "VARIANCE differs between dialects: use VAR_SAMP or VAR_POP",
+        "PERCENTILE_CONT" or "PERCENTILE_DISC" => $"{name} needs WITHIN GROUP (ORDER BY ...)",
+        "AGE" => "AGE is not supported: use DATE_DIFF(later, earlier, 'years')",
+        "ANY" or "SOME" or "ALL" => $"{name} can only follow =, <>, <, <=, > or >=",
+        ComparisonParser.RowName => "several values in parentheses can only be compared with as many others",
+        _ => null,
+    };
+
+    private static string? Of(SqlToken token, SqlToken next) => token.Kind != TokenKind.Word ? null : token.Value.ToUpperInvariant() switch
+    {
+        "NATURAL" => "NATURAL JOIN is not supported: name the columns with USING",
         "RETURNING" => "RETURNING is not supported: the answer has the keys",
         "COLLATE" => "COLLATE is not supported: compare LOWER of both sides",
-        "SIMILAR" or "GLOB" => $"{token.Value.ToUpperInvariant()} is not supported: use LIKE or REGEXP",
-        "INTERVAL" => Interval,
+        "EXCLUDE" => "EXCLUDE is not supported in a frame",
+        "QUALIFY" => "QUALIFY is not supported: put the SELECT into FROM, and the condition into WHERE",
+        "MINUS" => "MINUS is not supported: use EXCEPT",
+        "TABLESAMPLE" => "TABLESAMPLE is not supported: use WHERE RANDOM() < 0.1",
+        "SYMMETRIC" => "BETWEEN SYMMETRIC is not supported: use LEAST and GREATEST",
+        "INTO" when SqlTokens.IsName(next) => "SELECT INTO is not supported: use INSERT INTO with a SELECT",
+        var word and ("SIMILAR" or "GLOB" or "RLIKE") => $"{word} is not supported: use LIKE or REGEXP",
+        var word and ("SEARCH" or "CYCLE") => $"{word} is not supported after WITH: carry a depth or a path in a column",
+        var word and ("IGNORE" or "RESPECT") when next.Is("NULLS") => $"{word} NULLS is not supported: FIRST and LAST leave out nulls, also with OVER",
+        "WITH" when next.Is("ROLLUP") => Function("ROLLUP"),
+        "WITH" when next.Is("TIES") => "WITH TIES is not supported: compare RANK() in an outer SELECT",
+        "WITH" or "WITHOUT" or "AT" when next.Is("TIME") => "TIME ZONE is not supported: times are in UTC, and OFFSET_UTC shifts them",
+        "GROUPING" when next.Is("SETS") => Function("GROUPING"),
+        "FOR" when next.Is("UPDATE") || next.Is("SHARE") => $"FOR {next.Value} is not supported: a statement takes no locks",
         _ => null,
     };
 }

@@ -1,0 +1,58 @@
+using Harper.Core.Sql.Planning;
+using Harper.Core.Sql.Syntax;
+
+namespace Harper.Core.Sql.Nesting;
+
+/// <summary>A step that checks conditions and then computes values into slots. Unlike other steps it can wait for sub-selects.</summary>
+internal sealed class ComputedSlots(ColumnBinder binder)
+{
+    private readonly List<Expression> _conditions = [];
+    private readonly List<(Expression Value, int Slot)> _values = [];
+
+    public bool IsEmpty => _conditions.Count == 0 && _values.Count == 0;
+
+    public void Require(Expression condition) => _conditions.Add(condition);
+
+    /// <summary>Takes over those parts of a condition that need a sub-select for each row, and returns the others.</summary>
+    public Expression? Take(Expression? condition)
+    {
+        if (condition is null || !SubSelect.IsNeededFor(condition)) return condition;
+        var parts = Conditions.Split(condition).ToLookup(SubSelect.IsNeededFor);
+        _conditions.AddRange(parts[true]);
+        return Conditions.All(parts[false]);
+    }
+
+    /// <summary>The value itself, or its slot if it needs a sub-select for each row.</summary>
+    public Expression Lift(Expression value) => SubSelect.IsNeededFor(value) ? new SlotValue(SlotOf(value)).At(value.At) : value;
+
+    public int SlotOf(Expression value)
+    {
+        if (value is Field field) return field.Slot;
+        binder.Scope.Run.Host.CheckDeadline();
+        if (_values.Find(known => known.Value.IsSameAs(value)) is (not null, var slot) && !value.Parts().Any(Formulas.IsRandom)) return slot;
+        _values.Add((value, binder.NewSlot()));
+        return _values[^1].Slot;
+    }
+
+    /// <summary>Null: there is nothing to do.</summary>
+    public RowStep? StepOf(Formulas formulas)
+    {
+        if (IsEmpty) return null;
+        var (conditions, values) = (formulas.Of(_conditions), formulas.Of(_values.Select(computed => computed.Value)));
+        return rows => ComputeAsync(rows, conditions, values);
+    }
+
+    private async IAsyncEnumerable<object?[]> ComputeAsync(IAsyncEnumerable<object?[]> rows, Formula[] conditions, Formula[] values)
+    {
+        var state = binder.Scope.State;
+        await foreach (var row in rows.ConfigureAwait(false))
+        {
+            var holds = true;
+            for (var index = 0; holds && index < conditions.Length; index++)
+                holds = SqlValue.Truth(await state.EvaluateAsync(conditions[index], row).ConfigureAwait(false)) == true;
+            if (!holds) continue;
+            for (var index = 0; index < values.Length; index++) row[_values[index].Slot] = await state.EvaluateAsync(values[index], row).ConfigureAwait(false);
+            yield return row;
+        }
+    }
+}

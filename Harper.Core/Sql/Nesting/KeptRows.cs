@@ -1,0 +1,53 @@
+using Harper.Core.Sql.Keeping;
+using Harper.Core.Sql.Planning;
+
+namespace Harper.Core.Sql.Nesting;
+
+/// <summary>A single reader gets these rows as they are made. For more readers they are made once and kept.</summary>
+internal sealed class KeptRows(RowSource rows, StatementState state) : RowSource
+{
+    private RowList? _kept;
+    private bool _isExplained;
+
+    /// <summary>The rows are to be kept at the next reading.</summary>
+    public bool IsShared { get; set; }
+
+    /// <summary>The rows depend on an outer row, so they are never kept.</summary>
+    public bool Varies { get; init; }
+
+    public override SourceColumn[] Columns { get; } = rows.Columns;
+
+    public override long Estimate { get; } = rows.Estimate;
+
+    /// <summary>Only the first reader shows the steps, since names that each read the one before twice would double them again and again.</summary>
+    public override IEnumerable<object?[]> Steps
+    {
+        get
+        {
+            (var isShown, _isExplained) = (_isExplained, true);
+            return isShown ? [] : rows.Steps;
+        }
+    }
+
+    public override IAsyncEnumerable<object?[]> ReadAsync()
+    {
+        if (IsShared && !Varies) return KeptAsync();
+        IsShared = true;
+        return rows.ReadAsync();
+    }
+
+    private async IAsyncEnumerable<object?[]> KeptAsync()
+    {
+        if (_kept is null)
+        {
+            var kept = new RowList(state.Kept);
+            await state.ReadAsync(rows, row =>
+            {
+                kept.Add(row);
+                return true;
+            }).ConfigureAwait(false);
+            _kept = kept;
+        }
+        for (var place = 0L; place < _kept.Count; place++) yield return _kept[place];
+    }
+}

@@ -1,0 +1,92 @@
+using Harper.Core.Sql.Keeping;
+using Harper.Core.Sql.Planning;
+using Harper.Core.Sql.Syntax;
+
+namespace Harper.Core.Sql.Nesting;
+
+/// <summary>
+/// Serves a sub-select whose WHERE wants values to equal those of the outer row. Its tables are read and joined once, and each run finds its rows by hash.
+/// </summary>
+internal sealed class OuterMatching
+{
+    /// <summary>What planning and searching for one outer row costs, counted in records of a scan. In a spread table it asks other nodes.</summary>
+    private const int CostOfSearch = 20, CostOfSpreadSearch = 200;
+
+    private readonly BoundSelect _select;
+    private readonly StatementState _state;
+    private readonly List<(Expression Inner, Expression Outer)> _equal = [];
+    private readonly List<Expression> _fixed = [];
+    private readonly List<Expression> _varying = [];
+    private long? _runsLeft;
+    private SelectPlan? _plan;
+
+    private OuterMatching(BoundSelect select)
+    {
+        (_select, _state) = (select, select.Binder.Scope.State);
+        foreach (var condition in Conditions.Split(select.Where))
+        {
+            if (IsFixed(condition)) _fixed.Add(condition);
+            else if (condition is not Call { Name: "=", Arguments: [var left, var right] }) _varying.Add(condition);
+            else if (IsFixed(left) && IsOuter(right)) _equal.Add((left, right));
+            else if (IsFixed(right) && IsOuter(left)) _equal.Add((right, left));
+            else _varying.Add(condition);
+        }
+    }
+
+    /// <summary>A table of which an index serves an equality; null: there is none.</summary>
+    private BoundTable? Searched => _equal.Select(pair => pair.Inner).OfType<Field>()
+        .Select(inner => (Table: _select.Binder.Tables[inner.Table], inner.Name))
+        .FirstOrDefault(inner => inner.Table.Rows is null && inner.Table.Definition.Find(inner.Name) is { IsPrimaryKey: true } or { Indexed: true }).Table;
+
+    public object?[] Step => ["match", null, Searched is null ? "the outer row by hash" : "the outer row by key or index, or by hash once that is cheaper"];
+
+    /// <summary>Null: no equality ties the SELECT to the outer row.</summary>
+    /// <param name="select">Its tables and joins do not depend on the outer row.</param>
+    public static OuterMatching? Of(BoundSelect select) =>
+        select.Binder.Tables.Length > 0 && new OuterMatching(select) is { _equal.Count: > 0 } matching ? matching : null;
+
+    /// <summary>Counts a run, and returns whether the runs so far have cost as much as reading the tables.</summary>
+    public bool IsDue()
+    {
+        _runsLeft ??= Searched is not { Source.Database: var database, Definition: var table } ? 1
+            : 1 + (_state.Run.Host.Scope.View(database).Count(table, exact: false) / (table.Residency is null ? CostOfSearch : CostOfSpreadSearch));
+        return _runsLeft-- <= 0;
+    }
+
+    public async ValueTask<SelectPlan> PlanAsync(Func<BoundSelect, SelectPlan> plan)
+    {
+        if (_plan is not null) return _plan;
+        var (binder, formulas) = (_select.Binder, new Formulas(_state.Run));
+        var fields = binder.Tables.SelectMany((table, number) => table.Slots.Keys.ToList().Select(name => binder.FieldOf(0, number, name))).ToArray();
+        var items = _equal.Select(pair => pair.Inner).Concat(fields).Select(value => new SelectItem(value, "")).ToList();
+        var whole = new BoundSelect(binder, items, Conditions.All(_fixed)) { Names = [.. items.Select(item => item.Name)] };
+        var rows = new KeyedRows(_equal.Count, isSet: false, _state.Kept);
+        var source = new SelectSource(_state.WithValues(() => new SelectPlanner(whole, _state.Run).Plan()), [], _state.Run);
+        await _state.ReadAsync(source, Keep, rows.CloseAsync).ConfigureAwait(false);
+
+        var (key, filter) = (formulas.Of(_equal.Select(pair => pair.Outer)), formulas.All(_varying));
+        return _plan = plan(_select with { ReadsTables = false, AfterJoins = _ => _select.AfterJoins?.Invoke(MatchesAsync()) ?? MatchesAsync() });
+
+        bool Keep(object?[] row)
+        {
+            // Null equals nothing.
+            if (Array.IndexOf(row, null, 0, _equal.Count) < 0) rows.Add(row[..items.Count]);
+            return true;
+        }
+
+        async IAsyncEnumerable<object?[]> MatchesAsync()
+        {
+            foreach (var kept in rows.Find(Formulas.Evaluate(key, [])))
+            {
+                await _state.Run.NextRowAsync().ConfigureAwait(false);
+                var row = new object?[binder.Width];
+                for (var index = 0; index < fields.Length; index++) row[fields[index].Slot] = kept[_equal.Count + index];
+                if (Formulas.Holds(filter, row)) yield return row;
+            }
+        }
+    }
+
+    private static bool IsFixed(Expression value) => !OuterValues.IsIn(value) && !value.Parts().Any(Formulas.IsRandom);
+
+    private static bool IsOuter(Expression value) => !value.Parts().Any(part => part is Field || Formulas.IsRandom(part));
+}

@@ -1,0 +1,69 @@
+using Harper.Core.Operations;
+using Harper.Core.Sql.Keeping;
+using Harper.Core.Sql.Planning;
+
+namespace Harper.Core.Sql.Nesting;
+
+/// <summary>What all SELECTs of one run of a statement share.</summary>
+internal sealed class StatementState(SqlRun run)
+{
+    /// <summary>An alias or the subject of a CASE counts each time it is used, because nesting them multiplies the work.</summary>
+    private const int MaxParts = 200_000;
+
+    private int _parts;
+
+    public SqlRun Run => run;
+
+    /// <summary>For rows and answers that are kept while other SELECTs begin and end.</summary>
+    public RowRoom Kept { get; } = new(run);
+
+    /// <summary>A SELECT is being planned just before it runs, so outer values and the answers of its first sub-selects are constants.</summary>
+    public bool KnowsValues { get; private set; }
+
+    /// <summary>The sub-select whose answer a formula needed and did not have. That formula's result means nothing.</summary>
+    public SubSelect? Missing { get; set; }
+
+    public void CountParts(int at, int parts)
+    {
+        run.Host.CheckDeadline();
+        if ((_parts += parts) > MaxParts) throw run.Text.Invalid(at, $"a statement has at most {MaxParts} columns, values and operators");
+    }
+
+    public SelectPlan WithValues(Func<SelectPlan> plan)
+    {
+        KnowsValues = true;
+        var planned = plan();
+        KnowsValues = false;
+        return planned;
+    }
+
+    /// <summary>Formulas cannot wait, so one that misses an answer is computed again after that sub-select has run. A branch that is not taken runs none.</summary>
+    public async ValueTask<object?> EvaluateAsync(Formula formula, object?[] row)
+    {
+        while (true)
+        {
+            try
+            {
+                var value = formula(row);
+                if (Missing is null) return value;
+            }
+            catch (OperationError) when (Missing is not null)
+            {
+                // The formula went on with a null in place of the answer.
+            }
+            (var missing, Missing) = (Missing, null);
+            await missing.RunAsync().ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Hands each row to a reader until it returns false. What sorts and joins still hold when they are left early is given back.</summary>
+    /// <param name="end">Ends what the reader began, such as a sort.</param>
+    public async ValueTask ReadAsync(RowSource source, Func<object?[], bool> take, Func<ValueTask>? end = null)
+    {
+        var others = run.Held - Kept.Bytes;
+        await foreach (var row in source.ReadAsync().ConfigureAwait(false))
+            if (!take(row)) break;
+        if (end is not null) await end().ConfigureAwait(false);
+        run.Hold(others + Kept.Bytes - run.Held);
+    }
+}

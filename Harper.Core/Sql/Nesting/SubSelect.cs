@@ -1,0 +1,101 @@
+using Harper.Core.Sql.Planning;
+using Harper.Core.Sql.Syntax;
+
+namespace Harper.Core.Sql.Nesting;
+
+/// <summary>
+/// A bound sub-select within an expression. The arguments of its call are the values that are compared with its rows, and then those that it takes from the
+/// outer row. It runs once for equal outer values, as long as its answers have room.
+/// </summary>
+internal sealed class SubSelect : ILateValue
+{
+    /// <summary>Binding a SELECT costs as much as binding this many values.</summary>
+    private const int Parts = 50;
+
+    private readonly Dictionary<object, SubAnswer> _answers = new(SqlOrder.Equality);
+    private readonly StatementState _state;
+    private readonly OuterValues _outer;
+    private readonly RowSource _rows;
+    private readonly Func<SubAnswer> _begin;
+    private readonly int _compared;
+    private object?[] _wanted = [];
+    private long _bytes;
+
+    private SubSelect(int at, SubQuery query, Expression[] compared, ColumnBinder binder, int visible)
+    {
+        (_state, _outer, _compared) = (binder.Scope.State, new OuterValues(binder, visible), compared.Length);
+        _state.CountParts(at, Parts);
+        var inner = binder.Scope with { Outer = _outer, Recurring = null };
+        _rows = SelectBinder.RowsOf(query.Query, inner, ignoresOrder: query.Kind != SubQueryKind.List);
+        var wanted = Math.Max(1, _compared);
+        if (query.Kind != SubQueryKind.Exists && _rows.Columns.Length != wanted)
+            throw _state.Run.Text.Invalid(at, $"this SELECT must give {wanted} column{(wanted > 1 ? "s" : "")}, but gives {_rows.Columns.Length}");
+        bool[] areTimes = [.. compared.Select((value, place) => binder.Describe(value, "").Time != TimeKind.None || _rows.Columns[place].Time != TimeKind.None)];
+        _begin = () => SubAnswer.Begin(at, query, areTimes, _state.Kept);
+        Column = query.Kind == SubQueryKind.Value ? _rows.Columns[0] : new SourceColumn("");
+        IsForEachRow = _outer.Arguments.Exists(argument => argument.Parts().Any(part => part is Field));
+    }
+
+    /// <summary>It takes values from the row. Otherwise it runs before its SELECT is planned.</summary>
+    public bool IsForEachRow { get; }
+
+    public bool IsKnown => !IsForEachRow && _state.KnowsValues;
+
+    public SourceColumn Column { get; }
+
+    /// <summary>The answer of a sub-select that is not for each row, once <see cref="PrepareAsync"/> has run.</summary>
+    public SubAnswer? Answer { get; private set; }
+
+    public IEnumerable<object?[]> Steps =>
+        _rows.Steps.Append(["sub-select", null, _outer.Arguments.Count == 0 ? "once, before the plan is chosen" : "for each outer value"]);
+
+    /// <param name="compared">They are bound.</param>
+    public static Call Bind(int at, SubQuery query, Expression[] compared, ColumnBinder binder, int visible)
+    {
+        var bound = new SubSelect(at, query, compared, binder, visible);
+        binder.SubSelects.Add(bound);
+        return new Call(at, SubQuery.Name, [.. compared, .. bound._outer.Arguments]) { Detail = bound };
+    }
+
+    public static bool IsNeededFor(Expression expression) => expression.Parts().Any(part => part is Call { Detail: SubSelect { IsForEachRow: true } });
+
+    public Formula FormulaOf(Formula[] arguments)
+    {
+        var (compared, outer) = (arguments[.._compared], arguments[_compared..]);
+        if (!IsForEachRow) return row => Answer!.For(Formulas.Evaluate(compared, row));
+        return row =>
+        {
+            var (sought, values) = (Formulas.Evaluate(compared, row), Formulas.Evaluate(outer, row));
+            if (_state.Missing is not null) return null;
+            if (_answers.TryGetValue(values, out var answer)) return answer.For(sought);
+            (_state.Missing, _wanted) = (this, values);
+            return null;
+        };
+    }
+
+    public async ValueTask PrepareAsync()
+    {
+        _wanted = Formulas.Evaluate(new Formulas(_state.Run).Of(_outer.Arguments), []);
+        if (!_answers.ContainsKey(_wanted)) await RunAsync().ConfigureAwait(false);
+        Answer = _answers[_wanted];
+    }
+
+    /// <summary>Finds the answer that was last missed.</summary>
+    public async ValueTask RunAsync()
+    {
+        if (_bytes > _state.Run.Host.StepBytes / 4 || (_bytes > _state.Run.Host.StepBytes / 16 && !_state.Kept.HasRoomFor(_bytes))) Forget();
+        var answer = _begin();
+        _outer.Values = _wanted;
+        await answer.FillAsync(_rows, _state).ConfigureAwait(false);
+        answer.Hold(SqlValue.Size(_wanted) + 128);
+        _bytes += answer.Bytes;
+        _answers[_wanted] = answer;
+    }
+
+    private void Forget()
+    {
+        foreach (var answer in _answers.Values) answer.Clear();
+        _answers.Clear();
+        _bytes = 0;
+    }
+}

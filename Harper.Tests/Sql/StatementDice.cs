@@ -1,0 +1,146 @@
+namespace Harper.Tests.Sql;
+
+/// <summary>Draws statements that mean the same here and in SQLite, over the tables a, b and c with the columns id, x and y.</summary>
+internal sealed class StatementDice(int seed)
+{
+    public static readonly string[] Tables = ["a", "b", "c"];
+
+    private readonly Random _random = new(seed);
+    private readonly List<string> _common = [];
+    private int _names;
+
+    /// <summary>A SELECT whose rows are compared without their order.</summary>
+    public string Query()
+    {
+        var with = With();
+        return with + (OneIn(4) ? Combined([], 2) : Select([], 2));
+    }
+
+    public string Change()
+    {
+        var (with, table) = (With(), Any(Tables));
+        var where = $"WHERE {Condition([table], 2)}";
+        // SQLite lets the sub-selects of an UPDATE see the rows that it has changed so far.
+        return OneIn(3) ? $"{with}DELETE FROM {table} {where} AND id % 4 = 0"
+            : OneIn(2) ? $"{with}UPDATE {table} SET y = (SELECT MAX(t.x) FROM {Any(Tables)} t WHERE t.id < {table}.id) WHERE x IN (SELECT x FROM {Any(Tables)} WHERE id < 5)"
+            : $"{with}INSERT INTO {table} (id, x, y) SELECT id + (SELECT MAX(id) + 1 FROM {table}), x, y FROM {table} {where} ORDER BY id LIMIT 2";
+    }
+
+    private bool OneIn(int times) => _random.Next(times) == 0;
+
+    private T Any<T>(params IReadOnlyList<T> choices) => choices[_random.Next(choices.Count)];
+
+    private string Name() => $"t{_names++}";
+
+    private string With()
+    {
+        _common.Clear();
+        List<string> definitions = [];
+        while (OneIn(3))
+        {
+            var name = Name();
+            definitions.Add($"{name} (id, x, y) AS ({(OneIn(2) ? Select([], 1) : Recursion(name))})");
+            _common.Add(name);
+        }
+        return definitions.Count == 0 ? "" : $"WITH RECURSIVE {string.Join(", ", definitions)} ";
+    }
+
+    private string Recursion(string name) => $"SELECT id, x, 0 FROM {Any(Tables)} WHERE id < 2 " + (OneIn(2)
+        ? $"UNION SELECT n.id, n.x, n.y FROM {name} JOIN {Any(Tables)} n ON n.{Any("id", "x", "y")} = {name}.x"
+        : $"UNION ALL SELECT n.id, n.x, {name}.y + 1 FROM {Any(Tables)} n, {name} WHERE n.id = {name}.x AND {name}.y < 3");
+
+    private string Combined(string[] outer, int depth) => Select(outer, depth - 1) + $" {Any("UNION", "UNION ALL", "EXCEPT", "INTERSECT")} "
+        + Select(outer, depth - 1) + (OneIn(2) ? $" {Any("UNION", "UNION ALL", "EXCEPT")} {Select(outer, 0)}" : "")
+        + (OneIn(3) ? $" ORDER BY 2 DESC, 1, 3 LIMIT {1 + _random.Next(6)}" : "");
+
+    private string Source(string[] outer, int depth) =>
+        depth > 0 && OneIn(5) ? $"({(OneIn(3) ? Combined(outer, depth) : Select(outer, depth - 1))})" : Any([.. Tables, .. _common, .. _common]);
+
+    private (string Text, string[] Own) From(string[] outer, int depth)
+    {
+        var (first, second) = (Name(), Name());
+        var from = $"FROM {Source(outer, depth)} {first}";
+        if (!OneIn(3)) return (from, [first]);
+        var on = OneIn(4) ? $"USING ({Any("id", "x", "x, y")})"
+            : $"ON {Column([second])} = {(depth > 0 && OneIn(3) ? Scalar([first], 0) : Column([first]))} AND {Condition([first, second, .. outer], 0)}";
+        return ($"{from} {Any("", "", "LEFT", "RIGHT", "FULL")} JOIN {Source(outer, 0)} {second} {on}", [first, second]);
+    }
+
+    private string Where(string[] own, string[] outer, int depth) => (outer.Length > 0 && !OneIn(3), OneIn(2)) switch
+    {
+        (true, true) => $"WHERE {Column(own)} = {Column(outer)}",
+        (true, false) => $"WHERE {Column(own)} {Any("=", "=", "<")} {Column(outer)} AND {Condition([.. own, .. outer], depth)}",
+        (false, true) => "",
+        (false, false) => $"WHERE {Condition([.. own, .. outer], depth)}",
+    };
+
+    /// <summary>It gives the columns id, x and y.</summary>
+    private string Select(string[] outer, int depth)
+    {
+        var (from, own) = From(outer, depth);
+        var (key, rows) = (Column(own), $"{from} {Where(own, outer, depth)}");
+        return _random.Next(4) switch
+        {
+            0 => $"SELECT {key} AS id, {Aggregate(own, depth)} AS x, {(OneIn(2) ? $"TOTAL(COUNT(*)) OVER (ORDER BY {key})" : Aggregate(own, 0))} AS y {rows} "
+                + $"GROUP BY {key}{(OneIn(3) ? $" HAVING COUNT(*) > (SELECT COUNT(*) - 1 FROM {Any(Tables)} WHERE y = {key})" : "")}",
+            1 => $"SELECT {Column(own)} AS id, {Window(own)} AS x, {Window(own)} AS y {rows}",
+            _ => $"SELECT {Any("", "", "DISTINCT ")}{Column(own)} AS id, {Value([.. own, .. outer], depth)} AS x, {Value(own, 0)} AS y {rows}",
+        };
+    }
+
+    private string Column(string[] tables) => $"{Any(tables)}.{Any("id", "x", "x", "y")}";
+
+    private string Aggregate(string[] own, int depth) => $"{Any("COUNT(", "COUNT(DISTINCT ", "TOTAL(", "MIN(", "MAX(")}{Column(own)} + {Value(own, depth)})"
+        + (OneIn(4) ? $" FILTER (WHERE {Condition(own, 0)})" : "");
+
+    /// <summary>What depends on the order among peers gets an order in which peers are equal rows, and is then only summed or counted among them.</summary>
+    private string Window(string[] own)
+    {
+        var partition = OneIn(2) ? $"PARTITION BY {Column(own)} " : "";
+        var order = $"ORDER BY {Column(own)}{Any("", " DESC", " NULLS LAST", " DESC NULLS FIRST")}";
+        var whole = $"{order}, {string.Join(", ", own.Select(table => $"{table}.id, {table}.x, {table}.y"))}";
+        var edges = Any(
+            "UNBOUNDED PRECEDING AND CURRENT ROW", "2 PRECEDING AND 1 FOLLOWING", "CURRENT ROW AND UNBOUNDED FOLLOWING", "3 PRECEDING AND 1 PRECEDING",
+            "1 FOLLOWING AND 2 FOLLOWING", "UNBOUNDED PRECEDING AND UNBOUNDED FOLLOWING", "1 PRECEDING AND CURRENT ROW");
+        var aggregate = $"{Any("COUNT", "TOTAL", "MIN", "MAX")}({Column(own)}){(OneIn(4) ? $" FILTER (WHERE {Condition(own, 0)})" : "")}";
+        return _random.Next(5) switch
+        {
+            0 => $"{Any("RANK", "DENSE_RANK")}() OVER ({partition}{order})",
+            1 => $"{aggregate} OVER ({partition}{Any("", order)})",
+            2 => $"{aggregate} OVER ({partition}{order} {Any("RANGE", "GROUPS")} BETWEEN {edges})",
+            3 => $"{Any("ROW_NUMBER()", "NTILE(3)", $"LAG({Column(own)})", $"LEAD({Column(own)}, 2, -1)")} OVER ({partition}{whole})",
+            _ => $"{Any(aggregate, $"FIRST_VALUE({Column(own)})", $"LAST_VALUE({Column(own)})", $"NTH_VALUE({Column(own)}, 2)")} "
+                + $"OVER ({partition}{whole} ROWS BETWEEN {edges})",
+        };
+    }
+
+    private string Scalar(string[] outer, int depth)
+    {
+        var (from, own) = From(outer, depth);
+        var rows = $"{from} {Where(own, outer, depth)}";
+        return OneIn(3) ? $"(SELECT {Column(own)} {rows} ORDER BY 1 DESC LIMIT 1)" : $"(SELECT {Aggregate(own, 0)} {rows})";
+    }
+
+    private string Value(string[] tables, int depth) => _random.Next(depth > 0 ? 7 : 4) switch
+    {
+        0 => $"{_random.Next(6)}",
+        4 or 5 => Scalar(tables, depth - 1),
+        6 => $"CASE WHEN {Condition(tables, depth)} THEN {Scalar(tables, 0)} ELSE {Column(tables)} + 1 END",
+        _ => Column(tables),
+    };
+
+    private string Condition(string[] tables, int depth)
+    {
+        if (OneIn(5)) return $"({Condition(tables, depth)} {Any("AND", "OR", "AND NOT")} {Condition(tables, 0)})";
+        if (depth == 0 || OneIn(3)) return $"{Column(tables)} {Any("=", "<", ">=", "<>", "IS DISTINCT FROM", "IS NOT DISTINCT FROM")} {Value(tables, depth)}";
+        var outer = OneIn(3) ? [] : tables;
+        var (from, own) = From(outer, depth - 1);
+        var (rows, not) = ($"{from} {Where(own, outer, depth - 1)}", Any("", "NOT "));
+        return _random.Next(5) switch
+        {
+            0 or 1 => $"{not}EXISTS (SELECT 1 {rows})",
+            2 => $"({Column(tables)}, {Column(tables)}) {not}IN (SELECT {Column(own)}, {Column(own)} {rows})",
+            _ => $"{Column(tables)} {not}IN (SELECT {Column(own)} {rows})",
+        };
+    }
+}
