@@ -1,4 +1,5 @@
 using Harper.Core.Sql.Functions;
+using Harper.Core.Sql.Nesting;
 using Harper.Core.Sql.Planning;
 using Harper.Core.Sql.Syntax;
 
@@ -11,7 +12,8 @@ internal readonly struct CellFormulas(Formulas formulas)
     public CellFormula Of(Expression whole, Formula general) => whole is Field field ? new CellFormula.Slot(field.Slot)
         : (whole.Parts().All(IsPlain) ? Unboxed(whole) : null) ?? Boxing(whole, general);
 
-    private static bool IsPlain(Expression part) => part is Call call ? !Aggregates.Is(call) : part is Field or Literal || Formulas.IsConstant(part);
+    private static bool IsPlain(Expression part) =>
+        part is Call call ? !Aggregates.Is(call) && call.Detail is not SlotValue : part is Field or Literal || Formulas.IsConstant(part);
 
     private static CellFormula.Boxing Boxing(Expression whole, Formula general) =>
         new(general, whole.Parts().All(IsPlain) ? [.. whole.Parts().OfType<Field>().Select(field => field.Slot).Distinct()] : null);

@@ -19,25 +19,27 @@ internal static class JoinSubSelects
         for (var joined = 1; joined < tables.Length; joined++)
         {
             var parts = Conditions.Split(tables[joined].On).Select(part => part.Replace(inner => AsColumn(inner, joined))).ToLookup(SubSelect.IsNeededFor);
-            if (parts[true].FirstOrDefault() is { } left && (JoinPlanner.MayBeMissing(tables, joined) || tables[joined].Source.Join != JoinKind.Inner))
+            if (parts[true].FirstOrDefault() is { } left && (MayBeMissing(tables, joined) || tables[joined].Source.Join != JoinKind.Inner))
                 throw binder.Scope.Run.Text.Invalid(left.At, "beside an outer join, a sub-select in ON can take columns of only one table, which is not missing");
             later.AddRange(parts[true]);
             tables[joined].On = Conditions.All(parts[false]);
         }
         for (var table = 0; table < tables.Length; table++)
-            if (added[table].Count > 0) tables[table] = WithColumns(binder, table, added[table], JoinPlanner.MayBeMissing(tables, table) ? [] : later);
+            if (added[table].Count > 0) tables[table] = WithColumns(binder, table, added[table], MayBeMissing(tables, table) ? [] : later);
         return Conditions.All(later);
 
         Field? AsColumn(Expression part, int joined)
         {
             if (part is not Call { Detail: SubSelect { IsForEachRow: true } } || TablesOf(part) is not [var table]) return null;
-            var mayBeMissing = table < joined
-                && (tables[table].Source.Join.HasFlag(JoinKind.Left) || tables[(table + 1)..joined].Any(next => next.Source.Join.HasFlag(JoinKind.Right)));
-            if (mayBeMissing) return null;
+            if (table < joined && MayBeMissing(tables[..joined], table)) return null;
             added[table].Add(new SelectItem(part, $"\0{added[table].Count}"));
             return binder.FieldOf(part.At, table, added[table][^1].Name);
         }
     }
+
+    /// <summary>Whether an outer join may put nulls in place of the table's row.</summary>
+    private static bool MayBeMissing(BoundTable[] tables, int table) =>
+        tables[table].Source.Join.HasFlag(JoinKind.Left) || tables.Skip(table + 1).Any(later => later.Source.Join.HasFlag(JoinKind.Right));
 
     private static List<int> TablesOf(Expression value) => [.. value.Parts().OfType<Field>().Select(field => field.Table).Distinct()];
 

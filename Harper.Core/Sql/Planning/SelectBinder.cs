@@ -144,7 +144,12 @@ internal sealed class SelectBinder
     {
         _run.Host.CheckDeadline();
         if (keys.Exists(value.IsSameAs)) return;
-        if (value is Call call && !Aggregates.Is(call)) Array.ForEach(call.Arguments, argument => CheckGrouped(argument, keys));
+        foreach (var argument in value is Call call && !Aggregates.Is(call) ? call.Arguments : [])
+        {
+            CheckGrouped(argument, keys);
+            // COALESCE never gives what follows a constant.
+            if (value is Call { Name: "COALESCE" } && Formulas.IsConstant(argument) && new Formulas(_run).Of(argument)([]) is not null) break;
+        }
         // A group by the primary key has one value for every attribute of that table.
         if (value is Field field && !keys.Exists(_binder.KeyOf(field.Table).IsSameAs))
             throw _run.Text.Invalid(field.At, $"{field.Name} has many values in a group: add it to GROUP BY, or use an aggregate such as FIRST({field.Name})");

@@ -5,7 +5,7 @@ namespace Harper.Core.Sql.Syntax;
 /// <summary>Parses the tables of FROM with their joins, as one list from left to right.</summary>
 internal sealed class FromParser(SqlTokens tokens, ExpressionParser expressions)
 {
-    private const int MaxTables = 32;
+    private const int MaxTables = 64;
 
     public List<TableSource> Parse()
     {
