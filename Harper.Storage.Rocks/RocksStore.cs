@@ -174,6 +174,34 @@ public sealed unsafe class RocksStore : IOrderedStore
         }
     }
 
+    long IOrderedStore.ApproximateBytes(Family family, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to)
+    {
+        const byte inMemoryAndFiles = 3;
+        if (from.SequenceCompareTo(to) >= 0) return 0;
+        _users.Enter();
+        try
+        {
+            var (fromLength, toLength, size) = ((nuint)from.Length, (nuint)to.Length, 0L);
+            fixed (byte* fromBytes = from, toBytes = to)
+            {
+                var (start, limit) = ((IntPtr)fromBytes, (IntPtr)toBytes);
+                Native.Instance.rocksdb_approximate_sizes_cf_with_flags(
+                    Database.Handle, _families[(int)family], 1, (IntPtr)(&start), (IntPtr)(&fromLength), (IntPtr)(&limit), (IntPtr)(&toLength),
+                    inMemoryAndFiles, (IntPtr)(&size));
+            }
+
+            return size;
+        }
+        catch (RocksDbException exception)
+        {
+            throw Failure(exception);
+        }
+        finally
+        {
+            _users.Leave();
+        }
+    }
+
     /// <summary>
     /// Closes the database when the last reader has gone. If a reader stays, the database stays open until the process ends. Everything that was acknowledged
     /// is on the disk in any case.

@@ -84,13 +84,21 @@ public sealed class DataSession : IDisposable, IQueryScope
     /// <exception cref="OperationError">403: the query uses attributes that the caller may not read. The answer would reveal their values.</exception>
     public RecordStream Search(TableAccess table, SearchQuery query, CancellationToken cancellation = default)
     {
-        var attributes = (query.Condition?.Attributes ?? []).Concat(query.Sort.Select(term => term.Path[0])).ToList();
-        if (attributes.Exists(attribute => !table.MayRead(attribute)))
-            throw Hidden(table.DatabaseName, table.Definition.Name, attributes);
+        if (query.Explain) throw OperationError.Bad("Only a search can be explained: leave 'explain' out of a delete or a subscription");
+        if (table.Permission.Attributes is not null || table.DatabaseName.IsSystem)
+        {
+            var attributes = (query.Condition?.Attributes ?? []).Concat(query.Sort.Select(term => term.Path[0])).ToList();
+            if (attributes.Exists(attribute => !table.MayRead(attribute))) throw Hidden(table.DatabaseName, table.Definition.Name, attributes);
+        }
+
         _ticks = Slices(cancellation);
-        var plan = SearchPlanner.Plan(DefinitionOf(table), query) with { Watch = new ScanWatch(((IQueryScope)this).Tick) };
-        var spread = SpreadWalk.Of(this, table, ViewOf(table), plan, query, cancellation);
-        return LastSearch = new RecordStream(spread?.View ?? ViewOf(table), spread, plan, query, _settings, cancellation)
+        var (view, relations) = (ViewOf(table), SpreadRelations.Of(this, table, query, null));
+        var plan = CostPlanner.Plan(view, DefinitionOf(table), query, readsOthers: relations is not null, maySurvey: query.Near is null) with
+        {
+            Watch = new ScanWatch(((IQueryScope)this).Tick),
+        };
+        var spread = SpreadWalk.Of(this, table, view, plan, relations, cancellation);
+        return LastSearch = new RecordStream(spread?.View ?? view, spread, plan, query, _settings, cancellation)
         {
             Counts = table.Counts,
             Session = this,
@@ -102,10 +110,20 @@ public sealed class DataSession : IDisposable, IQueryScope
     /// <summary>How many records match the condition of a query.</summary>
     internal async ValueTask<long> CountAsync(TableAccess table, SearchQuery query, CancellationToken cancellation = default)
     {
-        using var records = Search(table, new SearchQuery(query.Condition), cancellation);
-        var count = 0L;
-        while (await records.MoveNextAsync().ConfigureAwait(false)) count++;
-        return count;
+        using var records = Search(table, SearchQuery.Counting(query.Condition), cancellation);
+        await records.MoveNextAsync().ConfigureAwait(false);
+        return records.Counted;
+    }
+
+    /// <summary>Runs a search, and tells how it went in place of its records.</summary>
+    internal async ValueTask<SearchReport> ExplainAsync(TableAccess table, SearchQuery query, CancellationToken cancellation)
+    {
+        using var records = Search(table, query with { Explain = false }, cancellation);
+        while (await records.MoveNextAsync().ConfigureAwait(false))
+        {
+        }
+
+        return records.Report;
     }
 
     /// <summary>Several searches of a session may be open, so scans and computed values heed the deadline and the cancellation of the one that moves.</summary>

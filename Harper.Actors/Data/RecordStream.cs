@@ -1,6 +1,8 @@
+using System.Collections.Immutable;
 using Harper.Actors.Operations;
 using Harper.Actors.Residency;
 using Harper.Core.Memory;
+using Harper.Core.Operations;
 using Harper.Core.Reading;
 using Harper.Core.Search;
 
@@ -20,50 +22,38 @@ public sealed class RecordStream : IDisposable
     private readonly ReadSlices _slices;
     private readonly SpreadWalk? _spread;
     private readonly CancellationToken _cancellation;
-    private SearchPlan _plan;
-    private IRecordCursor _cursor;
+    private readonly ScanWatch? _watch;
+
+    /// <summary>The plan as it was chosen, and that one of its parts which is being read.</summary>
+    private SearchPlan _chosen, _plan;
+
+    private IEnumerator<bool>? _survey;
+    private IRecordCursor? _cursor;
     private SearchSort? _sort;
     private IndexOrder? _order;
     private MemoryLease? _lease;
     private IEnumerator<VisibleRecord>? _sorted;
     private IAsyncEnumerator<VisibleRecord>? _prepared;
     private VisibleRecord _current;
-    private int _skip;
-    private int _left;
-    private bool _ended;
+    private string? _givenUp;
+    private long _skip, _returned, _entries, _tried;
+    private bool _isPaced, _isIndexAlone, _ended;
 
     internal RecordStream(IReadView view, SpreadWalk? spread, SearchPlan plan, SearchQuery query, OperationSettings settings, CancellationToken cancellation)
     {
-        (_view, _query, _memory, _spread, _cancellation) = (view, query, settings.Memory, spread, cancellation);
+        (_view, _query, _memory, _spread, _cancellation, _watch) = (view, query, settings.Memory, spread, cancellation, plan.Watch);
         _slices = new ReadSlices(settings, cancellation);
-        _skip = query.Offset;
-        _left = query.Limit ?? int.MaxValue;
-        Begin(plan);
+        _chosen = _plan = plan;
+        Choose(plan);
     }
 
-    [System.Diagnostics.CodeAnalysis.MemberNotNull(nameof(_plan), nameof(_cursor))]
-    private void Begin(SearchPlan plan)
-    {
-        (_plan, _sort, _order) = (plan, null, null);
-        var (view, query) = (_view, _query);
-        int? keep = query.Limit is { } limit ? (int)Math.Min((long)limit + query.Offset, int.MaxValue) : null;
-        if (!plan.SortInMemory.IsEmpty) (_sort, _lease) = (new SearchSort(plan.SortInMemory, keep, MaxSortBytes, query.MissingLast), new MemoryLease(_memory));
-        if (plan.Order is { } order)
-        {
-            _lease = new MemoryLease(_memory);
-            _order = new IndexOrder(view, plan, order, () => new SearchSort(order.Terms, keep, MaxSortBytes, query.MissingLast));
-        }
-
-        _cursor = _order ?? SearchCursor.Open(view, plan);
-    }
-
-    private enum Step { Found, End, Pause }
+    private enum Step { Found, End, Pause, Changed }
 
     /// <summary>Valid until the next move.</summary>
     public VisibleRecord Current => _prepared?.Current ?? _current;
 
     /// <summary>How the records are found, to explain a query.</summary>
-    public SearchPlan Plan => _plan;
+    public SearchPlan Plan => _chosen;
 
     internal Metrics.TableCounts? Counts { get; init; }
 
@@ -71,20 +61,28 @@ public sealed class RecordStream : IDisposable
     public long Looked { get; private set; }
 
     /// <summary>How the records are found, and how many were looked at until now.</summary>
-    public string Describe() => $"{PlanText.Of(_plan)}, {Looked} {(_ended ? "" : "or more ")}records read";
+    public string Describe() => $"{PlanWords}, {Looked} {(_ended ? "" : "or more ")}records read";
 
-    internal SearchReport Report => new(PlanText.Of(_plan), Looked, Looked, 0, Looked);
+    /// <summary>Valid while the session is open.</summary>
+    internal SearchReport Report => new(
+        PlanWords, (long)Math.Ceiling(_chosen.Estimate ?? SearchEstimates.Of(_view, _chosen.Table, _query.Condition)), Looked,
+        _entries + ((_cursor as IPacedCursor)?.Entries ?? 0), _query.IsCounted ? Counted : _returned);
+
+    /// <summary>What a search that only counts has found, once it has ended. It skips all its records.</summary>
+    internal long Counted => long.MaxValue - _skip;
+
+    internal DataSession? Session { get; init; }
 
     /// <summary>Awaited before the first move. A plan that it returns takes the place of the stream's own.</summary>
     internal Func<ReadSlices, ValueTask<SearchPlan?>>? Replan { get; set; }
 
-    internal DataSession? Session { get; init; }
-
     /// <summary>The deadline and the cancellation for those parts of the search that cannot yield their thread.</summary>
     internal ReadSlices? Ticks { get; init; }
 
+    private string PlanWords => _givenUp + PlanText.Of(_chosen);
+
     /// <summary>False: there are no more records. Nearly always completes at once.</summary>
-    /// <exception cref="Core.Operations.OperationError">504: the search took too long. 413: too much would have to be sorted.</exception>
+    /// <exception cref="OperationError">504: the search took too long. 413: too much would have to be sorted.</exception>
     public ValueTask<bool> MoveNextAsync() => _prepared?.MoveNextAsync() ?? MoveAsync();
 
     /// <inheritdoc cref="SpreadRelations.PreparedAsync"/>
@@ -108,29 +106,60 @@ public sealed class RecordStream : IDisposable
 
     public void Dispose()
     {
+        EndPart();
+        _survey?.Dispose();
+        Session?.Forget(Ticks);
+    }
+
+    /// <summary>Every plan gives the same answer, so one that takes over skips the records that were given already.</summary>
+    private void Choose(SearchPlan plan)
+    {
+        EndPart();
+        (_chosen, _tried, _survey) = (plan, 0, plan.Survey?.GetEnumerator());
+        _skip = _query.IsCounted ? long.MaxValue : _query.Offset + _returned;
+        if (_survey is null) Begin(plan);
+    }
+
+    private Step GiveUp(SearchPlan other)
+    {
+        _givenUp += $"{PlanText.Of(_chosen)}, given up for ";
+        Choose(other with { Estimate = _chosen.Estimate });
+        return Step.Changed;
+    }
+
+    private void Begin(SearchPlan part)
+    {
+        _plan = ReferenceEquals(part.Watch, _watch) ? part : part with { Watch = _watch };
+        if (!part.SortInMemory.IsEmpty) _sort = NewSort(part.SortInMemory);
+        if (part.Order is { } order) _order = new IndexOrder(_view, _plan, order, () => NewSort(order.Terms));
+        _cursor = _order ?? SearchCursor.Open(_view, _plan);
+        (_isPaced, _isIndexAlone) = (_cursor is IPacedCursor, _cursor is EntriesCursor { IsIndexAlone: true });
+    }
+
+    private SearchSort NewSort(ImmutableArray<SortTerm> terms) =>
+        new(terms, _query.Limit is { } limit ? (int)Math.Min((long)limit + _query.Offset, int.MaxValue) : null, MaxSortBytes, _query.MissingLast);
+
+    private void EndPart()
+    {
+        _entries += (_cursor as IPacedCursor)?.Entries ?? 0;
         _sorted?.Dispose();
         _lease?.Dispose();
-        _cursor.Dispose();
-        Session?.Forget(Ticks);
+        _cursor?.Dispose();
+        (_sorted, _lease, _cursor, _sort, _order) = (null, null, null, null, null);
     }
 
     private ValueTask<bool> MoveAsync()
     {
         if (Replan is { } replan) return ReplanAsync(replan);
         Session?.Heed(Ticks);
-        var step = _left <= 0 ? Step.End : Next();
+        var step = _returned >= _query.Limit ? Step.End : Next();
         return step == Step.Pause ? GoOnAsync() : ValueTask.FromResult(IsFound(step));
     }
 
     private async ValueTask<bool> ReplanAsync(Func<ReadSlices, ValueTask<SearchPlan?>> replan)
     {
         Replan = null;
-        if (await replan(_slices).ConfigureAwait(false) is { } better)
-        {
-            _cursor.Dispose();
-            Begin(better);
-        }
-
+        if (await replan(_slices).ConfigureAwait(false) is { } better) Choose(better);
         return await MoveAsync().ConfigureAwait(false);
     }
 
@@ -155,42 +184,69 @@ public sealed class RecordStream : IDisposable
 
     private Step Next()
     {
-        if (_sort is null) return NextWanted();
-        if (_sorted is null)
+        while (!_ended)
         {
-            Step step;
-            while ((step = Walk()) == Step.Found)
-            {
-                _sort.Add(_cursor.Current);
-                _lease!.Need(_sort.Bytes);
-            }
+            var step = _survey is not null ? Survey(_survey) : NextOfPart();
             if (step == Step.Pause) return step;
-            _sorted = _sort.InOrder().Skip(_skip).GetEnumerator();
+            if (step == Step.End)
+            {
+                if (_plan.Then is not { } next) break;
+                EndPart();
+                Begin(next);
+            }
+            else if (step == Step.Found && _skip > 0) _skip--;
+            else if (step == Step.Found)
+            {
+                _returned++;
+                return step;
+            }
         }
+
+        return Step.End;
+    }
+
+    private Step Survey(IEnumerator<bool> rows)
+    {
+        while (rows.MoveNext())
+        {
+            Looked++;
+            if (_slices.IsDue()) return Step.Pause;
+        }
+
+        rows.Dispose();
+        Choose(CostPlanner.Plan(_view, _chosen.Table, _query, readsOthers: false, maySurvey: false));
+        return Step.Changed;
+    }
+
+    private Step NextOfPart()
+    {
+        if (_order is not null) return WalkInOrder(_order);
+        if (_sort is not null) return WalkSorted(_sort);
+        while (_skip > 0 && _plan.Filter is null && _cursor is EntriesCursor entries)
+        {
+            if (_slices.IsDue()) return Step.Pause;
+            if (!entries.Skip(ref _skip)) return Step.End;
+        }
+
+        var step = Walk();
+        if (step == Step.Found) _current = _cursor!.Current;
+        return step;
+    }
+
+    private Step WalkSorted(SearchSort sort)
+    {
+        while (_sorted is null)
+        {
+            var step = Walk();
+            if (step == Step.End) _sorted = sort.InOrder().GetEnumerator();
+            else if (step != Step.Found) return step;
+            else if (!TryKeep()) return GiveUp(_chosen.WhenFull!);
+        }
+
         if (_slices.IsDue()) return Step.Pause;
         if (!_sorted.MoveNext()) return Step.End;
         _current = _sorted.Current;
-        _left--;
         return Step.Found;
-    }
-
-    private Step NextWanted()
-    {
-        Step step;
-        while ((step = _order is null ? Walk() : WalkInOrder(_order)) == Step.Found)
-        {
-            if (_skip > 0)
-            {
-                _skip--;
-                continue;
-            }
-
-            if (_order is null) _current = _cursor.Current;
-            _left--;
-            return step;
-        }
-
-        return step;
     }
 
     private Step WalkInOrder(IndexOrder order)
@@ -200,22 +256,38 @@ public sealed class RecordStream : IDisposable
         {
             if (order.HasEnded) return Step.End;
             var step = Walk();
-            if (step == Step.Pause) return step;
             if (step == Step.End) order.End();
-            else order.Add(_cursor.Current);
-            _lease!.Need(order.Bytes);
+            else if (step != Step.Found) return step;
+            else if (!TryKeep()) return GiveUp(_chosen.WhenFull!);
         }
 
         return Step.Found;
     }
 
+    /// <summary>Hands the record to the sort. False: there is no memory for it, and another plan needs none.</summary>
+    private bool TryKeep()
+    {
+        try
+        {
+            _sort?.Add(_cursor!.Current);
+            _order?.Add(_cursor!.Current);
+            if ((_sort?.Bytes ?? _order!.Bytes) is var bytes and > 0) (_lease ??= new MemoryLease(_memory)).Need(bytes);
+            return true;
+        }
+        catch (OperationError error) when (error.Status is 413 or 503 && _chosen.WhenFull is not null)
+        {
+            return false;
+        }
+    }
+
     /// <summary>Moves to the next record that matches the condition.</summary>
     private Step Walk()
     {
+        var cursor = _cursor!;
         while (true)
         {
             if (_slices.IsDue()) return Step.Pause;
-            if (_spread?.Move(_cursor) is { } moved)
+            if (_spread?.Move(cursor) is { } moved)
             {
                 if (moved is SpreadWalk.Outcome.NeedsRows or SpreadWalk.Outcome.End) return moved == SpreadWalk.Outcome.End ? Step.End : Step.Pause;
                 Looked++;
@@ -223,9 +295,11 @@ public sealed class RecordStream : IDisposable
                 continue;
             }
 
-            if (!_cursor.MoveNext()) return Step.End;
-            Looked++;
-            if (_plan.Filter is not { } filter || filter.Matches(_cursor.Current.Record)) return Step.Found;
+            if (!cursor.MoveNext()) return Step.End;
+            if (_isPaced && cursor.Current.Key.Length == 0) continue;
+            if (!_isIndexAlone) Looked++;
+            if (_plan.Filter is not { } filter || filter.Matches(cursor.Current.Record)) return Step.Found;
+            if (_chosen.WayOut is var (records, other) && ++_tried > records) return GiveUp(other);
         }
     }
 }

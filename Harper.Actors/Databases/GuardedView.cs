@@ -28,6 +28,8 @@ internal sealed class GuardedView(IReadView view, EngineGuard guard) : IReadView
     public IRecordCursor ScanIndex(TableDefinition table, AttributeDefinition attribute, IndexRange range, bool descending = false) =>
         view.ScanIndex(table, attribute, range, descending);
 
+    public TableStore? StoreOf(TableDefinition table) => view.StoreOf(table);
+
     public long Count(TableDefinition table, bool exact) => view.Count(table, exact);
 
     public HeldStretch ReadHeld(ReadOnlyMemory<byte> after, long maxBytes) => view.ReadHeld(after, maxBytes);

@@ -104,6 +104,9 @@ internal sealed class SpreadView(IReadView local, IDatabaseHandle database, Spre
             : new SpreadCursor(this, table, new SpreadIndex(this, tables.Of(database, table), table, walk).NextAsync, null, walk) { Sieve = Sieve });
     }
 
+    /// <summary>The entries of a spread table are those of this node's records alone, so they serve only for estimates.</summary>
+    public TableStore? StoreOf(TableDefinition table) => local.StoreOf(table);
+
     public long Count(TableDefinition table, bool exact) => local.Count(table, exact);
 
     public HeldStretch ReadHeld(ReadOnlyMemory<byte> after, long maxBytes) => local.ReadHeld(after, maxBytes);

@@ -29,13 +29,11 @@ internal sealed class SpreadWalk
     public IReadView View { get; }
 
     /// <summary>Null: the search reads no spread table.</summary>
-    public static SpreadWalk? Of(DataSession session, TableAccess table, IReadView view, SearchPlan plan, SearchQuery query, CancellationToken cancellation)
-    {
-        var relations = SpreadRelations.Of(session, table, query, null);
-        return plan.Table.Residency is null && relations is null
+    public static SpreadWalk? Of(
+        DataSession session, TableAccess table, IReadView view, SearchPlan plan, SpreadRelations? relations, CancellationToken cancellation) =>
+        plan.Table.Residency is null && relations is null
             ? null
             : new SpreadWalk(session, view as SpreadView ?? new SpreadView(view, table.Database, null, session.Lent), plan, relations, cancellation);
-    }
 
     /// <summary>After <see cref="Outcome.NeedsRows"/> the caller awaits <see cref="FetchAsync"/> and moves again.</summary>
     public Outcome Move(IRecordCursor cursor)

@@ -27,6 +27,7 @@ internal static class DatabaseLoading
         state.Blobs.Load();
         state.UnreadablePositions = unreadable.Count;
         PositionMending.Mend(state, unreadable);
+        RowRecount.Mend(state, unreadable);
         state.Positions = state.Positions with
         {
             Skipped = (state.Positions.Head, null), UnorderedTo = state.Positions.Head, CopiedUpTo = OriginalCopies.Runs(state.Positions) ? double.PositiveInfinity : 0,

@@ -96,6 +96,7 @@ internal sealed class GroupSealing
             Count(row);
             row.Table.VectorIndexes?.Note(group.State.Commits + 1, row.Key, row.Stored, row.Current, row.Table.Rows);
             row.Table.Touches(row.Key);
+            row.Table.Surveys.Note(row, group.State.Commits + 1);
             _index.Add(row);
             if (_index.Bytes > IndexBytes) _index.WriteTo(group.Batch);
         }

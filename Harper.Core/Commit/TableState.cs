@@ -52,6 +52,8 @@ internal sealed class TableState(StoredTable stored, OriginTable origins)
 
     public bool RowsMoved { get; set; }
 
+    public Reading.TableSurveys Surveys { get; } = new();
+
     /// <summary>Stored behind the number of rows, which nearly every batch with a generated key writes anyway.</summary>
     public KeyMarks KeyMarks { get; } = new();
 

@@ -41,6 +41,8 @@ internal sealed class ExpiryWatch
 
         public IRowCursor ScanRows(TableDefinition table, RecordKey? after = null) => view.ScanRows(table, after);
 
+        public TableStore? StoreOf(TableDefinition table) => view.StoreOf(table) is { } store && !store.HasExpiringRecords() ? store : null;
+
         public long Count(TableDefinition table, bool exact) => view.Count(table, exact);
 
         public HeldStretch ReadHeld(ReadOnlyMemory<byte> after, long maxBytes) => view.ReadHeld(after, maxBytes);

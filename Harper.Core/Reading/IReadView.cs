@@ -40,6 +40,9 @@ public interface IReadView : IDisposable
     /// </summary>
     IRecordCursor ScanIndex(TableDefinition table, AttributeDefinition attribute, IndexRange range, bool descending = false);
 
+    /// <summary>The table's entries and counts; null: the view must see every record that a search passes over.</summary>
+    internal TableStore? StoreOf(TableDefinition table) => null;
+
     /// <summary>How many records a table has: a running estimate, or with <paramref name="exact"/> a count by scanning.</summary>
     long Count(TableDefinition table, bool exact);
 

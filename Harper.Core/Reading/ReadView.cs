@@ -49,6 +49,9 @@ internal sealed class ReadView(DatabaseState state, DatabaseCatalog catalog, ISt
     public IRecordCursor ScanIndex(TableDefinition table, AttributeDefinition attribute, IndexRange range, bool descending = false) =>
         new IndexScan(this, snapshot.Cursor(Family.Index), table, attribute, range, descending);
 
+    public TableStore? StoreOf(TableDefinition table) => state.ById.TryGetValue(table.Id, out var known)
+        ? new TableStore(state.Store, snapshot, known, table, Count(table, exact: false), statistics.Commits, now) : null;
+
     public long Count(TableDefinition table, bool exact)
     {
         if (!exact) return statistics.Rows.GetValueOrDefault(table.Name);

@@ -62,6 +62,9 @@ public static class RowCodec
         };
     }
 
+    /// <summary>True: the row lives and never expires. False: only <see cref="Read"/> can tell.</summary>
+    internal static bool IsPlainlySeen(ReadOnlySpan<byte> stored) => !stored.IsEmpty && (stored[0] & (Alive | HasExpiry | IsEvicted)) == Alive;
+
     public static void WriteShape(ref StoredWriter writer, Shape shape, IRowDictionary dictionary)
     {
         var id = shape.Count == 0 ? 0 : dictionary.ShapeId(shape);

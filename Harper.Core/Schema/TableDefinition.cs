@@ -97,6 +97,8 @@ public sealed record TableDefinition
 
     public required ImmutableArray<AttributeDefinition> Attributes { get; init; }
 
+    internal ImmutableArray<DeclaredIndex> Indexes { get; init; } = [];
+
     private AttributeLookup Names { get; } = new();
 
     public AttributeDefinition? Find(string attribute) => Names.Find(Attributes, attribute);

@@ -8,7 +8,11 @@ namespace Harper.Core.Search;
 /// <summary>The order that a search takes from an index.</summary>
 /// <param name="Terms">The same order for a sort in memory.</param>
 /// <param name="KeysDescend">Whether records with the same value are wanted with the greatest key first.</param>
-internal sealed record WantedOrder(AttributeDefinition Attribute, ImmutableArray<SortTerm> Terms, bool KeysDescend);
+internal sealed record WantedOrder(AttributeDefinition Attribute, ImmutableArray<SortTerm> Terms, bool KeysDescend)
+{
+    /// <summary>Further terms order the records with the same value.</summary>
+    public bool SortsTies { get; init; }
+}
 
 /// <summary>
 /// Brings the records of an index scan into the order that a sort in memory gives. The index has that order, except for three kinds of records, which wait
@@ -20,9 +24,6 @@ internal sealed class IndexOrder(IReadView view, SearchPlan plan, WantedOrder or
 {
     /// <summary>More records with one value do not wait: a second scan gives them in the other direction.</summary>
     private const int MostTies = 64;
-
-    /// <summary>Texts that begin with the same so many bytes may share their place in an index.</summary>
-    private const int SureTextBytes = 250;
 
     private readonly IRecordCursor _scan = SearchCursor.Open(view, plan);
     private readonly Queue<VisibleRecord> _ready = new();
@@ -86,7 +87,7 @@ internal sealed class IndexOrder(IReadView view, SearchPlan plan, WantedOrder or
         var beginning = UnsureBeginning(value, out var isUnsure);
         var goesOn = _run?.IsUnsure == isUnsure && (isUnsure ? beginning.SequenceEqual(_run.Name) : ValueComparison.Compare(value, _run.Name) == 0);
         if (!goesOn) ReleaseRun();
-        if (!isUnsure && (plan.TurnsTies || plan.Descending == order.KeysDescend))
+        if (!isUnsure && !order.SortsTies && (plan.TurnsTies || plan.Descending == order.KeysDescend))
         {
             _ready.Enqueue(record);
             return;
@@ -94,7 +95,7 @@ internal sealed class IndexOrder(IReadView view, SearchPlan plan, WantedOrder or
 
         _run ??= new Run((isUnsure ? beginning : value).ToArray(), isUnsure) { Records = newSort() };
         _run.Records?.Add(record);
-        if (isUnsure || ++_run.Count != MostTies) return;
+        if (isUnsure || order.SortsTies || ++_run.Count != MostTies) return;
         _run.Records = null;
         var key = SearchOperand.Of(value, null).IndexKey;
         var ties = new AccessPath.IndexScan(order.Attribute, new IndexRange(key, true, key, true));
@@ -106,9 +107,9 @@ internal sealed class IndexOrder(IReadView view, SearchPlan plan, WantedOrder or
     {
         var reader = new ValueReader(value);
         var text = reader.Kind == ValueKind.Text ? reader.ReadText() : default;
-        var beginning = text[..Math.Min(text.Length, SureTextBytes)];
+        var beginning = text[..Math.Min(text.Length, AttributeSurvey.SureTextBytes)];
         var control = ValueRanges.FirstEscaped(beginning);
-        isUnsure = control >= 0 || beginning.Length == SureTextBytes;
+        isUnsure = control >= 0 || beginning.Length == AttributeSurvey.SureTextBytes;
         return control >= 0 ? beginning[..control] : beginning;
     }
 

@@ -3,7 +3,8 @@ namespace Harper.Core.Search;
 /// <summary>Says in a few words how a search finds its records, for whoever wonders why it is slow.</summary>
 public static class PlanText
 {
-    public static string Of(SearchPlan plan) => Of(plan.Path) + (plan.SortInMemory.IsEmpty ? "" : ", sorted in memory");
+    public static string Of(SearchPlan plan) =>
+        Of(plan.Path) + (plan.SortInMemory.IsEmpty ? "" : ", sorted in memory") + (plan.Then is { } next ? $", then {Of(next)}" : "");
 
     private static string Of(AccessPath path) => path switch
     {
@@ -13,6 +14,9 @@ public static class PlanText
         AccessPath.IndexScan scan => $"index {scan.Attribute.Name}",
         AccessPath.Ordered ordered => $"index {ordered.Attribute.Name} in order",
         AccessPath.Nearest near => $"vectors {near.Search.Distance.Path[0]}",
+        AccessPath.Entries { Parts: [{ Values: 0 }], IsWhole: var isWhole } => isWhole ? "whole table" : "range of keys",
+        AccessPath.Entries entries => $"index {entries.Parts[0].Name}{(entries.Cover is null ? "" : " alone")}",
+        AccessPath.Gathered gathered => string.Join(" and ", gathered.Sources.Select(source => source.Text)),
         AccessPath.Joined joined => $"related records ({Of(joined.Related)})",
         AccessPath.Union union => string.Join(" or ", union.Branches.Select(branch => Of(branch.Path)).Distinct()),
         _ => path.GetType().Name,

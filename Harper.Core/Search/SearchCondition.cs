@@ -74,9 +74,30 @@ public abstract record SearchCondition
         /// <summary>Only a stored null counts as null. A record without the attribute does not match.</summary>
         public bool IsStored { get; init; }
 
+        /// <summary>A list never matches, as in SQL.</summary>
+        internal bool IsWhole { get; init; }
+
         public override IEnumerable<string> Attributes => [Path[0]];
 
-        public override bool Matches(in EncodedRecord record) => ValueMatch.Matches(record, this);
+        public override bool Matches(in EncodedRecord record) => ValueMatch.Matches(record, this)
+            && !(IsWhole && RecordReader.TryFind(record, Path[0], out var value) && new ValueReader(value).Kind == ValueKind.Array);
+    }
+
+    /// <summary>Says that the reader keeps only records whose value, as a text, begins so in any case. The reader tests that itself.</summary>
+    internal sealed record Beginning(string Name, string Text) : SearchCondition
+    {
+        public override IEnumerable<string> Attributes => [Name];
+
+        public override bool Matches(in EncodedRecord record) => true;
+    }
+
+    /// <summary>Finds the records of one part of a sorted answer.</summary>
+    internal sealed record Placed(string Name, ValueOrder Order, SortPlace Place) : SearchCondition
+    {
+        public override IEnumerable<string> Attributes => [Name];
+
+        public override bool Matches(in EncodedRecord record) =>
+            Order.PlaceOf(RecordReader.TryFind(record, Name, out var value) ? value : AttributePath.Undefined) == Place;
     }
 
     /// <summary>A comparison with a value that is computed from each record.</summary>

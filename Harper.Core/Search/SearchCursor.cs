@@ -19,6 +19,8 @@ public static class SearchCursor
         AccessPath.IndexScan scan => view.ScanIndex(plan.Table, scan.Attribute, scan.Range with { Watch = plan.Watch }, plan.Descending),
         AccessPath.Ordered ordered => new OrderedCursor(view, plan, ordered),
         AccessPath.Nearest near => new Vectors.NearestCursor(view, plan, near.Search, near.Sketches, near.Target),
+        AccessPath.Entries entries => new EntriesCursor(entries, plan.Descending, plan.TurnsTies),
+        AccessPath.Gathered gathered => new GatheredCursor(view, plan, gathered),
         AccessPath.Joined joined => new JoinedCursor(joined),
         AccessPath.Union union => new UnionCursor(view, plan, union),
         _ => throw new InvalidOperationException($"No cursor for {plan.Path.GetType().Name}."),

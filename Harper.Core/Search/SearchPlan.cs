@@ -38,6 +38,25 @@ public abstract record AccessPath
     /// <summary>The owners of the related records that a plan for the other table finds.</summary>
     public sealed record Joined(RelatedTable Table, SearchPlan Related) : AccessPath;
 
+    /// <summary>The records of some stretches in the order of their entries. No record has two entries in them.</summary>
+    internal sealed record Entries(TableStore Store, ImmutableArray<Stretch> Parts) : AccessPath
+    {
+        /// <summary>Records are made from their entries; null: they are read.</summary>
+        public IndexCover? Cover { get; init; }
+
+        /// <summary>A record with an entry may have expired.</summary>
+        public bool MayExpire { get; init; } = true;
+
+        /// <summary>The stretch has one entry for each record of the table, so a place in it can be reached from either end.</summary>
+        public bool IsWhole { get; init; }
+
+        /// <summary>The stretches hold the records that do not match, which a count takes off those of the table.</summary>
+        public bool IsComplement { get; init; }
+    }
+
+    /// <summary>The records that all of the sources name, in the order of their keys.</summary>
+    internal sealed record Gathered(TableStore Store, ImmutableArray<KeySource> Sources) : AccessPath;
+
     /// <summary>Several paths, one after the other. A record that an earlier branch gave is not given again.</summary>
     public sealed record Union(ImmutableArray<(AccessPath Path, SearchCondition Condition)> Branches) : AccessPath;
 }
@@ -57,6 +76,21 @@ public sealed record SearchPlan(
 
     internal ScanWatch? Watch { get; init; }
 
+    /// <summary>Gives the records that follow those of this plan.</summary>
+    internal SearchPlan? Then { get; init; }
+
+    /// <summary>Gives the same answer, once this plan has read so many records that its early end has turned out to be a bad guess.</summary>
+    internal (long Records, SearchPlan Plan)? WayOut { get; init; }
+
+    /// <summary>Gives the same answer without a sort, if that of this plan needs too much memory.</summary>
+    internal SearchPlan? WhenFull { get; init; }
+
+    /// <summary>Learns what a better plan needs to know. The search runs it and plans anew.</summary>
+    internal IEnumerable<bool>? Survey { get; init; }
+
+    /// <summary>How many records are expected to match; null: the plan needed no estimate.</summary>
+    internal double? Estimate { get; init; }
+
     /// <summary>The plan is one plain scan of a range of keys.</summary>
-    internal bool IsTableScan => Path is AccessPath.KeyScan && SortInMemory.IsEmpty && !Descending;
+    internal bool IsTableScan => this is { Path: AccessPath.KeyScan, SortInMemory.IsEmpty: true, Descending: false, Then: null, WayOut: null, Survey: null };
 }

@@ -6,8 +6,8 @@ using Harper.Core.Schema;
 namespace Harper.Core.Search;
 
 /// <summary>
-/// Chooses how a search finds its records: by the key if it is known, else by the narrowest range of an index or of the keys, else by reading the whole table.
-/// A pure function of the table's definition and the query.
+/// Chooses by rules how a search finds its records: by the key if it is known, else by a range of an index or of the keys, else by reading the whole table. A
+/// pure function of the table's definition and the query. Its plan gives an unsorted search its order, which the <see cref="CostPlanner"/> keeps.
 /// </summary>
 public static class SearchPlanner
 {
@@ -40,7 +40,7 @@ public static class SearchPlanner
     }
 
     /// <summary>Records with the same values come in the order of their keys, which a reversed search reverses too.</summary>
-    private static ImmutableArray<SortTerm> Turned(TableDefinition table, SearchQuery query) => !query.Reverse ? query.Sort
+    internal static ImmutableArray<SortTerm> Turned(TableDefinition table, SearchQuery query) => !query.Reverse ? query.Sort
         : [.. query.Sort.Select(term => term with { Descending = !term.Descending }), new SortTerm([table.PrimaryKey], Descending: true) { IsKey = true }];
 
     private static SearchCondition? Without(SearchCondition? condition, SearchCondition? proven) => ReferenceEquals(condition, proven) ? null

@@ -14,6 +14,9 @@ public sealed record SortTerm(ImmutableArray<string> Path, bool Descending)
 
     /// <summary>The distance that <see cref="Value"/> computes; null: it computes none.</summary>
     internal Vectors.DistanceTo? Distance { get; init; }
+
+    /// <summary>Null: the order of searches, by <see cref="Descending"/> and <see cref="SearchQuery.MissingLast"/>.</summary>
+    internal ValueOrder? Order { get; init; }
 }
 
 /// <summary>A search whose conditions are parsed for its table. Without a condition it finds every record.</summary>
@@ -46,6 +49,11 @@ public sealed record SearchQuery(SearchCondition? Condition)
     /// <summary>The reader will probably stop after so many records, though there is no limit.</summary>
     internal long? Expected { get; init; }
 
+    /// <summary>The records are only counted.</summary>
+    internal bool IsCounted { get; init; }
+
     /// <summary>The answer is a <see cref="SearchReport"/> in place of the records.</summary>
     internal bool Explain { get; init; }
+
+    internal static SearchQuery Counting(SearchCondition? condition) => new(condition) { IsCounted = true, AnyOrder = true, Needs = [] };
 }

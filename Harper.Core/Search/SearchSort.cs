@@ -1,8 +1,6 @@
 using System.Collections.Immutable;
-using Harper.Core.Keys;
 using Harper.Core.Operations;
 using Harper.Core.Reading;
-using Harper.Core.Values;
 
 namespace Harper.Core.Search;
 
@@ -14,7 +12,12 @@ namespace Harper.Core.Search;
 public sealed class SearchSort(ImmutableArray<SortTerm> terms, int? keep, long maxBytes, bool missingLast = false)
 {
     private readonly List<Entry> _entries = [];
+    private readonly ValueOrder[] _orders = [.. terms.Select(term => ValueOrder.Of(term, missingLast))];
+    private readonly bool _hasDerived = terms.Any(term => term.Value is not null);
     private long _bytes;
+
+    /// <summary>The last record that was kept when the list was cut. A record that comes after it is not even copied.</summary>
+    private Entry? _last;
 
     /// <summary>The form that compiled programs call.</summary>
     public SearchSort(ImmutableArray<SortTerm> terms, int? keep, long maxBytes)
@@ -31,12 +34,13 @@ public sealed class SearchSort(ImmutableArray<SortTerm> terms, int? keep, long m
 
     public void Add(in VisibleRecord record)
     {
-        var key = new RecordKey(record.Key.Bytes.ToArray());
-        var copy = record with { Key = key, Record = record.Record with { Values = record.Record.Values.ToArray() } };
-        var entry = new Entry(copy, Derived(copy.Record));
+        // A computed value may lie in the memory of its record, which must then be the copy.
+        var entry = _hasDerived ? Derived(record.Copy()) : new Entry(record, []);
+        if (_last is { } last && Compare(entry, last) > 0) return;
+        if (!_hasDerived) entry = entry with { Record = record.Copy() };
         _entries.Add(entry);
         _bytes += entry.Bytes;
-        if (keep is { } most && _entries.Count > 2 * (long)most + 1024) Trim(most);
+        if (keep is { } most && _entries.Count > (_bytes > maxBytes ? most : 2 * (long)most + 64)) Trim(most);
         if (_bytes > maxBytes)
             throw new OperationError(413, $"More than {maxBytes >> 20} MiB would have to be sorted: search for less, set a limit, or sort by an indexed attribute that is searched");
     }
@@ -51,27 +55,18 @@ public sealed class SearchSort(ImmutableArray<SortTerm> terms, int? keep, long m
     {
         _entries.Sort(Compare);
         _entries.RemoveRange(most, _entries.Count - most);
+        if (most > 0) _last = _entries[^1];
         _bytes = _entries.Sum(entry => entry.Bytes);
     }
 
-    private ReadOnlyMemory<byte>[] Derived(EncodedRecord record)
-    {
-        if (!terms.Any(term => term.Value is not null)) return [];
-        return [.. terms.Select(term => term.Value?.Invoke(record) ?? default)];
-    }
+    private Entry Derived(VisibleRecord record) => new(record, [.. terms.Select(term => term.Value?.Invoke(record.Record) ?? default)]);
 
     private int Compare(Entry left, Entry right)
     {
         for (var index = 0; index < terms.Length; index++)
         {
             if (terms[index].IsKey) return left.Record.Key.CompareTo(right.Record.Key) * (terms[index].Descending ? -1 : 1);
-            var one = ValueOf(left, index);
-            var other = ValueOf(right, index);
-            var (first, second) = (SortPlaces.Of(one), SortPlaces.Of(other));
-            // An index does not say whether there are lists or objects, so it could give no order in which they come first.
-            if (first != second && (missingLast || (first != SortPlace.Missing && second != SortPlace.Missing))) return first < second ? -1 : 1;
-            var order = ValueComparison.Compare(one, other);
-            if (order != 0) return terms[index].Descending ? -order : order;
+            if (_orders[index].Compare(ValueOf(left, index), ValueOf(right, index)) is var order and not 0) return order;
         }
         return left.Record.Key.CompareTo(right.Record.Key);
     }

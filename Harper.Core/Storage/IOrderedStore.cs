@@ -27,6 +27,9 @@ public interface IOrderedStore : IDisposable
     /// <summary>Roughly how many bytes a family takes.</summary>
     long ApproximateBytes(Family family);
 
+    /// <summary>Roughly how many bytes the keys from one up to another take, in files and in memory; negative: the store cannot tell.</summary>
+    internal long ApproximateBytes(Family family, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to) => -1;
+
     /// <summary>Null: the store keeps no figures.</summary>
     StoreFigures? ReadFigures() => null;
 

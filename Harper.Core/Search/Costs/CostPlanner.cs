@@ -3,8 +3,91 @@ using Harper.Core.Schema;
 
 namespace Harper.Core.Search;
 
-/// <summary>Chooses the plan that a search runs with.</summary>
+/// <summary>
+/// Chooses the cheapest of the plans that give the answer of a search, by estimates from the snapshot that it will read. All of them give the same records in
+/// the same order, so a search may change from one to another.
+/// </summary>
 internal static class CostPlanner
 {
-    public static SearchPlan Plan(IReadView view, TableDefinition table, SearchQuery query) => SearchPlanner.Plan(view.Catalog.Find(table.Name) ?? table, query);
+    /// <summary>A survey is not worth its trouble for a search that would save fewer microseconds.</summary>
+    private const double LeastSaving = 150;
+
+    /// <summary>One search spends about two seconds on a survey at most. Later ones go on with it.</summary>
+    private const long MostSurveyedRows = 4_000_000;
+
+    /// <summary>A survey that speaks against an index is made anew when searches have lost the time of so many scans to it.</summary>
+    private const int ScansBeforeNewSurvey = 20;
+
+    public static SearchPlan Plan(IReadView view, TableDefinition table, SearchQuery query) => Plan(view, table, query, readsOthers: false, maySurvey: true);
+
+    /// <param name="readsOthers">Related records may lie on other nodes.</param>
+    public static SearchPlan Plan(IReadView view, TableDefinition table, SearchQuery query, bool readsOthers, bool maySurvey)
+    {
+        var rule = SearchPlanner.Plan(table = view.Catalog.Find(table.Name) ?? table, query);
+        if (IsBest(rule, query) || view.StoreOf(table) is not { } store) return rule;
+        using var sizes = new StretchSizes(store);
+        if (readsOthers || table.Residency is not null) return SpreadPlans.Choose(store, query, rule, sizes);
+        var sources = new KeySources(store, query.Condition, sizes);
+        var choices = new PlanChoices(store, query, rule, sources, sizes);
+        var best = Cheapest(choices.All, choice => choice.Assumed.IsEmpty)!;
+
+        // Counting more entries is worth a small part of what the plan will cost.
+        var probe = (int)Math.Min(StretchSizes.LongestProbe, best.Cost / (8 * Costs.Entry * Math.Max(1, sources.All.Count)));
+        if (sizes.HasGuessed && probe >= 8 * StretchSizes.FirstProbe && sources.All.Count > 0)
+        {
+            sizes.Probe = probe;
+            choices = new PlanChoices(store, query, rule, sources, sizes);
+            best = Cheapest(choices.All, choice => choice.Assumed.IsEmpty)!;
+        }
+
+        return WithWaysOut(best, choices.All) with { Estimate = choices.Matches, Survey = maySurvey ? SurveyFor(store, best, choices, sources) : null };
+    }
+
+    /// <summary>No plan can be much cheaper than that of the rules, so the search needs no estimate.</summary>
+    private static bool IsBest(SearchPlan rule, SearchQuery query) => rule.Path is AccessPath.ByKey
+        || (query is { Offset: < 32, IsCounted: false, Limit: <= 32, Condition: null or SearchCondition.Comparison } && rule is { SortInMemory.IsEmpty: true, TurnsTies: false }
+            && (query.Condition is null || rule.Path is AccessPath.IndexScan { Range.From: not null }))
+        || (query is { Condition: null, Sort.IsEmpty: true, Offset: 0, IsCounted: false });
+
+    /// <summary>The plan of the rules wins where another would save next to nothing.</summary>
+    private static PlanChoice? Cheapest(List<PlanChoice> choices, Func<PlanChoice, bool> isAllowed, Func<PlanChoice, double>? costOf = null)
+    {
+        var (best, least) = ((PlanChoice?)null, double.MaxValue);
+        foreach (var choice in choices)
+        {
+            var cost = (costOf?.Invoke(choice) ?? choice.Cost) - (ReferenceEquals(choice, choices[0]) ? 4 * Costs.Seek : 0);
+            if (cost < least && isAllowed(choice)) (best, least) = (choice, cost);
+        }
+
+        return best;
+    }
+
+    private static SearchPlan WithWaysOut(PlanChoice best, List<PlanChoice> all)
+    {
+        var safest = Cheapest(all, choice => choice.Assumed.IsEmpty, choice => choice.Worst)!;
+        if (!best.Streams || best.Plan.Filter is null || 2 * safest.Worst >= best.Worst) return WhenFull(best, all);
+
+        // Going on for as long as the other plan would take loses at most half.
+        var each = best.Plan.Path is AccessPath.KeyScan ? Costs.Row : Costs.Fetch;
+        return best.Plan with { WayOut = ((long)(Math.Max(safest.Worst, 2 * best.Cost) / each) + 32, WhenFull(safest, all)) };
+    }
+
+    private static SearchPlan WhenFull(PlanChoice choice, List<PlanChoice> all) => choice.Streams && choice.Plan.Order?.SortsTies != true ? choice.Plan
+        : choice.Plan with { WhenFull = Cheapest(all, other => other is { Streams: true, Assumed.IsEmpty: true } && !ReferenceEquals(other, choice))?.Plan };
+
+    /// <summary>A search spends at most twice as much on a survey as the survey would have saved it.</summary>
+    private static IEnumerable<bool>? SurveyFor(TableStore store, PlanChoice best, PlanChoices choices, KeySources sources)
+    {
+        if (best.Cost < LeastSaving) return null;
+        foreach (var survey in choices.Surveys.Distinct())
+        {
+            var isAgainst = !survey.IsReadable || survey.Has(ValueKinds.Missing | ValueKinds.Others);
+            if (isAgainst && survey.HasChanged && (survey.Lost += best.Cost) > ScansBeforeNewSurvey * store.Rows * Costs.Row) store.State.Surveys.Forget(survey);
+        }
+
+        var hoped = Cheapest(choices.All, choice => !choice.Assumed.IsEmpty);
+        var (attributes, saving) = sources.Unsurveyed is { } prefixed ? ([prefixed], best.Cost) : (hoped?.Assumed ?? [], best.Cost - hoped?.Cost ?? 0);
+        return saving < Math.Max(LeastSaving, best.Cost / 3) ? null
+            : store.State.Surveys.Advance(store, attributes, Math.Min(MostSurveyedRows, (long)(2 * saving / Costs.Row)));
+    }
 }

@@ -6,8 +6,8 @@ using Harper.Core.Sql.Syntax;
 namespace Harper.Core.Sql.Planning;
 
 /// <summary>
-/// Translates the conditions on one table for the <see cref="SearchPlanner"/>. A search also finds lists by their elements, so it may find more than SQL wants,
-/// but never less: every record is checked again. Null stands for a condition that a search cannot narrow.
+/// Translates the conditions on one table for the <see cref="SearchPlanner"/>. A search may find more than SQL wants, but never less, and says
+/// whether it is exact. Null stands for a condition that a search cannot narrow.
 /// </summary>
 internal sealed class SearchConditions(TableDefinition table, Formulas formulas)
 {
@@ -16,10 +16,20 @@ internal sealed class SearchConditions(TableDefinition table, Formulas formulas)
 
     private const int MaxTextChars = 4096;
 
-    /// <summary>Equalities come first, because the planner takes the first of the ranges.</summary>
-    public SearchCondition? All(IEnumerable<Expression> conditions) =>
-        conditions.OrderBy(condition => condition is not Call { Name: "=" }).Select(Of).OfType<SearchCondition>().Take(MaxBranches).ToList() is { Count: > 0 } parts
-            ? SearchCondition.All(parts) : null;
+    private bool _isLoose;
+
+    /// <summary>Equalities come first, because the rules take the first of the ranges.</summary>
+    public SearchCondition? All(IEnumerable<Expression> conditions)
+    {
+        var (parts, equalities) = (new List<SearchCondition>(), 0);
+        foreach (var condition in conditions)
+        {
+            if (parts.Count == MaxBranches || Of(condition) is not { } part) _isLoose = true;
+            else parts.Insert(condition is Call { Name: "=" } ? equalities++ : parts.Count, part);
+        }
+
+        return parts.Count == 0 ? null : (parts is [var only] ? only : SearchCondition.All(parts)) with { IsExact = !_isLoose };
+    }
 
     public static SearchCondition? Compare(TableDefinition table, Field field, Comparator comparator, object? value)
     {
@@ -29,8 +39,8 @@ internal sealed class SearchConditions(TableDefinition table, Formulas formulas)
         var operand = SearchOperand.Of(SqlCodec.Encode(value), type: null).Alone();
         // A range finds a number also where it is stored as a date or a big integer.
         return comparator == Comparator.Equals && isNumber && !isByKey
-            ? new SearchCondition.Comparison([field.Name], Comparator.Between, operand, operand) { IsKey = attribute.IsPrimaryKey }
-            : new SearchCondition.Comparison([field.Name], comparator, operand) { IsKey = attribute.IsPrimaryKey };
+            ? new SearchCondition.Comparison([field.Name], Comparator.Between, operand, operand) { IsKey = attribute.IsPrimaryKey, IsWhole = true }
+            : new SearchCondition.Comparison([field.Name], comparator, operand) { IsKey = attribute.IsPrimaryKey, IsWhole = true };
     }
 
     private SearchCondition? Of(Expression condition) => condition is not Call call ? null : (call.Name, call.Arguments) switch
@@ -40,9 +50,10 @@ internal sealed class SearchConditions(TableDefinition table, Formulas formulas)
         ("IN", [Field field, .. var items]) when items.Length <= (field.Name == table.PrimaryKey ? MaxKeys : MaxBranches) =>
             Any(Array.ConvertAll(items, item => Compare(field, "=", item))),
         ("BETWEEN", [Field field, var low, var high]) => All([new Call(call.At, ">=", [field, low]), new Call(call.At, "<=", [field, high])]),
+        ("LIKE", [Field field, var pattern, .. var escape]) => Loose(Beginning(field, pattern, escape)),
         // Numbers and dates lie in the range, and any text may spell a time.
         (_, [Call { Name: DateFunctions.AsTimeName, Arguments: [Field field] }, .. var others]) when call.IsComparison =>
-            Any([Of(call with { Arguments = [field with { Type = null }, .. others] }), Compare(table, field, Comparator.GreaterThanEqual, "")]),
+            Loose(Any([Of(call with { Arguments = [field with { Type = null }, .. others] }), Compare(table, field, Comparator.GreaterThanEqual, "")])),
         ("=" or "<" or "<=" or ">" or ">=", [var value, Call { Name: DateFunctions.AsTimeName, Arguments: [Field] } time]) =>
             Of(new Call(call.At, call.Name[0] == '<' ? call.Name.Replace('<', '>') : call.Name.Replace('>', '<'), [time, value])),
         ("=" or "<" or "<=" or ">" or ">=", [Field field, var value]) => Compare(field, call.Name, value),
@@ -50,6 +61,21 @@ internal sealed class SearchConditions(TableDefinition table, Formulas formulas)
         (">" or ">=", [var value, Field field]) => Compare(field, call.Name.Replace('>', '<'), value),
         _ => null,
     };
+
+    private SearchCondition? Loose(SearchCondition? condition)
+    {
+        _isLoose = true;
+        return condition;
+    }
+
+    /// <summary>The part of a pattern before its first wildcard or escape.</summary>
+    private SearchCondition.Beginning? Beginning(Field field, Expression pattern, Expression[] escape)
+    {
+        if (table.Find(field.Name) is not ({ Indexed: true } or { IsPrimaryKey: true }) || !Formulas.IsConstant(pattern)) return null;
+        if (escape is not ([] or [Literal { Value: string }]) || formulas.Constant(pattern, pattern) is not string text) return null;
+        var end = text.AsSpan().IndexOfAny(escape is [Literal { Value: string sign }] ? "%_" + sign : "%_");
+        return end == 0 || text.Length == 0 ? null : new SearchCondition.Beginning(field.Name, end < 0 ? text : text[..end]);
+    }
 
     private static SearchCondition? Any(SearchCondition?[] branches) => branches is [var only] ? only
         : branches.Length == 0 || Array.IndexOf(branches, null) >= 0 ? null : new SearchCondition.Or([.. branches.OfType<SearchCondition>()]);
@@ -60,6 +86,10 @@ internal sealed class SearchConditions(TableDefinition table, Formulas formulas)
         {
             "<" => Comparator.LessThan, "<=" => Comparator.LessThanEqual, ">" => Comparator.GreaterThan, ">=" => Comparator.GreaterThanEqual, _ => Comparator.Equals,
         };
-        return Formulas.IsConstant(value) ? Compare(table, field, comparator, formulas.Constant(value, field)) : null;
+        if (!Formulas.IsConstant(value)) return null;
+        var constant = formulas.Constant(value, field);
+        // A search takes such a number for its shortest digits, and SQL for its exact value.
+        _isLoose |= constant is double number && Math.Abs(number) >= Json.JsonNumber.FirstInexact;
+        return Compare(table, field, comparator, constant);
     }
 }

@@ -10,21 +10,27 @@ internal sealed class SelectPlanner(BoundSelect select, SqlRun run)
     private readonly ColumnBinder _binder = select.Binder;
     private readonly Formulas _ofRows = new(run);
     private readonly List<AggregatePlan> _aggregates = [];
+    private readonly List<Call> _aggregateCalls = [];
 
     public SelectPlan Plan()
     {
         var joins = select.ReadsTables ? new JoinPlanner(_binder.Tables, select.Where, _ofRows) : null;
         var joined = joins is { Alone.Length: > 1 } ? new JoinedSelect(select, joins) : null;
         var (tables, order) = (joined?.Tables ?? joins?.Alone ?? [], joined?.Order ?? [.. select.Order]);
-        var keySlots = tables.Length == 1 ? OrderOfOne(tables, order) : joined?.KeySlots ?? [];
+        var isLocal = tables is [var only] && TableReads.IsLocal(only);
+        var isFiltered = joins?.Filter is not null || select.AfterJoins is not null;
+        var offset = isLocal ? ReadLocal(ref tables[0], order, isFiltered) : select.Offset;
+        var keySlots = tables.Length == 1 && !isLocal ? OrderOfOne(tables, order) : joined?.KeySlots ?? [];
 
         var ofGroups = new Formulas(run, AddAggregate);
         var values = RowFormula.Of(select.Items.Select(item => item.Value).Concat(order.Select(term => term.Value)), ofGroups);
         var kept = select.Having is null ? null : RowFormula.Of(select.Having, ofGroups);
         var afterGroups = select.AfterGroups?.Invoke(ofGroups);
+        if (tables is [{ Table.Rows: null }] && select is { IsGrouped: true, Keys: [] } && !isFiltered)
+            tables[0] = TableReads.ForAggregates(tables[0], _aggregateCalls, _binder.Width, run);
         var groups = select.IsGrouped ? new GroupPlan(RowFormula.Of(select.Keys, _ofRows), [.. _aggregates], kept) { AnyOrder = select.TakesAnyOrder } : null;
         return new SelectPlan(
-            tables, joins?.Filter, groups, select.Names, values, select.Distinct, [.. order.Select(term => term.Direction)], select.Offset, select.Limit, _binder.Width)
+            tables, joins?.Filter, groups, select.Names, values, select.Distinct, [.. order.Select(term => term.Direction)], offset, select.Limit, _binder.Width)
         { KeySlots = keySlots, IsSortedByFirst = joined?.IsSortedByFirst ?? false, AfterJoins = select.AfterJoins, AfterGroups = afterGroups };
     }
 
@@ -37,8 +43,21 @@ internal sealed class SelectPlanner(BoundSelect select, SqlRun run)
         { AfterJoins = select.AfterJoins };
     }
 
+    /// <summary>Lets the search give the order, which it then takes from the list, or else that of the keys.</summary>
+    /// <returns>The offset that is left to a later step.</returns>
+    private long ReadLocal(ref TablePlan table, List<OrderTerm> order, bool isFiltered)
+    {
+        var isPlain = select is { IsGrouped: false, Distinct: false, HasWindows: false };
+        var sorted = isPlain ? TableReads.InOrder(table, order, select.Offset + select.Limit, run) : null;
+        table = table with { Query = sorted ?? TableReads.ByKey(table) };
+        if (sorted is null) return select.Offset;
+        order.Clear();
+        return isFiltered || select.AfterGroups is not null ? select.Offset : TableReads.Page(ref table, select.Offset, select.Limit);
+    }
+
     private int AddAggregate(Call call)
     {
+        _aggregateCalls.Add(call);
         _aggregates.Add(new AggregatePlan(_binder.SlotOfAggregate(_aggregates.Count), RowFormula.Of(call.Arguments[0], _ofRows), Aggregates.Of(call, run)));
         return _aggregates[^1].Slot;
     }

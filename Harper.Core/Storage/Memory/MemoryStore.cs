@@ -71,6 +71,14 @@ public sealed class MemoryStore : IOrderedStore
 
     public long ApproximateBytes(Family family) => _state.Sizes[(int)family];
 
+    long IOrderedStore.ApproximateBytes(Family family, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to)
+    {
+        const int entryBytes = 16;
+        var entries = _state[family];
+        var (first, end) = (entries.IndexOf(new MemoryEntry(from.ToArray(), [])), entries.IndexOf(new MemoryEntry(to.ToArray(), [])));
+        return Math.Max(0, (end < 0 ? ~end : end) - (first < 0 ? ~first : first)) * (long)entryBytes;
+    }
+
     /// <summary>Keeps the content, so that the next engine can open the same instance like a folder on a disk.</summary>
     public void Dispose()
     {

@@ -1,0 +1,90 @@
+using Harper.Core.Commit;
+using Harper.Core.Records;
+using Harper.Core.Schema;
+using Harper.Core.Storage;
+using Harper.Core.Storage.Layout;
+
+namespace Harper.Core.Reading;
+
+/// <summary>The surveys of a table's attributes. There are none until a search would gain from one, so writes pay nothing until then.</summary>
+internal sealed class TableSurveys
+{
+    public const int MaxSurveys = 32;
+
+    private readonly Lock _lock = new();
+    private AttributeSurvey[] _all = [];
+    private AttributeSurvey[] _told = [];
+    private ByteBuilder? _scratch;
+    private long _commit = -1;
+
+    /// <summary>Called by the committer for each row, before the batch is written.</summary>
+    public void Note(PendingRow row, long commit)
+    {
+        if (commit != _commit)
+        {
+            lock (_lock) (_commit, _told) = (commit, _all);
+        }
+
+        foreach (var survey in _told)
+        {
+            survey.HasChanged = true;
+            survey.Note(row.Key.Span, row.Stored, _scratch ??= new ByteBuilder(64));
+            survey.Note(row.Key.Span, row.Current, _scratch);
+        }
+    }
+
+    /// <summary>Null: no complete survey covers the snapshot.</summary>
+    public AttributeSurvey? Known(AttributeDefinition attribute, long commits) =>
+        Find(attribute) is { IsComplete: true } survey && survey.Since <= commits ? survey : null;
+
+    /// <summary>Drops a survey, because what it holds against its attribute may be true no longer.</summary>
+    public void Forget(AttributeSurvey survey)
+    {
+        lock (_lock) _all = [.. _all.Where(other => other != survey)];
+    }
+
+    /// <summary>Goes on with the surveys of some attributes for at most so many rows each. It yields after each row, so that its caller can pause.</summary>
+    public IEnumerable<bool> Advance(TableStore store, IEnumerable<AttributeDefinition> attributes, long rows)
+    {
+        var (stretch, scratch, stored) = (store.AllRows, new ByteBuilder(64), new ByteBuilder(256));
+        foreach (var attribute in attributes)
+        {
+            if (Begin(attribute, store.Table) is not { IsComplete: false } survey || survey.Since > store.Commits || !survey.TryTake()) continue;
+            var isComplete = false;
+            try
+            {
+                using var cursor = store.Snapshot.Cursor(Family.Rows);
+                var walk = new EntryWalk(cursor, stretch with { From = survey.Reached ?? stretch.From });
+                for (var read = 1L; read <= rows && !(isComplete = !walk.MoveNext()); read++)
+                {
+                    survey.Note(walk.Key, RowCodec.Read(stored.Clear().Bytes(cursor.Value).WrittenMemory, store.Names), scratch);
+                    if (read % 1024 == 0 || read == rows) survey.Reached = cursor.Key.ToArray();
+                    yield return true;
+                }
+            }
+            finally
+            {
+                survey.GiveBack(isComplete);
+            }
+        }
+    }
+
+    private AttributeSurvey? Find(AttributeDefinition attribute)
+    {
+        foreach (var survey in Volatile.Read(ref _all))
+            if (survey.Attribute.Id == attribute.Id) return survey;
+        return null;
+    }
+
+    private AttributeSurvey? Begin(AttributeDefinition attribute, TableDefinition table)
+    {
+        lock (_lock)
+        {
+            if (Find(attribute) is { } begun) return begun;
+            if (_all.Length >= MaxSurveys) _all = [.. _all.Where(survey => table.Find(survey.Attribute.Name)?.Id == survey.Attribute.Id)];
+            if (_all.Length >= MaxSurveys) return null;
+            _all = [.. _all, new AttributeSurvey(attribute) { Since = _commit }];
+            return _all[^1];
+        }
+    }
+}

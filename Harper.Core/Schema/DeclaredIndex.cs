@@ -1,0 +1,17 @@
+using System.Collections.Immutable;
+
+namespace Harper.Core.Schema;
+
+/// <summary>An index over several attributes, or over a computed one, whose entries this node has.</summary>
+/// <param name="Id">Taken from the ids of the table's attributes, and like them part of the entries' keys.</param>
+/// <param name="Recipe">All that the entries depend on besides the records. The index is built anew when it changes.</param>
+/// <param name="IsOwn">An operation asked for it, so it stays when no schema file does.</param>
+internal sealed record DeclaredIndex(int Id, ImmutableArray<string> Attributes, string Recipe, bool IsOwn)
+{
+    public const int MaxAttributes = 8, MaxOfTable = 32;
+
+    /// <summary>Stands in an entry for a missing value, before all others.</summary>
+    public const byte Missing = 0x01;
+
+    public string Name => string.Join('+', Attributes);
+}

@@ -1,0 +1,58 @@
+using Harper.Core.Reading;
+
+namespace Harper.Core.Search;
+
+/// <summary>
+/// Estimates how many entries stretches have. It counts the first entries, which is exact for small stretches whatever was written or deleted lately, and asks
+/// the store about the bytes of larger ones.
+/// </summary>
+internal sealed class StretchSizes(TableStore store) : IDisposable
+{
+    public const int FirstProbe = 16, LongestProbe = 4096;
+
+    private readonly StoreCursors _cursors = new(store);
+    private readonly Dictionary<Stretch, (double Size, int Probed)> _sizes = new(SameEntries.Instance);
+
+    /// <summary>How many entries of a stretch are counted before the store is asked.</summary>
+    public int Probe { get; set; } = FirstProbe;
+
+    /// <summary>Some size is a guess, which a longer probe might correct.</summary>
+    public bool HasGuessed { get; private set; }
+
+    public double Of(KeySource source)
+    {
+        double size = source.Keys.Length;
+        foreach (var stretch in source.Stretches) size += Of(stretch, Math.Max(FirstProbe, Probe / source.Stretches.Length));
+        return size;
+    }
+
+    public double Of(Stretch stretch) => Of(stretch, Probe);
+
+    public bool IsEmpty(Stretch stretch) => !new EntryWalk(_cursors.Of(stretch), stretch).MoveNext();
+
+    public void Dispose() => _cursors.Dispose();
+
+    private double Of(Stretch stretch, int probe)
+    {
+        var isKnown = _sizes.TryGetValue(stretch, out var known);
+        if (isKnown && known.Probed >= probe) return known.Size;
+        var (walk, counted) = (new EntryWalk(_cursors.Of(stretch), stretch), 0);
+        while (counted <= probe && walk.MoveNext()) counted++;
+        HasGuessed |= counted > probe;
+        return (_sizes[stretch] = counted <= probe ? (counted, int.MaxValue) : (Math.Max(counted, isKnown ? known.Size : store.Guess(stretch)), probe)).Item1;
+    }
+
+    private sealed class SameEntries : IEqualityComparer<Stretch>
+    {
+        public static readonly SameEntries Instance = new();
+
+        public bool Equals(Stretch? x, Stretch? y) => x!.Family == y!.Family && x.From.AsSpan().SequenceEqual(y.From) && x.To.AsSpan().SequenceEqual(y.To);
+
+        public int GetHashCode(Stretch obj)
+        {
+            var hash = new HashCode();
+            hash.AddBytes(obj.From);
+            return hash.ToHashCode();
+        }
+    }
+}

@@ -1,0 +1,40 @@
+using Harper.Core.Search;
+using Harper.Core.Sql.Running;
+
+namespace Harper.Core.Sql.Planning;
+
+/// <summary>The first row of each of several readings of one table. Among them are the least and the greatest values that its aggregates ask for.</summary>
+internal sealed class FirstRows(List<TablePlan> readings, int width, SqlRun run) : RowSource
+{
+    public override SourceColumn[] Columns { get; } = [.. readings[0].Table.Slots.Keys.Select(name => new SourceColumn(name))];
+
+    public override long Estimate => readings.Count;
+
+    public override IEnumerable<object?[]> Steps => readings.Select(object?[] (reading) =>
+    {
+        var (source, definition) = reading.Table;
+        return ["read", $"{source.Database}.{source.Table}", $"{PlanText.Of(CostPlanner.Plan(run.Host.Scope.View(source.Database), definition, reading.Query))}, one row"];
+    });
+
+    public override async IAsyncEnumerable<object?[]> ReadAsync()
+    {
+        string[] names = [.. Columns.Select(column => column.Name)];
+        Formula[] values = [.. names.Select(name => Formulas.Slot(readings[0].Table.Slots[name]))];
+        foreach (var reading in readings)
+        {
+            await foreach (var row in SelectRows.Of(new SelectPlan([reading], null, null, names, values, false, [], 0, 1, width), run).ConfigureAwait(false))
+                yield return row;
+        }
+    }
+
+    /// <summary>The rows have their own keys, which the numbers of rows must not replace.</summary>
+    public override async IAsyncEnumerable<object?[]> ReadAsync(TablePlan plan, int width, SqlRun run)
+    {
+        await foreach (var values in ReadAsync().ConfigureAwait(false))
+        {
+            var row = new object?[width];
+            for (var column = 0; column < Columns.Length; column++) row[plan.Table.Slots[Columns[column].Name]] = values[column];
+            yield return row;
+        }
+    }
+}
