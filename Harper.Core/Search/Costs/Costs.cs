@@ -5,6 +5,14 @@ internal static class Costs
 {
     public const double Seek = 4, Entry = 0.15, Cover = 0.2, Gather = 0.15, Row = 0.4, Fetch = 3, Sort = 0.7, Compare = 0.15;
 
+    /// <summary>Testing one record. A few comparisons are in the cost of reading it, but a long choice is not.</summary>
+    public static double Testing(SearchCondition? filter) => filter switch
+    {
+        SearchCondition.And all => all.Parts.Sum(Testing),
+        SearchCondition.Or { Parts.Length: > 4 } any => any.Parts.Length * 0.05,
+        _ => 0,
+    };
+
     /// <summary>Fetching one of so many records in the order of their keys. The nearer they lie, the more it is like a scan.</summary>
     public static double FetchInOrder(double records, double rows) => Math.Min(Fetch, Row + (0.2 * rows / Math.Max(records, 1)));
 

@@ -37,7 +37,7 @@ internal sealed partial class PlanChoices
     private void AddEntries(AccessPath.Entries path, SearchCondition? filter, double entries, bool descending, bool turnsTies, bool isInOrder = true)
     {
         var plan = PlanOf(path, filter, descending) with { TurnsTies = turnsTies };
-        var each = EachOf(path, entries);
+        var each = EachOf(path, entries) + Costs.Testing(filter);
         Add(isInOrder ? plan : Sorted(plan), Costs.Seek * path.Parts.Length, entries * (Costs.Entry + each), Walking(entries, each, filter is not null));
     }
 
@@ -141,7 +141,7 @@ internal sealed partial class PlanChoices
             Order = new WantedOrder(attribute, terms, _keysDescend) { SortsTies = sortsTies },
             TurnsTies = turnsTies && !sortsTies,
         };
-        var reading = size * (Costs.Entry + Costs.Fetch + (sortsTies ? Costs.Sort : turnsTies ? Costs.Seek : 0));
+        var reading = size * (Costs.Entry + Costs.Fetch + Costs.Testing(placed) + (sortsTies ? Costs.Sort : turnsTies ? Costs.Seek : 0));
 
         // A value may be shared by many records, all of which are read before the first is given.
         var ties = sortsTies ? Math.Min(reading, LongestRun(stretch, order.Descending) * Costs.Fetch) : 0;
@@ -150,7 +150,7 @@ internal sealed partial class PlanChoices
         if (sortsTies) return;
         WithEntries(attribute, [stretch], bound, (path, filter, _) =>
         {
-            var each = EachOf(path, size);
+            var each = EachOf(path, size) + Costs.Testing(filter);
             var plan = PlanOf(path, filter, order.Descending) with { TurnsTies = turnsTies };
             AddParts(plan, Survey(attribute), 0, size * (Costs.Entry + each), Walking(size, each, filter is not null));
         });

@@ -67,7 +67,9 @@ internal sealed partial class PlanChoices
     }
 
     /// <summary>Adds a path whose records come in the order of their keys.</summary>
-    private void AddByKey(AccessPath path, double start, double reading) => Add(Sorted(PlanOf(path, _query.Condition, _keysDescend)), start, reading);
+    /// <param name="each">What reading one of its records costs.</param>
+    private void AddByKey(AccessPath path, double start, double records, double each) =>
+        Add(Sorted(PlanOf(path, _query.Condition, _keysDescend)), start, records * (each + Costs.Testing(_query.Condition)));
 
     private SearchPlan Sorted(SearchPlan plan) => _terms is [] ? plan : plan with { Descending = false, TurnsTies = false, SortInMemory = _terms!.Value };
 
@@ -103,7 +105,7 @@ internal sealed partial class PlanChoices
     private void AddTable()
     {
         if (_rule.Path is not AccessPath.KeyScan { Range: { From: null, To: null } } || (_terms is [] && !_rule.SortInMemory.IsEmpty))
-            AddByKey(new AccessPath.KeyScan(ValueRanges.All), Costs.Seek, _rows * Costs.Row);
+            AddByKey(new AccessPath.KeyScan(ValueRanges.All), Costs.Seek, _rows, Costs.Row);
         if (_query.Condition is not null || _terms is not [] || (_query.Offset == 0 && !_query.IsCounted)) return;
         var plan = PlanOf(new AccessPath.Entries(_store, [_store.AllRows]) { IsWhole = true }, null, _keysDescend);
         Add(plan, Costs.Seek, 0, _query.IsCounted ? 0 : Walking(_rows, Costs.Row, isFiltered: false));
@@ -116,11 +118,11 @@ internal sealed partial class PlanChoices
         {
             var size = _sizes.Of(source);
             if (source is { Stretches: [{ Values: 0 }], Conditions: [SearchCondition.Comparison keys] })
-                AddByKey(new AccessPath.KeyScan(ValueRanges.Of(keys)!.Value), Costs.Seek, size * Costs.Row);
+                AddByKey(new AccessPath.KeyScan(ValueRanges.Of(keys)!.Value), Costs.Seek, size, Costs.Row);
             else if (source is { Stretches: [{ IsPoint: true, Values: > 0 }], Keys: [] })
-                AddByKey(new AccessPath.Entries(_store, source.Stretches), Costs.Seek, size * (Costs.Entry + Costs.FetchInOrder(size, _rows)));
+                AddByKey(new AccessPath.Entries(_store, source.Stretches), Costs.Seek, size, Costs.Entry + Costs.FetchInOrder(size, _rows));
             else
-                AddByKey(new AccessPath.Gathered(_store, [source]), Gathering(source), size * Costs.FetchInOrder(size, _rows));
+                AddByKey(new AccessPath.Gathered(_store, [source]), Gathering(source), size, Costs.FetchInOrder(size, _rows));
             if (source.Attribute is not null) AddAlone(source, size);
         }
 
@@ -147,7 +149,7 @@ internal sealed partial class PlanChoices
             (start, left) = (start + Gathering(source), left * share);
         }
 
-        if (taken.Count > 1) AddByKey(new AccessPath.Gathered(_store, [.. taken]), start, left * Costs.FetchInOrder(left, _rows));
+        if (taken.Count > 1) AddByKey(new AccessPath.Gathered(_store, [.. taken]), start, left, Costs.FetchInOrder(left, _rows));
     }
 
     private double Gathering(KeySource source) => (source.Stretches.Length * Costs.Seek) + (_sizes.Of(source) * (Costs.Entry + Costs.Gather));
