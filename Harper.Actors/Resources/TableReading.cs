@@ -46,6 +46,8 @@ internal static class TableReading
     {
         var search = Below(request.Target.Id, access, new QueryBinding(access.DatabaseName, access.Definition, request.Data).Bind(query));
         var writer = new SelectionWriter(query.Select, access.DatabaseName, access.Definition, access.Readable, request.Data);
+        search = search with { Needs = StoredNames(query.Select, access) };
+        if (search.Explain) return ResourceAnswer.Streamed(new ExplainedRead(request.Data, access, search).WriteAsync);
         return ResourceAnswer.Streamed(async (json, stopped) =>
         {
             using var records = request.Data.Search(access, search, writer, stopped);
@@ -59,6 +61,11 @@ internal static class TableReading
             json.WriteEndArray();
         }) with { Columns = ColumnsOf(query.Select) };
     }
+
+    /// <summary>The selected attributes, if all of them are stored ones; null: whole records are needed.</summary>
+    private static string[]? StoredNames(Selection? select, TableAccess access) =>
+        select is not null && select.Attributes.All(selected => access.Definition.Find(selected.Name) is not null && !IsDerived(access, selected.Name))
+            ? [.. select.Attributes.Select(selected => selected.Name)] : null;
 
     private static bool SaysSomething(ReadOnlySpan<byte> body) =>
         body.Trim(" \t\r\n"u8) is { IsEmpty: false } text && !text.SequenceEqual("{}"u8) && !text.SequenceEqual("null"u8);

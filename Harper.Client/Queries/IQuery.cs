@@ -23,6 +23,9 @@ public interface IQuery<T> : IAsyncEnumerable<T> where T : class
 
     IQuery<T> Take(int count);
 
+    /// <summary>Runs the search, and tells in place of its records how the node found them.</summary>
+    Task<QueryReport> ExplainAsync(CancellationToken cancellation = default) => throw new NotSupportedException("Only a search of a node can be explained");
+
     /// <summary>The same records, for operators that are to run in the program.</summary>
     IAsyncEnumerable<T> AsAsyncEnumerable() => this;
 

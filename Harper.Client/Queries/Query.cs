@@ -1,4 +1,5 @@
 using System.Linq.Expressions;
+using System.Text.Json;
 
 namespace Harper.Client;
 
@@ -42,6 +43,13 @@ public class Query<T> : IQuery<T> where T : class
     public IAsyncEnumerable<Change<T>> SubscribeAsync(string? after = null, CancellationToken cancellation = default) => _search.IsPaged || _search.Order.Count > 0
         ? throw new NotSupportedException("Changes come in the order in which they happen: subscribe without OrderBy, Skip and Take")
         : Subscription<T>.ReadAsync(Binding, _search.ToOperation(Binding), after, cancellation);
+
+    async Task<QueryReport> IQuery<T>.ExplainAsync(CancellationToken cancellation)
+    {
+        if (_search.Limit <= 0 || _search.Condition == Condition.Never) throw new NotSupportedException("This search can find nothing, so no node is asked");
+        var report = await Binding.ReadAsync<JsonElement>((_search with { Explain = true }).ToOperation(Binding), cancellation).FirstAsync(cancellation).ConfigureAwait(false);
+        return report.TryGetProperty("records_read", out _) ? new QueryReport(report) : throw new NotSupportedException("This node is too old to explain a search");
+    }
 
     private Query<T> With(Search search) => new(Binding, search);
 

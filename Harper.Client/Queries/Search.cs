@@ -7,6 +7,8 @@ internal sealed record Search(Condition Condition, IReadOnlyList<(AttributePath 
 {
     public static readonly Search Everything = new(Condition.Always, []);
 
+    public bool Explain { get; init; }
+
     public bool IsPaged => Offset > 0 || Limit is not null;
 
     public ReadOnlyMemory<byte> ToOperation(TableBinding table) => RecordJson.Object(json =>
@@ -19,6 +21,7 @@ internal sealed record Search(Condition Condition, IReadOnlyList<(AttributePath 
             json.WriteBoolean("descending", Order[index].Descending);
         }
         foreach (var _ in Order) json.WriteEndObject();
+        if (Explain) json.WriteBoolean("explain", true);
         if (Offset > 0) json.WriteNumber("offset", Offset);
         if (Limit is { } limit) json.WriteNumber("limit", limit);
     });

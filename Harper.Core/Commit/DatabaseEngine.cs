@@ -61,7 +61,9 @@ public sealed class DatabaseEngine : IDatabaseEngine
     {
         var state = new DatabaseState(name, self, store, settings, newGuid);
         DatabaseLoading.Load(state);
-        return new DatabaseEngine(state);
+        var engine = new DatabaseEngine(state);
+        if (DeclaredIndexing.IsBehind(state)) engine.Commit([], now);
+        return engine;
     }
 
     public CommitOutcome Commit(IReadOnlyList<CommitRequest> group, double now)
@@ -143,6 +145,7 @@ public sealed class DatabaseEngine : IDatabaseEngine
             Unlogged = _state.Unlogged,
         };
         DatabaseLoading.Load(state);
+        DeclaredIndexing.IsBehind(state);
         lock (_changing)
         {
             _state = state;

@@ -88,6 +88,7 @@ internal static class DatabaseLoading
                 break;
             case MetaKind.LogBytes:
                 state.LogBytes = parser.Number();
+                state.IndexMark = parser.Left > 0 ? parser.Guid() : null;
                 break;
             default:
                 state.Positions = PositionsStore.Read(state.Positions, kind, first, value, state.Origins);

@@ -59,6 +59,17 @@ internal sealed class DatabaseState(DatabaseName name, NodeName self, IOrderedSt
 
     public long LogBytes { get; set; }
 
+    /// <summary>The stored mark of <see cref="DeclaredIndexing"/>; null: there is none.</summary>
+    public Guid? IndexMark { get; set; }
+
+    public bool HasDeclaredIndexes { get; set; }
+
+    /// <summary>Another version has written since the declared indexes were last kept.</summary>
+    public bool HasStaleIndexes { get; set; }
+
+    /// <summary>The next commit compares the declared indexes of all tables with their definitions.</summary>
+    public bool HasUncheckedIndexes { get; set; }
+
     public QuarantineFigures Quarantine { get; set; } = new(0, 0, double.PositiveInfinity);
 
     /// <summary>How many stored positions could not be read when the database was opened. The data that they described is fetched again.</summary>

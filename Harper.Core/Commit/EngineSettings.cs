@@ -13,6 +13,9 @@ public sealed record EngineSettings
     /// </summary>
     public long MaxWorkingBytes { get; init; } = long.MaxValue;
 
+    /// <summary>Null: computed attributes get no indexes.</summary>
+    internal Search.IComputedValues? Computed { get; init; }
+
     public int MaxRecordsPerTransaction { get; init; } = 100_000;
 
     public long MaxTransactionBytes { get; init; } = 64L << 20;

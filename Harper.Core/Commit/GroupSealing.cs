@@ -24,6 +24,7 @@ internal sealed class GroupSealing
     private readonly List<PendingRow> _rows = [];
     private readonly List<TableState> _moved = [];
     private readonly List<(byte[] Key, byte[] Stored)> _uncopied = [];
+    private DeclaredEntries? _declared;
     private long _logBytes = -1;
 
     /// <summary>Tables whose number of rows the last group changed.</summary>
@@ -38,6 +39,7 @@ internal sealed class GroupSealing
         _moved.Clear();
         foreach (var (key, stored) in _uncopied) DefinitionCopies.Put(group.Batch, key, stored);
         _uncopied.Clear();
+        DeclaredIndexing.Follow(group);
         WriteRows(group);
         foreach (var table in group.ChangedTables)
             if (table.IsDropped) group.State.Blobs.DropTable(table.Id);
@@ -98,6 +100,8 @@ internal sealed class GroupSealing
             row.Table.Touches(row.Key);
             row.Table.Surveys.Note(row, group.State.Commits + 1);
             _index.Add(row);
+            foreach (var declared in row.Table.Definition.Indexes)
+                (_declared ??= new(group.State.Settings.Computed)).Add(row.Table.Definition, declared, row.Key, row.Stored, row.Current, _index);
             if (_index.Bytes > IndexBytes) _index.WriteTo(group.Batch);
         }
 
@@ -147,10 +151,12 @@ internal sealed class GroupSealing
             MetaKeys.Put(group.Batch, _key.Written, _value);
         }
 
-        if (_logBytes == group.State.LogBytes) return;
-        _logBytes = group.State.LogBytes;
+        var mark = DeclaredIndexing.MarkOf(group.State, group.Positions.Incarnation);
+        if (_logBytes == group.State.LogBytes && mark == group.State.IndexMark) return;
+        (_logBytes, group.State.IndexMark) = (group.State.LogBytes, mark);
         MetaKeys.Write(_key.Clear(), MetaKind.LogBytes);
-        MetaKeys.Put(group.Batch, _key.Written, _value.Clear().Number(Math.Max(0, group.State.LogBytes)));
+        _value.Clear().Number(Math.Max(0, group.State.LogBytes));
+        MetaKeys.Put(group.Batch, _key.Written, mark is { } kept ? _value.Guid(kept) : _value);
     }
 
     /// <summary>Writes the names and shapes that got an id while the group was encoded, in the same batch as the data that uses them.</summary>

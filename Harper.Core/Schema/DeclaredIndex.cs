@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 namespace Harper.Core.Schema;
 
 /// <summary>An index over several attributes, or over a computed one, whose entries this node has.</summary>
-/// <param name="Id">Taken from the ids of the table's attributes, and like them part of the entries' keys.</param>
+/// <param name="Id">Part of the keys of its entries; 0: it is yet to be built.</param>
 /// <param name="Recipe">All that the entries depend on besides the records. The index is built anew when it changes.</param>
 /// <param name="IsOwn">An operation asked for it, so it stays when no schema file does.</param>
 internal sealed record DeclaredIndex(int Id, ImmutableArray<string> Attributes, string Recipe, bool IsOwn)
@@ -12,6 +12,11 @@ internal sealed record DeclaredIndex(int Id, ImmutableArray<string> Attributes, 
 
     /// <summary>Stands in an entry for a missing value, before all others.</summary>
     public const byte Missing = 0x01;
+
+    /// <summary>The entries lie under the id of their table with this bit, where earlier versions neither look nor write.</summary>
+    private const int Apart = 0x4000_0000;
+
+    public static int SpaceOf(int table) => table | Apart;
 
     public string Name => string.Join('+', Attributes);
 }

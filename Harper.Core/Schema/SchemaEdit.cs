@@ -69,6 +69,9 @@ public abstract record SchemaEdit
     /// <summary>Builds the index of an attribute, unless it has one.</summary>
     internal sealed record AddIndex(TableName Table, string Attribute) : SchemaEdit;
 
+    /// <summary>Asks for an index over several attributes or over a computed one, or takes that wish back.</summary>
+    internal sealed record WantIndex(TableName Table, ImmutableArray<string> Attributes, bool IsWanted) : SchemaEdit;
+
     public sealed record DropAttribute(TableName Table, string Attribute) : SchemaEdit;
 
     /// <summary>Makes the table a spread one.</summary>

@@ -39,6 +39,8 @@ public sealed record SearchArguments(SearchKind Kind, DatabaseName Database, Tab
     internal bool IsNearestOfAll => Order is { IsDefault: false } and [{ Near: not null }, ..]
         && (Value.ValueKind == JsonValueKind.Undefined || (Value.ValueKind == JsonValueKind.Array && Value.GetArrayLength() == 0 && Operator is null));
 
+    internal bool Explain { get; init; }
+
     /// <summary>The status with which the original answers an error in this search. Where the original gave its error no status, that is 500.</summary>
     public int ErrorStatus => Kind == SearchKind.ByConditions ? 400 : 500;
 
@@ -101,6 +103,7 @@ public sealed record SearchArguments(SearchKind Kind, DatabaseName Database, Tab
             Sort = order.IsEmpty ? [] : [.. order.Select(term => new SortTerm(term.Path, term.Descending))],
             Order = order,
             Reverse = (check.Flag("reverse") ?? false) || (check.Flag("desc") ?? false),
+            Explain = check.Flag("explain") ?? false,
             Limit = check.Count("limit", 1),
             Offset = check.Count("offset", 0) ?? 0,
         };

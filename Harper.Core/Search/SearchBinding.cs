@@ -35,6 +35,7 @@ public static class SearchBinding
             Limit = arguments.Limit,
             Offset = arguments.Offset,
             Select = Wanted(arguments, table),
+            Explain = arguments.Explain,
             Rules = QueryRules.OfOperations,
         });
     }

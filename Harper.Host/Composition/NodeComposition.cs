@@ -142,6 +142,7 @@ internal sealed class NodeComposition
         MaxRecordsPerTransaction = settings.Commit.MaxTransactionRecords,
         MaxTransactionBytes = settings.Commit.MaxTransactionBytes,
         MaxWorkingBytes = memory.WorkingBytes,
+        Computed = new Schema.ComputedExpressions(),
     };
 
     public static PeerSocketSettings SocketsOf(ReplicationConfig config) => new()

@@ -53,7 +53,7 @@ internal static class GraphQlTable
             EvictionSeconds = GraphQlDirectives.Number(directive, "eviction"),
             ScanIntervalSeconds = GraphQlDirectives.Number(directive, "scanInterval"),
         };
-        return new DeclaredTable(new DatabaseName(database), spec);
+        return new DeclaredTable(new DatabaseName(database), GraphQlIndexes.AddTo(spec, type, problems));
     }
 
     /// <summary>Database and table of a type marked <c>@table</c>.</summary>

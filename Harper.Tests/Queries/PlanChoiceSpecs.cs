@@ -18,7 +18,7 @@ public sealed class PlanChoiceSpecs : IDisposable
     private const int Rows = 120;
 
     private static readonly string Long = new('x', 254);
-    private static readonly string[] Names = ["id", "few", "many", "gaps", "wild", "digits", "plain"];
+    private static readonly string[] Names = ["id", "few", "many", "gaps", "wild", "digits", "plain", "few", "gaps", "sum"];
     private static readonly string[] Comparators = ["equals", "equals", "equals", "ne", "lt", "le", "gt", "ge"];
     private static readonly string[] Wild =
         ["null", "0", "-0.0", "1", "1", "2.5", "true", "''", "'a'", "'Ab'", $"'{Long}a'", $"'{Long}b'", @"'x\u0000'", "[]", "[1,2]", "[2,'a']", "{'k':1}"];
@@ -42,7 +42,7 @@ public sealed class PlanChoiceSpecs : IDisposable
             if (round == 60) Assert.NotEmpty(store.State.Surveys.Advance(store, table.Attributes, long.MaxValue).ToList());
             var read = JsonQueryReader.Read(JsonElement.Parse(text.Replace('\'', '"')));
             var bound = new QueryBinding(DatabaseName.Data, table, session).Bind(read with { Rules = Pick(QueryRules.OfRest, QueryRules.OfOperations) });
-            var shown = Pick(Names);
+            var shown = Pick(Names[..7]);
             var query = _random.Next(5) == 0 ? SearchQuery.Counting(bound.Condition) : bound with { Needs = Pick<string[]?>(null, ["id", shown]) };
             using var sizes = new StretchSizes(store);
             var rule = SearchPlanner.Plan(table, query);
@@ -56,7 +56,8 @@ public sealed class PlanChoiceSpecs : IDisposable
             }
         }
 
-        foreach (var kind in (string[])[" alone", " and ", " or ", ", then ", "sorted in memory"]) Assert.Contains(kinds, one => one.Contains(kind, StringComparison.Ordinal));
+        foreach (var kind in (string[])[" alone", " and ", " or ", ", then ", "sorted in memory", "few+gaps", "index sum"])
+            Assert.Contains(kinds, one => one.Contains(kind, StringComparison.Ordinal));
     }
 
     [Fact]
@@ -146,8 +147,15 @@ public sealed class PlanChoiceSpecs : IDisposable
 
     private async Task FillAsync()
     {
-        const string fields = "id: Int @primaryKey few: String @indexed many: Int @indexed gaps: Int @indexed wild: Any @indexed digits: String @indexed plain: Int";
-        await _node.Sql.DeclareAsync($"type Indexed @table {{ {fields} }} type Plain @table {{ {fields.Replace("@indexed", "", StringComparison.Ordinal)} }}");
+        const string fields = """
+            id: Int @primaryKey few: String @indexed many: Int @indexed gaps: Int @indexed wild: Any @indexed digits: String @indexed plain: Int
+            sum: Int @computed(from: "gaps == null ? undefined : gaps + plain") @indexed
+            """;
+        await _node.Sql.DeclareAsync($$"""
+            type Indexed @table @index(attributes: ["few", "gaps"]) @index(attributes: ["digits", "plain", "many"]) @index(attributes: ["plain", "wild"]) {
+            {{fields}} }
+            type Plain @table { {{fields.Replace("@indexed", "", StringComparison.Ordinal)}} }
+            """);
         await WriteAsync(Enumerable.Range(0, Rows));
     }
 
@@ -161,7 +169,7 @@ public sealed class PlanChoiceSpecs : IDisposable
     private async Task WriteAsync(IEnumerable<int> ids)
     {
         string Member(string name) => ValueOf(name) is var value && value == "null" && _random.Next(2) == 0 ? "" : $",'{name}':{value}";
-        var records = $"[{string.Join(',', ids.Select(id => $"{{'id':{id}{string.Concat(Names.Skip(1).Select(Member))}}}"))}]";
+        var records = $"[{string.Join(',', ids.Select(id => $"{{'id':{id}{string.Concat(Names[1..7].Select(Member))}}}"))}]";
         await _node.FillAsync("Plain", records);
         await _node.FillAsync("Indexed", records);
     }

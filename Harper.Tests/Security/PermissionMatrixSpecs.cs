@@ -34,6 +34,8 @@ public sealed class PermissionMatrixSpecs : IAsyncLifetime
         ["create_attribute"] = """{"database":"dev","table":"dog","attribute":"secret"}""",
         ["create_table"] = """{"database":"dev","table":"dog","primary_key":"id"}""",
         ["drop_table"] = """{"database":"dev","table":"missing"}""",
+        ["create_index"] = """{"database":"dev","table":"dog","attributes":["missing","too"]}""",
+        ["drop_index"] = """{"database":"dev","table":"dog","attributes":["missing","too"]}""",
         ["drop_attribute"] = """{"database":"dev","table":"dog","attribute":"missing"}""",
         ["create_database"] = """{"database":"dev"}""",
         ["drop_database"] = """{"database":"missing"}""",

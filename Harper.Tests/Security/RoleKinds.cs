@@ -7,7 +7,7 @@ internal static class RoleKinds
 
     private static readonly string[] Reads = ["search_by_id", "search_by_value", "search_by_conditions", "sql", "describe_database", "describe_table"];
     private static readonly string[] Writes = ["insert", "update", "upsert", "delete", "transaction", "csv_data_load", "create_attribute"];
-    private static readonly string[] Tables = ["create_table", "drop_table", "drop_attribute"];
+    private static readonly string[] Tables = ["create_table", "drop_table", "drop_attribute", "create_index", "drop_index"];
     private static readonly string[] Databases = ["create_database", "drop_database"];
 
     /// <summary>What every user may, whatever the role.</summary>

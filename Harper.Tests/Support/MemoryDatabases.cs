@@ -52,7 +52,7 @@ internal sealed class MemoryDatabase(DatabaseName name, NodeName self) : IDataba
     public DatabaseName Name { get; } = name;
 
     public IDatabaseEngine Engine { get; } =
-        DatabaseEngine.Open(new MemoryStore(), name, self, EngineSettings.Default, Now, Guid.NewGuid);
+        DatabaseEngine.Open(new MemoryStore(), name, self, EngineSettings.Default with { Computed = new Harper.Host.Schema.ComputedExpressions() }, Now, Guid.NewGuid);
 
     /// <summary>When set, every local commit is answered with this instead: to force what a busy or failing node says.</summary>
     public CommitResult? Refuse { get; set; }

@@ -22,6 +22,10 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
             "create_attribute", AttributeArguments.Parse, arguments => AccessDemand.Of(arguments.Database, arguments.Table, Grants.Insert, [arguments.Attribute]),
             CreateAttributeAsync),
         Entry("drop_attribute", AttributeArguments.Parse, arguments => Within(arguments.Database), DropAttributeAsync) with { Forwardable = true },
+        Entry("create_index", IndexArguments.Parse, arguments => Within(arguments.Database), arguments => EditIndexAsync(arguments, arguments.Creation, "created"))
+            with { Forwardable = true },
+        Entry("drop_index", IndexArguments.Parse, arguments => Within(arguments.Database), arguments => EditIndexAsync(arguments, arguments.Removal, "dropped"))
+            with { Forwardable = true },
         Description("describe_all", fields => fields.Flag("exact_count"), _ => AccessDemand.Nothing, DescribeAll),
         Description("describe_database", DatabaseArguments.Parse, arguments => Described(arguments.Database, null), DescribeDatabase) with { Aliases = ["describe_schema"] },
         Description("describe_table", TableArguments.Parse, arguments => Described(arguments.Database, arguments.Table), DescribeTable),
@@ -100,6 +104,14 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
             throw OperationError.Bad($"cannot drop internal timestamp attribute: {attribute.Name}");
         await EditAsync(database, new SchemaEdit.DropAttribute(arguments.Table, arguments.Attribute)).ConfigureAwait(false);
         return OperationAnswer.Message($"successfully deleted attribute '{arguments.Attribute}'");
+    }
+
+    private async ValueTask<OperationAnswer> EditIndexAsync(IndexArguments arguments, Func<TableDefinition, SchemaEdit> edit, string done)
+    {
+        DatabaseLookup.RefuseSystem(arguments.Database);
+        var database = databases.Require(arguments.Database, 404);
+        await EditAsync(database, edit(database.Require(arguments.Table, 404))).ConfigureAwait(false);
+        return OperationAnswer.Message($"index {arguments.Name} successfully {done}.");
     }
 
     private Action<Utf8JsonWriter> DescribeAll(bool exactCount, RolePermission sight, bool computed) => writer =>

@@ -55,6 +55,7 @@ internal static class TableDescription
         foreach (var attribute in computed ? table.Derived.Items : [])
             if (attribute.Relationship is null && permission.Knows(attribute.Name, false)) WriteComputed(json, attribute);
         json.WriteEndArray();
+        WriteIndexes(json, [.. table.Indexes.Where(index => index.Attributes.All(name => permission.Knows(name, name == table.PrimaryKey)))]);
         json.WriteNumber("db_size", statistics.Bytes);
         if (table.Replicate is { } replicate) json.WriteBoolean("replicate", replicate);
         if (table.ExpirationSeconds is { } expiration) json.WriteString("expiration", expiration.ToString(CultureInfo.InvariantCulture) + "s");
@@ -92,6 +93,21 @@ internal static class TableDescription
         if (attribute.Assigned == AssignedTime.Created && attribute.Name != CreateTableArguments.CreatedTime) json.WriteBoolean("assigned_created_time", true);
         if (attribute.Assigned == AssignedTime.ExpiresAt) json.WriteBoolean("expires_at", true);
         json.WriteEndObject();
+    }
+
+    private static void WriteIndexes(Utf8JsonWriter json, DeclaredIndex[] indexes)
+    {
+        if (indexes.Length == 0) return;
+        json.WriteStartArray("indexes");
+        foreach (var index in indexes)
+        {
+            json.WriteStartObject();
+            json.WriteStartArray("attributes");
+            foreach (var name in index.Attributes) json.WriteStringValue(name);
+            json.WriteEndArray();
+            json.WriteEndObject();
+        }
+        json.WriteEndArray();
     }
 
     private static void WriteComputed(Utf8JsonWriter json, DerivedAttribute attribute)

@@ -46,7 +46,7 @@ public sealed class SearchOperations(DataAccess data) : IOperationFamily
     private PreparedKeyRead? PrepareKeyRead(OperationCall call)
     {
         var arguments = SearchArguments.Parse(call.Fields, SearchKind.ById);
-        if (data.Bind(arguments.Database, arguments.Table) is not { } table) return null;
+        if (arguments.Explain || data.Bind(arguments.Database, arguments.Table) is not { } table) return null;
         arguments = ForRole(arguments, new TableAccess(table.Database, table.Definition, call.Caller.On(arguments.Database, arguments.Table)));
         SearchBinding.CheckAttributes(arguments, table.Definition, []);
         return SearchBinding.WantsDerived(arguments, table.Definition)
@@ -66,12 +66,15 @@ public sealed class SearchOperations(DataAccess data) : IOperationFamily
         string[]? columns = derived is null && (arguments.Wanted is not null || !(table.SchemaDefined || arguments.Database.IsSystem)) ? [] : null;
         if (arguments.Kind == SearchKind.ById)
         {
+            if (arguments.Explain) throw OperationError.Bad("A search by keys has no plan to explain: it reads the record of each key");
             SearchBinding.CheckAttributes(arguments, table, []);
             var keys = RecordKeys.ReadNames(arguments.Ids, table.KeyType, arguments.ErrorStatus);
             return OperationAnswer.Streamed(new KeyRead(session, access, keys, Selection, derived).WriteAsync) with { Columns = columns };
         }
         var query = SearchBinding.Read(arguments, table);
         var search = new QueryBinding(arguments.Database, table, session).Bind(query);
+        if (derived is null && arguments.Wanted is { } wanted) search = search with { Needs = wanted };
+        if (search.Explain) return OperationAnswer.Streamed(new ExplainedRead(session, access, search).WriteAndCloseAsync);
         return OperationAnswer.Streamed(new SearchRead(session, access, search, Selection, derived).WriteAsync) with
         {
             Columns = columns,

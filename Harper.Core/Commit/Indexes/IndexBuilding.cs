@@ -40,7 +40,7 @@ internal static class IndexBuilding
         Flush(store, entries, batch);
     }
 
-    private static void Flush(IOrderedStore store, IndexWriting entries, IStoreBatch batch)
+    public static void Flush(IOrderedStore store, IndexWriting entries, IStoreBatch batch)
     {
         entries.WriteTo(batch);
         store.Write(batch, sync: false);

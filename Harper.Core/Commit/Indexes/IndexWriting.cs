@@ -58,6 +58,14 @@ internal sealed class IndexWriting
         }
     }
 
+    /// <summary>Adds an entry whose key is complete.</summary>
+    public void Add(ReadOnlySpan<byte> entry, bool isDelete)
+    {
+        var from = _keys.Length;
+        _keys.Bytes(entry);
+        _entries.Add(Entry.Of(_keys, from, isDelete));
+    }
+
     public void WriteTo(IStoreBatch batch)
     {
         Sort(CollectionsMarshal.AsSpan(_entries));

@@ -29,6 +29,7 @@ internal static class SchemaResolution
         SchemaEdit.DropTable drop => WithTable(group, drop.Table, table => TableChanges.Drop(group, table)),
         SchemaEdit.CreateAttribute create => CreateAttribute(group, create),
         SchemaEdit.AddIndex index => WithTable(group, index.Table, table => TableRules.AddIndex(group, table, index.Attribute)),
+        SchemaEdit.WantIndex index => WithTable(group, index.Table, table => DeclaredIndexing.Ask(group, table, index.Attributes, index.IsWanted)),
         SchemaEdit.DropAttribute drop => DropAttribute(group, drop),
         SchemaEdit.Spread spread => WithTable(group, spread.Table, table => ResidencyResolution.Spread(group, table, spread.Rule)),
         _ => throw new ArgumentOutOfRangeException(nameof(edit), edit, "no such schema edit"),

@@ -41,7 +41,7 @@ internal static class DeclaredIndexes
 
     private static Matched Match(TableDefinition table, DeclaredIndex index, ImmutableArray<SearchCondition> parts, StretchSizes sizes)
     {
-        var start = StoreKeys.Attribute(table.Id, index.Id);
+        var start = StoreKeys.Attribute(DeclaredIndex.SpaceOf(table.Id), index.Id);
         List<byte[]> prefixes = [start];
         List<SearchCondition> used = [], proven = [];
         var (equal, bounds) = (0, (IndexRange[]?)null);
@@ -52,7 +52,7 @@ internal static class DeclaredIndexes
             if (isProven) proven.Add(part);
             if (!Array.TrueForAll(ranges, IsPoint))
             {
-                bounds = ranges;
+                bounds = ranges is [var range] ? [Narrowed(range, parts.Where(other => !ReferenceEquals(other, part)), index.Attributes[equal])] : ranges;
                 break;
             }
 
@@ -70,6 +70,22 @@ internal static class DeclaredIndexes
         var source = new KeySource([.. used], [.. hasOdd ? stretches.Append(odd) : stretches], []);
         var isOneRun = !hasOdd && source.Stretches.Length == 1;
         return new Matched(index, source, equal, isOneRun ? prefixes[0] : null, bounds is not null, [.. proven]);
+
+        // The bounds of a computed attribute come as conditions of their own.
+        IndexRange Narrowed(IndexRange range, IEnumerable<SearchCondition> others, string name)
+        {
+            foreach (var other in others)
+            {
+                if (TestOf(table, name, other) is not { Operand.Class: not ValueClass.Other } test || KeySources.RangesOf(test) is not [var next]) continue;
+                if (next.From is { } from && (range.From is not { } low || from.Span.SequenceCompareTo(low.Span) > 0))
+                    range = range with { From = from, FromInclusive = next.FromInclusive };
+                if (next.To is { } to && (range.To is not { } high || to.Span.SequenceCompareTo(high.Span) < 0))
+                    range = range with { To = to, ToInclusive = next.ToInclusive };
+                used.Add(other);
+            }
+
+            return range;
+        }
     }
 
     private static Stretch Of(DeclaredIndex index, byte[] prefix, IndexRange range, int place) =>

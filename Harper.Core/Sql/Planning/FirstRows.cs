@@ -1,5 +1,7 @@
 using Harper.Core.Search;
+using Harper.Core.Sql.Cells;
 using Harper.Core.Sql.Running;
+using Harper.Core.Sql.Syntax;
 
 namespace Harper.Core.Sql.Planning;
 
@@ -19,7 +21,7 @@ internal sealed class FirstRows(List<TablePlan> readings, int width, SqlRun run)
     public override async IAsyncEnumerable<object?[]> ReadAsync()
     {
         string[] names = [.. Columns.Select(column => column.Name)];
-        Formula[] values = [.. names.Select(name => Formulas.Slot(readings[0].Table.Slots[name]))];
+        var values = RowFormula.Of(names.Select(name => new Field(0, 0, readings[0].Table.Slots[name], name, null)), new Formulas(run));
         foreach (var reading in readings)
         {
             await foreach (var row in SelectRows.Of(new SelectPlan([reading], null, null, names, values, false, [], 0, 1, width), run).ConfigureAwait(false))

@@ -31,16 +31,20 @@ internal sealed class SearchConditions(TableDefinition table, Formulas formulas)
         return parts.Count == 0 ? null : (parts is [var only] ? only : SearchCondition.All(parts)) with { IsExact = !_isLoose };
     }
 
-    public static SearchCondition? Compare(TableDefinition table, Field field, Comparator comparator, object? value)
+    public static SearchCondition? Compare(TableDefinition table, Field field, Comparator comparator, object? value) =>
+        table.Find(field.Name) is { Type: not "Blob" } attribute ? Test(field, comparator, value, attribute) : null;
+
+    /// <param name="attribute">Null: the field is computed.</param>
+    private static SearchCondition.Comparison? Test(Field field, Comparator comparator, object? value, AttributeDefinition? attribute)
     {
         var isNumber = SqlOrder.IsNumber(value);
-        if (!(isNumber || value is bool or string { Length: <= MaxTextChars }) || table.Find(field.Name) is not { Type: not "Blob" } attribute) return null;
+        if (!(isNumber || value is bool or string { Length: <= MaxTextChars })) return null;
         var isByKey = comparator == Comparator.Equals && attribute is { IsPrimaryKey: true, Type: not ("BigInt" or "Date") } && value is double;
         var operand = SearchOperand.Of(SqlCodec.Encode(value), type: null).Alone();
         // A range finds a number also where it is stored as a date or a big integer.
         return comparator == Comparator.Equals && isNumber && !isByKey
-            ? new SearchCondition.Comparison([field.Name], Comparator.Between, operand, operand) { IsKey = attribute.IsPrimaryKey, IsWhole = true }
-            : new SearchCondition.Comparison([field.Name], comparator, operand) { IsKey = attribute.IsPrimaryKey, IsWhole = true };
+            ? new SearchCondition.Comparison([field.Name], Comparator.Between, operand, operand) { IsKey = attribute?.IsPrimaryKey == true, IsWhole = true }
+            : new SearchCondition.Comparison([field.Name], comparator, operand) { IsKey = attribute?.IsPrimaryKey == true, IsWhole = true };
     }
 
     private SearchCondition? Of(Expression condition) => condition is not Call call ? null : (call.Name, call.Arguments) switch
@@ -90,6 +94,8 @@ internal sealed class SearchConditions(TableDefinition table, Formulas formulas)
         var constant = formulas.Constant(value, field);
         // A search takes such a number for its shortest digits, and SQL for its exact value.
         _isLoose |= constant is double number && Math.Abs(number) >= Json.JsonNumber.FirstInexact;
-        return Compare(table, field, comparator, constant);
+        if (table.Derived.Find(field.Name) is not { } derived) return Compare(table, field, comparator, constant);
+        return table.Indexes.Any(index => index.Attributes.Contains(field.Name)) && Test(field, comparator, constant, attribute: null) is { } test
+            ? Loose(new SearchCondition.Computed(field.Name, record => formulas.Run.Host.Scope.Compute(table, derived, record), test)) : null;
     }
 }

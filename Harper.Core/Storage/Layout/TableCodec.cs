@@ -54,6 +54,13 @@ internal static class TableCodec
         if (definition.Residency is { } residency) to.Text(residency.Rule.Json).Double(residency.Changed).Byte(residency.IsFromSchema ? (byte)1 : (byte)0);
         else to.Text(null);
         to.Text(definition.NestedTypes).Double(definition.Ruled);
+        if (definition.Indexes.IsEmpty) return;
+        to.Number(definition.Indexes.Length);
+        foreach (var index in definition.Indexes)
+        {
+            to.Number(index.Id).Text(index.Recipe).Byte(index.IsOwn ? (byte)1 : (byte)0).Number(index.Attributes.Length);
+            foreach (var name in index.Attributes) to.Text(name);
+        }
     }
 
     public static StoredTable Read(int id, ReadOnlySpan<byte> stored)
@@ -95,6 +102,7 @@ internal static class TableCodec
             Residency = residency,
             NestedTypes = nestedTypes,
             Ruled = ruled,
+            Indexes = parser.Left > 0 ? ReadIndexes(ref parser) : [],
             ExpirationSeconds = expiration,
             EvictionSeconds = eviction,
             ScanIntervalSeconds = scanInterval,
@@ -139,6 +147,19 @@ internal static class TableCodec
         }
 
         return (born, parser.Double());
+    }
+
+    private static ImmutableArray<DeclaredIndex> ReadIndexes(ref ByteParser parser)
+    {
+        var indexes = new DeclaredIndex[parser.Count()];
+        for (var at = 0; at < indexes.Length; at++)
+        {
+            var (id, recipe, isOwn, names) = ((int)parser.Number(), parser.Name(), parser.Byte() != 0, new string[parser.Count()]);
+            for (var place = 0; place < names.Length; place++) names[place] = parser.Name();
+            indexes[at] = new DeclaredIndex(id, [.. names], recipe, isOwn);
+        }
+
+        return [.. indexes];
     }
 
     private static void Write(ByteBuilder to, AttributeDefinition attribute)

@@ -47,6 +47,7 @@ internal sealed class ScriptSearch(ScriptTransaction transaction, Snapshot snaps
         var more = false;
         try
         {
+            if (query.Explain) return await ExplainAsync().ConfigureAwait(false);
             var writer = _writer ??= new SelectionWriter(query.Select, table.DatabaseName, table.Definition, table.Readable, snapshot.Session);
             if (_records is null)
             {
@@ -71,6 +72,21 @@ internal sealed class ScriptSearch(ScriptTransaction transaction, Snapshot snaps
         {
             if (!more) await CloseAsync().ConfigureAwait(false);
         }
+    }
+
+    private async Task<object?> ExplainAsync()
+    {
+        var search = new QueryBinding(table.DatabaseName, table.Definition, snapshot.Session).Bind(query);
+        var report = await snapshot.Session.ExplainAsync(table, search, _closing.Token).ConfigureAwait(false);
+        var buffer = new ArrayBufferWriter<byte>(256);
+        using (var json = new Utf8JsonWriter(buffer, ScriptValues.Options))
+        {
+            json.WriteStartArray();
+            report.Write(json);
+            json.WriteBooleanValue(false);
+            json.WriteEndArray();
+        }
+        return values.ToScript(buffer.WrittenSpan);
     }
 
     private async Task<object?> CloseAsync()

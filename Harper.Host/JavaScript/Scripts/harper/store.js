@@ -10,7 +10,7 @@ const { setTimeout } = require('web/timers');
 
 const COMPARATORS = new Map(Object.entries({ '>': 'gt', '>=': 'ge', '<': 'lt', '<=': 'le', '=': 'eq', gte: 'ge', lte: 'le' }));
 /** An attribute of such a name in a query is not meant as a condition. */
-const OF_TARGET = new Set(['id', 'pathname', 'search', 'property', 'operator', 'sort', 'limit', 'offset', 'select']);
+const OF_TARGET = new Set(['id', 'pathname', 'search', 'property', 'operator', 'sort', 'limit', 'offset', 'select', 'explain']);
 let lastSearch = 0;
 let sweep;
 
@@ -21,13 +21,13 @@ function conditionOf(given) {
 	return COMPARATORS.has(given.comparator) ? { ...given, comparator: COMPARATORS.get(given.comparator) } : given;
 }
 
-function queryOf({ parseError, conditions, operator, sort, limit, offset, select, selectAsArray = select?.asArray }) {
+function queryOf({ parseError, conditions, operator, sort, limit, offset, explain, select, selectAsArray = select?.asArray }) {
 	if (parseError) throw parseError;
 	if (sort?.target) throw new HarperError(501, 'Sorting by the distance of vectors is not available on this node');
 	const whole = (value) => (value == null || value === Infinity ? undefined : Number(value));
 	// An operator without conditions joins nothing, and must not make an empty choice.
 	if (conditions == null) operator = undefined;
-	return { conditions: [conditions ?? []].flat().map(conditionOf), operator, sort, limit: whole(limit), offset: whole(offset), select: select ?? undefined, selectAsArray };
+	return { conditions: [conditions ?? []].flat().map(conditionOf), operator, sort, limit: whole(limit), offset: whole(offset), explain, select: select ?? undefined, selectAsArray };
 }
 
 function closeIdleLater() {
@@ -106,7 +106,7 @@ class Store {
 				const records = decode(batch);
 				more = records.pop();
 				if (more) closeIdleLater();
-				return dress && !query.select ? records.map(dress) : records;
+				return dress && !query.select && !query.explain ? records.map(dress) : records;
 			};
 			transaction?.save();
 			try {

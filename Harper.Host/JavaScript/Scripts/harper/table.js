@@ -158,6 +158,7 @@ class Table extends Resource {
 		if (!target.conditions && target !== this.#admitted?.target) throw new HarperError(400, 'delete needs a key or conditions; { conditions: [] } means all records');
 		return writing(this.getContext(), async () => {
 			// A class that narrows its searches narrows what is deleted too.
+			if (target.explain) throw new HarperError(400, "Only a search can be explained: leave 'explain' out of a delete");
 			const found = await this.search(targetOf({ ...target, select: undefined }));
 			for await (const record of found) await this.#write('delete', 'Delete', record[this.#store.primaryKey], undefined, () => true);
 			return true;

@@ -48,7 +48,7 @@ class RequestTarget extends URLSearchParams {
 // Here `sort` is the order of a query, not the method of URLSearchParams.
 RequestTarget.prototype.sort = undefined;
 
-const OF_QUERY = ['conditions', 'operator', 'select', 'get_attributes', 'sort', 'limit', 'offset', 'operation', 'database', 'schema', 'table'];
+const OF_QUERY = ['conditions', 'operator', 'select', 'get_attributes', 'sort', 'limit', 'offset', 'explain', 'operation', 'database', 'schema', 'table'];
 // Hints about how to search change no answer.
 const HINTS = ['allowFullScan', 'enforceExecutionOrder', 'lazy', 'hash_attribute', '__typename'];
 const isSingle = (value) => typeof value !== 'object' || value === null || value instanceof Date;
@@ -81,11 +81,11 @@ const isGroup = ({ operator, conditions }) => conditions != null && operator != 
 /** The body of a QUERY. Its conditions become one group, so that a client's "or" cannot get around a condition that the code adds. */
 function clientQuery(body) {
 	const isPlain = !isKey(body) && !Array.isArray(body) && !body.attribute && !(body instanceof RequestTarget);
-	const asksNothing = (name) => body[name] == null || HINTS.includes(name) || (name === 'explain' && body[name] === false);
+	const asksNothing = (name) => body[name] == null || HINTS.includes(name);
 	const unknown = isPlain && Object.keys(body).find((name) => !asksNothing(name) && !OF_QUERY.includes(name));
 	if (unknown) throw new HarperError(400, `A query cannot have '${unknown}': its members are ${OF_QUERY.join(', ')}`);
-	const { conditions, operator, select = body?.get_attributes, sort, limit, offset } = queryTarget(body);
-	return targetOf({ conditions: isGroup({ operator, conditions }) ? [{ operator, conditions }] : (conditions ?? []), select, sort, limit, offset });
+	const { conditions, operator, select = body?.get_attributes, sort, limit, offset, explain } = queryTarget(body);
+	return targetOf({ conditions: isGroup({ operator, conditions }) ? [{ operator, conditions }] : (conditions ?? []), select, sort, limit, offset, explain });
 }
 
 module.exports = { RequestTarget, targetOf, clientQuery, queryTarget, isKey, isGroup };

@@ -1,0 +1,106 @@
+using System.Collections.Immutable;
+using Harper.Core.Keys;
+using Harper.Core.Records;
+using Harper.Core.Schema;
+using Harper.Core.Storage;
+using Harper.Core.Storage.Layout;
+
+namespace Harper.Core.Commit;
+
+/// <summary>
+/// Keeps the indexes over several attributes and over computed ones in line with the definitions of their tables. Earlier versions write rows without these
+/// entries. But their first commit also writes the size of the log anew, without the mark that stands behind it here, and then all are built again.
+/// </summary>
+internal static class DeclaredIndexing
+{
+    private const int BatchBytes = 4 << 20;
+
+    /// <summary>The mark names the life of the database, because mending a damaged one begins a new life and does not look at these entries.</summary>
+    public static Guid? MarkOf(DatabaseState state, Guid incarnation) => state.HasDeclaredIndexes ? incarnation : null;
+
+    /// <summary>Whether a database that was just opened needs a commit before its indexes may be read.</summary>
+    public static bool IsBehind(DatabaseState state)
+    {
+        state.HasDeclaredIndexes = state.Tables.Values.Any(table => !table.Definition.Indexes.IsEmpty);
+        state.HasStaleIndexes = state.HasDeclaredIndexes && state.IndexMark != state.Positions.Incarnation;
+        return state.HasUncheckedIndexes = state.Tables.Values.Any(table => !Wanted(state, table).SequenceEqual(table.Definition.Indexes));
+    }
+
+    /// <summary>Builds and removes indexes by the rows as they are stored. The rows of the group follow.</summary>
+    public static void Follow(CommitGroup group)
+    {
+        var state = group.State;
+        if (!group.SchemaChanged && !state.HasUncheckedIndexes) return;
+        foreach (var table in state.HasUncheckedIndexes ? [.. state.ById.Values] : group.ChangedTables.ToArray())
+        {
+            var (before, wanted) = (table.Definition.Indexes, Wanted(state, table));
+            if (wanted.SequenceEqual(before) && wanted.TrueForAll(index => index.Id != 0)) continue;
+            for (var at = 0; at < wanted.Count; at++)
+            {
+                if (wanted[at].Id != 0) continue;
+                wanted[at] = wanted[at] with { Id = Enumerable.Range(1, ushort.MaxValue).First(id => !before.Concat(wanted).Any(index => index.Id == id)) };
+                Build(state, table, wanted[at]);
+            }
+
+            foreach (var gone in before.Where(index => index.Id != 0 && !wanted.Exists(kept => kept.Id == index.Id)))
+            {
+                var prefix = PrefixOf(table, gone);
+                group.Batch.DeleteRange(Family.Index, prefix, StoreKeys.After(prefix));
+                group.Removes = true;
+            }
+
+            TableChanges.Become(group, table, table.Stored with { Definition = table.Definition with { Indexes = [.. wanted] } });
+        }
+
+        state.HasStaleIndexes = state.HasUncheckedIndexes = false;
+        state.HasDeclaredIndexes = state.Tables.Values.Any(table => !table.Definition.Indexes.IsEmpty);
+    }
+
+    /// <summary>Notes that an operation wants an index, or no longer does. <see cref="Follow"/> does the work.</summary>
+    public static void Ask(CommitGroup group, TableState table, ImmutableArray<string> attributes, bool isWanted)
+    {
+        var indexes = table.Definition.Indexes;
+        var known = indexes.FirstOrDefault(index => index.Attributes.SequenceEqual(attributes));
+        if ((known?.IsOwn ?? false) == isWanted) return;
+        indexes = known is null ? indexes.Add(new DeclaredIndex(0, attributes, "", IsOwn: true)) : indexes.Replace(known, known with { IsOwn = isWanted });
+        TableChanges.Become(group, table, table.Stored with { Definition = table.Definition with { Indexes = indexes } });
+    }
+
+    /// <summary>The indexes that the table shall have: those that it has and that still hold, and new ones without an id.</summary>
+    private static List<DeclaredIndex> Wanted(DatabaseState state, TableState table)
+    {
+        var (definition, wanted) = (table.Definition, new List<DeclaredIndex>());
+        if (table.IsDropped || (definition is { NestedTypes: null, Derived.Items: [], Indexes: [] })) return wanted;
+        var declared = IndexDeclarations.OfSchema(definition);
+        var present = definition.Indexes.Where(index => index.IsOwn || declared.Exists(names => names.SequenceEqual(index.Attributes)));
+        foreach (var index in present.Concat(declared.Select(names => new DeclaredIndex(0, names, "", IsOwn: false))))
+        {
+            if (wanted.Count == DeclaredIndex.MaxOfTable || wanted.Exists(other => other.Attributes.SequenceEqual(index.Attributes))) continue;
+            if (IndexDeclarations.RecipeOf(definition, index.Attributes) is not { } recipe) continue;
+            if (state.Settings.Computed is null && index.Attributes.Any(name => definition.Derived.Find(name) is not null)) continue;
+            wanted.Add(recipe == index.Recipe && !state.HasStaleIndexes ? index : index with { Id = 0, Recipe = recipe });
+        }
+
+        return wanted;
+    }
+
+    private static byte[] PrefixOf(TableState table, DeclaredIndex index) => StoreKeys.Attribute(DeclaredIndex.SpaceOf(table.Id), index.Id);
+
+    /// <summary>The entries are written before the definition that makes them visible. What a crash or an earlier version has left under the id goes first.</summary>
+    private static void Build(DatabaseState state, TableState table, DeclaredIndex index)
+    {
+        var (store, range, rows) = (state.Store, PrefixOf(table, index), StoreKeys.Table(table.Id));
+        var (entries, made) = (new IndexWriting(), new DeclaredEntries(state.Settings.Computed));
+        using var batch = store.CreateBatch();
+        batch.DeleteRange(Family.Index, range, StoreKeys.After(range));
+        using var cursor = store.Cursor(Family.Rows);
+        for (cursor.Seek(rows); cursor.Valid && cursor.Key.StartsWith(rows); cursor.Next())
+        {
+            var key = new RecordKey(cursor.Key[StoreKeys.TablePrefix..].ToArray());
+            made.Add(table.Definition, index, key, null, RowCodec.Read(cursor.Value.ToArray(), table.Shapes), entries);
+            if (entries.Bytes >= BatchBytes) IndexBuilding.Flush(store, entries, batch);
+        }
+
+        IndexBuilding.Flush(store, entries, batch);
+    }
+}

@@ -1,0 +1,76 @@
+using System.Collections.Immutable;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+
+namespace Harper.Core.Schema;
+
+/// <summary>
+/// Says which indexes over several attributes and over computed ones a table shall have. Those of a schema file stand in
+/// <see cref="TableDefinition.NestedTypes"/> under <c>indexes</c>, and are stored and announced with it.
+/// </summary>
+internal static partial class IndexDeclarations
+{
+    /// <summary>The text for <see cref="TableDefinition.NestedTypes"/> with these declarations.</summary>
+    public static string? AddTo(string? nestedTypes, IReadOnlyList<ImmutableArray<string>> indexes)
+    {
+        if (indexes.Count == 0) return nestedTypes;
+        var root = JsonNode.Parse(nestedTypes ?? """{"attributes":{},"types":{}}""")!;
+        root["indexes"] = new JsonArray([.. indexes.Select(names => new JsonArray([.. names.Select(name => JsonValue.Create(name))]))]);
+        return root.ToJsonString();
+    }
+
+    /// <summary>The attributes of each index that a schema asks for. The text may come from a peer, so what cannot be understood declares nothing.</summary>
+    public static List<ImmutableArray<string>> OfSchema(TableDefinition table)
+    {
+        List<ImmutableArray<string>> declared = [.. table.Derived.Items.Where(derived => derived is { Indexed: true, Expression: not null }).Select(Alone)];
+        try
+        {
+            if (table.NestedTypes?.Contains("\"indexes\"", StringComparison.Ordinal) == true && JsonElement.Parse(table.NestedTypes).TryGetProperty("indexes", out var all))
+                declared.AddRange([.. all.EnumerateArray().Select(names => names.EnumerateArray().Select(name => name.GetString() ?? "").ToImmutableArray())]);
+        }
+        catch (Exception error) when (error is JsonException or InvalidOperationException)
+        {
+            return declared;
+        }
+
+        return declared;
+
+        static ImmutableArray<string> Alone(DerivedAttribute derived) => [derived.Name];
+    }
+
+    /// <summary>Why these attributes can have no index; null: they can.</summary>
+    public static string? Problem(ImmutableArray<string> names, Func<string, bool> isStored, DerivedAttributes derived, bool isSpread)
+    {
+        if (names.Length is 0 or > DeclaredIndex.MaxAttributes || names.Distinct().Count() < names.Length)
+            return $"an index has 1 to {DeclaredIndex.MaxAttributes} different attributes";
+        if (isSpread) return "a spread table has indexes only over single stored attributes";
+        foreach (var name in names)
+        {
+            if (derived.Find(name) is not { } computed)
+            {
+                if (!isStored(name)) return $"the table has no attribute '{name}'";
+            }
+            else if (computed.Expression is null) return $"'{name}' is a relationship or is computed by an application, so it can change while its record does not";
+            else if (Unsteady().Match(computed.Expression) is { Success: true } word)
+                return $"'{name}' is computed with '{word.Value}', so it can change while its record does not";
+        }
+
+        return null;
+    }
+
+    /// <summary>Null: the table can have no such index.</summary>
+    public static string? RecipeOf(TableDefinition table, ImmutableArray<string> names)
+    {
+        if (Problem(names, name => table.Find(name) is not null, table.Derived, table.Residency is not null) is not null) return null;
+        return string.Concat(names.Select(name => table.Derived.Find(name)?.Expression is { } expression ? $"({expression} of {Read(expression)})" : "(stored)"));
+
+        // An expression sees only those attributes that the table has.
+        string Read(string expression) =>
+            string.Join(',', table.Attributes.Select(attribute => attribute.Name).Where(name => expression.Contains(name, StringComparison.Ordinal)).Order(StringComparer.Ordinal));
+    }
+
+    /// <summary>The words by which an expression reaches the clock, chance, the time zone, or what it kept from another record.</summary>
+    [GeneratedRegex(@"\b(Date|Temporal|Intl|random|globalThis|eval|Function|constructor|prototype|toLocale\w*|get(FullYear|Month|Date|Day|Hours|Minutes|TimezoneOffset))\b")]
+    private static partial Regex Unsteady();
+}

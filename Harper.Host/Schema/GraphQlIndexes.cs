@@ -1,0 +1,39 @@
+using System.Collections.Immutable;
+using GraphQLParser.AST;
+using Harper.Core.Schema;
+
+namespace Harper.Host.Schema;
+
+/// <summary>Reads the directives <c>@index(attributes: [...])</c> of a type, and says which of them get no index.</summary>
+internal static class GraphQlIndexes
+{
+    public static TableSpec AddTo(TableSpec spec, GraphQLObjectTypeDefinition type, List<string> problems)
+    {
+        var taken = spec.Derived.Items.Count(derived => derived is { Indexed: true, Relationship: null } && IsPossible([derived.Name], taken: 0));
+        List<ImmutableArray<string>> indexes = [];
+        foreach (var directive in type.Directives?.Items.Where(directive => directive.Name.StringValue == "index") ?? [])
+        {
+            var list = directive.Arguments?.Items is [{ Name.StringValue: "attributes", Value: GraphQLListValue given }] ? given.Values : null;
+            if (list is not { Count: > 1 } || !list.TrueForAll(name => name is GraphQLStringValue))
+            {
+                problems.Add($"type {type.Name.StringValue}: @index needs two or more fields, as in @index(attributes: [\"a\", \"b\"]); a single one takes @indexed");
+                continue;
+            }
+
+            ImmutableArray<string> names = [.. list.Cast<GraphQLStringValue>().Select(name => name.Value.ToString())];
+            if (IsPossible(names, taken + indexes.Count)) indexes.Add(names);
+        }
+
+        return spec with { NestedTypes = IndexDeclarations.AddTo(spec.NestedTypes, indexes) };
+
+        bool IsPossible(ImmutableArray<string> names, int taken)
+        {
+            var problem = IndexDeclarations.Problem(names, name => spec.Attributes.Any(field => field.Name == name), spec.Derived, spec.Residency is not null)
+                ?? (taken >= DeclaredIndex.MaxOfTable ? $"a table has at most {DeclaredIndex.MaxOfTable} such indexes" : null);
+
+            // The original indexes any computed field, so files that ask for it must go on loading without a complaint.
+            if (problem is not null && names.Length > 1) problems.Add($"type {type.Name.StringValue}: {string.Join(", ", names)} get no index: {problem}");
+            return problem is null;
+        }
+    }
+}
