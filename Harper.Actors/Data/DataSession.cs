@@ -85,7 +85,7 @@ public sealed class DataSession : IDisposable, IQueryScope
     public RecordStream Search(TableAccess table, SearchQuery query, CancellationToken cancellation = default)
     {
         if (query.Explain) throw OperationError.Bad("Only a search can be explained: leave 'explain' out of a delete or a subscription");
-        if (table.Permission.Attributes is not null || table.DatabaseName.IsSystem)
+        if (!Caller.SuperUser || table.DatabaseName.IsSystem)
         {
             var attributes = (query.Condition?.Attributes ?? []).Concat(query.Sort.Select(term => term.Path[0])).ToList();
             if (attributes.Exists(attribute => !table.MayRead(attribute))) throw Hidden(table.DatabaseName, table.Definition.Name, attributes);

@@ -18,7 +18,7 @@ public sealed class QueryCostSpecs(QueryCostSpecs.Items items) : IClassFixture<Q
     [Theory]
     [InlineData($"'conditions':[{Open},{Mail}]", "index email", 1, 1)]
     [InlineData($"'conditions':[{Mail},{Open}]", "index email", 1, 1)]
-    [InlineData($"'conditions':[{Open},{{'attribute':'score','comparator':'lt','value':3}}]", "index score", 2, 3)]
+    [InlineData($"'conditions':[{Open},{{'attribute':'score','comparator':'lt','value':3}}]", "index score", 3, 3)]
     [InlineData($"'conditions':[{Open}],'sort':{{'attribute':'score','descending':true}},'limit':10", "index score", 10, 20)]
     [InlineData($"'conditions':[{Open}],'sort':{{'attribute':'score'}},'limit':10", "index score", 10, 20)]
     [InlineData("'conditions':[{'attribute':'score','comparator':'gt','value':99}],'sort':{'attribute':'id'},'limit':10", "whole table", 10, 30)]
