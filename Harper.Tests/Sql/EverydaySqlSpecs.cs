@@ -11,6 +11,7 @@ public sealed class EverydaySqlSpecs(ShopFixture shop) : IClassFixture<ShopFixtu
     [InlineData("SELECT name FROM buyer b WHERE NOT EXISTS (SELECT * FROM sale WHERE buyer = b.id)", "'Cy'")]
     [InlineData("SELECT id FROM sale WHERE total > (SELECT AVG(total) FROM sale)", "2;3")]
     [InlineData("SELECT id FROM sale WHERE total = (SELECT MAX(total) FROM sale s WHERE s.buyer = sale.buyer)", "2;3")]
+    [InlineData("SELECT (SELECT MAX(id) FROM sale earlier WHERE earlier.id < sale.id) FROM sale LIMIT 3", "null;1;2")]
     [InlineData("SELECT id FROM sale WHERE total >= ALL (SELECT total FROM sale WHERE paid)", "2;3")]
     [InlineData(
         "SELECT 9 > ALL (SELECT buyer FROM sale), 2 > ANY (SELECT buyer FROM sale), 1 <> ALL (SELECT 2), NULL < ALL (SELECT 1 LIMIT 0)",
@@ -92,6 +93,7 @@ public sealed class EverydaySqlSpecs(ShopFixture shop) : IClassFixture<ShopFixtu
     [InlineData(
         "SELECT DATE(since, 'start of month', '-1 day'), DATETIME(0, 'unixepoch'), JULIANDAY(since) - JULIANDAY('2024-02-01') FROM buyer WHERE id = 3",
         "'2024-01-31','1970-01-01 00:00:00',28")]
+    [InlineData("SELECT since::date - DATE '2024-02-01' FROM buyer", "-32;0;28")]
     [InlineData("SELECT COUNT(*) FROM sale WHERE at < DATE('now', '-7 days') AND DATE('now') = CURDATE()", "5")]
     [InlineData(
         "SELECT SPLIT_PART(mail, '@', 2), SUBSTRING_INDEX(name, ' ', -1), POSITION('@' IN mail), SUBSTRING(name FROM 2 FOR 2) FROM buyer LIMIT 1",
@@ -138,6 +140,7 @@ public sealed class EverydaySqlSpecs(ShopFixture shop) : IClassFixture<ShopFixtu
     [InlineData("SELECT tags[1] FROM buyer", "write tags->0")]
     [InlineData("SELECT EXTRACT(DAY FROM NOW() - at) FROM sale", "use DATE_DIFF")]
     [InlineData("SELECT id FROM sale WHERE NOW() - at > INTERVAL '1 month'", "no fixed length")]
+    [InlineData("SELECT CURRENT_DATE - since FROM buyer", "use DATE_DIFF")]
     [InlineData("SELECT NOW() - INTERVAL '3 fortnights'", "expected an interval")]
     [InlineData("SELECT TO_CHAR(total, '999D99') FROM sale", "not supported in a format")]
     [InlineData("SELECT DATE('now', 'weekday 1')", "'weekday 1' is not supported")]

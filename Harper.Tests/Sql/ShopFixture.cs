@@ -2,14 +2,18 @@ using Xunit;
 
 namespace Harper.Tests.Sql;
 
-/// <summary>Customers and staff without types, and sales with declared ones.</summary>
+/// <summary>Buyers and staff without types, sales with declared ones, and 2,000 numbers that have no index.</summary>
 public sealed class ShopFixture : IAsyncLifetime
 {
     internal SqlNode Sql { get; } = new();
 
     public async ValueTask InitializeAsync()
     {
-        await Sql.DeclareAsync("type sale @table { id: Int @primaryKey buyer: Int @indexed total: Float at: Date item: String paid: Boolean }");
+        await Sql.DeclareAsync("""
+            type sale @table { id: Int @primaryKey buyer: Int @indexed total: Float at: Date item: String paid: Boolean }
+            type n @table { id: Int @primaryKey k: Int }
+            """);
+        await Sql.RunAsync("INSERT INTO n (id, k) SELECT value, value FROM generate_series(1, 2000)");
         await Sql.FillAsync("sale", """
             [{"id":1,"buyer":1,"total":10,"at":"2024-01-05T10:00:00Z","item":"tea","paid":true},
              {"id":2,"buyer":1,"total":30,"at":"2024-01-31T23:00:00Z","item":"pot","paid":true},

@@ -24,7 +24,7 @@ public sealed class SqliteComparisonSpecs
         foreach (var table in StatementDice.Tables)
         {
             RowsOf(sqlite, $"CREATE TABLE {table} (id INTEGER PRIMARY KEY, x INTEGER, y INTEGER)");
-            await ChangeAsync($"INSERT INTO {table} (id, x, y) VALUES {string.Join(',', Enumerable.Range(0, 9).Select(id => $"({id}, {Value()}, {Value()})"))}");
+            for (var id = 0; id < 9; id++) await ChangeAsync($"INSERT INTO {table} (id, x, y) VALUES ({id}, {Value()}, {Value()})");
         }
         for (var round = 1; round <= LongRun.Scale(400, 20_000); round++)
         {
@@ -32,7 +32,7 @@ public sealed class SqliteComparisonSpecs
             if (round % 20 != 0) continue;
             var change = dice.Change();
             await ChangeAsync(change);
-            await CompareAsync($"/* after {change} */ " + string.Join(" UNION ALL ", StatementDice.Tables.Select(table => $"SELECT '{table}', id, x, y FROM {table}")));
+            await CompareAsync($"/* after {change} */ SELECT 1, id, x, y FROM a UNION ALL SELECT 2, id, x, y FROM b UNION ALL SELECT 3, id, x, y FROM c");
             foreach (var table in StatementDice.Tables) await ChangeAsync($"DELETE FROM {table} WHERE id NOT IN (SELECT id FROM {table} ORDER BY id LIMIT 12)");
         }
         Assert.Equal(0, memory.Used);
@@ -48,7 +48,7 @@ public sealed class SqliteComparisonSpecs
         async Task CompareAsync(string statement)
         {
             var expected = Sorted(RowsOf(sqlite, statement));
-            var found = Sorted((await sql.RunAsync(statement)).Replace("'", "", StringComparison.Ordinal).Split(';', StringSplitOptions.RemoveEmptyEntries));
+            var found = Sorted((await sql.RunAsync(statement)).Split(';', StringSplitOptions.RemoveEmptyEntries));
             Assert.True(expected == found, $"{statement}\nSQLite: {expected}\nhere:   {found}");
         }
     }

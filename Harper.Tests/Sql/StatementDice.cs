@@ -22,7 +22,8 @@ internal sealed class StatementDice(int seed)
         var where = $"WHERE {Condition([table], 2)}";
         // SQLite lets the sub-selects of an UPDATE see the rows that it has changed so far.
         return OneIn(3) ? $"{with}DELETE FROM {table} {where} AND id % 4 = 0"
-            : OneIn(2) ? $"{with}UPDATE {table} SET y = (SELECT MAX(t.x) FROM {Any(Tables)} t WHERE t.id < {table}.id) WHERE x IN (SELECT x FROM {Any(Tables)} WHERE id < 5)"
+            : OneIn(2) ? $"{with}UPDATE {table} SET y = (SELECT MAX(t.x) FROM {Any(Tables)} t WHERE t.id < {table}.id) "
+                + $"WHERE x IN (SELECT x FROM {Any(Tables)} WHERE id < 5)"
             : $"{with}INSERT INTO {table} (id, x, y) SELECT id + (SELECT MAX(id) + 1 FROM {table}), x, y FROM {table} {where} ORDER BY id LIMIT 2";
     }
 

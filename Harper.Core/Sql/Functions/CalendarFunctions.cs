@@ -3,17 +3,24 @@ using static Harper.Core.Sql.SqlValue;
 
 namespace Harper.Core.Sql.Functions;
 
-/// <summary>Intervals, and the functions of times that PostgreSQL, MySQL and SQLite have. Those that give a time give a date, unless SQLite gives a text.</summary>
+/// <summary>
+/// Intervals, and the functions of times that PostgreSQL, MySQL and SQLite have. Those that give a time give a date, unless SQLite gives a text.
+/// </summary>
 internal static class CalendarFunctions
 {
+    /// <summary>The name of the function that says whether a value is a date. No statement can spell it.</summary>
+    public const string IsDateName = "(date)";
+
     private const double JulianDayOf1970 = 2_440_587.5;
 
     public static IEnumerable<SqlFunction> All =>
     [
         new(Intervals.Name, 2, 2, (values, _) => Number(values[0]) == 0 ? values[1]
             : throw new FormatException("months and years have no fixed length, so they can only be added to a time or taken from it")),
-        new(Intervals.Shift, 3, 3, (values, _) => DateFunctions.TimeOf(values[0]) is { } time && (Number(values[1]), Number(values[2])) is ({ } months, { } rest)
+        new(Intervals.Shift, 3, 3, (values, _) =>
+            DateFunctions.TimeOf(values[0]) is { } time && (Number(values[1]), Number(values[2])) is ({ } months, { } rest)
             ? DateOf(DateFunctions.Shifted(time.ToUnixTimeMilliseconds(), months, rest)) : null),
+        new(IsDateName, 1, 1, (values, _) => Of(values[0] is SqlDate)),
         new("DATE_TRUNC", 2, 2, (values, _) => DateFunctions.TimeOf(values[1]) is { } time ? DateOf(Begin(time, Text(values[0])!)) : null),
         new("TO_TIMESTAMP FROM_UNIXTIME", 1, 1, (values, _) => DateOf(Number(values[0]) * 1000)),
         new("EPOCH", 1, 1, (values, _) => Of(Number(DateFunctions.AsTime(values[0])) / 1000)),
@@ -48,7 +55,8 @@ internal static class CalendarFunctions
             if (time is not { } known) break;
             time = DateFunctions.TimeOf(modifier.StartsWith("start of ", StringComparison.Ordinal) ? Begin(known, modifier[9..])
                 : Intervals.Read(modifier) is var (months, rest) ? DateFunctions.Shifted(known.ToUnixTimeMilliseconds(), months, rest)
-                : throw new FormatException($"the modifier '{SqlText.Short(modifier)}' is not supported: there are '-7 days', 'start of month' and 'unixepoch'"));
+                : throw new FormatException(
+                    $"the modifier '{SqlText.Short(modifier)}' is not supported: there are '-7 days', 'start of month' and 'unixepoch'"));
         }
         return time;
     }

@@ -4,7 +4,9 @@ using Harper.Core.Sql.Syntax;
 
 namespace Harper.Core.Sql.Nesting;
 
-/// <summary>UNION, EXCEPT and INTERSECT. All parts up to the last that must see equal rows together go through one sort, and the others follow as they are.</summary>
+/// <summary>
+/// UNION, EXCEPT and INTERSECT. All parts up to the last that must see equal rows together go through one sort, and the others follow as they are.
+/// </summary>
 internal sealed class CombinedRows(List<(CompoundPart Part, RowSource Rows)> parts, SqlRun run) : RowSource
 {
     private readonly int _sorted = parts.FindLastIndex(one => one.Part is not { Operator: "UNION", All: true }) + 1;
@@ -26,7 +28,8 @@ internal sealed class CombinedRows(List<(CompoundPart Part, RowSource Rows)> par
     public static RowSource Of(List<(CompoundPart Part, RowSource Rows)> parts, SqlRun run) => parts is [var only] ? only.Rows : new CombinedRows(parts, run);
 
     public static RowSource Fitting(RowSource rows, RowSource first, CompoundPart part, SqlRun run) => rows.Columns.Length == first.Columns.Length ? rows
-        : throw run.Text.Invalid(part.At, $"both sides of {part.Operator} need as many columns, but they have {first.Columns.Length} and {rows.Columns.Length}");
+        : throw run.Text.Invalid(
+            part.At, $"both sides of {part.Operator} need as many columns, but they have {first.Columns.Length} and {rows.Columns.Length}");
 
     /// <summary>What is known of a column that has the values of two others. It has the name of the first.</summary>
     public static SourceColumn Merged(SourceColumn one, SourceColumn other) =>

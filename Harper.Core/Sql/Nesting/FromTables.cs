@@ -14,7 +14,8 @@ internal static class FromTables
     {
         HashSet<string> names = [];
         BoundTable[] tables = [.. sources.Select(source => Bind(source, scope))];
-        if (sources.Find(source => source is { Rows: null } or { Alias: not null } && !names.Add(source.Alias ?? $"{source.Database}.{source.Table}")) is { } twice)
+        if (sources.Find(source =>
+            source is { Rows: null } or { Alias: not null } && !names.Add(source.Alias ?? $"{source.Database}.{source.Table}")) is { } twice)
             throw scope.Run.Text.Invalid(twice.At, $"{twice.Alias ?? twice.Table.Value} names two tables: give each an alias of its own");
         return tables;
     }
@@ -42,7 +43,11 @@ internal static class FromTables
     private static BoundTable Bind(TableSource source, SelectScope scope)
     {
         var common = source is { Rows: null, HasDatabase: false } ? scope.Common.GetValueOrDefault(source.Table.Value)?.For(source, scope) : null;
-        if ((common ?? RowsOf(source, scope)) is not { } rows) return new BoundTable(source, scope.Run.Host.Scope.Table(source.Database, source.Table));
+        if ((common ?? RowsOf(source, scope)) is not { } rows)
+        {
+            scope.State.Tables.Add(new BoundTable(source, scope.Run.Host.Scope.Table(source.Database, source.Table)));
+            return scope.State.Tables[^1];
+        }
         rows = Named(rows, source.Columns, source.At, scope.Run);
         return new BoundTable(source, DefinitionOf(source, rows.Columns)) { Rows = rows };
     }

@@ -5,7 +5,9 @@ using Harper.Core.Sql.Windows;
 
 namespace Harper.Core.Sql.Nesting;
 
-/// <summary>Moves windows, and what needs a sub-select for each row, out of the clauses of a SELECT into steps. What is left can be planned as if plain.</summary>
+/// <summary>
+/// Moves windows, and what needs a sub-select for each row, out of the clauses of a SELECT into steps. What is left can be planned as if plain.
+/// </summary>
 internal static class InnerSteps
 {
     /// <param name="first">Holds for the rows that DISTINCT ON keeps; null: all are kept.</param>

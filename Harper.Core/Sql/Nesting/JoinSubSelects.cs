@@ -20,7 +20,8 @@ internal static class JoinSubSelects
         {
             var parts = Conditions.Split(tables[joined].On).Select(part => part.Replace(inner => AsColumn(inner, joined))).ToLookup(SubSelect.IsNeededFor);
             if (parts[true].FirstOrDefault() is { } left && (MayBeMissing(tables, joined) || tables[joined].Source.Join != JoinKind.Inner))
-                throw binder.Scope.Run.Text.Invalid(left.At, "beside an outer join, a sub-select in ON can take columns of only one table, which is not missing");
+                throw binder.Scope.Run.Text.Invalid(
+                    left.At, "beside an outer join, a sub-select in ON can take columns of only one table, which is not missing");
             later.AddRange(parts[true]);
             tables[joined].On = Conditions.All(parts[false]);
         }

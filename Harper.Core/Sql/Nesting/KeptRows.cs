@@ -17,7 +17,7 @@ internal sealed class KeptRows(RowSource rows, StatementState state) : RowSource
 
     public override SourceColumn[] Columns { get; } = rows.Columns;
 
-    public override long Estimate { get; } = rows.Estimate;
+    public override long Estimate => rows.Estimate;
 
     /// <summary>Only the first reader shows the steps, since names that each read the one before twice would double them again and again.</summary>
     public override IEnumerable<object?[]> Steps

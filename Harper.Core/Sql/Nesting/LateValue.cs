@@ -3,7 +3,9 @@ using Harper.Core.Sql.Syntax;
 
 namespace Harper.Core.Sql.Nesting;
 
-/// <summary>The detail of a bound call whose value is no function of its arguments: a sub-select, a column of an outer row, or what a step has computed.</summary>
+/// <summary>
+/// The detail of a bound call whose value is no function of its arguments: a sub-select, a column of an outer row, or what a step has computed.
+/// </summary>
 internal interface ILateValue
 {
     /// <summary>The value is known now, and stays the same until the SELECT that is being planned has ended.</summary>

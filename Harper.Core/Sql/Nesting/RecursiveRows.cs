@@ -32,7 +32,8 @@ internal sealed class RecursiveRows(CommonTable table, SourceColumn[] first, Sql
             for (var round = 0; round == 0 || last.Count > 0; round++)
             {
                 if (round > MaxRounds)
-                    throw run.Text.Invalid(table.At, $"{table.Name} has not ended after {MaxRounds} rounds: add a condition that ends it, or use UNION against cycles");
+                    throw run.Text.Invalid(
+                        table.At, $"{table.Name} has not ended after {MaxRounds} rounds: add a condition that ends it, or use UNION against cycles");
                 foreach (var term in round == 0 ? [start] : again)
                 {
                     _last = last;

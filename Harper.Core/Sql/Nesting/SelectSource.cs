@@ -1,5 +1,3 @@
-using System.Runtime.CompilerServices;
-using Harper.Core.Operations;
 using Harper.Core.Sql.Planning;
 using Harper.Core.Sql.Running;
 
@@ -8,16 +6,29 @@ namespace Harper.Core.Sql.Nesting;
 /// <summary>The rows of a SELECT within a statement.</summary>
 internal sealed class SelectSource(SelectPlan plan, SourceColumn[] columns, SqlRun run) : RowSource
 {
+    private long? _estimate;
+
     public override SourceColumn[] Columns => columns;
 
-    public override long Estimate => plan.Tables.Length == 0 || plan.Groups is { Key.Length: 0 } ? 1 : Math.Min(plan.Limit ?? base.Estimate, base.Estimate);
+    public override long Estimate => _estimate ??= Guess();
 
-    public override IEnumerable<object?[]> Steps => PlanSteps.Of(plan, null);
+    public override IEnumerable<object?[]> Steps => PlanSteps.Of(Checked, null);
 
-    public override IAsyncEnumerable<object?[]> ReadAsync()
+    private SelectPlan Checked
     {
-        // Names from WITH can stack more steps than any nesting, and an overflow of the stack would end the process.
-        if (!RuntimeHelpers.TryEnsureSufficientExecutionStack()) throw OperationError.Bad("Too many SELECTs and joins of this statement read from each other");
-        return plan.Limit == 0 ? AsyncEnumerable.Empty<object?[]>() : SelectRows.Of(plan, run);
+        get
+        {
+            StatementState.CheckStack();
+            return plan;
+        }
+    }
+
+    public override IAsyncEnumerable<object?[]> ReadAsync() => plan.Limit == 0 ? AsyncEnumerable.Empty<object?[]>() : SelectRows.Of(Checked, run);
+
+    private long Guess()
+    {
+        if (Checked is not { Tables: [.., var last], Groups: not { Key.Length: 0 } }) return 1;
+        var rows = (last.Estimate ?? JoinPlanner.SizeOf(last).Rows) / (plan.Groups is null ? 1 : 10);
+        return (long)Math.Clamp(Math.Min(rows, plan.Limit ?? rows), 1, 1e12);
     }
 }

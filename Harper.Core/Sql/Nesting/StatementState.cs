@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Harper.Core.Operations;
 using Harper.Core.Sql.Keeping;
 using Harper.Core.Sql.Planning;
@@ -23,8 +24,20 @@ internal sealed class StatementState(SqlRun run)
     /// <summary>The sub-select whose answer a formula needed and did not have. That formula's result means nothing.</summary>
     public SubSelect? Missing { get; set; }
 
+    /// <summary>All stored tables that the statement reads.</summary>
+    public List<BoundTable> Tables { get; } = [];
+
+    /// <summary>
+    /// Expressions, joins and names from WITH each have their limit, but together they could overflow the stack, which would end the process.
+    /// </summary>
+    public static void CheckStack()
+    {
+        if (!RuntimeHelpers.TryEnsureSufficientExecutionStack()) throw OperationError.Bad("The SELECTs of this statement are nested too deep: use fewer");
+    }
+
     public void CountParts(int at, int parts)
     {
+        CheckStack();
         run.Host.CheckDeadline();
         if ((_parts += parts) > MaxParts) throw run.Text.Invalid(at, $"a statement has at most {MaxParts} columns, values and operators");
     }
@@ -37,7 +50,9 @@ internal sealed class StatementState(SqlRun run)
         return planned;
     }
 
-    /// <summary>Formulas cannot wait, so one that misses an answer is computed again after that sub-select has run. A branch that is not taken runs none.</summary>
+    /// <summary>
+    /// Formulas cannot wait, so one that misses an answer is computed again after that sub-select has run. A branch that is not taken runs none.
+    /// </summary>
     public async ValueTask<object?> EvaluateAsync(Formula formula, object?[] row)
     {
         while (true)

@@ -30,7 +30,8 @@ internal sealed class SubSelect : ILateValue
         var wanted = Math.Max(1, _compared);
         if (query.Kind != SubQueryKind.Exists && _rows.Columns.Length != wanted)
             throw _state.Run.Text.Invalid(at, $"this SELECT must give {wanted} column{(wanted > 1 ? "s" : "")}, but gives {_rows.Columns.Length}");
-        bool[] areTimes = [.. compared.Select((value, place) => binder.Describe(value, "").Time != TimeKind.None || _rows.Columns[place].Time != TimeKind.None)];
+        bool[] areTimes = [.. compared.Select((value, place) =>
+            binder.Describe(value, "").Time != TimeKind.None || _rows.Columns[place].Time != TimeKind.None)];
         _begin = () => SubAnswer.Begin(at, query, areTimes, _state.Kept);
         Column = query.Kind == SubQueryKind.Value ? _rows.Columns[0] : new SourceColumn("");
         IsForEachRow = _outer.Arguments.Exists(argument => argument.Parts().Any(part => part is Field));

@@ -157,7 +157,7 @@ internal sealed class ColumnBinder
     {
         if (!call.IsComparison || Scope.Outer is not { } outer || !OuterValues.IsIn(call)
             || !Array.TrueForAll(call.Arguments, value => value is Literal or Call { Detail: OuterValue }))
-            return WithTruths(WithNumbers(_times.Aligned(call)));
+            return StoredDates.Compared(WithTruths(WithNumbers(_times.Aligned(call))), Tables, _run);
         var arguments = Array.ConvertAll(call.Arguments, value => value is Call { Detail: OuterValue passed } ? outer.Arguments[passed.Place] : value);
         return outer.Pass(outer.Binder.Settle(call with { Arguments = arguments }));
     }

@@ -78,6 +78,10 @@ internal sealed class SelectBinder
         var where = _select.Where is null ? null : _binder.CheckCondition(_binder.Bind(_select.Where));
         var bound = new BoundSelect(_binder, items, where) { Limit = _select.Limit };
         if (_binder.SubSelects.Count == 0) return Plain(bound);
+        // What a sub-select reads of the same table counts as read from each changed record, so two writers cannot both take the one that it chose.
+        var changed = _binder.Tables[0].Source;
+        foreach (var table in _binder.Scope.State.Tables.Where(table => (table.Source.Database, table.Source.Table) == (changed.Database, changed.Table)))
+            foreach (var name in table.Slots.Keys.ToList()) _binder.FieldOf(changed.At, 0, name);
         var computed = new ComputedSlots(_binder);
         bound = bound with { Where = computed.Take(where), Items = items.ConvertAll(item => item with { Value = computed.Lift(item.Value) }) };
         return Late(bound with { AfterJoins = computed.StepOf(new Formulas(_run)) }, Plain, _binder.SubSelects.SelectMany(sub => sub.Steps));
@@ -97,11 +101,10 @@ internal sealed class SelectBinder
     {
         var matching = UsesOuter && !_joinsUseOuter ? OuterMatching.Of(bound) : null;
         var isLate = UsesOuter || _binder.SubSelects.Exists(sub => !sub.IsForEachRow);
-        return plan(bound) with
-        {
-            Final = isLate ? new LatePlan(bound, plan, UsesOuter, matching).FinalAsync : null,
-            InnerSteps = matching is null ? steps : steps.Prepend(matching.Step),
-        };
+        if (matching is not null) steps = steps.Prepend(matching.Step);
+        return Explained(bound) with { Final = isLate ? new LatePlan(bound, Explained, UsesOuter, matching).FinalAsync : null };
+
+        SelectPlan Explained(BoundSelect select) => plan(select) with { InnerSteps = steps };
     }
 
     /// <summary>As in the original, an asterisk leaves out the columns that the statement selects by name.</summary>

@@ -11,8 +11,10 @@ internal static class Spellings
     public static Call Plain(Call call, List<(string Name, Window Window)> windows, SqlText text)
     {
         if (call.Detail is not CallClauses clauses) return call.Detail is null ? Own(call, text) : call;
-        var function = clauses is { Order.Count: 0, Filter: null } ? Own(call with { Detail = null }, text) : Aggregate(call with { Detail = null }, clauses, text);
-        if (function is { Name: "COUNT", Arguments: [Column { Name: null, Table: [] }], Distinct: false }) function = function with { Arguments = [True(call)] };
+        var function = clauses is { Order.Count: 0, Filter: null } ? Own(call with { Detail = null }, text)
+            : Aggregate(call with { Detail = null }, clauses, text);
+        if (function is { Name: "COUNT", Arguments: [Column { Name: null, Table: [] }], Distinct: false })
+            function = function with { Arguments = [True(call)] };
         if (clauses.Over is { } window) return WindowCall.Of(function, window, windows, text);
         return clauses.IsWithinGroup && call.Name == "MODE" ? new Call(call.At, "->", [function, new Literal(call.At, 0d)]) : function;
     }
@@ -47,6 +49,7 @@ internal static class Spellings
         ("STDDEV_POP", _) => call with { Name = "STDEVP" },
         ("VAR_SAMP", _) => call with { Name = "VAR" },
         ("VAR_POP", _) => call with { Name = "VARP" },
+        ("RAND", []) => call with { Name = "RANDOM" },
         ("TOTAL", _) => call with { Name = "SUM" },
         ("ANY_VALUE", _) => call with { Name = "FIRST" },
         ("BOOL_AND" or "EVERY" or "BOOL_OR", [var truth]) =>

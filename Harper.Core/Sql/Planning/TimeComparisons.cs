@@ -15,9 +15,14 @@ internal sealed class TimeComparisons(BoundTable[] tables, SqlText text)
     public Call Aligned(Call call)
     {
         if (call is { Name: "+" or "-", Arguments: [var shown, Literal { Value: double }] } && GivesText(shown))
-            throw text.Invalid(call.At, $"{(shown as Field)?.Name ?? ((Call)shown).Name} gives a text: calculate with INTERVAL '7 days' or DATE_SUB(time, 7, 'days')");
+            throw text.Invalid(
+                call.At, $"{(shown as Field)?.Name ?? ((Call)shown).Name} gives a text: calculate with INTERVAL '7 days' or DATE_SUB(time, 7, 'days')");
         if (call is { Name: not "EPOCH", Arguments: [Call { Name: "-" } span] } && IsExtract(call) && Array.TrueForAll(span.Arguments, IsNumericTime))
             throw text.Invalid(call.At, "the difference of two times is no time: use DATE_DIFF(later, earlier, 'days')");
+        if (call is { Name: "-", Arguments: [var later, var earlier] } && Array.Exists(call.Arguments, GivesText)
+            && !Array.Exists(call.Arguments, IsNumericTime))
+            return IsDay(later) && IsDay(earlier) ? new Call(call.At, "DATE_DIFF", [later, earlier, new Literal(call.At, "days")])
+                : throw text.Invalid(call.At, "a text cannot be subtracted: use DATE_DIFF(later, earlier, 'days'), or CAST both sides AS DATE");
         var readsTimes = call.IsComparison ? Array.Exists(call.Arguments, IsTime) : call.Name == "-" && Array.Exists(call.Arguments, IsNumericTime);
         if (!readsTimes) return call;
         // A text that is no time, such as a bare year, has an order only with the text of a time.
@@ -65,7 +70,8 @@ internal sealed class TimeComparisons(BoundTable[] tables, SqlText text)
 
     private static Call DayOf(int at, Expression time) => new(at, "CAST", [time, new Literal(at, new object?[] { "DATE" })]);
 
-    private bool IsExtract(Call call) => DateFunctions.IsPart(call.Name) && !text.Value.AsSpan(call.At).StartsWith(call.Name, StringComparison.OrdinalIgnoreCase);
+    private bool IsExtract(Call call) =>
+        DateFunctions.IsPart(call.Name) && !text.Value.AsSpan(call.At).StartsWith(call.Name, StringComparison.OrdinalIgnoreCase);
 
     private Expression AsTime(Expression expression) => expression switch
     {

@@ -19,5 +19,6 @@ internal sealed class UsingColumns
     public bool Covers(int table, string name) => _shared.Exists(shared => shared.Item.Name == name && shared.Tables.Contains(table));
 
     /// <summary>The one column that stands for a name in all these tables; null: there is none.</summary>
-    public Expression? Find(string name, List<int> tables) => _shared.Find(shared => shared.Item.Name == name && shared.Tables.SequenceEqual(tables)).Item?.Value;
+    public Expression? Find(string name, List<int> tables) =>
+        _shared.Find(shared => shared.Item.Name == name && shared.Tables.SequenceEqual(tables)).Item?.Value;
 }

@@ -1,6 +1,8 @@
 namespace Harper.Core.Sql.Syntax;
 
-/// <summary>What an expression takes from a sub-select: its only value, whether it has rows, a list of its values, or whether a comparison holds for any.</summary>
+/// <summary>
+/// What an expression takes from a sub-select: its only value, whether it has rows, a list of its values, or whether a comparison holds for any.
+/// </summary>
 internal enum SubQueryKind : byte { Value, Exists, List, Any }
 
 /// <summary>The detail of a call that holds a sub-select. The arguments of that call are the values that are compared with its rows.</summary>

@@ -41,7 +41,8 @@ internal sealed class CallParser(SqlTokens tokens, ExpressionParser expressions)
         if (name == "SUBSTRING" && arguments.Count == 1 && (tokens.Current.Is("FROM") || tokens.Current.Is("FOR")))
         {
             arguments.Add(expressions.After("FROM") ?? new Literal(at, 1d));
-            if (arguments[1] is Literal { Value: string }) throw tokens.Source.Invalid(at, "SUBSTRING with a pattern is not supported: use SPLIT_PART or INSTR");
+            if (arguments[1] is Literal { Value: string })
+                throw tokens.Source.Invalid(at, "SUBSTRING with a pattern is not supported: use SPLIT_PART or INSTR");
             if (expressions.After("FOR") is { } length) arguments.Add(length);
         }
         var order = expressions.Queries.By("ORDER", expressions.Queries.Order);

@@ -3,7 +3,9 @@ using Harper.Core.Sql.Syntax;
 
 namespace Harper.Core.Sql.Windows;
 
-/// <summary>The detail of a call with OVER. The arguments of that call are those of the function, then the values of PARTITION BY, then those of ORDER BY.</summary>
+/// <summary>
+/// The detail of a call with OVER. The arguments of that call are those of the function, then the values of PARTITION BY, then those of ORDER BY.
+/// </summary>
 /// <param name="Function">The function as it was written, for its name and its constants.</param>
 internal sealed record WindowCall(Call Function, int Partitions, Direction[] Order, Frame Frame)
 {

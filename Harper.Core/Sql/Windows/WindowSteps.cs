@@ -10,7 +10,9 @@ namespace Harper.Core.Sql.Windows;
 /// <param name="Order">The slot of the last value of ORDER BY.</param>
 internal sealed record WindowPlan(WindowCall Call, int[] Arguments, int Order, int Slot);
 
-/// <summary>Computes the window functions of a SELECT. Those with the same partitions and order share a sort, after which one partition at a time is kept.</summary>
+/// <summary>
+/// Computes the window functions of a SELECT. Those with the same partitions and order share a sort, after which one partition at a time is kept.
+/// </summary>
 /// <param name="inputs">The step before, which computes their arguments.</param>
 internal sealed class WindowSteps(ColumnBinder binder, ComputedSlots inputs)
 {
@@ -30,7 +32,8 @@ internal sealed class WindowSteps(ColumnBinder binder, ComputedSlots inputs)
         if (_slots.Count == MaxFunctions) throw _run.Text.Invalid(call.At, $"a SELECT has at most {MaxFunctions} window functions");
         var (slots, own) = (Array.ConvertAll(call.Arguments, inputs.SlotOf), window.Function.Arguments.Length);
         Direction[] directions = [.. new Direction[window.Partitions], .. window.Order];
-        var sorting = _sortings.Find(one => one.Partitions == window.Partitions && one.Keys.SequenceEqual(slots.AsSpan(own)) && one.Directions.SequenceEqual(directions));
+        var sorting = _sortings.Find(one =>
+            one.Partitions == window.Partitions && one.Keys.SequenceEqual(slots.AsSpan(own)) && one.Directions.SequenceEqual(directions));
         if (sorting is null) _sortings.Add(sorting = new Sorting(slots[own..], window.Partitions, directions, []));
         sorting.Functions.Add(new WindowPlan(window, slots[..own], slots.LastOrDefault(), _slots[window] = binder.NewSlot()));
         return new SlotValue(_slots[window]).At(call.At);

@@ -1,0 +1,64 @@
+using System.Buffers;
+using System.Text.Json;
+using Harper.Actors.Data;
+using Harper.Actors.Operations;
+using Harper.Actors.Operations.Sql;
+using Harper.Core.Identity;
+using Harper.Core.Memory;
+using Harper.Core.Operations;
+using Harper.Core.Reading;
+using Harper.Core.Search;
+using Harper.Core.Sql;
+using Harper.Host.Sql;
+using Harper.Tests.Support;
+
+namespace Harper.Tests.Sql;
+
+/// <summary>Runs a SELECT, and counts the records that its searches give.</summary>
+internal sealed class CountingHost(ISqlHost inner) : ISqlHost
+{
+    private long _records;
+
+    public IQueryScope Scope => inner.Scope;
+
+    public IShapes Shapes => inner.Shapes;
+
+    public DateTimeOffset Now => inner.Now;
+
+    public long StepBytes => inner.StepBytes;
+
+    public MemoryLease Memory => inner.Memory;
+
+    public static async Task<(string Answer, long Records)> RunAsync(SqlNode node, string sql)
+    {
+        var settings = new OperationSettings { ReadDeadline = Wait.Deadline };
+        using var host = new SqlHost(
+            new DataAccess(node.Node.Databases, settings, null).Open(OperationNode.Admin),
+            new SqlSettings(settings, node.Scratch, new PlaneShapes(), TimeProvider.System));
+        var (counting, answer) = (new CountingHost(host), new ArrayBufferWriter<byte>());
+        var statement = SqlStatement.Parse(OperationFields.ParseObject(JsonSerializer.SerializeToUtf8Bytes(new { sql })), settings.Memory);
+        await using (var json = new Utf8JsonWriter(answer)) await statement.Read(counting)(json, () => ValueTask.CompletedTask);
+        return (JsonElement.Parse(answer.WrittenSpan)[0].EnumerateObject().First().Value.ToString(), counting._records);
+    }
+
+    public double NextRandom() => inner.NextRandom();
+
+    public async IAsyncEnumerable<VisibleRecord> SearchAsync(DatabaseName database, TableName table, SearchQuery query)
+    {
+        await foreach (var record in inner.SearchAsync(database, table, query))
+        {
+            _records++;
+            yield return record;
+        }
+    }
+
+    public VisibleRecord WithTexts(DatabaseName database, TableName table, in VisibleRecord record) => inner.WithTexts(database, table, record);
+
+    public void CheckDeadline() => inner.CheckDeadline();
+
+    public ValueTask PauseIfDueAsync() => inner.PauseIfDueAsync();
+
+    public long WriteScratch(ReadOnlySpan<byte> bytes) => inner.WriteScratch(bytes);
+
+    public void ReadScratch(long offset, Span<byte> into) => inner.ReadScratch(offset, into);
+}
