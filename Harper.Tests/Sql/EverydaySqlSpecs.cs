@@ -126,7 +126,7 @@ public sealed class EverydaySqlSpecs(ShopFixture shop) : IClassFixture<ShopFixtu
     [InlineData("SELECT LAG(id) IGNORE NULLS OVER () FROM sale", "IGNORE NULLS is not supported")]
     [InlineData("SELECT item, (SELECT name FROM buyer WHERE id = s.buyer) FROM sale s GROUP BY item", "buyer has many values in a group")]
     [InlineData("SELECT (SELECT SUM(s.total) FROM buyer) FROM sale s", "only outer columns is not supported")]
-    [InlineData("WITH n AS (SELECT 1 UNION ALL SELECT 1 FROM n) SELECT * FROM n", "write WITH RECURSIVE")]
+    [InlineData("WITH t AS (SELECT 1 UNION ALL SELECT 1 FROM t) SELECT * FROM t", "write WITH RECURSIVE")]
     [InlineData("WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT a.i FROM n a, n b) SELECT * FROM n", "there only once")]
     [InlineData("WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT (SELECT i FROM n)) SELECT * FROM n", "only in the FROM")]
     [InlineData("SELECT 1 FROM buyer b, LATERAL (SELECT b.id) t", "LATERAL is not supported")]
