@@ -1,19 +1,19 @@
 using System.Collections.Immutable;
 using Akka.Actor;
+using Akka.Event;
 using Harper.Core.Sessions;
 
 namespace Harper.Actors.Apply;
 
-/// <summary>Messages between a receiving connection and its ApplyActor.</summary>
+/// <summary>Messages from an <see cref="InboundStream"/> to its connection, beside those that were read from the socket.</summary>
 internal static class ApplyProtocol
 {
-    public interface ICommand;
-
-    public interface IEvent;
-
-    /// <summary>Commit these items after all earlier ones.</summary>
-    public sealed record Apply(ImmutableArray<ReceivingEffect.Apply> Items) : ICommand, INoSerializationVerificationNeeded;
+    /// <param name="Apply">Commits these items after all earlier ones.</param>
+    public sealed record Ready(Action<ImmutableArray<ReceivingEffect.Apply>> Apply) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     /// <summary>Consecutive requests were answered.</summary>
-    public sealed record Applied(AppliedBatch Batch) : IEvent, INoSerializationVerificationNeeded;
+    public sealed record Applied(AppliedBatch Batch) : INoSerializationVerificationNeeded;
+
+    /// <summary>A stage has failed, or the connection has stopped.</summary>
+    public sealed record Failed(Exception Cause) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 }

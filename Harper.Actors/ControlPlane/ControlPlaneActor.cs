@@ -6,6 +6,7 @@ using Harper.Actors.Describe;
 using Harper.Actors.Membership;
 using Harper.Actors.Node;
 using Harper.Actors.Peers;
+using Harper.Actors.Supervision;
 using Harper.Core.Identity;
 using Harper.Core.Sessions;
 using Harper.Core.Time;
@@ -27,6 +28,7 @@ internal sealed class ControlPlaneActor : DescribedActor, IWithTimers
     private ControlSystem? _system;
     private double _startedAt;
     private bool _stopping;
+    private long _sockets;
 
     public ControlPlaneActor(ControlParts parts, IClock clock)
     {
@@ -34,11 +36,14 @@ internal sealed class ControlPlaneActor : DescribedActor, IWithTimers
         _clock = clock;
         Receive<LookDue>(_ => OnLookDue());
         Receive<Left>(OnLeft);
+        Receive<OwnedSocket>(socket => Context.ActorOf(SocketActor.Props(socket), socket.NameOf(++_sockets)));
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
     public static Props Props(ControlParts parts, IClock clock) => ActorProps.Of(() => new ControlPlaneActor(parts, clock)).WithDeploy(Deploy.Local);
+
+    protected override SupervisorStrategy SupervisorStrategy() => SupervisionPolicies.Sockets();
 
     protected override void PreStart() => Timers.StartPeriodicTimer(nameof(LookDue), LookDue.Instance, _parts.Settings.LookInterval);
 
@@ -92,7 +97,11 @@ internal sealed class ControlPlaneActor : DescribedActor, IWithTimers
     {
         _startedAt = _clock.NowMs;
         _unseenSince.Clear();
-        var setup = new ControlTransportSetup(_parts.Self, _parts.Door, _parts.Transport, _parts.Sockets, _parts.At);
+        var self = Self;
+        var setup = new ControlTransportSetup(_parts.Self, _parts.Door, _parts.Transport, _parts.Sockets, _parts.At)
+        {
+            Opened = socket => self.Tell(socket, ActorRefs.NoSender),
+        };
         var view = new AdminView(Context.ActorSelection($"/user/{NodePaths.Node}/{NodePaths.Admin}"), _parts.Admin, null);
         _system = ControlSystem.Start(_parts.Settings, setup, view, _parts.NameOf);
         _system.Join(seeds.Select(seed => seed == _parts.Self.Node ? _parts.Self : _parts.AddressOf(seed)).OfType<ControlAddress>());

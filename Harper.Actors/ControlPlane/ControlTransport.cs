@@ -3,9 +3,10 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Remote;
 using Akka.Remote.Transport;
+using AkkaTransport = Akka.Remote.Transport.Transport;
+using Harper.Actors.Peers;
 using Harper.Actors.Transport;
 using Harper.Core.Identity;
-using AkkaTransport = Akka.Remote.Transport.Transport;
 
 namespace Harper.Actors.ControlPlane;
 
@@ -52,6 +53,7 @@ internal sealed class ControlTransport : AkkaTransport
         {
             var dial = new PeerDial(target.Url, PeerDial.LocalAddressOf(_setup.Self.Node.Value), [], DialDeadline, _setup.Sockets) { Peer = target.Node };
             var socket = await _setup.Transport.DialAsync(dial, CancellationToken.None).ConfigureAwait(false);
+            _setup.Opened(new OwnedSocket("dialled", target.Node.Value, socket));
             return Track(new ControlAssociation(_local, remoteAddress, socket));
         }
         catch (PeerTransportException failure)
@@ -74,6 +76,7 @@ internal sealed class ControlTransport : AkkaTransport
     {
         var listener = await _listener.Task.ConfigureAwait(false);
         var remote = new Address(ControlAddress.Scheme, System.Name, peer.Value, 1 + (Interlocked.Increment(ref _inbound) % 65_000));
+        _setup.Opened(new OwnedSocket("accepted", peer.Value, socket));
         var association = Track(new ControlAssociation(_local, remote, socket));
         listener.Notify(new InboundAssociation(association));
         await association.Running.ConfigureAwait(false);

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Actor.Setup;
+using Harper.Actors.Peers;
 using Harper.Actors.Transport;
 
 namespace Harper.Actors.ControlPlane;
@@ -20,4 +21,7 @@ internal sealed class ControlTransportSetup(
     public IPeerTransport Transport { get; } = transport;
 
     public PeerSocketSettings Sockets { get; } = sockets;
+
+    /// <summary>Puts a socket below the node. Its association reads and writes it, within the other actor system.</summary>
+    public required Action<OwnedSocket> Opened { get; init; }
 }

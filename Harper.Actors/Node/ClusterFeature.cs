@@ -85,6 +85,7 @@ public sealed record ClusterParts
 public sealed class ClusterFeature
 {
     private readonly ClusterParts _parts;
+    private readonly CallSockets _sockets = new();
     private readonly PeerCalls _calls;
     private readonly PeerOperations _operations = new();
     private readonly PeerAcceptor _acceptor;
@@ -96,7 +97,7 @@ public sealed class ClusterFeature
     {
         _parts = parts;
         View = parts.View ?? new MembershipView(parts.Membership);
-        _calls = new PeerCalls(parts.Transport, parts.Membership.Self, parts.Sockets);
+        _calls = new PeerCalls(parts.Transport, parts.Membership.Self, parts.Sockets) { Owner = _sockets };
         Confirmations = new PeerConfirmations(View, parts.ConfirmationDeadline);
         Spread = new SpreadTables(View, parts.Clock, parts.Residency, DialAsync);
         AddAlarms(() => Spread.All.SelectMany(ResidencyReport.AlarmsOf));
@@ -110,7 +111,7 @@ public sealed class ClusterFeature
                 foreach (var removed in snapshot.Records.Removed) retained.Forget(removed);
             };
         }
-        _acceptor = new PeerAcceptor(View, parts.Credentials, _operations, parts.Loggers.CreateLogger<PeerAcceptor>(), parts.Certificates?.Tls.Live, Spread);
+        _acceptor = new PeerAcceptor(View, parts.Credentials, _operations, parts.Loggers.CreateLogger<PeerAcceptor>(), parts.Certificates?.Tls.Live, Spread) { Owner = _sockets };
         parts.Certificates?.UseSigners(new CertificateSigners(View, Board, _calls).SignAsync);
     }
 
@@ -152,9 +153,9 @@ public sealed class ClusterFeature
             removal,
             new RouteOperations(membership, configuration, introduction),
             ReportOf(databases),
-            new NetworkOperation(View, Board, configuration, new VerificationPeers(View, Board, _calls).CallAsync),
+            new NetworkOperation(View, Board, configuration, Others.AskAsync),
             new OverviewOperation(
-                View, Board, new OwnReport(View, Board, databases, ReportOf(databases), _parts.Certificates?.View, _parts.Clock), new VerificationPeers(View, Board, _calls)),
+                View, Board, new OwnReport(View, Board, databases, ReportOf(databases), _parts.Certificates?.View, _parts.Clock), Others),
             new ResyncOperation(_acceptor),
             new ResidencyOperations(databases, Spread),
             _parts.Clock);
@@ -186,7 +187,7 @@ public sealed class ClusterFeature
         View.Current.Plan.Peers.Values.Where(peer => peer.Dialled.Any(link => link.Database == database)).Select(peer => peer.Peer);
 
     internal DatabaseComparison ComparisonOf(IDatabaseDirectory databases) => LazyInitializer.EnsureInitialized(ref _comparison, () => new DatabaseComparison(
-        databases, new VerificationPeers(View, Board, _calls), () => _parts.Clock.NowMs, _parts.Loggers.CreateLogger<DatabaseComparison>()))!;
+        databases, Others, () => _parts.Clock.NowMs, _parts.Loggers.CreateLogger<DatabaseComparison>()))!;
 
     /// <summary>Called when the operations are ready: from then on this node runs those that other nodes send.</summary>
     public void Attach(OperationDispatcher dispatcher) => _operations.Attach(dispatcher);
@@ -208,10 +209,11 @@ public sealed class ClusterFeature
         Reconnect = _parts.Reconnect,
         Comparison = ComparisonActor.Props(ComparisonOf(databases), _parts.CompareInterval),
         Clocks = ClocksActor.Props(new ClockWatch(
-            _clocks, _parts.Clock, View, Board, new VerificationPeers(View, Board, _calls).CallAsync, EngineSettings.Default.MaxClockAheadMs)
+            _clocks, _parts.Clock, View, Board, Others.AskAsync, EngineSettings.Default.MaxClockAheadMs)
         {
             Look = _parts.ClockInterval, AgainMs = _parts.ClockInterval.TotalMilliseconds * 60, AgainWhenOffMs = _parts.ClockInterval.TotalMilliseconds * 6,
         }),
+        Calls = CallsActor.Props(_sockets),
         Residency = ResidencyActor.Props(Spread.Over(databases)),
         HeadersFor = HeadersFor,
         Coordinator = SessionCoordinatorActor.Props(databases, Members, _parts.FailOver),

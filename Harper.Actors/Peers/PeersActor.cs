@@ -41,6 +41,7 @@ public sealed class PeersActor : DescribedActor
         if (services.Comparison is { } comparison) Context.ActorOf(comparison, ComparisonActor.ActorName);
         if (services.Clocks is { } clocks) Context.ActorOf(clocks, ClocksActor.ActorName);
         if (services.Residency is { } residency) Context.ActorOf(residency, ResidencyActor.ActorName);
+        if (services.Calls is { } calls) Context.ActorOf(calls, CallsActor.ActorName);
         Context.ActorOf(OwnWritesActor.Props(services), OwnWritesActor.ActorName);
         Receive<PlanMoved>(_ => Follow(services.View.Current.Plan));
         Receive<PeerProtocol.SocketAccepted>(OnAccepted);

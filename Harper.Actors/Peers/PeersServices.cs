@@ -34,6 +34,9 @@ public sealed record PeersServices
     /// <summary>Makes the ResidencyActor, a child of PeersActor. Null: the records of spread tables stay where they are.</summary>
     public Props? Residency { get; init; }
 
+    /// <summary>Makes the CallsActor, a child of PeersActor. Null only in specs without calls.</summary>
+    internal Props? Calls { get; init; }
+
     /// <summary>Says how the actors of connections are made, given the coordinator.</summary>
     public required Func<IActorRef, PeerConnections> Connections { get; init; }
 

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Harper.Actors.Peers;
 using Harper.Actors.Transport;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
@@ -14,7 +15,7 @@ namespace Harper.Actors.Residency;
 /// </summary>
 /// <param name="newReader">Makes what finds the answers among the frames of one socket.</param>
 /// <param name="opened">Gives each socket its actor.</param>
-internal sealed class HolderLink<T>(NodeName peer, Func<Task<IPeerSocket>> dial, Func<Func<ControlFrame, PeerReply<T>?>> newReader, Action<HolderSocket> opened)
+internal sealed class HolderLink<T>(NodeName peer, Func<Task<IPeerSocket>> dial, Func<Func<ControlFrame, PeerReply<T>?>> newReader, Action<OwnedSocket> opened)
 {
     private const int MostQuestions = 10_000;
 
@@ -78,7 +79,7 @@ internal sealed class HolderLink<T>(NodeName peer, Func<Task<IPeerSocket>> dial,
         var line = new Line(await dial().ConfigureAwait(false), new());
         line.Socket.Identified();
         _ = ReadAsync(line);
-        opened(new HolderSocket(peer, line.Socket, () => (Interlocked.Read(ref _ids), line.Waiting.Count)));
+        opened(new OwnedSocket("asking", peer.Value, line.Socket) { Figures = () => [new("asked", Interlocked.Read(ref _ids)), new("waiting", line.Waiting.Count)] });
         return line;
     }
 

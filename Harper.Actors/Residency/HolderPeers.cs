@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Diagnostics;
 using Harper.Actors.Membership;
+using Harper.Actors.Peers;
 using Harper.Actors.Transport;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
@@ -31,7 +32,7 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
     public NodeName Self => view.Settings.Self;
 
     /// <summary>Set by the actor below which the sockets to holders live.</summary>
-    public Action<HolderSocket> Opened { get; set; } = static _ => { };
+    public Action<OwnedSocket> Opened { get; set; } = static _ => { };
 
     /// <summary>Notes what a peer has announced. Only those that know partial rows are asked, and counted as holders.</summary>
     public void Met(NodeName peer, ControlFrame.PeerName name)

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Event;
 using Harper.Actors.Describe;
 using Harper.Actors.Node;
+using Harper.Actors.Peers;
 using Harper.Actors.Supervision;
 
 namespace Harper.Actors.Residency;
@@ -30,7 +31,7 @@ internal sealed class ResidencyActor : DescribedActor, IWithTimers
         Receive<Tick>(_ => OnTick());
         Receive<Rested>(_ => Work());
         Receive<Worked>(OnWorked);
-        Receive<HolderSocket>(socket => Context.ActorOf(HolderSocketActor.Props(socket), $"asking-{NodePaths.Escape(socket.Peer.Value)}-{++_sockets}"));
+        Receive<OwnedSocket>(socket => Context.ActorOf(SocketActor.Props(socket), socket.NameOf(++_sockets)));
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -41,7 +42,7 @@ internal sealed class ResidencyActor : DescribedActor, IWithTimers
 
     protected override IEnumerable<KeyValuePair<string, object?>> DescribeFigures() => _hadTables ? [Figure("blockedReads", _tables.BlockedReads)] : [];
 
-    protected override SupervisorStrategy SupervisorStrategy() => SupervisionPolicies.HolderSockets();
+    protected override SupervisorStrategy SupervisorStrategy() => SupervisionPolicies.Sockets();
 
     protected override void PreStart()
     {

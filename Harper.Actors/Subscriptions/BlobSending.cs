@@ -12,9 +12,9 @@ namespace Harper.Actors.Subscriptions;
 /// Sends the contents of blobs to one peer, one blob after the other and a few pieces at a time, however long they are. Nodes of this system get them in
 /// batches, originals as BLOB_CHUNK (146).
 /// </summary>
-internal sealed class BlobSending(IDatabaseHandle database, OutgoingChanges changes, bool toOurs)
+internal sealed class BlobSending(IDatabaseHandle database, OutgoingChanges changes, bool inBatches)
 {
-    /// <summary>Without this code v5 takes an error for a passing one, and its cursor stays before the record for ever.</summary>
+    /// <summary>Without this code an original takes an error for a passing one, and its cursor stays before the record for ever.</summary>
     private const string Gone = "ENOENT";
 
     private readonly Queue<(string File, string Name, Stamp Of)> _files = new();
@@ -29,12 +29,12 @@ internal sealed class BlobSending(IDatabaseHandle database, OutgoingChanges chan
     private string? Add(string file, Stamp of)
     {
         var isKnown = _files.Any(known => known.File == file);
-        if (isKnown && toOurs) return null;
+        if (isKnown && inBatches) return null;
         var name = isKnown ? $"{file}-{_files.Count}" : file;
         _files.Enqueue((file, name, of));
 
-        // A reference to missing content is still its sender's. It may name a transfer, under which v5 would wait for ever.
-        return isKnown || (!toOurs && !BlobValue.IsDigest(file)) ? name : null;
+        // A reference to missing content is still its sender's. It may name a transfer, under which an original would wait for ever.
+        return isKnown || (!inBatches && !BlobValue.IsDigest(file)) ? name : null;
     }
 
     public void Read(int maxBytes, ICollection<byte[]> messages)
@@ -46,7 +46,7 @@ internal sealed class BlobSending(IDatabaseHandle database, OutgoingChanges chan
             var content = part?.Content ?? default;
             var isLast = part is not { } known || _offset + content.Length >= known.Length;
             var error = part is null ? "the content is not here" : null;
-            if (toOurs) changes.AppendBlob(new BlobPiece(next.File, _offset, isLast, error, content) { Of = next.Of }, messages);
+            if (inBatches) changes.AppendBlob(new BlobPiece(next.File, _offset, isLast, error, content) { Of = next.Of }, messages);
             else messages.Add(ControlFrameCodec.Encode(new ControlFrame.BlobChunk(next.Name, part?.Length, isLast, error, content, ErrorCode: part is null ? Gone : null)));
             bytes += Math.Max(content.Length, 1);
             _offset += content.Length;

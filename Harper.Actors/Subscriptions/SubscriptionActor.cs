@@ -1,26 +1,13 @@
-using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Streams;
-using Harper.Actors.Databases;
 using Harper.Actors.Describe;
 using Harper.Actors.Node;
-using Harper.Actors.Peers;
-using Harper.Actors.Residency;
 using Harper.Actors.Transport;
-using Harper.Core.Identity;
-using Harper.Core.Sessions;
-using Harper.Core.Wire.Dictionaries;
 
 namespace Harper.Actors.Subscriptions;
 
 /// <summary>What a <see cref="SubscriptionActor"/> works with.</summary>
-internal sealed record SubscriptionParts(
-    NodeName Self, IDatabaseHandle Database, IPeerSocket Socket, OutgoingChanges Changes, CreditGate Credit, OriginalListening Listening,
-    SubscriptionProgress Progress, ConnectionSettings Settings, PeerConfirmations? Confirmations = null, (SpreadTables Tables, NodeName Peer)? Spread = null)
-{
-    /// <summary>Reads <see cref="SendingState.AwayUntil"/>, from any thread.</summary>
-    public Func<ImmutableDictionary<NodeName, double>> AwayUntil { get; init; } = () => ImmutableDictionary<NodeName, double>.Empty;
-}
+internal sealed record SubscriptionParts(SubscriptionSource Source, IPeerSocket Socket, CreditGate Credit, OriginalListening Listening, SubscriptionProgress Progress);
 
 /// <summary>
 /// ⑤ Answers one subscription request: runs the stream from the log, or from a copy first, to the socket. While a copy is sent it keeps the log from being
@@ -68,20 +55,16 @@ internal sealed class SubscriptionActor : DescribedActor, IWithTimers
         var self = Self;
         if (_work.Copy is { } copy)
         {
-            _hold = _parts.Database.HoldLog(copy.KeepAfter);
+            _hold = _parts.Source.Database.HoldLog(copy.KeepAfter);
             long total = 0;
-            foreach (var (_, rows) in _parts.Database.Engine.Statistics.Rows) total += rows;
+            foreach (var (_, rows) in _parts.Source.Database.Engine.Statistics.Rows) total += rows;
             _parts.Progress.CopyBegins(total);
         }
 
-        var pump = new SubscriptionPump(_parts.Self, _parts.Database, _work, _parts.Changes, _parts.Settings, () => _parts.Progress.IsSettled)
-        {
-            Confirmations = _parts.Confirmations, Spread = _parts.Spread,
-            Rounds = _work.Kind == PeerKind.Original5 && _work.Plan.Starts.ContainsKey(_parts.Self) ? new V5Rounds(_parts, _work) : null,
-        };
+        var pump = new SubscriptionPump(_parts.Source, _work);
         _stop = pump.Stop;
         Func<ValueTask>? listens = !_work.MayNotListen ? null
-            : () => _parts.Listening.ReachAsync(_parts.Socket, _work.Copy is null && _work.Plan.Starts.ContainsKey(_parts.Self) ? _work.Plan.After : 0, _parts.Settings.ProgressDeadlineOfOriginals, _cancelled.Token);
+            : () => _parts.Listening.ReachAsync(_parts.Socket, _work.Copy is null && _work.Plan.Starts.ContainsKey(_parts.Source.Self) ? _work.Plan.After : 0, _parts.Source.Settings.ProgressDeadlineOfOriginals, _cancelled.Token);
         var stream = SubscriptionStream.Create(
             pump, new SubscriptionSending(_parts.Socket, _parts.Credit, listens, _parts.Progress, () => self.Tell(SubscriptionProtocol.CopySent.Instance)), _cancelled.Token);
         (_switch, var done) = stream.Run(_materializer);
@@ -100,7 +83,7 @@ internal sealed class SubscriptionActor : DescribedActor, IWithTimers
         _stopping = true;
         if (_stop?.Ask() == false)
         {
-            Timers.StartSingleTimer(nameof(Ended), new Ended("the peer takes them too slowly"), _parts.Settings.ProgressDeadlineOfOriginals);
+            Timers.StartSingleTimer(nameof(Ended), new Ended("the peer takes them too slowly"), _parts.Source.Settings.ProgressDeadlineOfOriginals);
             return;
         }
 

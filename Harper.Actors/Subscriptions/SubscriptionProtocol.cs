@@ -33,6 +33,6 @@ internal static class SubscriptionProtocol
 /// <param name="Copy">What is copied before the log is streamed; null: the log is streamed at once.</param>
 internal sealed record SubscriptionWork(SendPlan Plan, CopyPlan? Copy, PeerKind Kind, NodeName Peer = default)
 {
-    /// <summary>The peer is an original from before 5.2.1, which may ask before it can take anything (<see cref="OriginalListening"/>).</summary>
+    /// <summary>The peer may ask before it can take anything (<see cref="OriginalListening"/>).</summary>
     public bool MayNotListen { get; init; }
 }

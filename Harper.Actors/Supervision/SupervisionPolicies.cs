@@ -50,8 +50,8 @@ internal static class SupervisionPolicies
     /// <summary>Below SubscribersActor: the subscription ends with its actor, and its reader goes on after its last event.</summary>
     public static SupervisorStrategy Subscribers() => new KindStrategy((_, _) => Directive.Stop);
 
-    /// <summary>Below ResidencyActor: the socket closes with its actor, and the next question dials again.</summary>
-    public static SupervisorStrategy HolderSockets() => new KindStrategy((_, _) => Directive.Stop);
+    /// <summary>Below CallsActor, ResidencyActor and ControlPlaneActor: the socket closes with its actor, and the next question dials again.</summary>
+    public static SupervisorStrategy Sockets() => new KindStrategy((_, _) => Directive.Stop);
 
     /// <summary>Below AdminActor: a failed question is not asked again.</summary>
     public static SupervisorStrategy Admin() => new KindStrategy((_, _) => Directive.Stop);

@@ -1,4 +1,5 @@
 using Harper.Actors.Cluster;
+using Harper.Actors.Databases;
 using Harper.Actors.Peers;
 using Harper.Actors.Subscriptions;
 using Harper.Core.Commit;
@@ -76,8 +77,7 @@ public sealed class SendingLagSpecs
     {
         var node = NodeThatWrote("dog", "cat");
         var plan = new SendPlan(0, [], ByVersion: false, OnlyStarts: false, [], [], TableFilter.AllBut([new TableName("cat")]));
-        var pump = new SubscriptionPump(
-            node.Self, node, new SubscriptionWork(plan, null, PeerKind.Original4), new OutgoingChanges(node.Self, batches: false, parts: false), ConnectionSettings.Default);
+        var pump = PumpOf(node, new SubscriptionWork(plan, null, PeerKind.Original4));
 
         var sent = pump.Read();
         Assert.Equal(1, sent.Transactions);
@@ -92,7 +92,7 @@ public sealed class SendingLagSpecs
     {
         var node = NodeThatWrote("dog");
         var plan = new SendPlan(0, [], ByVersion: false, OnlyStarts: false, [node.Self], [], TableFilter.All);
-        var pump = new SubscriptionPump(node.Self, node, new SubscriptionWork(plan, null, kind), new OutgoingChanges(node.Self, batches: false, parts: false), ConnectionSettings.Default);
+        var pump = PumpOf(node, new SubscriptionWork(plan, null, kind));
         Assert.Equal(OutgoingChanges.PositionOnly(node.Engine.Positions.Head), Assert.Single(pump.Read().Messages));
     }
 
@@ -103,7 +103,7 @@ public sealed class SendingLagSpecs
     {
         var node = NodeThatWrote("dog", "cat");
         var plan = new SendPlan(0, Core.Sessions.SessionScenes.Vector((node.Self, node.Now - 100_000)), ByVersion: false, OnlyStarts: true, [], [], TableFilter.All);
-        var pump = new SubscriptionPump(node.Self, node, new SubscriptionWork(plan, null, kind), new OutgoingChanges(node.Self, batches: false, parts: false), ConnectionSettings.Default);
+        var pump = PumpOf(node, new SubscriptionWork(plan, null, kind));
 
         node.Engine.Commit([new CommitRequest.TrimLog(node.ReadLog(0, 1).Transactions[0].Position)], node.Now);
         Assert.Throws<LogGapException>(pump.Read);
@@ -116,7 +116,7 @@ public sealed class SendingLagSpecs
         var node = NodeThatWrote("dog");
         var plan = new SendPlan(0, [], ByVersion: false, OnlyStarts: false, [], [], TableFilter.All);
         var work = new SubscriptionWork(plan, new CopyPlan(CopyPlace.Beginning, [], 1, plan, 1), PeerKind.Original5);
-        var pump = new SubscriptionPump(node.Self, node, work, new OutgoingChanges(node.Self, batches: false, parts: false), ConnectionSettings.Default);
+        var pump = PumpOf(node, work);
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => pump.ReadyAsync(new CancellationToken(canceled: true)));
     }
 
@@ -150,4 +150,7 @@ public sealed class SendingLagSpecs
         _progress.Sending(position);
         _progress.Sent(position, 1, 1, 100);
     }
+
+    private static SubscriptionPump PumpOf(SimulatedNode node, SubscriptionWork work) => new(
+        new SubscriptionSource(node.Self, node, new OutgoingChanges(node.Self, batches: false, parts: false), ConnectionSettings.Default, () => 0), work);
 }

@@ -24,6 +24,7 @@ public sealed class ControlPlaneSpecs : ClusterSpecBase
         await b.CallAsync(new { operation = "add_node", url = a.Url, authorization = Credentials });
         await c.CallAsync(new { operation = "add_node", url = b.Url, authorization = Credentials });
         foreach (var node in Nodes) await MembersAsync(node, a, b, c);
+        await Wait.UntilAsync(async () => (await ControlAsync(a)).Children.Any(socket => socket.Path.Contains(c.Name)), "the socket stands below the actor");
 
         var seen = await a.Running.Admin.FindOnAsync(new NodeName(c.Name), "node/databases/system", Deadline, Cancellation);
         Assert.Equal("node/databases/system", seen!.Path);

@@ -46,6 +46,9 @@ public sealed partial class PeerAcceptor(
         }
     }
 
+    /// <summary>Puts each socket that carries operations or questions to a holder below the node; null: there is no node.</summary>
+    internal CallSockets? Owner { get; init; }
+
     /// <summary>The form that compiled programs call.</summary>
     public PeerAcceptor(MembershipView view, IPeerCredentials credentials, IPeerCallOperations operations, ILogger<PeerAcceptor> log, LiveCertificates? live)
         : this(view, credentials, operations, log, live, spread: null) { }
@@ -132,6 +135,7 @@ public sealed partial class PeerAcceptor(
     private async Task ServeAsync(IPeerSocket socket, Caller caller, CancellationToken stopping)
     {
         SideAnswers? answers = null;
+        var isAdopted = false;
         Task<ReadOnlyMemory<byte>?>? next = null;
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(stopping);
         while (true)
@@ -151,6 +155,12 @@ public sealed partial class PeerAcceptor(
                 await socket.CloseAsync(new PeerClose(PeerClose.Transient, "undecodable message")).ConfigureAwait(false);
                 return;
             }
+            if (!isAdopted && frame is ControlFrame.OperationRequest or ControlFrame.HolderRequest)
+            {
+                Owner?.Adopt("answering", caller.Node ?? "user", socket);
+                isAdopted = true;
+            }
+
             switch (frame)
             {
                 case ControlFrame.OperationRequest request:

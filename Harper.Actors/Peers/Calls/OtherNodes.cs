@@ -3,22 +3,26 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using Harper.Actors.Membership;
+using Harper.Actors.Operations.Verification;
 using Harper.Actors.Peers;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
+using Harper.Core.Operations;
 using Harper.Core.Sessions;
 using Harper.Core.Time;
 
 namespace Harper.Actors.Cluster;
 
-/// <summary>The other members of the cluster, for work that goes from node to node: deployments and restarts.</summary>
-public sealed class OtherNodes(MembershipView view, PeerBoard board, PeerCalls calls, IClock clock)
+/// <summary>The other members of the cluster, for work that goes from node to node: deployments, restarts, comparisons, clocks and the overview.</summary>
+public sealed class OtherNodes(MembershipView view, PeerBoard board, PeerCalls calls, IClock clock) : IVerificationPeers
 {
     /// <summary>While clients write, a peer that keeps up is still a moment behind.</summary>
     private const double KeepingUpMs = 1000;
 
     /// <summary>An original may leave its last transactions unconfirmed until the next write. After so long a silence nothing more will come of it.</summary>
     private const double SilentMs = 15_000;
+
+    private static readonly TimeSpan AskDeadline = TimeSpan.FromSeconds(60);
 
     /// <summary>How objects are written as operations and answers.</summary>
     public static JsonSerializerOptions Json => field ??= new()
@@ -62,7 +66,7 @@ public sealed class OtherNodes(MembershipView view, PeerBoard board, PeerCalls c
 
     /// <exception cref="PeerCallException">The peer cannot be reached, or answers with an error.</exception>
     public Task<JsonElement> CallAsync(NodeName peer, object operation, TimeSpan deadline, CancellationToken cancellation) =>
-        view.Current.Plan.Find(peer)?.Url is { } text && PeerAddress.TryParseUrl(text, out var url, out _)
+        UrlOf(peer) is { } url
             ? calls.CallAsync(url, null, operation as byte[] ?? JsonSerializer.SerializeToUtf8Bytes(operation, Json), deadline, cancellation)
             : Task.FromException<JsonElement>(new PeerCallException("no address is known"));
 
@@ -86,6 +90,44 @@ public sealed class OtherNodes(MembershipView view, PeerBoard board, PeerCalls c
             return answer;
         }));
     }
+
+    /// <summary>Runs an operation on one peer for a caller of this node.</summary>
+    /// <exception cref="OperationError">502: the peer cannot be reached or refuses.</exception>
+    internal async Task<JsonElement> AskAsync(NodeName peer, ReadOnlyMemory<byte> operation, CancellationToken cancellation)
+    {
+        var url = UrlOf(peer) ?? throw new OperationError(502, $"no address of {peer} is known");
+        try
+        {
+            return await calls.CallAsync(url, null, operation, AskDeadline, cancellation).ConfigureAwait(false);
+        }
+        catch (PeerCallException failure)
+        {
+            throw new OperationError(502, failure.Message);
+        }
+    }
+
+    Task<JsonElement> IVerificationPeers.CallAsync(NodeName peer, ReadOnlyMemory<byte> operation, CancellationToken cancellation) =>
+        AskAsync(peer, operation, cancellation);
+
+    IReadOnlyList<NodeName> IVerificationPeers.Of(DatabaseName database, TableName table, bool inStep) =>
+        [.. BothWays(database, table).Where(peer => HasDigests(peer, database) && (!inStep || IsIdle(peer, database)))];
+
+    IReadOnlyList<NodeName> IVerificationPeers.Originals(DatabaseName database, TableName table) =>
+        [.. BothWays(database, table).Where(peer => !HasDigests(peer, database))];
+
+    private Uri? UrlOf(NodeName peer) => view.Current.Plan.Find(peer)?.Url is { } text && PeerAddress.TryParseUrl(text, out var url, out _) ? url : null;
+
+    private IEnumerable<NodeName> BothWays(DatabaseName database, TableName table) => view.Current.Plan.Peers.Values
+        .Where(peer => peer.Dialled.Any(link => link.Database == database && link.Receives.Allows(table) && link.Sends.Allows(table)))
+        .Select(peer => peer.Peer);
+
+    /// <summary>A peer that never connected counts as a node of this system: the comparison then fails and says why.</summary>
+    private bool HasDigests(NodeName peer, DatabaseName database) =>
+        board.Find(peer)?.Databases.GetValueOrDefault(database.Value)?.Receiving?.PeerKind.Dialect.KnowsOurOperations != false;
+
+    private bool IsIdle(NodeName peer, DatabaseName database) =>
+        board.Find(peer)?.Databases.GetValueOrDefault(database.Value) is
+            { Connected: true, Receiving: { LagMs: 0, PendingTransactions: 0, Copying: false }, Sending: null or { PendingTransactions: 0, Copying: false } };
 
     private static bool IsBehind(ConnectionStatus? socket) => socket is { Connected: true } and ({ Copying: true } or { LagMs: > KeepingUpMs });
 

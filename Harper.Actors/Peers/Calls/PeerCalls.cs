@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Text.Json;
+using Harper.Actors.Peers;
 using Harper.Actors.Transport;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
@@ -25,6 +26,9 @@ public sealed class PeerCalls(IPeerTransport transport, NodeName self, PeerSocke
 {
     private static readonly TimeSpan DialDeadline = TimeSpan.FromSeconds(10);
 
+    /// <summary>Puts each socket of a call below the node; null: there is no node.</summary>
+    internal CallSockets? Owner { get; init; }
+
     /// <param name="authorization">Sent as the Authorization header of the upgrade and kept nowhere else; null: the peer identifies this node by its
     /// certificate or address.</param>
     /// <param name="verifiesTls">False: any node that answers over TLS is trusted.</param>
@@ -48,6 +52,7 @@ public sealed class PeerCalls(IPeerTransport transport, NodeName self, PeerSocke
                 Peer = PeerAddress.NameOf(url), VerifiesTls = verifiesTls, ShowsCertificate = authorization is null,
             };
             var socket = await transport.DialAsync(dial, limit.Token).ConfigureAwait(false);
+            Owner?.Adopt("calling", dial.Peer?.Value ?? url.Host, socket);
             await using (socket.ConfigureAwait(false)) return await ExchangeAsync(socket, operations, secure: url.Scheme == "wss", limit.Token).ConfigureAwait(false);
         }
         catch (PeerTransportException error)

@@ -21,76 +21,95 @@ internal static class ReaderProtocol
     public sealed record SocketEnded(PeerClose Close);
 }
 
-/// <summary>
-/// Reads a socket beside its actor, decodes the messages, and gives them to the actor whole. It stops reading while the gate is closed: that is what slows the
-/// sender down.
-/// </summary>
+/// <summary>A message of <see cref="ReaderProtocol"/> with what it costs.</summary>
+/// <param name="Bytes">What it holds of the budgets until it is durable.</param>
+/// <param name="HasRest">It is a piece of a long transaction, and not the last.</param>
+internal sealed record Inbound(object Message, long Bytes = 0, bool HasRest = false);
+
+/// <summary>Reads a socket beside its actor, one message when asked, and decodes it.</summary>
 /// <param name="changes">Decodes data messages; null: no data is expected here, and any that comes is ignored.</param>
-internal sealed class ConnectionReader(IPeerSocket socket, IncomingChanges? changes, InboundGate? gate, IActorRef owner)
+/// <param name="process">Says when a long message may be put together; null where no data is expected.</param>
+internal sealed class ConnectionReader(IPeerSocket socket, IncomingChanges? changes, InboundBudget? process)
 {
     private readonly List<ReceivedTransaction> _read = [];
     private bool _hasTurn;
 
-    /// <summary>Reads until the socket ends or the connection is cancelled; never throws.</summary>
-    public async Task RunAsync(CancellationToken cancellation)
+    /// <summary>The socket has ended, or no later message could be understood. The last message has said so.</summary>
+    public bool HasEnded { get; private set; }
+
+    /// <summary>Gives the actor each message as it comes. Only for a socket that carries no data, because nothing slows the sender down.</summary>
+    public async Task TellAllAsync(IActorRef owner, CancellationToken cancellation)
+    {
+        while (!HasEnded && await NextAsync(cancellation).ConfigureAwait(false) is var next && !cancellation.IsCancellationRequested) owner.Tell(next.Message);
+    }
+
+    /// <summary>Never throws: a connection that is no longer read must not look like a quiet one, so each failure is reported as the end.</summary>
+    public async Task<Inbound> NextAsync(CancellationToken cancellation)
     {
         try
         {
+            // The bytes were already counted with their message. Counting one byte for this piece lets the next wait until it is durable.
+            if (changes is { HasRest: true }) return Data([changes.ReadRest()], 1);
             while (await socket.ReceiveAsync(cancellation).ConfigureAwait(false) is { } message)
             {
                 if (message.IsEmpty) continue;
-                if (gate is not null && !_hasTurn && gate.Process.IsLong(MessageParts.LengthOf(message.Span, FrameLimits.Default)))
+                if (process is not null && !_hasTurn && process.IsLong(MessageParts.LengthOf(message.Span, FrameLimits.Default)))
                 {
-                    await gate.Process.LongMessage.WaitAsync(cancellation).ConfigureAwait(false);
+                    await process.LongMessage.WaitAsync(cancellation).ConfigureAwait(false);
                     _hasTurn = true;
                 }
 
-                if (!Take(message)) return;
-                while (changes is { HasRest: true })
-                {
-                    await gate!.WaitAsync(cancellation, untilDurable: true).ConfigureAwait(false);
-                    // The bytes were already counted with their message. Counting one byte for this piece lets the next wait last until it is durable.
-                    gate.Take(1);
-                    owner.Tell(new ReaderProtocol.DataArrived([changes.ReadRest()], 1));
-                }
-
-                if (changes is not { IsPuttingTogether: true }) EndTurn();
-                if (gate is not null) await gate.WaitAsync(cancellation).ConfigureAwait(false);
+                if (Decode(message) is { } inbound) return inbound;
             }
 
-            owner.Tell(new ReaderProtocol.SocketEnded(await socket.Ended.WaitAsync(cancellation).ConfigureAwait(false)));
-        }
-        catch (OperationCanceledException)
-        {
-            // The connection's actor has stopped.
+            return End(await socket.Ended.WaitAsync(cancellation).ConfigureAwait(false));
         }
         catch (OutOfMemoryException)
         {
-            owner.Tell(new ReaderProtocol.SocketEnded(new PeerClose(PeerClose.Transient, "this node has no memory for what the peer sends: it is asked for again; give the node more memory")));
+            return End(new PeerClose(PeerClose.Transient, "this node has no memory for what the peer sends: it is asked for again; give the node more memory"));
         }
         catch (PeerTransportException error)
         {
-            owner.Tell(new ReaderProtocol.SocketEnded(new PeerClose(PeerClose.Abnormal, error.Message, ByPeer: true)));
+            return End(new PeerClose(PeerClose.Abnormal, error.Message, ByPeer: true));
         }
         catch (Exception error)
         {
-            // Report the end: a connection that is no longer read must not look like a quiet one.
-            owner.Tell(new ReaderProtocol.SocketEnded(new PeerClose(PeerClose.Abnormal, $"reading failed: {error.Message}")));
+            return End(new PeerClose(PeerClose.Abnormal, $"reading failed: {error.Message}"));
         }
         finally
         {
-            EndTurn();
+            if (HasEnded || changes is not ({ HasRest: true } or { IsPuttingTogether: true })) EndTurn();
         }
+    }
+
+    /// <summary>Called when nobody asks any more. Passes over what still comes, because a socket that closes needs its reader to hear the peer's close.</summary>
+    /// <param name="reading">The read that was asked for last; null when it was taken.</param>
+    public async Task DrainAsync(Task? reading, CancellationToken cancellation)
+    {
+        if (reading is not null) await reading.ConfigureAwait(false);
+        EndTurn();
+        if (!HasEnded) await PassOverAsync(cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private async Task PassOverAsync(CancellationToken cancellation)
+    {
+        while (await socket.ReceiveAsync(cancellation).ConfigureAwait(false) is not null) cancellation.ThrowIfCancellationRequested();
+    }
+
+    private Inbound End(PeerClose close)
+    {
+        HasEnded = true;
+        return new Inbound(new ReaderProtocol.SocketEnded(close));
     }
 
     private void EndTurn()
     {
-        if (_hasTurn) gate!.Process.LongMessage.Release();
+        if (_hasTurn) process!.LongMessage.Release();
         _hasTurn = false;
     }
 
-    /// <summary>Decodes a message and gives it to the actor. False when no later message could be understood.</summary>
-    private bool Take(ReadOnlyMemory<byte> message)
+    /// <summary>Null: the message is ignored.</summary>
+    private Inbound? Decode(ReadOnlyMemory<byte> message)
     {
         try
         {
@@ -98,22 +117,22 @@ internal sealed class ConnectionReader(IPeerSocket socket, IncomingChanges? chan
             {
                 var frame = ControlFrameCodec.Decode(message.Span, FrameLimits.Default);
                 changes?.Learn(frame);
-                if (frame is ControlFrame.BlobChunk chunk) gate?.Take(chunk.Bytes.Length);
-                owner.Tell(new ReaderProtocol.FrameArrived(frame));
-                return true;
+                return new Inbound(new ReaderProtocol.FrameArrived(frame), frame is ControlFrame.BlobChunk chunk ? chunk.Bytes.Length : 0);
             }
 
-            if (changes is null) return true;
+            if (changes is null) return null;
             _read.Clear();
             changes.Read(message, _read);
-            gate?.Take(message.Length);
-            owner.Tell(new ReaderProtocol.DataArrived([.. _read], message.Length));
-            return true;
+            return Data([.. _read], message.Length);
         }
         catch (FrameError error)
         {
-            owner.Tell(new ReaderProtocol.NotDecoded(error.Code, error.Message, ControlFrameCodec.IsControl(message.Span) ? 0 : message.Length));
-            return error.Code is FrameErrorCode.UnknownOrigin or FrameErrorCode.UnknownTable;
+            HasEnded = error.Code is not (FrameErrorCode.UnknownOrigin or FrameErrorCode.UnknownTable);
+            var notDecoded = new ReaderProtocol.NotDecoded(error.Code, error.Message, ControlFrameCodec.IsControl(message.Span) ? 0 : message.Length);
+            return new Inbound(notDecoded, HasRest: changes is { HasRest: true });
         }
     }
+
+    private Inbound Data(ImmutableArray<ReceivedTransaction> transactions, long bytes) =>
+        new(new ReaderProtocol.DataArrived(transactions, bytes), bytes, changes!.HasRest);
 }

@@ -1,5 +1,7 @@
+using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
+using Akka.Streams;
 using Harper.Actors.Node;
 using Harper.Actors.Apply;
 using Harper.Actors.Databases;
@@ -11,7 +13,6 @@ using Harper.Core.Membership;
 using Harper.Core.Sessions;
 using Harper.Core.Wire;
 using Harper.Core.Wire.Control;
-using Harper.Core.Wire.Dictionaries;
 
 namespace Harper.Actors.Peers;
 
@@ -40,8 +41,8 @@ public sealed record ReceivingConnection(
 
 /// <summary>
 /// A socket that this node dialled, from open to closed: runs what <see cref="ReceivingState"/> decides. Parent: PeerActor, which is told
-/// <see cref="ConnectionProtocol.StatusChanged"/> and at the end <see cref="ConnectionProtocol.Ended"/>. Child: ApplyActor. This actor owns the socket. When it
-/// or its child fails, it closes the socket and stops; the next session goes on from what is durable.
+/// <see cref="ConnectionProtocol.StatusChanged"/> and at the end <see cref="ConnectionProtocol.Ended"/>. This actor owns the socket and its
+/// <see cref="InboundStream"/>. When it or the stream fails, it closes the socket and stops; the next session goes on from what is durable.
 /// </summary>
 public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
 {
@@ -50,11 +51,11 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly ConnectionShell _shell;
     private readonly AnnouncedDatabases _announced;
-    private readonly InboundGate _gate;
+    private readonly IMaterializer _materializer = Context.Materializer();
     private readonly ByteCreditMeter _credit;
     private readonly List<ReceivingEffect.Apply> _toApply = [];
     private ReceivingState _state;
-    private IActorRef _apply = ActorRefs.Nobody;
+    private Action<ImmutableArray<ReceivingEffect.Apply>>? _apply;
     private string? _lastError;
 
     public static Props Props(ConnectionServices services, ReceivingConnection connection) =>
@@ -67,7 +68,6 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
         var settings = services.Settings;
         _shell = new ConnectionShell(services, connection.Peer, connection.Socket);
         _announced = new AnnouncedDatabases(services, connection.Peer, Self, Context.Parent, _log);
-        _gate = new InboundGate(settings.InboundBytes, services.Budget);
         _credit = new ByteCreditMeter(settings.InboundBytes);
         _state = ReceivingState.Start(new ReceivingContext(
             services.Self, services.NodeId, connection.Peer, connection.Database.Name, connection.Receives, connection.StartTime,
@@ -86,6 +86,12 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
         Receive<ReaderProtocol.NotDecoded>(OnNotDecoded);
         Receive<ReaderProtocol.SocketEnded>(ended => OnSocketEnded(ended.Close));
         Receive<ApplyProtocol.Applied>(OnApplied);
+        Receive<ApplyProtocol.Ready>(ready =>
+        {
+            _apply = ready.Apply;
+            FlushApply();
+        });
+        Receive<ApplyProtocol.Failed>(failed => Fail(failed.Cause));
         Receive<ReceivingEvent>(On);
         Receive<ConnectionProtocol.Close>(OnClose);
         Receive<ConnectionProtocol.Resync>(_ => On(ReceivingEvent.ResyncAsked.Instance));
@@ -111,18 +117,12 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
     protected override void PreStart()
     {
         _shell.Start(_connection.Database.Name, receives: true, Timers);
-        _apply = Context.ActorOf(
-            ApplyActor.Props(_connection.Database, _services.Settings.InFlightTransactions, _services.Settings.InboundBytes), "apply");
-        var changes = new IncomingChanges(FrameLimits.Default) { WholeBytes = _services.Settings.WholeBytes };
-        _ = new ConnectionReader(_connection.Socket, changes, _gate, Self).RunAsync(_shell.Ended);
+        InboundStream.Run(Context, _materializer, _connection.Socket, _connection.Database, _services, _shell.Ended)
+            .PipeTo(Self, failure: error => new ApplyProtocol.Failed(error.GetBaseException()));
         WriterBarrier.PassAsync(_connection.Database).PipeTo(Self, success: () => ReceivingEvent.Opened.Instance);
     }
 
-    protected override void PostStop()
-    {
-        _gate.Close();
-        _ = _shell.FinishAsync();
-    }
+    protected override void PostStop() => _ = _shell.FinishAsync();
 
     private void On(ReceivingEvent happened)
     {
@@ -159,14 +159,15 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
 
     private void FlushApply()
     {
-        if (_toApply.Count == 0) return;
-        _apply.Tell(new ApplyProtocol.Apply([.. _toApply]));
+        if (_toApply.Count == 0 || _apply is null) return;
+        _apply([.. _toApply]);
         _toApply.Clear();
     }
 
+    private static void Fail(Exception cause) => throw new InvalidOperationException($"the stream of the connection failed: {cause.Message}", cause);
+
     private void OnApplied(ApplyProtocol.Applied applied)
     {
-        _gate.Return(applied.Batch.Bytes);
         On(new ReceivingEvent.Applied(applied.Batch));
         if (_credit.Consumed(applied.Batch.Bytes)) Grant();
     }

@@ -128,7 +128,7 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
     {
         if (_shell.IsClosing) return;
         On(new SendingEvent.FrameReceived(_connection.First));
-        _ = new ConnectionReader(_connection.Socket, null, null, Self).RunAsync(_shell.Ended);
+        _ = new ConnectionReader(_connection.Socket, null, null).TellAllAsync(Self, _shell.Ended);
     }
 
     protected override void PostStop()
@@ -196,7 +196,7 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
     }
 
     private SubscriptionWork Work(SendPlan plan, CopyPlan? copy) =>
-        new(plan, copy, _state.Kind, _state.Named) { MayNotListen = _state.Kind != PeerKind.Ours && _connection.First.V5 is null };
+        new(plan, copy, _state.Kind, _state.Named) { MayNotListen = _state.Dialect.MayNotListen(_connection.First) };
 
     /// <summary>Lets the writer judge what the peer says about changes of this node. If the database stops meanwhile, the peer asks again.</summary>
     private void Judge(SendingEffect.Claim claim) => _database!.CommitAsync(claim.Request).PipeTo(
@@ -206,12 +206,14 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
     private void Start(SubscriptionWork work)
     {
         _changes.BeginStream();
-        var parts = new SubscriptionParts(
-            _services.Self, _database!, _connection.Socket, _changes, _credit, _listening, _progress, _services.Settings, _services.Confirmations,
-            _services.Spread is { } spread ? (spread, _connection.Peer) : null)
+        var source = new SubscriptionSource(_services.Self, _database!, _changes, _services.Settings, static () => Environment.TickCount64)
         {
-            AwayUntil = () => Volatile.Read(ref _state).AwayUntil,
+            IsSettled = () => _progress.IsSettled,
+            Confirmations = _services.Confirmations,
+            Spread = _services.Spread is { } spread ? (spread, _connection.Peer) : null,
+            AwayUntil = () => Volatile.Read(ref _state).Supply.AwayUntil,
         };
+        var parts = new SubscriptionParts(source, _connection.Socket, _credit, _listening, _progress);
         _subscription = Context.ActorOf(SubscriptionActor.Props(parts, work), $"subscription-{++_subscriptions}");
         Context.WatchWith(_subscription, new SubscriptionStopped(_subscription));
     }

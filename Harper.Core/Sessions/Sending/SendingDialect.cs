@@ -21,6 +21,9 @@ internal abstract class SendingDialect
     /// <summary>The dialect reads <see cref="SendingContext.Removed"/> between requests too, so that must be kept up to date.</summary>
     public virtual bool WatchesRemovals => false;
 
+    /// <summary>Whether a peer that named itself so may ask before it can take anything.</summary>
+    public virtual bool MayNotListen(ControlFrame.PeerName name) => false;
+
     /// <summary>Called for each request before it is taken.</summary>
     public virtual void OnRequest(SendingSteps step, ControlFrame.SubscriptionRequest request) { }
 

@@ -1,3 +1,4 @@
+using Harper.Actors.Databases;
 using Harper.Actors.Peers;
 using Harper.Actors.Subscriptions;
 using Harper.Core.Commit;
@@ -138,9 +139,8 @@ internal sealed class OurSendingEnd(SimulatedSession session, SimulatedNode node
     {
         _outgoing.BeginStream();
         var work = new SubscriptionWork(plan, copy, State!.Kind, State.Named);
-        var parts = new SubscriptionParts(node.Self, node, null!, _outgoing, null!, null!, _progress, Small) { AwayUntil = () => State.AwayUntil };
-        _rounds = work.Kind == PeerKind.Original5 && plan.Starts.ContainsKey(node.Self) ? new V5Rounds(parts, work) { Ticks = Ticks } : null;
-        _pump = new SubscriptionPump(node.Self, node, work, _outgoing, Small) { Rounds = _rounds, Ticks = Ticks };
+        _pump = new SubscriptionPump(new SubscriptionSource(node.Self, node, _outgoing, Small, Ticks) { AwayUntil = () => State.AwayUntil }, work);
+        _rounds = (_pump.Dialect as StreamToV5)?.Rounds;
         (_idleAt, _readTo) = (-1, null);
     }
 

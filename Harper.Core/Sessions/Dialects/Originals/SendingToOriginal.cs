@@ -21,6 +21,9 @@ internal class SendingToOriginal : SendingDialect
     /// <summary>How far before its confirmed position the peer gets this node's own changes.</summary>
     protected virtual double OwnOverlapMs => ConfirmedOverlapMs;
 
+    /// <summary>Originals do so before 5.2.1, from which on they announce capabilities.</summary>
+    public override bool MayNotListen(ControlFrame.PeerName name) => name.V5 is null;
+
     /// <summary>An original that cannot reach a third node dials one more socket, beside the one for this node's changes, and gets that node's on it.</summary>
     public override bool IsRelay(SendingState state) => state.Asked.Request is not null && !state.Asked.Origins.Contains(state.Context.Self);
 

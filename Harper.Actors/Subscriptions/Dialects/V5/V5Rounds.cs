@@ -10,20 +10,17 @@ using Harper.Core.Wire.Control;
 namespace Harper.Actors.Subscriptions;
 
 /// <summary>Runs <see cref="CrossedRows"/> for one stream to a node of v5: times its rounds, and stores what the next stream must know.</summary>
-internal sealed class V5Rounds(SubscriptionParts parts, SubscriptionWork work)
+internal sealed class V5Rounds(SubscriptionSource source, SubscriptionWork work)
 {
-    private readonly IDatabaseHandle _database = parts.Database;
+    private readonly IDatabaseHandle _database = source.Database;
     private GivenCopy _stored;
     private long _nextAt;
-
-    /// <inheritdoc cref="SubscriptionPump.Ticks"/>
-    public Func<long> Ticks { get; init; } = static () => Environment.TickCount64;
 
     /// <summary>Null until the first <see cref="PrepareAsync"/>.</summary>
     public CrossedRows? Crossed { get; private set; }
 
     /// <summary>How long the stream may wait for the log; null: as long as it takes.</summary>
-    public TimeSpan? Patience => Crossed?.Given.Open is null ? null : TimeSpan.FromMilliseconds(Math.Max(0, _nextAt - Ticks()));
+    public TimeSpan? Patience => Crossed?.Given.Open is null ? null : TimeSpan.FromMilliseconds(Math.Max(0, _nextAt - source.Ticks()));
 
     /// <summary>Called before each read of the stream. Returns rows that go first, if any.</summary>
     /// <param name="streamed">Up to where the log is sent; null while rows or blobs are.</param>
@@ -33,7 +30,7 @@ internal sealed class V5Rounds(SubscriptionParts parts, SubscriptionWork work)
         {
             await WriterBarrier.PassAsync(_database).ConfigureAwait(false);
             _stored = _database.Engine.Positions.CopiedTo.GetValueOrDefault(work.Peer);
-            Crossed = new CrossedRows(parts.Self, work.Peer, work.Plan.Filter, _stored);
+            Crossed = new CrossedRows(source.Self, work.Peer, work.Plan.Filter, _stored);
             if (work.Copy is { Only: null }) Crossed.CopyBegins();
         }
 
@@ -52,10 +49,10 @@ internal sealed class V5Rounds(SubscriptionParts parts, SubscriptionWork work)
 
     private (ControlFrame.CopyStart, ImmutableArray<CopiedChange>)? NextRound(CrossedRows crossed, double streamed)
     {
-        using var view = new SpreadView(_database.OpenView(), _database, parts.Spread?.Tables);
-        crossed.AwayUntil = parts.AwayUntil();
-        var round = crossed.NextRound(view, after => _database.ReadLog(after, 2 * parts.Settings.StretchBytes), streamed, parts.Settings.CopyChunkBytes);
-        _nextAt = Ticks() + (crossed.HasMore ? 0 : (long)CrossedRows.QuietMs);
+        using var view = new SpreadView(_database.OpenView(), _database, source.Spread?.Tables);
+        crossed.AwayUntil = source.AwayUntil();
+        var round = crossed.NextRound(view, after => _database.ReadLog(after, 2 * source.Settings.StretchBytes), streamed, source.Settings.CopyChunkBytes);
+        _nextAt = source.Ticks() + (crossed.HasMore ? 0 : (long)CrossedRows.QuietMs);
         return round;
     }
 }

@@ -1,0 +1,100 @@
+using System.Collections.Immutable;
+using Harper.Actors.Databases;
+using Harper.Core.Identity;
+using Harper.Core.Positions;
+using Harper.Core.Reading;
+using Harper.Core.Sessions;
+using Harper.Core.TransactionLog;
+using Harper.Core.Transactions;
+using Harper.Core.Wire.Control;
+using Harper.Core.Wire.Dictionaries;
+
+namespace Harper.Actors.Subscriptions;
+
+/// <summary>Streams to a node of this system: rows as the changes that make them, and contents of blobs first, so that no record has to wait there.</summary>
+internal sealed class StreamToOurs(SubscriptionSource source, SubscriptionWork work) : StreamDialect(source, work, batchesContents: true)
+{
+    private readonly IDatabaseHandle _database = source.Database;
+    private readonly OutgoingChanges _changes = source.Changes;
+
+    /// <summary>After which key the quarantine is read on; null once all of it was sent.</summary>
+    private ReadOnlyMemory<byte>? _held = ReadOnlyMemory<byte>.Empty;
+
+    public override bool SendsContentsFirst => true;
+
+    public override bool StatesPositionsInData => false;
+
+    public override bool Gathers => true;
+
+    public override CopySource SourceOf(CopyPlan plan)
+    {
+        var (positions, catalog) = (_database.Engine.Positions, _database.Engine.Catalog);
+        var rows = _database.Engine.Statistics.Rows.Where(table => LocalTables.MayPass(catalog, table.Key, plan.Filter)).Sum(table => table.Value);
+        return new CopySource(plan.Vector, positions.Floor, positions.Incarnation, rows) { Only = plan.Only, Answers = plan.Answers };
+    }
+
+    /// <summary>The transactions that were set aside here go first, with the contents of their blobs (rule 24).</summary>
+    public override bool ReadBeforeRows(IReadView view, CopyPlan plan)
+    {
+        if (_held is not { } after || !_changes.CarriesHeld) return false;
+        var stretch = view.ReadHeld(after, Source.Settings.CopyChunkBytes);
+        _held = stretch.Next;
+        foreach (var held in stretch.Transactions)
+        {
+            var transaction = held.Entry.Transaction;
+            var passing = transaction.Changes.RemoveAll(change =>
+                change.Kind == ChangeKind.Message || !LocalTables.MayPass(view.Catalog, change.Table, plan.Filter));
+            if ((passing.IsEmpty && !transaction.Changes.IsEmpty) || transaction.Stamp.Version <= plan.Since) continue;
+            foreach (var piece in view.ReadBlobs(transaction.Stamp).Concat(view.ReadContents(transaction))) _changes.AppendBlob(piece, Output.Messages);
+            _changes.AppendHeld(held with { Entry = held.Entry with { Transaction = transaction with { Changes = passing } } }, Output.Messages);
+        }
+
+        if (_held is null) return false;
+        _changes.Flush(Output.Messages);
+        return true;
+    }
+
+    public override CopyChunkRead ChunkOf(IReadView view, CopyPlace place, CopyPlan plan) =>
+        CopyWalk.Next(view, place, plan.Filter, toOurs: true, Source.Settings.CopyChunkRows, Source.Settings.CopyChunkBytes, plan.Since);
+
+    /// <summary>The end says how far the log has come meanwhile, which the receiver must reach before it holds whole transactions only (rule 23).</summary>
+    public override void EndCopy(CopyPlan plan)
+    {
+        var end = _database.Engine.Positions;
+
+        // A table that was dropped during the copy did not come whole: a new map says so.
+        if (_changes.Offer(Work.Plan.Filter, end, _database.Engine.Catalog)) _changes.AppendMap(Output.Messages);
+
+        // Changes of originals come in no order that a vector could describe.
+        var vector = end.Cursors.IsEmpty ? end.Through : [];
+
+        // A copy to this node may have moved its clock beyond the last entry meanwhile, and no stream would come that far.
+        var reachable = Math.Max(plan.StartPosition, _database.LogEnd);
+        var head = reachable < end.Head && _database.Engine.ReadLog(reachable, 1).Transactions.IsEmpty ? reachable : end.Head;
+        Output.Add(new ControlFrame.CopyComplete(head, vector));
+    }
+
+    public override ImmutableDictionary<NodeName, double> Floor(ReplicationPositions positions) => SendingToOurs.Floor(positions, Source.Self);
+
+    public override double? Write(in ReadStretch read, bool isWhole)
+    {
+        var (send, catalog) = (read.Selected.Send, _database.Engine.Catalog);
+        if (!send.IsEmpty && _changes.Offer(Work.Plan.Filter, _database.Engine.Positions, catalog)) _changes.AppendMap(Output.Messages);
+        foreach (var transaction in send)
+        {
+            AppendHeldBlobs(transaction);
+            Output.Write(transaction, catalog, position: null);
+        }
+
+        return null;
+    }
+
+    public override byte[] Position(double position) => ControlFrameCodec.Encode(new ControlFrame.SequenceIdUpdate(position));
+
+    private void AppendHeldBlobs(LoggedTransaction transaction)
+    {
+        if (!_changes.CarriesHeld || !transaction.Changes.Any(static change => change.Held == HeldKind.Blobs)) return;
+        using var view = _database.OpenView();
+        foreach (var piece in view.ReadBlobs(transaction.Stamp)) _changes.AppendBlob(piece, Output.Messages);
+    }
+}

@@ -1,0 +1,167 @@
+using Harper.Actors.Databases;
+using Harper.Actors.Dispatch;
+using Harper.Actors.TransactionLog;
+using Harper.Core.Sessions;
+using Harper.Core.TransactionLog;
+
+namespace Harper.Actors.Subscriptions;
+
+/// <summary>The log no longer has what the peer asked for: the session ends, and the next one gets a copy.</summary>
+internal sealed class LogGapException(string message, double? ownSeen) : Exception(message)
+{
+    /// <summary>See <see cref="SendingEvent.StreamBroken"/>.</summary>
+    public double? OwnSeen { get; } = ownSeen;
+}
+
+/// <summary>Reads the log for one stream, stretch by stretch, and tells the peer how far it has come.</summary>
+internal sealed class LogReader(SubscriptionSource source, SendPlan plan, StreamDialect dialect)
+{
+    /// <summary>When the position has only moved past transactions that are not for the peer, the peer is told the new position after this long.</summary>
+    private static readonly TimeSpan StatePosition = TimeSpan.FromMilliseconds(300);
+
+    private readonly IDatabaseHandle _database = source.Database;
+    private readonly SubscriptionOutput _output = dialect.Output;
+    private readonly LogSelection _selection = new(plan, source.Self) { Withheld = dialect.Output.Withheld };
+    private readonly LogEar _ear = new(plan.Wants, StatePosition);
+    private Next _next;
+
+    /// <summary>The stretch whose rest is due. Counts unless <see cref="_next"/> is <see cref="Next.Stretch"/>.</summary>
+    private ReadStretch _rest;
+
+    /// <summary>How many stretches in a row were there without a wait.</summary>
+    private int _stretches;
+
+    /// <summary>The last position that the peer was told.</summary>
+    private double _stated;
+
+    /// <summary>
+    /// The peer must still be told where the log stands. A peer whose transactions state no position is told at first even when there is nothing to send: it
+    /// may be waiting for that to end a copy (rule 23).
+    /// </summary>
+    private bool _unstated = !dialect.StatesPositionsInData;
+
+    /// <summary>The tick from which the position is stated in a data message although the log does not rest.</summary>
+    private long _stateAt;
+    private SendingPace _pace;
+
+    private enum Next
+    {
+        Stretch,
+
+        /// <summary>The transactions of a stretch whose contents went first.</summary>
+        Transactions,
+
+        /// <summary>The position after a stretch whose contents followed it, which says that everything is there.</summary>
+        Position,
+    }
+
+    /// <summary>The log is sent up to this position.</summary>
+    public double After { get; private set; } = plan.After;
+
+    public bool HasRest => _next != Next.Stretch;
+
+    public async Task ReadyAsync(CancellationToken cancellation)
+    {
+        _unstated |= After < plan.Reaches;
+        if (_pace.PauseMs > 0) await Beat.PauseAsync(_pace.PauseMs).ConfigureAwait(false);
+        var more = _database.WaitForLogAsync(After, _ear, cancellation);
+
+        // Tell the position at once when a backlog ends, so that the receiver knows that it has caught up.
+        var endsBacklog = _stretches > 1;
+        _stretches = more.IsCompleted ? _stretches + 1 : 0;
+        if (_unstated && endsBacklog && !more.IsCompleted) return;
+        if (more.IsCompleted || (_unstated ? StatePosition : dialect.Patience) is not { } patience)
+        {
+            await more.ConfigureAwait(false);
+            return;
+        }
+
+        // The wait may be given up, because the bell carries no data. The time limit is on the wait itself: a separate delay would go on running for each
+        // transaction that is sent.
+        await more.WaitAsync(patience, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        cancellation.ThrowIfCancellationRequested();
+    }
+
+    public SubscriptionBatch Read()
+    {
+        if (HasRest) return ReadRest();
+        var read = Select();
+        if (!_output.HasContents) return Write(read, isWhole: true);
+        (_rest, _next) = (read, dialect.SendsContentsFirst ? Next.Transactions : Next.Position);
+        if (dialect.SendsContentsFirst) return _output.ReadContents();
+        _output.LetsContentsFollow();
+        return Write(read, isWhole: false);
+    }
+
+    private SubscriptionBatch ReadRest()
+    {
+        var (read, next) = (_rest, _next);
+        (_rest, _next) = (default, Next.Stretch);
+        if (next == Next.Transactions) return Write(read, isWhole: true);
+        if (read.EndsWithSent) State(read.Selected.Passed);
+        return _output.Batch(read.Selected.Passed);
+    }
+
+    private ReadStretch Select()
+    {
+        var stretch = _database.ReadLog(After, source.Settings.StretchBytes);
+        if (stretch.ReadThrough < After) stretch = new LogStretch(stretch.Transactions, After);
+        if (After < plan.Reaches && stretch.Transactions.IsEmpty && _database.Engine.ReadLog(After, 1).Transactions.IsEmpty)
+            stretch = new LogStretch([], plan.Reaches);
+        var drained = stretch.ReadThrough >= _database.LogEnd;
+        var catalog = _database.Engine.Catalog;
+
+        // Read the positions after the entries, so that they show everything that the entries lack. If missing changes were copied here since, the floor has
+        // risen, which the checks below find.
+        var floor = dialect.Floor(_database.Engine.Positions);
+        var selected = _selection.Select(stretch, catalog, floor, drained);
+        var lost = selected.Gap ?? _selection.LostBelow(floor, dialect.OwnSentTo(After, selected.Passed));
+        if (lost is not null) throw new LogGapException(lost, selected.OwnSeen);
+        dialect.OnStretch(stretch, After);
+        if (_database.Engine.Counts.HasBlobs) selected = selected with { Send = [.. selected.Send.Select(_output.Prepare)] };
+        return new ReadStretch(selected, stretch.Transactions.IsEmpty, drained);
+    }
+
+    /// <param name="isWhole">No contents of blobs follow, so the transactions may state positions.</param>
+    private SubscriptionBatch Write(in ReadStretch read, bool isWhole)
+    {
+        var (selected, inData) = (read.Selected, dialect.StatesPositionsInData);
+        _stated = dialect.Write(read, isWhole) ?? _stated;
+        source.Changes.Flush(_output.Messages);
+        var records = 0;
+        foreach (var transaction in selected.Send) records += transaction.Changes.Length;
+        var gathers = dialect.Gathers && source.Confirmations is not { AreAwaited: true };
+        _pace = gathers ? _pace.After(selected.Send.Length, records, read.IsDrained, source.IsSettled()) : default;
+        source.Changes.TellPatience(_pace, _output.Messages);
+
+        // After a start the log may end beyond its last entry, and settlement waits until that end is confirmed.
+        var isDue = read.WasEmpty
+            ? _unstated || (inData && selected.Passed > After)
+            : read.IsDrained && selected.Skipped && selected.Send.IsEmpty && (_ear.EndedByTime || (inData && source.Ticks() >= _stateAt));
+        After = selected.Passed;
+        if (selected.Skipped || (!inData && selected.Send.Length > 0)) _unstated = true;
+        else if (selected.Send.Length > 0) _unstated = false;
+        if (isDue)
+        {
+            if (After > _stated) State(After);
+            (_unstated, _stateAt) = (false, source.Ticks() + (long)StatePosition.TotalMilliseconds);
+        }
+
+        return new SubscriptionBatch([.. _output.Messages], After, selected.Send.Length, records);
+    }
+
+    private void State(double position)
+    {
+        _output.Messages.Add(dialect.Position(position));
+        _stated = position;
+    }
+}
+
+/// <summary>What the peer gets of a stretch of the log.</summary>
+/// <param name="WasEmpty">The stretch held no transaction at all.</param>
+/// <param name="IsDrained">The log holds nothing after it.</param>
+internal readonly record struct ReadStretch(SelectedStretch Selected, bool WasEmpty, bool IsDrained)
+{
+    /// <summary>Nothing follows the last transaction that is sent.</summary>
+    public bool EndsWithSent => IsDrained && !Selected.Skipped;
+}

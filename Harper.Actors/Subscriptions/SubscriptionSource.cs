@@ -1,0 +1,26 @@
+using System.Collections.Immutable;
+using Harper.Actors.Databases;
+using Harper.Actors.Peers;
+using Harper.Actors.Residency;
+using Harper.Core.Identity;
+using Harper.Core.Sessions;
+using Harper.Core.Wire.Dictionaries;
+
+namespace Harper.Actors.Subscriptions;
+
+/// <summary>What the streams of one connection read from, and how they encode it.</summary>
+/// <param name="Ticks">Milliseconds of a clock that never goes back.</param>
+internal sealed record SubscriptionSource(NodeName Self, IDatabaseHandle Database, OutgoingChanges Changes, ConnectionSettings Settings, Func<long> Ticks)
+{
+    /// <summary>Whether the peer has confirmed everything that was sent to it.</summary>
+    public Func<bool> IsSettled { get; init; } = static () => false;
+
+    /// <summary>Says whether clients wait for the peer's confirmations. Their writes are sent without a pause.</summary>
+    public PeerConfirmations? Confirmations { get; init; }
+
+    /// <summary>Where the values of partial rows come from, and for which peer; null: rows are copied as they are.</summary>
+    public (SpreadTables Tables, NodeName Peer)? Spread { get; init; }
+
+    /// <summary>Reads <see cref="SupplyState.AwayUntil"/>, from any thread.</summary>
+    public Func<ImmutableDictionary<NodeName, double>> AwayUntil { get; init; } = static () => [];
+}
