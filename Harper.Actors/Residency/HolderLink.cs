@@ -79,7 +79,10 @@ internal sealed class HolderLink<T>(NodeName peer, Func<Task<IPeerSocket>> dial,
         var line = new Line(await dial().ConfigureAwait(false), new());
         line.Socket.Identified();
         _ = ReadAsync(line);
-        opened(new OwnedSocket("asking", peer.Value, line.Socket) { Figures = () => [new("asked", Interlocked.Read(ref _ids)), new("waiting", line.Waiting.Count)] });
+        opened(new OwnedSocket("asking", peer.Value, line.Socket)
+        {
+            Figures = () => [new("asked", Interlocked.Read(ref _ids)), new("waiting", line.Waiting.Count)],
+        });
         return line;
     }
 

@@ -7,7 +7,8 @@ using Harper.Actors.Transport;
 namespace Harper.Actors.Subscriptions;
 
 /// <summary>What a <see cref="SubscriptionActor"/> works with.</summary>
-internal sealed record SubscriptionParts(SubscriptionSource Source, IPeerSocket Socket, CreditGate Credit, OriginalListening Listening, SubscriptionProgress Progress);
+internal sealed record SubscriptionParts(
+    SubscriptionSource Source, IPeerSocket Socket, CreditGate Credit, OriginalListening Listening, SubscriptionProgress Progress);
 
 /// <summary>
 /// ⑤ Answers one subscription request: runs the stream from the log, or from a copy first, to the socket. While a copy is sent it keeps the log from being

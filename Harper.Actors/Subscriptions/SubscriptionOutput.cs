@@ -19,7 +19,9 @@ internal sealed record SubscriptionBatch(
 /// <summary>Rows as they will be sent. The contents of their blobs are queued.</summary>
 internal readonly record struct PreparedRows(CopyChunkRead Chunk, bool MayHaveBlobs);
 
-/// <summary>What the readers of one stream write to: the messages of the batch that is being made, and the contents of blobs that are still to be sent.</summary>
+/// <summary>
+/// What the readers of one stream write to: the messages of the batch that is being made, and the contents of blobs that are still to be sent.
+/// </summary>
 /// <param name="batchesContents">Contents of blobs travel within data messages.</param>
 internal sealed class SubscriptionOutput(SubscriptionSource source, bool batchesContents)
 {

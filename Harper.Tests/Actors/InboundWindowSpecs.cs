@@ -10,7 +10,9 @@ using Xunit;
 
 namespace Harper.Tests.Actors;
 
-/// <summary>Proves invariant 6 on the receiving side: the stream reads no more than the writer has room for. The peer here always has another message.</summary>
+/// <summary>
+/// Proves invariant 6 on the receiving side: the stream reads no more than the writer has room for. The peer here always has another message.
+/// </summary>
 public sealed class InboundWindowSpecs : IAsyncDisposable
 {
     private readonly ActorSystem _system = ActorSystem.Create("window", "akka.loglevel = OFF");

@@ -53,7 +53,7 @@ public sealed class SocketOwnerSpecs : ScriptedPeerSpecBase
     {
         string? found = null;
         await Wait.UntilAsync(
-            async () => (found = Array.Find(await ChildrenAsync(node, parent), path => path.StartsWith($"{parent}/{name}", StringComparison.Ordinal))) is not null,
+            async () => (found = Array.Find(await ChildrenAsync(node, parent), path => path.Contains($"/{name}", StringComparison.Ordinal))) is not null,
             $"{name} stands below {parent}");
         return found!;
     }

@@ -6,7 +6,9 @@ using Harper.Actors.Transport;
 
 namespace Harper.Actors.Peers;
 
-/// <summary>Hands sockets to the <see cref="CallsActor"/>, from any thread. Before it has started and after it has stopped, a socket ends with its call.</summary>
+/// <summary>
+/// Hands sockets to the <see cref="CallsActor"/>, from any thread. Before it has started and after it has stopped, a socket ends with its call.
+/// </summary>
 internal sealed class CallSockets
 {
     private volatile IActorRef? _actor;

@@ -82,7 +82,9 @@ internal sealed class ConnectionReader(IPeerSocket socket, IncomingChanges? chan
         }
     }
 
-    /// <summary>Called when nobody asks any more. Passes over what still comes, because a socket that closes needs its reader to hear the peer's close.</summary>
+    /// <summary>
+    /// Called when nobody asks any more. Passes over what still comes, because a socket that closes needs its reader to hear the peer's close.
+    /// </summary>
     /// <param name="reading">The read that was asked for last; null when it was taken.</param>
     public async Task DrainAsync(Task? reading, CancellationToken cancellation)
     {

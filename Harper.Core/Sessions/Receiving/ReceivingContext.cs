@@ -21,7 +21,7 @@ public sealed record ReceivingContext(
 /// <param name="Progress">For progress while work is pending, between ours.</param>
 /// <param name="ProgressOfOriginals">The same towards originals.</param>
 /// <param name="Copy">For progress of a copy, when this is less than the limit that holds otherwise.</param>
-/// <param name="SilentCopy">An original that was asked for a copy and sends nothing at all for this long has nothing to send: 4.7 does not say when an empty
+/// <param name="SilentCopy">An original that was asked for a copy and sends nothing at all for this long has nothing to send: not all say when an empty
 /// copy ends.</param>
 /// <param name="OwnWritesOfOriginals">An original that was asked for lost writes of this node and sends none for this long has no more of them.</param>
 /// <param name="Blobs">For content of blobs, counted from the last piece of any blob. After that the transactions that wait for content are applied without

@@ -82,7 +82,8 @@ internal static class ReceivingData
         var under = step.State.Passing.Under(origin);
         if (intake.Problem is not null)
         {
-            step.Apply(Intake.SetAside(context, transaction, cursor, isChained, transaction.IsPiece) with { BlobFiles = files, Under = under }, position, bytes);
+            var aside = Intake.SetAside(context, transaction, cursor, isChained, transaction.IsPiece);
+            step.Apply(aside with { BlobFiles = files, Under = under }, position, bytes);
             return;
         }
 

@@ -30,7 +30,9 @@ public sealed partial record ReceivingState
     /// <summary>Requests handed to the writer and not yet answered. Never below 0.</summary>
     public int Pending { get; init; }
 
-    /// <summary>The received bytes that those requests carry. Each received byte is carried by one request, whose answer gives it back to the budgets.</summary>
+    /// <summary>
+    /// The received bytes that those requests carry. Each received byte is carried by one request, whose answer gives it back to the budgets.
+    /// </summary>
     public long PendingBytes { get; init; }
 
     /// <summary>
@@ -75,7 +77,7 @@ public sealed partial record ReceivingState
     public bool OwnWritesAsked => HandshakeLeft <= 0 && Dialect.HasToldOwnWrites(this);
 
     /// <summary>
-    /// A durable position that the peer was not told yet. Only while it streams, because a source takes the next confirmation for the end of its copy (rule 20).
+    /// A durable position that the peer was not told yet. Only while it streams, since a source takes the next confirmation for the end of its copy (rule 20).
     /// </summary>
     public double? Owed => Confirming.IsOwed && Phase == ReceivingPhase.Streaming ? Confirming.Durable : null;
 

@@ -5,7 +5,7 @@ using Harper.Core.Wire.Control;
 
 namespace Harper.Core.Sessions;
 
-// The properties that releases had. They forward to the parts, so that compiled programs go on working. Decisions read the parts, and no product code sets these.
+// The properties that releases had. They forward to the parts, so that compiled programs go on working. No product code sets them.
 public sealed partial record SendingState
 {
     /// <inheritdoc cref="SendingToOriginal4.AsksByEndedList"/>

@@ -89,7 +89,9 @@ internal static class SendingRequests
         step.Add(new SendingEffect.Stream(isMore || confirmed <= step.Asked.IncludedAt ? plan : plan with { After = Math.Max(plan.After, confirmed ?? 0) }));
     }
 
-    /// <summary>Sends the setup id of a waiting request back, once. Its sender would give up without that, while it waits for data as long as pongs come.</summary>
+    /// <summary>
+    /// Sends the setup id of a waiting request back, once. Its sender would give up without that, while it waits for data as long as pongs come.
+    /// </summary>
     public static void Acknowledge(SendingSteps step, ControlFrame.SubscriptionRequest request)
     {
         if (request.SetupRequestId.IsEmpty || step.Asked.Acknowledged.Span.SequenceEqual(request.SetupRequestId.Span)) return;

@@ -106,7 +106,8 @@ internal static class SendingTurns
     public static void Announce(SendingSteps step, ReadOnlyMemory<byte> echo)
     {
         if (step.Moment is not { } moment) return;
-        step.Send(new ControlFrame.DbSchema(SchemaAnnouncement.Of(moment.Catalog, step.Context.Filter, step.Dialect.KnowsOptions), step.Context.Database, echo));
+        var tables = SchemaAnnouncement.Of(moment.Catalog, step.Context.Filter, step.Dialect.KnowsOptions);
+        step.Send(new ControlFrame.DbSchema(tables, step.Context.Database, echo));
     }
 
     /// <param name="before">The tables that the peer has in full.</param>

@@ -20,7 +20,7 @@ internal class StreamToOriginal(SubscriptionSource source, SubscriptionWork work
     public override bool StatesPositionsInData => true;
 
     public override CopyChunkRead ChunkOf(IReadView view, CopyPlace place, CopyPlan plan) =>
-        CopyWalk.Next(view, place, plan.Filter, toOurs: false, Source.Settings.CopyChunkRows, Source.Settings.CopyChunkBytes, plan.Since, RaiseOf(plan));
+        CopyWalk.Next(view, place, plan.Filter, FormOf(view, plan), Source.Settings.CopyChunkRows, Source.Settings.CopyChunkBytes, plan.Since);
 
     /// <summary>An original ends its copies with position 0. A real position is better, because the receiver can go on from there.</summary>
     public override void EndCopy(CopyPlan plan)
@@ -33,7 +33,9 @@ internal class StreamToOriginal(SubscriptionSource source, SubscriptionWork work
 
     /// <summary>The read itself passes over trimmed entries without a sign.</summary>
     public override double OwnSentTo(double after, double passed) =>
-        Work.Plan.Ends.ContainsKey(Source.Self) || !Work.Plan.Starts.TryGetValue(Source.Self, out var start) ? passed : Math.Max(after, HadAtStart(start, passed));
+        Work.Plan.Ends.ContainsKey(Source.Self) || !Work.Plan.Starts.TryGetValue(Source.Self, out var start)
+            ? passed
+            : Math.Max(after, HadAtStart(start, passed));
 
     public override void OnStretch(LogStretch stretch, double after)
     {
@@ -62,8 +64,7 @@ internal class StreamToOriginal(SubscriptionSource source, SubscriptionWork work
 
     public override byte[] Position(double position) => OutgoingChanges.PositionOnly(position);
 
-    /// <summary>How rows of a copy are raised; null: they are not.</summary>
-    protected virtual V5Raise? RaiseOf(CopyPlan plan) => null;
+    protected virtual ICopiedRows FormOf(IReadView view, CopyPlan plan) => new RowsForOriginal(view, isMerged: false);
 
     /// <summary>How far the peer had this node's changes when its stream began at this position.</summary>
     protected virtual double HadAtStart(double start, double passed) => Math.Min(passed, start + SendingToOriginal.ConfirmedOverlapMs);

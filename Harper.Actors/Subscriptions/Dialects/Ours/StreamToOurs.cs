@@ -55,7 +55,7 @@ internal sealed class StreamToOurs(SubscriptionSource source, SubscriptionWork w
     }
 
     public override CopyChunkRead ChunkOf(IReadView view, CopyPlace place, CopyPlan plan) =>
-        CopyWalk.Next(view, place, plan.Filter, toOurs: true, Source.Settings.CopyChunkRows, Source.Settings.CopyChunkBytes, plan.Since);
+        CopyWalk.Next(view, place, plan.Filter, new RowsForOurs(view), Source.Settings.CopyChunkRows, Source.Settings.CopyChunkBytes, plan.Since);
 
     /// <summary>The end says how far the log has come meanwhile, which the receiver must reach before it holds whole transactions only (rule 23).</summary>
     public override void EndCopy(CopyPlan plan)

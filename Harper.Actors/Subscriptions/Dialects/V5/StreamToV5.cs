@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Harper.Core.Commit;
+using Harper.Core.Reading;
 using Harper.Core.Sessions;
 using Harper.Core.TransactionLog;
 using Harper.Core.Wire.Control;
@@ -73,7 +74,8 @@ internal sealed class StreamToV5(SubscriptionSource source, SubscriptionWork wor
         base.OnStretch(stretch, after);
     }
 
-    protected override V5Raise? RaiseOf(CopyPlan plan) => new V5Raise(Work.Peer, Rounds?.Crossed?.Given.Round ?? 1, plan.StartPosition);
+    protected override ICopiedRows FormOf(IReadView view, CopyPlan plan) =>
+        new RowsForV5(view, new V5Raise(Work.Peer, Rounds?.Crossed?.Given.Round ?? 1, plan.StartPosition));
 
     protected override double HadAtStart(double start, double passed) => start;
 

@@ -1,7 +1,8 @@
 namespace Harper.Core.Sessions;
 
 /// <summary>
-/// AskingVersion ──answer or deadline──► Following ──a copy ends without a position──► Rereading ──141──► Following. These stages lie within the session's phases.
+/// AskingVersion ──answer or deadline──► Following ──a copy ends without a position──► Rereading ──141──► Following.
+/// These stages lie within the session's phases.
 /// </summary>
 internal enum Original4Stage : byte
 {

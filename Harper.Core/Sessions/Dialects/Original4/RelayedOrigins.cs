@@ -39,6 +39,7 @@ internal static class RelayedOrigins
     private static IEnumerable<NodeName> Missing(ReceivingSteps step) => Of(step).Where(origin => !step.Asked.Origins.Contains(origin));
 
     /// <summary>The nodes whose changes the peer is asked for besides its own.</summary>
-    public static IEnumerable<NodeName> Of(ReceivingSteps step) => step.Relay.Mapped.Concat(step.Relay.Members.Where(member => !step.Relay.Mapped.Contains(member)))
-        .Where(origin => origin != step.Context.Self && origin != step.Context.Peer && !step.Relay.Direct.Contains(origin) && !step.Relay.Distrusted.Contains(origin));
+    public static IEnumerable<NodeName> Of(ReceivingSteps step) => step.Relay.Mapped
+        .Concat(step.Relay.Members.Where(member => !step.Relay.Mapped.Contains(member)))
+        .Where(origin => origin != step.Context.Self && origin != step.Context.Peer && !step.Relay.Unwanted.Contains(origin));
 }

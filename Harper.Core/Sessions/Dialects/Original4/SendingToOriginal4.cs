@@ -11,7 +11,9 @@ internal sealed class SendingToOriginal4 : SendingToOriginal
     /// <summary>When the log is longer than this, a copy of the rows may be shorter.</summary>
     private const long MaxRestBytes = 64 << 20;
 
-    /// <summary>4.7 asks for listed tables only, though it may have more. Its list has ended, but it goes on asking by the list until it is restarted.</summary>
+    /// <summary>
+    /// 4.7 asks for listed tables only, though it may have more. Its list has ended, but it goes on asking by the list until it is restarted.
+    /// </summary>
     public static bool AsksByEndedList(SendingState state) =>
         state.Asked.Request is { Entries: [{ ReplicateByDefault: false }, ..] } request
         && !SendingRequests.Agreed(state.Context, request).Includes(state.Context.Filter);

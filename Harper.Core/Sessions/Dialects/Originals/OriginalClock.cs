@@ -51,7 +51,8 @@ internal static class OriginalClock
     /// written before that to rows which its walk had passed.
     /// </summary>
     public static double RereadFrom(ReceivingSteps step) => Math.Max(
-        step.Copying.Since ?? OriginalRequests.AllRetained, step.Original.ClockAtCopy - MarginMs ?? step.Moment.Positions.Cursors.GetValueOrDefault(step.Context.Peer));
+        step.Copying.Since ?? OriginalRequests.AllRetained,
+        step.Original.ClockAtCopy - MarginMs ?? step.Moment.Positions.Cursors.GetValueOrDefault(step.Context.Peer));
 
     /// <summary>
     /// Gives a copy the start that 4.7 does not state: the place from which its log follows. The floor rises up to there, so that nodes which follow this

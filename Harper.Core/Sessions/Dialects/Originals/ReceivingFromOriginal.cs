@@ -8,7 +8,9 @@ using Harper.Core.Wire.Data;
 
 namespace Harper.Core.Sessions;
 
-/// <summary>What receiving from 4.7 and from v5 have in common: both are asked by a position of their own log, and send contents of blobs at any time.</summary>
+/// <summary>
+/// What receiving from 4.7 and from v5 have in common: both are asked by a position of their own log, and send contents of blobs at any time.
+/// </summary>
 internal class ReceivingFromOriginal : ReceivingDialect
 {
     public override bool ChainsChanges => false;
