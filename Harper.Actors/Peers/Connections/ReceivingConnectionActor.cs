@@ -99,7 +99,7 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
         Receive<ConnectionProtocol.FilterChanged>(changed => On(new ReceivingEvent.FilterChanged(changed.Filter)));
         Receive<ConnectionShell.OperationAnswered>(answered => Send(answered.Response));
         Receive<AnnouncedDatabases.Made>(_announced.OnMade);
-        Receive<ConnectionShell.TickDue>(_ => On(ReceivingEvent.Tick.Instance));
+        Receive<ConnectionShell.TickDue>(_ => OnTick());
         Receive<ConnectionShell.StatusDue>(_ => Tell());
     }
 
@@ -117,9 +117,9 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
     protected override void PreStart()
     {
         _shell.Start(_connection.Database.Name, receives: true, Timers);
+        WriterBarrier.PassAsync(_connection.Database).PipeTo(Self, success: () => ReceivingEvent.Opened.Instance);
         InboundStream.Run(Context, _materializer, _connection.Socket, _connection.Database, _services, _shell.Ended)
             .PipeTo(Self, failure: error => new ApplyProtocol.Failed(error.GetBaseException()));
-        WriterBarrier.PassAsync(_connection.Database).PipeTo(Self, success: () => ReceivingEvent.Opened.Instance);
     }
 
     protected override void PostStop() => _ = _shell.FinishAsync();
@@ -132,6 +132,12 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
         foreach (var effect in effects) Run(effect);
         FlushApply();
         if (before.Phase != next.Phase || before.IsFlowing != next.IsFlowing) Tell();
+    }
+
+    /// <summary>The deadline for the peer's name runs from this node's own, which waits for the writer first.</summary>
+    private void OnTick()
+    {
+        if (_state.ProgressAt > 0) On(ReceivingEvent.Tick.Instance);
     }
 
     private void Run(ReceivingEffect effect)
