@@ -1,19 +1,27 @@
+using Harper.Core.Records;
 using Harper.Core.Schema;
+using Harper.Core.Values;
 
 namespace Harper.Core.Reading;
 
 /// <summary>Returns those rows of a scan that readers see, as records.</summary>
 internal sealed class RecordScan(RowScan rows, TableDefinition table, VisibleRecords visible, ScanWatch? watch) : IRecordCursor
 {
+    private readonly PlainRows _plain = new(table, rows.Names);
     private VisibleRecord _current;
 
     public VisibleRecord Current => _current;
 
     public bool MoveNext()
     {
-        while (rows.MoveNext())
+        while (rows.MoveNext(out var stored))
         {
-            if (visible.TrySee(table, rows.Key, rows.Row, out _current)) return true;
+            if (_plain.ShapeOf(stored.Span, out var head) is { } shape)
+            {
+                _current = new VisibleRecord(rows.Key, new EncodedRecord(shape, stored[head.Length..]), head.Version, head.ExpiresAt);
+                if (!(head.ExpiresAt <= visible.Now)) return true;
+            }
+            else if (visible.TrySee(table, rows.Key, RowCodec.Read(stored, rows.Names), out _current)) return true;
             watch?.Tick();
         }
 

@@ -28,16 +28,24 @@ internal sealed class RowScan : IRowCursor
 
     public Row Row => _row ?? throw new InvalidOperationException("the scan stands on no row");
 
+    public IRowDictionary Names => _names;
+
     public bool MoveNext()
     {
+        _row = MoveNext(out var stored) ? RowCodec.Read(stored, _names) : null;
+        return _row is not null;
+    }
+
+    /// <summary>Moves on without making a <see cref="Row"/>.</summary>
+    public bool MoveNext(out ReadOnlyMemory<byte> stored)
+    {
         if (_started) Step();
-        _started = true;
-        _row = null;
-        if (!_cursor.Valid || !_cursor.Key.StartsWith(_prefix)) return false;
-        var key = _cursor.Key[StoreKeys.TablePrefix..];
-        _bytes.Clear().Bytes(key).Bytes(_cursor.Value);
-        Key = new RecordKey(_bytes.WrittenMemory[..key.Length]);
-        _row = RowCodec.Read(_bytes.WrittenMemory[key.Length..], _names);
+        (_started, stored) = (true, default);
+        var key = _cursor.Valid ? _cursor.Key : default;
+        if (!key.StartsWith(_prefix)) return false;
+        key = key[StoreKeys.TablePrefix..];
+        var both = _bytes.Clear().Bytes(key).Bytes(_cursor.Value).WrittenMemory;
+        (Key, stored) = (new RecordKey(both[..key.Length]), both[key.Length..]);
         return true;
     }
 

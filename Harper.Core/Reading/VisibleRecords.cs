@@ -16,6 +16,8 @@ public sealed class VisibleRecords(double now)
     private Shape? _lastShape;
     private bool _lastHasKey;
 
+    internal double Now => now;
+
     public bool TrySee(TableDefinition table, RecordKey key, Row row, out VisibleRecord record)
     {
         record = default;

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Buffers.Binary;
 using System.Collections.Immutable;
 using Harper.Core.Values;
 
@@ -64,6 +65,42 @@ public static class RowCodec
 
     /// <summary>True: the row lives and never expires. False: only <see cref="Read"/> can tell.</summary>
     internal static bool IsPlainlySeen(ReadOnlySpan<byte> stored) => !stored.IsEmpty && (stored[0] & (Alive | HasExpiry | IsEvicted)) == Alive;
+
+    /// <summary>Reads the head of a living row without adds, and allocates nothing. False: the row is of another kind, or damaged, and needs <see cref="Read"/>.</summary>
+    internal static bool TryReadHead(ReadOnlySpan<byte> stored, out RowHead head)
+    {
+        head = default;
+        if (stored.IsEmpty || (stored[0] & (Alive | HasBase | HasAdds | IsEvicted)) != (Alive | HasBase)) return false;
+        var at = 1;
+        if (!TryTime(stored, ref at, out var version) || !TryNumber(stored, ref at, out _)) return false;
+        var (expires, patched) = (0d, 0);
+        if (((stored[0] & HasExpiry) != 0 && !TryTime(stored, ref at, out expires)) || ((stored[0] & HasPatched) != 0 && !TryNumber(stored, ref at, out patched))) return false;
+        for (; patched > 0; patched--)
+        {
+            if (!TryNumber(stored, ref at, out _) || !TryTime(stored, ref at, out var later) || !TryNumber(stored, ref at, out _)) return false;
+            version = Math.Max(version, later);
+        }
+
+        if (!TryNumber(stored, ref at, out var shape) || shape == 0) return false;
+        head = new RowHead(at, shape, version, (stored[0] & HasExpiry) != 0 ? expires : null);
+        return true;
+    }
+
+    private static bool TryTime(ReadOnlySpan<byte> stored, ref int at, out double time)
+    {
+        at += 8;
+        return BinaryPrimitives.TryReadDoubleBigEndian(stored[(at - 8)..], out time);
+    }
+
+    /// <summary>Takes numbers of one or two bytes.</summary>
+    private static bool TryNumber(ReadOnlySpan<byte> stored, ref int at, out int number)
+    {
+        number = 0;
+        if (stored.Length - at < 2) return false;
+        if ((number = stored[at++]) < 0x80) return true;
+        number = (number & 0x7F) | (stored[at] << 7);
+        return stored[at++] < 0x80;
+    }
 
     public static void WriteShape(ref StoredWriter writer, Shape shape, IRowDictionary dictionary)
     {

@@ -8,6 +8,23 @@ public static class ValueLength
     /// <exception cref="ValueFormatException">The span does not begin with a whole value.</exception>
     public static int Of(ReadOnlySpan<byte> values)
     {
+        // Most values tell their length by their first byte, and need no reader.
+        var length = values.Length < 2 ? 0 : values[0] switch
+        {
+            >= Token.FixText and < Token.Null => 1 + (values[0] & 0x1F),
+            < Token.FirstInlineRecord or Token.Null or Token.False or Token.True => 1,
+            Token.Float64 => 9,
+            Token.UInt8 => 2,
+            Token.UInt16 => 3,
+            Token.UInt32 => 5,
+            Token.Text8 => 2 + values[1],
+            _ => 0,
+        };
+        return length > 0 && length <= values.Length ? length : BySkipping(values);
+    }
+
+    private static int BySkipping(ReadOnlySpan<byte> values)
+    {
         var reader = new ValueReader(values);
         reader.Skip();
         return reader.Position;
