@@ -17,6 +17,9 @@ internal sealed class ReadSlices(OperationSettings settings, CancellationToken c
     private long _yieldAt = Stopwatch.GetTimestamp() + (long)(settings.ReadSlice.TotalSeconds * Stopwatch.Frequency);
     private int _steps;
 
+    /// <summary>The query that the read belongs to; null: it is none that can be listed or cancelled.</summary>
+    public WatchedQuery? Query { get; set; }
+
     /// <summary>Called once per record that is looked at. True: the caller calls <see cref="PauseAsync"/> next.</summary>
     public bool IsDue() => ++_steps % LookEvery == 0 && Stopwatch.GetTimestamp() >= _yieldAt;
 
@@ -24,7 +27,9 @@ internal sealed class ReadSlices(OperationSettings settings, CancellationToken c
     public void CheckDeadline()
     {
         cancellation.ThrowIfCancellationRequested();
-        if (settings.ReadClock.GetElapsedTime(_since) >= settings.ReadDeadline)
+        var now = settings.ReadClock.GetTimestamp();
+        Query?.Check(now);
+        if (settings.ReadClock.GetElapsedTime(_since, now) >= settings.ReadDeadline)
             throw new OperationError(504, $"The search took longer than {settings.ReadDeadline.TotalSeconds:0} s: search for less, or page with limit and offset");
     }
 

@@ -78,7 +78,10 @@ internal sealed class KeptColumns
             if (run.Time != time) Empty(run);
             (run.Time, run.Rows, run.RecordBytes, run.Columns) = (time, block.Rows, block.RecordBytes, run.Columns ?? []);
             foreach (var (attribute, column) in scan.Attributes.Zip(block.Columns))
+            {
+                _usedAt.TryAdd(attribute, scan.Turn);
                 if (run.Columns.TryAdd(attribute, column)) _room.Count(column.Length + ColumnBytes);
+            }
             return true;
         }
     }
