@@ -9,7 +9,8 @@ internal abstract class WatchedQuery(QueryWatch watch, OperationSettings setting
     private const int MaxChars = 4096, MaxSteps = 100;
 
     private readonly long _began = settings.ReadClock.GetTimestamp();
-    private volatile bool _isCancelled;
+    private volatile bool _isToEnd;
+    private bool _wasCancelled;
     private bool _hasEnded;
 
     /// <summary>Null: it has not run for long enough.</summary>
@@ -24,13 +25,14 @@ internal abstract class WatchedQuery(QueryWatch watch, OperationSettings setting
     protected abstract IEnumerable<string> Plan { get; }
 
     /// <summary>Safe for any thread.</summary>
-    public void Cancel() => _isCancelled = true;
+    public void Cancel() => _isToEnd = true;
 
     /// <summary>Called whenever the query looks at its deadline.</summary>
     /// <param name="now">A timestamp of <see cref="OperationSettings.ReadClock"/>.</param>
     public void Check(long now)
     {
-        if (_isCancelled) throw new OperationError(409, "The query was ended by cancel_query, and has written nothing");
+        _wasCancelled = _isToEnd;
+        if (_wasCancelled) throw new OperationError(409, "The query was ended by cancel_query, and has written nothing");
         if (Listed is not null || _hasEnded || settings.ReadClock.GetElapsedTime(_began, now) < settings.ReadSlice) return;
         Listed = List();
         watch.Add(this);
@@ -43,9 +45,9 @@ internal abstract class WatchedQuery(QueryWatch watch, OperationSettings setting
         _hasEnded = true;
         var elapsed = Elapsed;
         if (Listed is not null) watch.End(Listed, slow: null);
-        if (elapsed < watch.SlowAfter && !_isCancelled) return;
+        if (elapsed < watch.SlowAfter && !_wasCancelled) return;
         Listed ??= List();
-        watch.End(Listed, new SlowQuery(Listed, elapsed, [.. Plan.Take(MaxSteps).Select(step => Cut(step, MaxChars / 16))], _isCancelled));
+        watch.End(Listed, new SlowQuery(Listed, elapsed, [.. Plan.Take(MaxSteps).Select(step => Cut(step, MaxChars / 16))], _wasCancelled));
     }
 
     private static string Cut(string text, int most) => text.Length <= most ? text : text[..(char.IsLowSurrogate(text[most]) ? most - 1 : most)] + "...";
