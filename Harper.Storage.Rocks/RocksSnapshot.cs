@@ -35,6 +35,17 @@ internal sealed class RocksSnapshot : IStoreSnapshot
         return _store.Cursor(family, _options);
     }
 
+    IStoreCursor IStoreSnapshot.SweepingCursor(Family family)
+    {
+        ObjectDisposedException.ThrowIf(_snapshot == 0, this);
+        // The options are not shared, because a helper of a scan calls this on another thread. An iterator copies them.
+        var options = new ReadOptions().SetFillCache(false);
+        Native.Instance.rocksdb_readoptions_set_snapshot(options.Handle, _snapshot);
+        var cursor = _store.Cursor(family, options);
+        GC.KeepAlive(options);
+        return cursor;
+    }
+
     public void Dispose()
     {
         var snapshot = Interlocked.Exchange(ref _snapshot, 0);

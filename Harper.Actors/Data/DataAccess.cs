@@ -29,6 +29,10 @@ public sealed class DataAccess(
 
     internal VectorRoom Vectors { get; init; } = new(settings.Memory.Limit / 3);
 
+    internal ColumnScans Scans { get; init; } = new(settings.Memory.Limit / 4, TimeProvider.System);
+
+    internal QueryWatch Queries => settings.Queries;
+
     internal TableWrites Writes => writes ?? throw new InvalidOperationException("This session only reads.");
 
     internal SpreadTables Spread => spread ?? throw OperationError.Bad("This node is part of no cluster, so records cannot lie on other nodes");
@@ -36,7 +40,8 @@ public sealed class DataAccess(
     public DataSession Open(Caller caller) => new(this, databases, settings, _roles, computed, caller);
 
     /// <summary>The same access under other limits, such as the longer deadline of a job.</summary>
-    public DataAccess With(OperationSettings other) => new(databases, other, writes, computed, spread) { Subscribers = Subscribers, Vectors = Vectors };
+    public DataAccess With(OperationSettings other) =>
+        new(databases, other, writes, computed, spread) { Scans = Scans, Subscribers = Subscribers, Vectors = Vectors };
 
     /// <summary>Lets a function say where the records of a table lie, until the result is disposed. Of several for one table, the newest counts.</summary>
     public Task<IDisposable> SetResidencyAsync(DatabaseName database, TableName table, ResidencyFunction function) => Spread.SetFunctionAsync(database, table, function);

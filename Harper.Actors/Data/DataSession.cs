@@ -98,11 +98,12 @@ public sealed class DataSession : IDisposable, IQueryScope
             Watch = new ScanWatch(((IQueryScope)this).Tick),
         };
         var spread = SpreadWalk.Of(this, table, view, plan, relations, cancellation);
-        return LastSearch = new RecordStream(spread?.View ?? view, spread, plan, query, _settings, cancellation)
+        return LastSearch = new RecordStream(spread?.View ?? view, spread, plan, query, _settings, cancellation, _access.Scans)
         {
             Counts = table.Counts,
             Session = this,
             Ticks = _ticks,
+            Watched = Statement ?? new WatchedSearch(_settings, Caller, table, query),
             Replan = query.Near is null || spread is not null ? null : NearPlanning.Of(query, plan, ViewOf(table), _access.Vectors),
         };
     }
@@ -254,7 +255,10 @@ public sealed class DataSession : IDisposable, IQueryScope
         LastSearch?.RenewDeadline();
     }
 
-    internal ReadSlices Slices(CancellationToken cancellation) => new(_settings, cancellation);
+    internal ReadSlices Slices(CancellationToken cancellation) => new(_settings, cancellation) { Query = Statement };
+
+    /// <summary>The statement of SQL that all searches of the session belong to; null: each search is a query of its own. Set before the first read.</summary>
+    internal WatchedQuery? Statement { get; set; }
 
     /// <summary>The view to read long texts from, which are stored beside their records; null: the database has none.</summary>
     internal IReadView? TextsOf(TableAccess table) => ViewOf(table) is { HasBlobs: true } view ? view : null;

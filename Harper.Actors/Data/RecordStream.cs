@@ -20,6 +20,7 @@ public sealed class RecordStream : IDisposable
     private readonly SearchQuery _query;
     private readonly MemoryBudget _memory;
     private readonly ReadSlices _slices;
+    private readonly ColumnScans? _scans;
     private readonly SpreadWalk? _spread;
     private readonly CancellationToken _cancellation;
     private readonly ScanWatch? _watch;
@@ -39,8 +40,11 @@ public sealed class RecordStream : IDisposable
     private long _skip, _returned, _entries, _tried;
     private bool _isPaced, _isIndexAlone, _ended;
 
-    internal RecordStream(IReadView view, SpreadWalk? spread, SearchPlan plan, SearchQuery query, OperationSettings settings, CancellationToken cancellation)
+    internal RecordStream(
+        IReadView view, SpreadWalk? spread, SearchPlan plan, SearchQuery query, OperationSettings settings, CancellationToken cancellation,
+        ColumnScans? scans = null)
     {
+        _scans = scans;
         (_view, _query, _memory, _spread, _cancellation, _watch) = (view, query, settings.Memory, spread, cancellation, plan.Watch);
         _slices = new ReadSlices(settings, cancellation);
         _chosen = _plan = plan;
@@ -79,6 +83,13 @@ public sealed class RecordStream : IDisposable
     /// <summary>The deadline and the cancellation for those parts of the search that cannot yield their thread.</summary>
     internal ReadSlices? Ticks { get; init; }
 
+    /// <summary>The search itself, or the statement that it belongs to. Set after <see cref="Ticks"/>.</summary>
+    internal WatchedQuery? Watched
+    {
+        get => _slices.Query;
+        init => Ticks!.Query = _slices.Query = value;
+    }
+
     private string PlanWords => _givenUp + PlanText.Of(_chosen);
 
     /// <summary>False: there are no more records. Nearly always completes at once.</summary>
@@ -104,8 +115,13 @@ public sealed class RecordStream : IDisposable
         Ticks?.RenewDeadline();
     }
 
+    /// <summary>Some attributes of the records that the search would give, and of others, in its order; null: searching is quicker.</summary>
+    internal IBlockCursor? InBlocks(string[] attributes) =>
+        _spread is null && BlockChoice.Of(_view, _chosen, _query) is var (store, rows) ? _scans?.Open(store, rows, attributes, Counts) : null;
+
     public void Dispose()
     {
+        (Watched as WatchedSearch)?.End(this);
         EndPart();
         _survey?.Dispose();
         Session?.Forget(Ticks);
@@ -132,9 +148,14 @@ public sealed class RecordStream : IDisposable
         _plan = ReferenceEquals(part.Watch, _watch) ? part : part with { Watch = _watch };
         if (!part.SortInMemory.IsEmpty) _sort = NewSort(part.SortInMemory);
         if (part.Order is { } order) _order = new IndexOrder(_view, _plan, order, () => NewSort(order.Terms));
-        _cursor = _order ?? SearchCursor.Open(_view, _plan);
+        _cursor = _order ?? Sifted() ?? SearchCursor.Open(_view, _plan);
         (_isPaced, _isIndexAlone) = (_cursor is IPacedCursor, _cursor is EntriesCursor { IsIndexAlone: true });
     }
+
+    private IRecordCursor? Sifted() =>
+        _spread is null && _scans is not null && _chosen.WayOut is null && SiftedScan.AttributesOf(_plan) is { } attributes
+        && _view.StoreOf(_plan.Table) is { Rows: >= ColumnScan.LeastRows } store
+            ? new SiftedScan(_view, _plan, attributes, (rows, names) => _scans.Open(store, rows, names, counts: null), () => Looked++) : null;
 
     private SearchSort NewSort(ImmutableArray<SortTerm> terms) =>
         new(terms, _query.Limit is { } limit ? (int)Math.Min((long)limit + _query.Offset, int.MaxValue) : null, MaxSortBytes, _query.MissingLast);

@@ -9,10 +9,12 @@ internal sealed class TableCounts
     private long _recordsRead, _bytesRead, _recordsWritten, _bytesWritten;
 
     /// <summary>Safe for any thread.</summary>
-    public void Read(in EncodedRecord record)
+    public void Read(in EncodedRecord record) => Read(1, record.Values.Length);
+
+    public void Read(int records, long bytes)
     {
-        Interlocked.Increment(ref _recordsRead);
-        Interlocked.Add(ref _bytesRead, record.Values.Length);
+        Interlocked.Add(ref _recordsRead, records);
+        Interlocked.Add(ref _bytesRead, bytes);
     }
 
     /// <summary>Called by the writer alone.</summary>

@@ -1,6 +1,7 @@
 using Harper.Actors.Data;
 using Harper.Actors.Databases;
 using Harper.Actors.Operations.Data;
+using Harper.Actors.Operations.Queries;
 using Harper.Actors.Operations.Schema;
 using Harper.Actors.Operations.Search;
 using Harper.Actors.Operations.Verification;
@@ -20,6 +21,7 @@ public static class DataFamilies
         new DataOperations(data),
         new TransactionOperation(data),
         new SearchOperations(data),
+        new QueryOperations(data.Queries),
         new VerificationOperations(databases),
         new ExchangeOperations(databases),
     ];

@@ -17,6 +17,9 @@ public sealed record OperationSettings
     /// <summary>How long a scan runs before it yields its thread.</summary>
     public TimeSpan ReadSlice { get; init; } = TimeSpan.FromMilliseconds(10);
 
+    /// <summary>Lists the queries that run long. Settings that are derived from these share it.</summary>
+    internal Harper.Actors.Data.QueryWatch Queries { get; init; } = new(TimeSpan.FromMilliseconds(250));
+
     public int MaxTransactionRecords { get; init; } = 100_000;
 
     public long MaxTransactionBytes { get; init; } = 64L << 20;

@@ -98,6 +98,7 @@ internal sealed class GroupSealing
             Count(row);
             row.Table.VectorIndexes?.Note(group.State.Commits + 1, row.Key, row.Stored, row.Current, row.Table.Rows);
             row.Table.Touches(row.Key);
+            row.Table.Columns.Note(row.Key, group.State.Commits + 1);
             row.Table.Surveys.Note(row, group.State.Commits + 1);
             _index.Add(row);
             foreach (var declared in row.Table.Definition.Indexes)

@@ -54,6 +54,9 @@ internal sealed class TableState(StoredTable stored, OriginTable origins)
 
     public Reading.TableSurveys Surveys { get; } = new();
 
+    /// <summary>Any thread may use these.</summary>
+    public Reading.KeptColumns Columns { get; } = new();
+
     /// <summary>Stored behind the number of rows, which nearly every batch with a generated key writes anyway.</summary>
     public KeyMarks KeyMarks { get; } = new();
 

@@ -29,8 +29,10 @@ public interface ISqlHost
     /// <summary>How many records a search would give.</summary>
     internal ValueTask<long> CountAsync(DatabaseName database, TableName table, SearchQuery query) => SearchAsync(database, table, query).LongCountAsync();
 
-    /// <summary>Some attributes of all records that a search would give, in its order, and of others; null: searching is quicker.</summary>
-    internal IBlockCursor? ScanBlocks(DatabaseName database, TableName table, SearchQuery query, string[] attributes) => null;
+    /// <summary>Is told how the statement reads, in case it turns out slow.</summary>
+    internal void Planned(Planning.SelectPlan? plan)
+    {
+    }
 
     /// <summary>The record with the long texts that are stored beside it.</summary>
     VisibleRecord WithTexts(DatabaseName database, TableName table, in VisibleRecord record);

@@ -38,6 +38,8 @@ public sealed class SqlStatement
 
     public bool IsExplained { get; }
 
+    internal string Text => _text.Value;
+
     /// <summary>Null: the statement is a SELECT.</summary>
     public SqlTarget? Target => _statement is not WriteStatement write ? null : new SqlTarget(
         write.Table.Database, write.Table.Table, write is InsertStatement ? WriteMode.Insert : write.Columns.Count > 0 ? WriteMode.Update : WriteMode.Delete, write.Columns);
@@ -69,7 +71,7 @@ public sealed class SqlStatement
     public Func<Utf8JsonWriter, Func<ValueTask>, ValueTask> Read(ISqlHost host)
     {
         var run = new SqlRun(host, _text, _bytes) { Notes = _isAnalyzed ? new StepNotes() : null };
-        var plan = PlanOf(run);
+        var plan = Planned(run);
         if (IsExplained && !_isAnalyzed) return (json, written) => AnswerRows.WriteAsync(PlanSteps.Columns, PlanSteps.Of(plan, Target), json, written);
         return (json, written) => AnswerRows.WriteAsync(plan!, run, json, written);
     }
@@ -78,7 +80,14 @@ public sealed class SqlStatement
     public IAsyncEnumerable<SqlWrite> Writes(ISqlHost host)
     {
         var run = new SqlRun(host, _text, _bytes);
-        return _statement is InsertStatement insert ? WriteRows.InsertsAsync(insert, PlanOf(run), run) : WriteRows.ChangesAsync((ChangeStatement)_statement, PlanOf(run)!, run);
+        return _statement is InsertStatement insert ? WriteRows.InsertsAsync(insert, Planned(run), run) : WriteRows.ChangesAsync((ChangeStatement)_statement, Planned(run)!, run);
+    }
+
+    private SelectPlan? Planned(SqlRun run)
+    {
+        var plan = PlanOf(run);
+        run.Host.Planned(plan);
+        return plan;
     }
 
     /// <summary>How the statement reads; null: it reads nothing.</summary>

@@ -73,6 +73,9 @@ public interface IStoreSnapshot : IDisposable
     bool TryGet(Family family, ReadOnlySpan<byte> key, IBufferWriter<byte> value);
 
     IStoreCursor Cursor(Family family);
+
+    /// <summary>A cursor that passes many entries once, and so should not push those of other readers out of the store's cache.</summary>
+    internal IStoreCursor SweepingCursor(Family family) => Cursor(family);
 }
 
 public interface IStoreBatch : IDisposable

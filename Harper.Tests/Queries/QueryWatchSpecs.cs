@@ -23,7 +23,7 @@ public sealed class QueryWatchSpecs
     {
         using var sql = await NodeAsync(TimeSpan.FromHours(1));
         var running = Task.Run(() => sql.CallAsync(statement, caller: Sue), TestContext.Current.CancellationToken);
-        await Wait.UntilAsync("the statement is listed", async () => (await ListAsync(sql, "running", Sue)).Count == 1);
+        await Wait.UntilAsync(async () => (await ListAsync(sql, "running", Sue)).Count == 1, "the statement is listed");
         var listed = Assert.Single(await ListAsync(sql, "running", OperationNode.Admin))!;
         Assert.Equal(("sue", "sql", statement), ($"{listed["user"]}", $"{listed["kind"]}", $"{listed["query"]}"));
         var cancel = $$"""{"operation":"cancel_query","id":"{{listed["id"]}}"}""";

@@ -47,7 +47,7 @@ public sealed class CellSpecs
             null, false, true, double.NegativeInfinity, -1.5, -0d, 0d, 5d, new SqlDate(5), 1e19, System.Numerics.BigInteger.Pow(10, 19) + 1, "", "a", "a\0",
             "abcdefgh", "abcdefgi", "\uFFFD", "😀", Array.Empty<object?>(), new object?[] { 1d }, new SqlObject(),
         ];
-        var cells = values.SelectMany(value => new[] { (Value: value, Cell: Cell.Unbox(value)), (value, Cell.Unbox(value).AsStored()) }).ToList();
+        var cells = values.SelectMany(value => new[] { (Value: value, Cell: Cell.Unbox(value)), (Value: value, Cell: Cell.Unbox(value).AsStored()) }).ToList();
         foreach (var (one, other) in cells.SelectMany(one => cells.Select(other => (one, other))))
         {
             Assert.Equal(Math.Sign(SqlOrder.Compare(one.Value, other.Value)), Math.Sign(CellOrder.Compare(one.Cell, other.Cell)));

@@ -4,7 +4,7 @@ using Harper.Core.Operations;
 namespace Harper.Actors.Data;
 
 /// <summary>One statement or search while it runs. It enters the <see cref="QueryWatch"/> when it first yields its thread, and can be cancelled from then on.</summary>
-internal abstract class WatchedQuery(QueryWatch watch, OperationSettings settings, Caller caller)
+internal abstract class WatchedQuery(OperationSettings settings, Caller caller)
 {
     private const int MaxChars = 4096, MaxSteps = 100;
 
@@ -35,7 +35,7 @@ internal abstract class WatchedQuery(QueryWatch watch, OperationSettings setting
         if (_wasCancelled) throw new OperationError(409, "The query was ended by cancel_query, and has written nothing");
         if (Listed is not null || _hasEnded || settings.ReadClock.GetElapsedTime(_began, now) < settings.ReadSlice) return;
         Listed = List();
-        watch.Add(this);
+        settings.Queries.Add(this);
     }
 
     /// <summary>Called while the query's session is still open.</summary>
@@ -44,10 +44,10 @@ internal abstract class WatchedQuery(QueryWatch watch, OperationSettings setting
         if (_hasEnded) return;
         _hasEnded = true;
         var elapsed = Elapsed;
-        if (Listed is not null) watch.End(Listed, slow: null);
-        if (elapsed < watch.SlowAfter && !_wasCancelled) return;
+        if (Listed is not null) settings.Queries.End(Listed, slow: null);
+        if (elapsed < settings.Queries.SlowAfter && !_wasCancelled) return;
         Listed ??= List();
-        watch.End(Listed, new SlowQuery(Listed, elapsed, [.. Plan.Take(MaxSteps).Select(step => Cut(step, MaxChars / 16))], _wasCancelled));
+        settings.Queries.End(Listed, new SlowQuery(Listed, elapsed, [.. Plan.Take(MaxSteps).Select(step => Cut(step, MaxChars / 16))], _wasCancelled));
     }
 
     private static string Cut(string text, int most) => text.Length <= most ? text : text[..(char.IsLowSurrogate(text[most]) ? most - 1 : most)] + "...";

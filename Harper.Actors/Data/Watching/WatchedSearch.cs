@@ -4,12 +4,11 @@ using Harper.Core.Search;
 namespace Harper.Actors.Data;
 
 /// <summary>A search of any road. Its values are not shown, because an application may search for what its caller must not learn.</summary>
-internal sealed class WatchedSearch(QueryWatch watch, OperationSettings settings, Caller caller, TableAccess table, SearchQuery query)
-    : WatchedQuery(watch, settings, caller)
+internal sealed class WatchedSearch(OperationSettings settings, Caller caller, TableAccess table, SearchQuery query) : WatchedQuery(settings, caller)
 {
     private const int MaxParts = 20;
 
-    public RecordStream? Stream { get; set; }
+    private RecordStream? _stream;
 
     protected override string Kind => "search";
 
@@ -18,7 +17,13 @@ internal sealed class WatchedSearch(QueryWatch watch, OperationSettings settings
         + (query.Sort.IsEmpty ? "" : $" sort {string.Join(", ", query.Sort.Select(term => (term.Descending ? "-" : "") + string.Join('.', term.Path)))}")
         + (query.Offset > 0 ? $" offset {query.Offset}" : "") + (query.Limit is { } limit ? $" limit {limit}" : "");
 
-    protected override IEnumerable<string> Plan => Stream is null ? [] : [Stream.Describe()];
+    protected override IEnumerable<string> Plan => _stream is null ? [] : [_stream.Describe()];
+
+    public void End(RecordStream stream)
+    {
+        _stream = stream;
+        End();
+    }
 
     private static string TextOf(SearchCondition condition, int depth) => condition switch
     {

@@ -11,11 +11,13 @@ internal sealed class FoundRecords(DataSession session, TableAccess table, Searc
     public IAsyncEnumerator<VisibleRecord> GetAsyncEnumerator(CancellationToken cancellationToken = default) =>
         new Enumerator(session.Search(table, query, cancellation));
 
-    private sealed class Enumerator(RecordStream records) : IAsyncEnumerator<VisibleRecord>, IReportsSearch
+    private sealed class Enumerator(RecordStream records) : IAsyncEnumerator<VisibleRecord>, ISqlSearch
     {
         public VisibleRecord Current => records.Current;
 
         public SearchReport Report => records.Report;
+
+        public IBlockCursor? InBlocks(string[] attributes) => records.InBlocks(attributes);
 
         public ValueTask<bool> MoveNextAsync() => records.MoveNextAsync();
 

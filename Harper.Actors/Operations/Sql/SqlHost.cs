@@ -9,12 +9,19 @@ using Harper.Core.Sql;
 namespace Harper.Actors.Operations.Sql;
 
 /// <summary>Owns what one run of a statement uses: its session, its deadline, its memory and its scratch file.</summary>
-internal sealed class SqlHost(DataSession session, SqlSettings settings) : ISqlHost, IDisposable
+internal sealed class SqlHost(DataSession session, SqlSettings settings, WatchedStatement watched) : ISqlHost, IDisposable
 {
     private readonly Dictionary<(DatabaseName, TableName), TableAccess> _tables = [];
     private readonly ScratchFile _scratch = new(settings.ScratchFolder);
     private ReadSlices _slices = session.Slices(CancellationToken.None);
     private CancellationToken _cancellation;
+
+    public static SqlHost Of(SqlStatement statement, DataSession session, SqlSettings settings)
+    {
+        var watched = new WatchedStatement(settings.Operations, session.Caller, statement);
+        session.Statement = watched;
+        return new SqlHost(session, settings, watched);
+    }
 
     public IQueryScope Scope => session;
 
@@ -28,6 +35,11 @@ internal sealed class SqlHost(DataSession session, SqlSettings settings) : ISqlH
 
     /// <summary>Starts the deadline of the reading. An answer is written under another token than the one that it was planned under.</summary>
     public void Begin(CancellationToken cancellation) => (_slices, _cancellation) = (session.Slices(cancellation), cancellation);
+
+    /// <summary>The statement has read all that it needs, so it can no longer be cancelled.</summary>
+    public void EndReading() => watched.End();
+
+    void ISqlHost.Planned(Core.Sql.Planning.SelectPlan? plan) => watched.Planned = plan;
 
     public double NextRandom() => Random.Shared.NextDouble();
 
@@ -48,6 +60,7 @@ internal sealed class SqlHost(DataSession session, SqlSettings settings) : ISqlH
 
     public void Dispose()
     {
+        watched.End();
         _scratch.Dispose();
         Memory.Dispose();
         session.Dispose();

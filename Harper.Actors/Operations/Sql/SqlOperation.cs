@@ -58,7 +58,7 @@ public sealed class SqlOperation(DataAccess data, SqlSettings settings) : IOpera
     /// <summary>Finds the mistakes in the statement before the first byte is written.</summary>
     private OperationAnswer Read(SqlStatement statement, Caller caller)
     {
-        var host = new SqlHost(data.Open(caller), settings);
+        var host = SqlHost.Of(statement, data.Open(caller), settings);
         try
         {
             var write = statement.Read(host);
@@ -80,7 +80,7 @@ public sealed class SqlOperation(DataAccess data, SqlSettings settings) : IOpera
         SqlStatement statement, SqlTarget target, Caller caller, ConfirmationWish confirmation, bool maySkip, CancellationToken cancellation)
     {
         var session = data.Open(caller);
-        using var host = new SqlHost(session, settings);
+        using var host = SqlHost.Of(statement, session, settings);
         host.Begin(cancellation);
         var table = session.Table(target.Database, target.Table, DataOperations.Needed(target.Mode), target.Attributes);
         session.ReadsKeysAfterCommit = true;
@@ -90,6 +90,7 @@ public sealed class SqlOperation(DataAccess data, SqlSettings settings) : IOpera
             if (target.Mode == WriteMode.Delete) session.Delete(table, write.Key!.Value, write.Condition);
             else session.Write(table, target.Mode, write.Key, write.Record, write.Condition);
         }
+        host.EndReading();
         return (await session.CommitAsync(confirmation, cancellation).ConfigureAwait(false)).GetValueOrDefault(target.Database)
             ?? new WriteOutcome(new WriteList(0, 0), new CommitResult.Written(default, [], []));
     }

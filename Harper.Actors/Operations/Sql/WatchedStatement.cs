@@ -6,7 +6,7 @@ using Harper.Core.Sql.Planning;
 namespace Harper.Actors.Operations.Sql;
 
 /// <summary>A statement with all its searches.</summary>
-internal sealed class WatchedStatement(QueryWatch watch, OperationSettings settings, Caller caller, SqlStatement statement) : WatchedQuery(watch, settings, caller)
+internal sealed class WatchedStatement(OperationSettings settings, Caller caller, SqlStatement statement) : WatchedQuery(settings, caller)
 {
     /// <summary>Null: it reads nothing, or has failed before it was planned.</summary>
     public SelectPlan? Planned { get; set; }

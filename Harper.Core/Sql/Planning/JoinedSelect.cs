@@ -1,3 +1,4 @@
+using Harper.Core.Search;
 using Harper.Core.Sql.Syntax;
 
 namespace Harper.Core.Sql.Planning;
@@ -18,13 +19,11 @@ internal sealed class JoinedSelect
         Tables = joins.Join(new JoinWish(NeedsOrder: !select.TakesAnyOrder, inOrder is null ? null : leader, select.Offset + select.Limit ?? 0));
         var isMoved = Tables.Where((table, place) => table.Number != place).Any();
         var isLed = inOrder is not null && Tables[0].Number == leader;
-        var isShuffled = isMoved || !TableOrder.IsInKeyOrder(Tables[0]);
-        var first = Tables[0].Query;
-        Tables[0] = Tables[0] with
-        {
-            Query = isLed ? inOrder! with { Expected = (long)Tables[0].Estimate!.Value + 1 } : first with { AnyOrder = isShuffled || select.TakesAnyOrder },
-        };
-        for (var place = 1; place < Tables.Length; place++) Tables[place] = Joined(Tables[place], keepsOrder: !isMoved && !select.TakesAnyOrder);
+        var isLocal = TableReads.IsLocal(Tables[0]);
+        var isShuffled = isMoved || !(isLocal || TableOrder.IsInKeyOrder(Tables[0]));
+        var first = isShuffled || select.TakesAnyOrder ? Tables[0].Query with { AnyOrder = true } : isLocal ? TableReads.ByKey(Tables[0]) : Tables[0].Query;
+        Tables[0] = Tables[0] with { Query = isLed ? inOrder! with { Expected = (long)Tables[0].Estimate!.Value + 1 } : first };
+        for (var place = 1; place < Tables.Length; place++) Tables[place] = Joined(Tables[place], byKeys: !isMoved && !select.TakesAnyOrder, isLed);
         if (isLed && !isMoved && Order.Count <= 1) Order.Clear();
         else if (isPlain && (isShuffled || isLed)) Order.AddRange(Keys(isMoved).Select(key => new OrderTerm(key, default)));
         else if (isShuffled && !select.TakesAnyOrder) KeepFirstRows(isMoved);
@@ -42,21 +41,22 @@ internal sealed class JoinedSelect
     public bool IsSortedByFirst { get; }
 
     /// <summary>The table whose search can give the rows in the order of the first term, so that a page needs only the first of them.</summary>
-    private (int Table, Search.SearchQuery? InOrder) Leader(TablePlan[] tables) => Order switch
+    private (int Table, SearchQuery? InOrder) Leader(TablePlan[] tables)
     {
-        [] => (0, TableOrder.IsInKeyOrder(tables[0]) ? tables[0].Query : null),
-        [{ Value: Field field } term, ..] when tables[field.Table].Kind == JoinKind.Inner => (field.Table, TableOrder.QueryFor(tables[field.Table], term, isPage: true)),
-        _ => default,
-    };
+        if ((Order is [var first, ..] ? (first.Value as Field)?.Table : 0) is not { } number || tables[number] is not { Kind: JoinKind.Inner } table) return default;
+        if (TableReads.IsLocal(table)) return (number, TableReads.InOrder(table, [.. Order.Take(1)], _select.Offset + _select.Limit, table.Run));
+        return (number, Order.Count > 0 ? TableOrder.QueryFor(table, Order[0], isPage: true) : TableOrder.IsInKeyOrder(table) ? table.Query : null);
+    }
 
-    private TablePlan Joined(TablePlan table, bool keepsOrder)
+    /// <param name="byKeys">The join itself gives the order of the answer, so the partners of a row must come by their keys.</param>
+    private TablePlan Joined(TablePlan table, bool byKeys, bool isLed)
     {
-        var sorts = keepsOrder && !TableOrder.IsInKeyOrder(table);
+        var sorts = byKeys && !TableOrder.IsInKeyOrder(table);
         return table with
         {
-            KeepsOrder = keepsOrder,
+            KeepsOrder = byKeys || isLed,
             SortsBy = sorts ? _select.Binder.KeyOf(table.Number).Slot : null,
-            Query = table.Query with { AnyOrder = sorts || !keepsOrder },
+            Query = table.Query with { AnyOrder = sorts || !byKeys },
         };
     }
 

@@ -1,3 +1,4 @@
+using Harper.Core.Search;
 using Harper.Core.Sql.Cells;
 using Harper.Core.Sql.Planning;
 using Harper.Core.Sql.Syntax;
@@ -29,7 +30,8 @@ internal sealed class SelectRows(SelectPlan plan, SqlRun run)
 
     public IEnumerable<Task?> Rows()
     {
-        var rows = plan is { Tables: [{ IsCounted: true } table], Groups: { } counts } ? Noted(Counted(table, counts, _row).Where(counts.Having, _row), "group") : Grouped();
+        var rows = plan is { Tables: [{ IsCounted: true } table], Groups: { } counts } && !IsScanned(table)
+            ? Noted(Counted(table, counts, _row).Where(counts.Having, _row), "group") : Grouped();
         if (plan.AfterGroups is { } afterGroups) rows = Through(afterGroups, rows);
         rows = Projected(rows);
         if (plan.Distinct) rows = Noted(new GroupedRows([.. plan.Names.Select((_, column) => new CellFormula.Slot(column))], [], Answer, run).Of(rows), "distinct");
@@ -38,6 +40,11 @@ internal sealed class SelectRows(SelectPlan plan, SqlRun run)
         if (plan.Sort.Length > 0) rows = Noted(new CellSorter(RowSorter.TermsFirst(plan.Values.Length, plan.Sort.Length), plan.Sort, wanted, run).Of(rows, Answer), "sort");
         return plan is { Limit: null, Offset: 0 } ? rows : Noted(Page(rows, plan.Offset, plan.Limit ?? long.MaxValue), "limit");
     }
+
+    /// <summary>No index serves the condition, so blocks count more quickly than a search.</summary>
+    private static bool IsScanned(TablePlan table) =>
+        table.Query.Condition is not null && table.Table.Definition.Indexes.IsEmpty
+        && SearchPlanner.Plan(table.Table.Definition, table.Query).Path is AccessPath.KeyScan { Range: { From: null, To: null } };
 
     private IEnumerable<Task?> Grouped()
     {

@@ -1,5 +1,3 @@
-using Harper.Core.Search;
-
 namespace Harper.Core.Sql.Running;
 
 /// <summary>What one step of a plan has really done.</summary>
@@ -42,10 +40,4 @@ internal sealed class StepNotes
             yield return wait;
         }
     }
-}
-
-/// <summary>A search that tells what it has read.</summary>
-internal interface IReportsSearch
-{
-    SearchReport Report { get; }
 }

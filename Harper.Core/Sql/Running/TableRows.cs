@@ -36,58 +36,59 @@ internal sealed class TableRows(TablePlan plan, Cell[] row, SqlRun run)
     public IEnumerable<Task?> Rows()
     {
         if (plan.Table.Rows is { } source) return RowFlow.Unboxed(source.ReadAsync(plan, row.Length - 1, run), row, _slots);
-        return _computed.Length == 0 ? FromBlocks(plan.Query with { Needs = _names }) : Search(plan.Query);
+        // A filter that the search does not know may pass over any number of records.
+        var expected = plan is { Filter: not null, Query.Condition: null, Query.Sort.IsEmpty: true } ? null : plan.Query.Expected;
+        return _computed.Length == 0 ? Search(plan.Query with { Needs = _names, Expected = expected }) : Search(plan.Query);
     }
 
+    /// <summary>A query that names the attributes it needs is read in blocks of columns, if it would pass much of the table.</summary>
     public IEnumerable<Task?> Search(SearchQuery query)
     {
-        var filter = ReferenceEquals(query.Condition, plan.Query.Condition) && query.Condition is { IsExact: true } ? null : plan.Filter?.Cells;
         var records = run.Host.SearchAsync(plan.Table.Source.Database, plan.Table.Source.Table, query).GetAsyncEnumerator();
         try
         {
+            using var blocks = query.Needs is null ? null : (records as ISqlSearch)?.InBlocks(_names);
+            var isTested = blocks is null && ReferenceEquals(query.Condition, plan.Query.Condition) && query.Condition is { IsExact: true };
+            var filter = isTested ? null : plan.Filter?.Cells;
+            var (places, left, block) = (blocks is null ? [] : new int[_slots.Length], 0, default(ColumnBlock));
             while (true)
             {
-                if (RowFlow.Pending(records.MoveNextAsync(), out var hasRecord) is { } moving)
-                {
-                    yield return moving;
-                    hasRecord = moving.Result;
-                }
-                if (!hasRecord) yield break;
                 if (run.NextRow() is { } pause) yield return pause;
-                Read++;
-                Decode(Record = records.Current);
+                if (blocks is null)
+                {
+                    if (RowFlow.Pending(records.MoveNextAsync(), out var hasRecord) is { } moving)
+                    {
+                        yield return moving;
+                        hasRecord = moving.Result;
+                    }
+                    if (!hasRecord) yield break;
+                    Read++;
+                    Decode(Record = records.Current);
+                }
+                else if (left-- > 0) Decode(block!.Columns, places);
+                else
+                {
+                    if ((block = Next(blocks, places)) is null) yield break;
+                    left = block.Rows;
+                    continue;
+                }
                 if (filter is null || filter.Test(row) == true) yield return null;
             }
         }
         finally
         {
-            if (_note is not null && records is IReportsSearch { Report: var report }) _note.Read += Math.Max(report.RecordsRead, report.EntriesRead);
+            if (_note is not null && records is ISqlSearch { Report: var report }) _note.Read += Math.Max(report.RecordsRead, report.EntriesRead);
             RowFlow.Close(records);
         }
     }
 
-    /// <summary>Reads the table in blocks of columns if the search would scan it, and searches otherwise.</summary>
-    private IEnumerable<Task?> FromBlocks(SearchQuery query)
+    private ColumnBlock? Next(IBlockCursor blocks, int[] places)
     {
-        using var blocks = run.Host.ScanBlocks(plan.Table.Source.Database, plan.Table.Source.Table, query, _names);
-        if (blocks is null)
-        {
-            foreach (var wait in Search(query)) yield return wait;
-            yield break;
-        }
-        var (filter, places) = (plan.Filter?.Cells, new int[_slots.Length]);
-        while (blocks.Next() is { } block)
-        {
-            run.Host.CheckDeadline();
-            _note?.Read += block.Rows;
-            Array.Clear(places);
-            for (var left = block.Rows; left > 0; left--)
-            {
-                if (run.NextRow() is { } pause) yield return pause;
-                Decode(block.Columns, places);
-                if (filter is null || filter.Test(row) == true) yield return null;
-            }
-        }
+        run.Host.CheckDeadline();
+        Array.Clear(places);
+        var block = blocks.Next();
+        _note?.Read += block?.Rows ?? 0;
+        return block;
     }
 
     private void Decode(byte[][] columns, int[] places)

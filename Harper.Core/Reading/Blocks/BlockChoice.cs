@@ -1,0 +1,30 @@
+using Harper.Core.Search;
+
+namespace Harper.Core.Reading;
+
+/// <summary>Decides when a reader that needs only some attributes, and tests its conditions itself, takes blocks in place of a search.</summary>
+internal static class BlockChoice
+{
+    /// <summary>Fetching one record costs as much as about so many rows of blocks, of which some are kept and some are not.</summary>
+    private const int RowsPerFetch = 15;
+
+    /// <summary>A reader that stops after fewer rows would pay more for its one block.</summary>
+    private const int LeastWanted = 256;
+
+    /// <summary>Null: the search is quicker, or gives another order.</summary>
+    public static (TableStore Store, Stretch Rows)? Of(IReadView view, SearchPlan plan, SearchQuery query)
+    {
+        if (query is not { Limit: null, Offset: 0, Near: null, Reverse: false } || plan is not { Survey: null, Table.Residency: null }) return null;
+        if (plan.Path is AccessPath.ByKey || view.StoreOf(plan.Table) is not { Rows: >= ColumnScan.LeastRows } store) return null;
+        if (plan is { IsTableScan: true, Then: null, Path: AccessPath.KeyScan { Range: var range } } && (query.Expected is null || plan.WayOut is null))
+        {
+            var rows = Stretch.OfRows(plan.Table.Id, range);
+            var isLarge = range is { From: null, To: null } || plan.Estimate >= ColumnScan.LeastRows || store.Guess(rows) >= ColumnScan.LeastRows;
+            return isLarge && !(query.Expected < LeastWanted && query.Condition is null) ? (store, rows) : null;
+        }
+        if (query.Expected is not null || !(plan.Estimate >= Math.Max(ColumnScan.LeastRows / 4, store.Rows / RowsPerFetch))) return null;
+        var takesKeyOrder = query.Sort is [{ IsKey: true, Descending: false }]
+            || (query.Sort.IsEmpty && (query.AnyOrder || RuleOrder.IsByKey(SearchPlanner.Plan(plan.Table, query).Path)));
+        return takesKeyOrder ? (store, store.AllRows) : null;
+    }
+}
