@@ -11,34 +11,44 @@ internal enum CellKind : byte { Null, Truth, Number, Date, Text, Boxed }
 /// </summary>
 internal readonly struct Cell
 {
+    private const long False = 1, True = 2, IsBoxed = -1;
+
+    private static readonly object DateMark = new();
+
+    // Two fields travel in registers. The bits of a number are inverted, so that the default and the truths are NaNs, which SQL does not have.
     private readonly object? _held;
     private readonly long _bits;
 
-    private Cell(CellKind kind, object? held, long bits) => (Kind, _held, _bits) = (kind, held, bits);
+    private Cell(object? held, long bits) => (_held, _bits) = (held, bits);
 
-    public CellKind Kind { get; }
+    public CellKind Kind => _held is null ? (ulong)_bits > True ? CellKind.Number : _bits == 0 ? CellKind.Null : CellKind.Truth
+        : _held == DateMark ? CellKind.Date : _bits == IsBoxed ? CellKind.Boxed : CellKind.Text;
 
-    public bool IsNull => Kind == CellKind.Null;
+    public bool IsNull => _held is null && _bits == 0;
 
-    public bool IsNumeric => Kind is CellKind.Number or CellKind.Date;
+    public bool IsNumber => _held is null && (ulong)_bits > True;
+
+    public bool IsNumeric => _held is null ? (ulong)_bits > True : _held == DateMark;
+
+    public bool IsText => _held is not null && _bits != IsBoxed && _held != DateMark;
 
     /// <summary>Of a number, or the milliseconds of a date.</summary>
-    public double Number => BitConverter.Int64BitsToDouble(_bits);
+    public double Number => BitConverter.Int64BitsToDouble(~_bits);
 
-    public ReadOnlySpan<byte> Text => new(Unsafe.As<byte[]>(Kind == CellKind.Text ? _held : null), (int)(_bits >> 32), (int)_bits);
+    public ReadOnlySpan<byte> Text => IsText ? new ReadOnlySpan<byte>(Unsafe.As<byte[]>(_held), (int)(_bits >> 32), (int)_bits) : default;
 
-    public bool? Truth => Kind switch { CellKind.Null => null, CellKind.Truth => _bits != 0, CellKind.Number => Number != 0, _ => SqlValue.Truth(Box()) };
+    public bool? Truth => Kind switch { CellKind.Null => null, CellKind.Truth => _bits == True, CellKind.Number => Number != 0, _ => SqlValue.Truth(Box()) };
 
-    public static Cell Of(double number) => new(CellKind.Number, null, BitConverter.DoubleToInt64Bits(number));
+    public static Cell Of(double number) => new(null, ~BitConverter.DoubleToInt64Bits(number));
 
-    public static Cell Of(bool? truth) => truth is { } known ? new Cell(CellKind.Truth, null, known ? 1 : 0) : default;
+    public static Cell Of(bool? truth) => truth is { } known ? new Cell(null, known ? True : False) : default;
 
     /// <inheritdoc cref="SqlValue.Of(double?)"/>
     public static Cell OfResult(double number) => double.IsFinite(number) ? Of(number + 0d) : default;
 
-    public static Cell OfText(byte[] bytes, int start, int length) => new(CellKind.Text, bytes, ((long)start << 32) | (uint)length);
+    public static Cell OfText(byte[] bytes, int start, int length) => new(bytes, ((long)start << 32) | (uint)length);
 
-    public static Cell OfDate(double milliseconds) => new(CellKind.Date, null, BitConverter.DoubleToInt64Bits(milliseconds));
+    public static Cell OfDate(double milliseconds) => new(DateMark, ~BitConverter.DoubleToInt64Bits(milliseconds));
 
     public static Cell Unbox(object? value) => value switch
     {
@@ -46,21 +56,23 @@ internal readonly struct Cell
         double number => Of(number),
         bool truth => Of(truth),
         SqlDate date => OfDate(date.Milliseconds),
-        _ => new Cell(CellKind.Boxed, value, 0),
+        _ => new Cell(value, IsBoxed),
     };
 
     public object? Box() => Kind switch
     {
         CellKind.Number => Number,
         CellKind.Text => Encoding.UTF8.GetString(Text),
-        CellKind.Truth => SqlValue.Of(_bits != 0),
+        CellKind.Truth => SqlValue.Of(_bits == True),
         CellKind.Date => new SqlDate(Number),
         _ => _held,
     };
 
     /// <summary>The value as it would be read back from bytes, in which half of a surrogate pair becomes another character.</summary>
-    public Cell AsStored() => Kind != CellKind.Boxed ? this
-        : _held is string text && Encoding.UTF8.GetBytes(text) is var bytes ? OfText(bytes, 0, bytes.Length) : Unbox(SqlCodec.Decode(SqlCodec.Encode(_held)));
+    public Cell AsStored() => _held is null || Kind != CellKind.Boxed ? this : ReadBack();
+
+    private Cell ReadBack() =>
+        _held is string text && Encoding.UTF8.GetBytes(text) is var bytes ? OfText(bytes, 0, bytes.Length) : Unbox(SqlCodec.Decode(SqlCodec.Encode(_held)));
 
     /// <summary>The value with bytes of its own.</summary>
     public Cell Copy() => Kind == CellKind.Text ? OfText(Text.ToArray(), 0, (int)_bits) : this;

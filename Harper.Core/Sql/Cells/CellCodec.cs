@@ -30,8 +30,8 @@ internal static class CellCodec
 
     public static void Write(in Cell cell, ByteBuilder to)
     {
-        if (cell.Kind == CellKind.Number) to.Advance(NumberForm.Write(to.GetSpan(NumberForm.MaxBytes), cell.Number));
-        else if (cell.Kind == CellKind.Text) new ValueWriter(to).Text(cell.Text);
+        if (cell.IsNumber) to.Advance(NumberForm.Write(to.GetSpan(NumberForm.MaxBytes), cell.Number));
+        else if (cell.IsText) new ValueWriter(to).Text(cell.Text);
         else if (cell.IsNull) to.Byte(Token.Null);
         else SqlCodec.Encode(cell.Box(), new ValueWriter(to));
     }

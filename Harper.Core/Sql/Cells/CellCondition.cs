@@ -19,7 +19,7 @@ internal abstract class CellCondition : CellFormula
         {
             var (one, other) = (left.Of(row), right.Of(row));
             if (one.IsNumeric && other.IsNumeric) return one.Number < other.Number ? _ifLess : one.Number > other.Number ? _ifGreater : _ifEqual;
-            if (one.Kind == CellKind.Text && other.Kind == CellKind.Text && one.Text.Length < ShortText)
+            if (one.IsText && other.IsText && one.Text.Length < ShortText)
                 return one.Text.SequenceCompareTo(other.Text) switch { < 0 => _ifLess, > 0 => _ifGreater, _ => _ifEqual };
             return one.IsNull || other.IsNull ? null : OfRare(one, other);
         }
@@ -75,7 +75,7 @@ internal abstract class CellCondition : CellFormula
         public override bool? Test(Cell[] row)
         {
             var value = text.Of(row);
-            return value.IsNull ? null : (value.Kind == CellKind.Text ? pattern.Fits(value.Text) : null) ?? general.Test(row);
+            return value.IsNull ? null : (value.IsText ? pattern.Fits(value.Text) : null) ?? general.Test(row);
         }
     }
 }

@@ -43,7 +43,7 @@ internal abstract class CellFormula
         public override Cell Of(Cell[] row)
         {
             var (one, other) = (left.Of(row), right.Of(row));
-            if (one.Kind != CellKind.Number || other.Kind != CellKind.Number) return one.IsNull || other.IsNull ? default : Cell.Unbox(general(one.Box(), other.Box()));
+            if (!one.IsNumber || !other.IsNumber) return one.IsNull || other.IsNull ? default : Cell.Unbox(general(one.Box(), other.Box()));
             var (a, b) = (one.Number, other.Number);
             return Cell.OfResult(sign switch { '+' => a + b, '-' => a - b, '*' => a * b, '/' => a / b, _ => a % b });
         }

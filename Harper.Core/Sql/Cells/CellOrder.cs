@@ -14,7 +14,7 @@ internal sealed class CellOrder : IEqualityComparer<Cell>
     public static int Compare(in Cell left, in Cell right)
     {
         if (left.IsNumeric && right.IsNumeric) return left.Number < right.Number ? -1 : left.Number > right.Number ? 1 : 0;
-        if (left.Kind == CellKind.Text && right.Kind == CellKind.Text) return left.Text.SequenceCompareTo(right.Text);
+        if (left.IsText && right.IsText) return left.Text.SequenceCompareTo(right.Text);
         return left.IsNull || right.IsNull ? (right.IsNull ? 1 : 0) - (left.IsNull ? 1 : 0) : SqlOrder.Compare(left.Box(), right.Box());
     }
 
@@ -27,7 +27,7 @@ internal sealed class CellOrder : IEqualityComparer<Cell>
     public static int Hash(in Cell cell)
     {
         if (cell.IsNumeric) return Hash(cell.Number);
-        if (cell.Kind != CellKind.Text) return cell.IsNull ? 0 : HashOfBoxed(cell);
+        if (!cell.IsText) return cell.IsNull ? 0 : HashOfBoxed(cell);
         var hash = default(HashCode);
         hash.AddBytes(cell.Text);
         return hash.ToHashCode();

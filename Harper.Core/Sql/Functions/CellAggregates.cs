@@ -16,7 +16,7 @@ internal sealed class Total(bool isMean) : Aggregate
 
     public override long Add(in Cell value)
     {
-        if (!value.IsNumeric || _total.Kind != CellKind.Number) return Add(value.Box());
+        if (!value.IsNumeric || !_total.IsNumber) return Add(value.Box());
         _total = Cell.OfResult(_total.Number + value.Number);
         _count++;
         return 0;
@@ -51,7 +51,7 @@ internal sealed class EachOnce(Aggregate inner) : Aggregate
     public override long Add(object? value) => Add(Cell.Unbox(value));
 
     public override long Add(in Cell value) =>
-        (value.Kind == CellKind.Text && _seen.Contains(value)) || !_seen.Add(value.Copy()) ? 0 : value.Size() + 32 + inner.Add(value);
+        (value.IsText && _seen.Contains(value)) || !_seen.Add(value.Copy()) ? 0 : value.Size() + 32 + inner.Add(value);
 
     public override object? Result() => inner.Result();
 }

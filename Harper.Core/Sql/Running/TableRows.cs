@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Harper.Core.Reading;
 using Harper.Core.Schema;
@@ -14,6 +15,7 @@ internal sealed class TableRows(TablePlan plan, Cell[] row, SqlRun run)
     private const int MaxShapes = 256;
 
     private static readonly Shape OneValue = new(["value"]);
+    private static readonly VisibleRecord NoRecord;
 
     private readonly string[] _names = [.. plan.Table.Slots.Keys];
     private readonly int[] _slots = [.. plan.Table.Slots.Values];
@@ -93,7 +95,7 @@ internal sealed class TableRows(TablePlan plan, Cell[] row, SqlRun run)
 
     private void Decode(byte[][] columns, int[] places)
     {
-        for (var column = 0; column < columns.Length; column++) Decode(columns[column], ref places[column], _slots[column], default);
+        for (var column = 0; column < columns.Length; column++) Decode(columns[column], ref places[column], _slots[column], NoRecord);
     }
 
     private void Decode(in VisibleRecord record)
@@ -110,12 +112,12 @@ internal sealed class TableRows(TablePlan plan, Cell[] row, SqlRun run)
             row[slot] = Cell.Unbox(SqlCodec.Decode(run.Host.Scope.Compute(plan.Table.Definition, attribute, record.Record).Span));
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private void Decode(byte[] bytes, ref int at, int slot, in VisibleRecord record)
     {
         var start = at;
-        ref var cell = ref row[slot];
-        cell = CellCodec.Read(bytes, ref at);
-        if (cell.Kind == CellKind.Boxed && SqlCodec.HasBlob(cell.Box())) cell = WithTexts(record, bytes[start..at]);
+        var cell = CellCodec.Read(bytes, ref at);
+        row[slot] = cell.IsNumber || cell.Kind != CellKind.Boxed || !SqlCodec.HasBlob(cell.Box()) ? cell : WithTexts(record, bytes[start..at]);
     }
 
     private Cell WithTexts(in VisibleRecord record, byte[] value)
