@@ -88,6 +88,7 @@ public static class ConfigCatalogue
     public static readonly ConfigKey CookieExpires = Add(new("authentication.cookie.expires", Duration) { Default = "30d", Says = "How long a session holds" });
 
     public static readonly ConfigKey LoggingLevel = Add(new("logging.level", Choice) { Default = "warn", Choices = ["trace", "debug", "info", "warn", "error", "fatal", "notify"], SetByNodes = true, Says = "What is logged: this level and those after it" });
+    public static readonly ConfigKey SlowQueries = Add(new("logging.slowQueries", Milliseconds) { Default = "250", Min = 0, Max = Day, SetByNodes = true, Says = "A query that takes so long is kept for `list_slow_queries`" });
     public static readonly ConfigKey LogToFile = Add(new("logging.file", Flag) { Default = "true", Says = "The log goes to a file" });
     public static readonly ConfigKey LogRoot = Add(new("logging.root", ConfigKind.Path) { Default = RootMark + "/log", Says = "The folder of the log" });
     public static readonly ConfigKey LogPath = Add(new("logging.path", ConfigKind.Path) { Says = "The file itself; `hdb.log` in `logging.root` by default" });

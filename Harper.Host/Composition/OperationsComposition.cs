@@ -36,7 +36,10 @@ internal static class OperationsComposition
     {
         var databases = node.Running.Databases;
         var self = new NodeName(config.NodeName);
-        var settings = SettingsOf(config.OperationsApi, node.Running.Services.Settings.Commit, ProcessMemory.Plan);
+        var settings = SettingsOf(config.OperationsApi, node.Running.Services.Settings.Commit, ProcessMemory.Plan) with
+        {
+            Queries = new QueryWatch(config.Get<TimeSpan>(ConfigCatalogue.SlowQueries)),
+        };
         var configuration = new ConfigurationStore(loader, config, TimeProvider.System);
         var writes = new TableWrites(databases, self, settings, node.Cluster.Confirmations);
         var data = new DataAccess(databases, settings, writes, new ComputedExpressions(), node.Cluster.Spread)

@@ -4,6 +4,7 @@ using Harper.Core.Reading;
 using Harper.Core.Sql.Cells;
 using Harper.Core.Values;
 using Harper.Tests.Sql;
+using Harper.Tests.Support;
 using Xunit;
 
 namespace Harper.Tests.Queries;
@@ -26,9 +27,9 @@ public sealed class KeptColumnSpecs : IDisposable
     {
         var (random, room, views) = (new Random(5), new ColumnRoom(limit), new List<IReadView>());
         await FillAsync();
-        for (var round = 0; round < 80; round++)
+        for (var round = 0; round < LongRun.Scale(24, 400); round++)
         {
-            var ids = Enumerable.Range(0, round % 20 == 19 ? 1500 : 2).Select(_ => random.Next(2 * Rows + 500)).Distinct().ToArray();
+            var ids = Enumerable.Range(0, round % 16 == 15 ? 1500 : 2).Select(_ => random.Next(2 * Rows + 500)).Distinct().ToArray();
             await _sql.Node.DoAsync(random.Next(4) switch
             {
                 0 => JsonSerializer.Serialize(new { operation = "delete", table = "t", ids }),
@@ -39,7 +40,7 @@ public sealed class KeptColumnSpecs : IDisposable
             views.Add(Open(Hour(random.Next(round + 1))));
             string[] names = random.Next(3) switch { 0 => ["id", "a"], 1 => ["b", "id"], _ => ["a"] };
             foreach (var view in (IReadView[])[views[^1], views[^random.Next(1, Math.Min(4, views.Count) + 1)]])
-                Assert.Equal(FromRecords(view, names), FromBlocks(view, names, room, out _));
+                Assert.True(FromRecords(view, names).SequenceEqual(FromBlocks(view, names, room, out _)), $"the blocks differ in round {round}");
             Assert.InRange(room.Used, 0, limit);
         }
         room.ForgetUpTo(room.NextTurn());

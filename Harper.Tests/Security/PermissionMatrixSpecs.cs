@@ -41,6 +41,9 @@ public sealed class PermissionMatrixSpecs : IAsyncLifetime
         ["drop_database"] = """{"database":"missing"}""",
         ["cancel_job"] = """{"id":"none"}""",
         ["get_job"] = """{"id":"none"}""",
+        ["list_running_queries"] = "{}",
+        ["list_slow_queries"] = "{}",
+        ["cancel_query"] = """{"id":"none"}""",
         ["user_info"] = "{}",
     };
 

@@ -10,8 +10,10 @@ internal static class RoleKinds
     private static readonly string[] Tables = ["create_table", "drop_table", "drop_attribute", "create_index", "drop_index"];
     private static readonly string[] Databases = ["create_database", "drop_database"];
 
+    private static readonly string[] OwnQueries = ["list_running_queries", "list_slow_queries", "cancel_query"];
+
     /// <summary>What every user may, whatever the role.</summary>
-    public static readonly string[] Everybody = ["user_info", "get_job", "cancel_job", "describe_all", "registration_info"];
+    public static readonly string[] Everybody = ["user_info", "get_job", "cancel_job", "describe_all", "registration_info", .. OwnQueries];
 
     public static readonly IReadOnlyList<RoleKind> All =
     [
@@ -31,8 +33,8 @@ internal static class RoleKinds
         new("listed", """
             {"super_user":false,"operations":["read_only","insert"],
             "dev":{"tables":{"dog":{"read":true,"insert":true,"update":true,"delete":true,"attribute_permissions":[]}}}}
-            """, [.. Reads, "insert"]) { WithoutEverybody = ["cancel_job"] },
-        new("delegated", """{"super_user":false,"operations":["cluster_status","describe_all"]}""", ["cluster_status"]) { WithoutEverybody = ["user_info", "get_job", "cancel_job", "registration_info"] },
+            """, [.. Reads, "insert"]) { WithoutEverybody = ["cancel_job", .. OwnQueries] },
+        new("delegated", """{"super_user":false,"operations":["cluster_status","describe_all"]}""", ["cluster_status"]) { WithoutEverybody = ["user_info", "get_job", "cancel_job", "registration_info", .. OwnQueries] },
     ];
 }
 

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Harper.Actors.Operations;
+using Harper.Tests.Support;
 using Xunit;
 
 namespace Harper.Tests.Sql;
@@ -17,15 +17,15 @@ public sealed class JoinOrderSpecs
     }
 
     [Theory]
-    [InlineData(1 << 20)]
-    [InlineData(600)]
-    public async Task Joins_of_any_order_should_give_the_rows_of_nested_loops_in_their_order(long stepBytes)
+    [InlineData(1 << 20, 12)]
+    [InlineData(600, 11)]
+    public async Task Joins_of_any_order_should_give_the_rows_of_nested_loops_in_their_order(long stepBytes, int seed)
     {
-        var random = new Random(11);
+        var random = new Random(seed);
         using var sql = new SqlNode(stepBytes: stepBytes);
         var tables = await TablesAsync(sql, random);
         string[] columns = ["id", "x", "y"];
-        for (var round = 0; round < 60; round++)
+        for (var round = 0; round < LongRun.Scale(30, 1000); round++)
         {
             var written = Enumerable.Range(0, 3).OrderBy(_ => random.Next()).ToArray();
             var (from, rows) = ($"t{written[0]} a0", tables[written[0]].ConvertAll(row => new[] { row }));
@@ -87,7 +87,7 @@ public sealed class JoinOrderSpecs
     [Fact]
     public async Task Thirty_small_tables_in_any_order_should_be_joined_without_cross_products()
     {
-        using var sql = new SqlNode(new OperationSettings());
+        using var sql = new SqlNode();
         await sql.FillAsync("n", JsonSerializer.Serialize(Enumerable.Range(0, 10).Select(id => new { id, next = (id + 1) % 10 })));
         var tables = string.Join(", ", Enumerable.Range(0, 30).Select(place => $"n t{place * 7 % 30}"));
         var chain = string.Join(" AND ", Enumerable.Range(1, 29).Select(table => $"t{table}.id = t{table - 1}.next"));

@@ -135,10 +135,6 @@ internal static class TableDescription
             using var cursor = view.ScanIndex(table, updated, default, descending: true);
             if (cursor.MoveNext()) return cursor.Current.Version;
         }
-        var log = database.Engine.ReadLogBackwards(double.MaxValue, LogLookBackBytes);
-        double? last = null;
-        foreach (var transaction in log.Transactions)
-            if (transaction.Changes.Any(change => change.Change.Table == table.Name && !change.IsMessage)) last = Math.Max(last ?? 0, transaction.Stamp.Version);
-        return last;
+        return LoggedChanges.Of(database.Engine, LogLookBackBytes).Versions.TryGetValue(table.Name, out var last) ? last : null;
     }
 }
