@@ -6,7 +6,9 @@ using Npgsql;
 
 namespace Harper.Bench.Queries;
 
-/// <summary>One PostgreSQL server that answers each query in one process and compiles none, so that the CPU of that process is all that a query costs.</summary>
+/// <summary>
+/// One PostgreSQL server that answers each query in one process and compiles none, so that the CPU of that process is all that a query costs.
+/// </summary>
 internal sealed class PostgresServer : IDisposable
 {
     private const string Address = "127.0.0.51";
@@ -20,7 +22,8 @@ internal sealed class PostgresServer : IDisposable
         var (asUser, data) = (PostgresPair.AsUser, Path.Combine(Directory.CreateDirectory(folder).FullName, "data"));
         if (Environment.IsPrivilegedProcess) Tool.Run("chown", "postgres", folder);
         var initdb = Path.Combine(Path.GetDirectoryName(system.Program)!, "initdb");
-        if (!Directory.Exists(data)) Tool.Run(asUser[0], [.. asUser[1..], initdb, "-A", "trust", "-U", "postgres", "--locale=C", "-E", "UTF8", "-N", "-D", data]);
+        if (!Directory.Exists(data))
+            Tool.Run(asUser[0], [.. asUser[1..], initdb, "-A", "trust", "-U", "postgres", "--locale=C", "-E", "UTF8", "-N", "-D", data]);
         string[] command =
         [
             .. asUser, system.Program, "-D", data, $"--listen_addresses={Address}", $"--port={Port}", "--unix_socket_directories=", "--shared_buffers=512MB",

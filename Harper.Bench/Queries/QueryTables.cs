@@ -29,13 +29,15 @@ internal static class QueryTables
     public static void Load(NpgsqlConnection postgres, int rows)
     {
         SqlPair.Ask(postgres, """
-            CREATE TABLE item (id int PRIMARY KEY, owner int, status text, email text, score float8, created bigint, kind int, price float8, parent int, note text);
+            CREATE TABLE item (id int PRIMARY KEY, owner int, status text, email text, score float8, created bigint,
+                kind int, price float8, parent int, note text);
             CREATE TABLE person (id int PRIMARY KEY, name text, city text)
             """);
         foreach (var (table, all) in Tables(rows))
         {
             using var copy = postgres.BeginTextImport($"COPY {table} FROM STDIN");
-            foreach (var record in all) copy.WriteLine(string.Join('\t', JsonSerializer.SerializeToElement(record).EnumerateObject().Select(column => column.Value)));
+            foreach (var record in all)
+                copy.WriteLine(string.Join('\t', JsonSerializer.SerializeToElement(record).EnumerateObject().Select(column => column.Value)));
         }
 
         foreach (var column in Indexed) SqlPair.Ask(postgres, $"CREATE INDEX ON item ({column})");

@@ -66,7 +66,9 @@ public static class RowCodec
     /// <summary>True: the row lives and never expires. False: only <see cref="Read"/> can tell.</summary>
     internal static bool IsPlainlySeen(ReadOnlySpan<byte> stored) => !stored.IsEmpty && (stored[0] & (Alive | HasExpiry | IsEvicted)) == Alive;
 
-    /// <summary>Reads the head of a living row without adds, and allocates nothing. False: the row is of another kind, or damaged, and needs <see cref="Read"/>.</summary>
+    /// <summary>
+    /// Reads the head of a living row without adds, and allocates nothing. False: the row is of another kind, or damaged, and needs <see cref="Read"/>.
+    /// </summary>
     internal static bool TryReadHead(ReadOnlySpan<byte> stored, out RowHead head)
     {
         head = default;
@@ -74,7 +76,8 @@ public static class RowCodec
         var at = 1;
         if (!TryTime(stored, ref at, out var version) || !TryNumber(stored, ref at, out _)) return false;
         var (expires, patched) = (0d, 0);
-        if (((stored[0] & HasExpiry) != 0 && !TryTime(stored, ref at, out expires)) || ((stored[0] & HasPatched) != 0 && !TryNumber(stored, ref at, out patched))) return false;
+        if (((stored[0] & HasExpiry) != 0 && !TryTime(stored, ref at, out expires))
+            || ((stored[0] & HasPatched) != 0 && !TryNumber(stored, ref at, out patched))) return false;
         for (; patched > 0; patched--)
         {
             if (!TryNumber(stored, ref at, out _) || !TryTime(stored, ref at, out var later) || !TryNumber(stored, ref at, out _)) return false;

@@ -34,7 +34,8 @@ public sealed class KeptColumnSpecs : IDisposable
             {
                 0 => JsonSerializer.Serialize(new { operation = "delete", table = "t", ids }),
                 1 => JsonSerializer.Serialize(new { operation = "upsert", table = "t", records = ids.Select(id => new { id, b = $"later {round}" }) }),
-                2 => JsonSerializer.Serialize(new { operation = "upsert", table = "t", records = ids.Select(id => new { id, a = round }), expiresAt = Hour(round) }),
+                2 => JsonSerializer.Serialize(
+                    new { operation = "upsert", table = "t", records = ids.Select(id => new { id, a = round }), expiresAt = Hour(round) }),
                 _ => JsonSerializer.Serialize(new { operation = "upsert", table = "t", records = ids.Select(id => new { id, a = -round }) }),
             });
             views.Add(Open(Hour(random.Next(round + 1))));
@@ -71,13 +72,16 @@ public sealed class KeptColumnSpecs : IDisposable
         var all = await FillAsync();
         for (var round = 0; round < 2; round++)
         {
-            Assert.Equal($"{all.Count(row => row.A == 7)},{all.Sum(row => row.A == 7 ? row.Id : 0)}", await _sql.RunAsync("SELECT COUNT(*), SUM(id) FROM t WHERE a = 7"));
+            Assert.Equal($"{all.Count(row => row.A == 7)},{all.Sum(row => row.A == 7 ? row.Id : 0)}",
+                await _sql.RunAsync("SELECT COUNT(*), SUM(id) FROM t WHERE a = 7"));
             Assert.Equal($"{all.Count(row => row.A > 7)}", await _sql.RunAsync("SELECT COUNT(*) FROM t WHERE a > 7"));
-            Assert.Equal($"{all.Where(row => row.Id is > 2501 and <= 9000).Sum(row => row.A)}", await _sql.RunAsync("SELECT SUM(a) FROM t WHERE id > 2501 AND id <= 9000"));
+            Assert.Equal($"{all.Where(row => row.Id is > 2501 and <= 9000).Sum(row => row.A)}",
+                await _sql.RunAsync("SELECT SUM(a) FROM t WHERE id > 2501 AND id <= 9000"));
             Assert.Equal(all.Where(row => row.A == 7).Select(row => row.Id), await SearchAsync(Is("a", "equals", 7)));
             Assert.Equal(all.Where(row => row is { A: 7, Id: >= 1000 and < 9500 }).Select(row => row.Id),
                 await SearchAsync(Is("a", "equals", 7), Is("id", "greater_than_equal", 1000), Is("id", "less_than", 9500)));
-            Assert.Equal(all.Where(row => row is { A: < 90, B: "many" }).Select(row => row.Id), await SearchAsync(Is("a", "less_than", 90), Is("b", "equals", "many")));
+            Assert.Equal(all.Where(row => row is { A: < 90, B: "many" }).Select(row => row.Id),
+                await SearchAsync(Is("a", "less_than", 90), Is("b", "equals", "many")));
             await _sql.RunAsync("UPDATE t SET a = 7 WHERE id = 4000");
             all[2000] = all[2000] with { A = 7 };
         }
@@ -92,7 +96,8 @@ public sealed class KeptColumnSpecs : IDisposable
         using var records = view.Scan(view.Catalog.Find(new TableName("t"))!);
         List<object?> values = [];
         while (records.MoveNext())
-            values.AddRange(names.Select(name => RecordReader.TryFind(records.Current.Record, name, out var value) ? Harper.Core.Sql.SqlCodec.Decode(value) : null));
+            values.AddRange(names.Select(name =>
+                RecordReader.TryFind(records.Current.Record, name, out var value) ? Harper.Core.Sql.SqlCodec.Decode(value) : null));
         return values;
     }
 
@@ -122,9 +127,11 @@ public sealed class KeptColumnSpecs : IDisposable
     /// <summary>Few records have a <c>b</c>, but in one stretch of keys all.</summary>
     private async Task<Row[]> FillAsync()
     {
-        Row[] rows = [.. Enumerable.Range(0, Rows).Select(place => new Row(2 * place, place * 37 % 101, place is > 2500 and < 3200 || place % 500 == 0 ? "many" : null))];
+        Row[] rows = [.. Enumerable.Range(0, Rows).Select(place =>
+            new Row(2 * place, place * 37 % 101, place is > 2500 and < 3200 || place % 500 == 0 ? "many" : null))];
         await _sql.DeclareAsync("type t @table { id: Int @primaryKey a: Int b: String }");
-        await _sql.FillAsync("t", JsonSerializer.Serialize(rows.Select(row => row.B is null ? (object)new { id = row.Id, a = row.A } : new { b = row.B, id = row.Id, a = row.A })));
+        await _sql.FillAsync("t",
+            JsonSerializer.Serialize(rows.Select(row => row.B is null ? (object)new { id = row.Id, a = row.A } : new { b = row.B, id = row.Id, a = row.A })));
         return rows;
     }
 

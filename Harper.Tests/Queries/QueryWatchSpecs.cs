@@ -41,7 +41,8 @@ public sealed class QueryWatchSpecs
     {
         using var sql = await NodeAsync(TimeSpan.Zero);
         await sql.RunAsync("SELECT id FROM n WHERE id = ?", "[42]", Sue);
-        await sql.Node.CallAsync("""{"operation":"search_by_conditions","table":"n","conditions":[{"attribute":"id","comparator":"equals","value":42}]}""", Sue);
+        await sql.Node.CallAsync("""{"operation":"search_by_conditions","table":"n","conditions":[{"attribute":"id","comparator":"equals","value":42}]}""",
+            Sue);
         await sql.RunAsync("SELECT 1", caller: Sue with { Acting = true });
         Assert.Equal(
             ["search: data.n where id equals ?: by key, 1 records read", "sql: SELECT id FROM n WHERE id = ?: read data.n: by key"],
@@ -64,7 +65,8 @@ public sealed class QueryWatchSpecs
 
     private static Caller User(string name, bool mayInsert) => new(name, SuperUser: false)
     {
-        Role = RolePermissionReader.Read(JsonSerializer.SerializeToElement(new { data = new { tables = new { n = new { read = true, insert = mayInsert } } } })),
+        Role = RolePermissionReader.Read(
+            JsonSerializer.SerializeToElement(new { data = new { tables = new { n = new { read = true, insert = mayInsert } } } })),
     };
 
     private static async Task<JsonArray> ListAsync(SqlNode sql, string which, Caller caller) =>

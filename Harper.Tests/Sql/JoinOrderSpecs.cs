@@ -41,7 +41,8 @@ public sealed class JoinOrderSpecs
             }
             var (table, column, value, kind) = (random.Next(3), random.Next(3), random.Next(5), random.Next(4));
             from += kind == 0 ? "" : $" WHERE a{table}.{columns[column]} {((string[])["", $"= {value}", $"> {value}", "IS NULL"])[kind]}";
-            rows = rows.FindAll(row => kind switch { 0 => true, 1 => row[table][column] == value, 2 => row[table][column] > value, _ => row[table][column] is null });
+            rows = rows.FindAll(row =>
+                kind switch { 0 => true, 1 => row[table][column] == value, 2 => row[table][column] > value, _ => row[table][column] is null });
             var ids = rows.ConvertAll(row => Array.ConvertAll(row, one => one.Id));
             var by = random.Next(3);
             await CheckAsync($"SELECT a0.id, a1.id, a2.id FROM {from}", ids);
@@ -51,11 +52,13 @@ public sealed class JoinOrderSpecs
             await CheckAsync($"SELECT DISTINCT a{by}.x FROM {from}", rows.Select(row => row[by].X).Distinct().Select(x => new[] { x }));
             await CheckAsync($"SELECT a{by}.x, COUNT(*), SUM(a1.y) FROM {from} GROUP BY 1",
                 rows.GroupBy(row => row[by].X).Select(group => new[] { group.Key, group.Count(), group.Sum(row => row[1].Y) }));
-            await CheckAsync($"SELECT LAST(a{by}.id), COUNT(*) FROM {from}", [[rows.Select(row => row[by].Id).LastOrDefault(id => id is not null), rows.Count]]);
+            await CheckAsync($"SELECT LAST(a{by}.id), COUNT(*) FROM {from}",
+                [[rows.Select(row => row[by].Id).LastOrDefault(id => id is not null), rows.Count]]);
         }
 
         async Task CheckAsync(string statement, IEnumerable<int?[]> rows) => Assert.Equal(
-            (statement, string.Join(';', rows.Select(row => string.Join(',', row.Select(value => value?.ToString() ?? "null"))))), (statement, await sql.RunAsync(statement)));
+            (statement, string.Join(';', rows.Select(row => string.Join(',', row.Select(value => value?.ToString() ?? "null"))))),
+                (statement, await sql.RunAsync(statement)));
     }
 
     [Theory]

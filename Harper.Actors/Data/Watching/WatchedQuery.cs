@@ -3,7 +3,9 @@ using Harper.Core.Operations;
 
 namespace Harper.Actors.Data;
 
-/// <summary>One statement or search while it runs. It enters the <see cref="QueryWatch"/> when it first yields its thread, and can be cancelled from then on.</summary>
+/// <summary>
+/// One statement or search while it runs. It enters the <see cref="QueryWatch"/> when it first yields its thread, and can be cancelled from then on.
+/// </summary>
 internal abstract class WatchedQuery(OperationSettings settings, Caller caller)
 {
     private const int MaxChars = 4096, MaxSteps = 100;

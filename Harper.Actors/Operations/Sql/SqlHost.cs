@@ -46,7 +46,8 @@ internal sealed class SqlHost(DataSession session, SqlSettings settings, Watched
     public IAsyncEnumerable<VisibleRecord> SearchAsync(DatabaseName database, TableName table, SearchQuery query) =>
         new FoundRecords(session, Open(database, table), query, _cancellation);
 
-    ValueTask<long> ISqlHost.CountAsync(DatabaseName database, TableName table, SearchQuery query) => session.CountAsync(Open(database, table), query, _cancellation);
+    ValueTask<long> ISqlHost.CountAsync(DatabaseName database, TableName table, SearchQuery query) =>
+        session.CountAsync(Open(database, table), query, _cancellation);
 
     public VisibleRecord WithTexts(DatabaseName database, TableName table, in VisibleRecord record) => session.TextsOf(Open(database, table))?.WithTexts(record) ?? record;
 

@@ -16,7 +16,9 @@ internal sealed class ColumnRoom(long limit)
     /// <summary>Scans are numbered as they begin.</summary>
     public long NextTurn() => Interlocked.Increment(ref _turn);
 
-    /// <summary>Drops the columns that have waited longest, but none that this scan or a later one uses: a scan of more than fits would else keep nothing.</summary>
+    /// <summary>
+    /// Drops the columns that have waited longest, but none that this scan or a later one uses: a scan of more than fits would else keep nothing.
+    /// </summary>
     public bool MakeRoom(long bytes, long turn)
     {
         while (Used + bytes > limit)

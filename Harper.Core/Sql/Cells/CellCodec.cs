@@ -6,7 +6,9 @@ using Harper.Core.Values;
 
 namespace Harper.Core.Sql.Cells;
 
-/// <summary>Reads and writes cells in the stored form of values. Records, columns, and the rows that a join, a sort or a file holds all have this form.</summary>
+/// <summary>
+/// Reads and writes cells in the stored form of values. Records, columns, and the rows that a join, a sort or a file holds all have this form.
+/// </summary>
 internal static class CellCodec
 {
     /// <summary>Moves <paramref name="at"/> past the value.</summary>
@@ -19,7 +21,8 @@ internal static class CellCodec
             >= Token.FixText and < Token.Null => Past(Cell.OfText(bytes, at + 1, token & 0x1F), 1 + (token & 0x1F), ref at),
             Token.Null or ColumnBlock.Absent => Past(default, 1, ref at),
             Token.False or Token.True => Past(Cell.Of(token == Token.True), 1, ref at),
-            Token.Float64 => Past(BinaryPrimitives.ReadDoubleBigEndian(bytes.AsSpan(at + 1, 8)) is var number && double.IsNaN(number) ? default : Cell.Of(number), 9, ref at),
+            Token.Float64 => Past(BinaryPrimitives.ReadDoubleBigEndian(bytes.AsSpan(at + 1, 8)) is var number && double.IsNaN(number)
+                ? default : Cell.Of(number), 9, ref at),
             Token.UInt8 => Past(Cell.Of(bytes[at + 1]), 2, ref at),
             Token.UInt16 => Past(Cell.Of(BinaryPrimitives.ReadUInt16BigEndian(bytes.AsSpan(at + 1, 2))), 3, ref at),
             Token.UInt32 => Past(Cell.Of(BinaryPrimitives.ReadUInt32BigEndian(bytes.AsSpan(at + 1, 4))), 5, ref at),

@@ -18,7 +18,8 @@ internal readonly struct CellFormulas(Formulas formulas)
     private static CellFormula.Boxing Boxing(Expression whole, Formula general) =>
         new(general, whole.Parts().All(IsPlain) ? [.. whole.Parts().OfType<Field>().Select(field => field.Slot).Distinct()] : null);
 
-    private static Cell Stored(object? value) => Cell.Unbox(value) is var cell && value is string text && !text.AsSpan().ContainsAnyInRange('\uD800', '\uDFFF') ? cell.AsStored() : cell;
+    private static Cell Stored(object? value) =>
+        Cell.Unbox(value) is var cell && value is string text && !text.AsSpan().ContainsAnyInRange('\uD800', '\uDFFF') ? cell.AsStored() : cell;
 
     private CellFormula Of(Expression part) => Unboxed(part) ?? Boxing(part, formulas.Of(part));
 

@@ -34,7 +34,8 @@ internal sealed class JoinConditions
             {
                 var named = TablesOf(condition);
                 if (named == 1UL << table && !Kinds[table].HasFlag(JoinKind.Right) && !IsRandom(condition)) Own[table].Add(condition);
-                else if (IsFixed || Kinds[table] != JoinKind.Inner || IsRandom(condition)) Joining.Add(new JoinCondition(condition, named | (1UL << table), table));
+                else if (IsFixed || Kinds[table] != JoinKind.Inner || IsRandom(condition))
+                    Joining.Add(new JoinCondition(condition, named | (1UL << table), table));
                 else wanted.Add(condition);
             }
         }
@@ -93,7 +94,8 @@ internal sealed class JoinConditions
     {
         var equalities = (from condition in Joining
                           from side in condition.Sides
-                          where side is { Left: Field, Right: Field to } && (condition.Owner is { } owner ? owner == to.Table : Kinds[to.Table] == JoinKind.Inner)
+                          where side is { Left: Field, Right: Field to }
+                              && (condition.Owner is { } owner ? owner == to.Table : Kinds[to.Table] == JoinKind.Inner)
                           select (From: (Field)side.Left, To: (Field)side.Right)).ToLookup(pair => pair.From.Slot, pair => pair.To);
         var left = MaxDerived;
         foreach (var (field, known) in Own.SelectMany(own => own).Select(OfField).OfType<(Field, Call)>().ToList())
@@ -118,7 +120,8 @@ internal sealed class JoinConditions
     /// <summary>A comparison of a column with constants, with the column first; null: the condition is none.</summary>
     private static (Field, Call)? OfField(Expression condition) => condition switch
     {
-        Call { Name: "=", Arguments: [var constant, Field field] } equal when Formulas.IsConstant(constant) => (field, equal with { Arguments = [field, constant] }),
+        Call { Name: "=", Arguments: [var constant, Field field] } equal when Formulas.IsConstant(constant) =>
+            (field, equal with { Arguments = [field, constant] }),
         Call { IsComparison: true, Name: not "<>", Arguments: [Field field, ..] } call when call.Arguments.Skip(1).All(Formulas.IsConstant) => (field, call),
         _ => null,
     };

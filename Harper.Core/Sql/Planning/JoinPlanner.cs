@@ -39,7 +39,8 @@ internal sealed class JoinPlanner
         return [.. order.Choose().Select(step =>
         {
             var (keys, settled) = (order.Keys(step.Table, joined), order.Settled(step.Table, joined));
-            var decides = settled.ToLookup(condition => condition.Owner is not null || Conditions.Kinds[step.Table] == JoinKind.Inner, condition => condition.Value);
+            var decides = settled.ToLookup(condition => condition.Owner is not null || Conditions.Kinds[step.Table] == JoinKind.Inner, condition =>
+                condition.Value);
             joined |= 1UL << step.Table;
             return Alone[step.Table] with
             {
@@ -59,7 +60,8 @@ internal sealed class JoinPlanner
         var conditions = plan.Filter?.Source switch { null => 0, Call { Name: "AND" } parts => parts.Arguments.Length, _ => 1 };
         var (table, condition) = (plan.Table, plan.Query.Condition);
         // A condition that no search knows is taken to keep a third of the rows.
-        var unknown = condition is null || table.Rows is not null ? conditions : condition.IsExact ? 0 : conditions - ((condition as SearchCondition.And)?.Parts.Length ?? 1);
+        var unknown = condition is null || table.Rows is not null ? conditions : condition.IsExact
+            ? 0 : conditions - ((condition as SearchCondition.And)?.Parts.Length ?? 1);
         var share = Math.Pow(1d / 3, Math.Clamp(unknown, 0, 4));
         if (table.Rows is { Estimate: var guess }) return new TableSize(guess, guess * share, guess * JoinCosts.Scan);
         var view = plan.Run.Host.Scope.View(table.Source.Database);

@@ -8,7 +8,9 @@ internal static class PlanSteps
 {
     public static readonly string[] Columns = ["step", "table", "how"];
 
-    /// <summary>Those of EXPLAIN ANALYZE: the rows that a step was expected to give, those that it gave, and the records or entries that it looked at.</summary>
+    /// <summary>
+    /// Those of EXPLAIN ANALYZE: the rows that a step was expected to give, those that it gave, and the records or entries that it looked at.
+    /// </summary>
     public static readonly string[] AnalyzedColumns = [.. Columns, "estimate", "rows", "read"];
 
     public static IEnumerable<object?[]> Of(SelectPlan? plan, SqlTarget? target)
@@ -50,10 +52,12 @@ internal static class PlanSteps
     private static string How(TablePlan table, int place, StepNote? note)
     {
         var (source, definition) = table.Table;
-        var search = table.Table.Rows is not null ? "its rows" : PlanText.Of(CostPlanner.Plan(table.Run.Host.Scope.View(source.Database), definition, table.Query));
+        var search = table.Table.Rows is not null
+            ? "its rows" : PlanText.Of(CostPlanner.Plan(table.Run.Host.Scope.View(source.Database), definition, table.Query));
         if (place == 0) return search;
         var once = $"{search}, {(table.LeftKey.Length > 0 ? "matched by hash" : "compared with every row")}";
         if (table.Lookup is not var (field, _)) return once;
-        return $"{(field.Name == definition.PrimaryKey ? "by key" : $"index {field.Name}")}, for each row{(note is { IsHashed: true } ? $", then {once}" : "")}";
+        var each = field.Name == definition.PrimaryKey ? "by key, for each row" : $"index {field.Name}, for each row";
+        return note is { IsHashed: true } ? $"{each}, then {once}" : each;
     }
 }

@@ -34,10 +34,12 @@ internal sealed class SelectRows(SelectPlan plan, SqlRun run)
             ? Noted(Counted(table, counts, _row).Where(counts.Having, _row), "group") : Grouped();
         if (plan.AfterGroups is { } afterGroups) rows = Through(afterGroups, rows);
         rows = Projected(rows);
-        if (plan.Distinct) rows = Noted(new GroupedRows([.. plan.Names.Select((_, column) => new CellFormula.Slot(column))], [], Answer, run).Of(rows), "distinct");
+        if (plan.Distinct)
+            rows = Noted(new GroupedRows([.. plan.Names.Select((_, column) => new CellFormula.Slot(column))], [], Answer, run).Of(rows), "distinct");
         var wanted = plan.Offset + plan.Limit;
         if (plan.IsSortedByFirst && wanted is { } enough) rows = UpToTies(rows, enough);
-        if (plan.Sort.Length > 0) rows = Noted(new CellSorter(RowSorter.TermsFirst(plan.Values.Length, plan.Sort.Length), plan.Sort, wanted, run).Of(rows, Answer), "sort");
+        if (plan.Sort.Length > 0)
+            rows = Noted(new CellSorter(RowSorter.TermsFirst(plan.Values.Length, plan.Sort.Length), plan.Sort, wanted, run).Of(rows, Answer), "sort");
         return plan is { Limit: null, Offset: 0 } ? rows : Noted(Page(rows, plan.Offset, plan.Limit ?? long.MaxValue), "limit");
     }
 
