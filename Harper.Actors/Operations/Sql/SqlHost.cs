@@ -9,7 +9,7 @@ using Harper.Core.Sql;
 namespace Harper.Actors.Operations.Sql;
 
 /// <summary>Owns what one run of a statement uses: its session, its deadline, its memory and its scratch file.</summary>
-internal sealed class SqlHost(DataSession session, SqlSettings settings, WatchedStatement watched) : ISqlHost, IDisposable
+internal sealed class SqlHost(DataSession session, SqlSettings settings, WatchedStatement? watched = null) : ISqlHost, IDisposable
 {
     private readonly Dictionary<(DatabaseName, TableName), TableAccess> _tables = [];
     private readonly ScratchFile _scratch = new(settings.ScratchFolder);
@@ -37,9 +37,9 @@ internal sealed class SqlHost(DataSession session, SqlSettings settings, Watched
     public void Begin(CancellationToken cancellation) => (_slices, _cancellation) = (session.Slices(cancellation), cancellation);
 
     /// <summary>The statement has read all that it needs, so it can no longer be cancelled.</summary>
-    public void EndReading() => watched.End();
+    public void EndReading() => watched?.End();
 
-    void ISqlHost.Planned(Core.Sql.Planning.SelectPlan? plan) => watched.Planned = plan;
+    void ISqlHost.Planned(Core.Sql.Planning.SelectPlan? plan) => watched?.Planned = plan;
 
     public double NextRandom() => Random.Shared.NextDouble();
 
@@ -61,7 +61,7 @@ internal sealed class SqlHost(DataSession session, SqlSettings settings, Watched
 
     public void Dispose()
     {
-        watched.End();
+        watched?.End();
         _scratch.Dispose();
         Memory.Dispose();
         session.Dispose();
