@@ -74,6 +74,7 @@ public sealed class KeptColumnSpecs : IDisposable
         {
             Assert.Equal($"{all.Count(row => row.A == 7)},{all.Sum(row => row.A == 7 ? row.Id : 0)}",
                 await _sql.RunAsync("SELECT COUNT(*), SUM(id) FROM t WHERE a = 7"));
+            Assert.Equal($"{all.Count(row => row.Id >= 3001)}", await _sql.RunAsync("SELECT COUNT(*) FROM t WHERE id >= 3001"));
             Assert.Equal($"{all.Count(row => row.A > 7)}", await _sql.RunAsync("SELECT COUNT(*) FROM t WHERE a > 7"));
             Assert.Equal($"{all.Where(row => row.Id is > 2501 and <= 9000).Sum(row => row.A)}",
                 await _sql.RunAsync("SELECT SUM(a) FROM t WHERE id > 2501 AND id <= 9000"));

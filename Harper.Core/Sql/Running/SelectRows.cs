@@ -1,3 +1,4 @@
+using Harper.Core.Reading;
 using Harper.Core.Search;
 using Harper.Core.Sql.Cells;
 using Harper.Core.Sql.Planning;
@@ -43,10 +44,17 @@ internal sealed class SelectRows(SelectPlan plan, SqlRun run)
         return plan is { Limit: null, Offset: 0 } ? rows : Noted(Page(rows, plan.Offset, plan.Limit ?? long.MaxValue), "limit");
     }
 
-    /// <summary>No index serves the condition, so blocks count more quickly than a search.</summary>
-    private static bool IsScanned(TablePlan table) =>
-        table.Query.Condition is not null && table.Table.Definition.Indexes.IsEmpty
-        && SearchPlanner.Plan(table.Table.Definition, table.Query).Path is AccessPath.KeyScan { Range: { From: null, To: null } };
+    /// <summary>Blocks count more quickly than a search where no index serves the condition, or a large part of the table passes it.</summary>
+    private bool IsScanned(TablePlan table)
+    {
+        var (source, definition) = table.Table;
+        if (table.Query.Condition is not { } condition || definition is not { Residency: null, Derived.Items.IsEmpty: true }) return false;
+        var view = run.Host.Scope.View(source.Database);
+        var records = view.Count(definition, exact: false);
+        if (records < ColumnScan.LeastRows) return false;
+        return (definition.Indexes.IsEmpty && SearchPlanner.Plan(definition, table.Query).Path is AccessPath.KeyScan { Range: { From: null, To: null } })
+            || SearchEstimates.Of(view, definition, condition) >= records / 5d;
+    }
 
     private IEnumerable<Task?> Grouped()
     {
