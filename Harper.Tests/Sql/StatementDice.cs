@@ -50,9 +50,10 @@ internal sealed class StatementDice(int seed)
         ? $"UNION SELECT n.id, n.x, n.y FROM {name} JOIN {Any(Tables)} n ON n.{Any("id", "x", "y")} = {name}.x"
         : $"UNION ALL SELECT n.id, n.x, {name}.y + 1 FROM {Any(Tables)} n, {name} WHERE n.id = {name}.x AND {name}.y < 3");
 
+    /// <summary>The order is ascending, because SQLite hands a descending one on to the windows of an outer SELECT with groups.</summary>
     private string Combined(string[] outer, int depth) => Select(outer, depth - 1) + $" {Any("UNION", "UNION ALL", "EXCEPT", "INTERSECT")} "
         + Select(outer, depth - 1) + (OneIn(2) ? $" {Any("UNION", "UNION ALL", "EXCEPT")} {Select(outer, 0)}" : "")
-        + (OneIn(3) ? $" ORDER BY 2 DESC, 1, 3 LIMIT {1 + _random.Next(6)}" : "");
+        + (OneIn(3) ? $" ORDER BY 2, 1, 3 LIMIT {1 + _random.Next(6)}" : "");
 
     private string Source(string[] outer, int depth) =>
         depth > 0 && OneIn(5) ? $"({(OneIn(3) ? Combined(outer, depth) : Select(outer, depth - 1))})" : Any([.. Tables, .. _common, .. _common]);

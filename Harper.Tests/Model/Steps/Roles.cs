@@ -61,6 +61,7 @@ internal sealed record Pry(char Node, Table Table) : StepAt(Node)
         [
             OperationsRoad.Search(bySecret), RestRoad.PathOf(bySecret), RestRoad.PathOf(byTeam), RestRoad.PathOf(all with { SortBy = Shop.Hidden.Name }),
             new { operation = "sql", sql = $"SELECT COUNT(*) FROM `{table}` WHERE secret IS NULL" },
+            new { operation = "sql", sql = $"WITH t AS (SELECT RANK() OVER (ORDER BY secret) FROM `{table}`) SELECT 1 IN (SELECT * FROM t)" },
             new { operation = "table_digest", database = "data", table },
         ];
         var keys = Clerk.Reads(Table) ? [] : world.Expected.Search(Node, all).Keys.Select(key => Table.Key(key).GetRawText()).ToList();
