@@ -16,6 +16,6 @@ COPY --from=build /app .
 USER 1900:1900
 ENV ROOTPATH=/var/lib/harper HARPER_DEFAULT_CONFIG='{"logging": {"stdStreams": true}}'
 VOLUME /var/lib/harper
-EXPOSE 9925 9926 9933
+EXPOSE 9925 9926 9933 1883
 HEALTHCHECK --interval=5s --timeout=3s --start-period=10s CMD curl -fsS http://localhost:9925/health || exit 1
 ENTRYPOINT ["harper"]

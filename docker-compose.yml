@@ -24,6 +24,7 @@ x-environment: &environment
   HDB_ADMIN_PASSWORD: ${HARPER_ADMIN_PASSWORD:?set it to the password of the first administrator}
   OPERATIONSAPI_NETWORK_PORT: "9925"
   HTTP_PORT: "9926"
+  MQTT_NETWORK_PORT: "1883"
   REPLICATION_PORT: "9933"
   REPLICATION_SECUREPORT: "null"
   LOGGING_STDSTREAMS: "true"
@@ -35,7 +36,7 @@ services:
       <<: *environment
       REPLICATION_HOSTNAME: 172.28.0.11
       REPLICATION_ROUTES: '["172.28.0.12", "172.28.0.13"]'
-    ports: ["127.0.0.1:9925:9925", "127.0.0.1:9926:9926"]
+    ports: ["127.0.0.1:9925:9925", "127.0.0.1:9926:9926", "127.0.0.1:1883:1883"]
     volumes: ["one:/var/lib/harper"]
     networks:
       cluster:
@@ -47,7 +48,7 @@ services:
       <<: *environment
       REPLICATION_HOSTNAME: 172.28.0.12
       REPLICATION_ROUTES: '["172.28.0.11"]'
-    ports: ["127.0.0.1:9935:9925", "127.0.0.1:9936:9926"]
+    ports: ["127.0.0.1:9935:9925", "127.0.0.1:9936:9926", "127.0.0.1:1893:1883"]
     volumes: ["two:/var/lib/harper"]
     networks:
       cluster:
@@ -59,7 +60,7 @@ services:
       <<: *environment
       REPLICATION_HOSTNAME: 172.28.0.13
       REPLICATION_ROUTES: '["172.28.0.11"]'
-    ports: ["127.0.0.1:9945:9925", "127.0.0.1:9946:9926"]
+    ports: ["127.0.0.1:9945:9925", "127.0.0.1:9946:9926", "127.0.0.1:1903:1883"]
     volumes: ["three:/var/lib/harper"]
     networks:
       cluster:

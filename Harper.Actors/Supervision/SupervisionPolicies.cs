@@ -20,6 +20,8 @@ internal static class SupervisionPolicies
             (NodePaths.Databases, _) => Directive.Stop,
             // A new actor would not know of the change or the rolling restart under way, and would let a second one begin.
             (NodePaths.Components or NodePaths.Restarts, not ActorInitializationException) => Directive.Resume,
+            // A restart would end the connections of all clients.
+            (NodePaths.Mqtt, not ActorInitializationException) => Directive.Resume,
             // All other children read their state from the databases again when they start.
             _ => Directive.Restart,
         };
@@ -47,7 +49,7 @@ internal static class SupervisionPolicies
     /// <summary>Below JobsActor: failed work is not repeated. The job's row says what happened.</summary>
     public static SupervisorStrategy Jobs() => new KindStrategy((_, _) => Directive.Stop);
 
-    /// <summary>Below SubscribersActor: the subscription ends with its actor, and its reader goes on after its last event.</summary>
+    /// <summary>Below SubscribersActor and MqttActor: the subscription ends with its actor, and its reader goes on after its last event.</summary>
     public static SupervisorStrategy Subscribers() => new KindStrategy((_, _) => Directive.Stop);
 
     /// <summary>Below CallsActor, ResidencyActor and ControlPlaneActor: the socket closes with its actor, and the next question dials again.</summary>

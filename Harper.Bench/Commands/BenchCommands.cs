@@ -33,6 +33,7 @@ internal static class BenchCommands
         root.Subcommands.Add(Loop("copy-loop", "A copy and a catch-up without sockets and actors, stage by stage", CopyLoop.Execute));
         root.Subcommands.Add(Rivals());
         root.Subcommands.Add(Queries());
+        root.Subcommands.Add(Mqtt());
         root.Subcommands.Add(Micro());
         root.Subcommands.Add(Gate());
         root.Subcommands.Add(Latency());
@@ -73,6 +74,13 @@ internal static class BenchCommands
     {
         var command = QueriesCommand.Create();
         command.SetAction(parse => Guard(() => QueriesCommand.Execute(Settings(parse), parse)));
+        return command;
+    }
+
+    private static Command Mqtt()
+    {
+        var command = MqttCommand.Create();
+        command.SetAction(parse => Guard(() => MqttCommand.Execute(Settings(parse), parse)));
         return command;
     }
 

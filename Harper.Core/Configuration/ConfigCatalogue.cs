@@ -78,6 +78,19 @@ public static class ConfigCatalogue
     public static readonly ConfigKey MaxHeaderSize = Add(new("http.maxHeaderSize", Whole) { Default = "16394", Min = 1024, Max = 1_048_576, SetByNodes = true, Says = "Bytes that the headers of a request may have" });
     public static readonly ConfigKey HttpMtls = Add(new("http.mtls", Anything) { Below = ClientCertificates, Says = "As `operationsApi.network.mtls`, for REST" });
 
+    internal static readonly ConfigKey MqttPort = Add(new("mqtt.network.port", Port) { Says = "Where [MQTT](mqtt.md) listens, usually 1883. Unlike in the original, none is open by default" });
+    internal static readonly ConfigKey MqttSecurePort = Add(new("mqtt.network.securePort", Port) { Says = "The same with TLS, usually 8883" });
+    internal static readonly ConfigKey MqttMtls = Add(new("mqtt.network.mtls", Anything) { Below = ClientCertificates, Says = "As `operationsApi.network.mtls`, for MQTT" });
+    internal static readonly ConfigKey MqttWebSocket = Add(new("mqtt.webSocket", Flag) { Default = "true", Says = "The ports of REST take WebSockets with the subprotocol `mqtt`" });
+    internal static readonly ConfigKey MqttRequiresLogIn = Add(new("mqtt.requireAuthentication", Flag) { Default = "true", Says = "false: clients without credentials are let in, with the rights of `mqtt.anonymousRole`" });
+    internal static readonly ConfigKey MqttAnonymousRole = Add(new("mqtt.anonymousRole", Text) { Says = "The role of those clients; without it they have no rights. Not in the original" });
+    internal static readonly ConfigKey MqttConnections = Add(new("mqtt.maxConnections", Whole) { Default = "100000", Min = 2, Max = 10_000_000, Says = "Connections of each port of MQTT; one address may have half of them. Not in the original" });
+    internal static readonly ConfigKey MqttPacketSize = Add(new("mqtt.maxPacketSize", Size) { Default = "16M", Min = 1024, Max = 32 << 20, Says = "The longest packet that a client may send. Not in the original" });
+    internal static readonly ConfigKey MqttPacketRate = Add(new("mqtt.maxPacketRate", Whole) { Default = "100000", Min = 1, Max = 100_000_000, Says = "Packets of one connection in a second, without acknowledgements; further ones wait. Not in the original" });
+    internal static readonly ConfigKey MqttSubscriptions = Add(new("mqtt.maxSubscriptions", Whole) { Default = "1000", Min = 1, Max = 10_000, Says = "Subscriptions of one session. Not in the original" });
+    internal static readonly ConfigKey MqttKeepAlive = Add(new("mqtt.maxKeepAlive", Whole) { Default = "0", Max = 65_535, Says = "The longest keep-alive of a client of MQTT 5, in seconds; 0: the client decides. Not in the original" });
+    internal static readonly ConfigKey MqttSessionExpiry = Add(new("mqtt.maxSessionExpiry", Duration) { Default = "30d", Says = "How long a durable session is kept without a connection at most. Not in the original" });
+
     public static readonly ConfigKey AuthorizeLocal = Add(new("authentication.authorizeLocal", Flag) { Default = "false", Says = "Callers from this machine need no password and are super_users" });
     public static readonly ConfigKey CacheTtl = Add(new("authentication.cacheTTL", Milliseconds) { Default = "30000", Max = Day, Says = "How long a password that was right is remembered" });
     public static readonly ConfigKey EnableSessions = Add(new("authentication.enableSessions", Flag) { Default = "true", Says = "`login` answers with a cookie" });
@@ -139,10 +152,9 @@ public static class ConfigCatalogue
 
     private static readonly ImmutableArray<ConfigKey> Unserved =
     [
-        .. NotYet(Flag, "operationsApi.network.http2=false", "http.http2=false", "analytics.replicate=false", "localStudio.enabled=false", "mqtt.webSocket", "mqtt.requireAuthentication"),
+        .. NotYet(Flag, "operationsApi.network.http2=false", "http.http2=false", "analytics.replicate=false", "localStudio.enabled=false"),
         .. NotYet(Whole, "http.compressionThreshold=1200", "http.requestQueueLimit=20000"), .. NotYet(Text, "http.corsAccessControlAllowHeaders"),
-        .. NotYet(Port, "mqtt.network.port", "mqtt.network.securePort"),
-        .. NotYet(Anything, "mqtt.network.mtls", "replication.logging", "http.logging", "logging.external", "serialization.bigInt"),
+        .. NotYet(Anything, "replication.logging", "http.logging", "logging.external", "serialization.bigInt"),
         .. WithoutEffect(
             Flag, "replication.copyTablesToCatchUp", "operationsApi.foreground", "logging.console", "logging.colors", "logging.auditLog=true", "storage.noReadAhead", "storage.prefetchWrites",
             "storage.overlappingSync", "storage.randomAccessFields", "storage.compactOnStart", "storage.compactOnStartKeepBackup", "ignoreScripts"),

@@ -21,6 +21,12 @@ public static class MetricCatalogue
         "harper.request.duration", "Time from the headers of an HTTP request to the end of its answer", ["api", "route", "method", "status"]);
     public static readonly Metric ActiveRequests = Gauge("harper.requests.active", None, "HTTP requests under way, with open subscriptions", []);
 
+    internal static readonly Metric MqttClients = Gauge("harper.mqtt.clients", None, "Connected clients of MQTT", []);
+    internal static readonly Metric MqttSubscriptions = Gauge("harper.mqtt.subscriptions", None, "Topic filters of the connected clients", []);
+    internal static readonly Metric MqttPublished = Counter("harper.mqtt.published", None, "Publishes of clients that were stored, by the table of their topics", ByTable);
+    internal static readonly Metric MqttDelivered = Counter("harper.mqtt.delivered", None, "Publishes sent to subscribers", ByTable);
+    internal static readonly Metric MqttRefusals = Counter("harper.mqtt.refusals", None, "Refused packets and connections that the node ended, by the reason of MQTT 5", ["reason"]);
+
     public static readonly Metric CommitDuration = Histogram("harper.commit.duration", "Time to resolve, write and sync one batch", []);
     public static readonly Metric CommitQueue = Gauge("harper.commit.queue", Bytes, "What waits for the writer", ByDatabase);
     public static readonly Metric CommitRefusals = Counter("harper.commit.refusals", None, "Transactions refused because too much was waiting", ByDatabase);

@@ -9,19 +9,20 @@ namespace Harper.Host.CommandLine;
 internal sealed class TopPicture(MetricReading before, MetricReading now)
 {
     /// <summary>The head of the picture, and the head and foot of each list.</summary>
-    private const int FixedLines = 14;
+    private const int FixedLines = 14, MqttLines = 4;
 
     private readonly MetricReading _growth = now.Since(before);
     private readonly double _seconds = Math.Max(1, now.AtMs - before.AtMs) / 1000;
 
     public IRenderable Draw(int height)
     {
-        var lines = Math.Max(1, (height - FixedLines) / 3);
+        var lines = Math.Max(1, now.Of(MqttClients).Any() ? (height - FixedLines - MqttLines) / 4 : (height - FixedLines) / 3);
         return new Rows(
         [
             .. Head(),
             .. List(["request", "per s", "4xx/s", "5xx/s", "mean", "99 % within"], Requests(), lines),
             .. List(["table", "reads/s", "writes/s", "written/s", "rows", "size"], Tables(), lines),
+            .. List(["topics of", "published/s", "delivered/s"], Topics(), lines),
             .. List(["peer", "connected", "lag", "backlog", "in/s", "out/s", "ping"], Peers(), lines),
         ]);
     }
@@ -36,6 +37,11 @@ internal sealed class TopPicture(MetricReading before, MetricReading now)
             + $"data {Size(now.Total(DatabaseSize))}   disk free {Size(now.Of(DiskFree).Min(disk => (double?)disk.Value) ?? 0)}");
         yield return new Text($"transactions {Rate(_growth.Total(Transactions))}/s   batches {Rate(commits?.Count ?? 0)}/s   "
             + $"per batch {Mean(commits)}   waiting {Size(now.Total(CommitQueue))}");
+        if (now.Of(MqttClients).Any())
+        {
+            yield return new Text(
+                $"mqtt clients {now.Value(MqttClients):N0}   subscriptions {now.Value(MqttSubscriptions):N0}   refusals {Rate(_growth.Total(MqttRefusals))}/s");
+        }
         if (string.Join("; ", Troubles()) is { Length: > 0 } troubles) yield return new Text(Printable(troubles), Color.Red);
     }
 
@@ -72,6 +78,12 @@ internal sealed class TopPicture(MetricReading before, MetricReading now)
             $"{table[0]}.{table[1]}", Rate(_growth.Value(RecordsRead, table)), Rate(_growth.Value(RecordsWritten, table)),
             Size(_growth.Value(BytesWritten, table) / _seconds), $"{rows.Value:N0}", Size(now.Value(TableSize, table)),
         };
+
+    private IEnumerable<string[]> Topics() =>
+        from published in _growth.Of(MqttPublished)
+        let delivered = _growth.Value(MqttDelivered, published.Labels)
+        orderby published.Value + delivered descending
+        select new[] { $"{published.Labels[0]}.{published.Labels[1]}", Rate(published.Value), Rate(delivered) };
 
     private IEnumerable<string[]> Peers() =>
         from peer in now.Of(Connected).Concat(now.Of(BytesSent)).Select(link => link.Labels[0]).Distinct()

@@ -44,9 +44,10 @@ internal sealed partial class HarperHost : IAsyncDisposable
     private readonly LateHandler _replication = new();
     private readonly CancellationTokenSource _stopping = new();
     private readonly TaskCompletionSource<string> _lost = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly MqttComposition _mqtt;
     private ComponentsComposition? _components;
 
-    private HarperHost(HarperConfig config) => Config = config;
+    private HarperHost(HarperConfig config) => (Config, _mqtt) = (config, new MqttComposition(config));
 
     public HarperConfig Config { get; }
 
@@ -152,6 +153,7 @@ internal sealed partial class HarperHost : IAsyncDisposable
         _undo.Push(() => StopNodeAsync(starting, log));
         _undo.Push(() => _components?.DisposeAsync() ?? ValueTask.CompletedTask);
         _undo.Push(() => StopListeningAsync(listening));
+        _undo.Push(_mqtt.StopAsync);
         await listening.ConfigureAwait(false);
         var node = await starting.ConfigureAwait(false);
         LogPhase(log, "databases open");
@@ -174,7 +176,7 @@ internal sealed partial class HarperHost : IAsyncDisposable
         var leader = Leader.Of(loader, Config, []);
         var availability = new CloneAvailability(node.Running.Databases, node.Cluster.Board);
         if (leader?.IsKnownTo(security.Membership) is false) await availability.BeginAsync().ConfigureAwait(false);
-        Serve(node, operations, authentication, security, loggers);
+        Serve(node, operations, authentication, users, security, loggers);
         LogPhase(log, "serving");
         if (leader is not null) await JoinAsync(leader, loader, operations, security.Membership, hashing is null ? null : users, username!, log, output, cancellation).ConfigureAwait(false);
         var watching = availability.WatchAsync(_stopping.Token);
@@ -224,6 +226,8 @@ internal sealed partial class HarperHost : IAsyncDisposable
             await ListenAsync(
                 Operations("operationsApi.network.securePort", secureOperations) with { Tls = new TlsListenerOptions(tls, "operations", DemandOf(security.OperationsClients)) }, _operations)
                 .ConfigureAwait(false);
+        foreach (var options in _mqtt.Listeners(new TlsListenerOptions(tls, "mqtt", DemandOf(security.MqttClients))))
+            await ListenAsync(options, _rest).ConfigureAwait(false);
 
         static ClientCertificateDemand DemandOf(ClientCertificates? clients) => clients?.Demand ?? ClientCertificateDemand.None;
 
@@ -248,7 +252,8 @@ internal sealed partial class HarperHost : IAsyncDisposable
     }
 
     /// <summary>Opens replication first, so that a node that answers operations already takes part in its cluster.</summary>
-    private void Serve(NodeComposition node, OperationDispatcher operations, Authentication authentication, SecurityComposition security, ILoggerFactory loggers)
+    private void Serve(
+        NodeComposition node, OperationDispatcher operations, Authentication authentication, UserStore users, SecurityComposition security, ILoggerFactory loggers)
     {
         var replication = new ReplicationEndpoint(node.Cluster.Acceptor, node.Control, NodeComposition.SocketsOf(Config.Replication), _stopping.Token);
         _replication.Use(replication.HandleAsync);
@@ -256,7 +261,9 @@ internal sealed partial class HarperHost : IAsyncDisposable
         var rest = new RestEndpoint(
             front, Resources!, Data!, RootFolder.SpoolOf(Config), Config.Http.Timeout,
             loggers.CreateLogger<RestEndpoint>(), _stopping.Token);
-        _rest.Use(node.Monitoring.Measure(RequestApi.Rest, new StaticEndpoint(front, _components!.Running, Resources!, rest.HandleAsync).HandleAsync));
+        _mqtt.Start(node, Data!, Resources!, authentication, users, security.MqttClients, front, loggers);
+        _rest.Use(_mqtt.WithWebSockets(
+            node.Monitoring.Measure(RequestApi.Rest, new StaticEndpoint(front, _components!.Running, Resources!, rest.HandleAsync).HandleAsync)));
         var admin = new AdminEndpoint(node.Running.Admin, _stopping.Token);
         var operationsFront = new RequestFront(Config.OperationsApi.Cors, authentication, security.OperationsClients);
         var meters = node.Monitoring.Meters;

@@ -3,6 +3,7 @@ using Harper.Actors.Backups;
 using Harper.Actors.Certificates;
 using Harper.Actors.Cluster;
 using Harper.Actors.Metrics;
+using Harper.Actors.Mqtt;
 using Harper.Actors.Node;
 using Harper.Actors.Operations;
 using Harper.Actors.Operations.Monitoring;
@@ -47,6 +48,9 @@ internal sealed class MonitoringComposition : IDisposable
     }
 
     public NodeMeters Meters { get; }
+
+    /// <summary>Null until the first client of MQTT.</summary>
+    public MqttMeter? Mqtt { get; set; }
 
     public IAnalyticsRecorder Recorder => (IAnalyticsRecorder?)_analytics ?? NoAnalytics.Instance;
 
@@ -96,6 +100,7 @@ internal sealed class MonitoringComposition : IDisposable
         node.Cluster.AddMetrics(node.Running.Databases, reading);
         if (_certificates.Current is { } snapshot) AddCertificates(reading, snapshot);
         _backups?.AddTo(reading);
+        Mqtt?.AddTo(reading);
         return reading;
     }
 

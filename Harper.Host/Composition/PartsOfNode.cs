@@ -19,6 +19,7 @@ internal static class PartsOfNode
     private static IEnumerable<PartStatus> Listeners(HarperConfig config)
     {
         if (config.Http.Port is not null || config.Http.SecurePort is not null) yield return new PartStatus("http");
+        if (config.Mqtt.Port is not null || config.Mqtt.SecurePort is not null) yield return new PartStatus("mqtt");
         yield return new PartStatus("operationsApi");
         yield return new PartStatus("authentication");
     }

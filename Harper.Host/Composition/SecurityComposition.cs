@@ -58,6 +58,7 @@ internal sealed class SecurityComposition : IDisposable
         }
         OperationsClients = Clients(config.OperationsApi.Mtls, "operations", loggers);
         RestClients = Clients(config.Http.Mtls, "https", loggers);
+        MqttClients = Clients(config.Mqtt.Mtls, "mqtt", loggers);
     }
 
     /// <summary>harper.hocon with the operator's values written over it, parsed once.</summary>
@@ -74,6 +75,9 @@ internal sealed class SecurityComposition : IDisposable
 
     /// <summary>Checks the certificates of REST clients; null if clients are not asked for any.</summary>
     public ClientCertificates? RestClients { get; }
+
+    /// <summary>Checks the certificates of MQTT clients; null if clients are not asked for any.</summary>
+    public ClientCertificates? MqttClients { get; }
 
     public void Dispose()
     {

@@ -38,8 +38,10 @@ public sealed record HarperConfig
     /// <summary><c>tls</c> and <c>operationsApi.tls</c>: certificates that the operator provides.</summary>
     public required ImmutableArray<ConfiguredCertificate> Certificates { get; init; }
 
+    internal MqttConfig Mqtt { get; init; } = new(null, null, null);
+
     /// <summary>Whether any listener uses TLS.</summary>
-    public bool IsSecure => Replication.SecurePort is not null || OperationsApi.SecurePort is not null || Http.SecurePort is not null;
+    public bool IsSecure => Replication.SecurePort is not null || OperationsApi.SecurePort is not null || Http.SecurePort is not null || Mqtt.SecurePort is not null;
 
     internal ConfigValues? Values { get; init; }
 
@@ -53,7 +55,8 @@ public sealed record HarperConfig
            [
                ("operations", ConfigCatalogue.OperationsPort, OperationsApi.Port), ("REST", ConfigCatalogue.HttpPort, Http.Port), ("replication", ConfigCatalogue.ReplicationPort, Replication.Port),
                ("secure replication", ConfigCatalogue.ReplicationSecurePort, Replication.SecurePort), ("secure operations", ConfigCatalogue.OperationsSecurePort, OperationsApi.SecurePort),
-               ("secure REST", ConfigCatalogue.HttpSecurePort, Http.SecurePort),
+               ("secure REST", ConfigCatalogue.HttpSecurePort, Http.SecurePort), ("MQTT", ConfigCatalogue.MqttPort, Mqtt.Port),
+               ("secure MQTT", ConfigCatalogue.MqttSecurePort, Mqtt.SecurePort),
            ]
            where listener.Address is not null
            select (listener.Name, listener.Key.Path, listener.Address!),

@@ -43,6 +43,12 @@ internal sealed record HttpListenerOptions(string Key, ListenAddress? Address)
     /// <summary>Whether connections get a <see cref="RepeatedRequests"/>.</summary>
     public bool HasShortWay { get; init; }
 
+    /// <summary>How much a connection of the pool reads ahead of its protocol.</summary>
+    public long UnreadBytes { get; init; } = 1 << 20;
+
+    /// <summary>Serves each connection in the place of HTTP; null: HTTP does.</summary>
+    public ConnectionDelegate? Protocol { get; init; }
+
     /// <summary>Half of all connections, so that a single address cannot take all of them.</summary>
     public long MaxConnectionsPerAddress => Math.Max(1, MaxConnections / 2);
 }
@@ -83,7 +89,10 @@ internal sealed class HttpListener : IAsyncDisposable
             kestrel.ListenUnixSocket(path, listen => listen.Protocols = HttpProtocols.Http1);
         }
 
-        var transport = new ClientSockets(options.OwnThreads, loggers.CreateLogger("Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets"));
+        var transport = new ClientSockets(options.OwnThreads, loggers.CreateLogger("Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets"))
+        {
+            UnreadBytes = options.UnreadBytes,
+        };
         var server = new KestrelServer(Options.Create(kestrel), transport, loggers);
         try
         {
@@ -132,6 +141,7 @@ internal sealed class HttpListener : IAsyncDisposable
             listen.Protocols = HttpProtocols.Http1;
             listen.Use(next => connection => CountedAsync(next, connection));
             if (tls is not null) listen.Use(next => connection => tls.HandleAsync(connection, next));
+            if (options.Protocol is { } protocol) listen.Use(_ => protocol);
             var keepAlive = Encoding.ASCII.GetBytes($"\r\nKeep-Alive: {options.KeepAliveHeader}");
             if (options.HasShortWay) listen.Use(next => connection => RepeatedRequests.ServeAsync(connection, next, keepAlive));
         }

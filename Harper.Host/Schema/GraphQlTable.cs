@@ -66,7 +66,7 @@ internal static class GraphQlTable
     {
         if (GraphQlDirectives.Find(type, "export") is not { } export) return null;
         var path = (GraphQlDirectives.Text(export, "name") ?? type.Name.StringValue).Trim('/');
-        if (path.Length > 0 && path.Length <= MaxName && !path.Contains("//", StringComparison.Ordinal)) return path == table ? null : path;
+        if (path.Length <= MaxName && !path.Contains("//", StringComparison.Ordinal)) return path == table ? null : path;
         problems.Add($"type {type.Name.StringValue}: '{path}' cannot be the path of an export; the table is served as '{table}'");
         return null;
     }

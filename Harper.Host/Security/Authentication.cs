@@ -47,6 +47,9 @@ internal sealed class Authentication(
         return new ValueTask<Caller>(Caller.Nobody);
     }
 
+    /// <summary>A user with the rights that it has now; null: it is gone, or not active.</summary>
+    public Caller? Find(string username) => users.Find(username) is { Active: true } account ? CallerOf(account) : null;
+
     /// <inheritdoc cref="LastingRights"/>
     public Func<bool> RightsOf(Caller caller) => LastingRights.Of(users, sessions, caller);
 

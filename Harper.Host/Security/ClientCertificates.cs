@@ -12,7 +12,7 @@ namespace Harper.Host.Security;
 /// Finds the user that the certificate of an HTTP client stands for (R-VER-13). The handshake has checked the certificate. Connections stay open for long, so
 /// each request checks it again; the answers of the authorities are cached, so that this costs nothing.
 /// </summary>
-/// <param name="use">The listener: <c>operations</c> or <c>https</c>.</param>
+/// <param name="use">The listener: <c>operations</c>, <c>https</c> or <c>mqtt</c>.</param>
 internal sealed partial class ClientCertificates(
     ClientCertificateConfig config, string use, PeerTls tls, CertificateView certificates, ICertificateRevocationCheck revocation, Func<DateTimeOffset> now, ILogger<ClientCertificates> log)
 {
@@ -21,15 +21,19 @@ internal sealed partial class ClientCertificates(
     /// <summary>The name of the user; null if the client showed no trusted certificate, or if certificates name no user.</summary>
     /// <exception cref="OperationError">401: the certificate was revoked, its revocation could not be checked, or the client relies on a kind of
     /// certificate that no authority could make good.</exception>
-    public async ValueTask<string?> UserOfAsync(HttpContext context)
+    public ValueTask<string?> UserOfAsync(HttpContext context) =>
+        UserOfAsync(context.Features.Get<ShownCertificateFeature>(), IsOnlyProof(context.Request), context.RequestAborted);
+
+    /// <param name="isOnlyProof">The client shows no other credentials.</param>
+    public async ValueTask<string?> UserOfAsync(ShownCertificateFeature? feature, bool isOnlyProof, CancellationToken cancellation)
     {
-        if (context.Features.Get<ShownCertificateFeature>() is not { Shown: { } shown } feature) return null;
+        if (feature?.Shown is not { } shown) return null;
         if (shown.Claim.Problem is { } problem)
-            return IsOnlyProof(context.Request) && PeerCertificateRules.WeaknessOf(shown.Claim.Certificate) is not null
+            return isOnlyProof && !config.NamesNobody && PeerCertificateRules.WeaknessOf(shown.Claim.Certificate) is not null
                 ? throw new OperationError(401, $"The client certificate does not count: {problem}") : null;
         if (FaultOf(feature, shown) is { } fault)
             return config.Required ? throw new OperationError(401, $"The client certificate is not believed any more: {fault}") : null;
-        if (await revocation.CheckAsync(shown, context.RequestAborted).ConfigureAwait(false) is { } refusal)
+        if (await revocation.CheckAsync(shown, cancellation).ConfigureAwait(false) is { } refusal)
         {
             LogRefused(shown.Claim.Certificate.Subject, refusal);
             throw new OperationError(401, "Certificate revoked or verification failed");
@@ -37,7 +41,7 @@ internal sealed partial class ClientCertificates(
         return config.NamesNobody ? null : config.User ?? shown.Claim.Certificate.CommonName;
     }
 
-    private bool IsOnlyProof(HttpRequest request) => !config.NamesNobody && request.Headers.Authorization.Count == 0 && SessionCookie.Read(request) is null;
+    private static bool IsOnlyProof(HttpRequest request) => request.Headers.Authorization.Count == 0 && SessionCookie.Read(request) is null;
 
     private string? FaultOf(ShownCertificateFeature feature, ShownCertificate shown)
     {

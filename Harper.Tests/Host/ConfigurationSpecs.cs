@@ -171,7 +171,7 @@ public sealed class ConfigurationSpecs : IDisposable
     public void Keys_that_are_not_served_yet_should_be_named_in_one_warning_unless_they_ask_for_nothing()
     {
         var warnings = Load("mqtt:\n  network:\n    port: 1883\n    securePort: null\nlocalStudio:\n  enabled: false\nreplication:\n  port: 9933\n  logging: {level: debug}\n").Warnings;
-        Assert.Equal("known, but without effect in this version: mqtt.network.port, replication.logging", Assert.Single(warnings));
+        Assert.Equal("known, but without effect in this version: replication.logging", Assert.Single(warnings));
 
         warnings = Load("replication:\n  databases: [{name: dev, replicateTo: 2, sharded: true}]\n").Warnings;
         Assert.DoesNotContain(warnings, warning => warning.Contains("replicateTo", StringComparison.Ordinal));

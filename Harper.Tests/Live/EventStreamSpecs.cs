@@ -29,7 +29,6 @@ public sealed class EventStreamSpecs(LiveNode node) : IClassFixture<LiveNode>
 
     [Theory]
     [InlineData("99", null, "version 13")]
-    [InlineData("13", "mqtt", "MQTT")]
     public async Task A_socket_that_this_node_does_not_speak_should_be_refused_by_name(string version, string? protocol, string reason)
     {
         using var answer = await node.SendAsync(

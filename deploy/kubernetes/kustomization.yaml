@@ -16,4 +16,5 @@ configMapGenerator:
   - name: harper-settings
     literals:
       - LOGGING_LEVEL=warn
+      # - MQTT_NETWORK_PORT=1883 # opens the port "mqtt" of the service
       - REPLICATION_ENABLEROOTCAS=false

@@ -57,6 +57,7 @@ spec:
           ports:
             - {name: operations, containerPort: 9925}
             - {name: rest, containerPort: 9926}
+            - {name: mqtt, containerPort: 1883}
             - {name: replication, containerPort: 9933}
           # These two do not ask /health, which fails on purpose when an operator has set the node to Unavailable.
           startupProbe:

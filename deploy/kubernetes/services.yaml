@@ -11,6 +11,7 @@ spec:
   ports:
     - {name: operations, port: 9925}
     - {name: rest, port: 9926}
+    - {name: mqtt, port: 1883}
 ---
 # Nodes reach each other by name, also while they catch up.
 apiVersion: v1

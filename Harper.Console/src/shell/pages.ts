@@ -1,4 +1,4 @@
-import { Bell, Blocks, Database, ListChecks, ListTree, type LucideIcon, ScrollText, ShieldCheck, SquareCode, Waypoints } from 'lucide-preact';
+import { Bell, Blocks, Database, ListChecks, ListTree, type LucideIcon, Radio, ScrollText, ShieldCheck, SquareCode, Waypoints } from 'lucide-preact';
 import type { FunctionComponent } from 'preact';
 import { AddNode } from '../cluster/AddNode';
 import { ClusterPage } from '../cluster/ClusterPage';
@@ -10,6 +10,7 @@ import { Applications } from '../pages/Applications';
 import { Certificates } from '../pages/Certificates';
 import { Jobs } from '../pages/Jobs';
 import { Logs } from '../pages/Logs';
+import { Mqtt } from '../pages/Mqtt';
 import { Sql } from '../pages/Sql';
 
 /** `needs` is the operation without which a page is of no use. A page without an icon is not in the menu. */
@@ -20,6 +21,7 @@ const pages: PageEntry[] = [
   { path: 'data', title: 'Data', needs: 'describe_all', View: DataPage, Icon: Database },
   { path: 'sql', title: 'SQL', needs: 'sql', View: Sql, Icon: SquareCode },
   { path: 'applications', title: 'Applications', needs: 'component_status', View: Applications, Icon: Blocks },
+  { path: 'mqtt', title: 'MQTT', needs: 'get_metrics', View: Mqtt, Icon: Radio },
   { path: 'jobs', title: 'Copies and jobs', needs: 'search_jobs_by_start_date', View: Jobs, Icon: ListChecks },
   { path: 'actors', title: 'Actors', needs: 'cluster_overview', View: Actors, Icon: ListTree },
   { path: 'certificates', title: 'Certificates', needs: 'list_certificates', View: Certificates, Icon: ShieldCheck },

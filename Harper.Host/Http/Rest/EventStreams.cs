@@ -117,7 +117,7 @@ internal static class EventStreams
 
         var offered = context.Request.Headers.GetCommaSeparatedValues("Sec-WebSocket-Protocol");
         return offered.Length == 0 ? null : Array.Find(offered, name => !name.StartsWith("mqtt", StringComparison.OrdinalIgnoreCase))
-            ?? throw OperationError.Bad("This node does not serve MQTT: open the socket without that subprotocol");
+            ?? throw OperationError.Bad("This node does not serve MQTT over WebSocket: set mqtt.webSocket, or open the socket without that subprotocol");
     }
 
     public static void Write(Action<Utf8JsonWriter> write, string? id, RestType type, ArrayBufferWriter<byte> to, bool isWhole = false)

@@ -18,6 +18,9 @@ internal sealed partial class ClientSockets(int ownThreads, ILogger log) : IConn
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
+    /// <inheritdoc cref="HttpListenerOptions.UnreadBytes"/>
+    public long UnreadBytes { get; init; } = 1 << 20;
+
     public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
     {
         try
@@ -29,7 +32,8 @@ internal sealed partial class ClientSockets(int ownThreads, ILogger log) : IConn
             // request. This is safe because nothing blocks a thread of the pool: long work is awaited.
             // An idle connection keeps its 4 kB, because waiting without them takes another system call for each request.
             var pooled = new SocketConnectionContextFactory(
-                new SocketConnectionFactoryOptions { UnsafePreferInlineScheduling = true, WaitForDataBeforeAllocatingBuffer = false }, log);
+                new SocketConnectionFactoryOptions { UnsafePreferInlineScheduling = true, WaitForDataBeforeAllocatingBuffer = false, MaxReadBufferSize = UnreadBytes },
+                log);
             return new(new Listener(socket, new ConnectionThreads(ownThreads), pooled, log));
         }
         catch (SocketException taken) when (taken.SocketErrorCode == SocketError.AddressAlreadyInUse)

@@ -1,0 +1,257 @@
+using System.Buffers.Binary;
+using System.Collections.Immutable;
+using Harper.Actors.Mqtt.Topics;
+using Harper.Actors.Operations;
+using Harper.Core.Messages;
+using Harper.Core.Mqtt;
+using Harper.Core.Permissions;
+using MQTTnet.Packets;
+
+namespace Harper.Actors.Mqtt.Clients;
+
+/// <summary>Sends a client what its subscriptions match, as fast as it reads and acknowledges, and knows from where a durable session goes on.</summary>
+internal sealed class Deliveries
+{
+    private const long RetryMs = 1000;
+
+    private readonly MqttBroker _broker;
+    private readonly Caller _caller;
+    private readonly string _client;
+    private readonly bool _isDurable;
+    private readonly Subscriptions _subscriptions;
+    private readonly PacketOutput _output;
+    private readonly PublishWriter _writer;
+    private readonly SendWindow<Source?> _window;
+
+    /// <summary>What the last connection was sent, and this one has not met in the log yet.</summary>
+    private readonly List<StoredDelivery> _sentBefore;
+
+    /// <summary>The deliveries of the next publication that are still to be sent. It has several if shared subscriptions match.</summary>
+    private readonly Queue<Delivery> _due = new();
+    private Publication? _dueOf;
+    private bool _isPartlySent, _hasLetGo;
+    private (RetainedWalk? Walk, WalkPlace? From) _beingRead;
+    private long _retryAt;
+
+    /// <summary>A record that is being read; nothing is sent until then.</summary>
+    private Task _reading = Task.CompletedTask;
+
+    public Deliveries(MqttBroker broker, Caller caller, StoredSession session, MqttConnectPacket connect, Subscriptions subscriptions, PacketOutput output)
+    {
+        (_broker, _caller, _client, _isDurable) = (broker, caller, session.Client, session.ExpirySeconds > 0);
+        (_subscriptions, _output, _writer, _sentBefore) = (subscriptions, output, new PublishWriter(output, connect), [.. session.State.Sent]);
+        _window = new(connect.ReceiveMaximum is > 0 and < MqttLimits.InFlight and var most
+            ? most : MqttLimits.InFlight, session.State.LastId, session.State.Released);
+        foreach (var id in session.State.Released) output.Add(new MqttPubRelPacket { PacketIdentifier = id });
+    }
+
+    public required Action Wake { get; init; }
+
+    /// <summary>The output has a packet of QoS 2, which may leave only when the session is stored.</summary>
+    public bool MustBeStored { get; set; }
+
+    /// <summary>Counts what was sent and acknowledged.</summary>
+    public long Steps { get; private set; }
+
+    public int InFlight => _window.Count;
+
+    /// <summary>Whether the client, and not the node, keeps the next publish from being sent.</summary>
+    public bool IsHeldUp => !_output.HasRoom || !_window.HasRoom(qos: 1);
+
+    public bool IsUpToDate => _subscriptions.Walking.Count == 0 && _subscriptions.Cursors.TrueForAll(static cursor => cursor.IsUpToDate);
+
+    /// <summary>Takes a PUBACK, a PUBREC or a PUBCOMP.</summary>
+    public void Acknowledge(MqttPacketWithIdentifier packet)
+    {
+        var id = packet.PacketIdentifier;
+        Steps++;
+        if (packet is MqttPubCompPacket) _window.Complete(id);
+        else if (packet is not MqttPubRecPacket received) _window.Acknowledge(id, 1, awaitsCompletion: false);
+        else if ((int)received.ReasonCode >= 0x80) _window.Acknowledge(id, 2, awaitsCompletion: false);
+        else
+        {
+            MustBeStored |= _window.Acknowledge(id, 2, awaitsCompletion: true) && _isDurable;
+            _output.Add(new MqttPubRelPacket { PacketIdentifier = id });
+        }
+    }
+
+    /// <summary>Adds publishes to the output while there is room. Retained records go first, since the log has what happened after them.</summary>
+    /// <returns>Whether more can be done at once.</returns>
+    public bool Pump()
+    {
+        if (!_reading.IsCompleted || (_retryAt != 0 && Environment.TickCount64 < _retryAt)) return false;
+        if (!_reading.IsCompletedSuccessfully)
+        {
+            // The holder of a record is away. The subscriber waits at its place.
+            _broker.FaultOf(_reading.Exception?.InnerException);
+            (_reading, _retryAt) = (Task.CompletedTask, Environment.TickCount64 + RetryMs);
+            return false;
+        }
+        _retryAt = 0;
+        if (_subscriptions.Walking.Count > 0) return PumpRetained(_subscriptions.Walking[0]);
+        var cursors = _subscriptions.Cursors;
+        if (_hasLetGo && IsHeldUp) return false;
+        _hasLetGo = false;
+        foreach (var cursor in cursors)
+        {
+            if (Pump(cursor)) continue;
+
+            // The next turn begins with another database, so that a busy one does not hold back the others.
+            if (_due.Count == 0 && cursors.Count > 1 && cursors.Remove(cursor)) cursors.Add(cursor);
+            return !_output.HasRoom;
+        }
+        if (_sentBefore.Count > 0 && IsUpToDate) _sentBefore.Clear();
+        return false;
+    }
+
+    /// <summary>Keeps only places in the log, for a client that does not read.</summary>
+    public void LetGo()
+    {
+        if (_due.Count > 0 && _isPartlySent) return;
+        Reconsider();
+        _hasLetGo = true;
+        _subscriptions.Cursors.ForEach(static cursor => cursor.LetGo());
+    }
+
+    /// <summary>Called when the subscriptions have changed.</summary>
+    public void Reconsider()
+    {
+        _due.Clear();
+        _dueOf = null;
+    }
+
+    /// <summary>What a later connection needs to go on.</summary>
+    public SessionState State()
+    {
+        var places = _subscriptions.Cursors.ToDictionary(cursor => cursor.Database.Value, cursor => cursor.Place);
+        var walks = _subscriptions.Walking.ToDictionary(each => each, each => each.Walk == _beingRead.Walk && !_reading.IsCompleted
+            ? _beingRead.From : each.Walk!.Place);
+        var sent = _window.Sent.Where(each => each.Source is not null).ToList();
+        foreach (var (source, _) in Enumerable.Reverse(sent))
+        {
+            if (source!.Walker is { } walker) walks[walker] = source.Walk;
+            else if (places.ContainsKey(source.Name.Database)) places[source.Name.Database] = source.Place!;
+        }
+        return new SessionState
+        {
+            Subscriptions = [.. _subscriptions.All.Select(each => each.Options with { Since = SinceOf(each, places), Walk = walks.GetValueOrDefault(each) })],
+            Places = _subscriptions.Unopened.SetItems(places.Select(place => KeyValuePair.Create(place.Key, place.Value.ToString()))),
+            Sent = [.. sent.Where(each => each.Source!.Walker is null).Select(each => new StoredDelivery(each.Source!.Name, each.Id)), .. _sentBefore],
+            Released = [.. _window.Released],
+            LastId = _window.LastId,
+        };
+    }
+
+    private static ImmutableDictionary<string, string>? SinceOf(Subscription subscription, Dictionary<string, LogPlace> places) =>
+        subscription.Since?.Where(since => places.GetValueOrDefault(since.Key.Value)?.Position < since.Value.Position)
+            .ToImmutableDictionary(since => since.Key.Value, since => since.Value.Place.ToString()) is { IsEmpty: false } ahead ? ahead : null;
+
+    private static List<uint>? With(List<uint>? ids, Subscription subscription) => subscription.Options.Id == 0 ? ids : [.. ids ?? [], subscription.Options.Id];
+
+    private bool PumpRetained(Subscription subscription)
+    {
+        var walk = subscription.Walk!;
+        for (; walk.Peek() is { } record; walk.Pass())
+        {
+            var delivery = new Delivery(Math.Min(record.Qos, subscription.Options.Qos), Retain: true, With(null, subscription));
+            if (!_output.HasRoom || !_window.HasRoom(delivery.Qos)) return !_output.HasRoom;
+            Send(record, delivery, _isDurable ? new Source(default, null, subscription, walk.Place) : null, 0);
+        }
+        _beingRead = (walk, walk.Place);
+        Steps++;
+        return walk.Place is null ? _subscriptions.Walking.Remove(subscription) : HasRead(walk.ReadAsync());
+    }
+
+    private bool HasRead(Task reading)
+    {
+        if ((_reading = reading).IsCompletedSuccessfully) return true;
+        reading.ConfigureAwait(false).GetAwaiter().UnsafeOnCompleted(Wake);
+        return false;
+    }
+
+    /// <returns>False: it had to stop before the end.</returns>
+    private bool Pump(LogCursor cursor)
+    {
+        for (; cursor.Peek() is { } publication; cursor.Pass())
+        {
+            if (!_output.HasRoom) return false;
+            if (_dueOf != publication) Consider(publication);
+            if (_due.Count > 0 && publication.NeedsReading && !HasRead(publication.ReadAsync(_broker))) return false;
+            for (; _due.TryPeek(out var delivery); _due.Dequeue(), _isPartlySent = true)
+            {
+                if (!_window.HasRoom(delivery.Qos)) return false;
+                if (!publication.IsGone) SendLogged(publication, delivery);
+            }
+            _dueOf = null;
+        }
+        return true;
+    }
+
+    /// <summary>Subscriptions that overlap share one publish, with the highest of their QoS. Each shared one stands for itself.</summary>
+    private void Consider(Publication publication)
+    {
+        (_dueOf, _isPartlySent) = (publication, false);
+        _due.Clear();
+        Delivery? plain = null;
+        foreach (var subscription in _subscriptions.Match(publication.Topic))
+        {
+            var options = subscription.Options;
+            if (subscription.Since?.TryGetValue(publication.Table.Database, out var since) == true && publication.Transaction!.Position <= since.Position)
+                continue;
+            if (options.NoLocal && publication.Properties?.Topic == _client) continue;
+            var (qos, retain) = (Math.Min(publication.Qos, options.Qos), options.RetainAsPublished && publication.IsRetained);
+            if (subscription.Share is null)
+                plain = new(Math.Max(qos, plain?.Qos ?? 0), retain || plain?.Retain == true, With(plain?.SubscriptionIds, subscription));
+            else if (subscription.Share.Gets(publication)) _due.Enqueue(new Delivery(qos, retain, With(null, subscription), options.Filter));
+        }
+        if (plain is { } one) _due.Enqueue(one);
+    }
+
+    private void SendLogged(Publication publication, Delivery delivery)
+    {
+        if (!_isDurable)
+        {
+            Send(publication, delivery, null, 0);
+            return;
+        }
+        var stamp = publication.Transaction!.Stamp;
+        var source =
+            new Source(new(publication.Table.Database.Value, stamp.Origin.Value, stamp.Version, publication.Index, delivery.Group), publication.Before);
+        ushort? formerId = null;
+        for (var index = 0; index < _sentBefore.Count && formerId is null; index++)
+        {
+            if (_sentBefore[index].Name != source.Name) continue;
+            formerId = _sentBefore[index].Id;
+            _sentBefore.RemoveAt(index);
+        }
+        if (formerId == 0) _window.Add(source, 0);
+        else Send(publication, delivery, source, formerId ?? 0);
+    }
+
+    private void Send(Publication publication, in Delivery delivery, Source? source, ushort formerId)
+    {
+        var permission = _caller.On(publication.Table.Database, publication.Table.Name);
+        if (!permission.Granted.HasFlag(Grants.Read) || publication.PayloadFor(permission) is not { } payload) return;
+        var secondsLeft = publication.Properties?.MessageExpiryInterval ?? 0;
+        if (secondsLeft > 0)
+        {
+            var waited = Math.Floor(Math.Max(0, _broker.Clock.NowMs - publication.Version) / 1000);
+            if (waited >= secondsLeft && formerId == 0) return;
+            secondsLeft = (uint)Math.Max(1, secondsLeft - waited);
+        }
+        if (!_writer.TryWrite(publication, delivery, payload, permission.Attributes is null, secondsLeft, isRepeated: formerId != 0, out var idPlace))
+        {
+            _broker.Meter.Refused(MqttReason.PacketTooLarge);
+            return;
+        }
+        var id = _window.Add(source, delivery.Qos, formerId);
+        if (id != 0) BinaryPrimitives.WriteUInt16BigEndian(idPlace, id);
+        _output.AddPayload(payload);
+        MustBeStored |= _isDurable && delivery.Qos == 2;
+        publication.Counts.CountDelivered();
+        Steps++;
+    }
+
+    /// <summary>Where a publish of a durable session came from: a change with the place before it, or the retained records of a subscription.</summary>
+    private sealed record Source(DeliveryName Name, LogPlace? Place, Subscription? Walker = null, WalkPlace? Walk = null);
+}

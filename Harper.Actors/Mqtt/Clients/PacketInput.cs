@@ -1,0 +1,194 @@
+using System.Buffers;
+using System.IO.Pipelines;
+using System.Threading.RateLimiting;
+using Harper.Core.Mqtt;
+using MQTTnet.Formatter;
+using MQTTnet.Packets;
+
+namespace Harper.Actors.Mqtt.Clients;
+
+/// <summary>A packet of a client, or the end of its packets.</summary>
+/// <param name="Packet">Null: no more come.</param>
+/// <param name="Fault">Why no more come; null: the connection was closed.</param>
+internal readonly record struct Incoming(MqttPacket? Packet, int Weight = 0, bool NamesExpiry = false, MqttFault? Fault = null);
+
+/// <summary>Reads the packets of a connection for its actor. It stops reading while the actor has too many, or the client sends too fast.</summary>
+internal sealed class PacketInput(MqttBroker broker, PipeReader reader) : IDisposable
+{
+    private const int MostWaitingBytes = 512 << 10, PacketOverhead = 200, LargeBytes = MqttLimits.ConnectBytes;
+
+    private static readonly TimeSpan LargeDeadline = TimeSpan.FromMinutes(5);
+
+    private readonly Lock _gate = new();
+    private readonly CancellationTokenSource _ended = new();
+    private List<Incoming> _read = [];
+    private TaskCompletionSource? _room;
+    private long _waitingBytes, _secondEndsAt;
+    private int _inSecond;
+
+    /// <summary>The length of the packet that is not whole yet; 0: not known.</summary>
+    private int _awaited;
+
+    public MqttProtocolVersion Version { get; private set; }
+
+    /// <summary>When bytes came last, by <see cref="Environment.TickCount64"/>.</summary>
+    public long HeardAt { get; private set; }
+
+    /// <summary>Null: the connection ended before the packet.</summary>
+    /// <exception cref="MqttFault">The first packet is no good CONNECT.</exception>
+    public async Task<MqttConnectPacket?> ReadConnectAsync(CancellationToken cancellation)
+    {
+        while (true)
+        {
+            var result = await reader.ReadAsync(cancellation).ConfigureAwait(false);
+            var rest = result.Buffer;
+            HeardAt = Environment.TickCount64;
+            Incoming? first = null;
+            try
+            {
+                first = Next(ref rest, MqttLimits.ConnectBytes);
+            }
+            finally
+            {
+                reader.AdvanceTo(rest.Start, first is null ? rest.End : rest.Start);
+            }
+            if (first is not null || result.IsCompleted) return (MqttConnectPacket?)first?.Packet;
+        }
+    }
+
+    /// <summary>Reads until the connection ends, a packet is bad, or <see cref="End"/> is called.</summary>
+    public async Task RunAsync(Action wake)
+    {
+        MqttFault? fault = null;
+        try
+        {
+            for (var goesOn = true; goesOn;)
+            {
+                goesOn = _awaited > LargeBytes
+                    ? await ReadLargeAsync(wake).ConfigureAwait(false) : Parse(await reader.ReadAsync(_ended.Token).ConfigureAwait(false));
+                wake();
+                await RoomAsync(MostWaitingBytes).ConfigureAwait(false);
+                if (_inSecond >= broker.Limits.PacketsPerSecond && _secondEndsAt - Environment.TickCount64 is > 0 and var pause)
+                    await Task.Delay((int)pause, _ended.Token).ConfigureAwait(false);
+            }
+        }
+        catch (Exception failure) when (failure is MqttFault || PacketOutput.IsLostConnection(failure))
+        {
+            fault = failure as MqttFault;
+        }
+        finally
+        {
+            lock (_gate) _read.Add(new Incoming(null, Fault: fault));
+            wake();
+        }
+    }
+
+    /// <summary>Gives the packets that were read, in exchange for an empty list.</summary>
+    public List<Incoming> Take(List<Incoming> empty)
+    {
+        lock (_gate) (empty, _read) = (_read, empty);
+        return empty;
+    }
+
+    /// <summary>Says that the actor no longer holds packets of so much weight.</summary>
+    public void Done(long weight)
+    {
+        if (weight == 0) return;
+        TaskCompletionSource? room;
+        lock (_gate) (_waitingBytes, room, _room) = (_waitingBytes - weight, _room, null);
+        room?.SetResult();
+    }
+
+    public void End() => _ended.Cancel();
+
+    /// <summary>Reads on for a moment, because closing a socket with unread bytes resets it, and the client may then lose the reason of the end.</summary>
+    public async Task LingerAsync(TimeSpan most)
+    {
+        using var late = new CancellationTokenSource(most);
+        try
+        {
+            for (var result = default(ReadResult); !result.IsCompleted; reader.AdvanceTo(result.Buffer.End))
+                result = await reader.ReadAsync(late.Token).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (PacketOutput.IsLostConnection(failure))
+        {
+            // The connection is closed either way.
+        }
+    }
+
+    public void Dispose() => _ended.Dispose();
+
+    /// <summary>Large packets of all connections share a bounded memory, which each holds until it is stored.</summary>
+    private async Task<bool> ReadLargeAsync(Action wake)
+    {
+        using var late = CancellationTokenSource.CreateLinkedTokenSource(_ended.Token);
+        late.CancelAfter(LargeDeadline);
+        using RateLimitLease lease = await broker.LargePackets.AcquireAsync(_awaited >> 10, late.Token).ConfigureAwait(false);
+        var goesOn = Parse(await reader.ReadAtLeastAsync(_awaited, late.Token).ConfigureAwait(false));
+        wake();
+        await RoomAsync(LargeBytes).ConfigureAwait(false);
+        return goesOn;
+    }
+
+    private async ValueTask RoomAsync(long mostBytes)
+    {
+        while (true)
+        {
+            Task room;
+            lock (_gate)
+            {
+                if (_waitingBytes < mostBytes) return;
+                room = (_room = new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+            }
+            await room.WaitAsync(_ended.Token).ConfigureAwait(false);
+        }
+    }
+
+    /// <returns>Whether more may come.</returns>
+    private bool Parse(ReadResult result)
+    {
+        var (rest, isCut) = (result.Buffer, false);
+        HeardAt = Environment.TickCount64;
+        if (HeardAt >= _secondEndsAt) (_secondEndsAt, _inSecond) = (HeardAt + 1000, 0);
+        try
+        {
+            lock (_gate)
+            {
+                while (!isCut && Next(ref rest, broker.Limits.PacketBytes) is { } incoming)
+                {
+                    _read.Add(incoming);
+                    _waitingBytes += incoming.Weight;
+                    if (incoming.Packet is MqttPublishPacket or MqttSubscribePacket or MqttUnsubscribePacket or MqttPingReqPacket) _inSecond++;
+                    isCut = _waitingBytes >= MostWaitingBytes || _inSecond >= broker.Limits.PacketsPerSecond;
+                }
+            }
+            return isCut || !result.IsCompleted;
+        }
+        finally
+        {
+            reader.AdvanceTo(rest.Start, isCut || _awaited > LargeBytes ? rest.Start : rest.End);
+        }
+    }
+
+    private Incoming? Next(ref ReadOnlySequence<byte> rest, int mostBytes)
+    {
+        Span<byte> start = stackalloc byte[(int)Math.Min(rest.Length, 5)];
+        rest.Slice(0, start.Length).CopyTo(start);
+        _awaited = 0;
+        if (!PacketRules.TryMeasure(start, out var headerBytes, out var bodyBytes)) return null;
+        var (header, length) = (start[0], headerBytes + bodyBytes);
+        if (length > mostBytes)
+            throw new MqttFault(MqttReason.PacketTooLarge, $"A packet has {length} bytes, and this node takes {mostBytes} (mqtt.maxPacketSize)");
+        if (rest.Length < length)
+        {
+            _awaited = length;
+            return null;
+        }
+
+        var body = rest.Slice(headerBytes, bodyBytes).ToArray();
+        rest = rest.Slice(length);
+        if (Version == MqttProtocolVersion.Unknown) Version = PacketCodec.VersionOf(header, body);
+        var namesExpiry = PacketRules.Check(header, body, Version == MqttProtocolVersion.V500);
+        return new Incoming(PacketCodec.Decode(Version, header, body), length + PacketOverhead, namesExpiry);
+    }
+}

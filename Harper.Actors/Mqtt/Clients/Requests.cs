@@ -1,0 +1,125 @@
+using Harper.Actors.Mqtt.Stored;
+using Harper.Core.Mqtt;
+using MQTTnet.Packets;
+using MQTTnet.Protocol;
+
+namespace Harper.Actors.Mqtt.Clients;
+
+/// <summary>Carries out a client's publishes, releases, subscribes and unsubscribes, and answers them.</summary>
+internal sealed class Requests(
+    MqttBroker broker, StoredSession session, MqttConnectPacket connect, Publishes publishes, Subscriptions subscriptions, PacketOutput output)
+{
+    private const int ReasonChars = 250;
+
+    private readonly bool _takesReasons = connect.MaximumPacketSize is 0 or > 4 * ReasonChars + 2048;
+    private readonly bool _asksForReasons = connect.RequestProblemInformation;
+    private readonly HashSet<ushort> _received = [.. session.State.Received];
+    private readonly (string Client, uint Expiry) _session = (session.Client, session.ExpirySeconds);
+    private Dictionary<ushort, string>? _aliases;
+    private int _unanswered;
+
+    /// <summary>The output has an answer that may leave only when the session is stored.</summary>
+    public bool MustBeStored { get; set; }
+
+    /// <summary>The output has a SUBACK, which other nodes must honour too.</summary>
+    public bool HasSubscribed { get; set; }
+
+    /// <summary>What must end before the output may leave.</summary>
+    public List<Task> Awaited { get; } = [];
+
+    /// <summary>The ids of publishes of QoS 2 that are stored and not released.</summary>
+    public IEnumerable<ushort> Received => _received;
+
+    /// <summary>The text for a DISCONNECT.</summary>
+    public string? ReasonOf(MqttFault? fault) => fault is null || !_takesReasons ? null : fault.Message[..Math.Min(fault.Message.Length, ReasonChars)];
+
+    /// <summary>Checks a publish when it arrives, and gives it the topic of its alias.</summary>
+    /// <exception cref="MqttFault">The publish breaks the standard.</exception>
+    public void Admit(MqttPublishPacket packet)
+    {
+        if (output.IsFive && packet.QualityOfServiceLevel != 0 && ++_unanswered > MqttLimits.InFlight)
+            throw new MqttFault(MqttReason.ReceiveMaximumExceeded, $"At most {MqttLimits.InFlight} publishes may wait for their acknowledgement");
+        if (packet.TopicAlias > MqttLimits.Aliases) throw new MqttFault(MqttReason.AliasInvalid, $"A topic alias is at most {MqttLimits.Aliases}");
+        if (packet.TopicAlias != 0 && packet.Topic.Length > 0) (_aliases ??= [])[packet.TopicAlias] = packet.Topic;
+        else if (packet.TopicAlias != 0)
+            packet.Topic = _aliases?.GetValueOrDefault(packet.TopicAlias) ?? throw MqttFault.Protocol("The topic alias is not set");
+        if (!TopicFilter.IsTopic(packet.Topic)) throw new MqttFault(MqttReason.TopicInvalid, "A topic is not empty, and has no wildcards");
+    }
+
+    /// <summary>False: the publish must wait until the earlier ones are stored.</summary>
+    public bool TryPublish(MqttPublishPacket packet)
+    {
+        var isOnce = packet.QualityOfServiceLevel == MqttQualityOfServiceLevel.ExactlyOnce;
+        if (isOnce && _received.Contains(packet.PacketIdentifier)) publishes.Repeat(packet.PacketIdentifier);
+        else if (!publishes.TryAdd(packet)) return false;
+        if (isOnce) _received.Add(packet.PacketIdentifier);
+        return true;
+    }
+
+    /// <returns>Why the connection must end; null: it need not.</returns>
+    public MqttFault? Answer(PublishOutcome outcome, bool isSilent)
+    {
+        var (id, qos, fault, _) = outcome;
+        if (fault is not null)
+        {
+            broker.Refused(_session.Client, fault);
+            if (qos == 2) _received.Remove(id);
+
+            // Before MQTT 5 only the end of the connection can say no. A client sends again after it, which is also right while the node is busy.
+            if (fault.Reason == MqttReason.ServerBusy || (!output.IsFive && qos > 0)) return fault;
+        }
+        if (qos == 0 || isSilent) return null;
+        var (code, reason) = ((int)(fault?.Reason ?? 0), _asksForReasons ? ReasonOf(fault) : null);
+        if (qos == 1) output.Add(new MqttPubAckPacket { PacketIdentifier = id, ReasonCode = (MqttPubAckReasonCode)code, ReasonString = reason });
+        else output.Add(new MqttPubRecPacket { PacketIdentifier = id, ReasonCode = (MqttPubRecReasonCode)code, ReasonString = reason });
+        if (qos == 1 || fault is not null) _unanswered--;
+        else MustBeStored = true;
+        return null;
+    }
+
+    public void Release(ushort id)
+    {
+        var isKnown = _received.Remove(id);
+        output.Add(new MqttPubCompPacket { PacketIdentifier = id, ReasonCode = isKnown ? default : MqttPubCompReasonCode.PacketIdentifierNotFound });
+        if (isKnown) (_unanswered, MustBeStored) = (Math.Max(0, _unanswered - 1), true);
+    }
+
+    /// <exception cref="MqttFault">The packet breaks the standard.</exception>
+    public void Subscribe(MqttSubscribePacket packet)
+    {
+        var answer = new MqttSubAckPacket { PacketIdentifier = packet.PacketIdentifier, ReasonCodes = [] };
+        foreach (var filter in packet.TopicFilters)
+        {
+            if (filter.NoLocal && filter.Topic.StartsWith("$share/", StringComparison.Ordinal))
+                throw MqttFault.Protocol("A shared subscription has no No Local");
+            try
+            {
+                var options = new StoredSubscription(
+                    filter.Topic, (byte)filter.QualityOfServiceLevel, filter.NoLocal, filter.RetainAsPublished, packet.SubscriptionIdentifier);
+                if (subscriptions.Subscribe(options, (int)filter.RetainHandling).Share is { IsTaken: false } seat) Awaited.Add(seat.TakeAsync(_session.Expiry));
+                answer.ReasonCodes.Add((MqttSubscribeReasonCode)options.Qos);
+                MustBeStored = HasSubscribed = true;
+            }
+            catch (MqttFault fault)
+            {
+                broker.Refused(_session.Client, fault);
+                answer.ReasonCodes.Add((MqttSubscribeReasonCode)fault.Reason);
+                if (_asksForReasons) answer.ReasonString ??= ReasonOf(fault);
+            }
+        }
+        output.Add(answer);
+    }
+
+    public void Unsubscribe(MqttUnsubscribePacket packet)
+    {
+        var answer = new MqttUnsubAckPacket { PacketIdentifier = packet.PacketIdentifier, ReasonCodes = [] };
+        foreach (var filter in packet.TopicFilters)
+        {
+            var ended = subscriptions.Unsubscribe(filter);
+            if (ended?.Share is ShareSeat seat) Awaited.Add(seat.LeaveAsync(expirySeconds: 0));
+            answer.ReasonCodes.Add(ended is null ? MqttUnsubscribeReasonCode.NoSubscriptionExisted : MqttUnsubscribeReasonCode.Success);
+            MustBeStored |= ended is not null;
+        }
+        output.Add(answer);
+    }
+}

@@ -1,0 +1,184 @@
+using System.Collections.Immutable;
+using Harper.Actors.Mqtt.Stored;
+using Harper.Actors.Mqtt.Topics;
+using Harper.Actors.Operations;
+using Harper.Core.Identity;
+using Harper.Core.Messages;
+using Harper.Core.Mqtt;
+using Harper.Core.Permissions;
+
+namespace Harper.Actors.Mqtt.Clients;
+
+/// <summary>One filter of a session.</summary>
+internal sealed class Subscription(TopicFilter filter, StoredSubscription options)
+{
+    public TopicFilter Filter => filter;
+
+    public StoredSubscription Options { get; set; } = options;
+
+    /// <summary>Where it began in the logs that the session was reading already. What lies before is not for it.</summary>
+    public ImmutableDictionary<DatabaseName, (LogPlace Place, double Position)>? Since { get; set; }
+
+    /// <summary>Null: it is not shared.</summary>
+    public ShareSeat? Share { get; set; }
+
+    /// <summary>Null: it has asked for no retained records.</summary>
+    public RetainedWalk? Walk { get; set; }
+}
+
+/// <summary>The subscriptions of a session, with a cursor in each database that has topics for them.</summary>
+internal sealed class Subscriptions(MqttBroker broker, Caller caller, string client, Action wake) : IDisposable
+{
+    private readonly Dictionary<string, Subscription> _byFilter = [];
+    private readonly FilterTree<Subscription> _tree = new();
+    private readonly List<Subscription> _found = [];
+    private TopicSpace _space = broker.Space;
+
+    public IReadOnlyCollection<Subscription> All => _byFilter.Values;
+
+    public List<LogCursor> Cursors { get; } = [];
+
+    public List<ShareSeat> Seats { get; } = [];
+
+    /// <summary>The subscriptions that have retained records to send, the oldest first.</summary>
+    public List<Subscription> Walking { get; } = [];
+
+    /// <summary>The places of a resumed session in databases that this node does not serve now. They are kept for later, or for another node.</summary>
+    public ImmutableDictionary<string, string> Unopened { get; private set; } = ImmutableDictionary<string, string>.Empty;
+
+    /// <summary>The subscriptions that match a topic, valid until the next call.</summary>
+    public List<Subscription> Match(string topic)
+    {
+        _found.Clear();
+        _tree.Match(topic, _found);
+        return _found;
+    }
+
+    public void Resume(SessionState state)
+    {
+        Unopened = state.Places;
+        foreach (var stored in state.Subscriptions)
+        {
+            var subscription = Add(TopicFilter.Parse(stored.Filter), stored);
+            if (stored.Walk is { } place) BeginWalk(subscription, place);
+            subscription.Since = null;
+            foreach (var cursor in Cursors)
+            {
+                if (stored.Since?.GetValueOrDefault(cursor.Database.Value) is { } text && LogPlace.Parse(text) is { } since)
+                    subscription.Since = (subscription.Since ?? []).SetItem(cursor.Database, (since, cursor.PositionOf(since)));
+            }
+        }
+    }
+
+    /// <param name="retainHandling">As in MQTT 5. 0: retained records are sent; 1: only to a new subscription; 2: never.</param>
+    /// <exception cref="MqttFault">The subscription is refused.</exception>
+    public Subscription Subscribe(StoredSubscription options, int retainHandling)
+    {
+        var filter = TopicFilter.Parse(options.Filter);
+        Check(filter);
+        var isNew = !_byFilter.TryGetValue(filter.Text, out var subscription);
+        if (isNew && _byFilter.Count >= broker.Limits.Subscriptions)
+            throw new MqttFault(MqttReason.QuotaExceeded, $"A session has at most {broker.Limits.Subscriptions} subscriptions (mqtt.maxSubscriptions)");
+        if (isNew && broker.Meter.Levels + filter.Weight > broker.Limits.Levels)
+            throw new MqttFault(MqttReason.QuotaExceeded, "The node has no memory for more subscriptions: use wildcards, or give it more memory");
+        (subscription ??= Add(filter, options)).Options = options;
+        if (!filter.IsShared && (retainHandling == 0 || (retainHandling == 1 && isNew))) BeginWalk(subscription, RetainedWalk.Beginning);
+        return subscription;
+    }
+
+    /// <summary>Null: there was none.</summary>
+    public Subscription? Unsubscribe(string filter)
+    {
+        if (!_byFilter.Remove(filter, out var subscription)) return null;
+        _tree.Remove(subscription.Filter, subscription);
+        Walking.Remove(subscription);
+        if (subscription.Share is { } seat) Seats.Remove(seat);
+        broker.Meter.AddSubscription(subscription.Filter, -1);
+        foreach (var cursor in Cursors) cursor.Unfollow(subscription.Filter);
+        foreach (var cursor in Cursors.Where(cursor => cursor.IsUnused)) cursor.Dispose();
+        Cursors.RemoveAll(cursor => cursor.IsUnused);
+        if (_byFilter.Count == 0) Unopened = Unopened.Clear();
+        return subscription;
+    }
+
+    /// <summary>Follows the tables that were exported since the last call.</summary>
+    public void Refresh()
+    {
+        if (_space == broker.Space) return;
+        _space = broker.Space;
+        foreach (var subscription in _byFilter.Values) Follow(subscription);
+    }
+
+    /// <summary>Takes the seats of a resumed session, and those that other nodes gave up while they could not reach this one.</summary>
+    /// <returns>Whether there are shared subscriptions.</returns>
+    public bool KeepSeats(uint expirySeconds)
+    {
+        foreach (var seat in Seats)
+        {
+            if (!seat.IsTaken) _ = seat.TakeAsync(expirySeconds);
+        }
+        return Seats.Count > 0;
+    }
+
+    public void Dispose()
+    {
+        foreach (var subscription in All) broker.Meter.AddSubscription(subscription.Filter, -1);
+        Cursors.ForEach(cursor => cursor.Dispose());
+    }
+
+    private void Check(TopicFilter filter)
+    {
+        var tables = broker.Space.TablesOf(filter).ToList();
+        if (tables.Count == 0)
+            throw new MqttFault(MqttReason.FilterInvalid, "No exported table has such topics: begin the filter with the path of one and a slash");
+        if (!tables.Exists(MayRead)) throw new MqttFault(MqttReason.NotAuthorized, "The role may not read the table of these topics");
+        try
+        {
+            if (filter.IsExact) broker.Space.Resolve(filter.Pattern);
+        }
+        catch (MqttFault noKey)
+        {
+            throw new MqttFault(MqttReason.Unspecified, noKey.Message);
+        }
+    }
+
+    private bool MayRead(TopicTable table) => caller.On(table.Database, table.Name).Granted.HasFlag(Grants.Read);
+
+    private Subscription Add(TopicFilter filter, StoredSubscription options)
+    {
+        var subscription = _byFilter[filter.Text] = new Subscription(filter, options);
+        _tree.Add(filter, subscription);
+        broker.Meter.AddSubscription(filter, 1);
+        Follow(subscription);
+        if (filter.IsShared) Seats.Add(subscription.Share = broker.Shares.Open(filter.Text, client));
+        return subscription;
+    }
+
+    private void BeginWalk(Subscription subscription, WalkPlace place)
+    {
+        subscription.Walk = new RetainedWalk(broker, caller, subscription.Filter, place);
+        if (!Walking.Contains(subscription)) Walking.Add(subscription);
+    }
+
+    private void Follow(Subscription subscription)
+    {
+        foreach (var name in broker.Space.TablesOf(subscription.Filter).Where(MayRead).Select(table => table.Database).Distinct())
+        {
+            var known = Cursors.Find(each => each.Database == name);
+            if (known?.Follows(subscription.Filter) == true || (known ?? Open(name)) is not { } cursor) continue;
+            cursor.Follow(subscription.Filter);
+
+            // The end is read after the feed knows the filter, so that nothing falls between the two.
+            if (known?.End is { } end) subscription.Since = (subscription.Since ?? []).SetItem(name, (end, end.Position));
+        }
+    }
+
+    private LogCursor? Open(DatabaseName name)
+    {
+        if (broker.Feed(name) is not { } feed) return null;
+        var resumed = Unopened.TryGetValue(name.Value, out var text) ? LogPlace.Parse(text) : null;
+        Unopened = Unopened.Remove(name.Value);
+        Cursors.Add(new LogCursor(broker, feed, resumed, topic => Match(topic).Count > 0, wake));
+        return Cursors[^1];
+    }
+}

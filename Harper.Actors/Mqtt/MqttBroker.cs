@@ -1,0 +1,220 @@
+using System.Collections.Concurrent;
+using System.IO.Pipelines;
+using System.Net;
+using System.Threading.RateLimiting;
+using Akka.Actor;
+using Harper.Actors.Data;
+using Harper.Actors.Databases;
+using Harper.Actors.Mqtt.Clients;
+using Harper.Actors.Mqtt.Stored;
+using Harper.Actors.Mqtt.Topics;
+using Harper.Actors.Node;
+using Harper.Actors.Operations;
+using Harper.Actors.Peers;
+using Harper.Actors.Resources;
+using Harper.Core.Identity;
+using Harper.Core.Mqtt;
+using Harper.Core.Operations;
+using Harper.Core.Time;
+using Microsoft.Extensions.Logging;
+
+namespace Harper.Actors.Mqtt;
+
+/// <summary>What the clients of MQTT on one node share: who has which client id, the feeds of the databases, and the topics. Safe for any thread.</summary>
+internal sealed partial class MqttBroker : IAsyncDisposable
+{
+    private static readonly TimeSpan StopDeadline = TimeSpan.FromSeconds(5);
+
+    private readonly MqttParts _parts;
+    private readonly Lock _gate = new();
+    private readonly ConcurrentDictionary<string, Presence> _present = new(StringComparer.Ordinal);
+    private readonly Dictionary<IDatabaseHandle, TopicFeed> _feeds = [];
+    private readonly CancellationTokenSource _stopping = new();
+    private readonly RefusalLog _told = new(TimeProvider.System);
+    private readonly Lazy<Task<IActorRef>> _actor;
+    private volatile Tuple<object, TopicSpace>? _space;
+    private TopicSpace? _lookedAt;
+    private (IDatabaseHandle? Database, Task Following) _watch = (null, Task.CompletedTask);
+
+    public MqttBroker(MqttParts parts)
+    {
+        (_parts, Tables, Shares) = (parts, new MqttTables(parts), new ShareGroups(this));
+        _actor = new(() => parts.Adopt(MqttActor.Props(this), NodePaths.Mqtt));
+        LargePackets = new(new ConcurrencyLimiterOptions { PermitLimit = Math.Max(parts.Limits.PacketBytes, 24 << 20) >> 10, QueueLimit = int.MaxValue });
+    }
+
+    public NodeName Self => _parts.Self;
+
+    public IClock Clock => _parts.Clock;
+
+    public long UptimeMs => Environment.TickCount64 - _parts.StartedAt;
+
+    public MqttLimits Limits => _parts.Limits;
+
+    public IDatabaseDirectory Databases => _parts.Databases;
+
+    public DataAccess Data => _parts.Data;
+
+    public MqttMeter Meter { get; } = new();
+
+    public MqttTables Tables { get; }
+
+    public ShareGroups Shares { get; }
+
+    /// <summary>The kilobytes that large packets may take while they are read and stored.</summary>
+    public ConcurrencyLimiter LargePackets { get; }
+
+    /// <summary>The topics as the tables are exported now.</summary>
+    public TopicSpace Space
+    {
+        get
+        {
+            var all = _parts.Resources.All;
+            if (_space is { } known && known.Item1 == all) return known.Item2;
+            var tables = all.Values.OfType<TableResource>().Select(table => new TopicTable(table.Path, table.Database, table.Table));
+            return (_space = new(all, new TopicSpace(tables, all.Keys))).Item2;
+        }
+    }
+
+    public static MqttFault OfAnotherUser() => new(MqttReason.NotAuthorized, "The client id belongs to a session of another user: choose another one");
+
+    /// <summary>Serves one connection until it ends.</summary>
+    public Task ServeAsync(IDuplexPipe connection, MqttIdentify identify) => ClientConnection.ServeAsync(this, connection, identify);
+
+    /// <summary>Goes on with what the last run of this node has left open.</summary>
+    public void Recover() => _ = LoggedAsync(Task.Run(() => TableWatch.RecoverAsync(this, _stopping.Token)));
+
+    public Task StartAsync() => _actor.Value;
+
+    public void Adopt(Conversation conversation) => _actor.Value.Result.Tell(conversation, ActorRefs.NoSender);
+
+    /// <returns>Who had the client id here before; null: nobody.</returns>
+    /// <exception cref="MqttFault">Another user has it, or the node stops.</exception>
+    public Presence? Claim(Presence presence)
+    {
+        lock (_gate)
+        {
+            if (_stopping.IsCancellationRequested) throw new MqttFault(MqttReason.ServerBusy, "The node stops");
+            if (_present.TryGetValue(presence.Client, out var before) && before.User != presence.User) throw OfAnotherUser();
+            _present[presence.Client] = presence;
+            return before;
+        }
+    }
+
+    /// <summary>Null: nobody has the client id on this node.</summary>
+    public string? UserOf(string client) => _present.GetValueOrDefault(client)?.User;
+
+    public bool TryClaim(Presence presence)
+    {
+        lock (_gate) return !_stopping.IsCancellationRequested && _present.TryAdd(presence.Client, presence);
+    }
+
+    public void Release(Presence presence)
+    {
+        lock (_gate) _present.TryRemove(KeyValuePair.Create(presence.Client, presence));
+        presence.Left.TrySetResult();
+        presence.Gone.TrySetResult();
+    }
+
+    /// <summary>Ends the connection here whose client id a newer one on another node has taken.</summary>
+    public void Notice(StoredSession row)
+    {
+        if (_present.TryGetValue(row.Client, out var presence) && presence.Session is { } own
+            && row.Node != own.Node && row.User == own.User && !row.IsHandedOver && row.Replaces(own))
+            presence.HandOver(row);
+    }
+
+    public bool IsConnected(string node) => Tables.Peers.Any(peer => peer.Name.Value == node && peer.AwaySinceMs is null);
+
+    public Caller? CallerOf(StoredSession session) => _parts.CallerOf(session);
+
+    /// <summary>Makes the tables of sessions if there are none, and follows what other nodes write to them.</summary>
+    public async ValueTask WatchTablesAsync() => Watch(await Tables.EnsureAsync().ConfigureAwait(false));
+
+    /// <summary>The feed of a database, until it is released; null: there is no such database.</summary>
+    public TopicFeed? Feed(DatabaseName name)
+    {
+        if (Databases.Find(name) is not { } database) return null;
+        lock (_gate)
+        {
+            if (!_feeds.TryGetValue(database, out var feed) || feed.Fault is not null) _feeds[database] = feed = new TopicFeed(this, database);
+            feed.Users++;
+            return feed;
+        }
+    }
+
+    public void Release(TopicFeed feed)
+    {
+        lock (_gate)
+        {
+            if (--feed.Users > 0) return;
+            if (_feeds.GetValueOrDefault(feed.Database) == feed) _feeds.Remove(feed.Database);
+        }
+        feed.End();
+    }
+
+    /// <summary>Gives a turn to the connections that have something due, or whose rights or topics have changed.</summary>
+    public void Look()
+    {
+        if (_present.IsEmpty) return;
+        var (now, hasOtherTopics) = (Environment.TickCount64, _lookedAt != (_lookedAt = Space));
+        foreach (var (_, presence) in _present)
+        {
+            if (hasOtherTopics || presence.DueAt <= now || presence.HasRights?.Invoke() == false) presence.Wake?.Invoke();
+        }
+        if (_watch.Database is not null && Tables.Database is { } database) Watch(database);
+        Shares.Look();
+    }
+
+    public void WakeAll()
+    {
+        foreach (var (_, presence) in _present) presence.Wake?.Invoke();
+    }
+
+    /// <summary>What a client is told of a failure. One that is not foreseen goes to the log.</summary>
+    public MqttFault FaultOf(Exception? failure)
+    {
+        if (failure is MqttFault or OperationError) return failure as MqttFault ?? MqttFault.Of((OperationError)failure);
+        if (failure is not (null or OperationCanceledException)) Failed(failure);
+        return new MqttFault(MqttReason.ServerBusy, "The node could not do this: see its log");
+    }
+
+    public void Failed(Exception failure) => LogFailed(_parts.Log, failure);
+
+    /// <summary>Counts a refused packet. The log names a few, since many clients cannot be told.</summary>
+    public void Refused(string client, MqttFault fault)
+    {
+        Meter.Refused(fault.Reason);
+        if (_told.Count(IPAddress.Any) is { } unsaid) LogRefused(_parts.Log, client, fault.Message, RefusalLog.More(unsaid));
+    }
+
+    /// <summary>Ends all connections, stores their sessions and publishes their wills.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        lock (_gate) _ = _stopping.CancelAsync();
+        var present = _present.Values;
+        foreach (var presence in present) presence.End(new Ending(new MqttFault(MqttReason.ShuttingDown, "The node stops")));
+        await Task.WhenAll(present.Select(presence => presence.Gone.Task)).WaitAsync(StopDeadline).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "MQTT client '{Client}': {Reason}{More}")]
+    private static partial void LogRefused(ILogger log, string client, string reason, string more);
+
+    [LoggerMessage(Level = LogLevel.Error, Message = "Serving MQTT failed")]
+    private static partial void LogFailed(ILogger log, Exception failure);
+
+    private void Watch(IDatabaseHandle database)
+    {
+        lock (_gate)
+        {
+            if (_watch.Database != database || _watch.Following.IsCompleted)
+                _watch = (database, LoggedAsync(TableWatch.FollowAsync(this, database, _stopping.Token)));
+        }
+    }
+
+    private async Task LoggedAsync(Task work)
+    {
+        await work.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!_stopping.IsCancellationRequested) FaultOf(work.Exception?.InnerException);
+    }
+}

@@ -1,0 +1,125 @@
+using System.Diagnostics;
+using Harper.Actors.Mqtt.Clients;
+using Harper.Actors.Mqtt.Topics;
+using Harper.Core.Identity;
+using Harper.Core.Messages;
+using Harper.Core.Mqtt;
+using Harper.Core.Operations;
+
+namespace Harper.Actors.Mqtt.Stored;
+
+/// <summary>Gives a client id to a new connection: it ends the one that has it, here or on another node, and takes over its session.</summary>
+internal static class SessionOpening
+{
+    /// <summary>How long after its start a node expects the peers that are not connected yet.</summary>
+    private const long StartMs = 10_000;
+
+    private static readonly TimeSpan LastPackets = TimeSpan.FromMilliseconds(50), HandOver = TimeSpan.FromSeconds(2), Pause = TimeSpan.FromMilliseconds(5);
+
+    /// <param name="session">What the CONNECT asks for.</param>
+    /// <param name="isAssigned">This node made the client id, so nobody else has it.</param>
+    /// <exception cref="MqttFault">The client id is another user's.</exception>
+    public static async Task<(SessionKeeper Keeper, bool IsResumed)> OpenAsync(MqttBroker broker, StoredSession session, bool isAssigned)
+    {
+        if (!isAssigned) await SettleAsync(broker, session).ConfigureAwait(false);
+        var presence = new Presence(session.Client, session.User);
+        var before = broker.Claim(presence);
+        var keeper = new SessionKeeper(broker, presence);
+        try
+        {
+            if (before is not null)
+            {
+                await before.Left.Task.WaitAsync(LastPackets).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                before.HandOver(session);
+                await before.Gone.Task.ConfigureAwait(false);
+            }
+            return (keeper, await TakeAsync(broker, keeper, session, isAssigned).ConfigureAwait(false));
+        }
+        catch
+        {
+            broker.Release(presence);
+            throw;
+        }
+    }
+
+    /// <summary>Waits briefly for what may be on its way: a session that this node has yet to get, or the end of another user's connection.</summary>
+    private static async Task SettleAsync(MqttBroker broker, StoredSession session)
+    {
+        var started = Stopwatch.GetTimestamp();
+        while (true)
+        {
+            var (current, waited) = (Current(), Stopwatch.GetElapsedTime(started));
+            var isStarting = broker.UptimeMs < StartMs;
+            var mayCome = !session.BeganClean && (current is null || isStarting) && waited < HandOver
+                && broker.Tables.Peers.Any(peer => !peer.InStep && (peer.AwaySinceMs is null || isStarting));
+            var isTaken = (current?.User ?? broker.UserOf(session.Client) ?? session.User) != session.User;
+            if (isTaken && waited > 4 * LastPackets) throw MqttBroker.OfAnotherUser();
+            if (!isTaken && !mayCome) return;
+            await Task.Delay(4 * Pause).ConfigureAwait(false);
+        }
+
+        StoredSession? Current() => StoredSession.Current(broker.Tables.Read<StoredSession>(MqttTables.Sessions, session.Client), broker.Clock.NowMs);
+    }
+
+    private static async Task<bool> TakeAsync(MqttBroker broker, SessionKeeper keeper, StoredSession session, bool isAssigned)
+    {
+        var (rows, last) = isAssigned ? ([], null) : Read(broker, session);
+        session = session with { Generation = rows.Aggregate(session.Generation, (newest, row) => Math.Max(newest, row.Generation + 1)) };
+        keeper.Presence.Session = session;
+        var isNeeded = session.ExpirySeconds > 0 || session.Will is not null || rows.Count > 0;
+        if (!isNeeded && (isAssigned || broker.Tables.Peers.Count == 0)) return false;
+        try
+        {
+            await broker.WatchTablesAsync().ConfigureAwait(false);
+            if (last is { IsConnected: true } && last.Node != session.Node && broker.IsConnected(last.Node))
+            {
+                await keeper.StoreAsync(session with { State = session.BeganClean ? new() : last.State }, awaitsPeers: false).ConfigureAwait(false);
+                last = await HandedOverAsync(broker, last).ConfigureAwait(false);
+            }
+            var isResumed = !session.BeganClean && last is { ExpirySeconds: > 0 } && IsWhole(broker, last);
+            if (isResumed) session = session with { State = last!.Interrupted().State };
+            else if (last is not null) await broker.Shares.EndAsync(last).ConfigureAwait(false);
+            await keeper.StoreAsync(session, awaitsPeers: false, replaced: rows.Where(row => row.Node != session.Node)).ConfigureAwait(false);
+
+            // A connection on another node may have come at the same moment.
+            foreach (var row in broker.Tables.Read<StoredSession>(MqttTables.Sessions, session.Client)) broker.Notice(row);
+            return isResumed;
+        }
+        catch (OperationError) when (!isNeeded)
+        {
+            // The row only tells other nodes of the client id, and a full disk must not keep subscribers out.
+            return false;
+        }
+    }
+
+    private static (List<StoredSession> Rows, StoredSession? Current) Read(MqttBroker broker, StoredSession session)
+    {
+        var rows = broker.Tables.Read<StoredSession>(MqttTables.Sessions, session.Client);
+        var current = StoredSession.Current(rows, broker.Clock.NowMs);
+        return current is null || current.User == session.User ? (rows, current) : throw MqttBroker.OfAnotherUser();
+    }
+
+    /// <summary>The session as the other node leaves it when it hears of the new connection; as it was stored last if that node is too slow.</summary>
+    private static async Task<StoredSession?> HandedOverAsync(MqttBroker broker, StoredSession last)
+    {
+        var until = Environment.TickCount64 + HandOver.TotalMilliseconds;
+        for (; last is { IsConnected: true, ExpirySeconds: > 0 } && Environment.TickCount64 < until; await Task.Delay(Pause).ConfigureAwait(false))
+        {
+            if (broker.Tables.Read<StoredSession>(MqttTables.Sessions, last.Client).Find(row => row.Node == last.Node) is not { } now) return null;
+            last = now;
+        }
+        return last;
+    }
+
+    private static bool IsWhole(MqttBroker broker, StoredSession session)
+    {
+        foreach (var (name, text) in session.State.Places)
+        {
+            if (broker.Databases.Find(new DatabaseName(name)) is not { } database || LogPlace.Parse(text)?.IsWithin(database.Engine.Positions) == true)
+                continue;
+            broker.Refused(session.Client, TopicFeed.LogIsShort());
+            return false;
+        }
+        return true;
+    }
+}

@@ -1,0 +1,178 @@
+using System.Collections.Immutable;
+using Harper.Actors.Mqtt.Topics;
+using Harper.Core.Mqtt;
+using Harper.Core.Time;
+
+namespace Harper.Actors.Mqtt.Stored;
+
+/// <summary>The members of the shared subscriptions that have a member on this node, as all nodes have written them. Safe for any thread.</summary>
+internal sealed class ShareGroups(MqttBroker broker)
+{
+    /// <summary>How long the row of a member stays after it has left: subscribers that are behind still need it.</summary>
+    public const double HistoryMs = 3 * 86_400_000d;
+
+    /// <summary>How long a node may be away before its members get no more messages.</summary>
+    private const double AwayMs = 5000, UnknownMs = 600_000;
+
+    private readonly Dictionary<string, ShareGroup> _groups = [];
+
+    /// <summary>The time from which a change of members counts: by then every node knows it, so that all choose alike.</summary>
+    public double Soon => broker.Clock.NowMs + (broker.Tables.Peers.Count == 0 ? 20 : 250);
+
+    public ShareSeat Open(string filter, string client)
+    {
+        lock (_groups)
+        {
+            if (!_groups.TryGetValue(filter, out var group)) _groups[filter] = group = new ShareGroup(filter, broker.Clock);
+            if (group.Seats++ == 0) group.Note(broker.Tables.Read<ShareMember>(MqttTables.Shares, filter));
+            return new ShareSeat(broker, group, client);
+        }
+    }
+
+    public void Close(ShareGroup group)
+    {
+        lock (_groups)
+        {
+            if (--group.Seats == 0) _groups.Remove(group.Filter);
+        }
+    }
+
+    public void Note(ShareMember member)
+    {
+        lock (_groups) _groups.GetValueOrDefault(member.Group)?.Note([member]);
+    }
+
+    /// <summary>Reads the groups anew, for rows that came before their table was watched.</summary>
+    public void Reload()
+    {
+        lock (_groups)
+        {
+            foreach (var group in _groups.Values) group.Note(broker.Tables.Read<ShareMember>(MqttTables.Shares, group.Filter));
+        }
+    }
+
+    public Task WriteAsync(IReadOnlyList<ShareMember> members, bool awaitsPeers = false)
+    {
+        foreach (var member in members) Note(member);
+        return broker.Tables.WriteAsync(
+            [.. members.Select(member => MqttTables.Put(MqttTables.Shares, MqttTables.KeyOf(member), member, member.Left + HistoryMs))], awaitsPeers);
+    }
+
+    /// <summary>Ends the shared subscriptions of a session that is not resumed.</summary>
+    public Task EndAsync(StoredSession session) => WriteAsync(
+    [
+        .. session.State.Subscriptions.Where(subscription => TopicFilter.Parse(subscription.Filter).IsShared)
+            .SelectMany(subscription => broker.Tables.Read<ShareMember>(MqttTables.Shares, subscription.Filter))
+            .Where(member => member.Client == session.Client && !(member.Left <= broker.Clock.NowMs)).Select(member => member.Ended(broker.Clock.NowMs)),
+    ]);
+
+    /// <summary>Gives the share of the members on lost nodes to the others.</summary>
+    public void Look()
+    {
+        List<ShareMember> lost;
+        lock (_groups)
+        {
+            if (_groups.Count == 0) return;
+            var (now, peers) = (broker.Clock.NowMs, broker.Tables.Peers);
+            var awaySince = peers.ToDictionary(peer => peer.Name.Value, peer => peer.AwaySinceMs);
+            awaySince[broker.Self.Value] = null;
+
+            // A member that joined while its node was away reaches this one through a relay. A node that is not listed was removed.
+            lost =
+            [
+                .. from member in _groups.Values.SelectMany(each => each.Present)
+                   let away = awaySince.GetValueOrDefault(member.Node, now - UnknownMs)
+                   where member.Until is null && away < now - AwayMs && member.Since < away + AwayMs / 5
+                   select member,
+            ];
+        }
+        _ = WriteAsync(lost.ConvertAll(member => member.Disconnected(Soon)));
+    }
+}
+
+/// <summary>The members of one shared subscription, past ones included.</summary>
+internal sealed class ShareGroup(string filter, IClock clock)
+{
+    private const double RecentMs = 60_000;
+
+    private ImmutableDictionary<(string, double), ShareMember> _all = ImmutableDictionary<(string, double), ShareMember>.Empty;
+
+    /// <summary>The members that count for the messages from a version on. Most messages are that new, and need no look at the past.</summary>
+    private volatile Tuple<double, ShareMember[]> _recent = new(0, []);
+
+    public string Filter => filter;
+
+    /// <summary>How many subscriptions of this node use it. Its owner guards this, and <see cref="Note"/>.</summary>
+    public int Seats { get; set; }
+
+    public IReadOnlyList<ShareMember> Present => _recent.Item2;
+
+    public ShareMember Now(ShareMember member) => _all.GetValueOrDefault((member.Client, member.Since), member);
+
+    /// <summary>The ends of a member only move to earlier times, so the order in which its rows are noted does not matter.</summary>
+    public void Note(IEnumerable<ShareMember> members)
+    {
+        foreach (var member in members)
+        {
+            var known = Now(member);
+            _all = _all.SetItem((member.Client, member.Since), member with { Until = Min(known.Until, member.Until), Left = Min(known.Left, member.Left) });
+        }
+        var from = clock.NowMs - RecentMs;
+        _all = _all.RemoveRange(_all.Where(each => each.Value.Left < from - ShareGroups.HistoryMs).Select(each => each.Key));
+        _recent = new(from, [.. _all.Values.Where(member => !(member.Left <= from))]);
+
+        static double? Min(double? one, double? other) => one is null || other < one ? other : one;
+    }
+
+    public string? Choose(Publication publication)
+    {
+        var (from, recent) = _recent;
+        return ShareMember.Choose(publication.Version >= from ? recent : _all.Values, publication.Transaction!.Stamp, publication.Index);
+    }
+}
+
+/// <summary>The place of one connection in a shared subscription.</summary>
+internal sealed class ShareSeat(MqttBroker broker, ShareGroup group, string client)
+{
+    private ShareMember? _member;
+    private Task _writing = Task.CompletedTask;
+
+    public bool IsTaken => _member is not null && group.Now(_member).Until is null;
+
+    public bool Gets(Publication publication) => group.Choose(publication) == client;
+
+    /// <summary>Completes when messages come to this member.</summary>
+    public async Task TakeAsync(uint expirySeconds)
+    {
+        var member = _member = new ShareMember(group.Filter, client, broker.Self.Value, broker.Shares.Soon) { ExpirySeconds = expirySeconds };
+        ShareMember[] rows =
+            [.. group.Present.Where(each => each.Client == client && !(each.Left <= member.Since)).Select(each => each.Ended(member.Since)), member];
+        await (_writing = WriteAsync()).ConfigureAwait(false);
+        await Task.Delay((int)Math.Clamp(member.Since - broker.Clock.NowMs + 1, 0, 1000)).ConfigureAwait(false);
+
+        async Task WriteAsync()
+        {
+            await broker.WatchTablesAsync().ConfigureAwait(false);
+            await broker.Shares.WriteAsync(rows, awaitsPeers: true).ConfigureAwait(false);
+        }
+    }
+
+    /// <param name="expirySeconds">How long the subscription outlives the connection.</param>
+    public async Task LeaveAsync(uint expirySeconds)
+    {
+        try
+        {
+            await _writing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (_member is null) return;
+
+            // A durable member gets its share later, so it can stay until all nodes know.
+            var member = group.Now(_member) with { ExpirySeconds = expirySeconds };
+            await broker.Shares.WriteAsync([expirySeconds == 0
+                ? member.Ended(broker.Clock.NowMs) : member.Disconnected(broker.Shares.Soon)]).ConfigureAwait(false);
+        }
+        finally
+        {
+            broker.Shares.Close(group);
+        }
+    }
+}

@@ -1,0 +1,119 @@
+using Harper.Core.Identity;
+using Harper.Core.Messages;
+using Harper.Core.Mqtt;
+
+namespace Harper.Actors.Mqtt.Topics;
+
+/// <summary>One subscriber's way through the log of a database: fed while it keeps up, and reading by itself, at its own pace, while it is behind.</summary>
+internal sealed class LogCursor : IDisposable
+{
+    private const int StretchBytes = 64 << 10;
+
+    private readonly MqttBroker _broker;
+    private readonly TopicFeed _feed;
+    private readonly FeedListener _listener;
+    private readonly Func<string, bool> _wants;
+    private readonly Dictionary<string, FeedInterest> _interests = [];
+    private readonly Queue<Publication> _held = new();
+
+    /// <summary>The place after all that is held, and the position from which the log is read next.</summary>
+    private LogPlace _place;
+    private double _after;
+    private bool _isFed, _isAhead;
+
+    /// <param name="resumed">Where the subscriber was, on any node; null: it begins now.</param>
+    /// <param name="wants">Whether a filter of the subscriber matches a topic.</param>
+    public LogCursor(MqttBroker broker, TopicFeed feed, LogPlace? resumed, Func<string, bool> wants, Action wake)
+    {
+        (_broker, _feed, _wants, _listener) = (broker, feed, wants, new FeedListener(wake));
+        var positions = feed.Database.Engine.Positions;
+        _place = LogPlace.AtEnd(positions);
+        _after = _place.Position;
+        if (resumed is not null) ((_place, _after), _isAhead) = (resumed.OpenIn(positions, feed.Database.ReadLog), true);
+    }
+
+    public DatabaseName Database => _feed.Database.Name;
+
+    public LogPlace End => LogPlace.AtEnd(_feed.Database.Engine.Positions);
+
+    /// <summary>The place before the next publication.</summary>
+    public LogPlace Place => _held.TryPeek(out var next) ? next.Before : _place;
+
+    public bool IsUpToDate => _isFed && _held.Count == 0;
+
+    public bool IsUnused => _interests.Count == 0;
+
+    public bool Follows(TopicFilter filter) => _interests.ContainsKey(filter.Text);
+
+    public void Follow(TopicFilter filter) => _feed.Add(_interests[filter.Text] = new FeedInterest(_listener, filter));
+
+    public void Unfollow(TopicFilter filter)
+    {
+        if (_interests.Remove(filter.Text, out var interest)) _feed.Remove(interest);
+    }
+
+    /// <summary>The place in this log from which a place of any node goes on.</summary>
+    public double PositionOf(LogPlace place) => place.OpenIn(_feed.Database.Engine.Positions, _feed.Database.ReadLog).After;
+
+    /// <summary>The next publication; null: none for now. The subscriber is woken when there may be one.</summary>
+    /// <exception cref="MqttFault">The subscriber would miss changes.</exception>
+    public Publication? Peek()
+    {
+        if (_held.TryPeek(out var next)) return next;
+        if (_feed.Fault is { } fault) throw fault;
+        if (_isFed)
+        {
+            (var place, _isFed) = _feed.Take(_listener, _held);
+            if (!_isFed || place.Position >= _after) (_place, _after) = (place, place.Position);
+        }
+        if (!_isFed && _held.Count == 0) Read();
+        return _held.TryPeek(out next) ? next : null;
+    }
+
+    public void Pass() => _held.Dequeue();
+
+    /// <summary>Keeps only the place, for a subscriber that does not read.</summary>
+    public void LetGo()
+    {
+        if (!_held.TryPeek(out var next)) return;
+        _feed.Leave(_listener);
+        (_place, _after, _isFed) = (next.Before, Math.BitDecrement(next.Transaction!.Position), false);
+        _held.Clear();
+        _held.TrimExcess();
+    }
+
+    public void Dispose()
+    {
+        foreach (var interest in _interests.Values) _feed.Remove(interest);
+        _feed.Leave(_listener);
+        _broker.Release(_feed);
+    }
+
+    private void Read()
+    {
+        var (database, space) = (_feed.Database, _broker.Space);
+        var stretch = database.ReadLog(_after, StretchBytes);
+        if (!_place.IsWithin(database.Engine.Positions)) throw TopicFeed.LogIsShort();
+
+        // The feed knows nothing of what the subscriber has had at another node, so such a subscriber reads by itself until this node has all of that.
+        if (stretch.Transactions.IsEmpty)
+        {
+            var positions = database.Engine.Positions;
+            _isAhead = _isAhead && (positions.Head > _after || !_place.Seen.IsReachedBy(positions with { Through = positions.CopyVector }));
+            _isFed = !_isAhead && _feed.TryJoin(_listener, _after);
+            return;
+        }
+        foreach (var transaction in stretch.Transactions)
+        {
+            for (var index = 0; index < transaction.Changes.Length; index++)
+            {
+                var change = transaction.Changes[index].Change;
+                if (space.Find(database.Name, change.Table) is { } table && Publication.IsTold(transaction, index) && _place.IsNew(transaction, index)
+                    && space.TopicOf(table, change.Key) is { } topic && _wants(topic))
+                    _held.Enqueue(new Publication(_broker, table, topic, _place, transaction, index));
+            }
+            (_place, _after) = (_place.After(transaction), transaction.Position);
+        }
+        if (_held.Count == 0) _listener.Wake();
+    }
+}

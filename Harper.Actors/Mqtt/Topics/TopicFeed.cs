@@ -1,0 +1,178 @@
+using Harper.Actors.Databases;
+using Harper.Core.Messages;
+using Harper.Core.Mqtt;
+using Harper.Core.Operations;
+using Harper.Core.TransactionLog;
+
+namespace Harper.Actors.Mqtt.Topics;
+
+/// <summary>
+/// Reads the log of one database once for all subscribers that keep up, and hands each what its filters match. One that falls behind is left at its place,
+/// and reads the log by itself (<see cref="LogCursor"/>).
+/// </summary>
+internal sealed class TopicFeed
+{
+    private const int StretchBytes = 256 << 10;
+
+    private readonly MqttBroker _broker;
+    private readonly Lock _gate = new();
+    private readonly FilterTree<FeedInterest> _interests = new();
+    private readonly TaskCompletionSource _ended = new();
+    private LogPlace _place;
+
+    public TopicFeed(MqttBroker broker, IDatabaseHandle database)
+    {
+        (_broker, Database, _place) = (broker, database, LogPlace.AtEnd(database.Engine.Positions));
+        _ = Task.Run(RunAsync);
+    }
+
+    public IDatabaseHandle Database { get; }
+
+    /// <summary>Why the subscribers would miss changes; null: they do not.</summary>
+    public MqttFault? Fault { get; private set; }
+
+    /// <summary>How many cursors use the feed. The broker guards it.</summary>
+    public int Users { get; set; }
+
+    public static MqttFault LogIsShort() => new(MqttReason.QuotaExceeded, "The log of this node no longer has all that the client has missed: subscribe again");
+
+    public void Add(FeedInterest interest)
+    {
+        lock (_gate) _interests.Add(interest.Filter, interest);
+    }
+
+    public void Remove(FeedInterest interest)
+    {
+        lock (_gate) _interests.Remove(interest.Filter, interest);
+    }
+
+    /// <summary>Hands a listener all that follows a position. False: the feed has passed that position.</summary>
+    public bool TryJoin(FeedListener listener, double position)
+    {
+        lock (_gate)
+        {
+            if (_place.Position > position) return false;
+            listener.After = position;
+            return true;
+        }
+    }
+
+    public void Leave(FeedListener listener)
+    {
+        lock (_gate) listener.Clear();
+    }
+
+    /// <summary>Moves what waits for a listener into its queue.</summary>
+    /// <returns>The place up to which that is all, and whether the listener gets what follows it.</returns>
+    public (LogPlace Place, bool GoesOn) Take(FeedListener listener, Queue<Publication> into)
+    {
+        lock (_gate)
+        {
+            foreach (var publication in listener.Waiting) into.Enqueue(publication);
+            var (after, stopped) = (listener.After, listener.StoppedAt);
+            listener.Clear();
+            if (stopped is null) listener.After = after;
+            return (stopped ?? _place, stopped is null);
+        }
+    }
+
+    public void End() => _ended.TrySetResult();
+
+    private async Task RunAsync()
+    {
+        using var ended = new CancellationTokenSource();
+        _ = _ended.Task.ContinueWith(_ => ended.Cancel(), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+        var (found, woken, known) = (new List<FeedInterest>(), new List<FeedListener>(), Database.Engine.Positions);
+        try
+        {
+            while (!ended.IsCancellationRequested)
+            {
+                var stretch = await LogWait.NextAsync(_broker.Databases, Database, _place.Position, StretchBytes, ended.Token).ConfigureAwait(false);
+                var now = Database.Engine.Positions;
+                if (now.Incarnation != known.Incarnation || (!ReferenceEquals(now.Floor, known.Floor) && !_place.IsWithin(now))) throw LogIsShort();
+                known = now;
+                lock (_gate)
+                {
+                    foreach (var transaction in stretch.Transactions) HandOut(transaction, found, woken);
+                    foreach (var listener in woken) listener.IsWoken = false;
+                }
+                foreach (var listener in woken) listener.Wake();
+                woken.Clear();
+            }
+        }
+        catch (OperationCanceledException)
+        {
+            // The last subscriber has gone.
+        }
+        catch (Exception failure)
+        {
+            Fault = failure as MqttFault ?? new MqttFault(MqttReason.ServerBusy, $"The log of database '{Database.Name}' cannot be read now: connect again");
+            if (failure is not (MqttFault or OperationError)) _broker.Failed(failure);
+            _broker.WakeAll();
+        }
+        await _ended.Task.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+    }
+
+    private void HandOut(LoggedTransaction transaction, List<FeedInterest> found, List<FeedListener> woken)
+    {
+        var space = _broker.Space;
+        for (var index = 0; index < transaction.Changes.Length; index++)
+        {
+            var change = transaction.Changes[index].Change;
+            if (space.Find(Database.Name, change.Table) is not { } table || !Publication.IsTold(transaction, index)) continue;
+            if (space.TopicOf(table, change.Key) is not { } topic) continue;
+            found.Clear();
+            _interests.Match(topic, found);
+            if (found.Count == 0) continue;
+            var publication = new Publication(_broker, table, topic, _place, transaction, index);
+            foreach (var (listener, _) in found)
+            {
+                listener.Offer(publication);
+                if (!listener.IsWoken) woken.Add(listener);
+                listener.IsWoken = true;
+            }
+        }
+        _place = _place.After(transaction);
+    }
+}
+
+internal sealed record FeedInterest(FeedListener Listener, TopicFilter Filter);
+
+/// <summary>What a feed has found for one subscriber and the subscriber has not taken. The feed guards it.</summary>
+internal sealed class FeedListener(Action wake)
+{
+    private const int MostPublications = 2048, MostBytes = 512 << 10;
+
+    private long _bytes;
+
+    public Action Wake => wake;
+
+    public bool IsWoken { get; set; }
+
+    public List<Publication> Waiting { get; } = [];
+
+    /// <summary>It takes the transactions after this position; infinite: none.</summary>
+    public double After { get; set; } = double.PositiveInfinity;
+
+    /// <summary>Where there was no more room; null: nowhere.</summary>
+    public LogPlace? StoppedAt { get; private set; }
+
+    public void Offer(Publication publication)
+    {
+        var last = Waiting.Count == 0 ? null : Waiting[^1];
+        if (publication.Transaction!.Position <= After || last == publication) return;
+        if (Waiting.Count >= MostPublications || _bytes >= MostBytes)
+        {
+            (StoppedAt, After) = (publication.Before, double.PositiveInfinity);
+            return;
+        }
+        if (!ReferenceEquals(last?.Transaction, publication.Transaction)) _bytes += publication.Bytes;
+        Waiting.Add(publication);
+    }
+
+    public void Clear()
+    {
+        Waiting.Clear();
+        (_bytes, StoppedAt, After) = (0, null, double.PositiveInfinity);
+    }
+}

@@ -1,0 +1,92 @@
+using System.Collections.Immutable;
+
+namespace Harper.Core.Mqtt;
+
+/// <summary>
+/// What one node has written about a client id. Each node writes a row of its own, so that a node that was away cannot overwrite a newer session.
+/// </summary>
+/// <param name="User">Empty: the client did not log in.</param>
+/// <param name="Generation">Rises with each connection of the client id.</param>
+internal sealed record StoredSession(string Client, string Node, string User, double Generation)
+{
+    public bool IsConnected { get; init; }
+
+    /// <summary>Another connection has the session now, and this row only gives it the last state.</summary>
+    public bool IsHandedOver { get; init; }
+
+    /// <summary>The connection began without the session before it.</summary>
+    public bool BeganClean { get; init; }
+
+    /// <summary>The client showed no credentials, and was a super_user because it came from the node's machine.</summary>
+    public bool IsLocal { get; init; }
+
+    public uint ExpirySeconds { get; init; }
+
+    /// <summary>When the connection ended; null: it has not.</summary>
+    public double? LeftAt { get; init; }
+
+    public StoredWill? Will { get; init; }
+
+    public SessionState State { get; init; } = new();
+
+    public double? EndsAt => LeftAt + (ExpirySeconds * 1000d);
+
+    /// <summary>When the will is due; null: there is none, or the client is connected.</summary>
+    public double? WillAt => LeftAt + (Will is null ? null : Math.Min(Will.DelaySeconds, ExpirySeconds) * 1000d);
+
+    /// <summary>The row that counts; null: the client id has no session.</summary>
+    public static StoredSession? Current(IEnumerable<StoredSession> rows, double now) =>
+        rows.Where(row => !row.IsHandedOver).Aggregate((StoredSession?)null, (best, row) => best is null || row.Replaces(best) ? row : best) is { } newest
+        && !(newest.EndsAt <= now) ? newest : null;
+
+    /// <summary>The session after a connection that could not store its end. The client may still hold packet ids beyond the stored one.</summary>
+    public StoredSession Interrupted() => IsConnected ? this with { State = State with { LastId = (ushort)(State.LastId + (4 * MqttLimits.InFlight)) } } : this;
+
+    public bool Replaces(StoredSession other) =>
+        Generation > other.Generation || (Generation == other.Generation && string.CompareOrdinal(Node, other.Node) > 0);
+
+    /// <summary>Whether the will is published when another connection takes the client id. A delay spares it, if the session goes on.</summary>
+    public bool WillGoesOut(bool nextBeginsClean) => Will is not null && (nextBeginsClean || Will.DelaySeconds == 0 || ExpirySeconds == 0);
+}
+
+/// <param name="Packet">The will as a PUBLISH of MQTT 5.</param>
+internal sealed record StoredWill(byte[] Packet, uint DelaySeconds);
+
+/// <summary>What a session keeps between its connections. It holds no message: those are read from the log.</summary>
+internal sealed record SessionState
+{
+    public ImmutableArray<StoredSubscription> Subscriptions { get; init; } = [];
+
+    /// <summary>By database: the place in the log before which the client has acknowledged everything.</summary>
+    public ImmutableDictionary<string, string> Places { get; init; } = ImmutableDictionary<string, string>.Empty;
+
+    /// <summary>What was sent after those places.</summary>
+    public ImmutableArray<StoredDelivery> Sent { get; init; } = [];
+
+    /// <summary>The ids of PUBRELs that the client has not completed.</summary>
+    public ImmutableArray<ushort> Released { get; init; } = [];
+
+    /// <summary>The ids of the client's publishes of QoS 2 that are stored, and that it has not released.</summary>
+    public ImmutableArray<ushort> Received { get; init; } = [];
+
+    public ushort LastId { get; init; }
+}
+
+internal sealed record StoredSubscription(string Filter, byte Qos, bool NoLocal, bool RetainAsPublished, uint Id)
+{
+    /// <summary>By database: where the subscription began, as long as the session has not read that far.</summary>
+    public ImmutableDictionary<string, string>? Since { get; init; }
+
+    /// <summary>Null: the client has all records that were there when it subscribed.</summary>
+    public WalkPlace? Walk { get; init; }
+}
+
+/// <summary>How far the retained records were sent: the tables before a path, and of that table the keys up to one.</summary>
+internal sealed record WalkPlace(string Path, byte[]? Key);
+
+/// <summary>Names a change of the log alike on every node.</summary>
+/// <param name="Group">The filter of the shared subscription for which it was sent; null: for the others.</param>
+internal readonly record struct DeliveryName(string Database, string Origin, double Version, int Index, string? Group);
+
+/// <param name="Id">The id of its packet; 0: the client needs it no more.</param>
+internal sealed record StoredDelivery(DeliveryName Name, ushort Id);

@@ -1,0 +1,98 @@
+using System.Buffers;
+using System.Text;
+using System.Text.Json;
+using Harper.Core.Identity;
+using Harper.Core.Keys;
+using Harper.Core.Messages;
+using Harper.Core.Operations;
+using Harper.Core.Rest;
+using Harper.Core.Schema;
+
+namespace Harper.Core.Mqtt;
+
+/// <summary>An exported table, whose records are the topics below its path.</summary>
+internal sealed record TopicTable(string Path, DatabaseName Database, TableDefinition Definition)
+{
+    public TableName Name => Definition.Name;
+}
+
+/// <summary>Says which record a topic names, and which topic a record has. A topic is the path of an exported table, a slash and the key.</summary>
+internal sealed class TopicSpace
+{
+    private readonly Dictionary<string, TopicTable?> _byPath = new(StringComparer.Ordinal);
+    private readonly Dictionary<(DatabaseName, TableName), TopicTable> _byName = [];
+    private readonly int _longestPath;
+
+    /// <param name="applications">The paths that classes of applications answer. Their code may guard the records, so these are no topics.</param>
+    public TopicSpace(IEnumerable<TopicTable> tables, IEnumerable<string> applications)
+    {
+        foreach (var path in applications) _byPath[path] = null;
+        foreach (var table in tables) _byPath[table.Path] = _byName[(table.Database, table.Name)] = table;
+        _longestPath = _byPath.Keys.Select(path => path.Length).DefaultIfEmpty().Max();
+    }
+
+    public TopicTable? Find(DatabaseName database, TableName table) => _byName.GetValueOrDefault((database, table));
+
+    /// <returns>No key if the topic is that of the table itself.</returns>
+    /// <exception cref="MqttFault">The topic names no record.</exception>
+    public (TopicTable Table, KeyName? Key) Resolve(string topic)
+    {
+        if (!TopicFilter.IsTopic(topic)) throw Invalid("A topic is not empty, and has no wildcards");
+        if (topic.StartsWith("$share/", StringComparison.Ordinal)) throw Invalid("$share begins filters: publish to the topic after the name of the share");
+        if (!TryFind(topic, out var table)) throw Invalid("No exported table has this topic: export one under its first level, or under the empty name");
+        if (table is null) throw Invalid("A class of an application answers this path, and MQTT serves only exported tables");
+        var key = KeyTextOf(table, topic);
+        if (key.Length == 0) return (table, null);
+        try
+        {
+            return (table, PathKey.Parse(key, table.Definition));
+        }
+        catch (OperationError error)
+        {
+            throw Invalid(error.Message);
+        }
+
+        static MqttFault Invalid(string message) => new(MqttReason.TopicInvalid, message);
+    }
+
+    /// <summary>Null: the topic names no record of the table.</summary>
+    public static KeyName? KeyOf(TopicTable table, string topic) => PathKey.TryParse(KeyTextOf(table, topic), table.Definition);
+
+    /// <summary>The tables that may have topics which match.</summary>
+    public IEnumerable<TopicTable> TablesOf(TopicFilter filter)
+    {
+        var owner = TryFind(string.Join('/', filter.Levels.TakeWhile(level => level is not ("+" or "#"))), out var table) ? table?.Path ?? filter.Pattern : "";
+        return _byName.Values.Where(each => each.Path.Length >= owner.Length && filter.KeyPrefixBelow(each.Path) is not null)
+            .OrderBy(each => each.Path, StringComparer.Ordinal);
+    }
+
+    /// <summary>Null: the key cannot stand in a topic, or the topic belongs to a table with a longer path.</summary>
+    public string? TopicOf(TopicTable table, RecordKey key)
+    {
+        var text = key == Message.TableKey ? "" : TextOf(key);
+        var topic = table.Path.Length == 0 ? text : $"{table.Path}/{text}";
+        return TopicFilter.IsTopic(topic) && TryFind(topic, out var owner) && ReferenceEquals(owner, table) ? topic : null;
+    }
+
+    private static string KeyTextOf(TopicTable table, string topic) => table.Path.Length == 0 ? topic : topic[Math.Min(topic.Length, table.Path.Length + 1)..];
+
+    private static string TextOf(RecordKey key)
+    {
+        if (key.Length == 0 || KeyCodec.IsPlainText(key.Span)) return Encoding.UTF8.GetString(key.Span);
+        var bytes = new ArrayBufferWriter<byte>(64);
+        using (var json = new Utf8JsonWriter(bytes)) KeyCodec.WriteJson(key.Span, json);
+        var value = JsonElement.Parse(bytes.WrittenSpan);
+        return value.ValueKind == JsonValueKind.Array ? string.Join('/', value.EnumerateArray()) : value.ToString();
+    }
+
+    /// <summary>Finds the longest path that begins the topic.</summary>
+    private bool TryFind(ReadOnlySpan<char> topic, out TopicTable? table)
+    {
+        var paths = _byPath.GetAlternateLookup<ReadOnlySpan<char>>();
+        for (var end = topic.Length <= _longestPath ? topic.Length : topic[..(_longestPath + 1)].LastIndexOf('/'); end > 0; end = topic[..end].LastIndexOf('/'))
+        {
+            if (paths.TryGetValue(topic[..end], out table)) return true;
+        }
+        return _byPath.TryGetValue("", out table);
+    }
+}

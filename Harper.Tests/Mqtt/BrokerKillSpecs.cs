@@ -1,0 +1,79 @@
+using Harper.Tests.Support;
+using MQTTnet.Packets;
+using Xunit;
+using static Harper.Tests.Mqtt.MqttProbe;
+
+namespace Harper.Tests.Mqtt;
+
+/// <summary>Nodes are killed while messages flow.</summary>
+[StartsProcesses]
+public sealed class BrokerKillSpecs
+{
+    [Fact]
+    public async Task A_durable_subscriber_that_moves_away_from_killed_nodes_should_miss_no_message_and_get_none_out_of_order()
+    {
+        var (prefix, rounds, each) = (Loopback.TakePrefix(), LongRun.Scale(1, 10), LongRun.Scale(2000, 10_000));
+        (string, string)[] Settings(int peer) => [("MQTT_NETWORK_PORT", "1883"), ("REPLICATION_ROUTES", $"[\"ws://{prefix}.{peer}:9933\"]")];
+        await using var a = new HostProcess($"{prefix}.1", Settings(2));
+        await using TestNode b = LongRun.IsOn ? new HostProcess($"{prefix}.2", Settings(1)) : new LocalNode($"{prefix}.2", Settings(1));
+        await BrokerClusterSpecs.Pair.StartAsync(a, b);
+        var testator = Hello("testator");
+        (testator.WillFlag, testator.WillTopic, testator.WillMessage, testator.WillRetain) = (true, "will", "gone"u8.ToArray(), true);
+        using var lost = await ConnectAsync(a.Address, testator);
+        var reader = await ConnectAsync(a.Address, Hello("reader", expiry: 10_000));
+        await reader.SubscribeAsync("flow");
+        await Wait.UntilAsync(
+            async () =>
+                (await b.CallAsync(new { operation = "sql", sql = "SELECT id FROM hdb_mqtt.session WHERE state LIKE '%\"flow\"%'" })).GetArrayLength() > 0,
+            "the other node knows the subscription");
+
+        var (acknowledged, expected) = (0, 0);
+        for (var round = 1; round <= rounds; round++)
+        {
+            var (victim, other) = round % 2 == 1 ? (a, b) : ((HostProcess)b, a);
+            var (end, publishing) = (round * each, PublishAsync(round * each));
+            await HearAsync(end - (each * 3 / 4));
+            await victim.KillAsync();
+            await publishing;
+            reader.Dispose();
+            reader = await ConnectAsync(other.Address, Hello("reader", expiry: 10_000));
+            Assert.True(reader.Welcome.IsSessionPresent);
+            await victim.StartAgainAsync();
+            await PublishAsync(end);
+            await HearAsync(end);
+        }
+
+        await reader.SubscribeAsync("will");
+        MqttPublishPacket last;
+        do last = await reader.HearAsync();
+        while (last.Topic != "will");
+        Assert.Equal("gone", TextOf(last));
+        reader.Dispose();
+
+        // The publisher stays with its node, and after a kill sends again what was not acknowledged.
+        async Task PublishAsync(int end)
+        {
+            try
+            {
+                using var writer = await ConnectAsync(a.Address);
+                for (; acknowledged < end; acknowledged += 100)
+                    await writer.PublishAllAsync(Enumerable.Range(acknowledged, 100).Select(number => Message("flow", $"{number}")));
+            }
+            catch (Exception cut) when (cut is IOException or InvalidOperationException)
+            {
+                // The node was killed.
+            }
+        }
+
+        // QoS 1 may repeat messages, but a new one must be the next.
+        async Task HearAsync(int end)
+        {
+            while (expected < end)
+            {
+                var number = int.Parse(TextOf(await reader.HearAsync()), provider: null);
+                Assert.InRange(number, 0, expected);
+                if (number == expected) expected++;
+            }
+        }
+    }
+}
