@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net;
 using System.Text.Json;
 using Harper.Bench.Load;
 using Harper.Bench.Systems;
@@ -19,6 +20,9 @@ internal sealed class QueryRun : IDisposable
 
     private const double QuickMilliseconds = 5;
 
+    private const int IdleMilliseconds = 10_000;
+
+    private readonly Dictionary<IPEndPoint, (RawConnection Connection, long UsedAt)> _connections = [];
     private readonly BenchNode _node;
     private readonly PostgresServer _postgres;
 
@@ -43,12 +47,11 @@ internal sealed class QueryRun : IDisposable
 
     public IEnumerable<QueryFigures> Measure(BenchQuery[] queries, bool warmUp)
     {
-        using RawConnection operations = new(_node.Operations), rest = new(_node.Rest);
         using HttpClient http = new() { DefaultRequestHeaders = { { "Authorization", $"Basic {RawConnection.Credentials}" } } };
         var asks = Array.ConvertAll(queries, query =>
         {
-            var (connection, request) = query.IsRest ? (rest, RawConnection.Request("GET", query.Ours)) : (operations, RawConnection.Request(query.Ours));
-            return (Action)(() => connection.Send(request));
+            var request = query.IsRest ? RawConnection.Request("GET", query.Ours) : RawConnection.Request(query.Ours);
+            return (Action)(() => ConnectionTo(query.IsRest ? _node.Rest : _node.Operations).Send(request));
         });
         AwaitRest();
         var first = Array.ConvertAll(asks, Once);
@@ -66,6 +69,7 @@ internal sealed class QueryRun : IDisposable
 
     public void Dispose()
     {
+        foreach (var (connection, _) in _connections.Values) connection.Dispose();
         _node.Dispose();
         _postgres.Dispose();
     }
@@ -87,6 +91,14 @@ internal sealed class QueryRun : IDisposable
             ? answer.GetProperty("attributes").EnumerateArray().Select(attribute => new object[] { attribute.GetProperty("attribute").ToString() })
             : answer.EnumerateArray().Select(row => row.EnumerateObject()
                 .Select(column => column.Value.ValueKind == JsonValueKind.Number ? column.Value.GetDouble() : (object)column.Value.ToString()));
+    }
+
+    /// <summary>The node closes a connection that is idle while the other port or PostgreSQL is asked.</summary>
+    private RawConnection ConnectionTo(IPEndPoint port)
+    {
+        var isFresh = _connections.TryGetValue(port, out var open) && Environment.TickCount64 - open.UsedAt < IdleMilliseconds;
+        if (!isFresh) open.Connection?.Dispose();
+        return (_connections[port] = (isFresh ? open.Connection! : new RawConnection(port), Environment.TickCount64)).Connection;
     }
 
     private double Once(Action ask)
