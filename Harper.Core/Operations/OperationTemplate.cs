@@ -11,12 +11,15 @@ public sealed class OperationTemplate
     private readonly byte[] _before;
     private readonly byte[] _after;
 
-    private OperationTemplate(byte[] before, byte[] after) => (_before, _after) = (before, after);
+    /// <summary>False: the gap held a value of another kind, and takes any.</summary>
+    private readonly bool _isList;
+
+    private OperationTemplate(byte[] before, byte[] after, bool isList) => (_before, _after, _isList) = (before, after, isList);
 
     /// <param name="list">The value of a field, as <see cref="OperationFields.Raw"/> gives it.</param>
     /// <returns>Null: the list is no slice of this body, because the body was converted from another content type.</returns>
     public static OperationTemplate? Of(ReadOnlySpan<byte> body, ReadOnlySpan<byte> list) =>
-        body.Overlaps(list, out var at) ? new OperationTemplate(body[..at].ToArray(), body[(at + list.Length)..].ToArray()) : null;
+        body.Overlaps(list, out var at) ? new OperationTemplate(body[..at].ToArray(), body[(at + list.Length)..].ToArray(), list[0] == '[') : null;
 
     /// <summary>False: the body differs outside of the gap, or the gap holds anything but one valid list.</summary>
     public bool Fits(ReadOnlyMemory<byte> body, out ReadOnlyMemory<byte> list)
@@ -24,16 +27,16 @@ public sealed class OperationTemplate
         list = default;
         if (body.Length <= _before.Length + _after.Length || !body.Span.StartsWith(_before) || !body.Span.EndsWith(_after)) return false;
         list = body[_before.Length..^_after.Length];
-        return IsOneList(list.Span);
+        return (_isList ? list.Span[0] == '[' : list.Span[0] > ' ') && IsOneValue(list.Span);
     }
 
-    private static bool IsOneList(ReadOnlySpan<byte> text)
+    private static bool IsOneValue(ReadOnlySpan<byte> text)
     {
         try
         {
             BodyText.Check(text);
             var json = new Utf8JsonReader(text, InBody);
-            return text[0] == '[' && json.Read() && json.TrySkip() && json.BytesConsumed == text.Length;
+            return json.Read() && json.TrySkip() && json.BytesConsumed == text.Length;
         }
         catch (Exception invalid) when (invalid is JsonException or OperationError)
         {

@@ -43,6 +43,27 @@ public sealed partial class ShortWaySpecs(ShortWaySpecs.Running running) : IClas
         Array.ForEach(idle, client => client.Dispose());
     }
 
+    [Theory]
+    [InlineData("""{"operation":"search_by_conditions","table":"T","conditions":GAP}""", """[{"attribute":"n","value":KEY}]""", """[{"attribute":"none","value":1}]""")]
+    [InlineData("""{"operation":"search_by_value","table":"T","attribute":"n","value":GAP}""", "KEY", """1,"limit":-1""")]
+    [InlineData("""{"operation":"sql","sql":"SELECT * FROM T WHERE n = ?","parameters":GAP}""", "[KEY]", "[]")]
+    [InlineData("""{"operation":"sql","sql":GAP}""", "\"SELECT * FROM T WHERE n = KEY\"", "\"DELETE FROM T WHERE n = 7\"")]
+    public async Task A_query_should_get_the_answers_of_the_long_way(string body, string usual, string odd)
+    {
+        var table = await TableAsync();
+        using RawClient repeating = await ConnectAsync(running.Address), varying = await ConnectAsync(running.Address);
+        await varying.AskAsync(Request(Body("insert", table, """[{"id":1,"n":1},{"id":2,"n":2},{"id":3,"n":2}]""")));
+        await varying.AskAsync(Request(Body("insert", table, $$"""[{"id":4,"n":4,"long":"{{new string('x', 70_000)}}"}]""")));
+        string With(string gap, int key) => body.Replace("GAP", gap, StringComparison.Ordinal).Replace("KEY", $"{key}", StringComparison.Ordinal)
+            .Replace("\"T\"", $"\"{table}\"", StringComparison.Ordinal).Replace(" T ", $" {table} ", StringComparison.Ordinal);
+        await Wait.UntilAsync(async () => (await repeating.AskAsync(Request(With(usual, 1)))).IsPrepared, "the query is prepared");
+        foreach (var (step, asked) in ((string[])[With(usual, 2), With(usual, 9), With(odd, 0), With(usual, 4), With(usual, 1)]).Index())
+        {
+            var (got, wanted) = (await repeating.AskAsync(Request(asked)), await varying.AskAsync(Request(asked, headers: $"X-Step: {step}\r\n")));
+            Assert.Equal((wanted.Status, wanted.Body), (got.Status, got.Body));
+        }
+    }
+
     [Fact]
     public async Task Requests_that_come_in_any_pieces_before_any_answer_is_read_should_be_answered_in_order()
     {

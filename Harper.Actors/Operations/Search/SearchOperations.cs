@@ -24,8 +24,8 @@ public sealed class SearchOperations(DataAccess data) : IOperationFamily
     public IEnumerable<OperationEntry> Entries =>
     [
         Entry("search_by_id", SearchKind.ById) with { Aliases = ["search_by_hash"], Prepare = PrepareKeyRead },
-        Entry("search_by_value", SearchKind.ByValue),
-        Entry("search_by_conditions", SearchKind.ByConditions),
+        Entry("search_by_value", SearchKind.ByValue) with { Prepare = call => PrepareSearch(call, SearchKind.ByValue, "value") },
+        Entry("search_by_conditions", SearchKind.ByConditions) with { Prepare = call => PrepareSearch(call, SearchKind.ByConditions, "conditions") },
     ];
 
     private OperationEntry Entry(string name, SearchKind kind) => OperationEntry.OfRole(
@@ -42,6 +42,9 @@ public sealed class SearchOperations(DataAccess data) : IOperationFamily
     /// <summary>"All attributes" means all that the role may read.</summary>
     private static SearchArguments ForRole(SearchArguments arguments, TableAccess access) =>
         arguments.Wanted is null && access.Permission.Attributes is not null ? arguments with { Wanted = access.Readable } : arguments;
+
+    private PreparedQuery PrepareSearch(OperationCall first, SearchKind kind, string gap) =>
+        new(first, gap, call => Answer(SearchArguments.Parse(call.Fields, kind), call));
 
     private PreparedKeyRead? PrepareKeyRead(OperationCall call)
     {

@@ -21,7 +21,11 @@ public sealed class SqlOperation(DataAccess data, SqlSettings settings) : IOpera
 {
     private const int LongestPauseMilliseconds = 100;
 
-    public IEnumerable<OperationEntry> Entries => [new("sql", OperationAccess.User, RunAsync) { Demand = _ => AccessDemand.Nothing }];
+    public IEnumerable<OperationEntry> Entries => [new("sql", OperationAccess.User, RunAsync) { Demand = _ => AccessDemand.Nothing, Prepare = Prepare }];
+
+    private Prepared.PreparedQuery? Prepare(OperationCall first) => SqlStatement.Parse(first.Fields, settings.Operations.Memory).Target is not null ? null
+        : new(first, first.Fields.Has("parameters") ? "parameters" : "sql", call =>
+            SqlStatement.Parse(call.Fields, settings.Operations.Memory) is { Target: null } statement ? Read(statement, call.Caller) : null);
 
     private async ValueTask<OperationAnswer> RunAsync(OperationCall call, CancellationToken cancellation)
     {

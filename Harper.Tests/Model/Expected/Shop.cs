@@ -79,15 +79,18 @@ internal static class Shop
 
     public static string Schema(Release release) =>
         "type Address { zip: Int  city: String }\n" + string.Concat(Tables.Where(table => table.IsDeclared).Select(table => $$"""
-            type {{table}} @table(scanInterval: 3600{{table.Options}}{{(LifeOf(table, release) is { } life ? $", expiration: {life}" : "")}}) @export {
+            type {{table}} @table(scanInterval: 3600{{table.Options}}{{(LifeOf(table, release) is { } life ? $", expiration: {life}" : "")}}) @export {{Indexes(table)}} {
               id: {{(table == Ticket ? "Int" : "ID")}} @primaryKey
               {{string.Join("\n  ", Fields.Select(field => Declaration(field, table, release)))}}
               made: Float @createdTime
               team: Team @relationship(from: "teamId")
-              twice: Int @computed(from: "count.valueOf() * 2")
+              twice: Int @computed(from: "count.valueOf() * 2") {{(table == Plain ? "" : "@indexed")}}
             }
 
             """));
+
+    private static string Indexes(Table table) =>
+        table == Plain || table == Spread ? "" : """@index(attributes: ["open", "count"]) @index(attributes: ["teamId", "name"])""";
 
     private static string Declaration(Field field, Table table, Release release) => $"{field.Name}: {field.Type}"
         + (field == Name && NeedsName(table, release) ? "!" : "")
