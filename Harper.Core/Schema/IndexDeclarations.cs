@@ -26,7 +26,8 @@ internal static partial class IndexDeclarations
         List<ImmutableArray<string>> declared = [.. table.Derived.Items.Where(derived => derived is { Indexed: true, Expression: not null }).Select(Alone)];
         try
         {
-            if (table.NestedTypes?.Contains("\"indexes\"", StringComparison.Ordinal) == true && JsonElement.Parse(table.NestedTypes).TryGetProperty("indexes", out var all))
+            if (table.NestedTypes?.Contains("\"indexes\"", StringComparison.Ordinal) == true
+                && JsonElement.Parse(table.NestedTypes).TryGetProperty("indexes", out var all))
                 declared.AddRange([.. all.EnumerateArray().Select(names => names.EnumerateArray().Select(name => name.GetString() ?? "").ToImmutableArray())]);
         }
         catch (Exception error) when (error is JsonException or InvalidOperationException)
@@ -51,7 +52,8 @@ internal static partial class IndexDeclarations
             {
                 if (!isStored(name)) return $"the table has no attribute '{name}'";
             }
-            else if (computed.Expression is null) return $"'{name}' is a relationship or is computed by an application, so it can change while its record does not";
+            else if (computed.Expression is null)
+                return $"'{name}' is a relationship or is computed by an application, so it can change while its record does not";
             else if (Unsteady().Match(computed.Expression) is { Success: true } word)
                 return $"'{name}' is computed with '{word.Value}', so it can change while its record does not";
         }
@@ -63,14 +65,17 @@ internal static partial class IndexDeclarations
     public static string? RecipeOf(TableDefinition table, ImmutableArray<string> names)
     {
         if (Problem(names, name => table.Find(name) is not null, table.Derived, table.Residency is not null) is not null) return null;
-        return string.Concat(names.Select(name => table.Derived.Find(name)?.Expression is { } expression ? $"({expression} of {Read(expression)})" : "(stored)"));
+        return string.Concat(names.Select(name =>
+            table.Derived.Find(name)?.Expression is { } expression ? $"({expression} of {Read(expression)})" : "(stored)"));
 
         // An expression sees only those attributes that the table has.
         string Read(string expression) =>
-            string.Join(',', table.Attributes.Select(attribute => attribute.Name).Where(name => expression.Contains(name, StringComparison.Ordinal)).Order(StringComparer.Ordinal));
+            string.Join(',', table.Attributes.Select(attribute => attribute.Name)
+                .Where(name => expression.Contains(name, StringComparison.Ordinal)).Order(StringComparer.Ordinal));
     }
 
     /// <summary>The words by which an expression reaches the clock, chance, the time zone, or what it kept from another record.</summary>
-    [GeneratedRegex(@"\b(Date|Temporal|Intl|random|globalThis|eval|Function|constructor|prototype|toLocale\w*|get(FullYear|Month|Date|Day|Hours|Minutes|TimezoneOffset))\b")]
+    [GeneratedRegex(@"\b(Date|Temporal|Intl|random|globalThis|eval|Function|constructor|prototype|toLocale\w*"
+        + @"|get(FullYear|Month|Date|Day|Hours|Minutes|TimezoneOffset))\b")]
     private static partial Regex Unsteady();
 }

@@ -16,7 +16,7 @@ internal static class GraphQlIndexes
             var list = directive.Arguments?.Items is [{ Name.StringValue: "attributes", Value: GraphQLListValue given }] ? given.Values : null;
             if (list is not { Count: > 1 } || !list.TrueForAll(name => name is GraphQLStringValue))
             {
-                problems.Add($"type {type.Name.StringValue}: @index needs two or more fields, as in @index(attributes: [\"a\", \"b\"]); a single one takes @indexed");
+                problems.Add($"type {type.Name.StringValue}: @index needs two or more fields, as in @index(attributes: [\"a\", \"b\"])");
                 continue;
             }
 

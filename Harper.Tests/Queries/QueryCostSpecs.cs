@@ -78,10 +78,12 @@ public sealed class QueryCostSpecs(QueryCostSpecs.Items items) : IClassFixture<Q
     public async Task Counts_and_offsets_should_leave_out_records_that_have_expired_but_are_still_stored()
     {
         await Node.Sql.DeclareAsync("type Brief @table { id: Int @primaryKey n: Int @indexed until: Float @expiresAt }");
-        await Node.FillAsync("Brief", $"[{string.Join(',', Enumerable.Range(0, 600).Select(id => $"{{'id':{id},'n':{id % 2},'until':{(id % 3 == 0 ? 5 : 8e15)}}}"))}]");
+        var records = Enumerable.Range(0, 600).Select(id => $"{{'id':{id},'n':{id % 2},'until':{(id % 3 == 0 ? 5 : 8e15)}}}");
+        await Node.FillAsync("Brief", $"[{string.Join(',', records)}]");
         for (var round = 0; round < 3; round++)
         {
-            Assert.Equal(("400", "200"), (await Node.Sql.RunAsync("SELECT COUNT(*) FROM Brief"), await Node.Sql.RunAsync("SELECT COUNT(*) FROM Brief WHERE n = 1")));
+            Assert.Equal("400", await Node.Sql.RunAsync("SELECT COUNT(*) FROM Brief"));
+            Assert.Equal("200", await Node.Sql.RunAsync("SELECT COUNT(*) FROM Brief WHERE n = 1"));
             Assert.Equal(("598 599", "595 599"), (await Node.UrlAsync("Brief", "limit(398,900)"), await Node.UrlAsync("Brief", "n=1&limit(198,900)")));
         }
     }

@@ -16,7 +16,8 @@ internal sealed class PreparedQuery(OperationCall first, string gap, Func<Operat
     /// <summary>The body of the first call goes back to its pool.</summary>
     private readonly OperationCall _call = first with
     {
-        Fields = new OperationFields(first.Fields.All.ToDictionary(field => field.Key, field => (ReadOnlyMemory<byte>)field.Value.ToArray(), StringComparer.Ordinal)),
+        Fields = new OperationFields(
+            first.Fields.All.ToDictionary(field => field.Key, field => (ReadOnlyMemory<byte>)field.Value.ToArray(), StringComparer.Ordinal)),
     };
 
     /// <summary>After one call that needed the long way no other is tried, because each would run twice.</summary>

@@ -86,7 +86,7 @@ internal static class DeclaredIndexing
 
     private static byte[] PrefixOf(TableState table, DeclaredIndex index) => StoreKeys.Attribute(DeclaredIndex.SpaceOf(table.Id), index.Id);
 
-    /// <summary>The entries are written before the definition that makes them visible. What a crash or an earlier version has left under the id goes first.</summary>
+    /// <summary>Writes the entries before the definition that shows them. What a crash or an earlier version left under the id goes first.</summary>
     private static void Build(DatabaseState state, TableState table, DeclaredIndex index)
     {
         var (store, range, rows) = (state.Store, PrefixOf(table, index), StoreKeys.Table(table.Id));

@@ -53,7 +53,7 @@ internal sealed record TableStore(IOrderedStore Store, IStoreSnapshot Snapshot, 
         return cursor.Valid && cursor.Key.StartsWith(prefix);
     }
 
-    /// <summary>Guesses the entries of a stretch from its share of the bytes of its index. Deleted entries count until the store has compacted them away.</summary>
+    /// <summary>Guesses the entries of a stretch from its share of the bytes of its index. Deleted entries count until they are compacted away.</summary>
     public double Guess(Stretch stretch)
     {
         var part = Store.ApproximateBytes(stretch.Family, stretch.From, stretch.To);

@@ -45,7 +45,8 @@ internal static class CostPlanner
 
     /// <summary>No plan can be much cheaper than that of the rules, so the search needs no estimate.</summary>
     private static bool IsBest(SearchPlan rule, SearchQuery query) => rule.Path is AccessPath.ByKey
-        || (query is { Offset: < 32, IsCounted: false, Limit: <= 32, Condition: null or SearchCondition.Comparison } && rule is { SortInMemory.IsEmpty: true, TurnsTies: false }
+        || (query is { Offset: < 32, IsCounted: false, Limit: <= 32, Condition: null or SearchCondition.Comparison }
+            && rule is { SortInMemory.IsEmpty: true, TurnsTies: false }
             && (query.Condition is null || rule.Path is AccessPath.IndexScan { Range.From: not null }))
         || (query is { Condition: null, Sort.IsEmpty: true, Offset: 0, IsCounted: false });
 
@@ -82,7 +83,8 @@ internal static class CostPlanner
         foreach (var survey in choices.Surveys.Distinct())
         {
             var isAgainst = !survey.IsReadable || survey.Has(ValueKinds.Missing | ValueKinds.Others);
-            if (isAgainst && survey.HasChanged && (survey.Lost += best.Cost) > ScansBeforeNewSurvey * store.Rows * Costs.Row) store.State.Surveys.Forget(survey);
+            if (isAgainst && survey.HasChanged && (survey.Lost += best.Cost) > ScansBeforeNewSurvey * store.Rows * Costs.Row)
+                store.State.Surveys.Forget(survey);
         }
 
         var hoped = Cheapest(choices.All, choice => !choice.Assumed.IsEmpty);

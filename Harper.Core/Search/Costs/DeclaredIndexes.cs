@@ -56,7 +56,8 @@ internal static class DeclaredIndexes
                 break;
             }
 
-            var longer = prefixes.SelectMany(prefix => ranges.Select(range => Of(index, prefix, range, equal))).DistinctBy(one => Convert.ToHexString(one.From));
+            var longer = prefixes.SelectMany(prefix => ranges.Select(range => Of(index, prefix, range, equal)))
+                .DistinctBy(one => Convert.ToHexString(one.From));
             var isOne = prefixes.Count * ranges.Length == 1;
             prefixes = [.. longer.Where(stretch => isOne || !sizes.IsEmpty(stretch)).Select(byte[] (stretch) => [.. stretch.From, 0, 0])];
         }
@@ -94,7 +95,8 @@ internal static class DeclaredIndexes
     private static bool IsPoint(IndexRange range) =>
         range is { From: { } from, To: { } to, FromInclusive: true, ToInclusive: true } && from.Span.SequenceEqual(to.Span);
 
-    private static (SearchCondition Part, IndexRange[] Ranges, bool IsProven)? Narrowest(TableDefinition table, string name, ImmutableArray<SearchCondition> parts)
+    private static (SearchCondition Part, IndexRange[] Ranges, bool IsProven)? Narrowest(
+        TableDefinition table, string name, ImmutableArray<SearchCondition> parts)
     {
         (SearchCondition, IndexRange[], bool)? found = null;
         foreach (var part in parts)

@@ -90,7 +90,8 @@ internal sealed partial class PlanChoices
                 && (kinds & (ValueKinds.Missing | ValueKinds.Others | ValueKinds.Expiring)) == 0 && only.From.AsSpan().SequenceCompareTo(only.To) < 0)
             {
                 var all = _store.Of(source.Attribute!, default);
-                (path, size) = (path with { Parts = [all with { To = only.From }, all with { From = only.To }], IsComplement = true }, Math.Max(0, _rows - size));
+                path = path with { Parts = [all with { To = only.From }, all with { From = only.To }], IsComplement = true };
+                size = Math.Max(0, _rows - size);
             }
 
             AddEntries(path, filter, size, _keysDescend, turnsTies: false, isInOrder);
@@ -102,8 +103,8 @@ internal sealed partial class PlanChoices
     {
         if (_terms is [] || _rule.Path is not AccessPath.IndexScan scan || (_query.Needs is null && _query.Offset == 0)) return;
         var stretch = _store.Of(scan.Attribute, scan.Range);
-        if (_sources.All.Find(source => source.Stretches is [var only] && only.From.SequenceEqual(stretch.From) && only.To.SequenceEqual(stretch.To)) is not { } bound)
-            return;
+        var bound = _sources.All.Find(source => source.Stretches is [var only] && only.From.SequenceEqual(stretch.From) && only.To.SequenceEqual(stretch.To));
+        if (bound is null) return;
         WithEntries(scan.Attribute, [stretch], bound.Conditions[0], (path, filter, _) => AddEntries(path, filter, _sizes.Of(stretch), _rule.Descending, false));
     }
 
@@ -176,12 +177,14 @@ internal sealed partial class PlanChoices
                 var cost = keys is null ? _rows * Costs.Row : keys.Length * Costs.Fetch;
 
                 // Records without a value that are too many to keep are soon met by a scan.
-                if (order.RankOf(place) < 0) start += keys is null && survey is not null && !isSorted ? cost * Math.Min(1, Share * _rows / AttributeSurvey.MaxOddKeys) : cost;
+                var met = keys is null && survey is not null && !isSorted ? Math.Min(1, Share * _rows / AttributeSurvey.MaxOddKeys) : 1;
+                if (order.RankOf(place) < 0) start += cost * met;
                 else if (Share == 1) start += cost;
             }
 
             var cheapest = Costs.Seek + start + early;
-            All.Add(new PlanChoice(next!, cheapest, _query.Condition is null ? cheapest : Costs.Seek + start + whole, [.. _assumed.Distinct()]) { Streams = true });
+            var worst = _query.Condition is null ? cheapest : Costs.Seek + start + whole;
+            All.Add(new PlanChoice(next!, cheapest, worst, [.. _assumed.Distinct()]) { Streams = true });
             _assumed.Clear();
         }
     }

@@ -55,6 +55,9 @@ internal sealed partial class PlanChoices
     /// <summary>The part of its records that a plan reads if they come in the wanted order.</summary>
     private double Share => Math.Min(1, _wanted / Math.Max(Matches, 1));
 
+    /// <summary>What a record costs that the plan of the rules finds by an index.</summary>
+    private double ByIndex => Costs.Entry + Costs.Fetch + (_rule.TurnsTies ? Costs.Seek : 0);
+
     private SearchPlan PlanOf(AccessPath path, SearchCondition? filter, bool descending) => new(_store.Table, path, filter, descending, []);
 
     /// <param name="start">What the plan costs before its first record.</param>
@@ -88,7 +91,7 @@ internal sealed partial class PlanChoices
             case AccessPath.KeyScan scan:
                 return (Costs.Seek, SizeOf(Stretch.OfRows(_store.Table.Id, scan.Range), scan.Range) * Costs.Row);
             case AccessPath.IndexScan scan:
-                return (Costs.Seek, SizeOf(_store.Of(scan.Attribute, scan.Range), scan.Range) * (Costs.Entry + Costs.Fetch + (_rule.TurnsTies ? Costs.Seek : 0)));
+                return (Costs.Seek, SizeOf(_store.Of(scan.Attribute, scan.Range), scan.Range) * ByIndex);
             case AccessPath.Union union:
                 return (0, union.Branches.Select(branch => CostOf(branch.Path)).Sum(cost => cost.Start + cost.Reading));
             case AccessPath.Joined { Table: var related, Related.Filter: var filter }:
@@ -96,7 +99,7 @@ internal sealed partial class PlanChoices
                 var found = SearchEstimates.Of(view, related.Other, filter);
                 return (Costs.Seek, found * (Costs.Seek + Costs.Fetch + (Costs.Fetch * _rows / Math.Max(1, view.Count(related.Other, exact: false)))));
             default:
-                return (Costs.Seek, _rows * (Costs.Entry + Costs.Fetch + (_rule.TurnsTies ? Costs.Seek : 0)));
+                return (Costs.Seek, _rows * ByIndex);
         }
     }
 
@@ -128,7 +131,8 @@ internal sealed partial class PlanChoices
 
         foreach (var matched in _sources.Declared)
         {
-            if (matched is { Prefix: not null, Source: { Stretches: [var only], Conditions.IsEmpty: false } } && (only.IsPoint || _query.AnyOrder) && _terms is [])
+            if (matched is { Prefix: not null, Source: { Stretches: [var only], Conditions.IsEmpty: false } }
+                && (only.IsPoint || _query.AnyOrder) && _terms is [])
                 AddEntries(new AccessPath.Entries(_store, [only]), Without(matched.Proven), _sizes.Of(only), _keysDescend, turnsTies: false);
         }
 

@@ -8,7 +8,7 @@ namespace Harper.Core.Search;
 /// </summary>
 internal sealed class StretchSizes(TableStore store) : IDisposable
 {
-    public const int FirstProbe = 16, LongestProbe = 4096;
+    public const int FirstProbe = 16, LongestProbe = 1024;
 
     private readonly StoreCursors _cursors = new(store);
     private readonly Dictionary<Stretch, (double Size, int Probed)> _sizes = new(SameEntries.Instance);

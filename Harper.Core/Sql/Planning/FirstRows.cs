@@ -15,7 +15,8 @@ internal sealed class FirstRows(List<TablePlan> readings, int width, SqlRun run)
     public override IEnumerable<object?[]> Steps => readings.Select(object?[] (reading) =>
     {
         var (source, definition) = reading.Table;
-        return ["read", $"{source.Database}.{source.Table}", $"{PlanText.Of(CostPlanner.Plan(run.Host.Scope.View(source.Database), definition, reading.Query))}, one row"];
+        var plan = CostPlanner.Plan(run.Host.Scope.View(source.Database), definition, reading.Query);
+        return ["read", $"{source.Database}.{source.Table}", $"{PlanText.Of(plan)}, one row"];
     });
 
     public override async IAsyncEnumerable<object?[]> ReadAsync()

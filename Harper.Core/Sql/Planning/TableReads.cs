@@ -40,7 +40,8 @@ internal static class TableReads
         if (terms[0].IsKey) return sorted;
         if (terms is [_] or [_, { IsKey: true }] && definition.Find(terms[0].Path[0]) is { Indexed: true } attribute)
         {
-            if (wanted is not null && terms is [_] && table.Query.Condition is null && order[0].Direction is { Descending: true, NullsLast: true } && IsNumeric(attribute))
+            if (wanted is not null && terms is [_] && table.Query.Condition is null
+                && order[0].Direction is { Descending: true, NullsLast: true } && IsNumeric(attribute))
                 return sorted with { Sort = [terms[0] with { Order = null }], MissingLast = true };
             if (wanted is not null || SearchPlanner.Plan(definition, sorted).SortInMemory.IsEmpty) return sorted;
         }
@@ -63,7 +64,7 @@ internal static class TableReads
     {
         if (aggregates.Count == 0 || aggregates.Exists(call => call.Name is not ("COUNT" or "MIN" or "MAX"))) return table;
         var unsorted = table with { Query = table.Query with { Sort = [] } };
-        if (IsExact(table) && aggregates.TrueForAll(IsCountOfAll) && IsCountedFast(table, run))
+        if (IsExact(table) && aggregates.TrueForAll(IsCountOfAll) && IsCountedFast(table))
             return unsorted with { Query = SearchQuery.Counting(table.Query.Condition), IsCounted = true };
         if (aggregates.TrueForAll(call => call.Name == "COUNT")) return unsorted with { Query = unsorted.Query with { AnyOrder = true } };
         List<TablePlan> firsts = [];
@@ -85,8 +86,9 @@ internal static class TableReads
     private static bool IsCountOfAll(Call call) => call is { Name: "COUNT", Distinct: false, Arguments: [Literal { Value: not null }] };
 
     /// <summary>A condition that no index serves is tested faster on the columns of a scan.</summary>
-    private static bool IsCountedFast(TablePlan table, SqlRun run) => table.Query.Condition is not { } condition
-        || !CostPlanner.Plan(run.Host.Scope.View(table.Table.Source.Database), table.Table.Definition, SearchQuery.Counting(condition)).IsTableScan;
+    private static bool IsCountedFast(TablePlan table) => table.Query.Condition is not { } condition
+        || SearchPlanner.Plan(table.Table.Definition, table.Query).Path is not AccessPath.KeyScan
+        || table.Table.Definition.Indexes.Any(index => condition.Attributes.Contains(index.Attributes[0]));
 
     /// <summary>Such an attribute is taken to have no lists and objects, which would come first, so that its greatest values are found at once.</summary>
     private static bool IsNumeric(AttributeDefinition attribute) =>
@@ -106,6 +108,7 @@ internal static class TableReads
         public override SortPlace PlaceOf(ReadOnlySpan<byte> value) => SortPlaces.Of(value) is var place && place == SortPlace.Other
             && new ValueReader(value).Kind is ValueKind.Number or ValueKind.Date ? SortPlace.Missing : place;
 
-        protected override int CompareOthers(ReadOnlySpan<byte> one, ReadOnlySpan<byte> other) => SqlOrder.Compare(SqlCodec.Decode(one), SqlCodec.Decode(other));
+        protected override int CompareOthers(ReadOnlySpan<byte> one, ReadOnlySpan<byte> other) =>
+            SqlOrder.Compare(SqlCodec.Decode(one), SqlCodec.Decode(other));
     }
 }
