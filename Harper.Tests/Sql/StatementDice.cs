@@ -141,7 +141,8 @@ internal sealed class StatementDice(int seed)
         return _random.Next(5) switch
         {
             0 or 1 => $"{not}EXISTS (SELECT 1 {rows})",
-            2 => $"({Column(tables)}, {Column(tables)}) {not}IN (SELECT {Column(own)}, {Column(own)} {rows})",
+            // Without the signs SQLite searches by these values, and then miscounts the rows of a RIGHT JOIN.
+            2 => $"(+{Column(tables)}, +{Column(tables)}) {not}IN (SELECT {Column(own)}, {Column(own)} {rows})",
             _ => $"{Column(tables)} {not}IN (SELECT {Column(own)} {rows})",
         };
     }
