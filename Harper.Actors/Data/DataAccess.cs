@@ -33,6 +33,8 @@ public sealed class DataAccess(
 
     internal QueryWatch Queries => settings.Queries;
 
+    internal Core.Memory.MemoryBudget Memory => settings.Memory;
+
     internal TableWrites Writes => writes ?? throw new InvalidOperationException("This session only reads.");
 
     internal SpreadTables Spread => spread ?? throw OperationError.Bad("This node is part of no cluster, so records cannot lie on other nodes");

@@ -12,6 +12,9 @@ public interface IResource
     /// <summary>The supported methods, in capitals.</summary>
     IReadOnlyList<string> Methods => ["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "QUERY", "OPTIONS"];
 
+    /// <summary>The table whose records <c>QUERY</c> finds here; null: the resource is no table.</summary>
+    internal (Core.Identity.DatabaseName Database, Core.Identity.TableName Table)? ShownTable => null;
+
     /// <summary>
     /// Answers a request. The resource adds its writes to <see cref="ResourceRequest.Data"/>; the HTTP endpoint commits them after this method returned, all or
     /// none, even if several resources and tables took part. After an exception nothing is written.

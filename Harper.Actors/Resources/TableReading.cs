@@ -42,12 +42,14 @@ internal static class TableReading
         return With(select is null ? answer : answer with { Columns = ColumnsOf(select) }, json => writer.Write(record, json), select?.Attributes.Any(selected => IsDerived(access, selected.Name)) == true);
     }
 
-    public static ResourceAnswer Collection(ResourceRequest request, TableAccess access, RecordQuery query)
+    public static async ValueTask<ResourceAnswer> CollectionAsync(
+        ResourceRequest request, TableAccess access, RecordQuery query, CancellationToken cancellation)
     {
         var search = Below(request.Target.Id, access, new QueryBinding(access.DatabaseName, access.Definition, request.Data).Bind(query));
         var writer = new SelectionWriter(query.Select, access.DatabaseName, access.Definition, access.Readable, request.Data);
         search = search with { Needs = StoredNames(query.Select, access) };
         if (search.Explain) return ResourceAnswer.Streamed(new ExplainedRead(request.Data, access, search).WriteAsync);
+        var headers = TotalCount.IsAsked(request) ? await TotalCount.HeadersAsync(request.Data, access, search, cancellation).ConfigureAwait(false) : [];
         return ResourceAnswer.Streamed(async (json, stopped) =>
         {
             using var records = request.Data.Search(access, search, writer, stopped);
@@ -59,7 +61,7 @@ internal static class TableReading
                 await RecordOutput.FlushIfFullAsync(json, stopped).ConfigureAwait(false);
             }
             json.WriteEndArray();
-        }) with { Columns = ColumnsOf(query.Select) };
+        }) with { Headers = headers, Columns = ColumnsOf(query.Select) };
     }
 
     /// <summary>The selected attributes, if all of them are stored ones; null: whole records are needed.</summary>

@@ -23,6 +23,8 @@ public sealed class TableResource(DatabaseName database, TableDefinition table) 
 
     public TableDefinition Table { get; } = table;
 
+    (DatabaseName Database, TableName Table)? IResource.ShownTable => (Database, Table.Name);
+
     public ValueTask<ResourceAnswer> RunAsync(ResourceRequest request, CancellationToken cancellation)
     {
         if (request.Data.Caller.IsNobody) throw new OperationError(401, "Must login");
@@ -50,7 +52,7 @@ public sealed class TableResource(DatabaseName database, TableDefinition table) 
         if (request.Target.IsDescription && request.Target.Query.Length == 0) return ValueTask.FromResult(Describe(request.Data));
         var access = request.Data.Table(Database, Table.Name, Grants.Read);
         return request.Target.IsDescription || request.Target.IsCollection
-            ? ValueTask.FromResult(TableReading.Collection(request, access, UrlQueryParser.Parse(request.Target.Query)))
+            ? TableReading.CollectionAsync(request, access, UrlQueryParser.Parse(request.Target.Query), cancellation)
             : TableReading.RecordAsync(request, access, cancellation);
     }
 
@@ -63,7 +65,7 @@ public sealed class TableResource(DatabaseName database, TableDefinition table) 
             throw OperationError.Bad($"QUERY would ignore the condition on {filtered} in its URL: put it into the body");
         var body = await request.Body.ReadJsonAsync(cancellation).ConfigureAwait(false);
         using var query = System.Text.Json.JsonDocument.Parse(body);
-        return TableReading.Collection(request, access, JsonQueryReader.Read(query.RootElement.Clone()));
+        return await TableReading.CollectionAsync(request, access, JsonQueryReader.Read(query.RootElement.Clone()), cancellation).ConfigureAwait(false);
     }
 
     /// <summary>Puts or patches one record. A role that may update but not insert is refused if the record does not exist.</summary>

@@ -34,6 +34,7 @@ internal static class BenchCommands
         root.Subcommands.Add(Rivals());
         root.Subcommands.Add(Queries());
         root.Subcommands.Add(Mqtt());
+        root.Subcommands.Add(NearVectors());
         root.Subcommands.Add(Micro());
         root.Subcommands.Add(Gate());
         root.Subcommands.Add(Latency());
@@ -81,6 +82,13 @@ internal static class BenchCommands
     {
         var command = MqttCommand.Create();
         command.SetAction(parse => Guard(() => MqttCommand.Execute(Settings(parse), parse)));
+        return command;
+    }
+
+    private static Command NearVectors()
+    {
+        var command = VectorsCommand.Create();
+        command.SetAction(parse => Guard(() => VectorsCommand.Execute(Settings(parse), parse)));
         return command;
     }
 

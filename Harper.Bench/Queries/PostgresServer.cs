@@ -37,7 +37,7 @@ internal sealed class PostgresServer : IDisposable
     }
 
     public NpgsqlConnection Connection { get; } =
-        new($"Host={Address};Port={Port};Username=postgres;Pooling=false;SSL Mode=Disable;GSS Encryption Mode=Disable;Command Timeout=300");
+        new($"Host={Address};Port={Port};Username=postgres;Pooling=false;SSL Mode=Disable;GSS Encryption Mode=Disable;Command Timeout=3600");
 
     public List<object[]> Rows(string statement)
     {

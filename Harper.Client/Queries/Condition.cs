@@ -25,11 +25,21 @@ internal abstract record Condition
         };
     }
 
+    public static void WriteTarget(JsonElement? target, Utf8JsonWriter json)
+    {
+        if (target is null) return;
+        json.WritePropertyName("target");
+        target.Value.WriteTo(json);
+    }
+
     /// <summary>Writes the condition's fields into an open object.</summary>
     public abstract void Write(Utf8JsonWriter json);
 
     internal sealed record Test(AttributePath Path, string Comparator, JsonElement Value) : Condition
     {
+        /// <summary>The distance from this vector is compared; null: the attribute itself is.</summary>
+        public JsonElement? Target { get; init; }
+
         public static Test IsNull(AttributePath path) => new(path, "equals", JsonElement.Parse("null"));
 
         public override void Write(Utf8JsonWriter json)
@@ -38,6 +48,7 @@ internal abstract record Condition
             json.WriteString("comparator", Comparator);
             json.WritePropertyName("value");
             Value.WriteTo(json);
+            WriteTarget(Target, json);
         }
     }
 

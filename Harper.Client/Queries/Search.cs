@@ -5,9 +5,17 @@ namespace Harper.Client;
 /// <summary>What a query asks for, and the operation that asks a node for it.</summary>
 internal sealed record Search(Condition Condition, IReadOnlyList<(AttributePath Path, bool Descending)> Order, int Offset = 0, int? Limit = null)
 {
+    public const string Distance = "$distance";
+
     public static readonly Search Everything = new(Condition.Always, []);
 
     public bool Explain { get; init; }
+
+    /// <summary>The first term of the order is the distance from this vector; null: it is the attribute itself.</summary>
+    public JsonElement? Target { get; init; }
+
+    /// <summary>Such a search always asks for the distances. They show that the node has understood it, since earlier versions ignore a target.</summary>
+    public bool IsNear => Target is not null || ((Condition as Condition.Group)?.Parts ?? [Condition]).Any(part => part is Condition.Test { Target: not null });
 
     public bool IsPaged => Offset > 0 || Limit is not null;
 
@@ -19,9 +27,15 @@ internal sealed record Search(Condition Condition, IReadOnlyList<(AttributePath 
             json.WriteStartObject(index == 0 ? "sort" : "next");
             Order[index].Path.Write(json);
             json.WriteBoolean("descending", Order[index].Descending);
+            if (index == 0) Condition.WriteTarget(Target, json);
         }
         foreach (var _ in Order) json.WriteEndObject();
         if (Explain) json.WriteBoolean("explain", true);
+        if (IsNear)
+        {
+            json.WritePropertyName("select");
+            JsonSerializer.Serialize<string[]>(json, ["*", Distance]);
+        }
         if (Offset > 0) json.WriteNumber("offset", Offset);
         if (Limit is { } limit) json.WriteNumber("limit", limit);
     });

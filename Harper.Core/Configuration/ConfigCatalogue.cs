@@ -60,6 +60,7 @@ public static class ConfigCatalogue
     public static readonly ConfigKey OperationsCors = Add(new("operationsApi.network.cors", Flag) { Default = "true", Says = "Web pages of other origins may call" });
     public static readonly ConfigKey OperationsCorsList = Add(new("operationsApi.network.corsAccessList", Texts) { Default = "['*']", Says = "Those that may: `https://host`, or `*` for all" });
     public static readonly ConfigKey OperationsHeadersTimeout = Add(new("operationsApi.network.headersTimeout", Milliseconds) { Default = "60000", Min = 1, Max = Day, SetByNodes = true, Says = "How long a request's headers may take" });
+    internal static readonly ConfigKey OperationsHttp2 = Add(new("operationsApi.network.http2", Flag) { Default = "false", Says = "Clients of the secure port may choose HTTP/2" });
     public static readonly ConfigKey OperationsKeepAlive = Add(new("operationsApi.network.keepAliveTimeout", Milliseconds) { Default = "30000", Min = 1, Max = Day, SetByNodes = true, Says = "How long an idle connection stays open" });
     public static readonly ConfigKey OperationsTimeout = Add(new("operationsApi.network.timeout", Milliseconds) { Default = "120000", Min = 1, Max = Day, SetByNodes = true, Says = "How long an operation may take" });
     public static readonly ConfigKey DomainSocket = Add(new("operationsApi.network.domainSocket", ConfigKind.Path) { Default = RootMark + "/operations-server", Says = "The socket for commands on this machine, which asks for no password and opens to the node's user alone; null: none" });
@@ -70,6 +71,8 @@ public static class ConfigCatalogue
 
     public static readonly ConfigKey HttpPort = Add(new("http.port", Port) { Default = "9926", Says = "Where REST listens" });
     public static readonly ConfigKey HttpSecurePort = Add(new("http.securePort", Port) { Says = "The same with TLS; it may replace the plain one" });
+    internal static readonly ConfigKey Http2 = Add(new("http.http2", Flag) { Default = "false", Says = "Clients of the secure port may choose HTTP/2" });
+    internal static readonly ConfigKey CompressionThreshold = Add(new("http.compressionThreshold", Whole) { Default = "1200", SetByNodes = true, Says = "Answers of REST and operations are compressed from so many bytes on, if the client asks; 0: never" });
     public static readonly ConfigKey HttpCors = Add(new("http.cors", Flag) { Default = "true", Says = "Web pages of other origins may call" });
     public static readonly ConfigKey HttpCorsList = Add(new("http.corsAccessList", Texts) { Default = "['*']", Says = "Those that may: `https://host`, or `*` for all" });
     public static readonly ConfigKey HttpHeadersTimeout = Add(new("http.headersTimeout", Milliseconds) { Default = "60000", Min = 1, Max = Day, SetByNodes = true, Says = "How long a request's headers may take" });
@@ -152,8 +155,8 @@ public static class ConfigCatalogue
 
     private static readonly ImmutableArray<ConfigKey> Unserved =
     [
-        .. NotYet(Flag, "operationsApi.network.http2=false", "http.http2=false", "analytics.replicate=false", "localStudio.enabled=false"),
-        .. NotYet(Whole, "http.compressionThreshold=1200", "http.requestQueueLimit=20000"), .. NotYet(Text, "http.corsAccessControlAllowHeaders"),
+        .. NotYet(Flag, "analytics.replicate=false", "localStudio.enabled=false"),
+        .. NotYet(Whole, "http.requestQueueLimit=20000"), .. NotYet(Text, "http.corsAccessControlAllowHeaders"),
         .. NotYet(Anything, "replication.logging", "http.logging", "logging.external", "serialization.bigInt"),
         .. WithoutEffect(
             Flag, "replication.copyTablesToCatchUp", "operationsApi.foreground", "logging.console", "logging.colors", "logging.auditLog=true", "storage.noReadAhead", "storage.prefetchWrites",

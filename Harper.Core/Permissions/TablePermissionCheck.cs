@@ -38,7 +38,7 @@ internal static class TablePermissionCheck
                 continue;
             }
             var attribute = given.GetString()!;
-            if (table.Find(attribute) is null) problems.Add($"Invalid attribute '{attribute}' in '{Attributes}'");
+            if (table.Find(attribute) is null && table.Derived.Find(attribute) is null) problems.Add($"Invalid attribute '{attribute}' in '{Attributes}'");
             foreach (var grant in GrantNames.Each.Where(grant => grant != Grants.Delete))
             {
                 var word = GrantNames.Of(grant);

@@ -147,6 +147,10 @@ public static class JsonQueryReader
         })], Find(owner, "selectAsArray") is { ValueKind: JsonValueKind.True } ? SelectionForm.List : SelectionForm.Object);
     }
 
+    /// <summary>Reads an object of a selection; null: the item is none, or has no name.</summary>
+    internal static SelectedAttribute? Nested(JsonElement item) =>
+        item.ValueKind == JsonValueKind.Object && Text(item, "name") is { } name ? Nested(name, item, 0) : null;
+
     private static SelectedAttribute Nested(string name, JsonElement item, int depth)
     {
         CheckMembers(item, OfSelected, "An object in 'select'");

@@ -6,6 +6,13 @@ public static class PlanText
     public static string Of(SearchPlan plan) =>
         Of(plan.Path) + (plan.SortInMemory.IsEmpty ? "" : ", sorted in memory") + (plan.Then is { } next ? $", then {Of(next)}" : "");
 
+    /// <summary>The same for a search that has not run.</summary>
+    internal static string Of(Reading.IReadView view, Schema.TableDefinition table, SearchQuery query)
+    {
+        var plan = CostPlanner.Plan(view, table, query);
+        return query.Near?.IndexFor(query, plan, view) is null ? Of(plan) : query.Near.Text;
+    }
+
     private static string Of(AccessPath path) => path switch
     {
         AccessPath.ByKey => "by key",
@@ -13,7 +20,7 @@ public static class PlanText
         AccessPath.KeyScan => "range of keys",
         AccessPath.IndexScan scan => $"index {scan.Attribute.Name}",
         AccessPath.Ordered ordered => $"index {ordered.Attribute.Name} in order",
-        AccessPath.Nearest near => $"vectors {near.Search.Distance.Path[0]}",
+        AccessPath.Nearest near => near.Search.Text,
         AccessPath.Entries { Parts: [{ Values: 0 }], IsWhole: var isWhole } => isWhole ? "whole table" : "range of keys",
         AccessPath.Entries entries => $"index {entries.Parts[0].Name}{(entries.Cover is null ? "" : " alone")}",
         AccessPath.Gathered gathered => string.Join(" and ", gathered.Sources.Select(source => source.Text)),

@@ -35,6 +35,9 @@ public sealed record SearchArguments(SearchKind Kind, DatabaseName Database, Tab
     /// <summary>The names beside an asterisk. They add computed attributes and relationships, which the asterisk does not stand for.</summary>
     internal ImmutableArray<string> BesideAll { get; init; } = [];
 
+    /// <summary>The wanted attributes of which only a part is selected.</summary>
+    internal ImmutableArray<SelectedAttribute> Parts { get; init; } = [];
+
     /// <summary>The search asks for the nearest of all records, so it needs no conditions.</summary>
     internal bool IsNearestOfAll => Order is { IsDefault: false } and [{ Near: not null }, ..]
         && (Value.ValueKind == JsonValueKind.Undefined || (Value.ValueKind == JsonValueKind.Array && Value.GetArrayLength() == 0 && Operator is null));
@@ -94,11 +97,12 @@ public sealed record SearchArguments(SearchKind Kind, DatabaseName Database, Tab
 
     private static SearchArguments Common(SearchKind kind, FieldCheck check, string database, string table)
     {
-        var names = AttributesOf(check);
+        var names = AttributesOf(check, out var parts);
         var order = check.Fields.Element("sort") is { } sort ? JsonQueryReader.Sorts(sort) : [];
         var hasAll = names?.Contains("*") == true;
         return new(kind, new DatabaseName(database), new TableName(table), hasAll ? null : names)
         {
+            Parts = parts,
             BesideAll = hasAll ? names!.Value.Remove("*") : [],
             Sort = order.IsEmpty ? [] : [.. order.Select(term => new SortTerm(term.Path, term.Descending))],
             Order = order,
@@ -110,16 +114,22 @@ public sealed record SearchArguments(SearchKind Kind, DatabaseName Database, Tab
     }
 
     /// <summary><c>select</c> overrides <c>get_attributes</c>.</summary>
-    private static ImmutableArray<string>? AttributesOf(FieldCheck check)
+    private static ImmutableArray<string>? AttributesOf(FieldCheck check, out ImmutableArray<SelectedAttribute> parts)
     {
+        parts = [];
         var name = check.Fields.Has("select") ? "select" : "get_attributes";
         if (check.Fields.Raw(name) is not { } raw || raw.Span.SequenceEqual("""["*"]"""u8) || check.Fields.IsNull(name)) return null;
         var list = check.Fields.Element(name)!.Value;
         if (list.ValueKind != JsonValueKind.Array) check.Problem($"'{name}' must be an array");
         else if (list.GetArrayLength() == 0) check.Problem($"'{name}' must contain at least 1 items");
-        else if (list.EnumerateArray().Any(item => item.ValueKind is not (JsonValueKind.String or JsonValueKind.Number)))
+        else if (list.EnumerateArray().Any(item => item.ValueKind is not (JsonValueKind.String or JsonValueKind.Number)
+            && JsonQueryReader.Nested(item) is null))
             check.Problem($"'{name}' must be an array of attribute names");
-        else return list.EnumerateArray().Select(item => item.ToString()).Distinct().ToImmutableArray();
+        else
+        {
+            parts = [.. list.EnumerateArray().Select(JsonQueryReader.Nested).OfType<SelectedAttribute>()];
+            return list.EnumerateArray().Select(item => JsonQueryReader.Nested(item)?.Name ?? item.ToString()).Distinct().ToImmutableArray();
+        }
         return null;
     }
 }

@@ -40,9 +40,9 @@ public static class SearchBinding
         });
     }
 
-    /// <summary>Whether the answer shall have a computed attribute, related records or a distance.</summary>
+    /// <summary>Whether the answer shall have a computed attribute, related records, a part of a value or a distance.</summary>
     internal static bool WantsDerived(SearchArguments arguments, TableDefinition table) =>
-        (!table.Derived.Items.IsEmpty && DerivedNames(arguments, table).Any()) || WantsDistance(arguments);
+        (!table.Derived.Items.IsEmpty && DerivedNames(arguments, table).Any()) || WantsDistance(arguments) || !arguments.Parts.IsEmpty;
 
     /// <summary>The writer for a search that <see cref="WantsDerived"/>.</summary>
     /// <exception cref="OperationError">403: the caller may not read one of these attributes, or a related table.</exception>
@@ -65,8 +65,9 @@ public static class SearchBinding
 
     private static Selection? Wanted(SearchArguments arguments, TableDefinition table) => arguments.Wanted is null && !WantsDerived(arguments, table)
         ? null
-        : new Selection([.. (arguments.Wanted ?? ["*"]).Union(DerivedNames(arguments, table)).Union(WantsDistance(arguments) ? [DistanceTo.Name] : [])
-            .Select(name => new SelectedAttribute(name))]);
+        : new Selection([.. (arguments.Wanted ?? ["*"]).Union(DerivedNames(arguments, table)).Union(arguments.Parts.Select(part => part.Name))
+            .Union(WantsDistance(arguments) ? [DistanceTo.Name] : [])
+            .Select(name => arguments.Parts.FirstOrDefault(part => part.Name == name) ?? new SelectedAttribute(name))]);
 
     /// <summary>Throws if the search names attributes that the table does not have or that no caller may read.</summary>
     public static void CheckAttributes(SearchArguments arguments, TableDefinition table, IEnumerable<string> searched)

@@ -1,5 +1,4 @@
 using Harper.Core.Reading;
-using Harper.Core.Schema;
 using Harper.Core.Search;
 
 namespace Harper.Core.Vectors;
@@ -9,6 +8,15 @@ namespace Harper.Core.Vectors;
 /// <param name="IsOrder">The search wants the nearest first, and records of the same distance by their keys.</param>
 internal sealed record NearSearch(DistanceTo Distance, double Within, bool IsOrder)
 {
+    /// <summary>A guess at how many records a threshold finds.</summary>
+    private const double UsuallyWithin = 20;
+
+    /// <summary>How the plan through the index is named.</summary>
+    public string Text => $"vectors {Distance.Path[0]}";
+
+    /// <summary>The records without a vector follow the others, in the order of their keys.</summary>
+    public bool KeepsOthers { get; init; }
+
     /// <summary>
     /// Completes a bound search. A sort by distance leaves out the records that have no vector, and a threshold without a sort gives the nearest first.
     /// </summary>
@@ -18,7 +26,8 @@ internal sealed record NearSearch(DistanceTo Distance, double Within, bool IsOrd
         var first = query.Sort.IsEmpty ? null : query.Sort[0].Distance;
         if (thresholds.Count == 0 && first is null) return query;
         if (query.Sort.IsEmpty) query = query with { Sort = [Term(first = thresholds[0].Distance, descending: false)] };
-        var isOrder = first is not null && query is { Reverse: false, Sort: [{ Descending: false }] or [{ Descending: false }, { IsKey: true, Descending: false }] };
+        var isOrder = first is not null
+            && query is { Reverse: false, Sort: [{ Descending: false }] or [{ Descending: false }, { IsKey: true, Descending: false }] };
         var distance = isOrder || thresholds.Count == 0 ? first! : thresholds[0].Distance;
         var within = thresholds.Where(one => one.Distance.IsSame(distance)).Select(one => one.Bound).DefaultIfEmpty(double.PositiveInfinity).Min();
         if (first is not null && !thresholds.Exists(one => one.Distance.IsSame(first)))
@@ -41,10 +50,10 @@ internal sealed record NearSearch(DistanceTo Distance, double Within, bool IsOrd
     public static SortTerm Term(DistanceTo distance, bool descending) =>
         new(distance.Path.Add(DistanceTo.Name), descending) { Value = distance.Encoded, Distance = distance };
 
-    /// <summary>The index that can serve the search; null: there is none, or records lie on other nodes.</summary>
-    public (VectorIndex Index, long Commit)? IndexIn(IReadView view, TableDefinition table) =>
-        table.Residency is null && Distance is { Path: [var attribute], Computed: null } && view.VectorsOf(table) is var (vectors, commit)
-            && vectors.Find(attribute, Distance.Measure) is { } index ? (index, commit) : null;
+    /// <summary>The index that can serve the search; null: there is none, records lie on other nodes, or the ordinary plan reads less.</summary>
+    public (VectorIndex Index, long Commit)? IndexFor(SearchQuery query, SearchPlan ordinary, IReadView view) =>
+        ordinary.Table.Residency is null && Distance is { Path: [var attribute], Computed: null } && view.VectorsOf(ordinary.Table) is var (vectors, commit)
+            && vectors.Find(attribute, Distance.Measure) is { } index && IsWide(query, ordinary, view) ? (index, commit) : null;
 
     /// <summary>The plan that reads through sketches, in place of the given one; null: they say nothing about the target.</summary>
     public SearchPlan? Plan(SearchPlan ordinary, SearchQuery query, Sketches sketches)
@@ -60,4 +69,13 @@ internal sealed record NearSearch(DistanceTo Distance, double Within, bool IsOrd
         SearchCondition.And all => all.Parts.SelectMany(Thresholds),
         _ => [],
     };
+
+    /// <summary>If a condition finds m of n records, another index reads these m, and that of the vectors about n / m for each record that is wanted.</summary>
+    private bool IsWide(SearchQuery query, SearchPlan plan, IReadView view)
+    {
+        if (plan.Path is AccessPath.KeyScan { Range: { From: null, To: null } }) return true;
+        var found = SearchEstimates.Of(view, plan.Table, query.Condition);
+        var wanted = IsOrder ? (query.Limit + (double)query.Offset) ?? query.Expected : null;
+        return found * found > (wanted ?? (double.IsFinite(Within) ? UsuallyWithin : double.PositiveInfinity)) * view.Count(plan.Table, exact: false);
+    }
 }

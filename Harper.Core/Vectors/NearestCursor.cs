@@ -16,6 +16,7 @@ internal sealed class NearestCursor(IReadView view, SearchPlan plan, NearSearch 
     private readonly Candidates _candidates = new(sketches, target);
     private readonly PriorityQueue<VisibleRecord?, (double Distance, RecordKey Key)> _measured = new();
     private readonly HashSet<RecordKey> _read = [];
+    private IRecordCursor? _others;
     private int _unsketched;
 
     /// <summary>A record that the bits had hidden is nearer than those that were returned. It is left out, so that the order stays right.</summary>
@@ -27,14 +28,29 @@ internal sealed class NearestCursor(IReadView view, SearchPlan plan, NearSearch 
     {
         for (; _unsketched < sketches.Unsketched.Count; _unsketched++) Measure(sketches.Unsketched[_unsketched]);
         while (_candidates.TakeWithin(_measured.TryPeek(out _, out var nearest) ? nearest.Distance : search.Within) is { } key) Measure(key);
-        if (!_measured.TryDequeue(out var kept, out var next)) return false;
+        if (!_measured.TryDequeue(out var kept, out var next)) return search.KeepsOthers && MoveToOther();
         var record = kept.GetValueOrDefault();
         if (kept is null) view.TryRead(plan.Table, next.Key, out record);
         (Current, _reached) = (record, next.Distance);
         return true;
     }
 
-    public void Dispose() => _candidates.Dispose();
+    public void Dispose()
+    {
+        _candidates.Dispose();
+        _others?.Dispose();
+    }
+
+    private bool MoveToOther()
+    {
+        _others ??= view.Scan(plan.Table, null, descending: false, plan.Watch);
+        while (_others.MoveNext())
+        {
+            plan.Watch?.Tick();
+            if (search.Distance.Of((Current = _others.Current).Record) is null) return true;
+        }
+        return false;
+    }
 
     private void Measure(RecordKey key)
     {

@@ -44,7 +44,8 @@ internal sealed class SketchBlock(int width)
         (Keys[slot], Shares[slot]) = (key, share ?? float.NegativeInfinity);
         if (share is null) return;
         float square = 0, sum = 0, greatest = 0, rest = 0;
-        foreach (var number in form) (square, sum, greatest) = (square + (number * number), sum + Math.Abs(number), float.MaxNative(greatest, Math.Abs(number)));
+        foreach (var number in form)
+            (square, sum, greatest) = (square + (number * number), sum + Math.Abs(number), float.MaxNative(greatest, Math.Abs(number)));
         var length = MathF.Sqrt(square);
         if (length < Tiny)
         {

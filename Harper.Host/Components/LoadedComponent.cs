@@ -63,6 +63,8 @@ internal sealed class LoadedComponent(ComponentManifest manifest, IReadOnlyList<
 
         public IReadOnlyList<string> Methods => inner.Methods;
 
+        public (Core.Identity.DatabaseName Database, Core.Identity.TableName Table)? ShownTable => inner.ShownTable;
+
         private IResource Successor => directory.All.GetValueOrDefault(Path) ?? throw OperationError.NotFound($"/{Path} is no longer served");
 
         public async ValueTask<ResourceAnswer> RunAsync(ResourceRequest request, CancellationToken cancellation)

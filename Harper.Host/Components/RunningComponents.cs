@@ -20,6 +20,8 @@ internal sealed class RunningComponents(ResourceDirectory directory, ComponentTa
 
     public StaticSite[] Sites => _sites;
 
+    public bool ServesGraphQl => _byName.Values.Any(component => component.Manifest.ServesGraphQl);
+
     public IEnumerable<IRunningApplication> Code => _byName.Values.SelectMany(component => component.Code);
 
     public LoadedComponent? Find(string name) => _byName.GetValueOrDefault(name);

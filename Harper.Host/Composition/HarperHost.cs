@@ -209,6 +209,7 @@ internal sealed partial class HarperHost : IAsyncDisposable
     private async Task ListenAsync(SecurityComposition security, ILoggerFactory loggers, CancellationToken cancellation)
     {
         var tls = security.Certificates.Tls;
+        var packing = Config.Get<long>(ConfigCatalogue.CompressionThreshold) is > 0 and var fromBytes ? new Packing(fromBytes) : null;
         if (Config.Replication.Port is { } replication)
             await ListenAsync(Peers("replication.port", replication), _replication).ConfigureAwait(false);
         if (Config.Replication.SecurePort is { } secure)
@@ -217,19 +218,22 @@ internal sealed partial class HarperHost : IAsyncDisposable
                 _replication).ConfigureAwait(false);
         if (Config.Http.Port is { } rest) await ListenAsync(Rest("http.port", rest), _rest).ConfigureAwait(false);
         if (Config.Http.SecurePort is { } secureRest)
-            await ListenAsync(Rest("http.securePort", secureRest) with { Tls = new TlsListenerOptions(tls, "https", DemandOf(security.RestClients)) }, _rest).ConfigureAwait(false);
+            await ListenAsync(Rest("http.securePort", secureRest) with { Tls = Secure("https", security.RestClients, ConfigCatalogue.Http2) }, _rest).ConfigureAwait(false);
         if (Config.OperationsApi.Port is not null || Config.OperationsApi.DomainSocket is not null)
             await ListenAsync(
                 Operations("operationsApi.network.port", Config.OperationsApi.Port) with { DomainSocket = Config.OperationsApi.DomainSocket }, _operations)
                 .ConfigureAwait(false);
         if (Config.OperationsApi.SecurePort is { } secureOperations)
             await ListenAsync(
-                Operations("operationsApi.network.securePort", secureOperations) with { Tls = new TlsListenerOptions(tls, "operations", DemandOf(security.OperationsClients)) }, _operations)
+                Operations("operationsApi.network.securePort", secureOperations) with { Tls = Secure("operations", security.OperationsClients, ConfigCatalogue.OperationsHttp2) }, _operations)
                 .ConfigureAwait(false);
         foreach (var options in _mqtt.Listeners(new TlsListenerOptions(tls, "mqtt", DemandOf(security.MqttClients))))
             await ListenAsync(options, _rest).ConfigureAwait(false);
 
         static ClientCertificateDemand DemandOf(ClientCertificates? clients) => clients?.Demand ?? ClientCertificateDemand.None;
+
+        TlsListenerOptions Secure(string use, ClientCertificates? clients, ConfigKey http2) =>
+            new(tls, use, DemandOf(clients)) { OffersHttp2 = Config.Get<bool>(http2) };
 
         // A peer upgrades its connection at once; a caller that takes longer is not a peer.
         HttpListenerOptions Peers(string key, ListenAddress address) => new(key, address)
@@ -240,11 +244,13 @@ internal sealed partial class HarperHost : IAsyncDisposable
         HttpListenerOptions Rest(string key, ListenAddress address) => new(key, address)
         {
             HeadersTimeout = Config.Http.HeadersTimeout, KeepAliveTimeout = Config.Http.KeepAliveTimeout, MaxHeaderBytes = Config.Http.MaxHeaderBytes,
+            Packing = packing,
         };
 
         HttpListenerOptions Operations(string key, ListenAddress? address) => new(key, address)
         {
             HeadersTimeout = Config.OperationsApi.HeadersTimeout, KeepAliveTimeout = Config.OperationsApi.KeepAliveTimeout, MaxBodyBytes = RequestBody.MaxBytes, HasShortWay = true,
+            Packing = packing,
         };
 
         async Task ListenAsync(HttpListenerOptions options, LateHandler handler) =>
@@ -260,7 +266,10 @@ internal sealed partial class HarperHost : IAsyncDisposable
         var front = new RequestFront(Config.Http.Cors, authentication, security.RestClients);
         var rest = new RestEndpoint(
             front, Resources!, Data!, RootFolder.SpoolOf(Config), Config.Http.Timeout,
-            loggers.CreateLogger<RestEndpoint>(), _stopping.Token);
+            loggers.CreateLogger<RestEndpoint>(), _stopping.Token)
+        {
+            GraphQl = new GraphQl.GraphQlEndpoint(front, _components!.Running, Resources!, Data!, RootFolder.SpoolOf(Config)),
+        };
         _mqtt.Start(node, Data!, Resources!, authentication, users, security.MqttClients, front, loggers);
         _rest.Use(_mqtt.WithWebSockets(
             node.Monitoring.Measure(RequestApi.Rest, new StaticEndpoint(front, _components!.Running, Resources!, rest.HandleAsync).HandleAsync)));

@@ -95,7 +95,9 @@ internal static class AnswerWriter
         var patient = new PatientAnswer(body, folder, Patience, cancellation);
         await using (patient.ConfigureAwait(false))
         {
-            await StreamAsync(patient, answer, type, form, response, cancellation).ConfigureAwait(false);
+            using var packed = response is null ? null : Packing.Over(patient, response);
+            await StreamAsync(packed ?? (Stream)patient, answer, type, form, response, cancellation).ConfigureAwait(false);
+            if (packed is not null) await packed.FinishAsync(cancellation).ConfigureAwait(false);
             await patient.FinishAsync().ConfigureAwait(false);
         }
     }
@@ -132,8 +134,7 @@ internal static class AnswerWriter
             buffer = converted;
         }
         Prepare(context, answer, type, started);
-        context.Response.ContentLength = buffer.WrittenCount;
-        await context.Response.Body.WriteAsync(buffer.WrittenMemory, cancellation).ConfigureAwait(false);
+        await Packing.WriteAsync(context.Response, buffer.WrittenMemory, cancellation).ConfigureAwait(false);
         if (buffer.Capacity > 256 * 1024) return;
         buffer.ResetWrittenCount();
         _kept = buffer;

@@ -7,7 +7,7 @@ namespace Harper.Host.Http;
 internal static class Cors
 {
     /// <summary>The headers of answers that a browser hides from pages unless they are named.</summary>
-    private const string Exposed = "ETag, Location, Allow, Retry-After, Content-Disposition, Content-Range, Server-Timing";
+    private const string Exposed = "ETag, Location, Allow, Retry-After, Content-Disposition, Content-Range, Preference-Applied, Server-Timing";
 
     private static readonly string[] Methods = ["POST", "GET", "PUT", "DELETE", "PATCH", "OPTIONS"];
     private static readonly string[] Headers = ["Accept", "Content-Type", "Authorization"];

@@ -49,6 +49,9 @@ internal sealed record HttpListenerOptions(string Key, ListenAddress? Address)
     /// <summary>Serves each connection in the place of HTTP; null: HTTP does.</summary>
     public ConnectionDelegate? Protocol { get; init; }
 
+    /// <summary>Null: no answer is compressed.</summary>
+    public Packing? Packing { get; init; }
+
     /// <summary>Half of all connections, so that a single address cannot take all of them.</summary>
     public long MaxConnectionsPerAddress => Math.Max(1, MaxConnections / 2);
 }
@@ -80,6 +83,12 @@ internal sealed class HttpListener : IAsyncDisposable
         kestrel.Limits.MaxRequestBodySize = options.MaxBodyBytes;
         kestrel.Limits.MaxConcurrentConnections = options.MaxConnections;
         kestrel.Limits.MaxConcurrentUpgradedConnections = options.MaxConnections;
+        if (options.Tls is { OffersHttp2: true })
+        {
+            kestrel.Limits.Http2.MaxRequestHeaderFieldSize = kestrel.Limits.MaxRequestLineSize;
+            // In HTTP/2 no single request can be freed from the least rate, which would end the connection of a client that pauses.
+            kestrel.Limits.MinResponseDataRate = new MinDataRate(kestrel.Limits.MinResponseDataRate!.BytesPerSecond, AnswerWriter.Patience);
+        }
         if (options.Address is { } address) Listen(kestrel, address, options, new AddressCount(options.MaxConnectionsPerAddress), options.Tls is { } secure ? new TlsListener(secure, loggers.CreateLogger<TlsListener>()) : null);
         if (options.DomainSocket is { } path)
         {
@@ -128,6 +137,7 @@ internal sealed class HttpListener : IAsyncDisposable
             }
             try
             {
+                connection.Features.Set(options.Packing);
                 await next(connection).ConfigureAwait(false);
             }
             finally
@@ -136,18 +146,20 @@ internal sealed class HttpListener : IAsyncDisposable
             }
         }
 
-        void Http1(ListenOptions listen)
+        void Serve(ListenOptions listen)
         {
-            listen.Protocols = HttpProtocols.Http1;
+            // Kestrel's default has both versions. Naming them makes it warn that it sees no TLS of its own.
+            if (options.Tls is not { OffersHttp2: true }) listen.Protocols = HttpProtocols.Http1;
             listen.Use(next => connection => CountedAsync(next, connection));
             if (tls is not null) listen.Use(next => connection => tls.HandleAsync(connection, next));
             if (options.Protocol is { } protocol) listen.Use(_ => protocol);
             var keepAlive = Encoding.ASCII.GetBytes($"\r\nKeep-Alive: {options.KeepAliveHeader}");
-            if (options.HasShortWay) listen.Use(next => connection => RepeatedRequests.ServeAsync(connection, next, keepAlive));
+            if (options.HasShortWay)
+                listen.Use(next => connection => TlsListener.IsHttp2(connection) ? next(connection) : RepeatedRequests.ServeAsync(connection, next, keepAlive));
         }
 
-        if (address.Host is null) kestrel.ListenAnyIP(address.Port, Http1);
-        else kestrel.Listen(address.TryResolve() ?? new IPEndPoint(IPAddress.None, address.Port), Http1);
+        if (address.Host is null) kestrel.ListenAnyIP(address.Port, Serve);
+        else kestrel.Listen(address.TryResolve() ?? new IPEndPoint(IPAddress.None, address.Port), Serve);
     }
 
     private static string Explain(HttpListenerOptions options, Exception failure)
@@ -173,7 +185,7 @@ internal sealed class HttpListener : IAsyncDisposable
 
         public Task ProcessRequestAsync(HttpContext context)
         {
-            context.Response.Headers.KeepAlive = keepAlive;
+            if (!HttpProtocol.IsHttp2(context.Request.Protocol)) context.Response.Headers.KeepAlive = keepAlive;
             return handle(context);
         }
 

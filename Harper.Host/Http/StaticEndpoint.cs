@@ -1,4 +1,3 @@
-using System.IO.Compression;
 using Harper.Actors.Resources;
 using Harper.Host.Components;
 using Harper.Host.Components.Parts;
@@ -33,12 +32,13 @@ internal sealed class StaticEndpoint(RequestFront front, RunningComponents compo
     {
         var sites = components.Sites;
         if (sites.Length == 0 || context.Request.Method is not ("GET" or "HEAD") || context.Request.Path.Value is not ['/', ..] path
-            || Rest.EventStreams.IsWebSocket(context.Request)) return next(context);
+            || SocketRequests.IsWebSocket(context.Request)) return next(context);
         foreach (var site in sites)
             if (site.ByUrl.TryGetValue(path, out var file)) return AnswerAsync(context, sites, file, file is null ? 301 : 200);
         foreach (var site in sites)
         {
-            if (site.NotFound is var (page, status) && path.StartsWith(site.Prefix, StringComparison.Ordinal) && path != Rest.OpenApi.Path && resources.Find(path) is null or { Path: "" })
+            if (site.NotFound is var (page, status) && path.StartsWith(site.Prefix, StringComparison.Ordinal) && path != Rest.OpenApi.Path && resources.Find(path) is null or { Path: "" }
+                && !GraphQl.GraphQlEndpoint.Serves(path, components, resources))
                 return AnswerAsync(context, sites, page, status);
         }
         return next(context);
@@ -98,7 +98,7 @@ internal sealed class StaticEndpoint(RequestFront front, RunningComponents compo
             await StreamCopyOperation.CopyToAsync(content, response.Body, count, 64 * 1024, context.RequestAborted).ConfigureAwait(false);
             return;
         }
-        Stream packed = coding == "br" ? new BrotliStream(response.Body, CompressionLevel.Fastest, leaveOpen: true) : new GZipStream(response.Body, CompressionLevel.Fastest, leaveOpen: true);
+        var packed = Packing.CoderOf(coding, response.Body);
         await using (packed.ConfigureAwait(false)) await content.CopyToAsync(packed, context.RequestAborted).ConfigureAwait(false);
     }
 

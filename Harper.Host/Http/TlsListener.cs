@@ -9,6 +9,7 @@ using Harper.Core.Certificates;
 using Harper.Host.Http.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 using Microsoft.Extensions.Logging;
 
 namespace Harper.Host.Http;
@@ -34,6 +35,9 @@ internal sealed record TlsListenerOptions(PeerTls Tls, string Use, ClientCertifi
 
     public int MaxPending { get; init; } = 4096;
 
+    /// <summary>Whether a client may choose HTTP/2 in the handshake.</summary>
+    public bool OffersHttp2 { get; init; }
+
     /// <summary>How long clients wait for a node that is still making its first certificate. If they were cut off, the node would look broken.</summary>
     public TimeSpan StartDeadline { get; init; } = TimeSpan.FromSeconds(30);
 }
@@ -58,6 +62,8 @@ internal sealed partial class TlsListener(TlsListenerOptions options, ILogger<Tl
     private readonly RefusalLog _ignored = new(TimeProvider.System);
     private int _total;
 
+    public static bool IsHttp2(ConnectionContext connection) => connection.Features.Get<ITlsApplicationProtocolFeature>() is Http2Feature;
+
     public async Task HandleAsync(ConnectionContext connection, ConnectionDelegate next)
     {
         var remote = (connection.RemoteEndPoint as IPEndPoint)?.Address ?? IPAddress.None;
@@ -75,6 +81,8 @@ internal sealed partial class TlsListener(TlsListenerOptions options, ILogger<Tl
                 PipeReader.Create(stream, new StreamPipeReaderOptions(bufferSize: RecordBytes, useZeroByteReads: true)),
                 PipeWriter.Create(stream, new StreamPipeWriterOptions(minimumBufferSize: RecordBytes)));
             connection.Features.Set<ITlsConnectionFeature>(new TlsFeature(shown?.Leaf));
+            if (stream.NegotiatedApplicationProtocol == SslApplicationProtocol.Http2)
+                connection.Features.Set<ITlsApplicationProtocolFeature>(new Http2Feature());
             connection.Features.Set(new ShownCertificateFeature(shown));
             try
             {
@@ -113,9 +121,9 @@ internal sealed partial class TlsListener(TlsListenerOptions options, ILogger<Tl
             connection.Transport.Input.AdvanceTo(first.Buffer.Start);
             ssl = new SslStream(new DuplexStream(connection.Transport), leaveInnerStreamOpen: false);
             await ssl.AuthenticateAsServerAsync(
-                async (_, hello, _, cancellation) =>
+                async (_, hello, _, cancellation) => WithProtocols(
                     await options.Tls.ServerOptionsAsync(options.Use, hello.ServerName, options.Demand, seen => shown = seen, cancellation).ConfigureAwait(false)
-                    ?? throw new AuthenticationException("this node has no certificate to show yet"),
+                    ?? throw new AuthenticationException("this node has no certificate to show yet")),
                 null, deadline.Token).ConfigureAwait(false);
             if (shown is { Claim.Problem: null } && options.Revocation is { } revocation && await revocation.CheckAsync(shown, deadline.Token).ConfigureAwait(false) is { } revoked)
                 shown = shown with { Claim = shown.Claim with { Problem = revoked, IsTakenBack = true } };
@@ -147,6 +155,12 @@ internal sealed partial class TlsListener(TlsListenerOptions options, ILogger<Tl
         return null;
     }
 
+    private SslServerAuthenticationOptions WithProtocols(SslServerAuthenticationOptions handshake)
+    {
+        if (options.OffersHttp2) handshake.ApplicationProtocols = [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11];
+        return handshake;
+    }
+
     private bool Enter(IPAddress remote)
     {
         if (!_pending.TryEnter(remote)) return false;
@@ -171,6 +185,11 @@ internal sealed partial class TlsListener(TlsListenerOptions options, ILogger<Tl
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "The certificate of a client ({Use}) at {Address} counts as none: {Reason}{More}")]
     private partial void LogIgnored(string use, IPAddress address, string reason, string more);
+
+    private sealed class Http2Feature : ITlsApplicationProtocolFeature
+    {
+        public ReadOnlyMemory<byte> ApplicationProtocol => SslApplicationProtocol.Http2.Protocol;
+    }
 
     private sealed class TlsFeature(X509Certificate2? certificate) : ITlsConnectionFeature
     {

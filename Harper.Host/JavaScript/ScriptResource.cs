@@ -23,6 +23,9 @@ internal sealed class ScriptResource(ExportedResource export, IsolatePool pool, 
 
     public IReadOnlyList<string> Methods => export.Methods;
 
+    public (DatabaseName Database, TableName Table)? ShownTable =>
+        export is { Database: { } database, Table: { } table } ? (new DatabaseName(database), new TableName(table)) : null;
+
     public async ValueTask<ResourceAnswer> RunAsync(ResourceRequest request, CancellationToken cancellation)
     {
         if (Inherited(request.Method) is { } table) return await table.RunAsync(request, cancellation).ConfigureAwait(false);

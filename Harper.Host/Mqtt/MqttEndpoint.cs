@@ -4,15 +4,12 @@ using System.Net.WebSockets;
 using System.Text;
 using Harper.Actors.Mqtt;
 using Harper.Actors.Operations;
-using Harper.Actors.Transport;
 using Harper.Core.Operations;
 using Harper.Host.Http;
-using Harper.Host.Http.Rest;
 using Harper.Host.Http.Sockets;
 using Harper.Host.Security;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Features;
 
 namespace Harper.Host.Mqtt;
 
@@ -24,7 +21,7 @@ internal sealed class MqttEndpoint(
 {
     /// <summary>Whether a request opens a WebSocket for MQTT and nothing else.</summary>
     public static bool IsAskedFor(HttpRequest request) =>
-        request.Headers.SecWebSocketProtocol.Count > 0 && EventStreams.IsWebSocket(request) && request.Headers.SecWebSocketVersion == "13"
+        request.Headers.SecWebSocketProtocol.Count > 0 && SocketRequests.IsWebSocket(request) && request.Headers.SecWebSocketVersion == "13"
         && Offered(request) is [_, ..] offered && offered.All(name => name.StartsWith("mqtt", StringComparison.OrdinalIgnoreCase));
 
     public Task ServeAsync(ConnectionContext connection)
@@ -49,10 +46,7 @@ internal sealed class MqttEndpoint(
             await context.Response.WriteAsync("Pages of this origin may not open sockets here: see http.corsAccessList\n").ConfigureAwait(false);
             return;
         }
-        var headers = context.Response.Headers;
-        (headers.Connection, headers.Upgrade, headers.SecWebSocketProtocol) = ("Upgrade", "websocket", Offered(context.Request)[0]);
-        headers.SecWebSocketAccept = WebSocketUpgrade.AcceptOf(context.Request.Headers.SecWebSocketKey!);
-        var upgraded = await context.Features.GetRequiredFeature<IHttpUpgradeFeature>().UpgradeAsync().ConfigureAwait(false);
+        var upgraded = await SocketRequests.AcceptAsync(context, Offered(context.Request)[0]).ConfigureAwait(false);
         using var socket = WebSocket.CreateFromStream(upgraded, new WebSocketCreationOptions { IsServer = true });
         var stream = WebSocketStream.Create(socket, WebSocketMessageType.Binary);
 

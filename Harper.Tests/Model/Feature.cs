@@ -18,6 +18,7 @@ internal sealed record Feature(string Name, int Odds, Action<Dice> Prepare, para
         new("a second record", 2, dice => dice.Keys.AddRange("b", dice.Pick("b", "c"))),
         new("counters", 5, dice => dice.Fields.Add(Shop.Count)),
         new("relationships", 6, dice => Use(dice, Shop.Team, Shop.TeamId, Shop.Count), Search),
+        new("near vectors", 6, dice => dice.Fields.Add(Shop.Place), Nearest, Nearest) { Opening = [Nearest], Ending = [Nearest] },
         new("transactions", 4, Nothing, Transaction),
         new("deleting by query", 5, Nothing, DeleteFound),
         new("writing back", 5, dice => dice.Fields.Add(dice.Pick(Shop.Photo, dice.Pick(Shop.Fields))), WriteBack),
@@ -87,6 +88,10 @@ internal sealed record Feature(string Name, int Odds, Action<Dice> Prepare, para
 
     private static Search Search(Dice dice) => new(dice.Node(), dice.Query(dice.Table()));
 
+    private static Search? Nearest(Dice dice) => dice.Table() is { IsDeclared: true } table
+        ? new(dice.Node(), dice.Query(table) with { SortBy = Shop.Place.Name, Descending = false, Target = [dice.Below(3), dice.Below(2)] })
+        : null;
+
     /// <summary>A table without types would get numbers beside its texts as keys, which the client's class cannot hold.</summary>
     private static Commit? GenerateKey(Dice dice) =>
         dice.Pick(Shop.Ticket, dice.Table()) is { IsDeclared: true } table ? dice.Commit(dice.Write(table, null)) : null;
@@ -103,7 +108,7 @@ internal sealed record Feature(string Name, int Odds, Action<Dice> Prepare, para
     private static WriteBack WriteBack(Dice dice)
     {
         var table = dice.Table();
-        return new(dice.Node(), dice.Via(road => road.Reaches(table) && road is not SqlRoad)!.Value, table, dice.Key(table));
+        return new(dice.Node(), dice.Via(road => road.Reaches(table) && road is not (SqlRoad or GraphQlRoad))!.Value, table, dice.Key(table));
     }
 
     private static Subscribe? Subscribe(Dice dice)

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Harper.Actors.Operations;
 using Harper.Core.Permissions;
 using Xunit;
@@ -46,7 +47,8 @@ public sealed class NearVectorSpecs : IDisposable
     public async Task The_distance_should_be_selected_in_the_measure_of_the_index(string measure, string expected)
     {
         await CreateAsync("doc", $"{{'type':'HNSW','distance':'{measure}'}}");
-        Assert.Equal(expected, await _node.CallAsync($"'operation':'search_by_conditions','table':'doc',{Nearest},'limit':2,'get_attributes':['id','$distance']"));
+        Assert.Equal(expected,
+            await _node.CallAsync($"'operation':'search_by_conditions','table':'doc',{Nearest},'limit':2,'get_attributes':['id','$distance']"));
         Assert.Equal(expected, $"[{(await _node.QueryAsync("doc", $"{{{Nearest},'limit':2,'select':['id','$distance']}}")).Replace(' ', ',')}]");
         var described = await _node.Sql.Node.DoAsync("""{"operation":"describe_table","database":"data","table":"doc"}""");
         Assert.Equal($$"""{"type":"HNSW","distance":"{{measure}}"}""", described["attributes"]![2]!["indexed"]!.ToJsonString());
@@ -70,12 +72,31 @@ public sealed class NearVectorSpecs : IDisposable
     }
 
     [Theory]
+    [InlineData("ORDER BY VECTOR_DISTANCE(v, '[1, 0]') LIMIT 2 OFFSET 1", "xy y", true)]
+    [InlineData("ORDER BY VECTOR_DISTANCE(v, ARRAY[1, 0]), id LIMIT 9", "x xy y zero neg none void", true)]
+    [InlineData("WHERE LENGTH(id) > 1 ORDER BY VECTOR_DISTANCE(v, '[1]', 'cosine') LIMIT 2", "xy zero", true)]
+    [InlineData("WHERE VECTOR_DISTANCE(v, '[1]') < 1 ORDER BY VECTOR_DISTANCE(v, '[1]') LIMIT 9", "x xy", true)]
+    [InlineData("ORDER BY VECTOR_DISTANCE(v, '[1]') NULLS FIRST LIMIT 3", "none void x", false)]
+    [InlineData("ORDER BY VECTOR_DISTANCE(v, '[1]', 'euclidean') DESC LIMIT 2", "y neg", false)]
+    public async Task SQL_should_sort_by_distance_through_the_index_where_that_gives_the_same_rows(string rest, string expected, bool isIndexed)
+    {
+        await CreateAsync("near", "{'type':'HNSW'}");
+        await CreateAsync("plain", "false");
+        foreach (var table in (string[])["near", "plain"])
+            Assert.Equal(expected, string.Join(' ', (await SqlAsync($"SELECT id FROM {table} {rest}")).AsArray().Select(row => row!["id"])));
+        Assert.Equal(isIndexed, (await SqlAsync($"EXPLAIN SELECT id FROM near {rest}")).ToJsonString().Contains("vectors v", StringComparison.Ordinal));
+
+        Task<JsonNode> SqlAsync(string sql) => _node.Sql.Node.DoAsync(JsonSerializer.Serialize(new { operation = "sql", sql }));
+    }
+
+    [Theory]
     [InlineData(true, "[{'id':'x','$distance':0}]")]
     [InlineData(false, "403 ")]
     public async Task A_role_should_search_only_by_vectors_that_it_may_read(bool mayRead, string expected)
     {
         await CreateAsync("doc", "{'type':'HNSW'}");
-        var rights = $$"""{"data":{"tables":{"doc":{"read":true,"attribute_permissions":[{"attribute_name":"{{(mayRead ? "v" : "kind")}}","read":true}]} } } }""";
+        var rights =
+            $$"""{"data":{"tables":{"doc":{"read":true,"attribute_permissions":[{"attribute_name":"{{(mayRead ? "v" : "kind")}}","read":true}]} } } }""";
         var reader = new Caller("reader", SuperUser: false) { Role = RolePermissionReader.Read(JsonElement.Parse(rights)) };
         var answer = await _node.CallAsync($"'operation':'search_by_conditions','table':'doc',{Nearest},'limit':1,'get_attributes':['id','$distance']", reader);
         Assert.StartsWith(expected, answer, StringComparison.Ordinal);
@@ -89,5 +110,5 @@ public sealed class NearVectorSpecs : IDisposable
             + "{'id':'y','kind':'b','v':[0,2,0]},{'id':'neg','kind':'b','v':[-1,0,0]},{'id':'zero','v':[]},{'id':'none','kind':'b'},{'id':'void','v':null}]");
     }
 
-    private Task<System.Text.Json.Nodes.JsonNode> DoAsync(string members) => _node.Sql.Node.DoAsync($"{{{members.Replace('\'', '"')}}}");
+    private Task<JsonNode> DoAsync(string members) => _node.Sql.Node.DoAsync($"{{{members.Replace('\'', '"')}}}");
 }

@@ -26,7 +26,7 @@ public sealed partial class RestDocumentSpecs
         [
             "Rex #4", "[{\"name\":\"Bella\"}]", "[{\"name\":\"Rex\",\"breed\":{\"name\":\"Labrador\"}}]", "[\"1\"]", "\"id\",\"name\"\n\"1\",\"Rex\"", "\"detail\":\"nothing is not a defined attribute\"",
             "the conditions of the request name", "\"type\":\"put\"", "\"openapi\":\"3.1.0\"",
-            "[\"lab\",\"Labrador\"]", "404 Not Found", "\"type\":\"delete\"",
+            "[\"lab\",\"Labrador\"]", "404 Not Found", "items 0-1/2", "\"type\":\"delete\"",
         ];
         Assert.All(expected, text => Assert.Contains(text, output, StringComparison.Ordinal));
         Assert.Equal("[\"Max\"]", await node.ReadAsync("/Dog/?select(name)"));

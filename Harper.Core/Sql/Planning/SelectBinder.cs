@@ -45,7 +45,7 @@ internal sealed class SelectBinder
         var where = _select.Where is null ? null : _binder.CheckCondition(_binder.Bind(_select.Where, items));
         var keys = _select.GroupBy.ConvertAll(key => ByPlace(key) ?? _binder.Bind(key, items));
         var having = _select.Having is null ? null : _binder.Bind(_select.Having, items);
-        var order = _select.OrderBy.ConvertAll(term => term with { Value = Term(term.Value) });
+        var order = _select.OrderBy.ConvertAll(term => NearOrder.WithNullsLast(term with { Value = Term(term.Value) }));
         var first = _select.DistinctOn is [_, ..] on ? WindowCall.IsFirst(on.ConvertAll(Term), order) : null;
         var shown = items.Select(item => item.Value).Concat(order.Select(term => term.Value)).Append(having).Append(first).OfType<Expression>().ToList();
         var calls = shown.SelectMany(value => value.Parts()).OfType<Call>().ToList();
@@ -68,7 +68,7 @@ internal sealed class SelectBinder
         if (_select.Limit == 0) return Planned(bound, first, Plain) with { Final = null, Limit = 0 };
         return Planned(bound, first, ignoresOrder ? select => Plain(select) with { Sort = [] } : Plain);
 
-        SelectPlan Plain(BoundSelect select) => new SelectPlanner(select, _run).Plan();
+        SelectPlan Plain(BoundSelect select) => NearOrder.Improve(new SelectPlanner(select, _run).Plan(), select, _run);
     }
 
     public SelectPlan PlanChange()

@@ -93,8 +93,9 @@ internal sealed class QueryParser(SqlTokens tokens, ExpressionParser expressions
     {
         var value = expressions.Parse();
         var descending = tokens.TakeAny("ASC", "DESC") == "DESC";
-        var nullsLast = tokens.Take("NULLS") ? (tokens.TakeAny("FIRST", "LAST") ?? throw tokens.Expected("FIRST or LAST")) == "LAST" : descending;
-        return new OrderTerm(value, new Direction(descending, nullsLast));
+        var statesNulls = tokens.Take("NULLS");
+        var nullsLast = statesNulls ? (tokens.TakeAny("FIRST", "LAST") ?? throw tokens.Expected("FIRST or LAST")) == "LAST" : descending;
+        return new OrderTerm(value, new Direction(descending, nullsLast)) { StatesNulls = statesNulls };
     }
 
     private SelectStatement Combined(Func<SelectStatement> part, params string[] operators)

@@ -63,6 +63,10 @@ internal sealed record TableSource(int At, DatabaseName Database, TableName Tabl
     public List<string> Using { get; init; } = [];
 }
 
-internal sealed record OrderTerm(Expression Value, Direction Direction);
+internal sealed record OrderTerm(Expression Value, Direction Direction)
+{
+    /// <summary>The statement says where nulls go.</summary>
+    public bool StatesNulls { get; init; }
+}
 
 internal readonly record struct Direction(bool Descending, bool NullsLast);

@@ -37,9 +37,11 @@ internal sealed class ComponentManifest
         var isWritten = File.Exists(Path.Combine(folder, FileName));
         _parts = isWritten ? ComponentDocument.Read(folder, FileName) : JsonElement.Parse(Usual);
         if (!isWritten && Directory.Exists(Path.Combine(folder, "routes"))) Warnings.Add("routes: routes of Fastify are not served by this node");
+        if (ServesGraphQl && !ServesRest)
+            Warnings.Add($"{FileName}: 'graphql' serves what REST serves, so 'rest: false' hides the component's tables from it too");
         foreach (var part in _parts.Members(FileName))
         {
-            if (part.Name is "rest" or "REST" || part.Value.ValueKind is JsonValueKind.False or JsonValueKind.Null) continue;
+            if (part.Name is "rest" or "REST" or "graphql" || part.Value.ValueKind is JsonValueKind.False or JsonValueKind.Null) continue;
             if (!KnownOptions.TryGetValue(part.Name, out var known))
             {
                 var hint = NearestName.Find(part.Name, KnownOptions.Keys) is { } near ? $"; did you mean {near}?" : "";
@@ -58,6 +60,8 @@ internal sealed class ComponentManifest
     public List<string> Warnings { get; } = [];
 
     public bool ServesRest => Options("rest").ValueKind != JsonValueKind.False && Options("REST").ValueKind != JsonValueKind.False;
+
+    public bool ServesGraphQl => Options("graphql").ValueKind is not (JsonValueKind.Undefined or JsonValueKind.Null or JsonValueKind.False);
 
     public bool NamesFiles => _files.Values.Any(files => files.Length > 0);
 

@@ -3,11 +3,9 @@ using System.Net.WebSockets;
 using System.Text.Json;
 using System.Text.Unicode;
 using Harper.Actors.Resources;
-using Harper.Actors.Transport;
 using Harper.Core.Operations;
 using Harper.Host.Http.ContentTypes;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Features;
 
 namespace Harper.Host.Http.Rest;
 
@@ -16,10 +14,6 @@ internal static class EventStreams
 {
     private const int NotLoggedIn = 3000, MaxMessageBytes = 1 << 20, MaxReasonBytes = 123;
     private static readonly TimeSpan ReaderPatience = TimeSpan.FromSeconds(30);
-
-    public static bool IsWebSocket(HttpRequest request) =>
-        HttpMethods.IsGet(request.Method) && request.Headers.Upgrade.ToString().Equals("websocket", StringComparison.OrdinalIgnoreCase)
-        && request.HttpContext.Features.Get<IHttpUpgradeFeature>()?.IsUpgradableRequest == true && request.Headers.SecWebSocketKey.Count == 1;
 
     /// <summary>
     /// Sends each event as a block: <c>id</c> is the reader's place, <c>data</c> says what happened. Nothing is sent before the first event is there, so that
@@ -63,13 +57,7 @@ internal static class EventStreams
     public static async Task SendMessagesAsync(
         HttpContext context, RestType type, Func<Action<Func<byte[], Task>>, ValueTask<(IAsyncEnumerable<ResourceEvent>, LogInWatch)>> subscribe, CancellationToken ended)
     {
-        var protocol = ProtocolOf(context);
-        var headers = context.Response.Headers;
-        headers.Connection = "Upgrade";
-        headers.Upgrade = "websocket";
-        headers.SecWebSocketAccept = WebSocketUpgrade.AcceptOf(context.Request.Headers.SecWebSocketKey!);
-        headers.SecWebSocketProtocol = protocol;
-        var stream = await context.Features.GetRequiredFeature<IHttpUpgradeFeature>().UpgradeAsync().ConfigureAwait(false);
+        var stream = await SocketRequests.AcceptAsync(context, ProtocolOf(context)).ConfigureAwait(false);
         using var socket = WebSocket.CreateFromStream(stream, new WebSocketCreationOptions { IsServer = true, KeepAliveInterval = TimeSpan.FromSeconds(15), KeepAliveTimeout = ReaderPatience });
         using var gone = CancellationTokenSource.CreateLinkedTokenSource(ended);
         var listener = new TaskCompletionSource<Func<byte[], Task>?>(TaskCreationOptions.RunContinuationsAsynchronously);

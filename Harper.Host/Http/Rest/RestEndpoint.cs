@@ -20,13 +20,16 @@ internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory
         "GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS", "QUERY", "COPY", "MOVE",
     };
 
+    /// <summary>Null: the port has no <c>/graphql</c>.</summary>
+    public GraphQl.GraphQlEndpoint? GraphQl { get; init; }
+
     public async Task HandleAsync(HttpContext context)
     {
         if (front.Begin(context, out var started)) return;
         var writer = new RestWriter(context, started, spoolFolder);
         try
         {
-            await AnswerAsync(context, writer).ConfigureAwait(false);
+            await AnswerAsync(context, writer, started).ConfigureAwait(false);
         }
         catch (OperationError error) when (!context.Response.HasStarted)
         {
@@ -56,13 +59,18 @@ internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory
         }
     }
 
-    private async ValueTask AnswerAsync(HttpContext context, RestWriter writer)
+    private async ValueTask AnswerAsync(HttpContext context, RestWriter writer, long started)
     {
         var (path, query) = Split(context);
-        if (EventStreams.IsWebSocket(context.Request))
+        if (SocketRequests.IsWebSocket(context.Request))
         {
             var form = SocketForm.Of(path, RestType.Choose(context.Request.Headers.Accept) ?? RestType.Json, resources);
             await SendMessagesAsync(context, form, query).ConfigureAwait(false);
+            return;
+        }
+        if (GraphQl?.Serves(path.Span) == true)
+        {
+            await AnswerGraphQlAsync(GraphQl, context, started).ConfigureAwait(false);
             return;
         }
         if (resources.Find(path.Span) is not { } resource || resource.Path.Length == 0 && path.Span is OpenApi.Path)
@@ -91,7 +99,7 @@ internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory
         using var session = data.Open(caller);
         session.ReadsOnlyHere = context.Request.Headers["X-Replicate-From"] == "none";
         writer.Reads = session;
-        var request = RequestOf(context, resource, session, path, query);
+        var request = RequestOf(context, resource.Path, session, path, query);
         if (writer.RefusalOfValues is { } refusal) request = request with { RefusalOfValues = refusal };
         if (method == "GET" && writer.Type == RestType.Events)
         {
@@ -109,10 +117,16 @@ internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory
         await writer.WriteAsync(answer, request.Conditions).ConfigureAwait(false);
     }
 
-    private ResourceRequest RequestOf(HttpContext context, IResource resource, DataSession session, ReadOnlyMemory<char> path, ReadOnlyMemory<char> query) => new()
+    private ValueTask AnswerGraphQlAsync(GraphQl.GraphQlEndpoint endpoint, HttpContext context, long started)
     {
-        Method = context.Request.Method == "HEAD" ? "GET" : context.Request.Method,
-        Target = ResourceTarget.Of(path.Span, resource.Path.Length, query.Span),
+        RequestMeter.Of(context)?.Route = context.Request.Path.Value;
+        return endpoint.AnswerAsync(context, started, session => RequestOf(context, "", session, "/".AsMemory(), default));
+    }
+
+    private ResourceRequest RequestOf(HttpContext context, string resourcePath, DataSession session, ReadOnlyMemory<char> path, ReadOnlyMemory<char> query) => new()
+    {
+        Method = context.Request.Method is "HEAD" or "CONNECT" ? "GET" : context.Request.Method,
+        Target = ResourceTarget.Of(path.Span, resourcePath.Length, query.Span),
         Data = session,
         Body = new RestBody(context.Request, spoolFolder),
         Header = name => context.Request.Headers.TryGetValue(name, out var value) ? value.ToString() : null,
@@ -134,7 +148,7 @@ internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory
                 var resource = resources.Find(path.Span) ?? throw new OperationError(404, $"No resource was found to handle {path}");
                 var caller = await front.IdentifyAsync(context).ConfigureAwait(false);
                 session = data.Open(caller);
-                var request = RequestOf(context, resource, session, path, query) with { Listen = listen, ReadMessage = form.Read };
+                var request = RequestOf(context, resource.Path, session, path, query) with { Listen = listen, ReadMessage = form.Read };
                 return (resource.SubscribeAsync(request, request.Header("Last-Event-ID"), ended.Token), front.Watch(context, caller));
             }, ended.Token).ConfigureAwait(false);
         }

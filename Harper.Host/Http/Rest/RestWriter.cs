@@ -159,8 +159,7 @@ internal sealed class RestWriter(HttpContext context, long started, string spool
     private async ValueTask WriteRawAsync(RawContent raw)
     {
         context.Response.ContentType = raw.ContentType;
-        context.Response.ContentLength = raw.Bytes.Length;
-        await context.Response.Body.WriteAsync(raw.Bytes, context.RequestAborted).ConfigureAwait(false);
+        await Packing.WriteAsync(context.Response, raw.Bytes, context.RequestAborted).ConfigureAwait(false);
     }
 
     private async ValueTask WriteWholeAsync(Action<Utf8JsonWriter> value, string? contentType = null)
@@ -180,8 +179,7 @@ internal sealed class RestWriter(HttpContext context, long started, string spool
         var response = context.Response;
         response.ContentType = contentType ?? _type.Name;
         if (_type.Name == "text/csv") response.Headers.ContentDisposition = "attachment; filename=\"data.csv\"";
-        response.ContentLength = body.WrittenCount;
-        await response.Body.WriteAsync(body.WrittenMemory, context.RequestAborted).ConfigureAwait(false);
+        await Packing.WriteAsync(response, body.WrittenMemory, context.RequestAborted).ConfigureAwait(false);
         if (_type.IsExact || buffer.Capacity > 256 * 1024) return;
         buffer.ResetWrittenCount();
         json.Reset();
@@ -206,24 +204,26 @@ internal sealed class RestWriter(HttpContext context, long started, string spool
             if (context.Features.Get<IHttpMinResponseDataRateFeature>() is { } least) least.MinDataRate = null;
             var patient = new PatientAnswer(response.Body, spoolFolder, AnswerWriter.Patience, context.RequestAborted);
             await using var closing = patient.ConfigureAwait(false);
+            using var packed = Packing.Over(patient, response);
+            var output = packed ?? (Stream)patient;
             if (_type.Form is not { } form)
             {
-                var writer = new Utf8JsonWriter(patient, _type.Options);
+                var writer = new Utf8JsonWriter(output, _type.Options);
                 await stream(writer, context.RequestAborted).ConfigureAwait(false);
                 if (!response.HasStarted && writer.BytesCommitted == 0) response.ContentLength = writer.BytesPending;
                 await writer.DisposeAsync().ConfigureAwait(false);
-                await patient.FinishAsync().ConfigureAwait(false);
-                return;
             }
-            var converted = new AnswerStream(form(), patient);
-            await using (converted.ConfigureAwait(false))
+            else
             {
+                var converted = new AnswerStream(form(), output);
+                await using var ending = converted.ConfigureAwait(false);
                 var writer = new Utf8JsonWriter(converted, _type.Options);
                 await stream(writer, context.RequestAborted).ConfigureAwait(false);
                 await writer.DisposeAsync().ConfigureAwait(false);
                 await converted.FinishAsync(context.RequestAborted).ConfigureAwait(false);
-                await patient.FinishAsync().ConfigureAwait(false);
             }
+            if (packed is not null) await packed.FinishAsync(context.RequestAborted).ConfigureAwait(false);
+            await patient.FinishAsync().ConfigureAwait(false);
         }
         catch when (response.HasStarted)
         {

@@ -58,15 +58,23 @@ internal sealed record Query(Table Table, Filter? Filter = null, string? SortBy 
     /// <summary>Chooses among the ways in which a road can spell the same query, such as <c>+</c> or <c>%20</c> for a space.</summary>
     public int Spelling { get; init; }
 
+    /// <summary>The records that have a <see cref="Shop.Place"/> are sorted by its distance from this vector; null: values themselves are sorted.</summary>
+    public int[]? Target { get; init; }
+
     public IEnumerable<Filter.Comparison> Comparisons => Filter?.Comparisons ?? [];
+
+    /// <summary>What a value of <see cref="SortBy"/> is sorted by.</summary>
+    public JsonElement RankOf(JsonElement value) => Target is null || value.IsNull() ? value : Json.Of(Enumerable.Range(0, 3).Sum(
+        at => Math.Pow(Target.ElementAtOrDefault(at) - value.EnumerateArray().Select(number => number.GetDouble()).ElementAtOrDefault(at), 2)));
 
     public IEnumerable<Query> Simpler()
     {
         if (Filter is Filter.Pair pair) yield return this with { Filter = pair.Left };
         if (Filter is not null) yield return this with { Filter = (Filter as Filter.Pair)?.Right };
-        if (SortBy is not null) yield return this with { SortBy = null, Limit = null };
+        if (SortBy is not null) yield return this with { SortBy = null, Limit = null, Target = null };
     }
 
     public override string ToString() => $"{Table}{(Filter is null ? "" : $" where {Filter}")}"
+        + (Target is null ? "" : $" near [{string.Join(", ", Target)}]")
         + $"{(SortBy is null ? "" : $" sorted by {(Descending ? "-" : "")}{SortBy}")}{(Limit is null ? "" : $", the first {Limit}")}";
 }

@@ -63,9 +63,12 @@ internal static class Shop
 
     public static readonly Field Hidden = new("secret", "String", Json.All(Secret), []) { NeedsNoType = true };
 
+    /// <summary>The values are whole, so that their distances are exact.</summary>
+    public static readonly Field Place = new("place", "[Float]", Json.Parse("[[1, 0], [0, 1], [1, 1, 3], [-2], [0, 0]]"), Json.Parse("""[["near"]]"""));
+
     public static readonly Field[] Fields =
     [
-        Name, Count, Tags, TeamId, Photo, Until, Hidden,
+        Name, Count, Tags, TeamId, Photo, Until, Hidden, Place,
         new("open", "Boolean", Json.All(true, false), Json.All("banana")) { NeedsNoType = true, IsIndexed = true },
         new("day", "Date", Json.All("1969-12-31T23:59:59.000Z", "2024-03-10T02:30:00.500Z", "2024-03-11T00:00:00.000Z"), Json.All("soon")) { IsIndexed = true },
         new("raw", "Bytes", Json.All("cGx1bQ==", "AP8="), Json.All(true)),
@@ -95,5 +98,6 @@ internal static class Shop
     private static string Declaration(Field field, Table table, Release release) => $"{field.Name}: {field.Type}"
         + (field == Name && NeedsName(table, release) ? "!" : "")
         + (field.IsIndexed && (table != Plain || release == Release.PlainIsIndexed) ? " @indexed" : "")
+        + (field == Place && (table != Plain || release == Release.PlainIsIndexed) ? " @indexed(type: \"HNSW\", distance: \"euclidean\")" : "")
         + (field == Until && table == Token ? " @expiresAt" : "");
 }

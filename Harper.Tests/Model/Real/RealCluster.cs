@@ -54,6 +54,7 @@ internal sealed class RealCluster : IAsyncDisposable
     public static Task DeployAsync(RealNode node, Release release) => node.DoAsync(new Application
     {
         ["schema.graphql"] = Shop.Schema(release),
+        ["config.yaml"] = "graphql: true\ngraphqlSchema:\n  files: schema.graphql\njsResource:\n  files: resources.js\nstatic:\n  files: web/**\n",
         ["resources.js"] = ScriptRoad.Source,
         ["web/release.txt"] = release.ToString(),
     }.Deployment("shop", replicated: true));

@@ -21,7 +21,7 @@ internal sealed class ClientRoad(RealNode node, long start) : Road(node, start)
         _ => write.Verb is Verb.Update or Verb.Delete,
     });
 
-    public override bool Expresses(Query query) => query.Comparisons.All(one => one.Path switch
+    public override bool Expresses(Query query) => (query.Target is null || query.Table != Shop.Plain) && query.Comparisons.All(one => one.Path switch
     {
         "name" => one.Comparator is "eq" or "ne" or "sw" or "ct",
         _ => one.Path is "count" or "open" or "day",
@@ -59,7 +59,8 @@ internal sealed class ClientRoad(RealNode node, long start) : Road(node, start)
     {
         IQuery<Entry> found = TableOf(query.Table);
         if (query.Filter is not null) found = found.Where(Expression.Lambda<Func<Entry, bool>>(Predicate(query.Filter), Record));
-        if (query.SortBy is not null)
+        if (query.Target is not null) found = found.Nearest(entry => entry.Place, query.Target);
+        else if (query.SortBy is not null)
             found = (IQuery<Entry>)Call(found, typeof(IQuery<Entry>), query.Descending ? "OrderByDescending" : "OrderBy", query.SortBy);
         return query.Limit is { } limit ? found.Take(limit) : found;
     }
@@ -137,5 +138,5 @@ internal sealed class ClientRoad(RealNode node, long start) : Road(node, start)
 
     internal sealed record Entry(
         string? Id, string? Name, int? Count, string[]? Tags, string? TeamId, JsonElement? Photo, double? Until, string? Secret, bool? Open,
-        DateTimeOffset? Day, byte[]? Raw, JsonElement? Address, JsonElement? Extra);
+        DateTimeOffset? Day, byte[]? Raw, JsonElement? Address, JsonElement? Extra, double[]? Place);
 }

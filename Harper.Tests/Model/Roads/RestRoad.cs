@@ -48,7 +48,7 @@ internal sealed class RestRoad(RealNode node, long start) : Road(node, start)
         }
     }
 
-    public override async Task<JsonElement> SearchAsync(Query query) => JsonElement.Parse(await (query.Spelling % 5 == 4
+    public override async Task<JsonElement> SearchAsync(Query query) => JsonElement.Parse(await (query.Spelling % 5 == 4 || query.Target is not null
         ? Node.RestAsync("QUERY", PathOf(query.Table, null), JsonQuery(query))
         : Node.RestAsync("GET", PathOf(query))));
 

@@ -75,7 +75,9 @@ internal abstract class Road(RealNode node, long start)
     protected static Dictionary<string, object?> JsonQuery(Query query)
     {
         var members = new Dictionary<string, object?> { ["conditions"] = query.Filter is null ? [] : new[] { Condition(query.Filter) } };
-        if (query.SortBy is not null) members["sort"] = new { attribute = query.SortBy, descending = query.Descending };
+        if (query.SortBy is not null)
+            members["sort"] =
+                new { attribute = query.SortBy, descending = query.Descending, target = query.Target, distance = query.Target is null ? null : "euclidean" };
         if (query.Limit is not null) members["limit"] = query.Limit;
         return members;
     }

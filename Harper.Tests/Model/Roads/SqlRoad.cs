@@ -47,8 +47,13 @@ internal sealed class SqlRoad(RealNode node, long start) : Road(node, start)
     private Task<JsonElement> RunAsync(string head, Query query)
     {
         List<JsonElement> parameters = [];
+        if (query.Target is not null)
+        {
+            var placed = new Filter.Comparison(query.SortBy!, "ne", Json.Null);
+            query = query with { Filter = query.Filter is null ? placed : new Filter.Pair(query.Filter, IsAnd: true, placed) };
+        }
         var sql = $"{head} FROM `{query.Table}`{(query.Filter is null ? "" : " WHERE " + Spell(query.Filter))}"
-            + (query.SortBy is null ? "" : $" ORDER BY {Column(query.SortBy)}{(query.Descending ? " DESC" : "")}")
+            + (query.SortBy is null ? "" : $" ORDER BY {Rank(Column(query.SortBy))}{(query.Descending ? " DESC" : "")}")
             + (query.Limit is null ? "" : $" LIMIT {query.Limit}");
         return RunAsync(sql, parameters);
 
@@ -60,6 +65,8 @@ internal sealed class SqlRoad(RealNode node, long start) : Road(node, start)
             Filter.Comparison one => $"{Column(one.Path)} {Operators[one.Comparator]} {Value(one.Value)}",
             _ => throw new ArgumentOutOfRangeException(nameof(filter)),
         };
+
+        string Rank(string column) => query.Target is null ? column : $"VECTOR_DISTANCE({column}, ARRAY[{string.Join(", ", query.Target)}], 'euclidean')";
 
         string Column(string path) => path.Split('.') is [var outer, var inner] ? $"`{outer}`->{inner}" : query.Spelling % 3 == 0 ? $"\"{path}\"" : $"`{path}`";
 

@@ -3,7 +3,7 @@ using Harper.Tests.Model.Real;
 namespace Harper.Tests.Model.Roads;
 
 /// <summary>The name of a <see cref="Road"/>, which steps can keep while nodes come and go.</summary>
-internal enum Via { Operations, Rest, Sql, JavaScript, Client }
+internal enum Via { Operations, Rest, Sql, JavaScript, Client, GraphQl }
 
 internal static class Vias
 {
@@ -15,6 +15,7 @@ internal static class Vias
         Via.Rest => new RestRoad(node, start),
         Via.Sql => new SqlRoad(node, start),
         Via.JavaScript => new ScriptRoad(node, start),
+        Via.GraphQl => new GraphQlRoad(node, start),
         _ => new ClientRoad(node, start),
     };
 

@@ -27,7 +27,7 @@ internal sealed record Search(char Node, Query Query) : StepAt(Node)
 {
     public override async Task RunAsync(World world)
     {
-        var found = world.Expected.Search(Node, Query);
+        var found = world.Expected.Search(Node, Query).Where(record => Query.Target is null || !record.Value.Member(Query.SortBy!).IsNull()).ToDictionary();
         foreach (var via in Vias.That(road => road.Reaches(Query.Table) && road.Expresses(Query)))
         {
             var (road, answer) = (world.By(via, Node), Json.Null);
@@ -48,11 +48,11 @@ internal sealed record Search(char Node, Query Query) : StepAt(Node)
     private string? CompareOrder(Road road, IEnumerable<RecordValues> found, JsonElement answer)
     {
         if (Query.SortBy is not { } name) return null;
-        var values = found.Select(record => record.Member(name)).ToLookup(value => value.IsNull());
+        var values = found.Select(record => Query.RankOf(record.Member(name))).ToLookup(value => value.IsNull());
         var sorted = values[false].Order(Comparer<JsonElement>.Create((one, other) => Query.Descending ? Json.Compare(other, one) : Json.Compare(one, other)));
         var all = road.SortsMissingFirst && !Query.Descending ? values[true].Concat(sorted) : sorted.Concat(values[true]);
         var expected = Json.Of(all.Take(Query.Limit ?? int.MaxValue));
-        var seen = Json.Of(answer.EnumerateArray().Select(record => road.Seen(record).Member(name)));
+        var seen = Json.Of(answer.EnumerateArray().Select(record => Query.RankOf(road.Seen(record).Member(name))));
         return JsonElement.DeepEquals(expected, seen) ? null : $"expected the order {expected}, but saw {seen}";
     }
 }

@@ -18,16 +18,20 @@ function conditionOf(given) {
 	if (Array.isArray(given) && given.length !== 2) throw new HarperError(400, 'A condition as a list has an attribute and a value');
 	if (Array.isArray(given)) return { attribute: given[0], value: given[1] };
 	if (given.conditions) return { ...given, conditions: given.conditions.map(conditionOf) };
-	return COMPARATORS.has(given.comparator) ? { ...given, comparator: COMPARATORS.get(given.comparator) } : given;
+	return withPlainTarget(COMPARATORS.has(given.comparator) ? { ...given, comparator: COMPARATORS.get(given.comparator) } : given);
+}
+
+/** Libraries for embeddings give typed arrays, which would cross as bytes. */
+function withPlainTarget(part) {
+	return ArrayBuffer.isView(part?.target) ? { ...part, target: Array.from(part.target) } : part;
 }
 
 function queryOf({ parseError, conditions, operator, sort, limit, offset, explain, select, selectAsArray = select?.asArray }) {
 	if (parseError) throw parseError;
-	if (sort?.target) throw new HarperError(501, 'Sorting by the distance of vectors is not available on this node');
 	const whole = (value) => (value == null || value === Infinity ? undefined : Number(value));
 	// An operator without conditions joins nothing, and must not make an empty choice.
 	if (conditions == null) operator = undefined;
-	return { conditions: [conditions ?? []].flat().map(conditionOf), operator, sort, limit: whole(limit), offset: whole(offset), explain, select: select ?? undefined, selectAsArray };
+	return { conditions: [conditions ?? []].flat().map(conditionOf), operator, sort: withPlainTarget(sort), limit: whole(limit), offset: whole(offset), explain, select: select ?? undefined, selectAsArray };
 }
 
 function closeIdleLater() {
