@@ -48,6 +48,7 @@ internal sealed class RealNode(char name, string address, MovedClock clock) : IA
             ["HDB_ADMIN_PASSWORD"] = SecuredNode.Password,
             ["NODE_HOSTNAME"] = address,
             ["OPERATIONSAPI_NETWORK_DOMAINSOCKET"] = "null",
+            ["MQTT_NETWORK_PORT"] = "1883",
             ["REPLICATION_PORT"] = "9933",
             ["REPLICATION_URL"] = CuttableLinks.UrlOf(address),
         };
