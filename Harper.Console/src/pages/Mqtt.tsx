@@ -2,7 +2,7 @@ import { Radio } from 'lucide-preact';
 import { useRef } from 'preact/hooks';
 import { byName, count, rate } from '../format';
 import { useLive } from '../node/live';
-import { Answer, Card, Empty, Facts } from '../parts/basics';
+import { Answer, Card, Empty } from '../parts/basics';
 import { Page } from '../parts/Page';
 import { Table } from '../parts/Table';
 
@@ -29,12 +29,12 @@ function Traffic({ now }: { now: Reading }) {
   return (
     <>
       <Card title="Now">
-        <Facts of={[
+        <Table label="Now" rows={[
           ['Clients', count(total(now, 'harper_mqtt_clients'))],
           ['Subscriptions', count(total(now, 'harper_mqtt_subscriptions'))],
           ['Published', rate(perSecond(published))],
           ['Delivered', rate(perSecond(delivered))],
-        ]} />
+        ]} columns={[{ title: 'Figure', kind: 'prose', cell: row => row[0] }, { title: 'Value', kind: 'number', cell: row => row[1] }]} />
       </Card>
       <Card title="Topics" about="By the table that has them, since the node started">
         <Table label="Topics" rows={samples(now, published).map(nameOf).toSorted(byName)}
