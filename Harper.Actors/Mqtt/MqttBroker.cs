@@ -158,6 +158,10 @@ internal sealed partial class MqttBroker : IAsyncDisposable
     {
         if (_present.IsEmpty) return;
         var (now, hasOtherTopics) = (Environment.TickCount64, _lookedAt != (_lookedAt = Space));
+        lock (_gate)
+        {
+            foreach (var feed in _feeds.Values) hasOtherTopics |= feed.LookForUnlogged();
+        }
         foreach (var (_, presence) in _present)
         {
             if (hasOtherTopics || presence.DueAt <= now || presence.HasRights?.Invoke() == false) presence.Wake?.Invoke();

@@ -297,6 +297,20 @@ public sealed class BrokerSpecs(BrokerNode broker) : IClassFixture<BrokerNode>
     }
 
     [Fact]
+    public async Task A_subscriber_should_get_its_records_again_when_their_table_has_changed_without_the_log()
+    {
+        using var client = await ConnectAsync(broker.Address);
+        await client.PublishAsync("Aged/unlogged/old", "old", retain: true);
+        var date = DateTime.UnixEpoch.AddMilliseconds(broker.Clock.NowMs + 10_000);
+        broker.Clock.Move(TimeSpan.FromSeconds(20));
+        await client.PublishAsync("Aged/unlogged/new", "new", retain: true);
+        await client.SubscribeAsync("Aged/unlogged/+");
+        await client.HearAsync(2);
+        await broker.Node.CallAsync(new { operation = "delete_records_before", database = "data", table = "Aged", date });
+        Assert.Equal(["Aged/unlogged/new new"], await client.HearAsync(1));
+    }
+
+    [Fact]
     public async Task Metrics_should_count_clients_and_publishes_by_table()
     {
         using var client = await ConnectAsync(broker.Address);

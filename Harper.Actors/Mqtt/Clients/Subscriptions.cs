@@ -101,9 +101,13 @@ internal sealed class Subscriptions(MqttBroker broker, Caller caller, string cli
         return subscription;
     }
 
-    /// <summary>Follows the tables that were exported since the last call.</summary>
+    /// <summary>Follows the tables that were exported since the last call, and sends anew the records of those that changed without the log.</summary>
     public void Refresh()
     {
+        foreach (var cursor in Cursors)
+        {
+            if (cursor.TakeUnlogged() is { } tables) WalkAgain(cursor.Database, tables);
+        }
         if (_space == broker.Space) return;
         _space = broker.Space;
         foreach (var subscription in _byFilter.Values) Follow(subscription);
@@ -158,6 +162,15 @@ internal sealed class Subscriptions(MqttBroker broker, Caller caller, string cli
     {
         subscription.Walk = new RetainedWalk(broker, caller, subscription.Filter, place);
         if (!Walking.Contains(subscription)) Walking.Add(subscription);
+    }
+
+    private void WalkAgain(DatabaseName database, HashSet<TableName> tables)
+    {
+        foreach (var subscription in All.Where(each => each.Walk is not null))
+        {
+            if (broker.Space.TablesOf(subscription.Filter).Any(table => table.Database == database && tables.Contains(table.Name)))
+                BeginWalk(subscription, RetainedWalk.Beginning);
+        }
     }
 
     private void Follow(Subscription subscription)

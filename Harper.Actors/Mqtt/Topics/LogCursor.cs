@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Harper.Core.Identity;
 using Harper.Core.Messages;
 using Harper.Core.Mqtt;
@@ -19,6 +20,7 @@ internal sealed class LogCursor : IDisposable
     /// <summary>The place after all that is held, and the position from which the log is read next.</summary>
     private LogPlace _place;
     private double _after;
+    private ImmutableDictionary<TableName, long> _unlogged;
     private bool _isFed, _isAhead;
 
     /// <param name="resumed">Where the subscriber was, on any node; null: it begins now.</param>
@@ -26,6 +28,7 @@ internal sealed class LogCursor : IDisposable
     public LogCursor(MqttBroker broker, TopicFeed feed, LogPlace? resumed, Func<string, bool> wants, Action wake)
     {
         (_broker, _feed, _wants, _listener) = (broker, feed, wants, new FeedListener(wake));
+        _unlogged = feed.Unlogged;
         var positions = feed.Database.Engine.Positions;
         _place = LogPlace.AtEnd(positions);
         _after = _place.Position;
@@ -68,6 +71,13 @@ internal sealed class LogCursor : IDisposable
         }
         if (!_isFed && _held.Count == 0) Read();
         return _held.TryPeek(out next) ? next : null;
+    }
+
+    /// <summary>The tables whose records have changed without the log since the last call; null: none.</summary>
+    public HashSet<TableName>? TakeUnlogged()
+    {
+        var (before, now) = (_unlogged, _unlogged = _feed.Unlogged);
+        return before == now ? null : [.. now.Keys.Where(table => now[table] != before.GetValueOrDefault(table))];
     }
 
     public void Pass() => _held.Dequeue();

@@ -1,4 +1,6 @@
+using System.Collections.Immutable;
 using Harper.Actors.Databases;
+using Harper.Core.Identity;
 using Harper.Core.Messages;
 using Harper.Core.Mqtt;
 using Harper.Core.Operations;
@@ -23,6 +25,7 @@ internal sealed class TopicFeed
     public TopicFeed(MqttBroker broker, IDatabaseHandle database)
     {
         (_broker, Database, _place) = (broker, database, LogPlace.AtEnd(database.Engine.Positions));
+        Unlogged = database.Engine.Counts.Unlogged;
         _ = Task.Run(RunAsync);
     }
 
@@ -30,6 +33,9 @@ internal sealed class TopicFeed
 
     /// <summary>Why the subscribers would miss changes; null: they do not.</summary>
     public MqttFault? Fault { get; private set; }
+
+    /// <summary>For each table, the last commit that changed its records without the log, as a copy or a comparison does.</summary>
+    public ImmutableDictionary<TableName, long> Unlogged { get; private set; }
 
     /// <summary>How many cursors use the feed. The broker guards it.</summary>
     public int Users { get; set; }
@@ -75,6 +81,9 @@ internal sealed class TopicFeed
             return (stopped ?? _place, stopped is null);
         }
     }
+
+    /// <summary>Whether <see cref="Unlogged"/> has moved. It does so only when a copy has ended.</summary>
+    public bool LookForUnlogged() => Database.Engine.Positions.Copy is null && Unlogged != (Unlogged = Database.Engine.Counts.Unlogged);
 
     public void End() => _ended.TrySetResult();
 
