@@ -89,6 +89,7 @@ public sealed class ClusterFeature
     private readonly PeerCalls _calls;
     private readonly PeerOperations _operations = new();
     private readonly PeerAcceptor _acceptor;
+    private readonly OriginalValues _values;
     private readonly PeerClocks _clocks = new();
     private volatile Func<IEnumerable<string>>[] _alarms = [];
     private DatabaseComparison? _comparison;
@@ -103,6 +104,8 @@ public sealed class ClusterFeature
         AddAlarms(() => Spread.All.SelectMany(ResidencyReport.AlarmsOf));
         Missed = new MissedChanges(View, parts.Clock);
         AddAlarms(Missed.Alarms);
+        _values = new OriginalValues(Spread.Referred.LinkTo, peer => View.Current.Plan.Find(peer) is not null, parts.Clock, parts.Loggers.CreateLogger<OriginalValues>());
+        AddAlarms(_values.Alarms);
         Forwarding = new OperationForwarding(View, _calls) { Missed = Missed };
         if (parts.Retained is { } retained)
         {
@@ -187,7 +190,8 @@ public sealed class ClusterFeature
         View.Current.Plan.Peers.Values.Where(peer => peer.Dialled.Any(link => link.Database == database)).Select(peer => peer.Peer);
 
     internal DatabaseComparison ComparisonOf(IDatabaseDirectory databases) => LazyInitializer.EnsureInitialized(ref _comparison, () => new DatabaseComparison(
-        databases, Others, () => _parts.Clock.NowMs, _parts.Loggers.CreateLogger<DatabaseComparison>()))!;
+        databases, Others, () => _parts.Clock.NowMs, _parts.Loggers.CreateLogger<DatabaseComparison>())
+    { Values = _values })!;
 
     /// <summary>Called when the operations are ready: from then on this node runs those that other nodes send.</summary>
     public void Attach(OperationDispatcher dispatcher) => _operations.Attach(dispatcher);

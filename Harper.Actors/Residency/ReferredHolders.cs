@@ -41,7 +41,7 @@ internal sealed class ReferredHolders(MembershipView view, HolderPeers peers, Fu
 
         try
         {
-            var link = _links.GetOrAdd((node, table), _ => new(node, () => OpenAsync(node, table.Database.Name), () => new IncomingRecords().Take, socket => peers.Opened(socket)));
+            var link = _links.GetOrAdd((node, table), _ => LinkTo(node, table.Database.Name));
 
             // 4.7 remembers the table of an id, but v5 needs its name each time.
             return (await link.AskAsync(id => new ControlFrame.GetRecord(id, 1, key, table.Name), patience, cancellation).ConfigureAwait(false), null);
@@ -51,6 +51,10 @@ internal sealed class ReferredHolders(MembershipView view, HolderPeers peers, Fu
             return (null, failure.Message);
         }
     }
+
+    /// <summary>A socket of its own on which an original is asked for the records of one table.</summary>
+    public HolderLink<ReferredRecord> LinkTo(NodeName node, DatabaseName database) =>
+        new(node, () => OpenAsync(node, database), () => new IncomingRecords().Take, socket => peers.Opened(socket));
 
     /// <summary>Closes the sockets for other tables than these, and those to nodes that have left.</summary>
     public void Keep(List<SpreadTable> tables)

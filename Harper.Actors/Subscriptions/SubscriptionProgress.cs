@@ -22,6 +22,7 @@ internal sealed class SubscriptionProgress
 
     /// <summary>The stream has gone back behind what is confirmed, so only a later confirmation says that the peer has what came again.</summary>
     private bool _repeats;
+    private HeardConfirmation _heard;
     private CopyProgress? _copy;
     private long _copiedBytes;
     private int _copiesSent;
@@ -97,6 +98,17 @@ internal sealed class SubscriptionProgress
             (_confirmed, _repeats) = (position, false);
             while (_unconfirmed.TryPeek(out var oldest) && oldest.Position <= position) _unconfirmed.Dequeue();
         }
+    }
+
+    /// <summary>Called for each confirmation, whatever it says.</summary>
+    public void Heard(double position, double now)
+    {
+        lock (_lock) _heard = new HeardConfirmation(position, _heard.Count + 1, now);
+    }
+
+    public HeardConfirmation LastHeard()
+    {
+        lock (_lock) return _heard;
     }
 
     /// <summary>True when the peer has confirmed everything that was sent.</summary>

@@ -15,6 +15,9 @@ internal sealed record SubscriptionSource(NodeName Self, IDatabaseHandle Databas
     /// <summary>Whether the peer has confirmed everything that was sent to it.</summary>
     public Func<bool> IsSettled { get; init; } = static () => false;
 
+    /// <summary>Reads the peer's last confirmation, from any thread; null: nobody listens for them.</summary>
+    public Func<HeardConfirmation>? LastHeard { get; init; }
+
     /// <summary>Says whether clients wait for the peer's confirmations. Their writes are sent without a pause.</summary>
     public PeerConfirmations? Confirmations { get; init; }
 

@@ -218,6 +218,12 @@ public abstract record PositionUpdate
     /// <summary>Sets <see cref="GivenCopy.IsOwed"/>, which <see cref="CopiedTo"/> leaves alone.</summary>
     internal sealed record OwesCopy(NodeName Peer, bool IsOwed) : PositionUpdate;
 
+    /// <summary>A node of v5 needs a copy that begins from now on.</summary>
+    internal sealed record CopyDue(NodeName Peer) : PositionUpdate;
+
+    /// <summary>Moves the head by the smallest step, to a position that no stream has stated.</summary>
+    internal sealed record NewHead : PositionUpdate;
+
     /// <summary>
     /// What this database has stored about a peer's changes cannot be true. All of it is dropped, and the log counts as incomplete up to
     /// <paramref name="UpTo"/>.

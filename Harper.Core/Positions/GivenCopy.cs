@@ -7,4 +7,10 @@ namespace Harper.Core.Positions;
 /// <param name="Open">After this position the log has crossing changes whose rows v5 may still need; null: it has none.</param>
 /// <param name="SentAt">When the rows of the last round were read.</param>
 /// <param name="IsOwed">A copy that v5 did not ask for has begun, and v5 has not confirmed it.</param>
-public readonly record struct GivenCopy(double Start, double Until, int Round, double? Open, double SentAt, bool IsOwed);
+public readonly record struct GivenCopy(double Start, double Until, int Round, double? Open, double SentAt, bool IsOwed)
+{
+    /// <summary>Grows each time that a further copy becomes due, by which a running session notices it. Not stored.</summary>
+    internal int Dues { get; init; }
+
+    internal GivenCopy Due() => this with { IsOwed = true, Dues = Dues + 1 };
+}

@@ -9,7 +9,11 @@ namespace Harper.Core.Residency;
 
 /// <summary>A record as a node has answered it.</summary>
 /// <param name="Version">0: the node did not say.</param>
-public sealed record ReferredRecord(EncodedRecord Value, double Version);
+public sealed record ReferredRecord(EncodedRecord Value, double Version)
+{
+    /// <summary>The original keeps the record on some nodes only, so the value may be a part of it.</summary>
+    internal bool IsPlaced { get; init; }
+}
 
 /// <summary>
 /// What stands for a record that an original has placed on other nodes (rule 32): its indexed attributes, and the names of its holders. It is stored, logged and

@@ -44,6 +44,9 @@ public sealed class ClusterNode : IAsyncDisposable
     /// <summary>The header of that administrator.</summary>
     public static readonly string Authorization = "Basic " + Convert.ToBase64String(Encoding.UTF8.GetBytes($"{Administrator}:{Password}"));
 
+    private static readonly ConnectionSettings BriskConnections =
+        new() { TickInterval = TimeSpan.FromMilliseconds(100), StatusInterval = TimeSpan.FromMilliseconds(50) };
+
     private static readonly Config OurConfig = ConfigurationFactory.ParseString($"akka.loglevel = {Environment.GetEnvironmentVariable("HARPER_SPEC_LOG") ?? "ERROR"}\nakka.actor.provider = local\nharper.node.drain-timeout = {Wait.Seconds}s")
         .WithFallback(ConfigurationFactory.ParseString(File.ReadAllText(Path.Combine(Repository.Root, "harper.hocon"))));
 
@@ -222,6 +225,8 @@ public sealed class ClusterNode : IAsyncDisposable
             CompareInterval = _options.CompareInterval,
             ClockInterval = _options.ClockInterval,
             FailOver = _options.FailOver,
+            Connections = _options.IsBrisk ? BriskConnections : ConnectionSettings.Default,
+            Reconnect = _options.IsBrisk ? ReconnectPolicy.Default with { First = TimeSpan.FromMilliseconds(50) } : ReconnectPolicy.Default,
             Residency = _options.Residency,
             Actors = _options.Connections ?? (services => new PeerConnections(
                 connection => ReceivingConnectionActor.Props(services, connection), connection => SendingConnectionActor.Props(services, connection))),
@@ -311,6 +316,9 @@ public sealed record ClusterNodeOptions(string Name)
     public int? Shard { get; init; }
 
     public bool FailOver { get; init; } = true;
+
+    /// <summary>Sessions look at their deadlines, tell their status and dial again ten times as soon. The deadlines themselves stay.</summary>
+    public bool IsBrisk { get; init; }
 
     public TimeSpan CompareInterval { get; init; } = TimeSpan.Zero;
 

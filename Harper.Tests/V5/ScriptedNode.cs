@@ -42,6 +42,9 @@ internal abstract class ScriptedNode(string name)
     /// <summary>What it does with an operation; null: it knows none.</summary>
     public Func<string, JsonElement, object?>? Operation { get; set; }
 
+    /// <summary>Hears each change, whether it is a copied row, and the row that it makes; null when it is dropped.</summary>
+    public Action<V5Change, bool, V5Row?>? Trace { get; set; }
+
     public IReadOnlyList<V5Table> Tables
     {
         get
@@ -108,8 +111,15 @@ internal abstract class ScriptedNode(string name)
             var known = _rows.GetValueOrDefault((change.Table.Name, change.Key));
             var next = known is null || (change.Version, change.Origin).CompareTo((known.Version, known.Origin)) > 0 ? Newest(known, change, isCopy)
                 : change.IsPatch && !isCopy ? Late(known, change) : null;
+            Trace?.Invoke(change, isCopy, next);
             if (next is not null) _rows[(change.Table.Name, change.Key)] = next with { StoredAt = Clock() };
         }
+    }
+
+    /// <summary>Loses a row, as by damage.</summary>
+    public void Forget(TableName table, RecordKey key)
+    {
+        lock (Gate) _rows.Remove((table, key));
     }
 
     /// <summary>Its row as JSON; null: there is none.</summary>

@@ -106,7 +106,7 @@ public sealed class V5BlobSpecs : ClusterSpecBase
         Add(1, "1f", Piece("1f", "abc", false, "7"), Piece("1f", "def", true, "7"));
         Add(2, "1f", Piece("1f", "abc", false, "8"), Piece("1f", "def", true, "8"));
         Add(3, "20", Piece("20", "la", false, "9"));
-        var node = await StartAsync(new ClusterNodeOptions(Here) { Network = Network, Databases = ["data"] }.With(V5, Second));
+        var node = await StartAsync(new ClusterNodeOptions(Here) { IsBrisk = true, Network = Network, Databases = ["data"] }.With(V5, Second));
         await Wait.UntilAsync(() => node.Has("dog", 2) && node.Databases.Find(DatabaseName.Data)!.Engine.Positions.Copy is null, "the copy has ended");
         var engine = node.Databases.Find(DatabaseName.Data)!.Engine;
         Assert.Empty(engine.Positions.Cursors);
@@ -141,9 +141,9 @@ public sealed class V5BlobSpecs : ClusterSpecBase
         var source = new V5Node(V5).Listen(Network);
         source.Put("dog", 1, new JsonObject { ["id"] = 1 });
         source.RowsWithBlobs.Add((Row(source, 2, "20"), [Piece("20", "la", false, "9")]));
-        var node = await StartAsync(new ClusterNodeOptions(Here) { Network = Network, Databases = ["data"] }.With(V5, Second));
+        var node = await StartAsync(new ClusterNodeOptions(Here) { IsBrisk = true, Network = Network, Databases = ["data"] }.With(V5, Second));
         await Wait.UntilAsync(() => node.Has("dog", 1) && node.Databases.Find(DatabaseName.Data)!.Engine.Positions.Copy is null, "the copy has ended");
-        var behind = await StartAsync(new ClusterNodeOptions(Second) { Network = Network, Databases = ["data"] }.With(Here));
+        var behind = await StartAsync(new ClusterNodeOptions(Second) { IsBrisk = true, Network = Network, Databases = ["data"] }.With(Here));
         await Wait.UntilAsync(() => node.Databases.Find(DatabaseName.Data)!.Engine.Positions.Confirmed.ContainsKey(new NodeName(Second)), "it is copied on");
         if (isAway) await behind.DisposeAsync();
 
@@ -160,7 +160,7 @@ public sealed class V5BlobSpecs : ClusterSpecBase
     {
         var source = new V5Node(V5).Listen(Network);
         source.Put("dog", 1, new JsonObject { ["id"] = 1 });
-        var node = await StartAsync(((options ?? new(Here)) with { Network = Network, Databases = ["data"] }).With(V5, Second));
+        var node = await StartAsync(((options ?? new(Here)) with { IsBrisk = true, Network = Network, Databases = ["data"] }).With(V5, Second));
         await Wait.UntilAsync(() => node.Has("dog", 1) && node.Connected.Contains(V5), "the copy is here");
         return (source, node);
     }

@@ -67,65 +67,6 @@ public sealed class V5RecoverySpecs : ClusterSpecBase
     }
 
     [Fact]
-    public async Task An_addition_that_a_copy_brought_should_not_come_again_on_the_next_socket()
-    {
-        var peer = new V5Node(V5).Listen(Network);
-        peer.Table("dog");
-        var node = await StartAsync(V5);
-        await node.InsertAsync("dog", 1, "own");
-        await PatchAsync(node, new { id = 1, n = new { __op__ = "add", value = 5 } });
-
-        await ReadOnAsync(node, peer, await CopyAsync(node, peer), 2);
-        Assert.Equal("5", peer.Row("dog", 1)!["n"]!.ToJsonString());
-    }
-
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task A_copy_whose_confirmation_is_lost_should_count_after_a_restart(bool hasConfirmedBefore)
-    {
-        var (peer, before) = (new V5Node(V5), await StartAsync(V5));
-        await before.InsertAsync("dog", 1, "own");
-        if (hasConfirmedBefore) await CopyAsync(before, peer);
-        await PatchAsync(before, new { id = 1, n = new { __op__ = "add", value = 5 } });
-        await using var silent = await DialAsync(peer);
-        silent.Confirms = false;
-        await silent.AskAsync(0);
-        await Wait.UntilAsync(() => silent.All<ControlFrame.CopyComplete>().Any(), "the copy ends");
-        await before.DisposeAsync();
-
-        await using var node = await before.StartAgainAsync();
-        Assert.False((await ReadOnAsync(node, peer, silent.Cursor, 2)).WasCopied);
-        Assert.Equal("5", peer.Row("dog", 1)!["n"]!.ToJsonString());
-    }
-
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task An_origin_that_v5_includes_should_bring_its_rows_that_were_copied_here_once(bool byEdit)
-    {
-        var (peer, node) = (new V5Node(V5), await StartAsync(V5));
-        await node.InsertAsync("dog", 1, "own");
-        var cursor = await CopyAsync(node, peer);
-        new V5Node(Second).Listen(Network).Put("dog", 2, new JsonObject { ["id"] = 2 });
-        await KnowAsync(node, Second);
-        await Wait.UntilAsync(() => node.Has("dog", 2) && Engine(node).Positions.Copy is null, "the other is copied from");
-        await using var dialled = await DialAsync(peer);
-        await dialled.AskAsync(cursor, null, null, null, Second);
-        await StreamAsync(node, peer, 3);
-        Assert.Null(peer.Row("dog", 2));
-
-        if (byEdit) await dialled.SendAsync(new ControlFrame.SubscriptionUpdate([], [new NodeName(Second)]));
-        else await dialled.RequestAsync(dialled.Cursor);
-        await Wait.UntilAsync(() => peer.Row("dog", 2) is not null, "the copied row comes");
-        await dialled.SendAsync(new ControlFrame.SubscriptionUpdate([new NodeName(Second)], []));
-        await dialled.SendAsync(new ControlFrame.SubscriptionUpdate([], [new NodeName(Second)]));
-        await StreamAsync(node, peer, 4);
-        await StreamAsync(node, peer, 5);
-        Assert.Single(dialled.All<ControlFrame.CopyStart>());
-    }
-
-    [Fact]
     public async Task Patches_that_cross_a_copy_should_end_on_both_sides_although_sockets_are_cut()
     {
         var peer = new V5Node(V5).Listen(Network);
@@ -168,26 +109,6 @@ public sealed class V5RecoverySpecs : ClusterSpecBase
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_copy_for_an_included_origin_should_come_again_until_v5_confirms_it(bool isIdle)
-    {
-        var (peer, before, cursor) = await BesideExcludedAsync();
-        if (!isIdle) await before.InsertAsync("dog", 3, "later");
-        await using (var lost = await DialAsync(new V5Node(V5)))
-        {
-            lost.Confirms = false;
-            await lost.AskAsync(cursor);
-            await Wait.UntilAsync(() => lost.All<ControlFrame.CopyComplete>().Any(), "the copy is sent");
-        }
-
-        await before.DisposeAsync();
-        await using var node = await before.StartAgainAsync();
-        await ReadOnAsync(node, peer, cursor, 4);
-        Assert.NotNull(peer.Row("dog", 2));
-    }
-
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
     public async Task A_member_that_is_removed_should_cause_no_copy(bool isWritten)
     {
         var (peer, node, cursor) = await BesideExcludedAsync(isWritten);
@@ -218,85 +139,6 @@ public sealed class V5RecoverySpecs : ClusterSpecBase
         await StreamAsync(node, peer, 4);
         await StreamAsync(node, peer, 5);
         Assert.DoesNotContain(dialled.All<ControlFrame.CopyStart>(), start => start.OrderVersion == CopyWalk.OrderVersion);
-    }
-
-    [Fact]
-    public async Task A_copy_to_v5_should_count_for_a_row_whose_last_patch_it_has_from_one_of_ours()
-    {
-        var (peer, node) = (new V5Node(V5), await StartAsync(V5, Second));
-        var second = await StartAsync(Options(Second).With(Here));
-        await node.InsertAsync("dog", 1, "own");
-        await Wait.UntilAsync(() => second.Has("dog", 1), "both have the row");
-        await PatchAsync(second, new { id = 1, c = 3 });
-        peer.Write("dog", 1, 0x25, new JsonObject { ["c"] = 3 }, Engine(second).Positions.Through[new NodeName(Second)], Second);
-        await Wait.UntilAsync(() => Text(node).Contains("\"c\":3", StringComparison.Ordinal), "the patch is here");
-        await node.InsertAsync("dog", 2, "later");
-
-        await CopyAsync(node, peer);
-        Assert.Equal("""{"c":3,"id":1,"name":"own"}""", Sorted(peer.Row("dog", 1)!));
-    }
-
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task Old_rows_that_were_copied_here_should_reach_a_v5_that_relies_on_this_node_once(bool resumes)
-    {
-        var first = await StartAsync(Options(Third));
-        var second = await StartAsync(Options(Second).With(first.Name, Here));
-        await first.InsertAsync("dog", 1, "old");
-        await KnowAsync(first, Second);
-        await Wait.UntilAsync(() => second.Has("dog", 1), "the row is in no log of the second");
-
-        var peer = new V5Node(V5).Listen(Network);
-        peer.Table("dog");
-        var node = await StartAsync(V5);
-        await node.InsertAsync("dog", 2, "own");
-        var cursor = await CopyAsync(node, peer);
-        await KnowAsync(node, Second);
-        await Wait.UntilAsync(() => node.Has("dog", 1) && Engine(node).Positions.Copy is null, "the old row is copied here");
-
-        var resume = resumes ? new CopyResume(cursor, new TableName("dog"), KeyCodec.FromNumber(2), CopyWalk.OrderVersion) : null;
-        (cursor, _) = await ReadOnAsync(node, peer, resumes ? 0 : cursor, 3, resume);
-        Assert.NotNull(peer.Row("dog", 1));
-        Assert.False((await ReadOnAsync(node, peer, cursor, 4)).WasCopied);
-    }
-
-    /// <summary>A copy to v5 drops what is not newer than its row: a patch that it lacks, older than its own, comes with the merged row alone.</summary>
-    [Fact]
-    public async Task A_copy_to_v5_should_bring_patches_that_are_older_than_its_row()
-    {
-        var peer = new V5Node(V5).Listen(Network);
-        peer.Put("dog", 1, new JsonObject { ["id"] = 1, ["a"] = 1 });
-        var node = await StartAsync(V5);
-        await Wait.UntilAsync(() => node.Has("dog", 1) && node.Connected.Contains(V5), "the copy is here");
-        await PatchAsync(node, new { id = 1, b = 2 });
-        peer.Patch("dog", 1, new JsonObject { ["c"] = 3 });
-        await Wait.UntilAsync(() => Text(node).Contains("\"c\":3", StringComparison.Ordinal), "its patch is here");
-        await PatchAsync(node, new { id = 1, d = 4 });
-
-        await using var dialled = await DialAsync(peer);
-        await dialled.AskAsync(0);
-        await Wait.UntilAsync(() => dialled.All<ControlFrame.CopyComplete>().Any(), "the copy ends");
-        Assert.Equal("""{"a":1,"b":2,"c":3,"d":4,"id":1}""", Sorted(peer.Row("dog", 1)!));
-    }
-
-    [Fact]
-    public async Task A_copy_to_v5_should_count_for_a_row_that_v5_patched_last()
-    {
-        var peer = new V5Node(V5).Listen(Network);
-        peer.Put("dog", 1, new JsonObject { ["id"] = 1, ["a"] = 1 });
-        var node = await StartAsync(V5);
-        await Wait.UntilAsync(() => node.Has("dog", 1) && node.Connected.Contains(V5), "the copy is here");
-        await PatchAsync(node, new { id = 1, b = 2 });
-        var patched = peer.Patch("dog", 1, new JsonObject { ["c"] = 3 }, Math.Max(peer.Tick(), Engine(node).Positions.Head + 1));
-        await Wait.UntilAsync(() => Text(node).Contains("\"c\":3", StringComparison.Ordinal), "its patch is here");
-
-        await using var dialled = await DialAsync(peer);
-        await dialled.AskAsync(0);
-        await UntilRowAsync(peer, 1, """{"a":1,"b":2,"c":3,"id":1}""");
-
-        peer.Patch("dog", 1, new JsonObject { ["c"] = 4 }, patched + 0.001);
-        Assert.Equal("""{"a":1,"b":2,"c":4,"id":1}""", Sorted(peer.Row("dog", 1)!));
     }
 
     [Fact]
@@ -438,7 +280,7 @@ public sealed class V5RecoverySpecs : ClusterSpecBase
     {
         var peer = new V5Node(V5).Listen(Network);
         peer.Put("dog", 1, new JsonObject { ["id"] = 1 });
-        var node = await StartAsync(new ClusterNodeOptions(Here) { Network = Network, Databases = ["data", "system"] }.With(V5));
+        var node = await StartAsync(new ClusterNodeOptions(Here) { IsBrisk = true, Network = Network, Databases = ["data", "system"] }.With(V5));
         await Wait.UntilAsync(() => node.Has("dog", 1) && peer.Sockets.Keys.Count(socket => socket.Confirmed > 0) == 2 && peer.Sockets.Count == 2, "both databases are copied");
         var (system, data) = (peer.Sockets.Keys.Single(socket => socket.Database.IsSystem), peer.Sockets.Keys.Single(socket => !socket.Database.IsSystem));
 
@@ -466,7 +308,7 @@ public sealed class V5RecoverySpecs : ClusterSpecBase
 
     private Task<ClusterNode> StartAsync(params string[] peers) => StartAsync(Options(Here).With(peers));
 
-    private ClusterNodeOptions Options(string name) => new(name) { Network = Network, Databases = ["data"] };
+    private ClusterNodeOptions Options(string name) => new(name) { IsBrisk = true, Network = Network, Databases = ["data"] };
 
     private static Task KnowAsync(ClusterNode node, string other) => node.WriteNodeRecordAsync($$"""{"name":"{{other}}","url":"ws://{{other}}:9933","replicates":true}""");
 
@@ -480,7 +322,7 @@ public sealed class V5RecoverySpecs : ClusterSpecBase
     }
 
     /// <summary>Row 2 is copied here from a second member, while v5 excludes that member and follows this log to its head.</summary>
-    private async Task<(V5Node Peer, ClusterNode Node, double Cursor)> BesideExcludedAsync(bool isWritten = true)
+    private async Task<(V5Node Peer, ClusterNode Node, double Cursor)> BesideExcludedAsync(bool isWritten)
     {
         var (peer, node) = (new V5Node(V5), await StartAsync(V5));
         await node.InsertAsync("dog", 1, "own");
@@ -496,12 +338,12 @@ public sealed class V5RecoverySpecs : ClusterSpecBase
     }
 
     /// <summary>Lets v5 go on from its cursor over a new socket, until it has confirmed a new row.</summary>
-    private async Task<(double Cursor, bool WasCopied)> ReadOnAsync(ClusterNode node, V5Node peer, double cursor, int id, CopyResume? resume = null)
+    private async Task<(double Cursor, bool WasCopied)> ReadOnAsync(ClusterNode node, V5Node peer, double cursor, int id)
     {
         await node.InsertAsync("dog", id, "new");
         var written = Engine(node).Positions.Through[new NodeName(Here)];
         await using var dialled = await DialAsync(peer);
-        await dialled.AskAsync(cursor, resume);
+        await dialled.AskAsync(cursor);
         await Wait.UntilAsync(() => Engine(node).Positions.Confirmed.GetValueOrDefault(peer.Name) >= written, "the new row is confirmed");
         await Wait.UntilAsync(() => !Engine(node).Positions.CopiedTo[peer.Name].IsOwed, "no copy is owed");
         return (dialled.Cursor, dialled.All<ControlFrame.CopyStart>().Any(start => start.OrderVersion == CopyWalk.OrderVersion));

@@ -79,7 +79,7 @@ public sealed class V5SoakSpecs : IAsyncDisposable
         var (chance, network) = (new Random(33), new InMemoryTransport());
         var peer = new V5Node(V5).Listen(network);
         peer.Put("dog", keys, Record(chance, keys));
-        await using var node = await ClusterNode.StartAsync(new ClusterNodeOptions(Ours) { Network = network, Databases = ["data"] }.With(V5));
+        await using var node = await ClusterNode.StartAsync(new ClusterNodeOptions(Ours) { IsBrisk = true, Network = network, Databases = ["data"] }.With(V5));
         await Wait.UntilAsync(() => node.Has("dog", keys) && node.Connected.Contains(V5), "the copy is here");
         var database = node.Databases.Find(DatabaseName.Data)!;
         for (var round = 1; round <= LongRun.Scale(3, 40); round++)

@@ -90,7 +90,7 @@ public sealed class V5StepSpecs : ClusterSpecBase
             copying.TrySetResult();
             await Wait.ForeverAsync(TestContext.Current.CancellationToken);
         });
-        var node = await StartAsync(new ClusterNodeOptions(Here) { Network = Network, Databases = ["data"] }.With(slow, V5));
+        var node = await StartAsync(new ClusterNodeOptions(Here) { IsBrisk = true, Network = Network, Databases = ["data"] }.With(slow, V5));
         await copying.Task.WaitAsync(Wait.Deadline);
         await Wait.UntilAsync(() => Positions(node).Copy is not null, "the copy has begun");
 
@@ -110,7 +110,7 @@ public sealed class V5StepSpecs : ClusterSpecBase
         var old = V5Node.Now - (5 * 86_400_000.0);
         peer.Put("dog", 1, new JsonObject { ["id"] = 1, ["name"] = "old" }, old);
         peer.Put("dog", 2, new JsonObject { ["id"] = 2, ["name"] = "of a node that is gone" }, old, "127.0.0.77");
-        var node = await StartAsync(new ClusterNodeOptions(Here) { Network = Network, Databases = ["data"] }.With(V5, Other));
+        var node = await StartAsync(new ClusterNodeOptions(Here) { IsBrisk = true, Network = Network, Databases = ["data"] }.With(V5, Other));
         await Wait.UntilAsync(() => node.Has("dog", 1) && node.Has("dog", 2), "the copy is here");
         await Wait.UntilAsync(() => Positions(node).Cursors.TryGetValue(peer.Name, out var start) && peer.Sockets.Keys.Single().Confirmed == start, "its start is confirmed");
         await node.InsertAsync("dog", 3, "own");
@@ -128,7 +128,7 @@ public sealed class V5StepSpecs : ClusterSpecBase
             await Wait.UntilAsync(() => !peer.Sockets.ContainsKey(sockets[0]), "the socket is gone");
         }
 
-        await using var third = await StartAsync(new ClusterNodeOptions(Other) { Network = Network, Databases = ["data"] }.With(Here));
+        await using var third = await StartAsync(new ClusterNodeOptions(Other) { IsBrisk = true, Network = Network, Databases = ["data"] }.With(Here));
         await third.InsertAsync("dog", 99, "third");
         await Wait.UntilAsync(() => node.Has("dog", 99), "a third node comes directly");
         Assert.Equal((1, 0), (peer.Copies, peer.Forced));
@@ -221,7 +221,7 @@ public sealed class V5StepSpecs : ClusterSpecBase
         void Add(string name) => peer.Put("hdb_nodes", name, new JsonObject { ["name"] = name, ["url"] = $"ws://{name}:9933", ["replicates"] = true });
         Add(V5);
         Add(Other);
-        var node = await StartAsync(new ClusterNodeOptions(Here) { Network = Network }.With(V5));
+        var node = await StartAsync(new ClusterNodeOptions(Here) { IsBrisk = true, Network = Network }.With(V5));
         await Wait.UntilAsync(() => node.Members.Contains(Other), "the copy names a member");
         Add("127.0.0.11");
         await Wait.UntilAsync(() => node.Members.Contains("127.0.0.11"), "the log names another");
@@ -317,7 +317,7 @@ public sealed class V5StepSpecs : ClusterSpecBase
     {
         var peer = new V5Node(V5).Listen(Network);
         peer.Put("dog", 7, new JsonObject { ["id"] = 7 });
-        var node = await StartAsync(new ClusterNodeOptions(Here) { Network = Network, Databases = ["data"] });
+        var node = await StartAsync(new ClusterNodeOptions(Here) { IsBrisk = true, Network = Network, Databases = ["data"] });
         await node.InsertAsync("dog", 1, "ours");
         await using (var stranger = new V5Receiving(peer, new NodeName(Here), await Network.DialAsync(V5, Here, new KeyValuePair<string, string>("Authorization", ClusterNode.Authorization))))
         {
@@ -346,7 +346,7 @@ public sealed class V5StepSpecs : ClusterSpecBase
     {
         JsonElement heard = default;
         var peer = new V5Node(dialled) { Operation = (operation, body) => operation != "add_node_back" ? null : Keep(body) }.Listen(Network);
-        var node = await StartAsync(new ClusterNodeOptions(Here) { Network = Network, Databases = ["data"] });
+        var node = await StartAsync(new ClusterNodeOptions(Here) { IsBrisk = true, Network = Network, Databases = ["data"] });
         var answer = await node.CallAsync(new { operation = "add_node", hostname = dialled, authorization = Credentials, sendsTo = new[] { new { database = "data" } } });
         Assert.Equal($"Successfully added 'ws://{dialled}:9933' to cluster", answer.GetProperty("message").GetString());
         Assert.Equal($"{Here} sends 'data' to {V5}, and receives nothing from it", answer.GetProperty("directions").GetString());
@@ -423,7 +423,7 @@ public sealed class V5StepSpecs : ClusterSpecBase
     {
         var leader = new V5Node(V5) { Operation = (operation, _) => operation == "add_node_back" ? new { nodeName = V5 } : null }.Listen(Network);
         leader.Put("dog", 1, new JsonObject { ["id"] = 1 });
-        var bridge = await StartAsync(new ClusterNodeOptions(Here) { Network = Network, Databases = ["data", "system"] });
+        var bridge = await StartAsync(new ClusterNodeOptions(Here) { IsBrisk = true, Network = Network, Databases = ["data", "system"] });
         var early = await JoinAsync(Other);
         await bridge.CallAsync(new { operation = "add_node", hostname = V5, authorization = Credentials, isLeader = true });
         await bridge.CallAsync(new { operation = "update_node", hostname = V5, shard = 3 });
@@ -446,7 +446,7 @@ public sealed class V5StepSpecs : ClusterSpecBase
         // Between nodes of this system the flag hides nobody.
         async Task<ClusterNode> JoinAsync(string name)
         {
-            var node = await StartAsync(new ClusterNodeOptions(name) { Network = Network });
+            var node = await StartAsync(new ClusterNodeOptions(name) { IsBrisk = true, Network = Network });
             await bridge.CallAsync(new { operation = "add_node", hostname = name, authorization = Credentials, isLeader = true });
             await Wait.UntilAsync(() => node.Connected.Contains(Here), "it has joined");
             return node;
@@ -475,7 +475,7 @@ public sealed class V5StepSpecs : ClusterSpecBase
     public async Task Node_records_should_be_announced_with_no_attribute_that_v5_does_not_declare()
     {
         string[] declared = ["name", "subscriptions", "system_info", "url", "routes", "ca", "ca_info", "replicates", "revoked_certificates", "__createdtime__", "__updatedtime__"];
-        await StartAsync(new ClusterNodeOptions(Here) { Network = Network }.With(V5));
+        await StartAsync(new ClusterNodeOptions(Here) { IsBrisk = true, Network = Network }.With(V5));
         await using var socket = await DialAsync(new V5Node(V5) { Database = DatabaseName.System });
         await socket.AskAsync(0, database: DatabaseName.System);
         await Wait.UntilAsync(() => socket.All<ControlFrame.TableFixedStructure>().Any(), "a node record comes");
@@ -499,7 +499,7 @@ public sealed class V5StepSpecs : ClusterSpecBase
         Assert.Contains("no hdb_nodes entry", close.Reason, StringComparison.Ordinal);
     }
 
-    private Task<ClusterNode> StartAsync() => StartAsync(new ClusterNodeOptions(Here) { Network = Network, Databases = ["data"] }.With(V5));
+    private Task<ClusterNode> StartAsync() => StartAsync(new ClusterNodeOptions(Here) { IsBrisk = true, Network = Network, Databases = ["data"] }.With(V5));
 
     private async Task<V5Receiving> DialAsync(V5Node peer) => new(peer, new NodeName(Here), await Network.DialAsync(V5, Here));
 

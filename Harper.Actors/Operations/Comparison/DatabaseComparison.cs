@@ -1,6 +1,8 @@
 using System.Collections.Immutable;
 using Harper.Actors.Databases;
 using Harper.Core.Identity;
+using Harper.Core.Keys;
+using Harper.Core.Operations;
 using Microsoft.Extensions.Logging;
 
 namespace Harper.Actors.Operations.Verification;
@@ -17,7 +19,7 @@ public sealed record ComparisonFigures(double? LastAtMs, long Compared, long Dif
 
 /// <summary>
 /// Compares tables with peers and merges the differences both ways (rule 28), on demand and at intervals. Only tables that replicate in both directions are
-/// compared. Comparisons run one at a time; safe for any thread. With originals only rows are counted, and only on demand.
+/// compared. Comparisons run one at a time; safe for any thread. With originals records are compared and nothing is merged, and rows are counted on demand.
 /// </summary>
 public sealed partial class DatabaseComparison(IDatabaseDirectory databases, IVerificationPeers peers, Func<double> now, ILogger<DatabaseComparison> log)
 {
@@ -25,6 +27,9 @@ public sealed partial class DatabaseComparison(IDatabaseDirectory databases, IVe
     private volatile ComparisonFigures _figures = ComparisonFigures.None;
 
     public ComparisonFigures Figures => _figures;
+
+    /// <summary>Null: the records of originals are not compared.</summary>
+    internal OriginalValues? Values { get; init; }
 
     /// <param name="inStep">Compares only with connected peers while no changes are on their way in either direction.</param>
     public async Task<ImmutableArray<(DatabaseName Database, TableName Table, TableVerdict Verdict)>> RunAsync(
@@ -34,7 +39,10 @@ public sealed partial class DatabaseComparison(IDatabaseDirectory databases, IVe
         try
         {
             var verdicts = ImmutableArray.CreateBuilder<(DatabaseName, TableName, TableVerdict)>();
+            Values?.Keep(databases.All);
             foreach (var database in chosen)
+            {
+                Dictionary<TableName, HashSet<RecordKey>>? patched = null;
                 foreach (var table in database.Engine.Catalog.Tables.Values.Where(table => table.Replicate != false).OrderBy(table => table.Name.Value, StringComparer.Ordinal))
                 {
                     foreach (var peer in peers.Of(database.Name, table.Name, inStep))
@@ -44,10 +52,15 @@ public sealed partial class DatabaseComparison(IDatabaseDirectory databases, IVe
                         verdicts.Add((database.Name, table.Name, verdict));
                     }
 
-                    if (inStep) continue;
-                    foreach (var original in peers.Originals(database.Name, table.Name))
-                        verdicts.Add((database.Name, table.Name, await OriginalCount.RunAsync(database, table.Name, original, peers, cancellation).ConfigureAwait(false)));
+                    foreach (var original in peers.Originals(database.Name, table.Name).Where(original => !inStep || peers.IsIdle(original, database.Name)))
+                    {
+                        var sample = inStep ? (patched ??= Values?.Patched(database))?.GetValueOrDefault(table.Name) ?? [] : null;
+                        var verdict = await CompareWithOriginalAsync(database, table.Name, original, sample, cancellation).ConfigureAwait(false);
+                        if (!inStep) verdicts.Add((database.Name, table.Name, verdict));
+                        else if (verdict.State == TableVerdict.Failed) _figures = _figures with { Failed = _figures.Failed + 1 };
+                    }
                 }
+            }
 
             _figures = _figures with { LastAtMs = now() };
             return verdicts.DrainToImmutable();
@@ -61,6 +74,26 @@ public sealed partial class DatabaseComparison(IDatabaseDirectory databases, IVe
     /// <summary>Every database except <c>system</c>.</summary>
     public IEnumerable<IDatabaseHandle> All =>
         databases.All.Where(database => !database.Name.IsSystem).OrderBy(database => database.Name.Value, StringComparer.Ordinal);
+
+    /// <param name="sample">Null: an operator has asked, so the rows are counted and all records are compared.</param>
+    private async Task<TableVerdict> CompareWithOriginalAsync(
+        IDatabaseHandle database, TableName table, NodeName original, HashSet<RecordKey>? sample, CancellationToken cancellation)
+    {
+        var verdict = sample is null ? await OriginalCount.RunAsync(database, table, original, peers, cancellation).ConfigureAwait(false)
+            : new TableVerdict(original, TableVerdict.Counted, 0, 0, 0, null);
+        if (verdict.State == TableVerdict.Failed || Values is null) return verdict;
+        try
+        {
+            var difference = await Values.CompareAsync(database, table, original, sample, cancellation).ConfigureAwait(false);
+            if (difference is null) return verdict;
+            return verdict with { State = TableVerdict.Differs, Error = verdict.Error is null ? difference : $"{verdict.Error}. {difference}", IsOriginal = true };
+        }
+        catch (OperationError failure)
+        {
+            if (verdict.State == TableVerdict.Differs) return verdict;
+            return verdict with { State = TableVerdict.Failed, Error = $"the rows are as many, but its records could not be read: {failure.Message}" };
+        }
+    }
 
     private void Count(DatabaseName database, TableName table, TableVerdict verdict)
     {

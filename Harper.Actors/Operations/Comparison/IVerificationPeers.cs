@@ -13,6 +13,9 @@ public interface IVerificationPeers
     /// <summary>The originals with which the table replicates in both directions. They have no digests.</summary>
     IReadOnlyList<NodeName> Originals(DatabaseName database, TableName table);
 
+    /// <summary>Whether the peer is connected, and no changes are on their way in either direction.</summary>
+    internal bool IsIdle(NodeName peer, DatabaseName database) => false;
+
     /// <summary>Runs an operation on one peer.</summary>
     /// <exception cref="Harper.Core.Operations.OperationError">The peer cannot be reached or refuses.</exception>
     Task<JsonElement> CallAsync(NodeName peer, ReadOnlyMemory<byte> operation, CancellationToken cancellation);

@@ -6,7 +6,7 @@ using Harper.Core.Operations;
 namespace Harper.Actors.Operations.Verification;
 
 /// <summary>
-/// Compares a table with an original by the number of its rows. An original has no digests, and its answers do not tell all kinds of values apart. Differences
+/// Compares a table with an original by the number of its rows. This finds rows that are missing here, which <see cref="OriginalValues"/> cannot ask for. Differences
 /// are not merged, because either side may lack something; the verdict says how to copy what is missing.
 /// </summary>
 internal static class OriginalCount

@@ -16,7 +16,7 @@ namespace Harper.Actors.Operations.Verification;
 /// <param name="HealedHere">Changes that this node lacked; <c>HealedThere</c>: that the peer lacked.</param>
 public sealed record TableVerdict(NodeName Peer, string State, int Ranges, long HealedHere, long HealedThere, string? Error)
 {
-    /// <summary>The peer is an original, so only rows were counted.</summary>
+    /// <summary>The peer is an original, so nothing was merged.</summary>
     public bool IsOriginal { get; init; }
 
     public const string Equal = "equal", Healed = "healed", Failed = "failed";
@@ -28,7 +28,7 @@ public sealed record TableVerdict(NodeName Peer, string State, int Ranges, long 
     public const string Partial = "partial";
 
     /// <summary>
-    /// <c>counted</c>: the peer is an original and has as many rows. <see cref="Differs"/>: the original has not as many rows; or, with a node of this system,
+    /// <c>counted</c>: the peer is an original and has as many rows, of which none differs. <see cref="Differs"/>: it has not; or, with a node of this system,
     /// readers still see different rows after merging.
     /// </summary>
     public const string Counted = "counted", Differs = "differs";

@@ -71,6 +71,6 @@ public sealed class VerifyOperation(IDatabaseDirectory databases, DatabaseCompar
         var originals = counted + differ;
         var ours = $"{verdicts.Length - healed - failed - unequal - originals} of {verdicts.Length - originals} comparisons found equal tables, {healed} healed, {failed} failed";
         if (unequal > 0) ours += $", {unequal} DIFFER STILL";
-        return originals == 0 ? ours : $"{ours}; with originals, where only rows can be counted: {counted} have as many, {differ} differ";
+        return originals == 0 ? ours : $"{ours}; with originals, where nothing is merged: {counted} have as many rows and no other values, {differ} differ";
     }
 }

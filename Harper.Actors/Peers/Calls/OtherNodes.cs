@@ -115,6 +115,8 @@ public sealed class OtherNodes(MembershipView view, PeerBoard board, PeerCalls c
     IReadOnlyList<NodeName> IVerificationPeers.Originals(DatabaseName database, TableName table) =>
         [.. BothWays(database, table).Where(peer => !HasDigests(peer, database))];
 
+    bool IVerificationPeers.IsIdle(NodeName peer, DatabaseName database) => IsIdle(peer, database);
+
     private Uri? UrlOf(NodeName peer) => view.Current.Plan.Find(peer)?.Url is { } text && PeerAddress.TryParseUrl(text, out var url, out _) ? url : null;
 
     private IEnumerable<NodeName> BothWays(DatabaseName database, TableName table) => view.Current.Plan.Peers.Values

@@ -83,7 +83,12 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
         Receive<WriterPassed>(_ => Begin());
         Receive<ReaderProtocol.FrameArrived>(frame =>
         {
-            if (frame.Frame is ControlFrame.CommittedUpdate) _listening.Heard();
+            if (frame.Frame is ControlFrame.CommittedUpdate committed)
+            {
+                _listening.Heard();
+                _progress.Heard(committed.Position, services.Clock.NowMs);
+            }
+
             On(new SendingEvent.FrameReceived(frame.Frame));
         });
         Receive<ReaderProtocol.NotDecoded>(error => End(ConnectionEndKind.Resume, PeerClose.Transient, error.Message));
@@ -209,6 +214,7 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
         var source = new SubscriptionSource(_services.Self, _database!, _changes, _services.Settings, static () => Environment.TickCount64)
         {
             IsSettled = () => _progress.IsSettled,
+            LastHeard = _progress.LastHeard,
             Confirmations = _services.Confirmations,
             Spread = _services.Spread is { } spread ? (spread, _connection.Peer) : null,
             AwayUntil = () => Volatile.Read(ref _state).Supply.AwayUntil,

@@ -122,6 +122,7 @@ internal static class CopyResolution
                     var isChanged = fromOriginal
                         ? Merge(group, row, WithTimeOfItsVersion(row, copied), out wasHere, isLate, mayCross)
                         : Heal(group, row, copied, changes.AsSpan()[i..], compared, out wasHere);
+                    if (isChanged && !wasHere && !isLate) OriginalCopies.Crosses(group, row, copied, source);
                     if (isChanged) (changed, changedUpTo) = (changed + 1, Math.Max(changedUpTo, stamp.Version));
                     if (table.Definition.Replicate == false) continue;
                 }

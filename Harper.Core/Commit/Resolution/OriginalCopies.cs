@@ -1,6 +1,7 @@
 using Harper.Core.Identity;
 using Harper.Core.Positions;
 using Harper.Core.Records;
+using Harper.Core.Sessions;
 
 namespace Harper.Core.Commit;
 
@@ -25,6 +26,22 @@ internal static class OriginalCopies
     public static void ChangedAny(CommitGroup group)
     {
         if (Runs(group.Positions)) group.Positions = group.Positions with { CopiedUpTo = double.PositiveInfinity };
+    }
+
+    /// <summary>
+    /// Makes another copy due to each node of v5 that may have had this change before it got the row from here (rule 22). Its rounds cannot find the row,
+    /// because what a copy brings is in no log.
+    /// </summary>
+    public static void Crosses(CommitGroup group, PendingRow row, in CopiedChange copied, NodeName source)
+    {
+        var copiedTo = group.Positions.CopiedTo;
+        if (copiedTo.IsEmpty || row.Stored is null || row.Current is not { } merged || group.State.Name.IsSystem) return;
+        if (!V5Raise.HasOthers(merged, copied.Stamp.Origin) && merged.Adds.All(IsOf(copied.Stamp.Origin))) return;
+        foreach (var (peer, given) in copiedTo)
+            if (peer != source && copied.Stamp.Version <= Math.Max(given.Until, given.SentAt)) copiedTo = copiedTo.SetItem(peer, given.Due());
+        group.Positions = group.Positions with { CopiedTo = copiedTo };
+
+        static Func<CounterAdd, bool> IsOf(NodeName origin) => add => add.Stamp.Origin == origin;
     }
 
     /// <summary>The version up to which the log may lack changes of the source after this copy.</summary>

@@ -130,6 +130,7 @@ internal static class PositionResolution
     private static void Apply(CommitGroup group, PositionUpdate update)
     {
         var positions = group.Positions;
+        if (update is PositionUpdate.NewHead) group.Head = Math.BitIncrement(group.Head);
         group.Positions = update switch
         {
             PositionUpdate.Cursor cursor => RemoteResolution.WithCursor(positions, cursor.Issuer, cursor.Position),
@@ -143,7 +144,9 @@ internal static class PositionResolution
             PositionUpdate.TakesLess less => positions with { Taken = Less(positions.Taken, less.Peer, less.Filter) },
             PositionUpdate.GivesLess less => positions with { Given = Less(positions.Given, less.Peer, less.Filter) },
             PositionUpdate.Given given => positions with { Given = Restricted(positions.Given, given.Peer, given.Filter) },
-            PositionUpdate.CopiedTo copied => WithCopy(positions, copied.Peer, known => copied.Copy with { IsOwed = known.IsOwed }),
+            PositionUpdate.CopiedTo copied => WithCopy(positions, copied.Peer, known => copied.Copy with { IsOwed = known.IsOwed, Dues = known.Dues }),
+            PositionUpdate.CopyDue due => WithCopy(positions, due.Peer, known => known.Due()),
+            PositionUpdate.NewHead => positions,
             PositionUpdate.OwesCopy owes => WithCopy(positions, owes.Peer, known => known with { IsOwed = owes.IsOwed }),
             PositionUpdate.Doubted doubted => positions with
             {

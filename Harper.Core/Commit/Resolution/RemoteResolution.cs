@@ -116,7 +116,7 @@ internal static class RemoteResolution
 
             var row = table is not null && transaction.Stamp.Version >= table.Definition.Began ? group.Find(table, change.Key) : null;
             if (row is null || RepeatedChanges.WasTaken(group, row, change.Kind, transaction.Stamp, request)) changes.AddUnapplied(change);
-            else changes.Add(row, change);
+            else if (!RepeatedChanges.IsEcho(group, changes, row, change, request)) changes.Add(row, change);
         }
 
         return changes;

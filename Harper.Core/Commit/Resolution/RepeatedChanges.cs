@@ -30,7 +30,9 @@ internal static class RepeatedChanges
     public static void OnApplied(CommitGroup group, TransactionChanges changes, Stamp stamp, CommitRequest.Remote? request, bool inOrder, bool changed)
     {
         var mayWait = request is { HasBlobs: true } && (request.FromOriginal || group.Positions.Cursors.ContainsKey(stamp.Origin));
-        if ((inOrder && !mayWait) || group.State.Name.IsSystem) return;
+        if (group.State.Name.IsSystem) return;
+        if (!group.Positions.Cursors.IsEmpty) OnAdditions(group, changes, stamp);
+        if (inOrder && !mayWait) return;
         var isPassed = stamp.Version <= group.Positions.Through.GetValueOrDefault(stamp.Origin);
         var isLate = isPassed && changed;
         if (isLate && request is { FromOriginal: true, HasBlobs: false } && request.Via == stamp.Origin) group.Positions = WentBack(group.Positions, stamp.Origin);
@@ -40,6 +42,20 @@ internal static class RepeatedChanges
             if (request is null || mayWait || isLate || (MayHaveGaps(request) && !(isPassed && VectorVouches(group, request, row.Table.Name))))
                 group.Receipts.Add(stamp, row);
         }
+    }
+
+    /// <summary>
+    /// Whether a patch only repeats what this transaction holds already. 4.7 logs a change again each time that it gets it, and relays neighbours of one version
+    /// in one message. Folded into one change, an addition would count twice.
+    /// </summary>
+    public static bool IsEcho(CommitGroup group, TransactionChanges changes, PendingRow row, in Change change, CommitRequest.Remote? request)
+    {
+        if (change.Kind != ChangeKind.Patch || request is not { FromOriginal: true } || changes.Of(row) is not { } earlier) return false;
+        var origin = request.Transaction.Stamp.Origin;
+
+        // A transaction of ours has one change for each key (rule 5).
+        return request.Via != origin && (IsOurs(group, origin)
+            || (earlier.Value.Shape.Names.SequenceEqual(change.Value.Shape.Names) && earlier.Value.Values.Span.SequenceEqual(change.Value.Values.Span)));
     }
 
     /// <summary>Notes that an original's clock may have been set back, so that new changes of it may lie below the vector.</summary>
@@ -98,6 +114,14 @@ internal static class RepeatedChanges
             // The newest version keeps its receipts, so that a later settlement learns from them how far the others have aged.
             group.Receipts.Remove(origin, Math.BitDecrement(group.Receipts.Newest(origin, old)));
         }
+    }
+
+    /// <summary>Another node of ours may pass an original's addition on out of order, and then the vector cannot vouch for it.</summary>
+    private static void OnAdditions(CommitGroup group, TransactionChanges changes, Stamp stamp)
+    {
+        if (group.Positions.PeerIncarnations.IsEmpty || IsOurs(group, stamp.Origin)) return;
+        for (var i = 0; i < changes.Count; i++)
+            if (changes.Row(i) is { Current: { Adds.IsEmpty: false } current } row && current.Has(stamp)) group.Receipts.Add(stamp, row);
     }
 
     /// <summary>A copy from 4.7 brings no vector, so the cursor stands in for it until the node's first change comes, if all tables were taken.</summary>

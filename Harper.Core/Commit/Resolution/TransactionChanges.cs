@@ -33,6 +33,9 @@ internal sealed class TransactionChanges
 
     public PendingRow? Row(int index) => _rows[index];
 
+    /// <summary>The change of this transaction to a row; null when it has none.</summary>
+    public Change? Of(PendingRow row) => row.Transaction == _transaction ? _changes[row.ChangeIndex] : null;
+
     /// <summary>Whether the row exists after the changes of this transaction; null when the transaction does not change it.</summary>
     public bool? Exists(PendingRow row) => row.Transaction == _transaction ? _changes[row.ChangeIndex].Kind != ChangeKind.Delete : null;
 

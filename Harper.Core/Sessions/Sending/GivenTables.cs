@@ -17,13 +17,23 @@ internal sealed record GivenState
 
     /// <summary><see cref="GivenCopy.IsOwed"/> as of this connection.</summary>
     public bool OwesCopy { get; init; }
+
+    /// <summary><see cref="GivenCopy.Dues"/> when this session last looked.</summary>
+    public int Dues { get; init; }
 }
 
 /// <summary>Remembers of which tables the peer has everything. Any other table must be copied when it is offered (rule 20).</summary>
 internal static class GivenTables
 {
-    public static void OnNamed(SendingSteps step) =>
-        step.Given = step.Given with { OwesCopy = step.Moment?.Positions.CopiedTo.GetValueOrDefault(step.State.Named).IsOwed == true };
+    public static void OnNamed(SendingSteps step) => step.Given = step.Given with { OwesCopy = Stored(step).IsOwed, Dues = Stored(step).Dues };
+
+    /// <summary>Returns true when something outside this session has made a copy due since it last looked.</summary>
+    public static bool NoticeDue(SendingSteps step)
+    {
+        if (Stored(step).Dues == step.Given.Dues) return false;
+        step.Given = step.Given with { OwesCopy = true, Dues = Stored(step).Dues };
+        return true;
+    }
 
     /// <summary>The tables of which the peer has everything up to where it stands.</summary>
     public static TableFilter Before(SendingSteps step, ControlFrame.SubscriptionRequest request, TableFilter offered)
@@ -63,6 +73,8 @@ internal static class GivenTables
         step.Given = step.Given with { Giving = null, OwesCopy = false };
         return true;
     }
+
+    private static GivenCopy Stored(SendingSteps step) => step.Moment?.Positions.CopiedTo.GetValueOrDefault(step.State.Named) ?? default;
 
     private static void Has(SendingSteps step, TableFilter tables)
     {

@@ -129,8 +129,8 @@ public sealed class LogSelection(SendPlan plan, NodeName self)
         var origin = entry.Stamp.Origin;
         var start = Plan.Starts.GetValueOrDefault(origin);
 
-        // A transaction that came without order promises nothing by its version. The receiver finds duplicates by the stamps of the rows.
-        if (Plan.ByVersion) return double.IsNaN(entry.Previous) || entry.Stamp.Version > start;
+        // A transaction that came without order promises nothing by its version. But a peer that has passed it by position too may have settled it since.
+        if (Plan.ByVersion) return entry.Stamp.Version > start || (double.IsNaN(entry.Previous) && entry.Position > Plan.Passed);
         return entry.Position > start && (!Plan.Ends.TryGetValue(origin, out var end) || entry.Position <= end);
     }
 

@@ -22,6 +22,12 @@ public sealed record SendPlan(
     /// <inheritdoc cref="SentMessages.HeardTo"/>
     internal ImmutableDictionary<NodeName, double>? HeardTo { get; init; }
 
+    /// <summary>An original has this node's changes for so long beyond their start, so the log need not reach back further.</summary>
+    internal double OwnOverlapMs { get; init; }
+
+    /// <summary>The position that a peer which asks by vector has confirmed.</summary>
+    internal double Passed { get; init; }
+
     public bool Wants(NodeName origin) => !Excluded.Contains(origin) && (!OnlyStarts || Starts.ContainsKey(origin));
 }
 

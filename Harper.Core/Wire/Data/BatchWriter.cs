@@ -12,7 +12,7 @@ public sealed class BatchWriter(bool parts)
     private const int HeadLength = 5;
     private const int KeptBytes = 2 << 20;
 
-    private ArrayBufferWriter<byte> _batch = new(AimedAtBytes);
+    private ArrayBufferWriter<byte> _batch = new();
 
     public void Transaction(
         LoggedTransaction transaction, int origin, ReadOnlySpan<byte> user, ReadOnlySpan<byte> entries, ICollection<byte[]> messages)

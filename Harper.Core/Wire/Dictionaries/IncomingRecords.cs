@@ -24,7 +24,8 @@ public sealed class IncomingRecords
         {
             var decoded = WireRecordDecoder.Decode(record.Value.Span, _structures, new RecordBuffer(Math.Max(64, record.Value.Length)));
             if (decoded.ContainsBlob) return new(id, null, "the record has blobs, which are not fetched: read it there");
-            return new(id, decoded.IsNil ? null : new ReferredRecord(decoded.Record with { Shape = decoded.Record.Shape.FromOriginals }, record.Version));
+            if (decoded.IsNil) return new(id, null);
+            return new(id, new ReferredRecord(decoded.Record with { Shape = decoded.Record.Shape.FromOriginals }, record.Version) { IsPlaced = record.ResidencyId > 0 });
         }
         catch (ValueFormatException fault)
         {

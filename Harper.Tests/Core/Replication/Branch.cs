@@ -52,9 +52,6 @@ internal enum Branch
     Disbelieved,
     PassedTurn,
     GapInLog,
-
-    /// <summary>A sender waits for the confirmation of its copy, while it copies itself.</summary>
-    Confirming,
     Settled,
     Evicted,
 

@@ -4,6 +4,18 @@ using Harper.Tests.V5;
 
 namespace Harper.Tests.Core.Replication;
 
+/// <summary>When nodes that have rows are copied to: on request, because logs are trimmed, and because a node joins.</summary>
+internal enum Copies
+{
+    /// <summary>Never: the only copies are the first ones.</summary>
+    First,
+
+    /// <summary>While all nodes are in step and nobody writes, but sockets are cut and nodes killed.</summary>
+    AtRest,
+
+    AnyTime,
+}
+
 /// <summary>
 /// A random history of a <see cref="MixedWorld"/>, from a seed. Originals lose a put or delete that meets a newer patch, whoever sent it. So the keys are of
 /// three sorts, for each of which the right result is defined: all nodes put and delete, one node does anything, or all nodes patch and add.
@@ -15,11 +27,10 @@ internal sealed class MixedHistory
 
     private readonly Random _chance;
     private readonly PeerKind[] _kinds;
-    private readonly bool _copies;
+    private readonly Copies _copies;
 
-    /// <param name="copies">Nodes that have rows are copied to as well: on request, because logs are trimmed, and because a node joins.</param>
     /// <param name="kinds">The kinds of its originals.</param>
-    public MixedHistory(int seed, bool copies, params PeerKind[] kinds)
+    public MixedHistory(int seed, Copies copies, params PeerKind[] kinds)
     {
         (_chance, _kinds, _copies, World) = (new Random(seed), kinds, copies, new MixedWorld(seed));
         PeerKind[] first = [PeerKind.Ours, .. kinds, .. Enumerable.Range(0, _chance.Next(3 - kinds.Length + 1)).Select(_ => NextKind())];
@@ -37,11 +48,50 @@ internal sealed class MixedHistory
         for (var steps = _chance.Next(40, 200); steps > 0; steps--)
         {
             Step();
-            for (var moves = _chance.Next(6 * World.All.Count * World.All.Count); moves > 0; moves--) World.Move();
+            Move();
         }
 
+        Rest();
+    }
+
+    private void Move()
+    {
+        for (var moves = _chance.Next(6 * World.All.Count * World.All.Count); moves > 0; moves--) World.Move();
+    }
+
+    private void Rest()
+    {
         World.Heal();
         World.Pass(3 * MixedWorld.Minute);
+    }
+
+    private void CauseCopy(SimulatedMember receiver, SimulatedMember sender)
+    {
+        switch (_chance.Next(6))
+        {
+            case < 3: World.Resync(receiver, sender); break;
+            case < 5: Trim(receiver); break;
+            default:
+                if (World.All.Count < MostMembers) Add(NextKind());
+                break;
+        }
+
+        // Copies of a few rows are short, so chance alone would hardly ever cut one.
+        for (var i = _chance.Next(3) * 50; i > 0; i--)
+        {
+            World.Step();
+            if (World.Sessions.Find(session => session.Receiving.IsWithinCopy) is not { } copying || _chance.Next(4) > 0) continue;
+            if (_chance.Next(3) > 0) copying.Close("cut");
+            else World.Restart(_chance.Next(2) == 0 ? copying.Receiver : copying.Sender);
+            break;
+        }
+    }
+
+    private void CopyAtRest(SimulatedMember receiver, SimulatedMember sender)
+    {
+        Rest();
+        CauseCopy(receiver, sender);
+        Rest();
     }
 
     private void Step()
@@ -60,10 +110,9 @@ internal sealed class MixedHistory
             case < 169: World.Settle(); break;
             case < 172: session?.StalledUntil = World.Time + _chance.Next(20_000); break;
             case < 174: session?.MutedUntil = World.Time + _chance.Next(20_000); break;
-            case < 180 when _copies: World.Resync(one, other); break;
-            case < 184 when _copies: Trim(one); break;
-            case < 186 when _copies && World.All.Count < MostMembers: Add(NextKind()); break;
-            case >= 186 and < 190: FailOver(); break;
+            case < 186 when _copies == Copies.AnyTime: CauseCopy(one, other); break;
+            case < 178 when _copies == Copies.AtRest: CopyAtRest(one, other); break;
+            case >= 186: FailOver(); break;
         }
     }
 

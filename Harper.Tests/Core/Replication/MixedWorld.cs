@@ -34,9 +34,9 @@ internal sealed class MixedWorld : SimulatedNetwork
     public SimulatedNode AddOurs()
     {
         var node = new SimulatedNode(this, _joined++, NextSkew(), sync: true);
-        AttributeDefinition[] key = [new(0, "id", IsPrimaryKey: true)];
-        var brief = new TableSpec(MixedWrites.Brief, "id", [.. key]) { ExpirationSeconds = MixedWrites.LifeMs / Second };
-        Commit(node, new CommitRequest.Schema([new SchemaEdit.CreateTable(new TableSpec(MixedWrites.Table, "id", [.. key])), new SchemaEdit.CreateTable(brief)]));
+        var table = new TableSpec(MixedWrites.Table, "id", [new(0, "id", IsPrimaryKey: true)]) { SchemaDefined = true };
+        var brief = table with { Name = MixedWrites.Brief, ExpirationSeconds = MixedWrites.LifeMs / Second };
+        Commit(node, new CommitRequest.Schema([new SchemaEdit.CreateTable(table), new SchemaEdit.CreateTable(brief)]));
         _marks[node] = (SettlementMark.At(0), node.Now);
         return Join(node);
     }
@@ -46,6 +46,7 @@ internal sealed class MixedWorld : SimulatedNetwork
         var original = new SimulatedOriginal(this, _joined++, NextSkew(), kind, isEarly);
         original.Node.Table(MixedWrites.Table.Value);
         original.Node.Table(MixedWrites.Brief.Value);
+        if (All.OfType<SimulatedOriginal>().FirstOrDefault() is { } leader) original.CopyFrom(leader);
         return Join(original);
     }
 
@@ -97,14 +98,6 @@ internal sealed class MixedWorld : SimulatedNetwork
         _marks[node] = (SettlementMark.At(node.Engine.Positions.Head), node.Now);
     }
 
-    /// <summary>The socket on which the receiver takes the sender's changes; null while there is none.</summary>
-    public SimulatedSession? Between(SimulatedMember receiver, SimulatedMember sender)
-    {
-        foreach (var session in Sessions)
-            if (session.Receiver == receiver && session.Sender == sender && session.Lost is null) return session;
-        return null;
-    }
-
     /// <summary>As <c>resync_database</c>: one of ours asks for a copy, or sends one to an original.</summary>
     public void Resync(SimulatedMember receiver, SimulatedMember sender)
     {
@@ -151,10 +144,16 @@ internal sealed class MixedWorld : SimulatedNetwork
         for (var end = Time + (10 * Minute); !condition();)
         {
             Assert.True(Time < end, $"it never happened that {what}\n{this}");
-            if (Advance(condition)) continue;
-            Time += Second / 4;
-            foreach (var session in Sessions.ToArray()) session.Tick();
+            Step(condition);
         }
+    }
+
+    /// <summary>Each session goes one step further. If none can, half a second passes.</summary>
+    public void Step(Func<bool>? stops = null)
+    {
+        if (Advance(stops)) return;
+        Time += Second / 2;
+        foreach (var session in Sessions.ToArray()) session.Tick();
     }
 
     /// <summary>Evicts what has expired, and settles what every member has confirmed, by the real policy and at the real interval.</summary>

@@ -1,7 +1,10 @@
 using System.Text.Json.Nodes;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
+using Harper.Core.Keys;
+using Harper.Core.Residency;
 using Harper.Core.Transactions;
+using Harper.Core.Verification;
 using Harper.Tests.Support;
 using Harper.Tests.V5;
 
@@ -66,6 +69,24 @@ internal sealed class MixedWrites(MixedWorld world)
            where found != expected
            select new WrongRow(member, row.Table, row.Key, found, expected),
     ];
+
+    /// <summary>The rows of which the product's comparison with originals raises an alarm, once all writes are old.</summary>
+    public List<(SimulatedNode Node, SimulatedOriginal Original, TableName Table, int Key)> Alarms() =>
+    [
+        .. from row in _written.Keys
+           from node in world.Ours
+           from original in world.All.OfType<SimulatedOriginal>()
+           where Differs(node, original, row.Table, ScriptedNode.KeyOf(row.Key))
+           select (node, original, row.Table, row.Key),
+    ];
+
+    private static bool Differs(SimulatedNode node, SimulatedOriginal original, TableName table, RecordKey key)
+    {
+        var there = original.Node.RowOf(table, key) is not { Value: { } value } row ? null
+            : new ReferredRecord(Records.Record([.. value.Select(each => (each.Key, (object?)V5Table.NumberOf(each.Value!)))]), row.Version);
+        using var view = node.OpenView();
+        return OriginalRecords.Differs(view, view.Catalog.Find(table)!, key, there, node.Now);
+    }
 
     private static KeyValuePair<string, JsonNode?> Property((string Name, double Value) value) =>
         value.Name == "+" ? new("n", new JsonObject { ["__op__"] = "add", ["value"] = value.Value }) : new(value.Name, value.Value);

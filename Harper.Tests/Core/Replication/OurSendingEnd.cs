@@ -43,6 +43,7 @@ internal sealed class OurSendingEnd(SimulatedSession session, SimulatedNode node
         {
             // An original asks without waiting for the answer to its name, and the actor reads on only after the writer's turn.
             if (State is { Phase: SendingPhase.Naming }) node.CommitSome(int.MaxValue);
+            if (frame is ControlFrame.CommittedUpdate committed) _progress.Heard(committed.Position, node.Now);
             On(new SendingEvent.FrameReceived(frame));
             return;
         }
@@ -139,7 +140,8 @@ internal sealed class OurSendingEnd(SimulatedSession session, SimulatedNode node
     {
         _outgoing.BeginStream();
         var work = new SubscriptionWork(plan, copy, State!.Kind, State.Named);
-        _pump = new SubscriptionPump(new SubscriptionSource(node.Self, node, _outgoing, Small, Ticks) { AwayUntil = () => State.AwayUntil }, work);
+        var source = new SubscriptionSource(node.Self, node, _outgoing, Small, Ticks) { AwayUntil = () => State.AwayUntil, LastHeard = _progress.LastHeard };
+        _pump = new SubscriptionPump(source, work);
         _rounds = (_pump.Dialect as StreamToV5)?.Rounds;
         (_idleAt, _readTo) = (-1, null);
     }

@@ -1,6 +1,9 @@
 using Harper.Core.Commit;
 using Harper.Core.Identity;
+using Harper.Core.Keys;
 using Harper.Core.Records;
+using Harper.Core.Transactions;
+using Harper.Tests.V5;
 
 namespace Harper.Tests.Core.Replication;
 
@@ -13,22 +16,32 @@ internal static class ReplicationTrace
 
     public static void Write(double time, NodeName node, CommitRequest request, CommitResult result) => Console.WriteLine($"{time - Start:0} {node} {Text(request)} -> {result.GetType().Name} {(result as CommitResult.Rejected)?.Message}");
 
+    public static void Write(double time, NodeName node, V5Change change, bool isCopy, V5Row? row) => Console.WriteLine(
+        $"{time - Start:0} {node} {(isCopy ? "copied" : "takes")} {change.Table.Name} {Text(change.Key)} {change.Value?.ToJsonString()} "
+        + $"{Text(new Stamp(change.Version, change.Origin))} -> {(row is null ? "dropped" : row.Value?.ToJsonString())}");
+
     private static string Text(CommitRequest request) => request switch
     {
         CommitRequest.Remote remote => $"remote {Text(remote.Transaction.Stamp)} after {remote.Previous - Start:R} via {remote.Via}: "
-            + string.Join(", ", remote.Transaction.Changes.Select(change => $"{change.Kind} {change.Key}")),
+            + string.Join(", ", remote.Transaction.Changes.Select(change => Text(change))),
         CommitRequest.CopyChunk chunk => $"chunk of {chunk.Cursor.Source}: "
-            + string.Join(", ", chunk.Changes.Select(each => $"{each.Change.Kind} {each.Change.Key} {Text(each.Stamp)}")) + $" after {chunk.Cursor.After}",
+            + string.Join(", ", chunk.Changes.Select(each => $"{Text(each.Change)} {Text(each.Stamp)}")) + $" after {chunk.Cursor.After}",
         CommitRequest.CopyComplete complete => $"copy of {complete.Cursor.Source} complete "
             + string.Join(' ', complete.Cursor.Vector.Select(pair => $"{pair.Key}:{pair.Value - Start:R}")),
-        CommitRequest.Local local => "local " + string.Join(", ", local.Writes.Select(write => $"{write.Mode} {write.Key}")),
+        CommitRequest.Local local => "local " + string.Join(", ", local.Writes.Select(write => $"{write.Mode} {Text(write.Key)}")),
         CommitRequest.Schema schema => string.Join(", ", schema.Edits.Select(edit => edit switch
         {
             Harper.Core.Schema.SchemaEdit.EnsureTable announced => $"announced {announced.Table.Name} of {announced.Table.Born - Start:R}, which began at {announced.Table.Began - Start:R}",
             _ => edit.GetType().Name,
         })),
+        CommitRequest.Positions positions => string.Join(", ", positions.Updates),
         _ => request.ToString(),
     };
+
+    private static string Text(Change change) =>
+        $"{change.Kind} {change.Table} {Text(change.Key)} {(change.Kind == ChangeKind.Delete ? "" : V5Receiving.JsonOf(change.Value).ToJsonString())}";
+
+    private static string Text(RecordKey key) => $"{Enumerable.Range(0, 100).First(number => KeyCodec.FromNumber(number) == key)}";
 
     private static string Text(Stamp stamp) => $"{stamp.Version - Start:R}@{stamp.Origin}";
 }

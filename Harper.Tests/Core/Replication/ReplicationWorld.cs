@@ -90,6 +90,8 @@ internal sealed class ReplicationWorld : SimulatedNetwork
         Note($"{maker.Self} makes the table again");
     }
 
+    private int Sockets => _lost ? 2 * (_nodes.Count - 1) : _nodes.Count * (_nodes.Count - 1);
+
     private IEnumerable<TableName> Tables => Flows is null ? [Table] : [Table, Other];
 
     /// <summary>Null: every node holds every row.</summary>
@@ -177,20 +179,10 @@ internal sealed class ReplicationWorld : SimulatedNetwork
         Flows?.OpenAll();
         Residency?.Heal();
         Expiry?.Heal();
-        for (var i = 0; i < 60_000; i++)
-        {
-            Time += Chance.Next(3);
-            Move();
-            if (i % 200 == 0 && IsQuiet() && Differences() is null)
-            {
-                why = "";
-                return true;
-            }
-        }
-
+        why = "";
+        if (ComesToRest(60_000)) return true;
         if ((!_sync || _lost) && IsQuiet() && ComparisonHeals())
         {
-            why = "";
             Compared = true;
             return true;
         }
@@ -199,6 +191,44 @@ internal sealed class ReplicationWorld : SimulatedNetwork
         why += "\n" + string.Join('\n', Sessions) + "\n" + string.Join('\n', _nodes.Select(Describe)) + "\n" + LastNotes;
         return false;
     }
+
+    private bool ComesToRest(double withinMs)
+    {
+        // Rows change only by commits, while the keepers of spread tables also have work of their own.
+        var differedAt = -1L;
+        return Pass(withinMs, () =>
+        {
+            var commits = _nodes.Sum(node => node.Commits);
+            if ((commits == differedAt && Residency is null) || !IsQuiet()) return false;
+            differedAt = commits;
+            return Differences() is null;
+        });
+    }
+
+    /// <summary>Moves until the condition holds or the time is over. While the sessions only wait, time jumps to their next tick.</summary>
+    private bool Pass(double ms, Func<bool> condition)
+    {
+        for (var end = Time + ms; Time < end;)
+        {
+            for (var i = 0; i < (Residency is null ? 25 : 200); i++)
+            {
+                Time += Chance.Next(3);
+                Move();
+            }
+
+            if (Residency is null && !IsStill()) continue;
+            if (condition()) return true;
+            if (Residency is not null) continue;
+            Time += 500;
+            foreach (var session in Sessions.ToArray()) session.Tick();
+        }
+
+        return false;
+    }
+
+    /// <summary>All sockets are open, and nothing happens on them before some time has passed. A session that has work does a step of it.</summary>
+    private bool IsStill() =>
+        Sessions.Count == Sockets && Flows?.IsTold != false && !_nodes.Exists(node => node.HasCommits) && !Sessions.ToArray().Any(session => session.Advance());
 
     /// <summary>Rule 28: each compares itself with each, and what differs is merged both ways.</summary>
     private bool ComparisonHeals()
@@ -217,12 +247,7 @@ internal sealed class ReplicationWorld : SimulatedNetwork
         }
 
         // What heals takes a new incarnation where own writes came back: then the sessions begin anew.
-        for (var i = 0; i < 20_000; i++)
-        {
-            Time += Chance.Next(3);
-            Move();
-        }
-
+        Pass(20_000, () => false);
         return IsQuiet() && Differences() is null;
     }
 
@@ -267,7 +292,7 @@ internal sealed class ReplicationWorld : SimulatedNetwork
         var (receiver, sender) = (_nodes[Chance.Next(_nodes.Count)], _nodes[Chance.Next(_nodes.Count)]);
         if (receiver.HasCommits && Chance.Next(3) == 0) receiver.CommitSome(Chance.Next(1, 5));
         if (receiver == sender || !IsLinked(receiver, sender)) return;
-        var session = Sessions.FirstOrDefault(each => each.Receiver == receiver && each.Sender == sender);
+        var session = Between(receiver, sender);
         if (session is not null)
         {
             session.Step(Chance.Next(10));
@@ -305,10 +330,10 @@ internal sealed class ReplicationWorld : SimulatedNetwork
         var link = _links.Keys.ElementAt(Chance.Next(_links.Count));
         _links[link] = !_links[link];
         if (_links[link]) return;
-        foreach (var session in Sessions.Where(session => Between(session, link)).ToList()) session.Close("link down");
+        foreach (var session in Sessions.Where(session => IsOn(session, link)).ToList()) session.Close("link down");
     }
 
-    private static bool Between(SimulatedSession session, (int Low, int High) link) =>
+    private static bool IsOn(SimulatedSession session, (int Low, int High) link) =>
         (session.Receiver.Index, session.Sender.Index) == link || (session.Sender.Index, session.Receiver.Index) == link;
 
     private void Kill(SimulatedNode node)
@@ -330,7 +355,7 @@ internal sealed class ReplicationWorld : SimulatedNetwork
     private bool IsLinked(SimulatedMember one, SimulatedMember other) => _links[(Math.Min(one.Index, other.Index), Math.Max(one.Index, other.Index))];
 
     private bool IsQuiet() =>
-        Sessions.Count == (_lost ? 2 * (_nodes.Count - 1) : _nodes.Count * (_nodes.Count - 1)) && Sessions.All(session => session.IsIdle) && _nodes.All(node => !node.HasCommits && node.Engine.Positions.Copy is null)
+        Sessions.Count == Sockets && Sessions.All(session => session.IsIdle) && _nodes.All(node => !node.HasCommits && node.Engine.Positions.Copy is null)
         && Flows?.IsTold != false;
 
     private string? Differences()

@@ -100,7 +100,7 @@ internal static class SendingChecks
             Holds(state.Kind == session.Receiver.Kind, "it knows the peer's kind");
             streams = true;
             if (state.IsRelay) network.Reach(Branch.RelayedToOriginal);
-            if (effect is SendingEffect.Copy { Plan: var copy } && state.Kind != PeerKind.Ours) network.Reach(BranchOf(state.Kind, copy));
+            if (effect is SendingEffect.Copy { Plan: var copy } && state is { Kind: not PeerKind.Ours, IsRelay: false }) network.Reach(BranchOf(state.Kind, copy));
         }
 
         // A stream that broke on a lost write has ended by itself.
@@ -109,9 +109,7 @@ internal static class SendingChecks
         Holds(closes == (state.Phase == SendingPhase.Ended) && closes == (state.End is not null), "it ends by closing its socket");
         Holds(state.Confirmed == before.Confirmed || !(state.Confirmed > node.Engine.Positions.Head), "no confirmation is ahead of the log");
         Holds(!before.IsRelay || state.Confirmed == before.Confirmed, "what is confirmed of a lost node's changes does not count");
-        if (state.Phase == before.Phase) return;
-        if (state.Phase == SendingPhase.Confirming) network.Reach(Branch.Confirming);
-        if (state is { Phase: SendingPhase.Waiting, Kind: PeerKind.Original5 }) network.Reach(Branch.V5Waits);
+        if (state.Phase != before.Phase && state is { Phase: SendingPhase.Waiting, Kind: PeerKind.Original5 }) network.Reach(Branch.V5Waits);
 
         void Holds(bool condition, string invariant)
         {

@@ -113,6 +113,14 @@ internal abstract class SimulatedNetwork(int seed)
         foreach (var session in Sessions.FindAll(session => session.Sender == node)) session.OnSender(told);
     }
 
+    /// <summary>The socket on which the receiver takes the sender's changes; null while there is none.</summary>
+    public SimulatedSession? Between(SimulatedMember receiver, SimulatedMember sender)
+    {
+        foreach (var session in Sessions)
+            if (session.Receiver == receiver && session.Sender == sender && session.Lost is null) return session;
+        return null;
+    }
+
     public void Cut(string reason, Predicate<SimulatedSession> which)
     {
         foreach (var session in Sessions.FindAll(which)) session.Close(reason);

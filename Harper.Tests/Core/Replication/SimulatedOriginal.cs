@@ -16,6 +16,7 @@ internal sealed class SimulatedOriginal : SimulatedMember
     {
         Kind = kind;
         Node = kind == PeerKind.Original4 ? new Original4Node(Self.Value) { Clock = () => Now } : new V5Node(Self.Value) { Clock = () => Now, IsEarly = isEarly };
+        if (ReplicationTrace.IsOn) Node.Trace = (change, isCopy, row) => ReplicationTrace.Write(network.Time, Self, change, isCopy, row);
         Node.Operation = (operation, _) => operation == "system_information" ? new { time = new { current = Math.Floor(Now) } } : null;
     }
 
@@ -29,6 +30,9 @@ internal sealed class SimulatedOriginal : SimulatedMember
     /// <summary>For each other original, how many of its writes were taken.</summary>
     public Dictionary<SimulatedOriginal, int> Taken { get; } = [];
 
+    /// <summary>Members of which a v5 has not heard, so that it does not exclude them.</summary>
+    public HashSet<NodeName> Unknown { get; } = [];
+
     /// <summary>Where it stands in the changes of an origin that come from a peer.</summary>
     public ScriptedPlace PlaceAt(NodeName peer, NodeName origin) =>
         _places.TryGetValue((peer, origin), out var place) ? place : _places[(peer, origin)] = new ScriptedPlace();
@@ -38,7 +42,19 @@ internal sealed class SimulatedOriginal : SimulatedMember
     public override ISendingEnd Accept(SimulatedSession session) =>
         new SendingEnd(session, Node is V5Node v5 ? new V5Sender(v5) : new Original4Sender((Original4Node)Node));
 
-    /// <summary>Takes the next write of another original. Originals never copy from each other here, so that what goes wrong is not theirs alone.</summary>
+    /// <summary>Joins with the rows of another original.</summary>
+    public void CopyFrom(SimulatedOriginal leader)
+    {
+        foreach (var (other, taken) in leader.Taken) Taken[other] = taken;
+        Taken[leader] = leader.Written.Count;
+        foreach (var table in Node.Tables)
+        {
+            foreach (var (key, row) in leader.Node.Rows(table.Name))
+                Node.Merge(new V5Change(row.Version, row.Origin, table, key, ScriptedNode.PutAction, row.Value) { ExpiresAt = row.ExpiresAt }, isCopy: true);
+        }
+    }
+
+    /// <summary>Takes the next write of another original. Nothing goes wrong between originals here, because the product could not help it.</summary>
     public bool Follow(SimulatedOriginal other)
     {
         var next = Taken.GetValueOrDefault(other);
@@ -55,6 +71,8 @@ internal sealed class SimulatedOriginal : SimulatedMember
 
         public bool IsIdle => true;
 
+        public bool IsWithinCopy => _receiver.Place.Resume is not null;
+
         public override string ToString() => original.Kind.ToString();
 
         public void Open()
@@ -69,7 +87,7 @@ internal sealed class SimulatedOriginal : SimulatedMember
                 return;
             }
 
-            _excluded = [.. session.Network.Members.Remove(origin)];
+            _excluded = [.. session.Network.Members.Remove(origin).Except(original.Unknown)];
             var entry = new SubscriptionEntry(origin, place.Resume is null ? cursor : 0, IsLeader: false, CopyResume: place.Resume);
             Send(new ControlFrame.SubscriptionRequest([entry], [.. _excluded.Order()], v5.IsEarly ? default : new byte[] { 1 }));
         }
@@ -90,8 +108,9 @@ internal sealed class SimulatedOriginal : SimulatedMember
         /// <summary>v5 edits its exclusions when members come and go.</summary>
         public void Tick()
         {
-            var members = session.Network.Members.Remove((session.Lost ?? session.Sender).Self);
-            if (original.Kind != PeerKind.Original5 || _excluded.SetEquals(members)) return;
+            if (original.Kind != PeerKind.Original5) return;
+            var members = session.Network.Members.Remove((session.Lost ?? session.Sender).Self).Except(original.Unknown);
+            if (_excluded.SetEquals(members)) return;
             Send(new ControlFrame.SubscriptionUpdate([.. members.Except(_excluded).Order()], [.. _excluded.Except(members).Order()]));
             _excluded = [.. members];
         }

@@ -9,6 +9,9 @@ internal interface IReceivingEnd
 {
     bool IsIdle { get; }
 
+    /// <summary>Some rows of a copy have come, and its end has not.</summary>
+    bool IsWithinCopy { get; }
+
     void Open();
 
     void Receive(byte[] message);
@@ -64,7 +67,7 @@ internal sealed class SimulatedSession
 
     public bool IsClosed { get; private set; }
 
-    /// <summary>Until this time nothing reaches the receiver.</summary>
+    /// <summary>Until this time nothing reaches the receiver, while the buffers of the socket take what is sent.</summary>
     public double StalledUntil { get; set; }
 
     /// <summary>Until this time nothing reaches the sender.</summary>
@@ -112,7 +115,7 @@ internal sealed class SimulatedSession
 
     public void OnSender(SendingEvent happened) => (Sending as OurSendingEnd)?.On(happened);
 
-    private bool Pump() => !IsClosed && ToReceiver.Count < MaxMessagesOnTheWay && Sending.Pump();
+    private bool Pump() => !IsClosed && (ToReceiver.Count < MaxMessagesOnTheWay || Network.Time < StalledUntil) && Sending.Pump();
 
     private bool DeliverToReceiver()
     {

@@ -106,6 +106,18 @@ public sealed class CrossedRowSpecs : IDisposable
     }
 
     [Fact]
+    public void A_change_that_crossed_a_round_should_be_noticed_although_its_row_has_made_room_for_another()
+    {
+        Receive(V5, Patch("k", ("y", 2)));
+        Receive(V5, Patch("l", ("y", 2)));
+        Restart();
+        var first = Assert.Single(After(70_000)).Change.Key;
+        Assert.Single(After(0));
+        Receive(V5, Patch("k", ("y", 3)));
+        Assert.Equal(first, Assert.Single(After(3_000)).Change.Key);
+    }
+
+    [Fact]
     public void The_last_write_of_this_node_should_be_raised_in_a_round()
     {
         _database.Write(Update("k", ("y", 2)));

@@ -1,3 +1,4 @@
+using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
 using Harper.Core.Positions;
@@ -78,9 +79,16 @@ public sealed class V5StreamSpecs
 
     private SendingEffect? Hear(ControlFrame frame) => On(new SendingEvent.FrameReceived(frame));
 
+    /// <summary>A copy that waits for a new head gets it, and begins with the next tick.</summary>
     private SendingEffect? On(SendingEvent happened)
     {
         (_state, var effects) = _state.On(happened, At(_positions), Now);
+        if (effects.Any(effect => effect is SendingEffect.Commit { Request: CommitRequest.Positions { Updates: [PositionUpdate.NewHead] } }))
+        {
+            _positions = _positions with { Head = Math.BitIncrement(_positions.Head) };
+            return On(SendingEvent.Tick.Instance);
+        }
+
         return effects.IsEmpty ? null : effects[^1];
     }
 }

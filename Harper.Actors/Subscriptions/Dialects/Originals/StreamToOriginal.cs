@@ -67,5 +67,5 @@ internal class StreamToOriginal(SubscriptionSource source, SubscriptionWork work
     protected virtual ICopiedRows FormOf(IReadView view, CopyPlan plan) => new RowsForOriginal(view, isMerged: false);
 
     /// <summary>How far the peer had this node's changes when its stream began at this position.</summary>
-    protected virtual double HadAtStart(double start, double passed) => Math.Min(passed, start + SendingToOriginal.ConfirmedOverlapMs);
+    protected virtual double HadAtStart(double start, double passed) => Math.Min(passed, start + Work.Plan.OwnOverlapMs);
 }

@@ -30,7 +30,7 @@ internal sealed class V5Rounds(SubscriptionSource source, SubscriptionWork work)
         {
             await WriterBarrier.PassAsync(_database).ConfigureAwait(false);
             _stored = _database.Engine.Positions.CopiedTo.GetValueOrDefault(work.Peer);
-            Crossed = new CrossedRows(source.Self, work.Peer, work.Plan.Filter, _stored);
+            Crossed = new CrossedRows(source.Self, work.Peer, work.Plan.Filter, _stored) { Heard = source.LastHeard };
             if (work.Copy is { Only: null }) Crossed.CopyBegins();
         }
 

@@ -18,7 +18,7 @@ internal class SendingToOriginal : SendingDialect
 
     public override bool ConfirmsAll => false;
 
-    /// <summary>How far before its confirmed position the peer gets this node's own changes.</summary>
+    /// <summary>How far before its confirmed position the peer gets this node's own changes, when it asks by its clock.</summary>
     protected virtual double OwnOverlapMs => ConfirmedOverlapMs;
 
     /// <summary>Originals do so before 5.2.1, from which on they announce capabilities.</summary>
@@ -59,7 +59,7 @@ internal class SendingToOriginal : SendingDialect
     protected SendPlan PlanOf(
         SendingContext context, NodeName peer, ControlFrame.SubscriptionRequest request, ReplicationPositions positions, bool byExclusion, ref string? copy)
     {
-        var self = context.Self;
+        var (self, overlap) = (context.Self, OwnOverlapMs);
         var starts = ImmutableDictionary.CreateBuilder<NodeName, double>();
         var ends = ImmutableDictionary.CreateBuilder<NodeName, double>();
         foreach (var entry in request.Entries)
@@ -70,8 +70,11 @@ internal class SendingToOriginal : SendingDialect
             {
                 var confirmed = ConfirmedBy(peer, start, positions);
                 if (confirmed == 0) copy ??= "it never confirmed anything";
-                start = Math.Max(1, Math.Min(start, confirmed) - OwnOverlapMs);
-                if (start + OwnOverlapMs < floor) copy ??= "the log does not reach back to what it confirmed";
+
+                // Only its clock gives whole milliseconds. A position is what it has stored, and 4.7 may count an addition twice that it gets again.
+                if (!double.IsInteger(start) && !context.Database.IsSystem) overlap = 0;
+                start = Math.Max(1, Math.Min(start, confirmed) - overlap);
+                if (start + overlap < floor) copy ??= "the log does not reach back to what it confirmed";
             }
             else if (entry.Name != self && entry.EndTime is null)
             {
@@ -88,7 +91,10 @@ internal class SendingToOriginal : SendingDialect
         // (R-GOS-01).
         var excluded = byExclusion ? SendingRequests.Excluded(request) : context.Database.IsSystem ? [peer] : [];
         var onlyStarts = !byExclusion && !context.Database.IsSystem;
-        return new SendPlan(0, starts.ToImmutable(), ByVersion: false, onlyStarts, excluded, ends.ToImmutable(), SendingRequests.Agreed(context, request));
+        return new SendPlan(0, starts.ToImmutable(), ByVersion: false, onlyStarts, excluded, ends.ToImmutable(), SendingRequests.Agreed(context, request))
+        {
+            OwnOverlapMs = overlap,
+        };
     }
 
     /// <summary>How far the peer has this node's changes. An original asks by its clock, not by what it has. What it has is what it confirmed.</summary>

@@ -75,7 +75,7 @@ internal sealed class SendingToOurs : SendingDialect
         if (resume is not null) return FullCopy(plan, positions, "the peer asked for it", self, since);
         if (BelowFloor(plan, positions, out var origin))
             return FullCopy(plan, positions, $"the log of {origin} does not reach back to {starts.GetValueOrDefault(origin):R}", self, since: 0);
-        return new SendAnswer.Stream(plan with { After = ScanStart(plan, positions, confirmed) });
+        return new SendAnswer.Stream(plan with { After = ScanStart(plan, positions, confirmed), Passed = positions.Confirmed.GetValueOrDefault(peer) });
     }
 
     private static SendAnswer.Copy FullCopy(SendPlan plan, ReplicationPositions positions, string reason, NodeName self, double since)

@@ -1,3 +1,4 @@
+using System.Collections;
 using System.Collections.Immutable;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
@@ -13,6 +14,11 @@ using Harper.Core.Wire.Control;
 
 namespace Harper.Core.Sessions;
 
+/// <summary>The last confirmation on a socket, also when it repeats a position.</summary>
+/// <param name="Count">How many have come.</param>
+/// <param name="At">When it came, by this node's clock.</param>
+internal readonly record struct HeardConfirmation(double Position, long Count, double At);
+
 /// <summary>
 /// Finds the rows that must be copied to a node of v5 once more (rule 22). A change crosses a copy when v5 may have had it before the copied row, and this node
 /// got it afterwards. Then v5 has either dropped the row or lost the change. One for each stream; not safe for two threads at once.
@@ -23,8 +29,13 @@ public sealed class CrossedRows(NodeName self, NodeName peer, TableFilter filter
     /// <summary>A row goes again when it was not written for so long, and twice as long each further time, so that the rounds come to an end.</summary>
     public const double QuietMs = 3_000;
 
-    /// <summary>How long after they are read v5 may store the last rows of a whole copy, and the few rows of a later round.</summary>
+    /// <summary>How long after they are read v5 may store the last rows of a whole copy, and the few rows of a later round, unless it confirms them later.</summary>
     private const double CopyTakesMs = 60_000, RoundTakesMs = 2_000;
+
+    /// <summary>v5 confirms too little while it saves a blob, so the rounds wait no longer than this for its confirmation.</summary>
+    private const double ConfirmsWithinMs = 300_000;
+
+    private const int ForgottenBits = 1 << 23;
 
     /// <summary>A socket that lives so long after a round has delivered it.</summary>
     private const double DeliveredMs = 120_000;
@@ -38,6 +49,13 @@ public sealed class CrossedRows(NodeName self, NodeName peer, TableFilter filter
     /// <summary>Which rows the rounds of earlier streams had is not known, so a change up to this version may have crossed one.</summary>
     private readonly double _earlierUntil = stored.SentAt + RoundTakesMs;
 
+    /// <summary>The last copy or round, until v5 has confirmed it. Until then it is not known which changes have crossed it.</summary>
+    private (double Position, long After, double Since, List<Watched>? Round)? _awaited;
+
+    /// <summary>The hashes of the rows that were sent in a round and then made room for others, and when the last of them was sent.</summary>
+    private BitArray? _forgotten;
+    private double _forgottenAt;
+
     /// <summary>Must be stored before the rows that were made with it are sent.</summary>
     public GivenCopy Given { get; private set; } = stored;
 
@@ -50,9 +68,16 @@ public sealed class CrossedRows(NodeName self, NodeName peer, TableFilter filter
     /// </summary>
     public ImmutableDictionary<NodeName, double> AwayUntil { get; set; } = ImmutableDictionary<NodeName, double>.Empty;
 
+    /// <summary>What v5 has confirmed last on this socket; null: rows count as stored in the usual time.</summary>
+    internal Func<HeardConfirmation>? Heard { get; init; }
+
     public void CopyBegins() => Given = Given with { Round = Given.Round + 1 };
 
-    public void CopyEnds(double start, double now) => Given = Given with { Start = start, Until = Math.Max(start, now) + CopyTakesMs, Open = _read = start - RoundTakesMs };
+    public void CopyEnds(double start, double now)
+    {
+        Given = Given with { Start = start, Until = Math.Max(start, now) + CopyTakesMs, Open = _read = start - ReturnTakesMs };
+        Await(start, now, null);
+    }
 
     /// <summary>The stream has read this stretch, which begins after that position.</summary>
     public void Passes(LogStretch stretch, double after)
@@ -65,7 +90,9 @@ public sealed class CrossedRows(NodeName self, NodeName peer, TableFilter filter
     /// <param name="streamed">The position up to which the stream has sent the log. A row that holds more must wait, or v5 would add an addition twice.</param>
     public (ControlFrame.CopyStart Start, ImmutableArray<CopiedChange> Rows)? NextRound(IReadView view, Func<double, LogStretch> readLog, double streamed, long maxBytes)
     {
-        if (HasMore = Collect(view, readLog, streamed)) return null;
+        HasMore = false;
+        if (IsAwaited(view.Now) || (HasMore = Collect(view, readLog, streamed))) return null;
+        var sent = new List<Watched>();
         var start = V5Copies.StartOfRound(streamed);
         var rows = ImmutableArray.CreateBuilder<CopiedChange>();
         foreach (var (at, watched) in _rows.Where(row => row.Value.DueAt <= view.Now))
@@ -75,6 +102,7 @@ public sealed class CrossedRows(NodeName self, NodeName peer, TableFilter filter
             {
                 if (Take(view, at.Table, at.Key, watched, streamed, new V5Raise(peer, Given.Round + 1, start.StartTime)) is not { } row) continue;
                 rows.Add(row);
+                sent.Add(watched);
                 maxBytes -= at.Key.Length + row.Change.Value.Values.Length;
             }
             catch (OperationError)
@@ -93,7 +121,26 @@ public sealed class CrossedRows(NodeName self, NodeName peer, TableFilter filter
 
         CopyBegins();
         Given = Given with { SentAt = view.Now };
+        Await(streamed, view.Now, sent);
         return (start, rows.DrainToImmutable());
+    }
+
+    private static int BitOf((TableName Table, RecordKey Key) row) => row.GetHashCode() & (ForgottenBits - 1);
+
+    private void Await(double position, double now, List<Watched>? round) => _awaited = Heard is null ? null : (position, Heard().Count, now, round);
+
+    /// <summary>The position that follows the rows is confirmed once they are stored. What was written until then may have crossed them.</summary>
+    private bool IsAwaited(double now)
+    {
+        if (_awaited is not var (position, after, since, round)) return false;
+        var heard = Heard!();
+        var isConfirmed = heard.Count > after && heard.Position >= position;
+        if (!isConfirmed && now - since < ConfirmsWithinMs) return true;
+        var storedAt = isConfirmed ? heard.At : now;
+        foreach (var row in round ?? []) row.SentAt = storedAt;
+        Given = round is null ? Given with { Until = Math.Max(Given.Until, storedAt + RoundTakesMs) } : Given with { SentAt = storedAt };
+        _awaited = null;
+        return false;
     }
 
     /// <summary>Changes of this node count up to the end of the copy: the stream repeats additions that its rows hold.</summary>
@@ -104,14 +151,29 @@ public sealed class CrossedRows(NodeName self, NodeName peer, TableFilter filter
     /// <summary>The last millisecond before the start belongs to the copy, because its rows may have had no room to be raised.</summary>
     private bool IsBeforeCopy(LoggedTransaction entry) => entry.Position <= Given.Start - 1;
 
-    /// <summary>An addition that came here just before the copy may reach v5 after the row that holds it.</summary>
-    private bool MayDiffer(Row row, LoggedTransaction entry) => !row.Adds.IsEmpty || (!IsBeforeCopy(entry) && V5Raise.HasOthers(row, entry.Stamp.Origin));
+    /// <summary>A third node's addition that came here shortly before the copy may reach v5 after the row that holds it.</summary>
+    private bool MayDiffer(Row row, LoggedTransaction entry) => IsBeforeCopy(entry)
+        ? !row.Adds.IsEmpty && (entry.Stamp.Origin != peer || entry.Position > Given.Start - RoundTakesMs)
+        : !row.Adds.IsEmpty || V5Raise.HasOthers(row, entry.Stamp.Origin);
+
+    /// <summary>Whether v5 may still lack an addition of a third node that the row holds.</summary>
+    private bool MayBeUnread(Stamp add, double now) => add.Origin != peer && add.Origin != self
+        && now < Math.Max(AwayUntil.GetValueOrDefault(add.Origin), add.Version <= Given.Start ? add.Version : 0) + ReturnTakesMs;
+
+    private void MakeRoom()
+    {
+        foreach (var (at, row) in _rows.Where(row => row.Value.DueAt is null))
+        {
+            (_forgotten ??= new BitArray(ForgottenBits))[BitOf(at)] = true;
+            _forgottenAt = Math.Max(_forgottenAt, row.SentAt);
+            _rows.Remove(at);
+        }
+    }
 
     /// <summary>Reads one stretch, so that the stream has its turns in between. True: more can be read.</summary>
     private bool Collect(IReadView view, Func<double, LogStretch> readLog, double streamed)
     {
-        if (_rows.Count >= maxRows)
-            foreach (var (at, _) in _rows.Where(row => row.Value.DueAt is null)) _rows.Remove(at);
+        if (_rows.Count >= maxRows) MakeRoom();
         if (_read >= streamed || _rows.Count >= maxRows) return false;
         var stretch = readLog(_read);
         foreach (var entry in stretch.Transactions.Where(entry => entry.Position <= streamed && MayCross(entry)))
@@ -125,6 +187,7 @@ public sealed class CrossedRows(NodeName self, NodeName peer, TableFilter filter
         // Until a round is delivered, each new stream sends its rows again anyway. So only a change that came late counts against earlier streams.
         var version = entry.Stamp.Version;
         var until = entry.Position - version > DeliveredMs / 2 ? Math.Max(Given.Until, _earlierUntil) : Given.Until;
+        if (_forgotten?[BitOf((name, key))] == true) until = Math.Max(until, _forgottenAt + RoundTakesMs);
         if (_rows.TryGetValue((name, key), out var watched))
         {
             if (version <= Math.Max(until, watched.SentAt + RoundTakesMs)) watched.DueAt ??= 0;
@@ -146,7 +209,7 @@ public sealed class CrossedRows(NodeName self, NodeName peer, TableFilter filter
             return null;
         }
 
-        if (row.OpenAdds.Any(add => add.Stamp.Origin != peer && view.Now < AwayUntil.GetValueOrDefault(add.Stamp.Origin) + ReturnTakesMs))
+        if (row.OpenAdds.Any(add => MayBeUnread(add.Stamp, view.Now)))
         {
             watched.DueAt = view.Now + QuietMs;
             return null;

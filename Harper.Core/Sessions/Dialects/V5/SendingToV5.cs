@@ -51,6 +51,10 @@ internal sealed class SendingToV5 : SendingToOriginal
         var plan = PlanOf(context, peer, request, positions, byExclusion, ref copy);
         if (byExclusion) copy ??= CameWithRows(context, peer, request, plan.Excluded, positions);
 
+        // Only the socket for this node's changes has rounds, so the rows go there (V5OwedCopy.OnCopy).
+        if (copy is not null && request.Entries.All(entry => entry.Name != self))
+            return WithoutRows(From(plan, positions.Head), positions, $"{copy}; the rows go on its other connection");
+
         // Only a copy that began here can go on. v5 walks in another order, and likewise ignores a copy that began in ours.
         if (request.Entries[0].CopyResume is { Table: not null, OrderVersion: CopyWalk.OrderVersion } resume
             && mayResume && resume.StartTime >= positions.Floor.GetValueOrDefault(self)
@@ -64,7 +68,7 @@ internal sealed class SendingToV5 : SendingToOriginal
         return Answer(copy is null ? PastOwnCopies(plan, self, positions) : plan, self, peer, request, positions, copy);
     }
 
-    public override bool DefersCopy(SendingSteps step) => V5Copies.AwaitsItsChanges(step);
+    public override bool DefersCopy(SendingSteps step) => V5OwedCopy.AwaitsNewHead(step) | V5Copies.AwaitsItsChanges(step);
 
     /// <summary>v5 serves its copy without waiting, and needs rows in which its own are merged already.</summary>
     public override bool AwaitsMerge(CopyCursor own) => own.Merging;
@@ -132,7 +136,11 @@ internal sealed class SendingToV5 : SendingToOriginal
         SendingTurns.Serve(step);
     }
 
-    public override void OnTick(SendingSteps step) => V5OwedCopy.OnTick(step);
+    public override void OnTick(SendingSteps step)
+    {
+        V5OwedCopy.OnTick(step);
+        if (step.State is { IsRelay: false, Phase: SendingPhase.Streaming } && GivenTables.NoticeDue(step)) Pause(step);
+    }
 
     /// <summary>v5 learns the start of a copy as a position only at its end, so asking from there confirms the copy too.</summary>
     protected override double ConfirmedBy(NodeName peer, double asked, ReplicationPositions positions)
@@ -150,12 +158,11 @@ internal sealed class SendingToV5 : SendingToOriginal
     }
 
     /// <summary>v5 asks to resume a round until it has seen the end of a copy, so it gets one without rows.</summary>
-    private static SendAnswer AtLeastAnEnd(SendAnswer answer, ReplicationPositions positions)
-    {
-        if (answer is not SendAnswer.Stream { Plan: var then }) return answer;
-        var empty = new CopyPlan(CopyPlace.Beginning, positions.CopyVector, then.After, then, then.After) { Only = TableFilter.None };
-        return new SendAnswer.Copy(empty, "only the end of the last copy is missing");
-    }
+    private static SendAnswer AtLeastAnEnd(SendAnswer answer, ReplicationPositions positions) =>
+        answer is SendAnswer.Stream { Plan: var then } ? WithoutRows(then, positions, "only the end of the last copy is missing") : answer;
+
+    private static SendAnswer.Copy WithoutRows(SendPlan then, ReplicationPositions positions, string reason) =>
+        new(new CopyPlan(CopyPlace.Beginning, positions.CopyVector, then.After, then, then.After) { Only = TableFilter.None }, reason);
 
     /// <summary>A copy to this node moved its clock without an entry. v5 is told so, or it would seem to have been away during that copy.</summary>
     private static SendPlan PastOwnCopies(SendPlan plan, NodeName self, ReplicationPositions positions) =>

@@ -67,4 +67,8 @@ internal sealed record V5SendingState
     /// <summary>How many ticks have passed since the copy that is owed was sent.</summary>
     [WrittenBy(typeof(V5OwedCopy))]
     public int OwedTicks { get; init; }
+
+    /// <summary>Since when a copy waits after a stream was stopped, and the head at that time.</summary>
+    [WrittenBy(typeof(V5OwedCopy))]
+    public (double Since, double Head)? StreamEnded { get; init; }
 }
