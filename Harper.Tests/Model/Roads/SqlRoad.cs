@@ -52,7 +52,7 @@ internal sealed class SqlRoad(RealNode node, long start) : Road(node, start)
             var placed = new Filter.Comparison(query.SortBy!, "ne", Json.Null);
             query = query with { Filter = query.Filter is null ? placed : new Filter.Pair(query.Filter, IsAnd: true, placed) };
         }
-        var sql = $"{head} FROM `{query.Table}`{(query.Filter is null ? "" : " WHERE " + Spell(query.Filter))}"
+        var sql = $"{head} FROM `{query.Table}`{(query.Filter is null ? "" : " WHERE " + SqlNesting.Of(query, () => Spell(query.Filter)))}"
             + (query.SortBy is null ? "" : $" ORDER BY {Rank(Column(query.SortBy))}{(query.Descending ? " DESC" : "")}")
             + (query.Limit is null ? "" : $" LIMIT {query.Limit}");
         return RunAsync(sql, parameters);
