@@ -10,7 +10,8 @@ internal static class QueriesCommand
 {
     private static readonly Argument<string[]> Names = new("names")
     {
-        Description = "Beginnings of the names of queries, or whole SELECT statements; all queries without any", Arity = ArgumentArity.ZeroOrMore,
+        Description = "Beginnings of the names of queries, or whole SELECT statements; all queries without any",
+        Arity = ArgumentArity.ZeroOrMore,
     };
 
     private static readonly Option<int[]> Rows =
