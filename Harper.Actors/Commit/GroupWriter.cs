@@ -60,6 +60,7 @@ internal sealed class GroupWriter(IDatabaseEngine engine, CommitQueue queue, Log
             tail.Append(outcome.Logged);
             for (var i = 0; i < _requests.Count; i++)
                 if (_requests[i] is CommitRequest.TrimLog trim && outcome.Results[i] is CommitResult.Maintained { Count: > 0 }) tail.DropBefore(Math.BitIncrement(trim.UpTo));
+            handle.Unlogged.Committed(engine);
             if (outcome.SchemaChanged) handle.RaiseSchemaChanged();
             for (var i = 0; i < _group.Count; i++) WritersTurn.Answer(_group[i], outcome.Results[i]);
             Count(Stopwatch.GetElapsedTime(started));

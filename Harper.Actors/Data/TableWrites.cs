@@ -50,7 +50,8 @@ public sealed class TableWrites(IDatabaseDirectory databases, NodeName self, Ope
     {
         RefuseInternal(arguments);
         var table = database.Require(arguments.Table, MissingStatus(arguments.Mode));
-        Add(arguments, arguments.Items, database, TableEncoder.Of(table), arguments.Keys ?? KeysOf(database, table), writes);
+        if (arguments.Mode == WriteMode.Publish) PublishedList.Encode(arguments.Items, table, writes);
+        else Add(arguments, arguments.Items, database, TableEncoder.Of(table), arguments.Keys ?? KeysOf(database, table), writes);
     }
 
     /// <param name="items">Stands in the place of the arguments' own.</param>
@@ -144,7 +145,7 @@ public sealed class TableWrites(IDatabaseDirectory databases, NodeName self, Ope
     /// <summary>Refuses writes to system tables, except to the node records, users and roles.</summary>
     private static void RefuseInternal(WriteArguments arguments)
     {
-        if (arguments.Database.IsSystem && arguments.Table.Value is not ("hdb_nodes" or "hdb_user" or "hdb_role"))
+        if (arguments.Database.IsSystem && (arguments.Mode == WriteMode.Publish || arguments.Table.Value is not ("hdb_nodes" or "hdb_user" or "hdb_role")))
             throw new OperationError(403, DatabaseLookup.SystemIsInternal);
     }
 }

@@ -28,6 +28,12 @@ internal sealed class DatabaseHandle(EngineGuard engine, CommitQueue queue, LogT
 
     public bool IsOpen => !queue.IsClosed;
 
+    public UnloggedBell Unlogged { get; } = new();
+
+    public Task NextUnloggedChange => Unlogged.Next;
+
+    public double Now => clock.NowMs;
+
     public double LogEnd => tail.Last;
 
     public string? RefusesWrites => refusal.Reason;

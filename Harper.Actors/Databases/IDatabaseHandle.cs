@@ -28,6 +28,19 @@ public interface IDatabaseHandle
     /// <summary>The position up to which readers of the log can come. A copy moves the database's clock beyond it.</summary>
     double LogEnd => Engine.Positions.Head;
 
+    /// <summary>The time by which records expire, in milliseconds since 1970.</summary>
+    internal double Now
+    {
+        get
+        {
+            using var view = OpenView();
+            return view.Now;
+        }
+    }
+
+    /// <inheritdoc cref="UnloggedBell.Next"/>
+    internal Task NextUnloggedChange => Task.Delay(TimeSpan.FromSeconds(1));
+
     /// <summary>The log after a position: from the tail in memory when it reaches back that far, else from the store.</summary>
     LogStretch ReadLog(double after, int maxBytes);
 

@@ -20,6 +20,7 @@ public static class DataFamilies
         new SchemaOperations(databases),
         new DataOperations(data),
         new TransactionOperation(data),
+        new MessageOperations(data),
         new SearchOperations(data),
         new QueryOperations(data.Queries),
         new VerificationOperations(databases),

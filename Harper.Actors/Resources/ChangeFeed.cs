@@ -1,4 +1,5 @@
 using Harper.Actors.Databases;
+using Harper.Core.Messages;
 using Harper.Core.Positions;
 using Harper.Core.Reading;
 using Harper.Core.Records;
@@ -11,16 +12,15 @@ namespace Harper.Actors.Resources;
 /// <summary>Reads the changes that one subscriber has not seen from the transaction log, and knows its place there.</summary>
 internal sealed class ChangeFeed : IDisposable
 {
-    private const int StretchBytes = 256 << 10;
+    private const int StretchBytes = 256 << 10, SmallBytes = 4 << 10;
 
     private readonly IDatabaseHandle _database;
     private readonly SubscribedQuery _query;
     private readonly Queue<LoggedTransaction> _waiting = new();
     private readonly long _begun = Environment.TickCount64;
     private ReplicationPositions _checked;
-    private double _readThrough;
+    private LooseMarks _loose;
     private int _index;
-    private Task _bell = Task.CompletedTask, _timer = Task.CompletedTask;
 
     /// <summary>The records that the reader began with. They may hold the first changes of the log, which are then not told again.</summary>
     private IDisposable? _first;
@@ -31,10 +31,25 @@ internal sealed class ChangeFeed : IDisposable
     public ChangeFeed(SubscribedQuery query, ReplicationPositions positions, EventId? place)
     {
         (_database, _query, _checked) = (query.Table.Database, query, positions);
-        Seen = place ?? new EventId(positions.Through);
+        Seen = place is null ? new EventId(positions.Through) : place with { Loose = null };
         Position = IsOwn(place, positions) ? place!.Marks!.Position : positions.Head;
-        _readThrough = Math.Min(Position, Seen.StartIn(positions));
+        _loose = place is { Loose: { Since: > 0 } loose, Marks: { } marks }
+            ? IsOwn(place, positions) ? loose : loose.In(_database.ReadLog, marks.Position)
+            : LooseMarks.At(Position);
+        _loose = _loose with { Since = Math.Min(_loose.Since, Position) };
+        ReadThrough = Math.Min(IsOwn(place, positions) ? Position : _loose.Since, Seen.StartIn(positions));
     }
+
+    public double ReadThrough { get; private set; }
+
+    /// <summary>The last read has stopped before a change that is too large for it.</summary>
+    public bool IsHeldUp { get; private set; }
+
+    /// <summary>For an id; null: no message has come out of order, and none is to be expected.</summary>
+    public LooseMarks? Loose => _loose.Last.IsEmpty && _checked.Cursors.IsEmpty ? null : _loose;
+
+    /// <summary>How far the reader has got among the messages.</summary>
+    public LogPlace Place => new(Seen, _loose, EventMarks.LogOf(_checked), Position);
 
     public EventId Seen { get; private set; }
 
@@ -64,9 +79,11 @@ internal sealed class ChangeFeed : IDisposable
     }
 
     /// <summary>Reads the next stretch of the log. False: there is none.</summary>
-    public bool Read()
+    /// <param name="mostBytes">Of the transactions that concern the reader.</param>
+    public bool Read(long mostBytes = long.MaxValue)
     {
-        var stretch = _database.ReadLog(_readThrough, StretchBytes);
+        var stretch = _database.ReadLog(ReadThrough, StretchBytes);
+        IsHeldUp = false;
         if (stretch.Transactions.IsEmpty)
         {
             // The log shows a commit a moment after the views do.
@@ -74,13 +91,16 @@ internal sealed class ChangeFeed : IDisposable
             return false;
         }
 
-        _readThrough = stretch.ReadThrough;
         foreach (var transaction in stretch.Transactions)
         {
-            _waiting.Enqueue(transaction);
-            Bytes += transaction.Bytes;
+            // Of what is for other readers only the stamp is kept, so that it does not count as this reader's memory.
+            var kept = transaction.Bytes < SmallBytes || Concerns(transaction) ? transaction : transaction with { Changes = [], Bytes = 0 };
+            if (IsHeldUp = Bytes + kept.Bytes > mostBytes) return HasWaiting;
+            _waiting.Enqueue(kept);
+            (Bytes, ReadThrough) = (Bytes + kept.Bytes, transaction.Position);
         }
 
+        ReadThrough = stretch.ReadThrough;
         return true;
     }
 
@@ -94,11 +114,19 @@ internal sealed class ChangeFeed : IDisposable
             for (; found is null && _index < transaction.Changes.Length; _index++)
             {
                 var logged = transaction.Changes[_index];
+                if (logged.Change.Kind == ChangeKind.Message)
+                {
+                    if (logged.IsMessage && _query.TakesMessages && _query.Concerns(logged.Change) && IsUnheard(transaction))
+                        found = new FedChange(logged.Change, stamp, transaction.Position, IsStub: false);
+                    continue;
+                }
+
                 if (_query.IsWindow || !(logged.IsApplied || logged.IsStub) || !_query.Concerns(logged.Change)) continue;
                 if ((isNew && logged.IsApplied ? Seen.HasPart(stamp, _index) : Seen.Has(stamp, _index)) || IsInFirstView(logged, stamp)) continue;
                 found = new FedChange(logged.Change with { Key = new(logged.Change.Key.Span.ToArray()) }, stamp, transaction.Position, logged.IsStub);
             }
 
+            if (double.IsNaN(transaction.Previous) && found is { Change.Kind: ChangeKind.Message }) _loose = _loose.After(transaction, _index - 1);
             if (_index < transaction.Changes.Length) Seen = Seen.Within(stamp, _index - 1);
             else (Seen, Position, Bytes, _index) = (Seen.After(stamp), Math.Max(Position, transaction.Position), Bytes - _waiting.Dequeue().Bytes, 0);
             if (found is not null) return found;
@@ -107,23 +135,17 @@ internal sealed class ChangeFeed : IDisposable
         return null;
     }
 
-    /// <summary>Waits until the log has more, or at most so long. Neither wait is cancelled by the other, because exceptions cost much.</summary>
-    public async Task WaitAsync(TimeSpan most, CancellationToken cancellation)
-    {
-        if (_bell.IsCompleted) _bell = _database.WaitForLogAsync(_readThrough, cancellation);
-        if (_timer.IsCompleted) _timer = Task.Delay(most, cancellation);
-        await Task.WhenAny(_bell, _timer).ConfigureAwait(false);
-
-        // The log wakes its readers on the writer's thread, which must not run what follows.
-        await Task.Yield();
-        cancellation.ThrowIfCancellationRequested();
-    }
-
     public void Dispose()
     {
         _first?.Dispose();
         (_first, _firstView) = (null, null);
     }
+
+    private bool Concerns(LoggedTransaction transaction) => transaction.Changes.Any(logged => _query.Concerns(logged.Change));
+
+    private bool IsUnheard(LoggedTransaction transaction) => double.IsNaN(transaction.Previous)
+        ? _loose.IsNew(transaction, _index)
+        : transaction.Position > Position ? !Seen.HasPart(transaction.Stamp, _index) : !Seen.Has(transaction.Stamp, _index);
 
     /// <summary>Changes become visible in the order of the log, so the view lacks all that follow the first one it lacks.</summary>
     private bool IsInFirstView(in LoggedChange logged, Stamp stamp)

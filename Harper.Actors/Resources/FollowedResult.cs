@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Text.Json;
 using Harper.Actors.Subscribers;
 using Harper.Core.Commit;
+using Harper.Core.Messages;
 using Harper.Core.Reading;
 using Harper.Core.Records;
 using Harper.Core.Residency;
@@ -15,15 +16,16 @@ namespace Harper.Actors.Resources;
 /// <summary>Keeps a reader's records equal to the result of its query, from its first records or its last event until it must begin anew.</summary>
 internal sealed class FollowedResult : IDisposable
 {
+    public const long MarkEveryMs = 15_000;
+
     private const string LogIsShort = "The log of this node does not reach back to the last event that was seen";
     private const string NotLogged = "Records have changed without the log, as by a comparison or 'delete_records_before'";
-    private const long MarkEveryMs = 15_000;
+
+    /// <summary>Nothing wakes a subscription when the clock or another database moves, so one that depends on them looks by itself.</summary>
+    private const long LookMs = 250;
 
     /// <summary>How long a reader waits for this node to get what the reader has seen at another.</summary>
     private static readonly TimeSpan CatchUp = TimeSpan.FromSeconds(5);
-
-    /// <summary>Nothing wakes a subscription when the clock, the schema or another database moves, so it looks by itself.</summary>
-    private static readonly TimeSpan LookSoon = TimeSpan.FromMilliseconds(250), LookLater = TimeSpan.FromSeconds(1);
 
     private readonly SubscribedQuery _query;
     private readonly Subscriber _subscriber;
@@ -54,12 +56,19 @@ internal sealed class FollowedResult : IDisposable
 
     private HeldRecords Held => _events.Held;
 
+    private bool MustLook => _watch is not null || Held.Next is not null || _feed!.HoldsView || _unloggedAt != 0;
+
+    /// <summary>How far the reader has got among the messages; null: it has not followed the log.</summary>
+    public LogPlace? Heard => _feed?.Place;
+
     /// <summary>The current records. Only the last carries an id, so that a reader that was cut off before it begins anew.</summary>
-    public async IAsyncEnumerable<ResourceEvent> BeginAsync()
+    /// <param name="heard">The reader is owed the messages after this place; null: none before its records.</param>
+    public async IAsyncEnumerable<ResourceEvent> BeginAsync(LogPlace? heard)
     {
         await _subscriber.RoomAsync().ConfigureAwait(false);
         var (reading, isEmpty) = (Start(null), true);
         _feed!.BeginsWith(reading);
+        await foreach (var missed in MessagesSinceAsync(heard).ConfigureAwait(false)) yield return missed;
         await foreach (var (record, isLast) in RunAsync(reading).ConfigureAwait(false))
         {
             isEmpty = false;
@@ -70,19 +79,33 @@ internal sealed class FollowedResult : IDisposable
         if (isEmpty) yield return Tell(null);
     }
 
+    /// <summary>The id of a place in this log, for a reader that holds no records.</summary>
+    public EventId IdOf(LogPlace place) => place.Seen with { Marks = new(place.Log, place.Position, Unlogged, 0, 0, _basis), Loose = place.Loose };
+
+    /// <summary>The messages between a place and the beginning of the feed, which a reader would miss whose records are read anew.</summary>
+    public async IAsyncEnumerable<ResourceEvent> MessagesSinceAsync(LogPlace? heard)
+    {
+        if (heard is null || !_query.TakesMessages || !heard.IsWithin(Engine.Positions)) yield break;
+        for (var missed = new MessageFeed(_query, heard); !missed.IsDrained; await _subscriber.RoomAsync().ConfigureAwait(false))
+        {
+            await foreach (var write in missed.ReadAsync(_feed!.Position, _subscriber, _cancellation).ConfigureAwait(false)) yield return new(null, write);
+        }
+    }
+
     /// <summary>Finds out what a reader holds that has seen the events up to a place.</summary>
-    public async Task ResumeAsync(EventId place)
+    /// <returns>True: it goes on from now instead of from the place, because its records were compared.</returns>
+    public async Task<bool> ResumeAsync(EventId place)
     {
         var marks = place.Marks;
         var isCompared = _watch is not null && marks is not null;
         WhyAnew = marks is not null && marks.Basis != _basis ? "The rights, the schema or the table are not those of the last event that was seen"
             : isCompared ? null
             : await WhyLogFailsAsync(place).ConfigureAwait(false);
-        if (WhyAnew is not null) return;
+        if (WhyAnew is not null) return false;
 
         await _subscriber.RoomAsync().ConfigureAwait(false);
         using var reading = Start(isCompared ? null : place);
-        var expires = _definition.ExpirationSeconds is not null || _definition.Attributes.Any(attribute => attribute.Assigned == AssignedTime.ExpiresAt);
+        var expires = ExpiryRule.Of(_definition) is { LifeMs: not null } or { Field: not null };
         if (!isCompared && !place.IsWithin(Engine.Positions)) WhyAnew = LogIsShort;
         else if (marks is { Due: > 0 } && marks.Due <= reading.View.Now) WhyAnew = "Records have expired since the last event that was seen";
         else if (_watch is not null || (marks is null ? expires : marks.Due > 0))
@@ -92,15 +115,17 @@ internal sealed class FollowedResult : IDisposable
         }
 
         Held.MayHoldMore = !isCompared;
+        return isCompared;
     }
 
     /// <summary>The changes of the result. They end when the reader must begin anew.</summary>
     public async IAsyncEnumerable<ResourceEvent> FollowAsync()
     {
+        var wait = new LogWait(_query.Table.Database, _cancellation);
         while (WhyAnew is null)
         {
-            await _subscriber.RoomAsync().ConfigureAwait(false);
-            var hasRead = _feed!.Read();
+            wait.Listen();
+            var hasRead = await ReadAsync().ConfigureAwait(false);
             if ((WhyAnew = WhyChangesFail()) is not null) break;
             if (Held.Next?.Due is { } due && due <= Now())
             {
@@ -120,7 +145,7 @@ internal sealed class FollowedResult : IDisposable
             if (Environment.TickCount64 - _toldAt >= MarkEveryMs) yield return Tell(null);
             _subscriber.EndTurn();
             if (hasRead) _cancellation.ThrowIfCancellationRequested();
-            else await _feed.WaitAsync(_watch is null && Held.Next is null && !_feed.HoldsView ? LookLater : LookSoon, _cancellation).ConfigureAwait(false);
+            else await wait.UntilAsync(_feed!.ReadThrough, MustLook ? LookMs : _toldAt + MarkEveryMs - Environment.TickCount64).ConfigureAwait(false);
         }
     }
 
@@ -146,6 +171,17 @@ internal sealed class FollowedResult : IDisposable
         return _query.Open(_watch?.Expiry);
     }
 
+    /// <summary>While large events fill the memory, a reader still gets past changes that are small or not for it.</summary>
+    private async ValueTask<bool> ReadAsync()
+    {
+        if (_subscriber.TryRoom()) return _feed!.Read();
+        await _subscriber.RoomAsync(isLight: true).ConfigureAwait(false);
+        if (_feed!.Read(Subscriber.FreeBytes)) return true;
+        if (!_feed.IsHeldUp) return false;
+        await _subscriber.RoomAsync().ConfigureAwait(false);
+        return _feed.Read();
+    }
+
     /// <summary>A node that lacks a change which the reader has seen would send records without it.</summary>
     private async Task<string?> WhyLogFailsAsync(EventId place)
     {
@@ -168,7 +204,7 @@ internal sealed class FollowedResult : IDisposable
         // Such changes come in many commits, which share one new beginning.
         if (Unlogged == _unlogged || Engine.Positions.Copy is not null) return null;
         if (_unloggedAt == 0) _unloggedAt = Environment.TickCount64;
-        return Environment.TickCount64 - _unloggedAt >= LookLater.TotalMilliseconds / 2 ? NotLogged : null;
+        return Environment.TickCount64 - _unloggedAt >= 2 * LookMs ? NotLogged : null;
     }
 
     /// <summary>The records of the result, within the memory for subscribers. The cursor, its copy and the next record are held at once.</summary>
@@ -207,7 +243,7 @@ internal sealed class FollowedResult : IDisposable
             {
                 _subscriber.Reads(_feed!.Bytes);
                 if (!_feed.HasWaiting) break;
-                await _subscriber.RoomAsync().ConfigureAwait(false);
+                await _subscriber.RoomAsync(isLight: true).ConfigureAwait(false);
                 if (await NextEventAsync().ConfigureAwait(false) is not { } write) continue;
                 _subscriber.Reads(_feed.Bytes);
                 yield return Tell(write);
@@ -222,7 +258,9 @@ internal sealed class FollowedResult : IDisposable
         {
             if (_feed.Next() is not { } next) return null;
             (reading ??= _query.Open(_watch?.Expiry)).Session.RenewDeadline();
-            return await EventOfAsync(reading, next).ConfigureAwait(false);
+            return await (next.Change.Kind == ChangeKind.Message
+                ? MessageEvents.OfAsync(reading, next.Change, next.Stamp.Version, next.Position, _cancellation)
+                : EventOfAsync(reading, next)).ConfigureAwait(false);
         }
     }
 
@@ -270,11 +308,7 @@ internal sealed class FollowedResult : IDisposable
         foreach (var key in Held.Passed()) yield return Tell(_events.Delete(key, reading.View.Now, _feed!.Position));
     }
 
-    private double Now()
-    {
-        using var view = _query.Table.Database.OpenView();
-        return view.Now;
-    }
+    private double Now() => _query.Table.Database.Now;
 
     private ResourceEvent Tell(Action<Utf8JsonWriter>? write)
     {
@@ -282,6 +316,9 @@ internal sealed class FollowedResult : IDisposable
         return new ResourceEvent(Place(), write);
     }
 
-    private string Place() =>
-        (_feed!.Seen with { Marks = new(EventMarks.LogOf(Engine.Positions), _feed.Position, _unlogged, Held.Next?.Due ?? 0, Held.Digest, _basis) }).ToString();
+    private string Place() => (_feed!.Seen with
+    {
+        Marks = new(EventMarks.LogOf(Engine.Positions), _feed.Position, _unlogged, Held.Next?.Due ?? 0, Held.Digest, _basis),
+        Loose = _feed.Loose,
+    }).ToString();
 }

@@ -39,21 +39,20 @@ internal sealed class RecordEvents(Subscriber subscriber, bool compares, bool ha
             413, "Subscriptions have no more memory for records that expire, or depend on others: subscribe to fewer records, or give the node more memory");
     }
 
-    /// <summary>The event can be written once. It lets go of the record then, since a slow reader may keep the event for long.</summary>
-    public static Action<Utf8JsonWriter> Put(SelectionWriter writer, VisibleRecord record, double version, double position)
+    public static Action<Utf8JsonWriter> Put(SelectionWriter writer, VisibleRecord record, double version, double position) =>
+        Of("put", record.Key, version, position, json => writer.Write(record, json));
+
+    /// <summary>The event can be written once. It lets go of its value then, since a slow reader may keep the event for long.</summary>
+    public static Action<Utf8JsonWriter> Of(string type, RecordKey key, double version, double position, Action<Utf8JsonWriter>? value) => json =>
     {
-        VisibleRecord? unwritten = record;
-        return json =>
-        {
-            var value = unwritten ?? throw new InvalidOperationException("The event was written before.");
-            unwritten = null;
-            WriteHead(json, value.Key, position);
-            json.WritePropertyName("value");
-            writer.Write(value, json);
-            json.WriteNumber("version", version);
-            json.WriteString("type", "put");
-        };
-    }
+        var write = value ?? throw new InvalidOperationException("The event was written before.");
+        WriteHead(json, key, position);
+        (key, value) = (default, null);
+        json.WritePropertyName("value");
+        write(json);
+        json.WriteNumber("version", version);
+        json.WriteString("type", type);
+    };
 
     /// <summary>Null: the reader never had the record.</summary>
     public Action<Utf8JsonWriter>? Delete(RecordKey key, double version, double position)

@@ -50,6 +50,9 @@ public interface IResourceBody
     /// <summary>The content type knows only texts (CSV, forms). They are converted to the declared types of the attributes.</summary>
     bool IsTextOnly => false;
 
+    /// <summary>The content type is JSON, or one that has the same values.</summary>
+    internal bool HoldsValue => true;
+
     /// <summary>The bytes as sent.</summary>
     ValueTask<ReadOnlyMemory<byte>> ReadAsync(CancellationToken cancellation);
 

@@ -22,10 +22,15 @@ internal sealed class SubscribedQuery(DataSession reader, TableAccess table, Rec
     private readonly (string Text, RecordKey Stored)? _prefix;
 
     /// <summary>Asks for the record or the records that a URL names.</summary>
-    public SubscribedQuery(DataSession reader, TableAccess table, RecordQuery query, ResourceTarget target) : this(reader, table, query)
+    public SubscribedQuery(DataSession reader, TableAccess table, RecordQuery query, ResourceTarget target)
+        : this(reader, table, query, target.IsCollection ? null : PathKey.Parse(target.Id!, table.Definition).Key, target.IsCollection ? target.Id : null)
     {
-        if (!target.IsCollection) _key = PathKey.Parse(target.Id!, table.Definition).Key;
-        else if (target.Id is { } prefix) _prefix = (prefix, KeyCodec.FromText(prefix));
+    }
+
+    public SubscribedQuery(DataSession reader, TableAccess table, RecordQuery query, RecordKey? key, string? prefix) : this(reader, table, query)
+    {
+        _key = key;
+        if (prefix is not null) _prefix = (prefix, KeyCodec.FromText(prefix));
     }
 
     public DataSession Reader => reader;
@@ -33,6 +38,9 @@ internal sealed class SubscribedQuery(DataSession reader, TableAccess table, Rec
     public TableAccess Table => table;
 
     public string? After => query.After;
+
+    /// <summary>The reader gets messages too. One that keeps a result by the events of a search would take them for records.</summary>
+    public bool TakesMessages { get; init; } = true;
 
     public bool HasCondition => query.Condition is not null;
 
@@ -89,6 +97,14 @@ internal sealed class SubscribedQuery(DataSession reader, TableAccess table, Rec
         public IReadView View { get; } = ((IQueryScope)session).View(access.DatabaseName);
 
         public TableDefinition Definition => access.Definition;
+
+        /// <inheritdoc cref="TableAccess.Readable"/>
+        public ImmutableArray<string>? Readable => access.Readable;
+
+        public bool Selects => select is not null;
+
+        /// <summary>The query has a condition or a selection.</summary>
+        public bool LooksInside => Selects || search.Condition is not null;
 
         public SelectionWriter Writer { get; } = new(select, access.DatabaseName, access.Definition, access.Readable, session);
 

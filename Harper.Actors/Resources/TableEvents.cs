@@ -1,5 +1,6 @@
 using Harper.Actors.Data;
 using Harper.Actors.Subscribers;
+using Harper.Core.Messages;
 using Harper.Core.Operations;
 using Harper.Core.Queries;
 using Harper.Core.Rest;
@@ -18,6 +19,9 @@ internal sealed class TableEvents(SubscribedQuery query, string? lastSeen)
     {
     }
 
+    /// <summary>The reader begins with so many of the last events instead of the records.</summary>
+    public int PreviousCount { get; init; }
+
     public IAsyncEnumerable<ResourceEvent> ReadAsync(CancellationToken cancellation) =>
         query.Reader.Subscribers.RunAsync(query.Reader.Caller, query.ToString(), EventsAsync, cancellation);
 
@@ -27,21 +31,31 @@ internal sealed class TableEvents(SubscribedQuery query, string? lastSeen)
         var place = after is null
             ? null
             : EventId.Parse(after) ?? throw OperationError.Bad("The id of the last event is none of this interface: subscribe without it");
-        for (; ; place = null)
+        var earlier = PreviousCount == 0 ? null : await EarlierEvents.PlaceAsync(query, PreviousCount, withChanges: true, subscriber.Ended).ConfigureAwait(false);
+        for (var heard = earlier ?? (after is null ? null : LogPlace.Parse(after)); ; (place, earlier) = (null, null))
         {
             using var result = new FollowedResult(query, subscriber);
+            if (earlier is not null) place = result.IdOf(earlier);
             if (place is null)
             {
-                await foreach (var present in result.BeginAsync().ConfigureAwait(false)) yield return present;
+                await foreach (var present in result.BeginAsync(heard).ConfigureAwait(false)) yield return present;
             }
             else
             {
                 // Tells the reader at once that it is connected.
                 yield return new ResourceEvent(after, null);
-                await result.ResumeAsync(place).ConfigureAwait(false);
+                if (await result.ResumeAsync(place).ConfigureAwait(false) && result.WhyAnew is null)
+                {
+                    await foreach (var missed in result.MessagesSinceAsync(heard).ConfigureAwait(false)) yield return missed;
+                }
             }
 
-            await foreach (var happened in result.FollowAsync().ConfigureAwait(false)) yield return happened;
+            if (result.WhyAnew is null)
+            {
+                await foreach (var happened in result.FollowAsync().ConfigureAwait(false)) yield return happened;
+                heard = result.Heard;
+            }
+
             yield return RecordEvents.Reset(result.WhyAnew!);
         }
     }

@@ -36,6 +36,7 @@ public sealed class TableResource(DatabaseName database, TableDefinition table) 
             "POST" => CreateAsync(request, cancellation),
             "QUERY" => QueryAsync(request, cancellation),
             "DELETE" => DeleteAsync(request, cancellation),
+            TableMessages.Method => TableMessages.PublishAsync(request, request.Data.Table(Database, Table.Name, Grants.Update), cancellation),
             _ => throw NotImplemented(request.Method),
         };
     }
@@ -44,7 +45,10 @@ public sealed class TableResource(DatabaseName database, TableDefinition table) 
     {
         if (request.Data.Caller.IsNobody) throw new OperationError(401, "Must login");
         if (request.Target.IsDescription) throw OperationError.Bad($"Subscribe to /{Path}/ for the records of the table, or to /{Path}/KEY for one");
-        return new TableEvents(request, request.Data.Table(Database, Table.Name, Grants.Read), after).ReadAsync(cancellation);
+        var publishes = request.Target.Query == TableMessages.Query;
+        var table = request.Data.Table(Database, Table.Name, publishes ? Grants.Read | Grants.Update : Grants.Read);
+        var events = new TableEvents(publishes ? request with { Target = request.Target with { Query = "" } } : request, table, after).ReadAsync(cancellation);
+        return publishes ? TableMessages.WhilePublishingAsync(request, table, events, cancellation) : events;
     }
 
     private ValueTask<ResourceAnswer> GetAsync(ResourceRequest request, CancellationToken cancellation)

@@ -6,15 +6,15 @@ using Harper.Core.Operations;
 namespace Harper.Actors.Subscribers;
 
 /// <summary>
-/// One subscription of a client or an application: the memory that it holds, and why it ends. Its events are made and sent by one thread at a time, beside its
-/// <see cref="SubscriberActor"/>, which only looks at it and ends it.
+/// One subscription of a client or an application: the memory that it holds, and why it ends. Its events are made and sent by one thread at a time, beside the
+/// <see cref="SubscribersActor"/>, which only looks at it and ends it.
 /// </summary>
 internal sealed class Subscriber : IDisposable, INoSerializationVerificationNeeded
 {
     /// <summary>Less than this is not counted, since the limit of subscriptions bounds it.</summary>
-    private const long FreeBytes = 32 << 10;
+    public const long FreeBytes = 32 << 10;
 
-    private const long PatienceMs = 30_000, CrowdedPatienceMs = 1500;
+    private const long PatienceMs = 30_000, CrowdedPatienceMs = 1500, ThrongedPatienceMs = 300;
 
     private readonly SubscriberRoom _room;
     private readonly Func<bool> _hasRights;
@@ -51,6 +51,9 @@ internal sealed class Subscriber : IDisposable, INoSerializationVerificationNeed
 
     public bool IsSending => Volatile.Read(ref _handedAt) != 0;
 
+    /// <summary>Whether any subscribers of the node wait for memory.</summary>
+    public bool IsInCrowd => _room.IsCrowded;
+
     /// <summary>Moves to the next event, unless the caller has lost its rights meanwhile.</summary>
     public async ValueTask<bool> NextAsync(IAsyncEnumerator<ResourceEvent> events)
     {
@@ -73,11 +76,20 @@ internal sealed class Subscriber : IDisposable, INoSerializationVerificationNeed
     }
 
     /// <summary>Comes before each read, and begins a turn. A subscriber that holds memory goes on, because only that frees it.</summary>
-    public async ValueTask RoomAsync()
+    /// <param name="isLight">The turn is for small changes, which need not queue behind the large events of others.</param>
+    public async ValueTask RoomAsync(bool isLight = false)
     {
         EndTurn();
-        if (!_room.TryEnter(isForced: _counted > 0)) await _room.WaitAsync(TimeSpan.FromMilliseconds(2 * PatienceMs), Ended).ConfigureAwait(false);
+        if (!_room.TryEnter(isForced: _counted > 0, isLight))
+            await _room.WaitAsync(TimeSpan.FromMilliseconds(2 * PatienceMs), isLight, Ended).ConfigureAwait(false);
         _hasTurn = true;
+    }
+
+    /// <summary>Begins a turn only if that needs no wait.</summary>
+    public bool TryRoom()
+    {
+        EndTurn();
+        return _hasTurn = _room.TryEnter(isForced: _counted > 0, isLight: false);
     }
 
     /// <summary>Comes before each long wait.</summary>
@@ -136,8 +148,11 @@ internal sealed class Subscriber : IDisposable, INoSerializationVerificationNeed
         var (now, handedAt, pieceAt) = (Environment.TickCount64, Volatile.Read(ref _handedAt), Volatile.Read(ref _pieceAt));
         if (!_hasRights()) End(LastingRights.Lost());
         else if (pieceAt != 0 && now - pieceAt > PatienceMs) End(CutOff($"it took nothing for {PatienceMs / 1000} s"));
-        else if (handedAt != 0 && now - handedAt > CrowdedPatienceMs && Volatile.Read(ref _counted) > 0 && _room.IsCrowded)
+        else if (handedAt != 0 && Volatile.Read(ref _counted) > 0 && _room.IsCrowded && (now - handedAt > CrowdedPatienceMs || HoldsUpMany()))
             End(CutOff("it did not take a large event while others waited for the memory"));
+
+        // Stalled readers are found only as they get memory, a few at a time. So with many waiting, each round must be short.
+        bool HoldsUpMany() => pieceAt != 0 && now - pieceAt > ThrongedPatienceMs && _room.IsThronged;
     }
 
     public void End(OperationError reason)

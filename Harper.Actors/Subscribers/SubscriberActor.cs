@@ -6,21 +6,16 @@ using Harper.Core.Operations;
 
 namespace Harper.Actors.Subscribers;
 
-/// <summary>Lives as long as one subscription, and ends it when its rights are gone or its reader stalls. Parent: SubscribersActor.</summary>
-internal sealed class SubscriberActor : DescribedActor, IWithTimers
+/// <summary>Lives as long as one subscription, shows it to operators, and ends it with the node. Parent: SubscribersActor.</summary>
+internal sealed class SubscriberActor : DescribedActor
 {
-    private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(1);
-
     private readonly Subscriber _subscriber;
 
     public SubscriberActor(Subscriber subscriber)
     {
         _subscriber = subscriber;
-        Receive<Look>(_ => subscriber.Look());
         Receive<Done>(_ => OnDone());
     }
-
-    public ITimerScheduler Timers { get; set; } = null!;
 
     public static Props Props(Subscriber subscriber) => ActorProps.Of(() => new SubscriberActor(subscriber)).WithDeploy(Deploy.Local);
 
@@ -32,11 +27,7 @@ internal sealed class SubscriberActor : DescribedActor, IWithTimers
         Figure("sending", _subscriber.IsSending),
     ];
 
-    protected override void PreStart()
-    {
-        Timers.StartPeriodicTimer(nameof(Look), new Look(), LookEvery);
-        _subscriber.Done.PipeTo(Self, success: () => new Done());
-    }
+    protected override void PreStart() => _subscriber.Done.PipeTo(Self, success: () => new Done());
 
     protected override void PostStop() => _subscriber.End(new OperationError(503, "The node has ended the subscription: go on after the last event"));
 
@@ -46,8 +37,6 @@ internal sealed class SubscriberActor : DescribedActor, IWithTimers
             Context.GetLogger().Warning("A subscription of [{0}] to [{1}] has ended. {2}", _subscriber.User, _subscriber.Subject, reason.Message);
         Context.Stop(Self);
     }
-
-    private sealed record Look : IDeadLetterSuppression;
 
     private sealed record Done : IDeadLetterSuppression;
 }

@@ -38,6 +38,9 @@ internal sealed class SubscriberRoom(MemoryBudget memory)
     /// <summary>Whether subscribers wait for memory that others hold.</summary>
     public bool IsCrowded => Volatile.Read(ref _waiting) > 0 || EventBytes > EventShare * 3 / 2;
 
+    /// <summary>Whether more subscribers wait than a few rounds of cutting off would let through.</summary>
+    public bool IsThronged => Volatile.Read(ref _waiting) > 50;
+
     /// <summary>Runs a subscription as long as it is read and its caller keeps its rights.</summary>
     /// <param name="subject">What it follows, for operators.</param>
     /// <param name="events">Makes its events, until <see cref="Subscriber.Ended"/>.</param>
@@ -70,9 +73,10 @@ internal sealed class SubscriberRoom(MemoryBudget memory)
     }
 
     /// <summary>Begins a turn to read and encode, if there is room. Without turns, every thread could make a large event at once.</summary>
-    public bool TryEnter(bool isForced)
+    public bool TryEnter(bool isForced, bool isLight)
     {
-        if (EventBytes + ((Interlocked.Increment(ref _turns) - 1) * TurnBytes) < EventShare || isForced) return true;
+        var room = isLight ? EventShare + (EventShare / 2) : EventShare;
+        if (EventBytes + ((Interlocked.Increment(ref _turns) - 1) * TurnBytes) < room || isForced) return true;
         Leave();
         return false;
     }
@@ -80,13 +84,13 @@ internal sealed class SubscriberRoom(MemoryBudget memory)
     public void Leave() => Interlocked.Decrement(ref _turns);
 
     /// <summary>Waits for a turn. Subscribers that hold memory and read nothing are cut off meanwhile.</summary>
-    public async Task WaitAsync(TimeSpan patience, CancellationToken cancellation)
+    public async Task WaitAsync(TimeSpan patience, bool isLight, CancellationToken cancellation)
     {
         Interlocked.Increment(ref _waiting);
         try
         {
             // Waiters look at different times, so that each sees what the one before has taken.
-            for (var until = Environment.TickCount64 + patience.TotalMilliseconds; !TryEnter(isForced: false);)
+            for (var until = Environment.TickCount64 + patience.TotalMilliseconds; !TryEnter(isForced: false, isLight);)
             {
                 if (Environment.TickCount64 > until) throw MemoryBudget.Short();
                 await Task.Delay(Random.Shared.Next(5, 200), cancellation).ConfigureAwait(false);

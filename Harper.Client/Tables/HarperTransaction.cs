@@ -19,6 +19,10 @@ public sealed class HarperTransaction
 
     public HarperTransaction Delete<T>(ITable<T> table, object key) where T : class => Add(TableWrite.Delete(Bind(table), [key]));
 
+    /// <summary>Adds a message, which listeners get only if the transaction is committed.</summary>
+    public HarperTransaction Publish<T, TValue>(ITable<T> table, object? key, TValue message) where T : class =>
+        Add(TableWrite.Publish(Bind(table), key, message));
+
     /// <summary>Lets every step pass over keys that an insert finds taken, or that an update or a delete does not find. The results name them.</summary>
     public HarperTransaction AllowSkips()
     {

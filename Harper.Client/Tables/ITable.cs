@@ -33,6 +33,23 @@ public interface ITable<T> : IQuery<T> where T : class
     Task<bool> DeleteAsync(object key, CancellationToken cancellation = default);
 
     Task<WriteResult> DeleteManyAsync<TKey>(IEnumerable<TKey> keys, CancellationToken cancellation = default) where TKey : notnull;
+
+    /// <summary>Sends a message to the listeners on every node. It is on the node's disk when the task ends, and changes no record.</summary>
+    /// <param name="key">Null: the table itself.</param>
+    /// <param name="message">Any value. An object is checked like a record of the table; <see cref="MessageBytes"/> go as they are.</param>
+    Task PublishAsync<TValue>(object? key, TValue message, CancellationToken cancellation = default) =>
+        throw new NotSupportedException($"{GetType().Name} has no messages");
+
+    /// <summary>
+    /// The messages that are published on any node once the task has ended, each once and in the order of its publisher. When the connection is lost, they go
+    /// on where they were, at another node if need be.
+    /// </summary>
+    /// <param name="key">Null: all keys, and the table itself.</param>
+    /// <param name="after">The <see cref="Message{TValue}.Place"/> that an earlier listener had reached.</param>
+    /// <param name="previousCount">So many of the last messages come first.</param>
+    Task<IAsyncEnumerable<Message<TValue>>> ListenAsync<TValue>(
+        object? key = null, string? after = null, int previousCount = 0, CancellationToken cancellation = default) =>
+        throw new NotSupportedException($"{GetType().Name} has no messages");
 }
 
 /// <summary>The keys of a write, of the type of the key's property.</summary>

@@ -42,6 +42,13 @@ public sealed class Table<T>(HarperClient client, string? name = null, string? d
     public Task<WriteResult> DeleteManyAsync<TKey>(IEnumerable<TKey> keys, CancellationToken cancellation = default) where TKey : notnull =>
         RunAsync(TableWrite.Delete(Binding, keys), cancellation);
 
+    public Task PublishAsync<TValue>(object? key, TValue message, CancellationToken cancellation = default) =>
+        Binding.Client.WriteAsync(TableWrite.Publish(Binding, key, message).Write, cancellation);
+
+    public Task<IAsyncEnumerable<Message<TValue>>> ListenAsync<TValue>(
+        object? key = null, string? after = null, int previousCount = 0, CancellationToken cancellation = default) =>
+        new Listener(Binding, key).OpenAsync<TValue>(after, previousCount, cancellation);
+
     private async Task<WriteResult> RunAsync(TableWrite write, CancellationToken cancellation)
     {
         await write.CheckAsync(cancellation).ConfigureAwait(false);

@@ -39,6 +39,13 @@ internal sealed record TableBinding(HarperClient Client, string Database, string
         json.WriteEndArray();
     }
 
+    public void WriteId(object? key, Utf8JsonWriter json)
+    {
+        if (key is null) return;
+        json.WritePropertyName("id");
+        Key.ToJson(key).WriteTo(json);
+    }
+
     /// <summary>A table without a declared schema makes numbers as keys, also where the type has texts.</summary>
     public object KeyOf(JsonElement key) => Key.PropertyType == typeof(string) ? key.ToString() : Key.FromJson(key)!;
 

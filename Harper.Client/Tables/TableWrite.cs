@@ -21,6 +21,25 @@ internal sealed record TableWrite(TableBinding Table, string Operation, string W
         return new TableWrite(table, "update", "update_hashes", Records(table, [patch.Attributes]));
     }
 
+    public static TableWrite Publish<TValue>(TableBinding table, object? key, TValue message) => new(table, "publish", "published_hashes", json =>
+    {
+        json.WriteStartArray("messages");
+        json.WriteStartObject();
+        table.WriteId(key, json);
+        if (message is MessageBytes bytes)
+        {
+            json.WriteBase64String("base64", bytes.Data.Span);
+            json.WriteString("content_type", bytes.ContentType);
+        }
+        else
+        {
+            json.WritePropertyName("value");
+            JsonSerializer.Serialize(json, message, table.Client.Json);
+        }
+        json.WriteEndObject();
+        json.WriteEndArray();
+    });
+
     public void Write(Utf8JsonWriter json)
     {
         Table.WriteHead(Operation, json);
@@ -44,7 +63,9 @@ internal sealed record TableWrite(TableBinding Table, string Operation, string W
         return new TableWrite(table, operation, writtenKeys, keys.Write<T>) { NewKeys = keys };
     }
 
-    private object[] Keys(JsonElement answer, string field) => answer.TryGetProperty(field, out var keys) ? [.. keys.EnumerateArray().Select(Table.KeyOf)] : [];
+    /// <summary>A message to the table itself has no key.</summary>
+    private object[] Keys(JsonElement answer, string field) =>
+        answer.TryGetProperty(field, out var keys) ? [.. keys.EnumerateArray().Where(key => key.ValueKind != JsonValueKind.Null).Select(Table.KeyOf)] : [];
 
     private static Action<Utf8JsonWriter> Records<T>(TableBinding table, IEnumerable<T> records) => json =>
     {

@@ -18,7 +18,9 @@ internal sealed record LogPlace(EventId Seen, LooseMarks Loose, double Log, doub
 
     /// <summary>Null: the text is no place.</summary>
     public static LogPlace? Parse(string text) =>
-        EventId.Parse(text) is { Marks: { } marks, Loose: { } loose } id ? new LogPlace(id with { Marks = null, Loose = null }, loose, marks.Log, marks.Position) : null;
+        EventId.Parse(text) is { Marks: { } marks, Loose: { } loose } id
+            ? new LogPlace(id with { Marks = null, Loose = null }, loose.Since > 0 ? loose : loose with { Since = marks.Position }, marks.Log, marks.Position)
+            : null;
 
     public override string ToString() => (Seen with { Marks = new EventMarks(Log, Position, 0, 0, 0, 0), Loose = Loose }).ToString();
 

@@ -20,7 +20,8 @@ internal sealed record LooseMarks(double Since, ImmutableDictionary<NodeName, Lo
     private const int StretchBytes = 1 << 20;
     private const string SinceName = "~s", PositionName = "~m", IndexName = "~i", ContentName = "~f";
 
-    public static LooseMarks At(double position) => new(position, ImmutableDictionary<NodeName, Mark>.Empty);
+    /// <summary>An empty log has the position 0, which in an id would mean that there are no marks.</summary>
+    public static LooseMarks At(double position) => new(Math.Max(position, double.Epsilon), ImmutableDictionary<NodeName, Mark>.Empty);
 
     /// <summary>Takes the marks out of the origins of an id.</summary>
     public static LooseMarks TakeFrom(ImmutableDictionary<NodeName, double>.Builder origins)

@@ -9,13 +9,13 @@ public static class OperationGroups
     private static readonly string[] ReadOnly =
     [
         "describe_all", "describe_database", "describe_table", "search_by_id", "search_by_value", "search_by_conditions", "get_job", "user_info", "registration_info",
-        "create_authentication_tokens", "refresh_operation_token", "login", "logout", "sql",
+        "create_authentication_tokens", "refresh_operation_token", "login", "logout", "sql", "read_messages",
     ];
 
     private static readonly FrozenDictionary<string, string[]> Groups = new Dictionary<string, string[]>
     {
         ["read_only"] = ReadOnly,
-        ["standard_user"] = [.. ReadOnly, "insert", "update", "upsert", "delete", "transaction", "csv_data_load", "cancel_job", "create_attribute"],
+        ["standard_user"] = [.. ReadOnly, "insert", "update", "upsert", "delete", "transaction", "publish", "csv_data_load", "cancel_job", "create_attribute"],
     }.ToFrozenDictionary(StringComparer.Ordinal);
 
     /// <summary>

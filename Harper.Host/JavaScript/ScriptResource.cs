@@ -37,7 +37,7 @@ internal sealed class ScriptResource(ExportedResource export, IsolatePool pool, 
     }
 
     public IAsyncEnumerable<ResourceEvent> SubscribeAsync(ResourceRequest request, string? after, CancellationToken cancellation) =>
-        Inherited(Connect)?.SubscribeAsync(request, after, cancellation)
+        (request.Target.Query != TableMessages.Query ? Inherited(Connect) : InheritedPublisher())?.SubscribeAsync(request, after, cancellation)
         ?? request.Data.Subscribers.RunAsync(request.Data.Caller, $"/{Path}", subscriber => ConnectAsync(request, subscriber.Ended), cancellation);
 
     /// <summary>Calls a static method for the code of another application. Question and answer are JSON.</summary>
@@ -63,6 +63,10 @@ internal sealed class ScriptResource(ExportedResource export, IsolatePool pool, 
             call.Isolate!.Tell("close", call.Id);
         }
     }
+
+    /// <summary>A socket that publishes would get past the checks of a class.</summary>
+    private TableResource InheritedPublisher() => (export.Inherited.Contains(Connect) ? Inherited(TableMessages.Method) : null)
+        ?? throw new OperationError(405, $"The class at /{Path} has rules of its own, so only its connect method can publish what a socket sends");
 
     private TableResource? Inherited(string method) =>
         export.Inherited.Contains(method) && services.Databases.Find(new DatabaseName(export.Database!)) is { } database

@@ -33,6 +33,20 @@ public sealed class StalledSubscriberSpecs
     }
 
     [Fact]
+    public async Task A_subscriber_of_small_changes_should_not_wait_behind_the_large_events_of_others()
+    {
+        var room = new SubscriberRoom(new MemoryBudget(300 << 20));
+        using var stalled = new Subscriber(room, null, "page", () => true, default);
+        using var healthy = new Subscriber(room, null, "dog", () => true, default);
+        stalled.Sends(room.EventShare);
+
+        Assert.False(healthy.TryRoom());
+        var turn = healthy.RoomAsync(isLight: true);
+        Assert.True(turn.IsCompletedSuccessfully);
+        await turn;
+    }
+
+    [Fact]
     [StartsProcesses]
     public async Task Hundreds_of_subscribers_that_read_nothing_should_be_cut_off_while_a_small_node_goes_on()
     {

@@ -27,6 +27,8 @@ public sealed class PermissionMatrixSpecs : IAsyncLifetime
         ["sql"] = """{"sql":"SELECT name FROM dev.dog WHERE secret = 'x'"}""",
         ["insert"] = """{"database":"dev","table":"dog","records":[{"id":1,"name":"again"}]}""",
         ["update"] = """{"database":"dev","table":"dog","records":[{"id":1,"name":"Penny"}]}""",
+        ["publish"] = """{"database":"dev","table":"dog","messages":[{"id":1,"value":{"name":"Penny"}}]}""",
+        ["read_messages"] = """{"database":"dev","table":"dog"}""",
         ["upsert"] = """{"database":"dev","table":"dog","records":[{"id":1,"name":"Penny"}]}""",
         ["delete"] = """{"database":"dev","table":"dog","ids":[77]}""",
         ["transaction"] = """{"database":"dev","operations":[{"operation":"insert","table":"dog","records":[{"id":1}]},{"operation":"update","table":"dog","records":[{"id":1,"secret":"x"}]}]}""",

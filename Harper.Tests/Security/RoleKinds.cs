@@ -5,8 +5,8 @@ internal static class RoleKinds
 {
     private const string Nothing = """{"super_user":false}""";
 
-    private static readonly string[] Reads = ["search_by_id", "search_by_value", "search_by_conditions", "sql", "describe_database", "describe_table"];
-    private static readonly string[] Writes = ["insert", "update", "upsert", "delete", "transaction", "csv_data_load", "create_attribute"];
+    private static readonly string[] Reads = ["search_by_id", "search_by_value", "search_by_conditions", "sql", "describe_database", "describe_table", "read_messages"];
+    private static readonly string[] Writes = ["insert", "update", "upsert", "delete", "transaction", "csv_data_load", "create_attribute", "publish"];
     private static readonly string[] Tables = ["create_table", "drop_table", "drop_attribute", "create_index", "drop_index"];
     private static readonly string[] Databases = ["create_database", "drop_database"];
 
@@ -23,7 +23,7 @@ internal static class RoleKinds
         new("named", """
             {"super_user":false,"dev":{"tables":{"dog":{"read":true,"insert":true,"update":true,"delete":true,"attribute_permissions":[
             {"attribute_name":"name","read":true,"insert":true,"update":false}]}}}}
-            """, ["describe_database", "describe_table", "insert", "delete", "search_by_id", "search_by_value", "csv_data_load"]),
+            """, ["describe_database", "describe_table", "insert", "delete", "search_by_id", "search_by_value", "csv_data_load", "read_messages"]),
         new("elsewhere", """{"super_user":false,"other":{"tables":{"thing":{"read":true,"insert":true,"update":true,"delete":true,"attribute_permissions":[]}}}}""", []),
         new("system", """{"super_user":false,"system":{"tables":{"hdb_user":{"read":true,"insert":true,"update":true,"delete":true,"attribute_permissions":[]}}}}""", []),
         new("structure", """{"super_user":false,"structure_user":true}""", [.. Reads, .. Writes, .. Tables, .. Databases]),

@@ -6,7 +6,7 @@ using Harper.Core.Transactions;
 
 namespace Harper.Actors.Operations.Data;
 
-/// <summary><c>insert</c>, <c>update</c>, <c>upsert</c> and <c>delete</c> (R-DAT-01 to 06). Each request is one transaction.</summary>
+/// <summary><c>insert</c>, <c>update</c>, <c>upsert</c>, <c>delete</c> (R-DAT-01 to 06) and <c>publish</c>. Each request is one transaction.</summary>
 public sealed class DataOperations(DataAccess data) : IOperationFamily
 {
     public DataOperations(TableWrites writes) : this(writes.Alone())
@@ -19,6 +19,7 @@ public sealed class DataOperations(DataAccess data) : IOperationFamily
         Entry("update", WriteMode.Update),
         Entry("upsert", WriteMode.Upsert),
         Entry("delete", WriteMode.Delete),
+        Entry("publish", WriteMode.Publish) with { Prepare = null },
     ];
 
     private OperationEntry Entry(string name, WriteMode mode) => OperationEntry.OfRole(
@@ -37,12 +38,17 @@ public sealed class DataOperations(DataAccess data) : IOperationFamily
     internal static AccessDemand Demand(WriteArguments write) => new() { Tables = [DemandOn(write)] };
 
     internal static TableDemand DemandOn(WriteArguments write) => new(
-        write.Database, write.Table, Needed(write.Mode), write.Mode == WriteMode.Delete ? [] : [.. RecordAttributes.Of(write.Items.Span)]);
+        write.Database, write.Table, Needed(write.Mode), write.Mode switch
+        {
+            WriteMode.Delete => [],
+            WriteMode.Publish => [.. PublishedList.Attributes(write.Items)],
+            _ => [.. RecordAttributes.Of(write.Items.Span)],
+        });
 
     internal static Grants Needed(WriteMode mode) => mode switch
     {
         WriteMode.Insert => Grants.Insert,
-        WriteMode.Update => Grants.Update,
+        WriteMode.Update or WriteMode.Publish => Grants.Update,
         WriteMode.Delete => Grants.Delete,
         _ => Grants.Insert | Grants.Update,
     };

@@ -31,7 +31,7 @@ internal static class WriteAnswer
         if (count == 1 && done == 1) json.WriteString("message"u8, OneOfOne[(int)mode]);
         else json.WriteString("message"u8, Message(mode, done, count));
         WriteKeys(json, KeysName(mode), writes, result, first, count, wanted: true);
-        if (mode != WriteMode.Upsert) WriteKeys(json, "skipped_hashes"u8, writes, result, first, count, wanted: false);
+        if (mode is not (WriteMode.Upsert or WriteMode.Publish)) WriteKeys(json, "skipped_hashes"u8, writes, result, first, count, wanted: false);
     }
 
     /// <summary>Writes the fields that the original's answers lack (D40): the transaction's version and the attributes that it added.</summary>
@@ -58,6 +58,7 @@ internal static class WriteAnswer
         WriteMode.Insert => $"inserted {done} of {count} records",
         WriteMode.Update => $"updated {done} of {count} records",
         WriteMode.Upsert => $"upserted {done} of {count} records",
+        WriteMode.Publish => $"published {done} of {count} messages",
         _ => $"{done} of {count} {(count == 1 ? "record" : "records")} successfully deleted",
     };
 
@@ -66,6 +67,7 @@ internal static class WriteAnswer
         WriteMode.Insert => "inserted_hashes"u8,
         WriteMode.Update => "update_hashes"u8,
         WriteMode.Upsert => "upserted_hashes"u8,
+        WriteMode.Publish => "published_hashes"u8,
         _ => "deleted_hashes"u8,
     };
 }

@@ -82,7 +82,7 @@ public sealed class SearchOperations(DataAccess data) : IOperationFamily
         {
             Columns = columns,
             Events = (after, cancellation) => query is { Limit: null, Offset: 0, Sort: [] }
-                ? new TableEvents(new SubscribedQuery(session, access, query), after).ReadAsync(cancellation)
+                ? new TableEvents(new SubscribedQuery(session, access, query) { TakesMessages = false }, after).ReadAsync(cancellation)
                 : throw OperationError.Bad("A subscription takes no 'sort', 'limit' or 'offset'"),
         };
 

@@ -63,6 +63,8 @@ internal sealed class MessageEncoder
             throw OperationError.Bad($"The message is no JSON: {error.Message}");
         }
 
+        if (message.IsBare && new ValueReader(message.Payload.Values.Span) is { Kind: ValueKind.Binary } binary)
+            return Encode(key, binary.ReadBinary(), Message.OctetStream, properties);
         Check(message.IsBare ? Shape.Empty : message.Payload.Shape);
         return new LocalWrite(_table.Name, key, WriteMode.Publish, message.ToValue(properties));
     }

@@ -65,8 +65,9 @@ public sealed record TransactionArguments(DatabaseName Database, ImmutableArray<
             "update" => WriteMode.Update,
             "upsert" => WriteMode.Upsert,
             "delete" => WriteMode.Delete,
+            "publish" => WriteMode.Publish,
             null => throw OperationError.Bad("'operation' is required"),
-            _ => throw OperationError.Bad($"'{operation}' cannot be part of a transaction: use insert, update, upsert or delete"),
+            _ => throw OperationError.Bad($"'{operation}' cannot be part of a transaction: use insert, update, upsert, delete or publish"),
         };
         if (fields.Has("database") && fields.Text("database") != database)
             throw OperationError.Bad($"a transaction stays in one database, and this one is in '{database}'");

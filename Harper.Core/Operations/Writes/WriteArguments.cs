@@ -17,10 +17,17 @@ public sealed record WriteArguments(DatabaseName Database, TableName Table, Writ
         var check = new FieldCheck(fields);
         var database = check.Database();
         var table = check.RequiredName("table");
-        var (name, label) = mode == WriteMode.Delete ? ("ids", "hash_values") : ("records", "records");
+        var (name, label) = mode switch
+        {
+            WriteMode.Delete => ("ids", "hash_values"),
+            WriteMode.Publish => ("messages", "messages"),
+            _ => ("records", "records"),
+        };
         if (fields.Raw(name) is not { } items) check.Problem($"'{label}' is required");
         else if (items.Span[0] != (byte)'[') check.Problem(label == name ? $"'{label}' must be an array" : $"'{label}' must be an array. '{name}' must be an array");
         var confirmation = ConfirmationWish.Parse(check, fields);
+        if (mode == WriteMode.Publish && (fields.Has("expiresAt") || confirmation.Holders is { IsEverywhere: false }))
+            check.Problem("A message goes to every node and is no record, so it takes no 'expiresAt' and no 'replicateTo'");
         check.Throw();
         return new WriteArguments(
             new DatabaseName(database), new TableName(table), mode, fields.Raw(name)!.Value, fields.Number("expiresAt"))

@@ -83,7 +83,8 @@ internal static class OpenApi
             .Select(attribute => Parameter(attribute.Name, "query", TypeOf(attribute.Type, null)))]);
         var create = Operation($"create{name}", "Creates a record; its key is answered", Answer("201", key.DeepClone()));
         create["requestBody"] = Body(One());
-        paths[$"/{table.Path}/"] = new JsonObject { ["get"] = many, ["post"] = create };
+        var below = table.Path.Length == 0 ? "/" : $"/{table.Path}/";
+        paths[below] = new JsonObject { ["get"] = many, ["post"] = create };
 
         JsonObject OfOne(string id, string summary, JsonObject answers, string? body = null)
         {
@@ -93,7 +94,7 @@ internal static class OpenApi
             return operation;
         }
 
-        paths[$"/{table.Path}/{{id}}"] = new JsonObject
+        paths[below + "{id}"] = new JsonObject
         {
             ["get"] = OfOne($"get{name}", "One record", Answer("200", One())),
             ["put"] = OfOne($"put{name}", "Creates or replaces a record", Answer("204", null), name),

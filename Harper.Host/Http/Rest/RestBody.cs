@@ -15,6 +15,8 @@ internal sealed class RestBody(HttpRequest request, string spoolFolder) : IResou
 
     public bool IsTextOnly => RecordBodies.TypeOf(ContentType) is RecordBodyType.Form or RecordBodyType.Csv;
 
+    public bool HoldsValue => RecordBodies.TypeOf(ContentType) is RecordBodyType.Json or RecordBodyType.Cbor or RecordBodyType.MessagePack;
+
     public async ValueTask<ReadOnlyMemory<byte>> ReadAsync(CancellationToken cancellation)
     {
         if (_body is null)

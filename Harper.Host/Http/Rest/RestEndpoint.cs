@@ -125,7 +125,12 @@ internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory
 
     private ResourceRequest RequestOf(HttpContext context, string resourcePath, DataSession session, ReadOnlyMemory<char> path, ReadOnlyMemory<char> query) => new()
     {
-        Method = context.Request.Method is "HEAD" or "CONNECT" ? "GET" : context.Request.Method,
+        Method = context.Request.Method switch
+        {
+            "HEAD" or "CONNECT" => "GET",
+            "POST" when query.Span is TableMessages.Query => TableMessages.Method,
+            var other => other,
+        },
         Target = ResourceTarget.Of(path.Span, resourcePath.Length, query.Span),
         Data = session,
         Body = new RestBody(context.Request, spoolFolder),

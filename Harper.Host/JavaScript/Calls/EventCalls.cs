@@ -33,16 +33,21 @@ internal sealed class EventCalls(ScriptServices services, ScriptValues values) :
         foreach (var id in _open.Keys.ToList()) End(id);
     }
 
-    /// <summary>Arguments: database, table, the user whose role applies, the key as in a URL, the query, whether the present records are left out.</summary>
+    /// <summary>
+    /// Arguments: database, table, the user whose role applies, the key as in a URL, the query, whether the present records are left out, and how many earlier
+    /// events come in their place.
+    /// </summary>
     private long Subscribe(in V8FastArgs a)
     {
         if (_open.Count >= MaxOpen) throw new OperationError(503, $"{MaxOpen} subscriptions are open already: end() those that are no longer needed");
+        var previous = (int)Math.Min(a.GetDouble(6), int.MaxValue);
+        EarlierEvents.Check(previous);
         var session = services.Data.Open(a.TextOrNull(2) is { } user ? services.CallerOf(user) : ScriptServices.Code);
         var table = session.Table(new DatabaseName(a.GetString(0)), new TableName(a.GetString(1)), Grants.Read);
         var query = new SubscribedQuery(session, table, JsonQueryReader.Read(JsonElement.Parse(values.FromScript(a.GetString(4)).Span)), new ResourceTarget(a.GetString(3), ""));
         var after = a.IsTruthy(5) ? new Core.Rest.EventId(services.Databases.Find(table.DatabaseName)!.Engine.Positions.Through).ToString() : null;
         var (events, ended) = (Channel.CreateBounded<string>(1), new CancellationTokenSource());
-        _ = PassOnAsync(session, new TableEvents(query, after).ReadAsync(ended.Token), events, ended.Token);
+        _ = PassOnAsync(session, new TableEvents(query, after) { PreviousCount = previous }.ReadAsync(ended.Token), events, ended.Token);
         _open[++_lastId] = (events, ended);
         return _lastId;
     }

@@ -47,6 +47,7 @@ internal sealed class RecordCalls : IHostCalls, IDisposable
     {
         host["get"] = Get;
         host["write"] = Write;
+        host["publish"] = Publish;
         host["guard"] = Guard;
         host["search"] = Search;
         host["nextRecords"] = (in a) => Next(a.GetInt64(0), a.IsTruthy(1));
@@ -110,6 +111,15 @@ internal sealed class RecordCalls : IHostCalls, IDisposable
         if (!a.IsAbsent(7)) transaction.Writes.ExpireLastWrite(table, a.GetDouble(7));
         var written = transaction.Note(table);
         return key is null ? _values.ToScript(json => KeyCodec.WriteJson(written.Span, json)) : null;
+    }
+
+    /// <summary>Further arguments: the key, if there is one, and the message.</summary>
+    private object? Publish(in V8FastArgs a)
+    {
+        using var held = Open(a, out var transaction, out var table, Grants.None);
+        if (table.DatabaseName.IsSystem) throw SystemIsReadOnly;
+        transaction.Writes.Publish(table, a.TextOrNull(4) is { } named ? KeyOf(named, table) : (KeyName?)null, _values.FromScript(a.GetString(5)));
+        return null;
     }
 
     /// <summary>Makes the transaction depend on the conditions of a request. Further arguments: the key of the record that they speak of, the request's number.</summary>

@@ -22,6 +22,7 @@ const MEMBERS = {
 	DELETE: ['delete', 'search', 'allowDelete'],
 	QUERY: ['search', 'query', 'allowRead'],
 	CONNECT: ['connect', 'subscribe', 'allowRead'],
+	PUBLISH: ['publish', 'allowUpdate'],
 };
 
 function collect(exported, above) {
@@ -39,7 +40,7 @@ function describe([path, Class]) {
 	const instance = sample(Class);
 	const isOwn = (name) => !instance || Class[name] !== Base[name] || instance[name] !== Base.prototype[name];
 	const isPlain = store && !store.cache && !store.lifeMs && !['parsePath', 'coerceId', 'directURLMapping'].some(isOwn);
-	const methods = Object.keys(MEMBERS).filter((method) => method !== 'CONNECT' && (store || isOwn(MEMBERS[method][0])));
+	const methods = Object.keys(MEMBERS).filter((method) => method !== 'CONNECT' && method !== 'PUBLISH' && (store || isOwn(MEMBERS[method][0])));
 	return {
 		path, name: String(Class.name), database: store?.database, table: store?.name,
 		methods: [...methods, 'HEAD', 'OPTIONS'],

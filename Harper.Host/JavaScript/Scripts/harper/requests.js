@@ -16,7 +16,10 @@ const { beginCall, when } = require('harper/turns');
 const { decode } = require('harper/values');
 const { Buffer } = require('node/buffer');
 
-const CHECKS = { GET: 'allowRead', QUERY: 'allowRead', CONNECT: 'allowRead', POST: 'allowCreate', PUT: 'allowUpdate', PATCH: 'allowUpdate', DELETE: 'allowDelete' };
+const CHECKS = {
+	GET: 'allowRead', QUERY: 'allowRead', CONNECT: 'allowRead', POST: 'allowCreate', PUT: 'allowUpdate', PATCH: 'allowUpdate', DELETE: 'allowDelete',
+	PUBLISH: 'allowUpdate',
+};
 let isFirst = true;
 
 const refusal = ({ user }) => (user ? new HarperError(403, 'Unauthorized access to resource') : new HarperError(401, 'Must login'));
@@ -44,7 +47,7 @@ function takeWholeKey(Class, target, context) {
 	const store = Class[STORE];
 	if (![null, 'Any', 'ID', 'String'].includes(store.keyType)) return;
 	const id = Class.coerceId(decodeURIComponent(target.pathname.slice(1)));
-	if (['PUT', 'PATCH', 'DELETE'].includes(context.method) || store.read(context, id, { now: true })) Object.assign(target, { id, property: undefined });
+	if (['PUT', 'PATCH', 'DELETE', 'PUBLISH'].includes(context.method) || store.read(context, id, { now: true })) Object.assign(target, { id, property: undefined });
 }
 
 /** Every request passes here, whatever the calling form, and also if the class replaces the static method. */
@@ -52,7 +55,7 @@ function admit(instance, target, data, context, isSuperUser) {
 	const store = instance.constructor[STORE];
 	const isOwn = (check) => instance[check] !== (store ? Table : Resource).prototype[check];
 	const usual = CHECKS[context.method];
-	const mayCreate = usual === 'allowUpdate' && store && target.id !== null;
+	const mayCreate = usual === 'allowUpdate' && context.method !== 'PUBLISH' && store && target.id !== null;
 	if (isSuperUser && !isOwn(usual) && !(mayCreate && isOwn('allowCreate'))) return undefined;
 	// An allowRead of the application may look at the record, so a cache fetches it first.
 	return when(instance[LOAD]?.(context.method === 'GET' && isOwn(usual) ? 'get' : undefined, target), () => when(!mayCreate || store.read(context, target.id), (exists) => {

@@ -84,6 +84,13 @@ class Store {
 		});
 	}
 
+	publish(transaction, id, message) {
+		return when(unreadBlobs(message), () => {
+			if (!transaction.open) throw new HarperError(500, 'The transaction has ended before this message');
+			host.publish(transaction.id, this.database, this.name, undefined, id == null ? undefined : encode(id), encode(message ?? null));
+		});
+	}
+
 	/** A text takes the place of a stored text under that one's media type. */
 	#textBlob(transaction, id, name, text) {
 		const stored = id == null ? undefined : this.read({ transaction }, id, { now: true })?.record[name];

@@ -1,4 +1,5 @@
-// The changes of a table as an EventQueue: see EventCalls.cs.
+// The changes and messages of a table as an EventQueue: see EventCalls.cs.
+const { HarperError } = require('harper/errors');
 const { EventQueue } = require('harper/event-queue');
 const { logger } = require('harper/logger');
 const { queryOf } = require('harper/store');
@@ -10,7 +11,9 @@ const escape = (text) => encodeURIComponent(text).replace(/[!'()*]/g, (letter) =
 
 function subscribe(store, target, reader) {
 	const path = String(target.id ?? '').split('/').map(escape).join('/');
-	const number = host.subscribe(store.database, store.name, reader, path, encode(queryOf(target)), target.omitCurrent === true);
+	const previous = Number(target.previousCount ?? 0);
+	if (!Number.isInteger(previous) || previous < 0) throw new HarperError(400, 'previousCount must be a whole number');
+	const number = host.subscribe(store.database, store.name, reader, path, encode(queryOf(target)), target.omitCurrent === true, previous);
 	const queue = new EventQueue().on('close', () => host.unsubscribe(number));
 	currentContext()?.[CONNECTION]?.push(queue);
 	inContext(undefined, async () => {

@@ -233,7 +233,12 @@ class Table extends Resource {
 		return require('harper/subscriptions').subscribe(this.#store, target, this.#admitted?.reader);
 	}
 
-	publish() { absent('publish')(); }
+	/** A message may be any value, and changes no record. Without a key it goes to the table itself. */
+	publish(first, second) {
+		const [target, message] = isNewForm(this) && arguments.length > 1 ? [targetOf(first), second] : [this.#aim(), first];
+		const [store, context] = [this.#store, this.getContext()];
+		return writing(context, (transaction) => store.publish(transaction, target.id, message));
+	}
 
 	allowRead(user) { return allows(this, this.#store, user, READ); }
 	allowCreate(user, data) { return allows(this, this.#store, user, INSERT, data); }

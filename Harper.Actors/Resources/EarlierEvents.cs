@@ -1,0 +1,57 @@
+using Harper.Core.Messages;
+using Harper.Core.Operations;
+using Harper.Core.Rest;
+using Harper.Core.TransactionLog;
+
+namespace Harper.Actors.Resources;
+
+/// <summary>Finds the place before the last events of a subscription, for a reader that wants to begin with them.</summary>
+internal static class EarlierEvents
+{
+    private const int MaxCount = 10_000, StretchBytes = 256 << 10, MaxBytes = 64 << 20;
+
+    public static void Check(int count)
+    {
+        if (count > MaxCount) throw OperationError.Bad($"A subscription begins with at most {MaxCount} earlier events");
+    }
+
+    /// <param name="withChanges">Changes of records count too, not only messages.</param>
+    public static async Task<LogPlace> PlaceAsync(SubscribedQuery query, int count, bool withChanges, CancellationToken cancellation)
+    {
+        Check(count);
+        var engine = query.Table.Database.Engine;
+        var place = LogPlace.AtEnd(engine.Positions);
+        var before = Math.BitIncrement(place.Position);
+        for (var bytes = 0L; count > 0 && before > 0 && bytes < MaxBytes; cancellation.ThrowIfCancellationRequested())
+        {
+            var stretch = engine.ReadLogBackwards(before, StretchBytes);
+            foreach (var entry in stretch.Transactions)
+            {
+                var index = entry.Changes.Length;
+                while (count > 0 && --index >= 0)
+                    if (Counts(entry.Changes[index])) count--;
+                var earlier = Before(place, entry);
+
+                // A copy has brought what came before, so the log cannot show it.
+                if (!earlier.IsWithin(engine.Positions)) return place;
+                if (count == 0) return index > 0 ? earlier.After(entry, index - 1) : earlier;
+                (place, bytes) = (earlier, bytes + entry.Bytes);
+            }
+
+            before = stretch.ReadThrough;
+            await Task.Yield();
+        }
+
+        return place;
+
+        bool Counts(LoggedChange logged) =>
+            query.Concerns(logged.Change) && (logged.IsMessage ? !Message.Of(logged.Change.Value).IsNote : withChanges && logged.IsApplied);
+    }
+
+    private static LogPlace Before(LogPlace place, LoggedTransaction entry)
+    {
+        var position = Math.BitDecrement(entry.Position);
+        var seen = double.IsNaN(entry.Previous) ? place.Seen : new EventId(place.Seen.Seen.SetItem(entry.Stamp.Origin, entry.Previous));
+        return new LogPlace(seen, LooseMarks.At(position), place.Log, position);
+    }
+}
