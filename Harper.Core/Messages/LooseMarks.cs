@@ -17,7 +17,7 @@ internal sealed record LooseMarks(double Since, ImmutableDictionary<NodeName, Lo
     private const double LagMs = 120_000;
 
     private const double SkewMs = 5000;
-    private const int StretchBytes = 1 << 20;
+    private const int StretchBytes = 1 << 20, KeptBytes = 4 << 10;
     private const string SinceName = "~s", PositionName = "~m", IndexName = "~i", ContentName = "~f";
 
     /// <summary>An empty log has the position 0, which in an id would mean that there are no marks.</summary>
@@ -53,9 +53,14 @@ internal sealed record LooseMarks(double Since, ImmutableDictionary<NodeName, Lo
     public bool IsNew(LoggedTransaction entry, int index) => entry.Position > Since
         && (!Last.TryGetValue(entry.Stamp.Origin, out var last) || entry.Position > last.Position || (entry.Position == last.Position && index > last.Index));
 
-    public LooseMarks After(LoggedTransaction entry, int index) => index >= 0 && IsNew(entry, index)
-        ? this with { Last = Last.SetItem(entry.Stamp.Origin, new Mark(entry.Position, index, entry.Changes[index].Change, 0)) }
-        : this;
+    public LooseMarks After(LoggedTransaction entry, int index)
+    {
+        if (index < 0 || !IsNew(entry, index)) return this;
+        var mark = new Mark(entry.Position, index, entry.Changes[index].Change, 0);
+
+        // The change would keep all of its entry in memory.
+        return this with { Last = Last.SetItem(entry.Stamp.Origin, entry.Bytes > KeptBytes ? mark with { Change = null, Hash = mark.Content } : mark) };
+    }
 
     /// <summary>The same marks in the log of another node. In doubt an entry is new, because a loss is worse than a repetition.</summary>
     /// <param name="reached">The reader's position in the log that it has left.</param>

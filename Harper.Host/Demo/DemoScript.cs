@@ -16,6 +16,7 @@ internal sealed class DemoScript(DemoCluster cluster, IDemoScreen screen)
         await LoadAsync(cancellation);
         await CheckDigestsAsync("all three nodes hold the same rows", cancellation);
         await WriteAndReadAsync(cancellation);
+        await PublishAndHearAsync(cancellation);
         await KillAndCatchUpAsync(cancellation);
         await ConflictAsync(cancellation);
     }
@@ -90,6 +91,23 @@ internal sealed class DemoScript(DemoCluster cluster, IDemoScreen screen)
         await DemoWait.UntilAsync("the row is on node one", Patience, async () =>
             await DemoCluster.ReadAsync(cluster.One, "DEMO", cancellation) is { } row && row.GetProperty("elevation_ft").GetInt32() == 42, cancellation);
         screen.Held($"read on one {Stopwatch.GetElapsedTime(started).TotalMilliseconds:0} ms after the write on three began");
+    }
+
+    private async Task PublishAndHearAsync(CancellationToken cancellation)
+    {
+        screen.Step("Publish on one, hear it on three");
+        var (database, table) = (DemoCluster.Database, DemoCluster.Table);
+        string[] calls = ["boarding", "last call", "gate closed"];
+        var messages = calls.Select(call => new { id = "DEMO", value = new { call } });
+        await cluster.One.RunAsync(new { operation = "publish", database, table, messages }, cancellation);
+        List<string?> heard = [];
+        await DemoWait.UntilAsync("node three has the messages", Patience, async () =>
+        {
+            var answer = await cluster.Three.RunAsync(new { operation = "read_messages", database, table, id = "DEMO", previous_count = calls.Length }, cancellation);
+            heard = [.. answer.GetProperty("messages").EnumerateArray().Select(message => message.GetProperty("value").GetProperty("call").GetString())];
+            return heard.SequenceEqual(calls);
+        }, cancellation);
+        screen.Held($"three has heard, in order: {string.Join(", ", heard)}");
     }
 
     private async Task KillAndCatchUpAsync(CancellationToken cancellation)

@@ -90,6 +90,36 @@ public sealed class ChangeSpecs(MixedPair pair) : IClassFixture<MixedPair>
         await pair.AssertEqualAsync(table, 4);
     }
 
+    /// <summary>Rules 35 and 36. All messages of the original to this record bear one version.</summary>
+    [Fact]
+    public async Task Messages_should_pass_both_ways_each_once_and_leave_the_record_alone()
+    {
+        await pair.RestAsync(HttpMethod.Put, "/patched/topic", new { a = 1 });
+        await pair.Cluster.UntilReadsAsync(pair.Ours, "data", "patched", "topic", "a", 1);
+        await SayAsync(new { n = 1 }, new { n = 1 }, "bare", new[] { 40, 2 }, new { n = new { deep = true } });
+        string[] theirs = ["""{"n":1}""", """{"n":1}""", "\"bare\"", "[40,2]", """{"n":{"deep":true}}"""];
+        await pair.Cluster.UntilAsync("their messages are here", async () => (await HereAsync()).Count >= theirs.Length);
+        Assert.Equal(theirs, await HereAsync());
+
+        object[] ours = [new { id = "topic", value = new { n = 2 } }, new { id = "topic", value = 50 }, new { id = "topic", base64 = "AQI=" }];
+        await pair.Ours.CallAsync(new { operation = "publish", table = "patched", messages = ours });
+        await pair.Cluster.UntilAsync("our messages are there", async () => (await SayAsync()).Count >= theirs.Length + ours.Length);
+        Assert.Equal(
+            ["""{"n":"number 2"}""", "\"number 50\"", """{"contentType":"string application/octet-stream","data":"bytes 0102"}"""],
+            (await SayAsync())[theirs.Length..]);
+        Assert.Equal(theirs.Length + ours.Length, (await HereAsync()).Count);
+        foreach (var node in pair.Cluster.Nodes) Assert.Equal("{a=1 id=\"topic\" }", CborValue.Describe((await MixedPair.ReadAsync(node, "patched", ["topic"])).Single()));
+
+        async Task<List<string>> SayAsync(params object[] values) =>
+            [.. (await pair.RestAsync(HttpMethod.Post, "/says", new { id = "topic", values })).GetProperty("heard").EnumerateArray().Select(value => value.GetRawText())];
+
+        async Task<List<string>> HereAsync() =>
+        [
+            .. (await pair.Ours.CallAsync(new { operation = "read_messages", table = "patched", id = "topic", previous_count = 100 }))
+                .GetProperty("messages").EnumerateArray().Select(message => message.GetProperty("value").GetRawText()),
+        ];
+    }
+
     [Fact]
     public async Task A_patch_over_REST_should_change_only_what_it_names()
     {

@@ -30,6 +30,7 @@ internal sealed record Feature(string Name, int Odds, Action<Dice> Prepare, para
         new("subscribers", 5, Nothing, Subscribe, dice => new SubscriberMoves(dice.Node())) { Opening = [Subscribe] },
         new("roles", 12, dice => dice.Fields.Add(Shop.Hidden),
             dice => new Pry(dice.Node(), dice.Table()), dice => dice.OneIn(3) ? new RightsEnd(dice.Node()) : null),
+        new("messages", 8, Nothing, Publish.Draw, Publish.Draw, dice => new ListenerMoves(dice.Node())) { Opening = [Publish.Draw] },
         new("nonsense", 8, Nothing, Nonsense.Draw),
         new("loads and exports", 20, dice => dice.Fields.Add(Shop.Name), Load, dice => new Export(dice.Node(), dice.Table(), dice.Pick("json", "csv"))),
         new("spread tables", 25, dice => Use(dice, Shop.Spread), dice => dice.OneIn(8) ? new ValuesMove(dice.Node()) : null),

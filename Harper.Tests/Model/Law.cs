@@ -12,6 +12,9 @@ internal enum Law
     TextStaysText,
     SubscribersHaveTheResult,
 
+    /// <summary>Every node, and a listener that moves between them, has each message once and in the order of its publisher.</summary>
+    MessagesComeOnce,
+
     /// <summary>All nodes end with the model's records. So refused requests and records that were written back have changed nothing.</summary>
     NodesEndEqual,
     RolesLearnNothing,

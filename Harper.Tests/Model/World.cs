@@ -22,6 +22,8 @@ internal sealed class World(RealCluster real, int patience)
 
     public List<Subscriber> Subscribers { get; } = [];
 
+    public Published Published { get; } = new();
+
     public Dictionary<Table, string> LastGenerated { get; } = [];
 
     /// <summary>No byte passes between the nodes, but no socket has broken.</summary>
@@ -129,6 +131,7 @@ internal sealed class World(RealCluster real, int patience)
                 throw new Difference(Law.NodesEndEqual, $"{node} cannot read {table}, although all nodes run");
         }
         foreach (var subscriber in Subscribers) await subscriber.CompareAsync(this);
+        await Published.AuditAsync(this);
     }
 
     /// <summary>The upsert before each delete also reaches a record that has expired, or that the model takes for deleted.</summary>

@@ -17,7 +17,13 @@ internal sealed class Original4Node(string name) : ScriptedNode(name)
     public override void Take(V5Change change)
     {
         var before = RowOf(change.Table.Name, change.Key);
-        Merge(change);
+        if (change.Action == V5Change.MessageAction)
+        {
+            // A message gets the version of its row, and makes an empty row where there is none.
+            Messages.Enqueue(change = change with { Version = before?.Version ?? change.Version });
+            if (before is null) Merge(change with { Action = DeleteAction, Value = null });
+        }
+        else Merge(change);
         if (change.Action == DeleteAction && ReferenceEquals(before, RowOf(change.Table.Name, change.Key))) return;
         var position = Tick();
         Log.Insert(Log.FindLastIndex(entry => entry.Position < position) + 1, (position, change));

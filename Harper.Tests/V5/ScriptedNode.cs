@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Text;
 using System.Text.Json;
@@ -54,6 +55,9 @@ internal abstract class ScriptedNode(string name)
     }
 
     public ImmutableArray<AnnouncedTable> Announced => [.. Tables.Select(table => table.Announced)];
+
+    /// <summary>What its subscribers have got, in order.</summary>
+    public ConcurrentQueue<V5Change> Messages { get; } = new();
 
     protected Lock Gate { get; } = new();
 

@@ -13,6 +13,8 @@ namespace Harper.Tests.V5;
 /// <param name="Action">0x11 put, 0x25 patch, 0x02 delete.</param>
 internal sealed record V5Change(double Version, NodeName Origin, V5Table Table, RecordKey Key, uint Action, JsonObject? Value)
 {
+    public const uint MessageAction = 0x13;
+
     /// <summary>In front of the value, as they are sent: bytes of a record that needs blobs or the like.</summary>
     public byte[]? Raw { get; init; }
 
@@ -28,7 +30,13 @@ internal sealed record V5Change(double Version, NodeName Origin, V5Table Table, 
 
     public static V5Change Of(Change change, Stamp stamp, V5Table table)
     {
-        var action = change.Kind switch { ChangeKind.Put => ScriptedNode.PutAction, ChangeKind.Patch => ScriptedNode.PatchAction, _ => ScriptedNode.DeleteAction };
+        var action = change.Kind switch
+        {
+            ChangeKind.Put => ScriptedNode.PutAction,
+            ChangeKind.Patch => ScriptedNode.PatchAction,
+            ChangeKind.Message => MessageAction,
+            _ => ScriptedNode.DeleteAction,
+        };
         var value = change.Kind == ChangeKind.Delete ? null : V5Receiving.JsonOf(change.Value);
         return new V5Change(stamp.Version, stamp.Origin, table, new RecordKey(change.Key.Bytes.ToArray()), action, value) { ExpiresAt = change.ExpiresAt };
     }

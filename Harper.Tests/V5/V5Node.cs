@@ -87,6 +87,13 @@ internal sealed class V5Node(string name) : ScriptedNode(name)
     /// <summary>A change of a stream. v5 knows a duplicate by its log, in which the rows of a copy are not.</summary>
     public override void Take(V5Change change)
     {
+        if (change.Action == V5Change.MessageAction)
+        {
+            Messages.Enqueue(change);
+            Log(change);
+            return;
+        }
+
         lock (Gate)
             if (!_streamed.Add((change.Version, change.Origin, change.Table.Name, change.Key))) return;
         Merge(change);

@@ -32,6 +32,7 @@ internal sealed class ScriptRoad(RealNode node, long start) : Road(node, start)
           get: async ({ table, id }) => shown(await tables[table].get(id)),
           search: async ({ table, query }) => (await tables[table].search(query).toArray()).map(shown),
           delete: ({ table, query }) => tables[table].delete(query),
+          publish: ({ table, id, value }) => tables[table].publish(id, value),
           async blob({ table, id }) {
             const { photo } = await tables[table].get(id);
             return photo instanceof Blob ? photo.text() : JSON.stringify(photo);

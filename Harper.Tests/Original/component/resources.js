@@ -43,3 +43,17 @@ export class several extends Resource {
 }
 
 tables.placed.setResidency((record) => [record.home]);
+
+const heard = {};
+
+export class says extends Resource {
+	async post(data) {
+		const { id, values } = await data;
+		if (!heard[id]) {
+			const events = (heard[id] = []);
+			(await tables.patched.subscribe({ id })).on('data', ({ type, value }) => type === 'message' && events.push(describe(value)));
+		}
+		for (const value of values) await transaction({}, (own) => tables.patched.publish(id, value, own));
+		return { heard: heard[id] };
+	}
+}
