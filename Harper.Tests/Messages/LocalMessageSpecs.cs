@@ -1,10 +1,14 @@
 using System.Text;
+using Harper.Core.Backups;
 using Harper.Core.Commit;
 using Harper.Core.Keys;
+using Harper.Core.Membership;
 using Harper.Core.Messages;
 using Harper.Core.Operations;
 using Harper.Core.Operations.Writes;
+using Harper.Core.Positions;
 using Harper.Core.Schema;
+using Harper.Core.Sessions;
 using Harper.Core.Storage;
 using Harper.Core.Storage.Layout;
 using Harper.Core.Transactions;
@@ -86,21 +90,38 @@ public sealed class LocalMessageSpecs : IDisposable
     {
         _database.Write(Insert("rex", ("age", 4)), Message.NoteOn(TestDatabase.Dogs, Rex, "qos 2"u8));
         _database.Reopen();
-        Assert.Equal(("qos 2", "age=4 id=rex"), (Properties(), _database.Read("rex")));
+        Assert.Equal(("qos 2", "age=4 id=rex"), (Properties(_database), _database.Read("rex")));
         Assert.Empty(_database.Heard());
 
         _database.Write(Insert("rex", ("age", 5)) with { Mode = WriteMode.Put });
-        Assert.Equal("", Properties());
+        Assert.Equal("", Properties(_database));
         using var cursor = _database.Store.Cursor(Family.Index);
         cursor.Seek(KeptProperties.PrefixOf(_database.Table.Id));
         Assert.False(cursor.Valid);
     }
 
-    private string Properties()
+    [Fact]
+    public void A_replay_should_bring_messages_and_properties_and_a_copy_only_properties()
     {
+        _database.Write(Insert("rex", ("age", 4)), Message.NoteOn(TestDatabase.Dogs, Rex, "qos 2"u8), _database.Publish("rex", "1"));
+        using var replayed = new TestDatabase(withTable: false);
+        Assert.Equal(new Replayed(1, 0), LogReplay.Run(replayed.Engine, _database.Engine, double.MaxValue, CancellationToken.None));
+        Assert.Equal(("1", "qos 2"), (replayed.Heard().Single(), Properties(replayed)));
+
+        using var copied = new TestDatabase(self: new("other"));
         using var view = _database.Engine.OpenView(_database.Now);
-        Assert.True(view.TryRead(_database.Table, Rex, out var record));
-        return Encoding.UTF8.GetString(view.ReadProperties(_database.Table, record).Span);
+        var chunk = CopyWalk.Next(view, CopyPlace.Beginning, TableFilter.All, toOurs: true, 10, 1000, since: 0);
+        var cursor = new CopyCursor(_database.Name, _database.Engine.Positions.Incarnation, _database.Engine.Positions.Through, 0, null, default, 0, 0, false);
+        copied.Commit<CommitResult.Applied>(new CommitRequest.CopyChunk(chunk.Changes, cursor));
+        Assert.Equal(("age=4 id=rex", "qos 2"), (copied.Read("rex"), Properties(copied)));
+        Assert.Empty(copied.Heard());
+    }
+
+    private static string Properties(TestDatabase database)
+    {
+        using var view = database.Engine.OpenView(database.Now);
+        Assert.True(view.TryRead(database.Table, Rex, out var record));
+        return Encoding.UTF8.GetString(view.ReadProperties(database.Table, record).Span);
     }
 
     private byte Format()

@@ -24,7 +24,7 @@ public sealed class V5MessageSpecs : ClusterSpecBase
         var first = new V5Change(peer.Tick(), peer.Name, peer.Table("dog"), ScriptedNode.KeyOf(1), V5Change.MessageAction, new JsonObject { ["n"] = 1 });
         peer.Take(first);
         await Wait.UntilAsync(() => Heard().Count == 1, "the first message comes");
-        foreach (var socket in peer.Sockets.Keys) await socket.DisposeAsync();
+        foreach (var socket in peer.Sockets.Keys) await socket.CutAsync();
         peer.Take(first with { Version = peer.Tick() });
         peer.Take(first with { Version = peer.Tick(), Value = new JsonObject { ["n"] = 2 } });
         await Wait.UntilAsync(() => Heard().Contains(2), "the last message comes");

@@ -27,7 +27,10 @@ internal static class MessageResolution
         if (result is CommitResult.Rejected || origin == group.State.Self) return result;
 
         var way = group.State.Heard.WayOf(origin, request.Via, request.Run!);
-        var (asked, isDirect) = (way.After(cursor), request.Via == origin);
+
+        // A relay may get a message long after this node, so its positions do not say how old the message is.
+        var isDirect = request.Via == origin;
+        var asked = isDirect ? way.After(cursor) : request.Run!.StartOf(origin);
         var window = new MessageWindow(isDirect ? (uint)StableHash.Of(group.State.Self.Value) | 1 : 0, asked, request.IssuerPosition ?? 0);
 
         // What is new stood behind the cursor, even where the run began before it.

@@ -39,7 +39,7 @@ public sealed class ContestedTransactions
         var isContested = transaction.Changes.Count(static change => change.IsTaken) is > 1 and < Unconditioned && (_sent.HasOneOf(transaction) || _taken.HasOneOf(transaction));
         _sent.Add(transaction);
         Count();
-        return isContested;
+        return isContested && !IsOfOneRecord(transaction);
     }
 
     /// <summary>Notes that a row of a copy goes to the original, which does not confirm such rows one by one.</summary>
@@ -71,6 +71,10 @@ public sealed class ContestedTransactions
         _taken.Turn();
         _turnedAt = now;
     }
+
+    /// <summary>Messages to one record all have the same condition, so the first speaks for the others.</summary>
+    private static bool IsOfOneRecord(LoggedTransaction transaction) =>
+        transaction.Changes[0].Change is var first && transaction.Changes.All(logged => logged.Change.Table == first.Table && logged.Change.Key == first.Key);
 
     private void Count()
     {

@@ -13,12 +13,11 @@ public sealed class MessageModelSpecs
     ];
 
     [Fact]
-    public void Every_node_should_have_each_message_once_and_in_order_after_cuts_restarts_and_relays()
+    public void Every_node_should_have_each_message_once_and_in_order_after_cuts_restarts_and_relays_but_for_what_47_relays_late()
     {
         var (reached, failures) = (new HashSet<Branch>(), new List<string>());
-        foreach (var seed in Enumerable.Range(0, int.Parse(Environment.GetEnvironmentVariable("MSEEDS") ?? "20")))
+        foreach (var seed in Enumerable.Range(0, LongRun.Scale(20, 1000)))
         {
-            if (Environment.GetEnvironmentVariable("MSEED") is { } only && only != $"{seed}") continue;
             var (world, chance) = (new MixedWorld(seed), new Random(seed));
             var messages = new SimulatedMessages(world);
             foreach (var kind in Mixes[seed % Mixes.Length].Concat([PeerKind.Ours, PeerKind.Ours]))
@@ -27,7 +26,9 @@ public sealed class MessageModelSpecs
             for (var steps = chance.Next(40, 120); steps > 0; steps--) Step(world, messages, chance);
             world.Heal();
             world.Pass(3 * MixedWorld.Minute);
-            failures.AddRange(messages.Wrong().Select(wrong => $"seed {seed}: {wrong}"));
+
+            // What 4.7 relays has no version, and if it got that late itself, nothing shows how old it is.
+            failures.AddRange(messages.Wrong(mayRepeat: world.Reached.ContainsKey(Branch.RelayedBy4)).Select(wrong => $"seed {seed}: {wrong}"));
             reached.UnionWith(world.Reached.Keys);
         }
 

@@ -19,7 +19,8 @@ internal sealed class SimulatedMessages(MixedWorld world)
         world.Note($"{member.Self} publishes {string.Join(' ', numbers)} to {key}");
         if (member is SimulatedNode node)
         {
-            var writes = numbers.Select(n => new LocalWrite(MixedWrites.Table, ScriptedNode.KeyOf(key), WriteMode.Publish, Records.Record(("by", member.Index), ("n", n))));
+            var writes = numbers.Select(n => Records.Record(("by", member.Index), ("n", n)))
+                .Select(value => new LocalWrite(MixedWrites.Table, ScriptedNode.KeyOf(key), WriteMode.Publish, value));
             node.Enqueue(new CommitRequest.Local([.. writes], null), _ => { });
             node.CommitSome(int.MaxValue);
             return;
@@ -37,13 +38,15 @@ internal sealed class SimulatedMessages(MixedWorld world)
     }
 
     /// <summary>Says for each node and publisher where the messages are not each there once and in order.</summary>
-    public IEnumerable<string> Wrong() =>
+    /// <param name="mayRepeat">Nodes of ours may have a message again.</param>
+    public IEnumerable<string> Wrong(bool mayRepeat) =>
         from member in world.All
         let heard = HeardBy(member).ToLookup(value => (int)V5Table.NumberOf(value["by"]!), value => (int)V5Table.NumberOf(value["n"]!))
         from published in _published
-        where !heard[published.Key].SequenceEqual(Enumerable.Range(0, published.Value))
-        let by = world.All.Find(each => each.Index == published.Key)!
-        select $"{member.Self} ({member.Kind}) has [{string.Join(' ', heard[published.Key])}] of the {published.Value} messages of {by.Self} ({by.Kind})";
+        let numbers = mayRepeat && member is SimulatedNode ? heard[published.Key].Distinct() : heard[published.Key]
+        where !numbers.SequenceEqual(Enumerable.Range(0, published.Value))
+        let publisher = world.All.Find(each => each.Index == published.Key)!
+        select $"{member.Self} ({member.Kind}) has [{string.Join(' ', heard[published.Key])}] of the {published.Value} messages of {publisher.Self} ({publisher.Kind})";
 
     private static IEnumerable<JsonObject> HeardBy(SimulatedMember member) => member is SimulatedOriginal original
         ? original.Node.Messages.Select(message => message.Value!)
