@@ -33,7 +33,8 @@ internal sealed class MessageFeed
 
     /// <summary>The messages in the next stretch of the log. Each must be written before the next is asked for, if the query has a selection.</summary>
     /// <param name="until">The last position to read.</param>
-    public async IAsyncEnumerable<Action<Utf8JsonWriter>> ReadAsync(double until, Subscriber? subscriber, [EnumeratorCancellation] CancellationToken cancellation)
+    public async IAsyncEnumerable<Action<Utf8JsonWriter>> ReadAsync(
+        double until, Subscriber? subscriber, [EnumeratorCancellation] CancellationToken cancellation)
     {
         var stretch = _query.Table.Database.ReadLog(_readThrough, StretchBytes);
         CheckWhole();
@@ -94,6 +95,6 @@ internal sealed class MessageFeed
     {
         _ = _query.Definition;
         if (!Place.IsWithin(_query.Table.Database.Engine.Positions))
-            throw new OperationError(410, "The log of this node does not reach back to the place, so messages may be missing: ask another node, or begin without it");
+            throw new OperationError(410, "The log of this node does not reach back to the place, so messages are missing: ask another node, or begin anew");
     }
 }

@@ -42,7 +42,11 @@ internal sealed class Listener(TableBinding table, object? key)
 
             cut.Start();
             if (cut.Elapsed > table.Client.Options.ResumeTimeout)
-                throw new HarperException(HarperException.NoAnswer, $"Listening to {table} could not go on for {cut.Elapsed.TotalSeconds:0} s. {failure?.Message}", failure);
+            {
+                var reason = $"Listening to {table} could not go on for {cut.Elapsed.TotalSeconds:0} s. {failure?.Message}";
+                throw new HarperException(HarperException.NoAnswer, reason, failure);
+            }
+
             await Task.Delay((int)Math.Clamp(cut.ElapsedMilliseconds, FirstPauseMs, LongestPauseMs), cancellation).ConfigureAwait(false);
         }
 

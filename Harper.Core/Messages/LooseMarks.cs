@@ -27,7 +27,8 @@ internal sealed record LooseMarks(double Since, ImmutableDictionary<NodeName, Lo
     public static LooseMarks TakeFrom(ImmutableDictionary<NodeName, double>.Builder origins)
     {
         var marks = At(Take(SinceName));
-        foreach (var origin in origins.Keys.Where(name => name.Value.StartsWith(PositionName, StringComparison.Ordinal)).Select(name => name.Value[2..]).ToList())
+        var marked = origins.Keys.Select(name => name.Value).Where(name => name.StartsWith(PositionName, StringComparison.Ordinal)).ToList();
+        foreach (var origin in marked.Select(name => name[PositionName.Length..]))
         {
             var mark = new Mark(Take(PositionName + origin), (int)Take(IndexName + origin), null, Take(ContentName + origin));
             marks = marks with { Last = marks.Last.SetItem(new NodeName(origin), mark) };

@@ -78,7 +78,8 @@ public sealed class LocalMessageSpecs : IDisposable
     [InlineData("", "no JSON")]
     public void A_message_should_be_checked_by_the_schema(string json, string refusal)
     {
-        var table = _database.Table with { Sealed = true, Attributes = _database.Table.Attributes.Add(new AttributeDefinition(2, "age", "Int", Nullable: false)) };
+        var age = new AttributeDefinition(2, "age", "Int", Nullable: false);
+        var table = _database.Table with { Sealed = true, Attributes = _database.Table.Attributes.Add(age) };
         var error = Assert.Throws<OperationError>(() => MessageEncoder.Of(table).Encode(Rex, Encoding.UTF8.GetBytes(json), default));
         Assert.Equal(400, error.Status);
         Assert.Contains(refusal, error.Message, StringComparison.Ordinal);

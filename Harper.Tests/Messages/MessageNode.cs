@@ -6,7 +6,7 @@ using Xunit;
 
 namespace Harper.Tests.Messages;
 
-/// <summary>A whole node in this process with tables and code to publish to, and a user <c>narrow</c> who may read and write only the attribute <c>text</c>.</summary>
+/// <summary>A whole node in this process with tables and code to publish to. The user <c>narrow</c> may read and write only <c>text</c>.</summary>
 public sealed class MessageNode : IAsyncLifetime
 {
     private const string Schema = """
@@ -24,7 +24,8 @@ public sealed class MessageNode : IAsyncLifetime
         export class Last extends Resource {
           async post({ id, previousCount }) {
             const found = [];
-            for await (const { type, value } of await tables.Chat.subscribe({ id, previousCount })) if (found.push(`${type} ${value.text}`) === previousCount) break;
+            for await (const { type, value } of await tables.Chat.subscribe({ id, previousCount }))
+              if (found.push(`${type} ${value.text}`) === previousCount) break;
             return found;
           }
         }

@@ -99,7 +99,8 @@ public sealed class RepeatedMessageSpecs : IDisposable
         foreach (var versions in (int[][])[[999_000, 999_100], [999_000, 999_100, 999_050, 999_200]])
         {
             var run = Run(false, Five, 1);
-            foreach (var version in versions) _here.Commit(TestDatabase.FromOriginal(Five, Five, version, version, Says("k", 7), Says("k", 7)) with { Run = run });
+            foreach (var version in versions)
+                _here.Commit(TestDatabase.FromOriginal(Five, Five, version, version, Says("k", 7), Says("k", 7)) with { Run = run });
         }
 
         Assert.Equal(8, _here.Heard().Count);

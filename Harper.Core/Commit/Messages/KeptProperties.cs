@@ -64,8 +64,8 @@ internal sealed class KeptProperties(CommitGroup group)
     {
         foreach (var row in group.Touched)
         {
-            if (row is { Changed: true, Stored.HasValues: true } && (row.Current is not { HasValues: true } now || now.Latest != row.Stored.Latest) && HasAny(row.Table))
-                group.Batch.Delete(Family.Index, KeyOf(row.Table.Id, row.Key));
+            if (row is not { Changed: true, Stored.HasValues: true } || !HasAny(row.Table)) continue;
+            if (row.Current is not { HasValues: true } now || now.Latest != row.Stored.Latest) group.Batch.Delete(Family.Index, KeyOf(row.Table.Id, row.Key));
         }
 
         foreach (var (row, version, properties) in _added)

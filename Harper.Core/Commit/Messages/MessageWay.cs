@@ -25,8 +25,9 @@ internal sealed class MessageWay(NodeName origin, MessageRun run)
 
     public MessageRun Run => run;
 
-    /// <summary>The position in the peer's log after which the next message stands. Until the run has stated one, that is where it was asked to begin.</summary>
-    public double After(double cursor) => (_firstCursor ??= cursor) != cursor ? cursor : cursor > 0 ? Math.Min(cursor, run.StartOf(origin)) : run.StartOf(origin);
+    /// <summary>The position in the peer's log after which the next message stands. Until the run has stated one, that is where it began.</summary>
+    public double After(double cursor) =>
+        (_firstCursor ??= cursor) != cursor ? cursor : cursor > 0 ? Math.Min(cursor, run.StartOf(origin)) : run.StartOf(origin);
 
     /// <summary>Notes that the log up to here has been compared, or has come this way.</summary>
     public void Brought(double position) => _readTo = position;

@@ -7,7 +7,7 @@ using Harper.Core.Schema;
 
 namespace Harper.Core.Operations.Writes;
 
-/// <summary>The <c>messages</c> of the operation <c>publish</c>: each an <c>id</c>, with a <c>value</c> or with <c>base64</c> and a <c>content_type</c>.</summary>
+/// <summary>The <c>messages</c> of <c>publish</c>: each an <c>id</c>, with a <c>value</c> or with <c>base64</c> and a <c>content_type</c>.</summary>
 internal static class PublishedList
 {
     /// <summary>What is no object has no attributes that a role could be given, so a role that names attributes cannot publish it.</summary>

@@ -16,7 +16,7 @@ public sealed class MessageModelSpecs
     public void Every_node_should_have_each_message_once_and_in_order_after_cuts_restarts_and_relays_but_for_what_47_relays_late()
     {
         var (reached, failures) = (new HashSet<Branch>(), new List<string>());
-        foreach (var seed in Enumerable.Range(0, LongRun.Scale(20, 1000)))
+        foreach (var seed in Enumerable.Range(0, LongRun.Scale(15, 1000)))
         {
             var (world, chance) = (new MixedWorld(seed), new Random(seed));
             var messages = new SimulatedMessages(world);

@@ -46,7 +46,7 @@ internal sealed class SimulatedMessages(MixedWorld world)
         let numbers = mayRepeat && member is SimulatedNode ? heard[published.Key].Distinct() : heard[published.Key]
         where !numbers.SequenceEqual(Enumerable.Range(0, published.Value))
         let publisher = world.All.Find(each => each.Index == published.Key)!
-        select $"{member.Self} ({member.Kind}) has [{string.Join(' ', heard[published.Key])}] of the {published.Value} messages of {publisher.Self} ({publisher.Kind})";
+        select $"{member.Self} ({member.Kind}) has [{string.Join(' ', heard[published.Key])}] of the {published.Value} messages of {publisher.Self}";
 
     private static IEnumerable<JsonObject> HeardBy(SimulatedMember member) => member is SimulatedOriginal original
         ? original.Node.Messages.Select(message => message.Value!)

@@ -54,7 +54,8 @@ internal sealed class Published
 
     private static string NameOf(JsonElement value) => value.Member("name").ToString();
 
-    private static async Task<(string Place, JsonElement[] Values)> ReadAsync(RealNode node, Table table, string? after, int limit = 1000, string user = "admin")
+    private static async Task<(string Place, JsonElement[] Values)> ReadAsync(
+        RealNode node, Table table, string? after, int limit = 1000, string user = "admin")
     {
         var answer = await node.DoAsync(new { operation = "read_messages", table = table.Name, after, limit }, user);
         return (answer.Member("place").ToString(), [.. answer.Member("messages").EnumerateArray().Select(message => message.Member("value"))]);
