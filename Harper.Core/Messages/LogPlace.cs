@@ -32,9 +32,6 @@ internal sealed record LogPlace(EventId Seen, LooseMarks Loose, double Log, doub
         return true;
     }
 
-    /// <summary>Whether the reader has seen entries at another node that this one lacks.</summary>
-    public bool IsAheadOf(ReplicationPositions positions) => !Seen.IsReachedBy(positions);
-
     /// <summary>The same place in the log of this node, and the position after which that log must be read.</summary>
     public (LogPlace Place, double After) OpenIn(ReplicationPositions positions, Func<double, int, LogStretch> readLog)
     {
