@@ -141,6 +141,19 @@ public sealed class NestedSqlSpecs(ShopFixture shop) : IClassFixture<ShopFixture
         Assert.Contains(cause, answer.Error, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(250, 0, "FROM t{0}")]
+    [InlineData(200, 0, "FROM (SELECT (SELECT n FROM t{0}) AS n) t")]
+    [InlineData(6, 100, "FROM t{0}")]
+    public async Task A_chain_of_names_that_could_overflow_the_stack_should_be_refused(int length, int windows, string from)
+    {
+        var ranks = string.Concat(Enumerable.Range(0, windows).Select(place => $", RANK() OVER (ORDER BY n + {place})"));
+        var names = string.Concat(Enumerable.Range(0, length).Select(last =>
+            $", t{last + 1} AS (SELECT n{ranks} {from.Replace("{0}", $"{last}", StringComparison.Ordinal)})"));
+        var answer = await shop.Sql.CallAsync($"WITH t0 AS (SELECT 1 AS n){names} SELECT n FROM t{length}");
+        Assert.Contains("at most 500 steps", answer.Error, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Names_that_each_read_the_one_before_twice_should_run_and_be_explained_once_each()
     {

@@ -9,6 +9,7 @@ internal sealed class CommonRows
     private readonly CommonTable _table;
     private readonly SelectScope _scope;
     private readonly CommonRows? _hidden;
+    private readonly int _height;
 
     /// <summary>Null while its own SELECT is being bound.</summary>
     private readonly KeptRows? _rows;
@@ -20,7 +21,8 @@ internal sealed class CommonRows
     {
         (_table, _scope, _hidden) = (table, scope, scope.Common.GetValueOrDefault(table.Name));
         var uses = scope.Outer?.Uses;
-        var rows = SelectBinder.RowsOf(table.Query, scope with { Common = scope.Common.SetItem(table.Name, this), Recurring = table.MayRecur ? this : null });
+        var inner = scope with { Common = scope.Common.SetItem(table.Name, this), Recurring = table.MayRecur ? this : null };
+        (var rows, _height) = scope.State.Measure(() => SelectBinder.RowsOf(table.Query, inner));
         _rows = new KeptRows(FromTables.Named(rows, table.Columns, table.At, scope.Run), scope.State) { Varies = scope.Outer?.Uses != uses };
     }
 
@@ -28,6 +30,7 @@ internal sealed class CommonRows
     public RowSource? For(TableSource reader, SelectScope scope)
     {
         if (_rows is not { } rows) return WithinItself(reader, scope);
+        scope.State.Reach(_height);
         if (rows.Varies) scope.Outer!.DependOn(_scope.Outer!);
         rows.IsShared |= ++_readers > 1 || scope.Outer != _scope.Outer || scope.IsInRound;
         return rows;

@@ -11,7 +11,13 @@ internal sealed class StatementState(SqlRun run)
     /// <summary>An alias or the subject of a CASE counts each time it is used, because nesting them multiplies the work.</summary>
     private const int MaxParts = 200_000;
 
+    /// <summary>Each step that waits or pulls a row is on the stack with all below it, also later than <see cref="CheckStack"/> looks.</summary>
+    private const int MaxHeight = 500;
+
     private int _parts;
+
+    /// <summary>The longest chain of steps that the SELECT which is being bound reads from.</summary>
+    private int _height;
 
     public SqlRun Run => run;
 
@@ -40,6 +46,25 @@ internal sealed class StatementState(SqlRun run)
         CheckStack();
         run.Host.CheckDeadline();
         if ((_parts += parts) > MaxParts) throw run.Text.Invalid(at, $"a statement has at most {MaxParts} columns, values and operators");
+    }
+
+    /// <summary>Binds rows, and tells how long the longest chain of steps is that makes them.</summary>
+    public (RowSource Rows, int Height) Measure(Func<RowSource> bind)
+    {
+        (var beside, _height) = (_height, 0);
+        var measured = (bind(), _height);
+        Reach(beside);
+        return measured;
+    }
+
+    /// <summary>The SELECT that is being bound reads rows of this height.</summary>
+    public void Reach(int height) => _height = Math.Max(_height, height);
+
+    /// <summary>Puts the steps of a SELECT on top of all that it reads.</summary>
+    public void AddSteps(int steps)
+    {
+        if ((_height += steps) > MaxHeight)
+            throw OperationError.Bad($"SELECTs that read each other have at most {MaxHeight} steps, one for each SELECT, table and window function: use fewer");
     }
 
     public SelectPlan WithValues(Func<SelectPlan> plan)

@@ -14,6 +14,7 @@ internal sealed class SelectBinder
     private readonly int? _outerUses;
     private readonly bool _joinsUseOuter;
     private List<SelectItem> _items = [];
+    private int _windows;
 
     /// <param name="with">The WITH before a write.</param>
     public SelectBinder(SelectStatement select, List<CommonTable> with, SqlRun run) : this(select, new SelectScope(new StatementState(run)).With(with)) { }
@@ -31,12 +32,13 @@ internal sealed class SelectBinder
 
     /// <summary>Binds a SELECT that stands within a statement.</summary>
     /// <param name="ignoresOrder">Its reader gives the same result for any order of the rows.</param>
-    public static RowSource RowsOf(SelectStatement select, SelectScope scope, bool ignoresOrder = false)
+    public static RowSource RowsOf(SelectStatement select, SelectScope scope, bool ignoresOrder = false) => scope.State.Measure(() =>
     {
         var inner = new SelectBinder(select, scope);
         var plan = inner.Plan(ignoresOrder && select is { Limit: null, Offset: 0 });
+        scope.State.AddSteps(1 + select.From.Count + inner._windows);
         return new SelectSource(plan, [.. inner._items.Zip(plan.Names, (item, name) => inner._binder.Describe(item.Value, name))], scope.Run);
-    }
+    }).Rows;
 
     public SelectPlan Plan(bool ignoresOrder = false)
     {
@@ -49,7 +51,8 @@ internal sealed class SelectBinder
         var first = _select.DistinctOn is [_, ..] on ? WindowCall.IsFirst(on.ConvertAll(Term), order) : null;
         var shown = items.Select(item => item.Value).Concat(order.Select(term => term.Value)).Append(having).Append(first).OfType<Expression>().ToList();
         var calls = shown.SelectMany(value => value.Parts()).OfType<Call>().ToList();
-        var (isGrouped, hasWindows) = (keys.Count > 0 || having is not null || calls.Exists(Aggregates.Is), calls.Exists(call => call.Detail is WindowCall));
+        _windows = calls.Count(call => call.Detail is WindowCall);
+        var (isGrouped, hasWindows) = (keys.Count > 0 || having is not null || calls.Exists(Aggregates.Is), _windows > 0);
         if (isGrouped) shown.ForEach(value => CheckGrouped(value, keys));
         var bound = new BoundSelect(_binder, items, where)
         {
