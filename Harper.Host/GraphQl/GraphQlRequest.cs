@@ -51,7 +51,8 @@ internal sealed record GraphQlRequest(string Query, string? OperationName, Dicti
         JsonValueKind.Object => json.EnumerateObject().GroupBy(member => member.Name).ToDictionary(same => same.Key, same => ValueOf(same.Last().Value)),
         JsonValueKind.Array => json.EnumerateArray().Select(ValueOf).ToList(),
         JsonValueKind.String => json.GetString(),
-        JsonValueKind.Number => json.TryGetInt32(out var small) ? small : json.TryGetInt64(out var large) ? (object)large : json.GetDouble(),
+        JsonValueKind.Number => json.TryGetInt32(out var small) ? small : json.TryGetInt64(out var large) ? (object)large
+            : json.TryGetDouble(out var number) && double.IsFinite(number) ? number : throw OperationError.Bad("A number of the request is too large"),
         JsonValueKind.True or JsonValueKind.False => json.GetBoolean(),
         _ => null,
     };

@@ -18,7 +18,10 @@ namespace Harper.Host.GraphQl;
 internal sealed class GraphQlRuns(ResourceDirectory resources, MemoryBudget memory)
 {
     private static readonly IValidationRule[] Rules =
-        [.. DocumentValidator.CoreRules.Where(rule => rule is not (ScalarLeafs or FieldsOnCorrectType)), new FieldRule()];
+    [
+        .. DocumentValidator.CoreRules.Where(rule => rule is not (ScalarLeafs or FieldsOnCorrectType or OverlappingFieldsCanBeMerged)),
+        new FieldRule(), new ErrorLimit(),
+    ];
 
     private readonly DocumentExecuter _executer = new(new GraphQLDocumentBuilder(), new DocumentValidator(), new BoundedExecution(), []);
 

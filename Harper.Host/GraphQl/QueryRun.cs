@@ -1,5 +1,4 @@
 using System.Text.Json;
-using System.Text.Json.Nodes;
 using GraphQL;
 using Harper.Actors.Resources;
 using Harper.Core.Memory;
@@ -21,13 +20,13 @@ internal sealed class QueryRun(ResourceRequest asking, MemoryLease lease) : Dict
 
     /// <summary>Searches as <c>QUERY</c> does, so that the class of a table has its say.</summary>
     /// <exception cref="ExecutionError">The resource refuses the search. The other fields of the query go on.</exception>
-    public async ValueTask<JsonElement> SearchAsync(IResource resource, JsonObject query, CancellationToken cancellation)
+    public async ValueTask<JsonElement> SearchAsync(IResource resource, byte[] query, CancellationToken cancellation)
     {
         var request = asking with
         {
             Method = "QUERY",
             Target = ResourceTarget.Of($"/{resource.Path}/", resource.Path.Length, ""),
-            Body = new GivenBody(JsonSerializer.SerializeToUtf8Bytes(query)),
+            Body = new GivenBody(query),
             Header = name => name is "Prefer" or "Content-Length" ? null : asking.Header(name),
             Conditions = RequestConditions.None,
         };

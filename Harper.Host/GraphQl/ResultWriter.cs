@@ -8,7 +8,7 @@ namespace Harper.Host.GraphQl;
 /// <summary>Writes the result of a query as JSON.</summary>
 internal static class ResultWriter
 {
-    private const int MaxErrors = 100;
+    public const int MaxErrors = 100;
 
     public static void Write(ExecutionResult result, Utf8JsonWriter json)
     {

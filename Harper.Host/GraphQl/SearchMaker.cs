@@ -13,7 +13,20 @@ namespace Harper.Host.GraphQl;
 /// <param name="key">The primary key of the table.</param>
 internal sealed class SearchMaker(string key)
 {
-    public JsonObject Of(IResolveFieldContext context)
+    /// <exception cref="ExecutionError">The arguments make no search.</exception>
+    public byte[] Of(IResolveFieldContext context)
+    {
+        try
+        {
+            return JsonSerializer.SerializeToUtf8Bytes(Query(context));
+        }
+        catch (JsonException error)
+        {
+            throw new ExecutionError("The arguments are nested deeper than the 64 levels of a search: use fewer", error);
+        }
+    }
+
+    private JsonObject Query(IResolveFieldContext context)
     {
         var (query, conditions) = (new JsonObject(), new List<JsonNode>());
         foreach (var argument in context.FieldDefinition.Arguments!)

@@ -93,6 +93,7 @@ public sealed class GraphQlSpecs(Kennel kennel)
     [InlineData("{ Dog(sort: {looks: {target: [0, 1]}}) { id _distance } }", "{'Dog':[{'id':'bo','_distance':1},{'id':'rex','_distance':2}]}")]
     [InlineData("{ Dog(where: {looks: {target: [1, 1], distance: cosine, lt: 0.5}}, age: 4) { looks } }", "{'Dog':[{'looks':[1,0]}]}")]
     [InlineData("{ price_plan(limit: 7, limit_: 1) { id } }", "{'price_plan':[{'id':7}]}")]
+    [InlineData("{ Dog(age: 1, home: {}) { id } Dog(home: { }, age: 1) { name } }", "{'Dog':[{'id':'mo','name':'Mo'}]}")]
     [InlineData("{ Visit { id } }", "{'Visit':[{'id':'1'}]}")]
     public async Task A_query_should_answer_with_what_it_selects(string query, string data) => Assert.Equal($"200 {{'data':{data}}}", await AskAsync(query));
 
@@ -111,6 +112,9 @@ public sealed class GraphQlSpecs(Kennel kennel)
     [InlineData("{ Dog { name { first } } }", "name")]
     [InlineData("{ Breed { dogs(limit: 1) { id } } }", "limit")]
     [InlineData("{ Dog { ...F } } fragment F on Dog { breed { dogs { ...F } } }", "within itself")]
+    [InlineData("{ Dog { a: id ...F } } fragment F on Dog { a: name }", "cannot both be answered as 'a'")]
+    [InlineData("{ Dog(age: 1) { id } Dog(age: 4) { id } }", "cannot both be answered as 'Dog'")]
+    [InlineData("{ Dog { breed { a: id } } Dog { breed { a: name } } }", "cannot both be answered as 'a'")]
     [InlineData("{ Dog { id ", "cannot be read")]
     [InlineData("mutation { put }", "A mutation is not served")]
     [InlineData("subscription { Dog { id } }", "A subscription is not served")]
@@ -152,6 +156,22 @@ public sealed class GraphQlSpecs(Kennel kennel)
         Assert.Contains("at most 1000 fields", await AskAsync(doubling), StringComparison.Ordinal);
         var repeated = $"{{ price_plan {{ {new string('a', 40_000)}: id }} }}";
         Assert.StartsWith("413 {'errors':[{'message':'An answer has at most", await AskAsync(repeated), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Arguments_that_no_search_can_hold_should_be_refused_with_their_cause()
+    {
+        var deep = string.Concat(Enumerable.Repeat("{or: [{age: {eq: 1}}, ", 33)) + "{}" + string.Concat(Enumerable.Repeat("]}", 33));
+        Assert.Contains("deeper than the 64 levels", await AskAsync($"{{ Dog(where: {deep}) {{ id }} }}"), StringComparison.Ordinal);
+        Assert.Equal("""400 {"errors":[{"message":"A number of the request is too large"}]}""",
+            await kennel.Node.AskAsync("/graphql", "POST", """{"query": "query ($n: Any) { Dog(notes: $n) { id } }", "variables": {"n": 1e999}}"""));
+    }
+
+    [Fact]
+    public async Task A_query_with_very_many_mistakes_should_be_refused_with_the_first()
+    {
+        var answer = await AskAsync($"{{ Dog {{ id {string.Concat(Enumerable.Range(0, 10_000).Select(n => $"@d{n} "))} }} }}");
+        Assert.StartsWith("200 {'errors':[{'message':'Unknown directive 'd0'", answer, StringComparison.Ordinal);
     }
 
     [Theory]
