@@ -37,7 +37,8 @@ internal sealed class MixedHistory
         _chance.Shuffle(first);
         foreach (var kind in first) Add(kind);
         for (var key = FirstShared; key < FirstShared + Shared; key++) World.Writes.Put(Any(), key, ("n", 0));
-        World.Pass(3 * MixedWorld.Minute);
+        Rest();
+        if (copies != Copies.AnyTime) BeginLogs();
     }
 
     public MixedWorld World { get; }
@@ -92,6 +93,14 @@ internal sealed class MixedHistory
         Rest();
         CauseCopy(receiver, sender);
         Rest();
+        BeginLogs();
+    }
+
+    /// <summary>The first write of a v5 makes it copy to whoever is away, so it is made at rest.</summary>
+    private void BeginLogs()
+    {
+        foreach (var original in World.All.OfType<SimulatedOriginal>().Where(original => original.Written.Count == 0)) World.Writes.Put(original, 0, ("x", 0));
+        World.Pass(MixedWorld.Second);
     }
 
     private void Step()
