@@ -15,6 +15,9 @@ internal static class ClientConnection
 {
     private static readonly TimeSpan ConnectDeadline = TimeSpan.FromSeconds(10), CloseDeadline = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>A slow client answers the packets before the DISCONNECT first, and would fail on a closed socket before it reads the reason.</summary>
+    private static readonly TimeSpan Linger = TimeSpan.FromSeconds(5);
+
     public static async Task ServeAsync(MqttBroker broker, IDuplexPipe pipe, MqttIdentify identify)
     {
         using var input = new PacketInput(broker, pipe.Input);
@@ -28,7 +31,7 @@ internal static class ClientConnection
         input.End();
         await reading.ConfigureAwait(false);
         await output.EndAsync(CloseDeadline).ConfigureAwait(false);
-        if (farewell.Fault is not null && output.IsFive) await input.LingerAsync(CloseDeadline).ConfigureAwait(false);
+        if (farewell.Fault is not null && output.IsFive) await input.LingerAsync(Linger).ConfigureAwait(false);
     }
 
     /// <summary>Null: the client was refused, or went away.</summary>
