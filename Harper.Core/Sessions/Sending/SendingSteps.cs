@@ -60,7 +60,7 @@ internal sealed class SendingSteps(SendingState state, SessionMoment? moment, do
     }
 
     /// <summary>To Waiting. The stream that runs is stopped.</summary>
-    public void Wait()
+    public void BeginWaiting()
     {
         StopStream();
         State = State with { Phase = SendingPhase.Waiting, WaitingSince = State.WaitingSince ?? Now };

@@ -138,7 +138,7 @@ internal static class SendingTurns
 
     private static void Wait(SendingSteps step, ControlFrame.SubscriptionRequest request)
     {
-        step.Wait();
+        step.BeginWaiting();
         SendingRequests.Acknowledge(step, request);
     }
 }

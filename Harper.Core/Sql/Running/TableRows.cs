@@ -15,7 +15,6 @@ internal sealed class TableRows(TablePlan plan, Cell[] row, SqlRun run)
     private const int MaxShapes = 256;
 
     private static readonly Shape OneValue = new(["value"]);
-    private static readonly VisibleRecord NoRecord;
 
     private readonly string[] _names = [.. plan.Table.Slots.Keys];
     private readonly int[] _slots = [.. plan.Table.Slots.Values];
@@ -95,7 +94,7 @@ internal sealed class TableRows(TablePlan plan, Cell[] row, SqlRun run)
 
     private void Decode(byte[][] columns, int[] places)
     {
-        for (var column = 0; column < columns.Length; column++) Decode(columns[column], ref places[column], _slots[column], NoRecord);
+        for (var column = 0; column < columns.Length; column++) Decode(columns[column], ref places[column], _slots[column], default);
     }
 
     private void Decode(in VisibleRecord record)

@@ -152,7 +152,7 @@ internal sealed class SendingToV5 : SendingToOriginal
     /// <summary>Stops what runs. From now on, the request asks for what follows the last confirmation.</summary>
     private static void Pause(SendingSteps step)
     {
-        step.Wait();
+        step.BeginWaiting();
         GivenTables.Give(step, null);
         SendingRequests.Replace(step, FromConfirmed(step.State));
     }
