@@ -53,6 +53,21 @@ public sealed class RepeatedMessageSpecs : IDisposable
     }
 
     [Fact]
+    public void Messages_in_a_piece_of_a_transaction_from_the_future_should_wait_and_change_no_row()
+    {
+        var ahead = _here.Now + 100_000_000;
+        var piece = TestDatabase.FromOriginal(A, A, ahead, null, Records.Put("k", ("x", 1)), Says("k", 1), Says("k", 2), Says("other", 3));
+        _here.Commit(piece with { FromOriginal = false, IsPiece = true });
+        Assert.Empty(_here.Heard());
+
+        _here.Now = ahead;
+        _here.Commit(new CommitRequest.ReleaseQuarantine());
+        Assert.Null(_here.Row("other"));
+        Assert.Equal("id=k x=1", _here.Read("k"));
+        Assert.Equal([1, 2, 3], Numbers(_here.Heard()));
+    }
+
+    [Fact]
     public void A_put_and_the_messages_that_bear_its_version_should_both_be_taken()
     {
         var put = TestDatabase.FromOriginal(Old, Old, 900_000, 900_100, Records.Put("k", ("x", 1)), Says("k", 1));

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Harper.Core.Identity;
+using Harper.Core.Messages;
 using Harper.Core.Membership;
 using Harper.Core.Records;
 using Harper.Core.Storage;
@@ -84,6 +85,15 @@ internal static class QuarantineResolution
 
     public static void SetCopiedAside(CommitGroup group, in CopiedChange copied, NodeName source, string reason, double? releaseAt)
     {
+        if (copied.Change.Kind == ChangeKind.Message)
+        {
+            // A message must not be merged as a row. Its key keeps it apart from the others of its transaction, and in their order.
+            var message = new QuarantinedTransaction(new Transaction(copied.Stamp, null, [copied.Change]), source, reason, group.Now, releaseAt);
+            var key = new ByteBuilder(24).Byte(byte.MaxValue).Double(group.State.Quarantine.Transactions).Double(Message.FingerprintOf(copied.Change));
+            Put(group, new StoredQuarantine(message, RemoteResolution.Unordered, false), new Keys.RecordKey(key.Written.ToArray()));
+            return;
+        }
+
         var entry = new QuarantinedTransaction(
             new Transaction(copied.Stamp, null, [copied.Change]), source, $"a row of a copy: {reason}", group.Now, releaseAt);
         Put(group, new StoredQuarantine(entry, RemoteResolution.Unordered, true), copied.Change.Key);
