@@ -19,7 +19,7 @@ internal static class EarlierEvents
     public static async Task<LogPlace> PlaceAsync(SubscribedQuery query, int count, bool withChanges, CancellationToken cancellation)
     {
         Check(count);
-        var engine = query.Table.Database.Engine;
+        var (engine, began) = (query.Table.Database.Engine, query.Definition.Began);
         var place = LogPlace.AtEnd(engine.Positions);
         var before = Math.BitIncrement(place.Position);
         for (var bytes = 0L; count > 0 && before > 0 && bytes < MaxBytes; cancellation.ThrowIfCancellationRequested())
@@ -27,6 +27,7 @@ internal static class EarlierEvents
             var stretch = engine.ReadLogBackwards(before, StretchBytes);
             foreach (var entry in stretch.Transactions)
             {
+                if (entry.Position < began) return place;
                 var index = entry.Changes.Length;
                 while (count > 0 && --index >= 0)
                     if (Counts(entry.Changes[index])) count--;

@@ -258,9 +258,9 @@ internal sealed class FollowedResult : IDisposable
         {
             if (_feed.Next() is not { } next) return null;
             (reading ??= _query.Open(_watch?.Expiry)).Session.RenewDeadline();
-            return await (next.Change.Kind == ChangeKind.Message
-                ? MessageEvents.OfAsync(reading, next.Change, next.Stamp.Version, next.Position, _cancellation)
-                : EventOfAsync(reading, next)).ConfigureAwait(false);
+            return next.Change.Kind == ChangeKind.Message
+                ? await MessageEvents.OfAsync(reading, next.Change, next.Stamp.Version, next.Position, _cancellation).ConfigureAwait(false)
+                : await EventOfAsync(reading, next).ConfigureAwait(false);
         }
     }
 

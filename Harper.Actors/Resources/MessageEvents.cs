@@ -17,6 +17,9 @@ internal static class MessageEvents
     {
         var (message, readable) = (Message.Of(change.Value), reading.Readable);
         if (message.IsNote || (message.IsBare && readable is not null)) return null;
+
+        // The log still has the messages to a dropped table of this name. The version of one from 4.7 does not say when it was published.
+        if ((message.Window is null ? version : position) < reading.Definition.Began) return null;
         var record = new VisibleRecord(change.Key, message.IsBare ? EncodedRecord.Empty : message.Payload, version, null);
         if (reading.LooksInside)
         {

@@ -36,7 +36,10 @@ internal sealed class MessageFeed
     public async IAsyncEnumerable<Action<Utf8JsonWriter>> ReadAsync(
         double until, Subscriber? subscriber, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var stretch = _query.Table.Database.ReadLog(_readThrough, StretchBytes);
+        // The tail in memory gets a commit a moment after the positions show it, and a reader that ends at such a position would miss that commit.
+        var database = _query.Table.Database;
+        var isBeyondTail = double.IsFinite(until) && until > database.LogEnd;
+        var stretch = isBeyondTail ? database.Engine.ReadLog(_readThrough, StretchBytes) : database.ReadLog(_readThrough, StretchBytes);
         CheckWhole();
         IsDrained = false;
         var bytes = stretch.Transactions.Sum(entry => (long)entry.Bytes);

@@ -95,8 +95,11 @@ internal sealed class ScriptResource(ExportedResource export, IsolatePool pool, 
         if (long.TryParse(request.Header("Content-Length"), CultureInfo.InvariantCulture, out var announced)) CheckLength(announced);
         var bytes = await request.Body.ReadAsync(cancellation).ConfigureAwait(false);
         CheckLength(bytes.Length);
-        if (bytes.IsEmpty || RecordBodies.TypeOf(request.Body.ContentType) is RecordBodyType.Csv or RecordBodyType.Unsupported
-            || request.Body.ContentType?.StartsWith("text/", StringComparison.OrdinalIgnoreCase) == true) return bytes.ToArray();
+        var isBytes = request.Method == TableMessages.Method
+            ? !request.Body.HoldsValue
+            : bytes.IsEmpty || RecordBodies.TypeOf(request.Body.ContentType) is RecordBodyType.Csv or RecordBodyType.Unsupported
+                || request.Body.ContentType?.StartsWith("text/", StringComparison.OrdinalIgnoreCase) == true;
+        if (isBytes) return bytes.ToArray();
         try
         {
             return values.ToScript((await request.Body.ReadJsonAsync(cancellation).ConfigureAwait(false)).Span);

@@ -29,6 +29,9 @@ public sealed class MessageNode : IAsyncLifetime
             return found;
           }
         }
+        export class Own extends tables.Chat {
+          publish(...values) { return super.publish(...values); }
+        }
         export class Guarded extends tables.Chat {
           allowUpdate(user, message) { return message.text !== 'rude'; }
         }

@@ -96,7 +96,7 @@ public sealed class MessageRoadSpecs(MessageNode node) : IClassFixture<MessageNo
         var read = await node.CallAsync(new { operation = "read_messages", table = "Chat", id = "socket", previous_count = 5 });
         Assert.Equal(
             ["""{"text":"first"}""", """{"contentType":"application/octet-stream","data":"bm8ganNvbg=="}"""],
-            read.GetProperty("messages").EnumerateArray().Select(message => message.GetProperty("value").GetRawText()));
+            ValuesOf(read));
 
         using var guarded = await ConnectAsync("/Guarded/socket?publish()");
         await UntilClosedAsync(guarded);
@@ -104,6 +104,33 @@ public sealed class MessageRoadSpecs(MessageNode node) : IClassFixture<MessageNo
         Assert.Equal(403, (await node.Rest.SendAsync("POST", "/Guarded/x?publish()", """{"text":"rude"}""")).Status);
         Assert.Equal(204, (await node.Rest.SendAsync("POST", "/Guarded/x?publish()", """{"text":"kind"}""")).Status);
         Assert.Equal(405, (await node.Rest.SendAsync("POST", "/Chat/x", "{}")).Status);
+    }
+
+    [Fact]
+    public async Task A_class_should_publish_the_same_bytes_as_its_table_and_ask_for_the_same_rights()
+    {
+        Assert.Equal(204, (await node.Rest.SendAsync("POST", "/Own/class?publish()", "hi", contentType: "text/plain")).Status);
+        Assert.Equal(204, (await node.Rest.SendAsync("POST", "/Own/class?publish()", "a,b", contentType: "text/csv")).Status);
+        Assert.Equal(400, (await node.Rest.SendAsync("POST", "/Own/class?publish()", "")).Status);
+        Assert.Equal(403, (await node.Rest.SendAsync("POST", "/Own/class?publish()", "null", Narrow)).Status);
+        Assert.Equal(
+            ["""{"contentType":"text/plain","data":"aGk="}""", """{"contentType":"text/csv","data":"YSxi"}"""],
+            ValuesOf(await node.CallAsync(new { operation = "read_messages", table = "Chat", id = "class", previous_count = 5 })));
+    }
+
+    [Fact]
+    public async Task A_table_that_is_made_again_should_not_have_the_messages_of_the_dropped_one()
+    {
+        const string Table = "again";
+        await node.CallAsync(new { operation = "create_table", table = Table, primary_key = "id" });
+        var place = (await node.CallAsync(new { operation = "read_messages", table = Table })).GetProperty("place").GetString();
+        await node.CallAsync(new { operation = "publish", table = Table, messages = new[] { new { id = 1, value = 1 } } });
+        await node.CallAsync(new { operation = "drop_table", table = Table });
+        await node.CallAsync(new { operation = "create_table", table = Table, primary_key = "id" });
+        await node.CallAsync(new { operation = "publish", table = Table, messages = new[] { new { id = 1, value = 2 } } });
+
+        Assert.Equal(["2"], ValuesOf(await node.CallAsync(new { operation = "read_messages", table = Table, previous_count = 5 })));
+        Assert.Equal(["2"], ValuesOf(await node.CallAsync(new { operation = "read_messages", table = Table, after = place })));
     }
 
     [Fact]
@@ -171,6 +198,9 @@ public sealed class MessageRoadSpecs(MessageNode node) : IClassFixture<MessageNo
         Assert.Equal("aGk=", (string)(await node.Rest.SendAsync("GET", "/plant/7", headers: ("Accept", "application/json"))).Json!["data"]!);
         Assert.NotNull((await node.Rest.DoAsync("GET", "/openapi")).Json!["paths"]!["/{id}"]);
     }
+
+    private static IEnumerable<string> ValuesOf(JsonElement read) =>
+        read.GetProperty("messages").EnumerateArray().Select(message => message.GetProperty("value").GetRawText());
 
     private static async Task<List<string>> MessagesAsync(EventReader reader, int count)
     {

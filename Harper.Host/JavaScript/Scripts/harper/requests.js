@@ -27,6 +27,7 @@ const refusal = ({ user }) => (user ? new HarperError(403, 'Unauthorized access 
 function dataOf(body, context) {
 	if (typeof body === 'string') return decode(body);
 	if (body === null) return undefined;
+	if (context.method === 'PUBLISH') return { contentType: context.headers.get('content-type') ?? 'application/octet-stream', data: Buffer.from(body.buffer) };
 	const contentType = context.headers.get('content-type')?.split(';')[0].trim() ?? 'application/octet-stream';
 	if (body.length === 0 && contentType === 'application/json') return undefined;
 	const data = contentType.startsWith('text/') ? host.fromUtf8(body) : Buffer.from(body.buffer);

@@ -12,7 +12,7 @@ function allows(instance, store, user, right, data) {
 	const { table, attributes } = grantsOf(store, user.username);
 	if (!(table & right)) return false;
 	// A message that is no object has no attributes that could be allowed.
-	if (attributes && instance.getContext()?.method === 'PUBLISH' && (typeof data !== 'object' || Array.isArray(data))) return false;
+	if (attributes && instance.getContext()?.method === 'PUBLISH' && (!data || typeof data !== 'object' || Array.isArray(data))) return false;
 	if (attributes && Object.keys(data ?? {}).some((name) => name !== store.primaryKey && !(attributes[name] & right))) return false;
 	const admitted = instance.getContext()?.[ADMITTED];
 	if (admitted?.instance === instance) Object.assign(admitted, { reader: table & READ ? user.username : undefined, attributes });
