@@ -90,6 +90,35 @@ public sealed class KeptColumnSpecs : IDisposable
         static object Is(string attribute, string comparator, object value) => new { attribute, comparator, value };
     }
 
+    [Fact]
+    public async Task An_attribute_of_any_name_should_have_its_own_column()
+    {
+        await _sql.FillAsync("odd", JsonSerializer.Serialize(Enumerable.Range(0, 2100).Select(id => new Dictionary<string, int> { ["id"] = id, ["\0"] = 3 })));
+        Assert.Equal("6300", await _sql.RunAsync("SELECT SUM(`\0`) FROM odd"));
+    }
+
+    [Fact]
+    public async Task A_scan_of_the_second_half_on_another_thread_should_change_no_answer()
+    {
+        var room = new ColumnRoom(1 << 20);
+        await FillAsync();
+        using var view = Open(Now);
+        var store = view.StoreOf(view.Catalog.Find(new TableName("t"))!)!;
+        string[] names = ["id", "b"];
+        using var whole = new ColumnScan(store, store.AllRows, names, room, room.NextTurn());
+        using var half = whole.SecondHalf(leastRows: 1000)!;
+        var ahead = Task.Run(() =>
+        {
+            var rows = 0;
+            while (half.Next() is { } block) rows += block.Rows;
+            return rows;
+        }, TestContext.Current.CancellationToken);
+        var beside = FromBlocks(view, names, room, out _);
+        Assert.InRange(await ahead, Rows / 5, Rows);
+        Assert.Equal(FromRecords(view, names), beside);
+        Assert.Equal(beside, FromBlocks(view, names, room, out _));
+    }
+
     private static double Hour(int hours) => Now + ((hours + 1) * 3_600_000d);
 
     private static List<object?> FromRecords(IReadView view, string[] names)

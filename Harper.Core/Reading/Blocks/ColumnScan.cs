@@ -7,8 +7,8 @@ namespace Harper.Core.Reading;
 /// <summary>Gives a stretch of a table in blocks: those that are kept, and others from the store, which it leaves for later scans.</summary>
 internal sealed class ColumnScan(TableStore store, Stretch rows, string[] attributes, ColumnRoom room, long turn) : IBlockCursor
 {
-    /// <summary>Among the attributes it stands for the records' keys, each after its length in two bytes. No attribute has this name.</summary>
-    public const string Keys = "\0";
+    /// <summary>Among the attributes it stands for the records' keys, each after its length in two bytes. No attribute's name has a slash.</summary>
+    public const string Keys = "/keys/";
 
     /// <summary>A smaller stretch is read as quickly record by record.</summary>
     public const int LeastRows = 2048;
