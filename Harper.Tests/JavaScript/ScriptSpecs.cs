@@ -167,6 +167,8 @@ public sealed class ScriptSpecs(Shop shop) : IClassFixture<Shop>
     [InlineData("GET", "/Catalogue/r.maker", null, 401)]
     [InlineData("QUERY", "/Catalogue/", """{"sort":{"attribute":["maker","name"]}}""", 401)]
     [InlineData("QUERY", "/Catalogue/r", "{}", 400)]
+    [InlineData("GET", "/Catalogue/?name=Tea&explain()", null, 401)]
+    [InlineData("QUERY", "/Catalogue/", """{"explain":true}""", 401)]
     [InlineData("GET", "/nothing", null, 404)]
     public async Task A_stranger_should_get_in_only_where_the_class_says_so(string method, string path, string? body, int status) =>
         Assert.Equal(status, (await Node.SendAsync(method, path, body, auth: null)).Status);
@@ -189,6 +191,9 @@ public sealed class ScriptSpecs(Shop shop) : IClassFixture<Shop>
         Assert.Equal("[]", await Node.ReadAsync("/Mine/?name=Chai|cost=3"));
         Assert.Equal("[]", (await Node.DoAsync("QUERY", "/Mine/", """{"operator":"or","conditions":[{"attribute":"name","value":"Chai"}]}""")).Text);
         Assert.Equal(400, (await Node.SendAsync("QUERY", "/Mine/", """{"where":[{"attribute":"name","value":"Chai"}]}""")).Status);
+        Assert.Equal(403, (await Node.SendAsync("GET", "/Old/?name=Chai&explain()", auth: Clerk)).Status);
+        Assert.Contains("records_read", await Node.ReadAsync("/Mine/?name=Chai&explain()"), StringComparison.Ordinal);
+        Assert.Contains("records_read", (await Node.SendAsync("GET", "/Product/?name=Chai&explain()", auth: Clerk)).Text, StringComparison.Ordinal);
         await Node.DoAsync("DELETE", "/Mine/?name=Chai");
         Assert.Equal("3", await Node.ReadAsync("/Product/tea.cost"));
     }

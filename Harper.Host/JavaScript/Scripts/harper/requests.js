@@ -81,6 +81,8 @@ function run(Class, url, data, context, isSuperUser) {
 	return when(admit(instance, target, data, context, isSuperUser), () => {
 		// A class opens its own table, not those that it is related to. With a reader, the host holds the query to the role.
 		if (leavesRole && !context[ADMITTED].reader) throw refusal(context);
+		// The figures of a report would tell of records that the code keeps from its caller.
+		if (!isSuperUser && (target.explain || (method === 'query' && data?.explain))) throw refusal(context);
 		return method === 'get' || method === 'delete' ? Class[method](target, context) : Class[method](target, data, context);
 	});
 }
