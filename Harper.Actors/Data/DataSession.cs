@@ -89,6 +89,7 @@ public sealed class DataSession : IDisposable, IQueryScope
         {
             var attributes = (query.Condition?.Attributes ?? []).Concat(query.Sort.Select(term => term.Path[0])).ToList();
             if (attributes.Exists(attribute => !table.MayRead(attribute))) throw Hidden(table.DatabaseName, table.Definition.Name, attributes);
+            if (table.Permission.Attributes is not null) query = query with { MayRead = table.MayRead };
         }
 
         _ticks = Slices(cancellation);

@@ -7,9 +7,10 @@ public static class PlanText
         Of(plan.Path) + (plan.SortInMemory.IsEmpty ? "" : ", sorted in memory") + (plan.Then is { } next ? $", then {Of(next)}" : "");
 
     /// <summary>The same for a search that has not run.</summary>
-    internal static string Of(Reading.IReadView view, Schema.TableDefinition table, SearchQuery query)
+    internal static string Of(IQueryScope scope, Identity.DatabaseName database, Schema.TableDefinition table, SearchQuery query)
     {
-        var plan = CostPlanner.Plan(view, table, query);
+        var view = scope.View(database);
+        var plan = CostPlanner.Plan(view, table, query with { MayRead = name => scope.MayRead(database, table, name) });
         return query.Near?.IndexFor(query, plan, view) is null ? Of(plan) : query.Near.Text;
     }
 

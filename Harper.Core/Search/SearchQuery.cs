@@ -55,5 +55,8 @@ public sealed record SearchQuery(SearchCondition? Condition)
     /// <summary>The answer is a <see cref="SearchReport"/> in place of the records.</summary>
     internal bool Explain { get; init; }
 
+    /// <summary>The attributes that the caller may read; null: all. A plan takes no index with another one, because its report would tell of it.</summary>
+    internal Func<string, bool>? MayRead { get; init; }
+
     internal static SearchQuery Counting(SearchCondition? condition) => new(condition) { IsCounted = true, AnyOrder = true, Needs = [] };
 }

@@ -122,6 +122,8 @@ public sealed class TypedClientSpecs(ClientNode node) : IClassFixture<ClientNode
         await dogs.InsertAsync(Enumerable.Range(0, 2000).Select(index => new Dog($"{index:0000}") { Owner = new Owner(new string('x', 1000)) }));
         Assert.Equal("0000", (await dogs.FirstAsync()).Id);
         Assert.Equal(2000, await dogs.CountAsync());
+        var report = await dogs.Where(dog => dog.Id == "0007").ExplainAsync();
+        Assert.Equal(("by key", 1, 1), (report.Plan, report.RecordsRead, report.Returned));
     }
 
     [Theory, MemberData(nameof(Ways))]

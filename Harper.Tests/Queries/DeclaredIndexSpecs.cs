@@ -1,4 +1,7 @@
+using System.Text.Json;
+using Harper.Actors.Operations;
 using Harper.Core.Commit;
+using Harper.Core.Permissions;
 using Harper.Core.Schema;
 using Harper.Core.Search;
 using Harper.Core.Storage;
@@ -57,6 +60,26 @@ public sealed class DeclaredIndexSpecs : IDisposable
         await _node.Sql.DeclareAsync(Schema(3));
         Assert.Equal("2", await _node.UrlAsync("t", "more=6"));
         Assert.Contains("index more", await _node.Sql.RunAsync("EXPLAIN SELECT id FROM t WHERE more = 6"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_plan_should_tell_a_role_of_no_index_with_a_hidden_attribute()
+    {
+        await _node.Sql.DeclareAsync("""type t @table @index(attributes: ["a", "secret"]) { id: Int @primaryKey a: Int secret: Int }""");
+        await _node.FillAsync("t", $"[{string.Join(',', Enumerable.Range(0, 400).Select(id => $"{{'id':{id},'a':{id % 50},'secret':{id}}}"))}]");
+        var rights = """{"data":{"tables":{"t":{"read":true,"attribute_permissions":[{"attribute_name":"a","read":true}]}}}}""";
+        var sue = new Caller("sue", SuperUser: false) { Role = RolePermissionReader.Read(JsonElement.Parse(rights)) };
+        foreach (var (caller, plan) in new[] { (OperationNode.Admin, "index a+secret"), (sue, "whole table") })
+        {
+            string[] answers =
+            [
+                await _node.CallAsync("'operation':'search_by_value','table':'t','attribute':'a','value':1,'explain':true", caller),
+                await _node.Sql.RunAsync("EXPLAIN SELECT id FROM t WHERE a = 1", caller: caller),
+                await _node.Sql.RunAsync("EXPLAIN SELECT MIN(id), MAX(id) FROM t WHERE a = 99", caller: caller),
+            ];
+            Assert.All(answers, answer => Assert.Contains(plan, answer.Replace("\\u002B", "+", StringComparison.Ordinal), StringComparison.Ordinal));
+            if (caller == sue) Assert.DoesNotContain("secret", string.Concat(answers), StringComparison.Ordinal);
+        }
     }
 
     [Fact]

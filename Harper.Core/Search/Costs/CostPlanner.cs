@@ -27,7 +27,7 @@ internal static class CostPlanner
         if (IsBest(rule, query) || view.StoreOf(table) is not { } store) return rule;
         using var sizes = new StretchSizes(store);
         if (readsOthers || table.Residency is not null) return SpreadPlans.Choose(store, query, rule, sizes);
-        var sources = new KeySources(store, query.Condition, sizes);
+        var sources = new KeySources(store, query.Condition, sizes, query.MayRead);
         var choices = new PlanChoices(store, query, rule, sources, sizes);
         var best = Cheapest(choices.All, choice => choice.Assumed.IsEmpty)!;
 

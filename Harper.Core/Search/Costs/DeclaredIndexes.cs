@@ -19,8 +19,9 @@ internal static class DeclaredIndexes
     /// <param name="Proven">The conditions that each entry meets.</param>
     public sealed record Matched(DeclaredIndex Index, KeySource Source, int Equal, byte[]? Prefix, bool IsBounded, ImmutableArray<SearchCondition> Proven);
 
-    public static List<Matched> Match(TableStore store, ImmutableArray<SearchCondition> parts, StretchSizes sizes) =>
-        store.Table.Indexes.IsEmpty ? [] : [.. store.Table.Indexes.Select(index => Match(store.Table, index, parts, sizes))];
+    public static List<Matched> Match(TableStore store, ImmutableArray<SearchCondition> parts, StretchSizes sizes, Func<string, bool>? mayRead = null) =>
+        store.Table.Indexes.IsEmpty ? [] : [.. store.Table.Indexes
+            .Where(index => mayRead is null || index.Attributes.All(mayRead)).Select(index => Match(store.Table, index, parts, sizes))];
 
     /// <summary>The stretches that give the order of the terms, if walked in the direction of the first; null: the index has another order.</summary>
     public static ImmutableArray<Stretch>? InOrder(Matched matched, TableDefinition table, ImmutableArray<SortTerm> terms, bool missingLast)

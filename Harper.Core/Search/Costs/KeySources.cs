@@ -17,12 +17,13 @@ internal sealed class KeySources
 
     private readonly TableStore _store;
     private readonly StretchSizes _sizes;
+    private readonly Func<string, bool>? _mayRead;
 
-    public KeySources(TableStore store, SearchCondition? condition, StretchSizes sizes)
+    public KeySources(TableStore store, SearchCondition? condition, StretchSizes sizes, Func<string, bool>? mayRead = null)
     {
-        (_store, _sizes) = (store, sizes);
+        (_store, _sizes, _mayRead) = (store, sizes, mayRead);
         Parts = [.. PartsOf(condition)];
-        All = Of(Parts, Declared = DeclaredIndexes.Match(store, Parts, sizes));
+        All = Of(Parts, Declared = DeclaredIndexes.Match(store, Parts, sizes, mayRead));
     }
 
     /// <summary>The conditions that must all hold.</summary>
@@ -167,7 +168,7 @@ internal sealed class KeySources
         foreach (var branch in or.Parts)
         {
             ImmutableArray<SearchCondition> parts = [.. PartsOf(branch)];
-            var sources = Of(parts, DeclaredIndexes.Match(_store, parts, _sizes));
+            var sources = Of(parts, DeclaredIndexes.Match(_store, parts, _sizes, _mayRead));
             if (sources.Count == 0) return null;
             branches.Add(sources.Count == 1 ? sources[0] : sources.MinBy(_sizes.Of)!);
         }

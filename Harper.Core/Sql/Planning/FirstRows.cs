@@ -15,8 +15,7 @@ internal sealed class FirstRows(List<TablePlan> readings, int width, SqlRun run)
     public override IEnumerable<object?[]> Steps => readings.Select(object?[] (reading) =>
     {
         var (source, definition) = reading.Table;
-        var plan = CostPlanner.Plan(run.Host.Scope.View(source.Database), definition, reading.Query);
-        return ["read", $"{source.Database}.{source.Table}", $"{PlanText.Of(plan)}, one row"];
+        return ["read", $"{source.Database}.{source.Table}", $"{PlanText.Of(run.Host.Scope, source.Database, definition, reading.Query)}, one row"];
     });
 
     public override async IAsyncEnumerable<object?[]> ReadAsync()

@@ -52,7 +52,7 @@ internal static class PlanSteps
     private static string How(TablePlan table, int place, StepNote? note)
     {
         var (source, definition) = table.Table;
-        var search = table.Table.Rows is not null ? "its rows" : PlanText.Of(table.Run.Host.Scope.View(source.Database), definition, table.Query);
+        var search = table.Table.Rows is not null ? "its rows" : PlanText.Of(table.Run.Host.Scope, source.Database, definition, table.Query);
         if (place == 0) return search;
         var once = $"{search}, {(table.LeftKey.Length > 0 ? "matched by hash" : "compared with every row")}";
         if (table.Lookup is not var (field, _)) return once;
