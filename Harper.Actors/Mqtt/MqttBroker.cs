@@ -34,6 +34,7 @@ internal sealed partial class MqttBroker : IAsyncDisposable
     private readonly Lazy<Task<IActorRef>> _actor;
     private volatile Tuple<object, TopicSpace>? _space;
     private TopicSpace? _lookedAt;
+    private long _willBytes;
     private (IDatabaseHandle? Database, Task Following) _watch = (null, Task.CompletedTask);
 
     public MqttBroker(MqttParts parts)
@@ -89,13 +90,16 @@ internal sealed partial class MqttBroker : IAsyncDisposable
     public void Adopt(Conversation conversation) => _actor.Value.Result.Tell(conversation, ActorRefs.NoSender);
 
     /// <returns>Who had the client id here before; null: nobody.</returns>
-    /// <exception cref="MqttFault">Another user has it, or the node stops.</exception>
+    /// <exception cref="MqttFault">Another user has it, its will finds no room, or the node stops.</exception>
     public Presence? Claim(Presence presence)
     {
         lock (_gate)
         {
             if (_stopping.IsCancellationRequested) throw new MqttFault(MqttReason.ServerBusy, "The node stops");
             if (_present.TryGetValue(presence.Client, out var before) && before.User != presence.User) throw OfAnotherUser();
+            if (presence.WillBytes > (before?.WillBytes ?? 0) && _willBytes + presence.WillBytes > Limits.WillBytes)
+                throw new MqttFault(MqttReason.QuotaExceeded, "The node has no memory for more wills: shorten their delays, or give it more memory");
+            _willBytes += presence.WillBytes;
             _present[presence.Client] = presence;
             return before;
         }
@@ -111,7 +115,11 @@ internal sealed partial class MqttBroker : IAsyncDisposable
 
     public void Release(Presence presence)
     {
-        lock (_gate) _present.TryRemove(KeyValuePair.Create(presence.Client, presence));
+        lock (_gate)
+        {
+            _present.TryRemove(KeyValuePair.Create(presence.Client, presence));
+            _willBytes -= presence.WillBytes;
+        }
         presence.Left.TrySetResult();
         presence.Gone.TrySetResult();
     }

@@ -30,6 +30,9 @@ internal sealed record MqttLimits
     /// <summary>The levels of all filters of a node together, since each takes memory. A long level counts once for every 256 characters.</summary>
     public long Levels { get; init; } = long.MaxValue;
 
+    /// <summary>The memory of all wills of a node. A will with a delay outlives its connection, so the limit of connections does not bound them.</summary>
+    public long WillBytes { get; init; } = long.MaxValue;
+
     public int PacketsPerSecond { get; init; } = 100_000;
 
     /// <summary>In seconds; 0: the client decides.</summary>

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Text.Unicode;
 
 namespace Harper.Core.Mqtt;
 
@@ -143,8 +142,8 @@ internal static class PacketRules
     }
 
     private static ReadOnlySpan<byte> Text(ref ReadOnlySpan<byte> body) =>
-        Binary(ref body) is var text && Utf8.IsValid(text) && !text.Contains((byte)0)
-            ? text : throw MqttFault.Malformed("A text is not UTF-8, or holds U+0000");
+        Binary(ref body) is var text && MqttText.IsAllowed(text)
+            ? text : throw MqttFault.Malformed("A text is not UTF-8, or holds a control character or a noncharacter");
 
     private static ReadOnlySpan<byte> Binary(ref ReadOnlySpan<byte> body)
     {

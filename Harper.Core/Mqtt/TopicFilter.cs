@@ -44,7 +44,7 @@ internal sealed class TopicFilter
         static MqttFault Invalid(string message) => new(MqttReason.FilterInvalid, message);
     }
 
-    public static bool IsTopic(ReadOnlySpan<char> text) => !text.IsEmpty && !text.ContainsAny('+', '#', '\0');
+    public static bool IsTopic(ReadOnlySpan<char> text) => !text.IsEmpty && !text.ContainsAny('+', '#') && MqttText.IsAllowed(text);
 
     /// <summary>What all keys begin with whose topics below a path match; null: no topic below the path matches.</summary>
     public string? KeyPrefixBelow(string path)

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Harper.Core.Identity;
@@ -19,6 +20,8 @@ internal sealed record TopicTable(string Path, DatabaseName Database, TableDefin
 /// <summary>Says which record a topic names, and which topic a record has. A topic is the path of an exported table, a slash and the key.</summary>
 internal sealed class TopicSpace
 {
+    private const long FirstDate = -62_135_596_800_000, LastDate = 253_402_300_799_999;
+
     private readonly Dictionary<string, TopicTable?> _byPath = new(StringComparer.Ordinal);
     private readonly Dictionary<(DatabaseName, TableName), TopicTable> _byName = [];
     private readonly int _longestPath;
@@ -69,19 +72,21 @@ internal sealed class TopicSpace
     /// <summary>Null: the key cannot stand in a topic, or the topic belongs to a table with a longer path.</summary>
     public string? TopicOf(TopicTable table, RecordKey key)
     {
-        var text = key == Message.TableKey ? "" : TextOf(key);
+        var text = key == Message.TableKey ? "" : TextOf(key, table.Definition);
         var topic = table.Path.Length == 0 ? text : $"{table.Path}/{text}";
         return TopicFilter.IsTopic(topic) && TryFind(topic, out var owner) && ReferenceEquals(owner, table) ? topic : null;
     }
 
     private static string KeyTextOf(TopicTable table, string topic) => table.Path.Length == 0 ? topic : topic[Math.Min(topic.Length, table.Path.Length + 1)..];
 
-    private static string TextOf(RecordKey key)
+    private static string TextOf(RecordKey key, TableDefinition table)
     {
         if (key.Length == 0 || KeyCodec.IsPlainText(key.Span)) return Encoding.UTF8.GetString(key.Span);
         var bytes = new ArrayBufferWriter<byte>(64);
         using (var json = new Utf8JsonWriter(bytes)) KeyCodec.WriteJson(key.Span, json);
         var value = JsonElement.Parse(bytes.WrittenSpan);
+        if (table.KeyType == "Date" && value.ValueKind == JsonValueKind.Number && value.TryGetInt64(out var ms) && ms is >= FirstDate and <= LastDate)
+            return DateTimeOffset.FromUnixTimeMilliseconds(ms).ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
         return value.ValueKind == JsonValueKind.Array ? string.Join('/', value.EnumerateArray()) : value.ToString();
     }
 

@@ -23,6 +23,7 @@ internal sealed record MqttConfig(ListenAddress? Port, ListenAddress? SecurePort
     public static MqttLimits LimitsOf(HarperConfig config) => new()
     {
         Levels = HeapBytes / (4 << 10),
+        WillBytes = HeapBytes / 8,
         PacketBytes = (int)config.Get<long>(MqttPacketSize),
         PacketsPerSecond = (int)config.Get<long>(MqttPacketRate),
         Subscriptions = (int)config.Get<long>(MqttSubscriptions),

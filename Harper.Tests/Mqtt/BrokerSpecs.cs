@@ -2,6 +2,8 @@ using System.Net.Security;
 using System.Net.WebSockets;
 using System.Text;
 using System.Text.Json;
+using Harper.Actors.Mqtt;
+using Harper.Actors.Mqtt.Clients;
 using Harper.Core.Mqtt;
 using Harper.Tests.Support;
 using MQTTnet.Formatter;
@@ -97,6 +99,38 @@ public sealed class BrokerSpecs(BrokerNode broker) : IClassFixture<BrokerNode>
     }
 
     [Fact]
+    public async Task A_stored_session_should_not_name_a_publish_of_QoS_2_that_is_not_stored()
+    {
+        using var client = await ConnectAsync(broker.Address, Hello("unstored", expiry: 100));
+        var subscribe = new MqttSubscribePacket { PacketIdentifier = 9, TopicFilters = [new() { Topic = "unstored" }] };
+        await client.SendAsync(subscribe, Message("unheard", "1"), Message("plant/line/abc", "{}", qos: 2));
+        await client.NextAsync<MqttSubAckPacket>();
+        var state = await broker.Node.CallAsync(new { operation = "sql", sql = "SELECT state FROM hdb_mqtt.session WHERE state LIKE '%unstored%'" });
+        Assert.Contains("\"received\":[]", state[0].GetProperty("state").GetString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_topic_of_a_date_should_name_its_record()
+    {
+        using var client = await ConnectAsync(broker.Address);
+        await client.PublishAsync("Day/2020-01-31", "{}", retain: true);
+        Assert.Equal(1, await client.SubscribeAsync("Day/2020-01-31T00:00:00.000Z"));
+        Assert.Equal("Day/2020-01-31T00:00:00.000Z", (await client.HearAsync()).Topic);
+    }
+
+    [Fact]
+    public async Task Keys_and_filters_that_no_topic_can_have_should_hold_back_no_other_record()
+    {
+        string[] keys = ["odd/a\tb", "odd/b\u0085", "odd/ü"];
+        await broker.Node.CallAsync(new { operation = "insert", table = "Sensor", records = keys.Select(id => new { id }) });
+        using var client = await ConnectAsync(broker.Address);
+        Assert.Equal(1, await client.SubscribeAsync($"Sensor/{new string('k', 3000)}/#"));
+        Assert.Equal((int)MqttReason.FilterInvalid, await client.SubscribeAsync("plant/line/01"));
+        await client.SubscribeAsync("Sensor/odd/+");
+        Assert.Equal("Sensor/odd/ü", (await client.HearAsync()).Topic);
+    }
+
+    [Fact]
     public async Task A_durable_session_should_get_what_it_missed_and_again_what_it_did_not_acknowledge()
     {
         using var writer = await ConnectAsync(broker.Address);
@@ -151,6 +185,20 @@ public sealed class BrokerSpecs(BrokerNode broker) : IClassFixture<BrokerNode>
         await back.LeaveAsync();
         using var impossible = await TestatorAsync("impossible", topic: "plant/line");
         Assert.Equal(MqttConnectReasonCode.TopicNameInvalid, impossible.Welcome.ReasonCode);
+    }
+
+    [Fact]
+    public async Task Wills_should_be_refused_while_others_take_their_memory()
+    {
+        await using var small = new MqttBroker(Activator.CreateInstance<MqttParts>() with { Limits = new() { WillBytes = 100 } });
+        Presence first = new("a", "") { WillBytes = 60 }, again = new("a", "") { WillBytes = 60 }, other = new("b", "") { WillBytes = 60 };
+        small.Claim(first);
+        Assert.Equal(MqttReason.QuotaExceeded, Assert.Throws<MqttFault>(() => small.Claim(other)).Reason);
+        Assert.Same(first, small.Claim(again));
+        small.Release(first);
+        small.Release(again);
+        Assert.Null(small.Claim(other));
+        small.Release(other);
     }
 
     [Fact]
@@ -225,6 +273,8 @@ public sealed class BrokerSpecs(BrokerNode broker) : IClassFixture<BrokerNode>
     [Theory]
     [InlineData("36 05 00 01 61 00 01", 0x81)]
     [InlineData("30 04 00 01 FF 00", 0x81)]
+    [InlineData("30 04 00 01 0A 00", 0x81)]
+    [InlineData("30 0A 00 01 61 06 03 00 03 EF BF BF", 0x81)]
     [InlineData("30 03 00 09 61", 0x81)]
     [InlineData("30 FF FF FF FF 01", 0x81)]
     [InlineData("00 00", 0x81)]

@@ -14,6 +14,9 @@ internal sealed class Deliveries
 {
     private const long RetryMs = 1000;
 
+    /// <summary>A few retained records are read before the SUBACK leaves, so that what the client publishes after it is not among them too.</summary>
+    private const int PagesInTurn = 16;
+
     private readonly MqttBroker _broker;
     private readonly Caller _caller;
     private readonly string _client;
@@ -88,7 +91,11 @@ internal sealed class Deliveries
             return false;
         }
         _retryAt = 0;
-        if (_subscriptions.Walking.Count > 0) return PumpRetained(_subscriptions.Walking[0]);
+        for (var pages = 1; _subscriptions.Walking.Count > 0; pages++)
+        {
+            if (!PumpRetained(_subscriptions.Walking[0])) return false;
+            if (pages == PagesInTurn || !_output.HasRoom) return true;
+        }
         var cursors = _subscriptions.Cursors;
         if (_hasLetGo && IsHeldUp) return false;
         _hasLetGo = false;

@@ -25,14 +25,19 @@ internal sealed class PacketInput(MqttBroker broker, PipeReader reader) : IDispo
     private TaskCompletionSource? _room;
     private long _waitingBytes, _secondEndsAt;
     private int _inSecond;
+    private volatile bool _awaitsMemory;
 
     /// <summary>The length of the packet that is not whole yet; 0: not known.</summary>
     private int _awaited;
 
     public MqttProtocolVersion Version { get; private set; }
 
-    /// <summary>When bytes came last, by <see cref="Environment.TickCount64"/>.</summary>
-    public long HeardAt { get; private set; }
+    /// <summary>When bytes came last, by <see cref="Environment.TickCount64"/>. A wait for the node's memory is not the client's silence.</summary>
+    public long HeardAt
+    {
+        get => _awaitsMemory ? Environment.TickCount64 : field;
+        private set;
+    }
 
     /// <summary>Null: the connection ended before the packet.</summary>
     /// <exception cref="MqttFault">The first packet is no good CONNECT.</exception>
@@ -67,7 +72,7 @@ internal sealed class PacketInput(MqttBroker broker, PipeReader reader) : IDispo
                 goesOn = _awaited > LargeBytes
                     ? await ReadLargeAsync(wake).ConfigureAwait(false) : Parse(await reader.ReadAsync(_ended.Token).ConfigureAwait(false));
                 wake();
-                await RoomAsync(MostWaitingBytes).ConfigureAwait(false);
+                await RoomAsync(MostWaitingBytes, _ended.Token).ConfigureAwait(false);
                 if (_inSecond >= broker.Limits.PacketsPerSecond && _secondEndsAt - Environment.TickCount64 is > 0 and var pause)
                     await Task.Delay((int)pause, _ended.Token).ConfigureAwait(false);
             }
@@ -78,6 +83,7 @@ internal sealed class PacketInput(MqttBroker broker, PipeReader reader) : IDispo
         }
         finally
         {
+            _awaitsMemory = false;
             lock (_gate) _read.Add(new Incoming(null, Fault: fault));
             wake();
         }
@@ -123,14 +129,17 @@ internal sealed class PacketInput(MqttBroker broker, PipeReader reader) : IDispo
     {
         using var late = CancellationTokenSource.CreateLinkedTokenSource(_ended.Token);
         late.CancelAfter(LargeDeadline);
+        _awaitsMemory = true;
         using RateLimitLease lease = await broker.LargePackets.AcquireAsync(_awaited >> 10, late.Token).ConfigureAwait(false);
+        HeardAt = Environment.TickCount64;
+        _awaitsMemory = false;
         var goesOn = Parse(await reader.ReadAtLeastAsync(_awaited, late.Token).ConfigureAwait(false));
         wake();
-        await RoomAsync(LargeBytes).ConfigureAwait(false);
+        await RoomAsync(LargeBytes, late.Token).ConfigureAwait(false);
         return goesOn;
     }
 
-    private async ValueTask RoomAsync(long mostBytes)
+    private async ValueTask RoomAsync(long mostBytes, CancellationToken cancellation)
     {
         while (true)
         {
@@ -140,7 +149,7 @@ internal sealed class PacketInput(MqttBroker broker, PipeReader reader) : IDispo
                 if (_waitingBytes < mostBytes) return;
                 room = (_room = new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
             }
-            await room.WaitAsync(_ended.Token).ConfigureAwait(false);
+            await room.WaitAsync(cancellation).ConfigureAwait(false);
         }
     }
 

@@ -16,6 +16,9 @@ internal sealed class Presence(string client, string user)
 
     public string User => user;
 
+    /// <summary>What its will counts for <see cref="MqttLimits.WillBytes"/>.</summary>
+    public int WillBytes { get; init; }
+
     /// <summary>The session as this node has stored it last, or would; null while it is opened.</summary>
     public StoredSession? Session { get; set; }
 

@@ -18,6 +18,9 @@ internal sealed class Requests(
     private Dictionary<ushort, string>? _aliases;
     private int _unanswered;
 
+    /// <summary>A stored session leaves these ids out, or after a kill it would acknowledge the repeat of a publish that was never stored.</summary>
+    private HashSet<ushort>? _beingStored;
+
     /// <summary>The output has an answer that may leave only when the session is stored.</summary>
     public bool MustBeStored { get; set; }
 
@@ -28,7 +31,7 @@ internal sealed class Requests(
     public List<Task> Awaited { get; } = [];
 
     /// <summary>The ids of publishes of QoS 2 that are stored and not released.</summary>
-    public IEnumerable<ushort> Received => _received;
+    public IEnumerable<ushort> Received => _received.Where(id => _beingStored?.Contains(id) != true);
 
     /// <summary>The text for a DISCONNECT.</summary>
     public string? ReasonOf(MqttFault? fault) => fault is null || !_takesReasons ? null : fault.Message[..Math.Min(fault.Message.Length, ReasonChars)];
@@ -52,7 +55,7 @@ internal sealed class Requests(
         var isOnce = packet.QualityOfServiceLevel == MqttQualityOfServiceLevel.ExactlyOnce;
         if (isOnce && _received.Contains(packet.PacketIdentifier)) publishes.Repeat(packet.PacketIdentifier);
         else if (!publishes.TryAdd(packet)) return false;
-        if (isOnce) _received.Add(packet.PacketIdentifier);
+        if (isOnce && _received.Add(packet.PacketIdentifier)) (_beingStored ??= []).Add(packet.PacketIdentifier);
         return true;
     }
 
@@ -60,6 +63,7 @@ internal sealed class Requests(
     public MqttFault? Answer(PublishOutcome outcome, bool isSilent)
     {
         var (id, qos, fault, _) = outcome;
+        if (qos == 2) _beingStored?.Remove(id);
         if (fault is not null)
         {
             broker.Refused(_session.Client, fault);

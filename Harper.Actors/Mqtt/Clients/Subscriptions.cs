@@ -136,9 +136,17 @@ internal sealed class Subscriptions(MqttBroker broker, Caller caller, string cli
         if (tables.Count == 0)
             throw new MqttFault(MqttReason.FilterInvalid, "No exported table has such topics: begin the filter with the path of one and a slash");
         if (!tables.Exists(MayRead)) throw new MqttFault(MqttReason.NotAuthorized, "The role may not read the table of these topics");
+        if (filter.IsExact && DeliveredAs(filter.Pattern) is { } topic && topic != filter.Pattern)
+            throw new MqttFault(MqttReason.FilterInvalid, $"The record of this key has the topic {topic}: subscribe to that");
+    }
+
+    /// <summary>A number or a date has many spellings, and its record has one topic.</summary>
+    private string? DeliveredAs(string topic)
+    {
+        var space = broker.Space;
         try
         {
-            if (filter.IsExact) broker.Space.Resolve(filter.Pattern);
+            return space.Resolve(topic) is (var table, { } key) ? space.TopicOf(table, key.Key) : null;
         }
         catch (MqttFault noKey)
         {

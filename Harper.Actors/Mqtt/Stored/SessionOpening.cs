@@ -14,6 +14,8 @@ internal static class SessionOpening
     /// <summary>How long after its start a node expects the peers that are not connected yet.</summary>
     private const long StartMs = 10_000;
 
+    private const int WillOverhead = 2048;
+
     private static readonly TimeSpan LastPackets = TimeSpan.FromMilliseconds(50), HandOver = TimeSpan.FromSeconds(2), Pause = TimeSpan.FromMilliseconds(5);
 
     /// <param name="session">What the CONNECT asks for.</param>
@@ -22,7 +24,7 @@ internal static class SessionOpening
     public static async Task<(SessionKeeper Keeper, bool IsResumed)> OpenAsync(MqttBroker broker, StoredSession session, bool isAssigned)
     {
         if (!isAssigned) await SettleAsync(broker, session).ConfigureAwait(false);
-        var presence = new Presence(session.Client, session.User);
+        var presence = new Presence(session.Client, session.User) { WillBytes = session.Will is { } will ? will.Packet.Length + WillOverhead : 0 };
         var before = broker.Claim(presence);
         var keeper = new SessionKeeper(broker, presence);
         try

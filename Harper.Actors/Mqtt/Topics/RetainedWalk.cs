@@ -1,3 +1,4 @@
+using System.Text;
 using Harper.Actors.Operations;
 using Harper.Core.Keys;
 using Harper.Core.Messages;
@@ -69,6 +70,7 @@ internal sealed class RetainedWalk(MqttBroker broker, Caller caller, TopicFilter
 
         // Keys that are texts lie together by their beginning. A beginning that may spell a number or a date says nothing about the stored key.
         var text = filter.KeyPrefixBelow(table.Path)!;
+        if (Encoding.UTF8.GetByteCount(text) > RecordKey.MaxBytes) return null;
         var isText = text.Length > 0 && (definition.KeyType is "ID" or "String" || (definition.KeyType is null or "Any" && char.IsLetter(text[0])));
         var prefix = isText ? KeyCodec.FromText(text).Span.ToArray() : [];
         if (after is null && prefix.Length > 0) after = [.. prefix[..^1], (byte)(prefix[^1] - 1), byte.MaxValue];
