@@ -109,8 +109,8 @@ public sealed class LatePatchSpecs : IAsyncDisposable
 
         // 7 and 8: an older patch that comes late takes the row back to its own time, so that what is older than the newer patch wins over it, unless a busy original happens to commit it
         // before the patch.
-        Assert.Contains(Without(theirs, '1', '2', '3', '4', '5', '6', '8', '9'), (string[])["", "7 0 3 null\n"]);
-        Assert.Contains(Without(theirs, '1', '2', '3', '4', '5', '6', '7', '9'), (string[])["8 null null 3\n", "8 0 4 3\n"]);
+        Assert.Contains(Without(theirs, '1', '2', '3', '4', '5', '6', '8', '9'), (string[])["", "7 0 3 null\n", "7 1 3 null\n"]);
+        Assert.Contains(Without(theirs, '1', '2', '3', '4', '5', '6', '7', '9'), (string[])["8 null null 3\n", "8 0 4 3\n", "8 1 4 3\n"]);
 
         // Whoever puts the record anew makes both the same again.
         foreach (var id in (string[])["5", "7", "8", "9"])

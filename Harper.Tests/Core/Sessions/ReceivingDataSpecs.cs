@@ -68,6 +68,18 @@ public sealed class ReceivingDataSpecs
     }
 
     [Fact]
+    public void Rule_14_a_position_of_the_stream_before_should_not_end_a_copy_from_an_original()
+    {
+        var drive = new ReceivingDrive(Receiving(), WithHistory with { Cursors = Vector((Peer, Now)) }).Streaming(OriginalNamed(Peer));
+        drive.On(ReceivingEvent.ResyncAsked.Instance).Turn();
+
+        Assert.Empty(drive.Frame(new ControlFrame.SequenceIdUpdate(44)).Commits<CommitRequest.CopyComplete>());
+        Assert.Empty(drive.Data(Transaction(Peer, 45, position: 46)).Commits<CommitRequest.CopyComplete>());
+        drive.Frame(new ControlFrame.NodeNameToIdMap(ImmutableDictionary<NodeName, int>.Empty.Add(Peer, 0), []));
+        Assert.Single(drive.Data(Transaction(Peer, 20, position: 47)).Commits<CommitRequest.CopyComplete>());
+    }
+
+    [Fact]
     public void Rule_14_a_position_that_comes_while_the_end_of_a_copy_is_being_committed_should_become_the_cursor()
     {
         var drive = new ReceivingDrive(Receiving(), WithHistory).Named(OriginalNamed(Peer)).Turn().Data(Transaction(Peer, 20, position: 33));

@@ -11,6 +11,9 @@ internal enum Original4Stage : byte
     /// <summary>The peer may be an early v5. The session's phase is Waiting, and it asks for no turn.</summary>
     AskingVersion,
 
+    /// <summary>A copy is asked for on a socket that streams. Until its map of origins comes, a position belongs to that stream and ends no copy.</summary>
+    AwaitingCopy,
+
     /// <summary>The stream that follows a copy is passed over until the next request is answered (<see cref="OriginalClock.RereadFrom"/>).</summary>
     Rereading,
 }

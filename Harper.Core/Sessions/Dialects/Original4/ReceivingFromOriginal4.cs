@@ -28,6 +28,7 @@ internal sealed class ReceivingFromOriginal4 : ReceivingFromOriginal
         if (copy && !filter.ByDefault) filter = TableFilter.AllBut(step.Original.Tables.Except(filter.Tables));
         var request = Plan(step, copy, from, filter, step.Relay.Unwanted, RelayedOrigins.Of(step));
         if (copy) OriginalClock.Ask(step);
+        if (copy && step.Asked.WasSent) Enter(step, Original4Stage.AwaitingCopy);
         var isAwaited = !step.Asked.WasSent || step.Original.OwnWritesAskedAt is not null;
         AwaitOwnWrites(step, isAwaited && request.Frame.Entries.Any(entry => entry.Name == step.Context.Self) ? step.Moment.Now : null);
         return request;
@@ -52,6 +53,7 @@ internal sealed class ReceivingFromOriginal4 : ReceivingFromOriginal
 
     public override void OnMap(ReceivingSteps step, ControlFrame.NodeNameToIdMap map)
     {
+        if (step.Original4.Stage == Original4Stage.AwaitingCopy) Enter(step, Original4Stage.Following);
         if (step.Original4.Stage == Original4Stage.Rereading && step.Copying.Stage != CopyStage.Ending) Enter(step, Original4Stage.Following);
         base.OnMap(step, map);
         RelayedOrigins.OnMap(step);
@@ -59,14 +61,14 @@ internal sealed class ReceivingFromOriginal4 : ReceivingFromOriginal
 
     public override void OnPosition(ReceivingSteps step, double position)
     {
-        if (step.State.TakesRows) EndCopy(step, position);
+        if (step.State.TakesRows) OnPositionInCopy(step, position);
         else base.OnPosition(step, position);
     }
 
     /// <summary>A position within the data ends a copy, even when it is 0.</summary>
     public override bool AreLastRows(ReceivedTransaction rows) => rows.Position is not null;
 
-    public override void OnLastRows(ReceivingSteps step, ReceivedTransaction rows) => EndCopy(step, rows.Position);
+    public override void OnLastRows(ReceivingSteps step, ReceivedTransaction rows) => OnPositionInCopy(step, rows.Position);
 
     public override void AfterCopy(ReceivingSteps step)
     {
@@ -114,6 +116,11 @@ internal sealed class ReceivingFromOriginal4 : ReceivingFromOriginal
         if (isV5) step.Speaks(Dialect.V5);
         if (step.Original4.Stage == Original4Stage.AskingVersion) EndVersionQuestion(step);
         else if (isV5) step.Close(SessionClose.Resume("its version came late"));
+    }
+
+    private void OnPositionInCopy(ReceivingSteps step, double? position)
+    {
+        if (position == 0 || step.Original4.Stage != Original4Stage.AwaitingCopy) EndCopy(step, position);
     }
 
     private static void EndVersionQuestion(ReceivingSteps step)
