@@ -28,6 +28,8 @@ public sealed class TableResource(DatabaseName database, TableDefinition table) 
     public ValueTask<ResourceAnswer> RunAsync(ResourceRequest request, CancellationToken cancellation)
     {
         if (request.Data.Caller.IsNobody) throw new OperationError(401, "Must login");
+        if (request.Target.Query == TableMessages.Query && request.Method != TableMessages.Method)
+            throw OperationError.Bad($"Only a POST or a WebSocket can publish: use POST, or leave out ?{TableMessages.Query}");
         return request.Method switch
         {
             "GET" => GetAsync(request, cancellation),

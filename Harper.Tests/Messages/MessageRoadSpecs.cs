@@ -25,6 +25,7 @@ public sealed class MessageRoadSpecs(MessageNode node) : IClassFixture<MessageNo
         Assert.Equal("put", (string)(await reader.NextAsync())["type"]!);
 
         Assert.Equal(204, (await node.Rest.DoAsync("POST", "/Chat/door?publish()", """{"text":"http"}""")).Status);
+        Assert.Equal(400, (await node.Rest.SendAsync("PUT", "/Chat/door?publish()", """{"text":"put"}""")).Status);
         await node.Rest.SendAsync("POST", "/Chat/door?publish()", "hi", contentType: "text/plain");
         Assert.Equal("published 2 of 2 messages", (await node.PublishAsync("door", new { text = "operation" }, 7)).GetProperty("message").GetString());
         await node.PublishAsync("window", new { text = "elsewhere" });
