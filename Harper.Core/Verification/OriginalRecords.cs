@@ -22,7 +22,9 @@ internal static class OriginalRecords
     /// <summary>Sums differ in their last digits when the additions came in another order.</summary>
     private const double Rounding = 1e-12;
 
-    /// <summary>The keys that were patched after a position of the log, at most so many of each table. Puts and deletes decide the same on both kinds.</summary>
+    /// <summary>
+    /// The keys that were patched after a position of the log, at most so many of each table. Puts and deletes decide the same on both kinds.
+    /// </summary>
     public static Dictionary<TableName, HashSet<RecordKey>> Patched(IDatabaseEngine engine, double after, int most)
     {
         var patched = new Dictionary<TableName, HashSet<RecordKey>>();
@@ -70,7 +72,9 @@ internal static class OriginalRecords
             name => IsWritten(table, name) && !AreEqual(RowOverlay.Find(here, name).Span, RowOverlay.Find(there.Value, name).Span));
     }
 
-    /// <summary>Each kind has its own rules for when it fills in the key and the times. An attribute that a table without a schema lacks was dropped here.</summary>
+    /// <summary>
+    /// Each kind has its own rules for when it fills in the key and the times. An attribute that a table without a schema lacks was dropped here.
+    /// </summary>
     private static bool IsWritten(TableDefinition table, string name) =>
         table.Find(name) is { } attribute ? attribute is { IsPrimaryKey: false, Assigned: AssignedTime.None } : table.SchemaDefined;
 

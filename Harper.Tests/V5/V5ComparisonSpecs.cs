@@ -66,7 +66,8 @@ public sealed class V5ComparisonSpecs : ClusterSpecBase
         var old = V5Node.Now - 3_600_000;
         for (var id = 1; id <= Rows; id++) _peer.Put("dog", id, new JsonObject { ["id"] = id, ["name"] = "rex", ["n"] = 1, ["sum"] = 0.3 }, old);
         _peer.Listen(Network);
-        var node = await StartAsync(new ClusterNodeOptions(Here) { IsBrisk = true, Network = Network, Databases = ["data"], CompareInterval = interval }.With(V5));
+        var node = await StartAsync(
+            new ClusterNodeOptions(Here) { IsBrisk = true, Network = Network, Databases = ["data"], CompareInterval = interval }.With(V5));
         await Wait.UntilAsync(() => node.Has("dog", Rows) && node.Connected.Contains(V5), "the copy is here");
         return node;
     }

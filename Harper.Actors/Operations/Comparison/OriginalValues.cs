@@ -104,7 +104,8 @@ internal sealed partial class OriginalValues(
     }
 
     private static string Describe(int count) =>
-        $"{(count >= MostKept ? $"{MostKept} or more" : count)} of its records differ on that original, because one side has lost a change or counted it twice. "
+        $"{(count >= MostKept ? $"{MostKept} or more" : count)} of its records differ on that original, because one side has lost a change "
+        + "or counted it twice. "
         + "The log of this node names their keys. Write each anew with its right values, then run verify_database";
 
     private static List<RecordKey> KeysAfter(IDatabaseHandle database, TableName name, RecordKey? after)
@@ -146,6 +147,7 @@ internal sealed partial class OriginalValues(
         return Encoding.UTF8.GetString(bytes.WrittenSpan);
     }
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Records of {Database}.{Table} differ on {Peer}, an original. Write them anew with their right values: {Keys}")]
+    [LoggerMessage(Level = LogLevel.Warning,
+        Message = "Records of {Database}.{Table} differ on {Peer}, an original. Write them anew with their right values: {Keys}")]
     private partial void LogDiffering(string database, string table, string peer, string keys);
 }

@@ -6,7 +6,9 @@ using Xunit;
 
 namespace Harper.Tests.Core.Replication;
 
-/// <summary>Proves rules 15 and 22 towards v5 in virtual time, because each of these copies waits for seconds: when v5 gets one, and that its rows count.</summary>
+/// <summary>
+/// Proves rules 15 and 22 towards v5 in virtual time, because each of these copies waits for seconds: when v5 gets one, and that its rows count.
+/// </summary>
 public sealed class CopyToV5Specs : MixedScenes
 {
     [Fact]
@@ -88,7 +90,8 @@ public sealed class CopyToV5Specs : MixedScenes
     {
         var second = JoinOurs();
         var (node, v5) = (World.AddOurs(), World.AddOriginal(PeerKind.Original5));
-        foreach (var (one, other) in new (SimulatedMember, SimulatedMember)[] { (node, Ours), (node, second), (v5, Ours), (v5, second) }) World.Part(one, other);
+        foreach (var (one, other) in new (SimulatedMember, SimulatedMember)[] { (node, Ours), (node, second), (v5, Ours), (v5, second) })
+            World.Part(one, other);
         v5.Unknown.UnionWith([Ours.Self, second.Self]);
         Writes.Put(node, 2, ("n", 2));
         World.Pass(2 * Minute);

@@ -42,7 +42,8 @@ public sealed class MixedModelSpecs
             // Rows that are wrong in the same way on every node differ nowhere.
             var differs = wrong.GroupBy(row => row.Key).Where(key => key.Count() < world.All.Count || key.DistinctBy(row => row.Found).Count() > 1).ToList();
             Require(world.Writes.Alarms().Select(alarm => alarm.Key).ToHashSet().SetEquals(differs.Select(key => key.Key)), "alarms are false or missing");
-            (writes, differing, alike) = (writes + world.Writes.Count, differing + differs.Count, alike + wrong.DistinctBy(row => row.Key).Count() - differs.Count);
+            (writes, differing, alike) =
+                (writes + world.Writes.Count, differing + differs.Count, alike + wrong.DistinctBy(row => row.Key).Count() - differs.Count);
             foreach (var (branch, count) in world.Reached) reached[branch] = reached.GetValueOrDefault(branch) + count;
 
             void Require(bool condition, string otherwise)

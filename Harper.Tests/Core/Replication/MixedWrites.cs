@@ -16,7 +16,9 @@ internal sealed record WrongRow(SimulatedMember Member, TableName Table, int Key
     public override string ToString() => $"{Member.Self} ({Member.Kind}) has [{Found}] for [{Expected}] in {Table} {Key}";
 }
 
-/// <summary>What the clients of a <see cref="MixedWorld"/> write, and the rows that must come of it. These are worked out without the product's merge.</summary>
+/// <summary>
+/// What the clients of a <see cref="MixedWorld"/> write, and the rows that must come of it. These are worked out without the product's merge.
+/// </summary>
 internal sealed class MixedWrites(MixedWorld world)
 {
     /// <summary>How long the records of <see cref="Brief"/> live.</summary>
@@ -124,6 +126,7 @@ internal sealed class MixedWrites(MixedWorld world)
         var changes = _written[(table, key)].OrderBy(change => (change.Version, change.Origin)).ToList();
         var left = table == Brief ? changes[^1].Version + LifeMs - world.Time : double.PositiveInfinity;
         if (left < MixedWorld.Second) return left > -MixedWorld.Second ? null : "";
-        return Text(changes.Aggregate((JsonObject?)null, (row, change) => change.Mode == WriteMode.Patch ? ScriptedNode.Patched(row, change.Value!) : change.Value));
+        return Text(changes.Aggregate((JsonObject?)null,
+            (row, change) => change.Mode == WriteMode.Patch ? ScriptedNode.Patched(row, change.Value!) : change.Value));
     }
 }

@@ -29,12 +29,14 @@ internal sealed class ReceivingChecks(SimulatedSession session, SimulatedNode no
         Holds(state.Pending == _pending && state.PendingBytes == _bytes, "it counts what the writer has not answered");
         Holds(closes == (state.Phase == ReceivingPhase.Ended) && closes == (state.End is not null), "it ends by closing its socket");
         Holds(!(state.Confirmed < before.Confirmed) && !(state.Confirmed > _durable), "its position is durable, and never goes back");
-        Holds(state.Phase is ReceivingPhase.Naming or ReceivingPhase.Ended || state.AwaitsVersion || state.Kind == session.Sender.Kind, "it knows the peer's kind");
+        Holds(state.Phase is ReceivingPhase.Naming or ReceivingPhase.Ended || state.AwaitsVersion || state.Kind == session.Sender.Kind,
+            "it knows the peer's kind");
         Holds(state.HasRequested || state.Phase is ReceivingPhase.Naming or ReceivingPhase.Waiting or ReceivingPhase.Ended, "it takes nothing unasked");
         Holds(!state.CopyEnding || state.Copy is not null, "only a copy that has begun ends");
         if (state.Phase == ReceivingPhase.Copying)
             Holds(state is { Copy: not null, CopyTurn: true } && node.Coordination.Copying?.Id == session.Id, "it copies in its turn");
-        if (state.HasRequested) Holds(state.Excluded.Contains(node.Self) && !state.Excluded.Contains(session.Sender.Self), "it excludes this node, never the peer");
+        if (state.HasRequested)
+            Holds(state.Excluded.Contains(node.Self) && !state.Excluded.Contains(session.Sender.Self), "it excludes this node, never the peer");
 
         if (state.Disbelieved > before.Disbelieved) Reach(Branch.Disbelieved);
         if ((before.Kind, state.Kind) is (PeerKind.Original4, PeerKind.Original5)) Reach(Branch.EarlyV5);
@@ -100,7 +102,8 @@ internal static class SendingChecks
             Holds(state.Kind == session.Receiver.Kind, "it knows the peer's kind");
             streams = true;
             if (state.IsRelay) network.Reach(Branch.RelayedToOriginal);
-            if (effect is SendingEffect.Copy { Plan: var copy } && state is { Kind: not PeerKind.Ours, IsRelay: false }) network.Reach(BranchOf(state.Kind, copy));
+            if (effect is SendingEffect.Copy { Plan: var copy } && state is { Kind: not PeerKind.Ours, IsRelay: false })
+                network.Reach(BranchOf(state.Kind, copy));
         }
 
         // A stream that broke on a lost write has ended by itself.
@@ -120,5 +123,6 @@ internal static class SendingChecks
     private static bool Streams(SendingState state) => state.Phase is SendingPhase.Streaming or SendingPhase.Copying;
 
     private static Branch BranchOf(PeerKind kind, CopyPlan copy) =>
-        kind == PeerKind.Original4 ? Branch.CopyTo4 : copy.Only is not null ? Branch.CutRound : copy.Start.Table is null ? Branch.CopyTo5 : Branch.ResumedCopyTo5;
+        kind == PeerKind.Original4 ? Branch.CopyTo4 : copy.Only is not null ? Branch.CutRound
+            : copy.Start.Table is null ? Branch.CopyTo5 : Branch.ResumedCopyTo5;
 }

@@ -15,7 +15,8 @@ internal sealed class SimulatedOriginal : SimulatedMember
     public SimulatedOriginal(SimulatedNetwork network, int index, double skew, PeerKind kind, bool isEarly) : base(network, index, skew)
     {
         Kind = kind;
-        Node = kind == PeerKind.Original4 ? new Original4Node(Self.Value) { Clock = () => Now } : new V5Node(Self.Value) { Clock = () => Now, IsEarly = isEarly };
+        Node = kind == PeerKind.Original4 ? new Original4Node(Self.Value) { Clock = () => Now }
+            : new V5Node(Self.Value) { Clock = () => Now, IsEarly = isEarly };
         if (ReplicationTrace.IsOn) Node.Trace = (change, isCopy, row) => ReplicationTrace.Write(network.Time, Self, change, isCopy, row);
         Node.Operation = (operation, _) => operation == "system_information" ? new { time = new { current = Math.Floor(Now) } } : null;
     }

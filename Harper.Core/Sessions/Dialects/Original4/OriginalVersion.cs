@@ -18,7 +18,8 @@ internal static class OriginalVersion
     {
         var version = OriginalQuestion.Read(answer, VersionIn);
         if (version >= MarksCopies) return true;
-        if (version?.Major == 5) step.Alarm($"{step.Context.Peer} runs Harper {version}, which may leave changes out when it is asked anew: upgrade it to {MarksCopies} or later");
+        if (version?.Major == 5)
+            step.Alarm($"{step.Context.Peer} runs Harper {version}, which may leave changes out when it is asked anew: upgrade it to {MarksCopies} or later");
         return false;
     }
 

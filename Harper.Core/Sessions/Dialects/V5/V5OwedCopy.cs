@@ -4,7 +4,9 @@ using Harper.Core.Wire.Control;
 
 namespace Harper.Core.Sessions;
 
-/// <summary>Repeats a copy that v5 did not ask for until v5 confirms it (rule 15). Its next request may be the same whether the copy has arrived or not.</summary>
+/// <summary>
+/// Repeats a copy that v5 did not ask for until v5 confirms it (rule 15). Its next request may be the same whether the copy has arrived or not.
+/// </summary>
 internal static class V5OwedCopy
 {
     /// <summary>A database that takes no writes cannot move its head, and its rows must leave it all the same.</summary>
