@@ -18,6 +18,7 @@ public sealed class V5MessageSpecs : ClusterSpecBase
         peer.Put("dog", 1, new JsonObject { ["id"] = 1 });
         peer.Listen(Network);
         var node = await StartAsync(new ClusterNodeOptions(Here) { Network = Network, Databases = ["data"] }.With(V5));
+        await Wait.UntilAsync(() => node.Databases.Find(DatabaseName.Data) is not null, "the database is made");
         var data = node.Databases.Find(DatabaseName.Data)!;
         await Wait.UntilAsync(() => data.Engine.Positions.Cursors.ContainsKey(peer.Name), "the copy ends");
 
