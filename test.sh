@@ -10,8 +10,8 @@
 set -uo pipefail
 cd "$(dirname "$0")"
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 MSBUILDDISABLENODEREUSE=1
-# These two settings make short-lived .NET processes cheaper, and a run consists of such.
-export DOTNET_TieredPGO=0 DOTNET_EnableWriteXorExecute=0
+# These settings make short-lived .NET processes cheaper, and a run consists of such. The last is in hex: a method is compiled anew after 1,024 calls, not 30.
+export DOTNET_TieredPGO=0 DOTNET_EnableWriteXorExecute=0 DOTNET_TC_CallCountThreshold=400
 
 quick=0
 while [ $# -gt 0 ]; do case $1 in
