@@ -45,6 +45,9 @@ internal sealed class OriginalNode : NodeProcess
             ["LOGGING_STDSTREAMS"] = "true",
         };
         foreach (var (key, value) in environment) _environment[key] = value;
+
+        // After a long stall an original resets its idle connections before it reads the requests that came on them meanwhile.
+        Client.DefaultRequestHeaders.ConnectionClose = true;
     }
 
     /// <summary>The folder of the installation.</summary>
