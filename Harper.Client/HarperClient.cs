@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 
 namespace Harper.Client;
 
@@ -15,12 +17,12 @@ public sealed class HarperClient : IDisposable
     }
 
     public HarperClient(HarperClientOptions options)
-        : this(new HttpConnection(options), options) => _owned = (IDisposable)Connection;
+        : this(new HttpConnection(options), options) => _owned = (IDisposable)((TracedConnection)Connection).Inner;
 
     /// <summary>A client over a connection that its caller owns. It is cheap enough to make one per request.</summary>
     public HarperClient(IHarperConnection connection, HarperClientOptions? options = null)
     {
-        Connection = connection;
+        Connection = new TracedConnection(connection);
         Options = options ?? new HarperClientOptions();
         Json = RecordJson.From(Options.Json);
     }
@@ -51,15 +53,22 @@ public sealed class HarperClient : IDisposable
 
     /// <summary>Runs any operation of the operations API: <c>RunAsync(new { operation = "cluster_status" })</c>. Names are sent as they are written.</summary>
     /// <exception cref="HarperException">The node refused it, or did not answer.</exception>
+    [RequiresUnreferencedCode("The operation is read by reflection: pass a JsonObject.")]
+    [RequiresDynamicCode("The operation is read by reflection: pass a JsonObject.")]
     public Task<JsonElement> RunAsync(object operation, CancellationToken cancellation = default) =>
         RunAsync(JsonSerializer.SerializeToUtf8Bytes(operation), isRepeatable: false, cancellation);
+
+    /// <summary>Runs any operation of the operations API, also in a trimmed program.</summary>
+    /// <exception cref="HarperException">The node refused it, or did not answer.</exception>
+    public Task<JsonElement> RunAsync(JsonObject operation, CancellationToken cancellation = default) =>
+        RunAsync(JsonSerializer.SerializeToUtf8Bytes(operation, PlainJson.Default.JsonObject), isRepeatable: false, cancellation);
 
     public void Dispose() => _owned?.Dispose();
 
     internal async Task<JsonElement> RunAsync(ReadOnlyMemory<byte> operation, bool isRepeatable, CancellationToken cancellation)
     {
         using var answer = await Connection.RunAsync(operation, isRepeatable, cancellation).ConfigureAwait(false);
-        return await JsonSerializer.DeserializeAsync<JsonElement>(answer, Json, cancellation).ConfigureAwait(false);
+        return await JsonSerializer.DeserializeAsync(answer, Json.Info<JsonElement>(), cancellation).ConfigureAwait(false);
     }
 
     /// <param name="write">The fields of the operation.</param>

@@ -33,6 +33,6 @@ public sealed class HarperClientOptions
     /// <summary>How many other nodes must have a write on their disks before it is answered.</summary>
     public int Confirmations { get; set; }
 
-    /// <summary>How records become JSON. By default the names of attributes are in camel case.</summary>
-    public JsonSerializerOptions Json { get; set; } = JsonSerializerOptions.Web;
+    /// <summary>How records become JSON. By default the names of attributes are in camel case. A trimmed program names its generated context here.</summary>
+    public JsonSerializerOptions Json { get; set; } = RecordJson.Web;
 }

@@ -68,7 +68,7 @@ internal sealed class Listener(TableBinding table, object? key)
     {
         using var document = JsonDocument.Parse(json);
         var id = document.RootElement.GetProperty("id");
-        var value = document.RootElement.GetProperty("value").Deserialize<TValue>(table.Client.Json);
+        var value = document.RootElement.GetProperty("value").Deserialize(table.Client.Json.Info<TValue>());
         return new Message<TValue>(id.ValueKind == JsonValueKind.Null ? null : table.KeyOf(id), value, place);
     }
 

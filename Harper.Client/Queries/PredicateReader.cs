@@ -61,7 +61,7 @@ internal sealed class PredicateReader(ParameterExpression record, JsonSerializer
     {
         if (!holds || call.Object is null || !TextComparators.TryGetValue(call.Method.Name, out var comparator)) return null;
         if (call.Arguments.Skip(1).Any(manner => ValueOf(manner) is not StringComparison.Ordinal) || ValueOf(call.Arguments[0]) is not { } sought) return null;
-        return new Condition.Test(PathOf(call.Object), comparator, JsonSerializer.SerializeToElement(sought.ToString()));
+        return new Condition.Test(PathOf(call.Object), comparator, RecordJson.Of(sought.ToString()!));
     }
 
     /// <summary>Reads <c>dog.Tags.Contains("big")</c> and <c>names.Contains(dog.Name)</c>.</summary>
@@ -72,7 +72,7 @@ internal sealed class PredicateReader(ParameterExpression record, JsonSerializer
         // The compiler searches an array as a span.
         if (list is MethodCallExpression { Method.Name: "op_Implicit", Arguments: [var array] }) list = array;
         if (UsesRecord(list))
-            return holds && ValueOf(item) is { } element ? new Condition.Test(PathOf(list), "equals", JsonSerializer.SerializeToElement(element, json)) : null;
+            return holds && ValueOf(item) is { } element ? new Condition.Test(PathOf(list), "equals", json.ToJson(element)) : null;
         if (ValueOf(list) is not IEnumerable values) return null;
         var path = PathOf(item);
         return Condition.Join(isAnd: !holds, values.Cast<object?>().Select(value => Compare(path, Equal, value, holds)));

@@ -56,7 +56,7 @@ public class Query<T> : IQuery<T> where T : class
 
     internal IQuery<T> WhereWithin(LambdaExpression vector, JsonElement target, double distance)
     {
-        var within = new Condition.Test(PathOf(vector), "less_than_equal", JsonSerializer.SerializeToElement(distance)) { Target = target };
+        var within = new Condition.Test(PathOf(vector), "less_than_equal", RecordJson.Of(distance)) { Target = target };
         return With(Unpaged with { Condition = Condition.Join(isAnd: true, _search.Condition, within) });
     }
 
@@ -65,7 +65,7 @@ public class Query<T> : IQuery<T> where T : class
         var distance = (double?)record[Search.Distance]
             ?? throw new NotSupportedException(_search.IsNear ? "This node is too old to search for near vectors" : "Distances need Nearest or Within");
         record.Remove(Search.Distance);
-        return new Near<T>(record.Deserialize<T>(Binding.Client.Json)!, distance);
+        return new Near<T>(record.Deserialize(Binding.Client.Json.Info<T>())!, distance);
     });
 
     private IAsyncEnumerable<TRead> Read<TRead>() => _search.Limit <= 0 || _search.Condition == Condition.Never

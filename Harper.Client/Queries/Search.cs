@@ -33,8 +33,10 @@ internal sealed record Search(Condition Condition, IReadOnlyList<(AttributePath 
         if (Explain) json.WriteBoolean("explain", true);
         if (IsNear)
         {
-            json.WritePropertyName("select");
-            JsonSerializer.Serialize<string[]>(json, ["*", Distance]);
+            json.WriteStartArray("select");
+            json.WriteStringValue("*");
+            json.WriteStringValue(Distance);
+            json.WriteEndArray();
         }
         if (Offset > 0) json.WriteNumber("offset", Offset);
         if (Limit is { } limit) json.WriteNumber("limit", limit);

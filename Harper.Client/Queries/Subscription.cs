@@ -62,7 +62,7 @@ internal sealed class Subscription<T>(TableBinding table, string? place) where T
         var body = document.RootElement;
         if (body.GetProperty("type").ValueEquals("reset")) return Reset();
         _isHalfLoaded = _place is null;
-        var record = body.TryGetProperty("value", out var value) ? value.Deserialize<T>(table.Client.Json) : null;
+        var record = body.TryGetProperty("value", out var value) ? value.Deserialize(table.Client.Json.Info<T>()) : null;
         return new Change<T>(record is null ? ChangeKind.Delete : ChangeKind.Put, table.KeyOf(body.GetProperty("id")), record, _isHalfLoaded ? null : happened.Place);
     }
 

@@ -1,8 +1,10 @@
 using System.Buffers;
+using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Text.Encodings.Web;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
@@ -14,10 +16,32 @@ internal static class RecordJson
     private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonSerializerOptions> Fitted = [];
     private static readonly JsonWriterOptions Unescaped = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
+    public static JsonElement Null { get; } = JsonElement.Parse("null");
+
+    /// <summary>The settings of a program that names none.</summary>
+    public static JsonSerializerOptions Web { get; } = new(JsonSerializerDefaults.Web) { TypeInfoResolver = Reflection() };
+
     /// <summary>Marks a converter that writes what the serializer would write without it.</summary>
     internal interface IKeepsForm;
 
     public static JsonSerializerOptions From(JsonSerializerOptions given) => Fitted.GetValue(given, Fit);
+
+    public static JsonTypeInfo<T> Info<T>(this JsonSerializerOptions options) => (JsonTypeInfo<T>)options.GetTypeInfo(typeof(T));
+
+    /// <summary>A value in the form of its own type.</summary>
+    public static JsonElement ToJson(this JsonSerializerOptions options, object? value) =>
+        value is null ? Null : JsonSerializer.SerializeToElement(value, options.GetTypeInfo(value.GetType()));
+
+    public static JsonElement Of(string text) => JsonSerializer.SerializeToElement(text, PlainJson.Default.String);
+
+    public static JsonElement Of(double number) => JsonSerializer.SerializeToElement(number, PlainJson.Default.Double);
+
+    public static JsonNode? ToNode(this JsonElement value) => value.Deserialize(PlainJson.Default.JsonNode);
+
+    /// <summary>What a variable of this type holds before it is set.</summary>
+    [UnconditionalSuppressMessage("Trimming", "IL2067", Justification = "A value type needs no constructor.")]
+    public static object? DefaultOf(Type type) =>
+        type.IsValueType && Nullable.GetUnderlyingType(type) is null ? RuntimeHelpers.GetUninitializedObject(type) : null;
 
     /// <summary>A JSON object with the fields that a function writes.</summary>
     public static ReadOnlyMemory<byte> Object(Action<Utf8JsonWriter> fields)
@@ -36,12 +60,16 @@ internal static class RecordJson
     {
         var fitted = new JsonSerializerOptions(given)
         {
-            TypeInfoResolver = JsonTypeInfoResolver.Combine(given.TypeInfoResolver, new DefaultJsonTypeInfoResolver()).WithAddedModifier(Fit),
+            TypeInfoResolver = JsonTypeInfoResolver.Combine(given.TypeInfoResolver, Reflection(), PlainJson.Default).WithAddedModifier(Fit),
             Converters = { new ExactDecimal() },
         };
         fitted.MakeReadOnly();
         return fitted;
     }
+
+    [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "Trimming turns the switch off.")]
+    [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "Compiling ahead turns the switch off.")]
+    private static DefaultJsonTypeInfoResolver? Reflection() => JsonSerializer.IsReflectionEnabledByDefault ? new DefaultJsonTypeInfoResolver() : null;
 
     private static void Fit(JsonTypeInfo type)
     {
@@ -49,16 +77,22 @@ internal static class RecordJson
         if (type.Key() is { } key) key.ShouldSerialize = (_, value) => value is not null;
         foreach (var property in type.Stored().Where(property => property is { CustomConverter: null, NumberHandling: null, IsSetNullable: false }))
             if (property.PropertyType.IsValueType && property.PropertyType == property.PlainType() && property.PropertyType != typeof(JsonElement))
-                property.CustomConverter = (JsonConverter)Activator.CreateInstance(typeof(NullAsAbsent<>).MakeGenericType(property.PropertyType))!;
+                property.CustomConverter = new NullAsAbsent(property.PropertyType);
     }
 
     /// <summary>A table without a declared schema answers null for each attribute that a record lacks.</summary>
-    private sealed class NullAsAbsent<T> : JsonConverter<T>, IKeepsForm where T : struct
+    /// <remarks>Values are boxed, because a program that was compiled ahead cannot make a converter for each type.</remarks>
+    private sealed class NullAsAbsent(Type stored) : JsonConverter<object>, IKeepsForm
     {
-        public override T Read(ref Utf8JsonReader reader, Type type, JsonSerializerOptions options) =>
-            reader.TokenType == JsonTokenType.Null ? default : JsonSerializer.Deserialize<T>(ref reader, options);
+        public override bool HandleNull => true;
 
-        public override void Write(Utf8JsonWriter writer, T value, JsonSerializerOptions options) => JsonSerializer.Serialize(writer, value, options);
+        public override bool CanConvert(Type type) => type == stored;
+
+        public override object? Read(ref Utf8JsonReader reader, Type type, JsonSerializerOptions options) =>
+            reader.TokenType == JsonTokenType.Null ? DefaultOf(stored) : JsonSerializer.Deserialize(ref reader, options.GetTypeInfo(stored));
+
+        public override void Write(Utf8JsonWriter writer, object value, JsonSerializerOptions options) =>
+            JsonSerializer.Serialize(writer, value, options.GetTypeInfo(stored));
     }
 
     /// <summary>Nodes keep fractions as float64. A decimal that would come back as another number is refused.</summary>

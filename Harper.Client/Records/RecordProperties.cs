@@ -35,10 +35,12 @@ internal static class RecordProperties
         // The compiler compares enumerations and characters as numbers.
         if (value is not null && property.PlainType().IsEnum) value = Enum.ToObject(property.PlainType(), value);
         if (value is int letter && property.PlainType() == typeof(char)) value = (char)letter;
-        return JsonSerializer.SerializeToElement(value, property.PropertyType.IsInstanceOfType(value) ? property.PropertyType : typeof(object), OptionsOf(property));
+        return property.PropertyType.IsInstanceOfType(value)
+            ? JsonSerializer.SerializeToElement(value, OptionsOf(property).GetTypeInfo(property.PropertyType))
+            : OptionsOf(property).ToJson(value);
     }
 
-    public static object? FromJson(this JsonPropertyInfo property, JsonElement value) => value.Deserialize(property.PropertyType, OptionsOf(property));
+    public static object? FromJson(this JsonPropertyInfo property, JsonElement value) => value.Deserialize(OptionsOf(property).GetTypeInfo(property.PropertyType));
 
     private static JsonSerializerOptions OptionsOf(JsonPropertyInfo property) =>
         property.CustomConverter is null or RecordJson.IKeepsForm ? property.Options : WithOwnConverter.GetValue(property, AddConverter);

@@ -40,12 +40,12 @@ internal sealed class NewKeys
         {
             if (!_made.TryGetValue(i, out var key))
             {
-                JsonSerializer.Serialize(json, (T?)_records[i], _table.Client.Json);
+                JsonSerializer.Serialize(json, (T)_records[i]!, _table.Client.Json.Info<T>());
                 continue;
             }
-            var record = JsonSerializer.SerializeToNode((T?)_records[i], _table.Client.Json)!.AsObject();
+            var record = JsonSerializer.SerializeToNode((T)_records[i]!, _table.Client.Json.Info<T>())!.AsObject();
             if (key is null) record.Remove(_table.Key.Name);
-            else record[_table.Key.Name] = JsonSerializer.SerializeToNode(_table.Key.ToJson(key));
+            else record[_table.Key.Name] = _table.Key.ToJson(key).ToNode();
             record.WriteTo(json);
         }
         json.WriteEndArray();

@@ -35,7 +35,7 @@ public sealed class Patch<T>
         if (attribute.PlainType() == typeof(decimal) && !IsBinaryFraction(sent))
             throw new NotSupportedException(
                 $"Nodes add in float64, which cannot hold {sent} exactly: keep '{attribute.Name}' as a long in its smallest unit, or as a double");
-        Attributes[attribute.Name] = new JsonObject { ["__op__"] = "add", ["value"] = sent.Deserialize<JsonNode>() };
+        Attributes[attribute.Name] = new JsonObject { ["__op__"] = "add", ["value"] = sent.ToNode() };
         return this;
     }
 
@@ -48,5 +48,5 @@ public sealed class Patch<T>
             ? attribute
             : throw new NotSupportedException($"'{property.Body}' cannot be changed: a patch changes whole properties of the record, each once, and not its key");
 
-    private static JsonNode? NodeOf(JsonPropertyInfo attribute, object? value) => attribute.ToJson(value).Deserialize<JsonNode>();
+    private static JsonNode? NodeOf(JsonPropertyInfo attribute, object? value) => attribute.ToJson(value).ToNode();
 }

@@ -52,7 +52,8 @@ internal sealed record TableBinding(HarperClient Client, string Database, string
     public async IAsyncEnumerable<T> ReadAsync<T>(ReadOnlyMemory<byte> search, [EnumeratorCancellation] CancellationToken cancellation)
     {
         using var answer = await Client.Connection.RunAsync(search, isRepeatable: true, cancellation).ConfigureAwait(false);
-        await foreach (var record in JsonSerializer.DeserializeAsyncEnumerable<T>(answer, Client.Json, cancellation).ConfigureAwait(false)) yield return record!;
+        await foreach (var record in JsonSerializer.DeserializeAsyncEnumerable(answer, Client.Json.Info<T>(), cancellation).ConfigureAwait(false))
+            yield return record!;
     }
 
     public override string ToString() => $"{Database}.{Name}";

@@ -34,7 +34,7 @@ internal sealed record TableWrite(TableBinding Table, string Operation, string W
         else
         {
             json.WritePropertyName("value");
-            JsonSerializer.Serialize(json, message, table.Client.Json);
+            JsonSerializer.Serialize(json, message, table.Client.Json.Info<TValue>());
         }
         json.WriteEndObject();
         json.WriteEndArray();
@@ -69,7 +69,8 @@ internal sealed record TableWrite(TableBinding Table, string Operation, string W
 
     private static Action<Utf8JsonWriter> Records<T>(TableBinding table, IEnumerable<T> records) => json =>
     {
-        json.WritePropertyName("records");
-        JsonSerializer.Serialize(json, records, table.Client.Json);
+        json.WriteStartArray("records");
+        foreach (var record in records) JsonSerializer.Serialize(json, record, table.Client.Json.Info<T>());
+        json.WriteEndArray();
     };
 }

@@ -11,7 +11,7 @@ public sealed partial class SourceShapeSpecs
     private static readonly Dictionary<string, string[]> AllowedReferences = new()
     {
         ["Harper.Core"] = [],
-        ["Harper.Client"] = ["Microsoft.Extensions.Diagnostics.HealthChecks"],
+        ["Harper.Client"] = ["Microsoft.Extensions.Diagnostics.HealthChecks", "System.Linq.AsyncEnumerable", "System.Text.Json"],
         ["Harper.Embedded"] = ["Harper.Client", "Harper.Host"],
         ["Harper.Storage.Rocks"] = ["Harper.Core", "RocksDB"],
         ["Harper.Actors"] = ["Harper.Core", "Akka.Cluster", "Akka.Streams", "Hyperion", "MQTTnet"],

@@ -36,7 +36,7 @@ public sealed partial class PackageSpecs(Packages packages) : IClassFixture<Pack
 
     [Theory]
     [InlineData("harper", "")]
-    [InlineData("Harper.Client", "Microsoft.Extensions.Diagnostics.HealthChecks")]
+    [InlineData("Harper.Client", "Microsoft.Extensions.Diagnostics.HealthChecks System.Linq.AsyncEnumerable System.Text.Json")]
     [InlineData("Harper.Embedded", "Harper.Client")]
     public void A_package_should_describe_itself_and_depend_on_little(string id, string dependencies)
     {
@@ -45,7 +45,7 @@ public sealed partial class PackageSpecs(Packages packages) : IClassFixture<Pack
         Assert.Equal("Apache-2.0", facts["license"].Single().Value);
         Assert.Contains("Harper", facts["description"].Single().Value);
         Assert.All([facts["readme"].Single().Value, "LICENSE", "NOTICE"], file => Assert.NotNull(package.GetEntry(file)));
-        Assert.Equal(dependencies, string.Join(' ', facts["dependency"].Select(dependency => dependency.Attribute("id")!.Value)));
+        Assert.Equal(dependencies, string.Join(' ', facts["dependency"].Select(dependency => dependency.Attribute("id")!.Value).Distinct().Order()));
         foreach (var assembly in package.Entries.Where(entry => entry.Name.StartsWith("harper.", StringComparison.OrdinalIgnoreCase) && Path.GetExtension(entry.Name) == ".dll"))
         {
             using var bytes = new BinaryReader(assembly.Open());
