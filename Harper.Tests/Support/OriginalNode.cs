@@ -13,6 +13,8 @@ namespace Harper.Tests.Support;
 /// </summary>
 internal sealed class OriginalNode : NodeProcess
 {
+    private static readonly string[] InEveryThread = ["code-cache.cjs", "lazy-modules.cjs", "open-cursors.cjs"];
+
     private readonly Dictionary<string, string> _environment;
 
     public OriginalNode(string address, params (string Key, string Value)[] environment)
@@ -87,7 +89,7 @@ internal sealed class OriginalNode : NodeProcess
             Content = new StringContent(JsonSerializer.Serialize(body), Encoding.UTF8, "application/json"),
         };
         request.Headers.Authorization = Basic("admin", "Abc1234!");
-        using var answer = await Client.SendAsync(request);
+        using var answer = await SendAsync(request);
         var text = await answer.Content.ReadAsStringAsync();
         if (answer.StatusCode is not (HttpStatusCode.OK or HttpStatusCode.NoContent or HttpStatusCode.Created)) Assert.Fail($"{path} answers {(int)answer.StatusCode}: {text}");
         if (text.Length == 0) return default;
@@ -135,7 +137,7 @@ internal sealed class OriginalNode : NodeProcess
         var start = new ProcessStartInfo(node, ["--require", Preloaded("short-keys.cjs"), program]);
         foreach (var (key, value) in _environment) start.Environment[key] = value;
         // Worker threads get this variable, but not the arguments.
-        start.Environment["NODE_OPTIONS"] = $"--require \"{Preloaded("code-cache.cjs")}\" --require \"{Preloaded("lazy-modules.cjs")}\"";
+        start.Environment["NODE_OPTIONS"] = string.Join(' ', InEveryThread.Select(script => $"--require \"{Preloaded(script)}\""));
         start.Environment["ORIGINAL_INSTALLATION"] = Installation;
         if (ClockAhead != TimeSpan.Zero)
         {

@@ -90,7 +90,7 @@ internal abstract class TestNode : IAsyncDisposable
             Content = new StringContent(operation as string ?? JsonSerializer.Serialize(operation), Encoding.UTF8, "application/json"),
         };
         request.Headers.Authorization = Basic(user, password);
-        using var answer = await Client.SendAsync(request);
+        using var answer = await SendAsync(request);
         using var document = JsonDocument.Parse(await answer.Content.ReadAsStringAsync());
         return ((int)answer.StatusCode, document.RootElement.Clone());
     }
@@ -110,7 +110,7 @@ internal abstract class TestNode : IAsyncDisposable
         request.Content.Headers.ContentType = new MediaTypeHeaderValue(contentType);
         request.Headers.Accept.ParseAdd(contentType);
         request.Headers.Authorization = Basic("admin", "Abc1234!");
-        using var answer = await Client.SendAsync(request);
+        using var answer = await SendAsync(request);
         var body = await answer.Content.ReadAsByteArrayAsync();
         if (answer.StatusCode != HttpStatusCode.OK) Assert.Fail($"{Address} answers {(int)answer.StatusCode}: {Encoding.UTF8.GetString(body)}");
         return body;
@@ -121,7 +121,7 @@ internal abstract class TestNode : IAsyncDisposable
     {
         using var request = new HttpRequestMessage(HttpMethod.Get, $"admin/{page}");
         request.Headers.Authorization = Basic("admin", "Abc1234!");
-        using var answer = await Client.SendAsync(request);
+        using var answer = await SendAsync(request);
         return await answer.EnsureSuccessStatusCode().Content.ReadAsStringAsync();
     }
 
@@ -131,6 +131,20 @@ internal abstract class TestNode : IAsyncDisposable
         Client.Dispose();
         await EndNowAsync();
         _folder.Dispose();
+    }
+
+    /// <summary>A broken connection alone does not tell which node broke it, nor whether that node still runs.</summary>
+    protected async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request)
+    {
+        try
+        {
+            return await Client.SendAsync(request);
+        }
+        catch (HttpRequestException broken)
+        {
+            var said = string.Join('\n', _lines.TakeLast(30));
+            throw new HttpRequestException(broken.HttpRequestError, $"{GetType().Name} {Address} gave no answer. It said last:\n{said}", broken);
+        }
     }
 
     /// <summary>Ends the node in the quickest way, because its spec is over.</summary>
