@@ -104,6 +104,11 @@ public static class ConfigCatalogue
     public static readonly ConfigKey CookieExpires = Add(new("authentication.cookie.expires", Duration) { Default = "30d", Says = "How long a session holds" });
 
     public static readonly ConfigKey LoggingLevel = Add(new("logging.level", Choice) { Default = "warn", Choices = ["trace", "debug", "info", "warn", "error", "fatal", "notify"], SetByNodes = true, Says = "What is logged: this level and those after it" });
+    internal static readonly ConfigKey ApplicationLevel = Add(new("logging.applicationLevel", Choice)
+    {
+        Default = "info", Choices = LoggingLevel.Choices, SetByNodes = true,
+        Says = "What applications log beyond `logging.level`; `console.log` has the level `info`. Not in the original",
+    });
     public static readonly ConfigKey SlowQueries = Add(new("logging.slowQueries", Milliseconds) { Default = "250", Min = 0, Max = Day, SetByNodes = true, Says = "A query that takes so long is kept for `list_slow_queries`" });
     public static readonly ConfigKey LogToFile = Add(new("logging.file", Flag) { Default = "true", Says = "The log goes to a file" });
     public static readonly ConfigKey LogRoot = Add(new("logging.root", ConfigKind.Path) { Default = RootMark + "/log", Says = "The folder of the log" });

@@ -35,6 +35,8 @@ internal static class HarperCommands
             Run(), Stop(), Config(), Operation(hint), Actors(), Status(), Top(), Verify(), Resync(), Repair(), Backup(), Restore(), Certificates(), RenewCerts(), Version(), Demo(),
         };
         root.SetAction((_, _) => RunCommand.RunAsync([], Console.Out, Console.Error));
+        root.Add(Development.DevelopmentCommands.New());
+        root.Add(Development.DevelopmentCommands.Dev());
         root.Add(CompletionCommands.Script());
         root.Add(CompletionCommands.Complete());
         return root;

@@ -16,6 +16,9 @@ internal sealed record ComponentLoad(string Name, string Folder, string? Before)
     /// <summary>A folder may be empty while its author begins. An empty deployment is a mistake, and would replace what works.</summary>
     public bool MayBeEmpty { get; init; } = true;
 
+    /// <summary>The <c>node_modules</c> that the copy links to; null: it has its own.</summary>
+    public string? LinkedModules { get; init; }
+
     /// <summary>Whether another node has loaded a file, whose records come by replication. Loading them again could undo what users did since.</summary>
     public Func<RecordFile, bool>? IsLoadedElsewhere { get; init; }
 }

@@ -31,6 +31,9 @@ internal sealed class Deployments(
     /// <summary>Operations have changed files that were not loaded since.</summary>
     public bool HasEdits => !_edited.IsEmpty;
 
+    /// <summary>The component that is loaded anew at each save. Its copies are not synced, and have a link in place of <c>node_modules</c>.</summary>
+    public string? Developed { get; init; }
+
     private double Now => time.GetUtcNow().ToUnixTimeMilliseconds();
 
     public List<ComponentReport> Report() =>
@@ -132,10 +135,13 @@ internal sealed class Deployments(
             if (state.Copy is not null) await RemoveAsync(name, state.Shared).ConfigureAwait(false);
             return;
         }
-        var files = FileTree.Of(store.FolderOf(name), followsLinks: true);
-        var mark = files.Mark();
+        var files = FileTree.Of(store.FolderOf(name), followsLinks: true, withModules: name != Developed);
+        var modules = new DirectoryInfo(Path.Combine(store.FolderOf(name), FileTree.Modules));
+        var linked = name == Developed && modules.Exists ? modules.FullName : null;
+        var mark = files.Mark() + linked;
         if (mark == state.Mark && store.CopyOf(name) is { } copy) await RunAsync(new ComponentLoad(name, copy, copy), () => { }, cancellation).ConfigureAwait(false);
-        else await RunCopyAsync(LoadOf(name, state), files, state with { Version = files.Version(), ChangedAt = files.ChangedAt, Mark = mark }, null, cancellation).ConfigureAwait(false);
+        else await RunCopyAsync(LoadOf(name, state) with { LinkedModules = linked }, files,
+            state with { Version = files.Version(), ChangedAt = files.ChangedAt, Mark = mark }, null, cancellation).ConfigureAwait(false);
     }
 
     /// <summary>Runs the last version that worked. A folder that never worked still gives the tables that can be read from it.</summary>
@@ -147,7 +153,8 @@ internal sealed class Deployments(
     {
         try
         {
-            files.CopyTo(load.Folder, durably: true);
+            files.CopyTo(load.Folder, durably: load.Name != Developed);
+            if (load.LinkedModules is { } modules) Directory.CreateSymbolicLink(Path.Combine(load.Folder, FileTree.Modules), modules);
             await RunAsync(load, () => store.Save(load.Name, state with { Copy = Path.GetFileName(load.Folder) }, archive), cancellation).ConfigureAwait(false);
         }
         catch when (store.CopyOf(load.Name) != load.Folder)

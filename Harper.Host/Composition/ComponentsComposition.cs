@@ -18,6 +18,7 @@ using Harper.Host.Components.Parts;
 using Harper.Host.Configuration;
 using Harper.Host.Embedding;
 using Harper.Host.JavaScript;
+using Harper.Host.Logging;
 using Harper.Host.Restarts;
 using Harper.Host.Schema;
 
@@ -47,9 +48,11 @@ internal sealed class ComponentsComposition : IAsyncDisposable
         _runtimes = new()
         {
             [ComponentManifest.JavaScript] = new(() => new JavaScriptRuntime(
-                new ScriptServices(config.NodeName, ScriptSettings.Of(config), data, databases, users, operations(), node.Running.Services.Analytics, () => Running!.Code), loggers)),
+                new ScriptServices(config.NodeName, ScriptSettings.Of(config), data, databases, users, operations(), node.Running.Services.Analytics, () => Running!.Code),
+                new ApplicationLoggers(loggers))),
             [ComponentManifest.DotNet] = new(() => new DotNetRuntime(
-                caller => new LocalConnection(operations(), caller, RootFolder.SpoolOf(config), _stopping.Token), config.Http.Timeout, loggers)),
+                caller => new LocalConnection(operations(), caller, RootFolder.SpoolOf(config), _stopping.Token), config.Http.Timeout,
+                new ApplicationLoggers(loggers))),
         };
 
         _log = loggers.CreateLogger<Deployments>();
@@ -61,7 +64,10 @@ internal sealed class ComponentsComposition : IAsyncDisposable
         var roles = new ComponentRoles(users, databases, name => operations().Catalog.Has(name));
         var loader = new ComponentLoader(_runtimes, tables, roles, new ComponentRecords(data, databases), Resources);
         _store = new ComponentStore(config.ComponentsRoot, Path.Combine(config.RootPath, "deployments"));
-        _deployments = new Deployments(config.NodeName, _store, loader, Running, schemas, trust, time, _log, () => _components!);
+        _deployments = new Deployments(config.NodeName, _store, loader, Running, schemas, trust, time, _log, () => _components!)
+        {
+            Developed = configLoader.Embedding?.Developed,
+        };
         _node = node.Running;
         var offers = new ComponentOffers(_store, others, node.Cluster.Missed, _log);
         _componentsProps = ComponentsActor.Props(_deployments.Report, CatchUpActor.Props(offers, others, node.Running.Services.Clock));
@@ -89,6 +95,8 @@ internal sealed class ComponentsComposition : IAsyncDisposable
     public ResourceDirectory Resources { get; }
 
     public RunningComponents Running { get; }
+
+    public Deployments Deployments => _deployments;
 
     public OwnRestart Restart { get; }
 

@@ -66,6 +66,9 @@ internal sealed partial class HarperHost : IAsyncDisposable
     /// <summary>The resources that answer on the data port; null until the node serves. Applications add their own.</summary>
     public ResourceDirectory? Resources => _components?.Resources;
 
+    /// <summary>Loads and changes the components, once the node serves.</summary>
+    public Components.Deployments Deployments => _components!.Deployments;
+
     /// <summary>Completes when an operation has asked for a restart. The owner of the host then disposes it, and starts another one.</summary>
     public Task RestartAsked => _components!.Restart.Asked;
 
@@ -129,7 +132,8 @@ internal sealed partial class HarperHost : IAsyncDisposable
 
         var lines = new LogWriter(Config.Logging, output);
         Undo(lines.Dispose);
-        var loggers = HarperLoggerProvider.CreateFactory(lines, Config.Logging.Level, TimeProvider.System, loader.Embedding?.Log);
+        var loggers = HarperLoggerProvider.CreateFactory(
+            lines, Config.Logging.Level, TimeProvider.System, loader.Embedding?.Log, Config.Get<string>(ConfigCatalogue.ApplicationLevel));
         Undo(loggers.Dispose);
         var log = loggers.CreateLogger<HarperHost>();
         foreach (var warning in report.Warnings) LogConfigurationWarning(log, warning);
@@ -146,6 +150,7 @@ internal sealed partial class HarperHost : IAsyncDisposable
         // The ports open while the databases open: a port in use is reported at once, and early requests wait.
         var security = new SecurityComposition(Config, loggers);
         Undo(security.Dispose);
+        _operations.Before = _rest.Before = loader.Embedding?.Before;
         var listening = Task.Run(() => ListenAsync(security, loggers, cancellation), cancellation);
         var credentials = new LateCredentials();
         var starting = NodeComposition.StartAsync(

@@ -7,7 +7,10 @@ internal sealed class LateHandler
 {
     private readonly TaskCompletionSource<RequestDelegate> _real = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    public void Use(RequestDelegate real) => _real.TrySetResult(real);
+    /// <summary>Puts a step before the handler that is to come.</summary>
+    public Func<RequestDelegate, RequestDelegate>? Before { get; set; }
+
+    public void Use(RequestDelegate real) => _real.TrySetResult(Before?.Invoke(real) ?? real);
 
     /// <summary>Cuts off the waiting requests, because the node stops before it could answer them.</summary>
     public void GiveUp() => _real.TrySetCanceled();

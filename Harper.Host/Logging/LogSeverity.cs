@@ -8,6 +8,9 @@ internal static class LogSeverity
     /// <summary>Marks an entry that is written whatever the configured level, such as the node's start and stop.</summary>
     public static readonly EventId Notify = new(1, "notify");
 
+    /// <summary>Marks an entry of an application for the program that runs the node.</summary>
+    public static readonly EventId OfApplication = new(2, "application");
+
     public static LogLevel FromName(string name) => name switch
     {
         "trace" => LogLevel.Trace,

@@ -10,7 +10,7 @@ internal sealed class FileTree
     public const string Modules = "node_modules";
     public const int MaxEntries = 100_000;
     public const long MaxBytes = 1L << 30;
-    private const int MaxDepth = 32;
+    public const int MaxDepth = 32;
 
     private readonly List<(string Path, FileSystemInfo Info)> _entries = [];
     private long _bytes;

@@ -62,7 +62,7 @@ internal sealed class StagedPackage(string spoolFolder, OutsideProgram programs)
             var (shell, flag) = OperatingSystem.IsWindows() ? ("cmd", "/c") : ("sh", "-c");
             await programs.RunAsync(Folder, shell, [flag, command], cancellation).ConfigureAwait(false);
         }
-        else if (LacksDependencies())
+        else if (LacksDependencies(Folder))
         {
             if (isConfined && File.Exists(Path.Combine(Folder, ".npmrc"))) throw PeerTrust.Refusal("A file .npmrc");
             string[] arguments =
@@ -109,7 +109,7 @@ internal sealed class StagedPackage(string spoolFolder, OutsideProgram programs)
         static Dictionary<string, JsonElement> MembersOf(JsonElement section) => section.Deserialize<Dictionary<string, JsonElement>>()!;
     }
 
-    private bool LacksDependencies() => File.Exists(Path.Combine(Folder, Description))
-        && ComponentDocument.Read(Folder, Description).Member("dependencies") is { ValueKind: JsonValueKind.Object } needed
-        && needed.EnumerateObject().Any(module => !OwnModules.Contains(module.Name) && !Directory.Exists(Path.Combine(Folder, FileTree.Modules, module.Name)));
+    public static bool LacksDependencies(string folder) => File.Exists(Path.Combine(folder, Description))
+        && ComponentDocument.Read(folder, Description).Member("dependencies") is { ValueKind: JsonValueKind.Object } needed
+        && needed.EnumerateObject().Any(module => !OwnModules.Contains(module.Name) && !Directory.Exists(Path.Combine(folder, FileTree.Modules, module.Name)));
 }

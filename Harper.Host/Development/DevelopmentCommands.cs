@@ -1,0 +1,47 @@
+using System.CommandLine;
+using Harper.Host.CommandLine;
+
+namespace Harper.Host.Development;
+
+/// <summary>The commands for writing an application: <c>harper new</c> and <c>harper dev</c>.</summary>
+internal static class DevelopmentCommands
+{
+    public static Command New()
+    {
+        var folder = new Argument<string>("FOLDER") { Description = "A new or empty folder. Its name is that of the application" };
+        var language = new Option<string>("--language", "-l") { Description = "javascript, typescript or csharp", DefaultValueFactory = _ => "javascript" };
+        language.CompletionSources.Add("javascript", "typescript", "csharp");
+        var table = new Option<string?>("--table") { Description = "Serve this table of a running node in place of the example's notes" };
+        var command = new Command("new", "Write an application to begin with: a table, code, and a page with live updates.") { folder, language, table };
+        command.SetAction((parsed, cancellation) => CommandFailure.GuardAsync(async () =>
+        {
+            var served = parsed.GetValue(table) is { } name ? await ServedTable.OfNodeAsync(name, cancellation).ConfigureAwait(false) : ServedTable.Notes;
+            new NewApplication(parsed.GetRequiredValue(folder), parsed.GetRequiredValue(language), served).Write(Console.Out);
+            return 0;
+        }, Console.Error));
+        return command;
+    }
+
+    public static Command Dev()
+    {
+        var folder = new Argument<string>("FOLDER") { Description = "The application", DefaultValueFactory = _ => "." };
+        var host = new Option<string>("--host") { Description = "A loopback address", DefaultValueFactory = _ => "127.0.0.1" };
+        var port = new Option<int?>("--port") { Description = "The application's port; the console takes the one below. Default: 9926, or the next free one" };
+        var data = new Option<string?>("--data") { Description = "The folder for the records. Default: one for this application among the user's data" };
+        var set = new Option<string[]>("--set") { Description = "KEY=VALUE: a key of the configuration, such as javascript.allowedHosts=api.example.com" };
+        var command = new Command("dev", "Run an application on a node of its own, without a password, and load it anew at each save.")
+        {
+            folder, host, port, data, set,
+        };
+        command.SetAction((parsed, cancellation) => CommandFailure.GuardAsync(() =>
+        {
+            var settings = new DevSettings(parsed.GetRequiredValue(folder), parsed.GetRequiredValue(host), parsed.GetValue(port), parsed.GetValue(data))
+            {
+                Keys = parsed.GetValue(set) ?? [],
+            };
+            var hasColours = !Console.IsOutputRedirected && Environment.GetEnvironmentVariable("NO_COLOR") is null or "";
+            return new DevLoop(settings, new DevTerminal(Console.Out, hasColours)).RunAsync(cancellation);
+        }, Console.Error));
+        return command;
+    }
+}

@@ -1,0 +1,59 @@
+using System.Text.Json;
+using Harper.Host.CommandLine;
+
+namespace Harper.Host.Development;
+
+/// <summary>The table of a new application.</summary>
+/// <param name="Fields">The lines of its type in the schema.</param>
+/// <param name="Asked">The attributes for which the page has a box before any record shows them.</param>
+internal sealed record ServedTable(string Name, string Key, IReadOnlyList<string> Fields, string Asked = "")
+{
+    public static readonly ServedTable Notes = new("Note", "id", ["id: ID @primaryKey", "text: String", "topic: String @indexed"], "text topic");
+
+    /// <summary>Asks the node that commands call.</summary>
+    public static async Task<ServedTable> OfNodeAsync(string table, CancellationToken cancellation)
+    {
+        try
+        {
+            using var client = NodeClient.Connect((string?)null);
+            return Of(await client.RunAsync(new { operation = "describe_table", database = "data", table }, cancellation).ConfigureAwait(false));
+        }
+        catch (CommandFailure failure)
+        {
+            throw new CommandFailure($"--table takes the table's key and types from a node: {failure.Message}");
+        }
+    }
+
+    /// <summary>Declares what the table has already, so that a deployment changes none of its rules. Attributes without a type need no line.</summary>
+    /// <param name="description">The answer of <c>describe_table</c>.</param>
+    public static ServedTable Of(JsonElement description)
+    {
+        var (name, key) = (description.GetProperty("name").ToString(), description.GetProperty("primary_key").ToString());
+        if (Array.Find(["expiration", "residency", "sealed", "indexes", "replicate", "consistency"], rule => Says(description, rule)) is { } own)
+            throw new CommandFailure($"the table {name} has rules of its own ({own}), which a schema without them would change: write its schema by hand");
+        var fields = new List<string>();
+        foreach (var attribute in description.GetProperty("attributes").EnumerateArray())
+        {
+            var field = attribute.GetProperty("attribute").ToString();
+            var type = attribute.TryGetProperty("elements", out var elements) ? $"[{elements}]" : attribute.TryGetProperty("type", out var one) ? $"{one}" : null;
+            if (field != key && (type is null || field.StartsWith("__", StringComparison.Ordinal))) continue;
+            if (attribute.TryGetProperty("indexed", out var index) && index.ValueKind == JsonValueKind.Object)
+                throw new CommandFailure($"{name}.{field} has a special index, which a schema without it would drop: write the schema by hand");
+            (string Member, string Directive)[] marks =
+            [
+                ("is_primary_key", "primaryKey"), ("indexed", "indexed"), ("unique", "unique"), ("assigned_created_time", "createdTime"),
+                ("assigned_updated_time", "updatedTime"), ("expires_at", "expiresAt"),
+            ];
+            var directives = string.Concat(marks.Where(mark => Says(attribute, mark.Member)).Select(mark => $" @{mark.Directive}"));
+            fields.Add($"{Checked(field)}: {type ?? "Any"}{(attribute.TryGetProperty("nullable", out _) ? "!" : "")}{directives}");
+        }
+        return new ServedTable(Checked(name), key, fields);
+    }
+
+    private static bool Says(JsonElement described, string member) => described.TryGetProperty(member, out var value) && value.ToString() != "eventual"
+        && (value.ValueKind != JsonValueKind.False || member == "replicate");
+
+    private static string Checked(string name) => !char.IsAsciiDigit(name[0]) && name.All(letter => char.IsAsciiLetterOrDigit(letter) || letter == '_')
+        ? name
+        : throw new CommandFailure($"{JsonSerializer.Serialize(name)} cannot stand in a schema, where a name has letters, digits and '_'");
+}

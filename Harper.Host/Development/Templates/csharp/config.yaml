@@ -1,0 +1,7 @@
+rest: true
+graphqlSchema:
+  files: '*.graphql'
+dotnetResource:
+  files: bin/Application.dll
+static:
+  files: web/**

@@ -1,0 +1,7 @@
+rest: true
+graphqlSchema:
+  files: '*.graphql'
+jsResource:
+  files: resources.js
+static:
+  files: web/**

@@ -1,0 +1,7 @@
+rest: true
+graphqlSchema:
+  files: '*.graphql'
+jsResource:
+  files: resources.ts
+static:
+  files: web/**
