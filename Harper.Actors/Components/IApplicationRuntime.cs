@@ -15,6 +15,12 @@ public interface IRunningApplication : IAsyncDisposable
 {
     /// <summary>What the code answers, by path. The owner puts them into the <see cref="ResourceDirectory"/>.</summary>
     IReadOnlyList<IResource> Resources { get; }
+
+    /// <summary>What the code asks for and does not get. Each begins with its file.</summary>
+    internal IReadOnlyList<string> Warnings => [];
+
+    /// <summary>The component's tables with what the code has added to their declarations; null: it has added nothing.</summary>
+    internal IReadOnlyList<Core.Schema.DeclaredTable>? Tables => null;
 }
 
 /// <summary>The code to load.</summary>

@@ -15,6 +15,9 @@ public interface IResource
     /// <summary>The table whose records <c>QUERY</c> finds here; null: the resource is no table.</summary>
     internal (Core.Identity.DatabaseName Database, Core.Identity.TableName Table)? ShownTable => null;
 
+    /// <summary>The path is a <see cref="Core.Rest.PathPattern"/>. The target of a request is then the URL's whole path.</summary>
+    internal bool HasParameters => false;
+
     /// <summary>
     /// Answers a request. The resource adds its writes to <see cref="ResourceRequest.Data"/>; the HTTP endpoint commits them after this method returned, all or
     /// none, even if several resources and tables took part. After an exception nothing is written.

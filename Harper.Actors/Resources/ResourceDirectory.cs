@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Collections.Frozen;
 using Harper.Actors.Databases;
 using Harper.Core.Identity;
+using Harper.Core.Rest;
 
 namespace Harper.Actors.Resources;
 
@@ -47,7 +48,7 @@ public sealed class ResourceDirectory : IDisposable
         }
     }
 
-    /// <summary>The resource with the longest path that begins the URL's path; null: there is none.</summary>
+    /// <summary>The resource with the longest path that begins the URL's path, or else the most exact one with parameters; null: there is none.</summary>
     /// <param name="path">Begins with a slash; no query.</param>
     public IResource? Find(ReadOnlySpan<char> path)
     {
@@ -59,10 +60,13 @@ public sealed class ResourceDirectory : IDisposable
         for (var depth = 0; depth < known.Depth && end <= rest.Length; depth++)
         {
             end = rest[end..].IndexOf('/') is var slash and >= 0 ? end + slash : rest.Length;
-            if (lookup.TryGetValue(rest[..end], out var resource)) found = resource;
+            if (lookup.TryGetValue(rest[..end], out var fixedOne) && !fixedOne.HasParameters) found = fixedOne;
             end++;
         }
-        return found ?? known.Root;
+        if (found is not null) return found;
+        foreach (var (pattern, resource) in known.Patterns)
+            if (pattern.Matches(path)) return resource;
+        return known.Root;
     }
 
     public void Dispose()
@@ -97,6 +101,12 @@ public sealed class ResourceDirectory : IDisposable
     private sealed class Paths(Dictionary<string, IResource> byPath)
     {
         public FrozenDictionary<string, IResource> ByPath { get; } = byPath.ToFrozenDictionary(StringComparer.Ordinal);
+
+        public (PathPattern Pattern, IResource Resource)[] Patterns { get; } =
+        [
+            .. byPath.Values.Where(resource => resource.HasParameters).Select(resource => (Pattern: new PathPattern(resource.Path), Resource: resource))
+                .OrderBy(one => one.Pattern.Rank, StringComparer.Ordinal).ThenBy(one => one.Resource.Path, StringComparer.Ordinal),
+        ];
 
         /// <summary>The number of parts of the longest path.</summary>
         public int Depth { get; } = byPath.Keys.Select(path => path.Count(letter => letter == '/') + 1).DefaultIfEmpty(0).Max();

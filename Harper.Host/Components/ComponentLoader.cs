@@ -81,6 +81,11 @@ internal sealed class ComponentLoader(
                 var source = new ApplicationSource(name, manifest.Folder, [.. files.Select(file => file.Path)], manifest.ReadVariables()) { Tables = loaded.Tables };
                 loaded.Add(await runtime.Value.LoadAsync(source, late.Token).ConfigureAwait(false));
             }
+            catch (OperationError failure) when (manifest.Warnings.Count > 0 && failure is { Status: 400, IsTransient: false })
+            {
+                // The author shall not need another try to learn these.
+                throw OperationError.Bad(string.Join('\n', [failure.Message, "Also:", .. manifest.Warnings]));
+            }
             catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
             {
                 throw OperationError.Bad($"{files[0].Path}: the code has not loaded within {CodeDeadline.TotalSeconds} s");

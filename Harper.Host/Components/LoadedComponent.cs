@@ -18,7 +18,7 @@ internal sealed class LoadedComponent(ComponentManifest manifest, IReadOnlyList<
 
     public ComponentManifest Manifest { get; } = manifest;
 
-    public IReadOnlyList<DeclaredTable> Tables { get; } = tables;
+    public IReadOnlyList<DeclaredTable> Tables { get; private set; } = tables;
 
     public StaticSite Site { get; } = site;
 
@@ -29,6 +29,8 @@ internal sealed class LoadedComponent(ComponentManifest manifest, IReadOnlyList<
     public void Add(IRunningApplication code)
     {
         _code.Add(code);
+        Tables = code.Tables ?? Tables;
+        Manifest.Warnings.AddRange(code.Warnings);
         if (Manifest.ServesRest) _resources.AddRange(code.Resources.Select(resource => new Counted(resource, this, directory)));
     }
 
@@ -64,6 +66,8 @@ internal sealed class LoadedComponent(ComponentManifest manifest, IReadOnlyList<
         public IReadOnlyList<string> Methods => inner.Methods;
 
         public (Core.Identity.DatabaseName Database, Core.Identity.TableName Table)? ShownTable => inner.ShownTable;
+
+        public bool HasParameters => inner.HasParameters;
 
         private IResource Successor => directory.All.GetValueOrDefault(Path) ?? throw OperationError.NotFound($"/{Path} is no longer served");
 

@@ -48,7 +48,8 @@ internal sealed class ComponentsComposition : IAsyncDisposable
         _runtimes = new()
         {
             [ComponentManifest.JavaScript] = new(() => new JavaScriptRuntime(
-                new ScriptServices(config.NodeName, ScriptSettings.Of(config), data, databases, users, operations(), node.Running.Services.Analytics, () => Running!.Code),
+                new ScriptServices(
+                    config.NodeName, ScriptSettings.Of(config), data, databases, users, operations(), node.Running.Services.Analytics, () => Running!.Code),
                 new ApplicationLoggers(loggers))),
             [ComponentManifest.DotNet] = new(() => new DotNetRuntime(
                 caller => new LocalConnection(operations(), caller, RootFolder.SpoolOf(config), _stopping.Token), config.Http.Timeout,

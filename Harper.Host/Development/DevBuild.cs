@@ -50,7 +50,8 @@ internal sealed class DevBuild(DevSettings settings, DevTerminal terminal)
             build.Start();
             var said = await build.StandardOutput.ReadToEndAsync(cancellation).ConfigureAwait(false);
             await build.WaitForExitAsync(cancellation).ConfigureAwait(false);
-            var lines = said.Replace($" [{project}]", "", StringComparison.Ordinal).Replace(settings.Folder + Path.DirectorySeparatorChar, "", StringComparison.Ordinal)
+            var lines = said.Replace($" [{project}]", "", StringComparison.Ordinal)
+                .Replace(settings.Folder + Path.DirectorySeparatorChar, "", StringComparison.Ordinal)
                 .Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries).Distinct().ToList();
             if (build.ExitCode != 0) terminal.Fail(string.Join('\n', ["The build failed, so what ran before goes on:", .. lines]));
             else foreach (var line in lines.Where(line => line.Contains(": warning ", StringComparison.Ordinal))) terminal.Say(line);

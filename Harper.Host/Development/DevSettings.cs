@@ -21,7 +21,7 @@ internal sealed class DevSettings
     {
         Folder = Path.TrimEndingDirectorySeparator(Path.GetFullPath(folder));
         if (!Directory.Exists(Folder)) throw new CommandFailure($"there is no folder {Folder}; 'harper new NAME' makes an application");
-        if (!((string[])["config.yaml", "resources.js", "resources.ts", "*.graphql", "web"]).Any(part => Directory.GetFileSystemEntries(Folder, part).Length > 0))
+        if (!((string[])["config.yaml", "resources.js", "*.graphql", "web"]).Any(part => Directory.GetFileSystemEntries(Folder, part).Length > 0))
             throw new CommandFailure($"{Folder} has no config.yaml, schema or resources.js; 'harper new NAME' makes an application");
         if (!IPAddress.TryParse(host == "localhost" ? "127.0.0.1" : host, out var address) || !IPAddress.IsLoopback(address))
             throw new CommandFailure($"'{host}' is no loopback address. This node asks for no password; to serve others, use 'harper run' and 'harper deploy'");
@@ -31,7 +31,7 @@ internal sealed class DevSettings
         var digest = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(Folder)), 0, 4);
         Root = Path.GetFullPath(data ?? Path.Combine(home.Length > 0 ? home : Path.GetTempPath(), "harper", "dev", $"{Name}-{digest}"));
         if (IsWithin(Root, Folder) || IsWithin(Folder, Root))
-            throw new CommandFailure($"{Root} and the application's folder lie in each other, and a deployment would send the records: name another with --data");
+            throw new CommandFailure($"{Root} must lie apart from the application, or a deployment sends it: name another folder with --data");
         var chosen = port ?? Enumerable.Range(0, PortTries).Select(at => UsualPort + (at * PortStep))
             .FirstOrDefault(one => IsFree(address, one) && IsFree(address, one - 1), UsualPort);
         (Application, Operations) = (new ListenAddress(address.ToString(), chosen), new ListenAddress(address.ToString(), chosen - 1));

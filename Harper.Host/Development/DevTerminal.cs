@@ -19,7 +19,8 @@ internal sealed class DevTerminal(TextWriter output, bool hasColours) : ILogger
     public void Fail(string text) => Write("error: " + text, Red);
 
     public void Answered(string request, int status, TimeSpan took) =>
-        Write(string.Create(CultureInfo.InvariantCulture, $"{request} {status} {took.TotalMilliseconds:0} ms"), status >= 500 ? Red : status >= 400 ? Yellow : Faint);
+        Write(string.Create(CultureInfo.InvariantCulture, $"{request} {status} {took.TotalMilliseconds:0} ms"),
+            status >= 500 ? Red : status >= 400 ? Yellow : Faint);
 
     public IDisposable? BeginScope<TState>(TState state) where TState : notnull => null;
 
@@ -45,7 +46,8 @@ internal sealed class DevTerminal(TextWriter output, bool hasColours) : ILogger
     private void Write(string text, string? colour)
     {
         // A request or a record may hold codes that a terminal would obey, or a line break that forges another event.
-        var shown = string.Concat(text.ReplaceLineEndings("\n").TrimEnd().Select(letter => char.IsControl(letter) && letter is not ('\n' or '\t') ? '?' : letter))
+        var shown = string.Concat(text.ReplaceLineEndings("\n").TrimEnd().Select(letter =>
+            char.IsControl(letter) && letter is not ('\n' or '\t') ? '?' : letter))
             .Replace("\n", "\n         ", StringComparison.Ordinal);
         var time = DateTime.Now.ToString("HH:mm:ss", CultureInfo.InvariantCulture);
         lock (_lock) output.WriteLine(hasColours ? $"\e[{Faint}m{time}\e[0m \e[{colour ?? "0"}m{shown}\e[0m" : $"{time} {shown}");

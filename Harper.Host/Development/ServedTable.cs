@@ -35,7 +35,8 @@ internal sealed record ServedTable(string Name, string Key, IReadOnlyList<string
         foreach (var attribute in description.GetProperty("attributes").EnumerateArray())
         {
             var field = attribute.GetProperty("attribute").ToString();
-            var type = attribute.TryGetProperty("elements", out var elements) ? $"[{elements}]" : attribute.TryGetProperty("type", out var one) ? $"{one}" : null;
+            var type = attribute.TryGetProperty("elements", out var elements) ? $"[{elements}]"
+                : attribute.TryGetProperty("type", out var one) ? $"{one}" : null;
             if (field != key && (type is null || field.StartsWith("__", StringComparison.Ordinal))) continue;
             if (attribute.TryGetProperty("indexed", out var index) && index.ValueKind == JsonValueKind.Object)
                 throw new CommandFailure($"{name}.{field} has a special index, which a schema without it would drop: write the schema by hand");

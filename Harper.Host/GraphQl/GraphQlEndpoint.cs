@@ -21,7 +21,7 @@ internal sealed class GraphQlEndpoint(RequestFront front, RunningComponents comp
 
     /// <summary>A resource that has the same path keeps it.</summary>
     public static bool Serves(ReadOnlySpan<char> path, RunningComponents components, ResourceDirectory resources) =>
-        path is "/graphql" && components.ServesGraphQl && resources.Find(path) is null or { Path: "" };
+        path is "/graphql" && components.ServesGraphQl && resources.Find(path) is null or { Path: "" } or { HasParameters: true };
 
     public bool Serves(ReadOnlySpan<char> path) => Serves(path, components, resources);
 

@@ -23,12 +23,18 @@ internal sealed class ScriptResource(ExportedResource export, IsolatePool pool, 
 
     public IReadOnlyList<string> Methods => export.Methods;
 
+    public bool HasParameters => export.HasParameters;
+
+    /// <summary>The media types that the application reads or writes itself.</summary>
+    public string[] ContentTypes { get; init; } = [];
+
     public (DatabaseName Database, TableName Table)? ShownTable =>
-        export is { Database: { } database, Table: { } table } ? (new DatabaseName(database), new TableName(table)) : null;
+        export is { Database: { } database, Table: { } table, HasParameters: false } ? (new DatabaseName(database), new TableName(table)) : null;
 
     public async ValueTask<ResourceAnswer> RunAsync(ResourceRequest request, CancellationToken cancellation)
     {
-        if (Inherited(request.Method) is { } table) return await table.RunAsync(request, cancellation).ConfigureAwait(false);
+        if (!NamesOwnType(request, "Accept") && !NamesOwnType(request, "Content-Type") && Inherited(request.Method) is { } table)
+            return await table.RunAsync(request, cancellation).ConfigureAwait(false);
         DemandLogin(request);
         var hasNone = request.Method == "GET" || (request.Method == "DELETE" && request.Header("Content-Length") is null or "0" && request.Header("Transfer-Encoding") is null);
         var body = hasNone ? null : await ReadBodyAsync(request, cancellation).ConfigureAwait(false);
@@ -97,7 +103,8 @@ internal sealed class ScriptResource(ExportedResource export, IsolatePool pool, 
         CheckLength(bytes.Length);
         var isBytes = request.Method == TableMessages.Method
             ? !request.Body.HoldsValue
-            : bytes.IsEmpty || RecordBodies.TypeOf(request.Body.ContentType) is RecordBodyType.Csv or RecordBodyType.Unsupported
+            : bytes.IsEmpty || NamesOwnType(request, "Content-Type")
+                || RecordBodies.TypeOf(request.Body.ContentType) is RecordBodyType.Csv or RecordBodyType.Unsupported
                 || request.Body.ContentType?.StartsWith("text/", StringComparison.OrdinalIgnoreCase) == true;
         if (isBytes) return bytes.ToArray();
         try
@@ -110,6 +117,9 @@ internal sealed class ScriptResource(ExportedResource export, IsolatePool pool, 
             return bytes.ToArray();
         }
     }
+
+    private bool NamesOwnType(ResourceRequest request, string header) => ContentTypes.Length > 0 && request.Header(header) is { } given
+        && given.Split(',').Any(range => ContentTypes.Contains(range.Split(';')[0].Trim(), StringComparer.OrdinalIgnoreCase));
 
     private void CheckLength(long bytes)
     {

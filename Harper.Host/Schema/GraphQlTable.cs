@@ -29,8 +29,10 @@ internal static class GraphQlTable
         var key = attributes.Find(attribute => attribute.IsPrimaryKey) ?? attributes.Find(attribute => attribute.Name == "id");
         if (key is null)
         {
-            problems.Add($"type {typeName}: no field is marked @primaryKey, and there is no field 'id' to take its place");
-            return null;
+            var isFree = derived.Find("id") is null;
+            problems.Add($"type {typeName}: no field is marked @primaryKey, " + (isFree ? "so the table gets the key 'id'" : "and 'id' is not stored"));
+            if (!isFree) return null;
+            attributes.Insert(0, key = new AttributeDefinition(0, "id", "ID"));
         }
         if (!GraphQlNested.TryRead(type, document, out var nested))
         {

@@ -36,7 +36,7 @@ public sealed class TypedTableSpecs : IAsyncLifetime
     {
         Directory.CreateDirectory(Path.Combine(_components, "app"));
         await File.WriteAllTextAsync(Path.Combine(_components, "app", "schema.graphql"), Schema);
-        Assert.Equal(2, await ApplyAsync());
+        Assert.Equal(3, await ApplyAsync());
     }
 
     [Fact]
@@ -52,7 +52,7 @@ public sealed class TypedTableSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Applying_the_schema_again_should_change_nothing() => Assert.Equal(2, await ApplyAsync());
+    public async Task Applying_the_schema_again_should_change_nothing() => Assert.Equal(3, await ApplyAsync());
 
     [Theory]
     [InlineData("""{"id":1}""", "Property name is required (and not does not allow null values)")]
@@ -116,7 +116,7 @@ public sealed class TypedTableSpecs : IAsyncLifetime
     public void What_cannot_be_a_table_should_be_said_with_its_place()
     {
         var reader = new GraphQlSchemaReader();
-        Assert.Equal(["type NoKey: no field is marked @primaryKey, and there is no field 'id' to take its place"], reader.Read(Schema).Problems);
+        Assert.Equal(["type NoKey: no field is marked @primaryKey, so the table gets the key 'id'"], reader.Read(Schema).Problems);
         Assert.StartsWith("line 1, column", Assert.Single(reader.Read("type A @table {").Problems), StringComparison.Ordinal);
         Assert.Single(reader.Read("type A @table { id: ID }\ntype B @table(table: \"A\") { id: ID }").Problems);
         Assert.Single(reader.Read("type A @table(database: \"a/b\") { id: ID }").Problems);
@@ -136,7 +136,7 @@ public sealed class TypedTableSpecs : IAsyncLifetime
     [InlineData("type A @table(expiration: \"soon\") { id: ID }", "line 1: type A: 'expiration' of @table must be a number of seconds")]
     [InlineData("type A { id: ID @primaryKey }", "line 1: type A has no @table, so it makes no table")]
     [InlineData("type A @table @indexed { id: ID }", "line 1: type A: @indexed belongs to a field and has no effect here")]
-    [InlineData("\ntype A @table { name: String }", "line 2: type A: no field is marked @primaryKey, and there is no field 'id' to take its place")]
+    [InlineData("\ntype A @table { name: String }", "line 2: type A: no field is marked @primaryKey, so the table gets the key 'id'")]
     [InlineData("type A @table { id: ID v: [Float] @indexed(type: \"IVF\") }",
         "line 1: type A: field v gets no index: there is no index of type IVF, only HNSW")]
     [InlineData("type A @table { id: ID address: Place } type Place { city: String }", null)]

@@ -54,19 +54,26 @@ internal static class OpenApi
     /// <summary>A class does not say which paths below its own it serves, so each method is shown where it usually is.</summary>
     private static void AddPaths(JsonObject paths, IResource resource, string name, HashSet<string> names)
     {
+        var pattern = resource.HasParameters ? new Core.Rest.PathPattern(resource.Path) : null;
         void Add(string path, string id, params string[] methods)
         {
             var item = new JsonObject();
             foreach (var method in methods.Where(method => resource.Methods.Contains(method, StringComparer.OrdinalIgnoreCase)))
             {
                 var operation = Operation(method + id, "What the application answers", Answer("200", null));
-                if (path.EndsWith('}')) operation["parameters"] = new JsonArray(Parameter("id", "path", TypeOf("ID", null)));
+                var parameters = pattern?.Parameters ?? (path.EndsWith('}') ? ["id"] : []);
+                if (parameters.Any()) operation["parameters"] = new JsonArray([.. parameters.Select(one => Parameter(one, "path", TypeOf("ID", null)))]);
                 if (method is "post" or "put" or "patch") operation["requestBody"] = Body(Reference(name));
                 item[method] = operation;
             }
             if (item.Count > 0) paths[path] = item;
         }
 
+        if (pattern is not null)
+        {
+            Add(pattern.Template, name, "get", "post", "put", "patch", "delete");
+            return;
+        }
         var below = resource.Path.Length == 0 ? "/" : $"/{resource.Path}/";
         if (resource.Path.Length > 0) Add($"/{resource.Path}", name, "get");
         Add(below, Unique(name + "Collection", names), "get", "post");

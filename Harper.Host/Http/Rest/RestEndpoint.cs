@@ -73,7 +73,7 @@ internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory
             await AnswerGraphQlAsync(GraphQl, context, started).ConfigureAwait(false);
             return;
         }
-        if (resources.Find(path.Span) is not { } resource || resource.Path.Length == 0 && path.Span is OpenApi.Path)
+        if (resources.Find(path.Span) is not { } resource || BaseOf(resource).Length == 0 && path.Span is OpenApi.Path)
         {
             if (path.Span is OpenApi.Path && context.Request.Method is "GET" or "HEAD")
             {
@@ -99,7 +99,7 @@ internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory
         using var session = data.Open(caller);
         session.ReadsOnlyHere = context.Request.Headers["X-Replicate-From"] == "none";
         writer.Reads = session;
-        var request = RequestOf(context, resource.Path, session, path, query);
+        var request = RequestOf(context, BaseOf(resource), session, path, query);
         if (writer.RefusalOfValues is { } refusal) request = request with { RefusalOfValues = refusal };
         if (method == "GET" && writer.Type == RestType.Events)
         {
@@ -122,6 +122,8 @@ internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory
         RequestMeter.Of(context)?.Route = context.Request.Path.Value;
         return endpoint.AnswerAsync(context, started, session => RequestOf(context, "", session, "/".AsMemory(), default));
     }
+
+    private static string BaseOf(IResource resource) => resource.HasParameters ? "" : resource.Path;
 
     private ResourceRequest RequestOf(HttpContext context, string resourcePath, DataSession session, ReadOnlyMemory<char> path, ReadOnlyMemory<char> query) => new()
     {
@@ -153,7 +155,7 @@ internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory
                 var resource = resources.Find(path.Span) ?? throw new OperationError(404, $"No resource was found to handle {path}");
                 var caller = await front.IdentifyAsync(context).ConfigureAwait(false);
                 session = data.Open(caller);
-                var request = RequestOf(context, resource.Path, session, path, query) with { Listen = listen, ReadMessage = form.Read };
+                var request = RequestOf(context, BaseOf(resource), session, path, query) with { Listen = listen, ReadMessage = form.Read };
                 return (resource.SubscribeAsync(request, request.Header("Last-Event-ID"), ended.Token), front.Watch(context, caller));
             }, ended.Token).ConfigureAwait(false);
         }

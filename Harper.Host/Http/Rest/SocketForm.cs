@@ -23,7 +23,7 @@ internal sealed record SocketForm(ReadOnlyMemory<char> Path, RestType Type, Func
         };
         // A table reads the endings of its keys by itself, and the ending may be part of a resource's name.
         var whole = named is null ? null : resources.Find(path.Span);
-        var isTaken = whole is not null && (whole.Path.Length >= dot || (whole is TableResource && path.Span[dot - 1] != '/'));
+        var isTaken = whole is { HasParameters: false } && (whole.Path.Length >= dot || (whole is TableResource && path.Span[dot - 1] != '/'));
         return named is null || isTaken ? new SocketForm(path, accepted.Name == MessagePack.Name ? MessagePack : accepted, null) : named;
     }
 }

@@ -14,6 +14,7 @@ internal sealed class FileCalls(string folder, ScriptSettings settings) : IHostC
     {
         host["fileSize"] = (in a) => Place(a.GetString(0)) is not { } path ? null : File.Exists(path) ? new FileInfo(path).Length : Directory.Exists(path) ? IsFolder : null;
         host["fileText"] = (in a) => File.ReadAllText(Readable(a.GetString(0)));
+        host["needs"] = (in a) => Reading.ScriptNeeds.Of(a.GetString(0));
         host["fileBytes"] = (in a) => File.ReadAllBytes(Readable(a.GetString(0)));
         host["fileNames"] = (in a) => JsonSerializer.Serialize(Directory.EnumerateFileSystemEntries(Existing(a.GetString(0), Directory.Exists)).Select(Path.GetFileName).Order(StringComparer.Ordinal));
     }

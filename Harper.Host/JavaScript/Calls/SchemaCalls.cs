@@ -16,6 +16,7 @@ internal sealed class SchemaCalls(IReadOnlyList<DeclaredTable> declared, ScriptS
         host["databaseNames"] = (in _) => JsonSerializer.Serialize(services.Databases.All.Select(database => database.Name.Value).Order(StringComparer.Ordinal));
         host["tableNames"] = (in a) => JsonSerializer.Serialize(Catalog(a.GetString(0))?.Tables.Values.Select(table => table.Name.Value).Order(StringComparer.Ordinal).ToList() ?? []);
         host["table"] = (in a) => Find(a.GetString(0), a.GetString(1)) is { } table ? Describe(WithComingPath(a.GetString(0), table)) : null;
+        host["ownTables"] = (in _) => JsonSerializer.Serialize(declared.Select(own => (string[])[own.Database.Value, own.Spec.Name.Value]));
         host["grants"] = (in a) => Grants(a.GetString(0), a.GetString(1), a.GetString(2));
         host["parseKey"] = (in a) => Find(a.GetString(0), a.GetString(1)) is { } table ? Key(a.GetString(2), table) : "null";
         host["parseQuery"] = (in a) => Query(a.GetString(0));

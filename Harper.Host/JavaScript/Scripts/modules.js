@@ -11,6 +11,7 @@ const SHELF = "globalThis[Symbol.for('harper.modules')]";
 const shelf = (globalThis[Symbol.for('harper.modules')] = new Map());
 const loaded = new Map();
 const compiled = new Map();
+const ownFiles = new Set();
 /** The CommonJS modules that are running, each with the modules that have taken its exports meanwhile. */
 const unfinished = new Set();
 const takers = new Map();
@@ -31,10 +32,14 @@ function resolve(specifier, from, kind = 'import') {
 	throw Object.assign(new Error(`Cannot find module '${specifier}', which ${from} needs: ${where}`), { code: 'MODULE_NOT_FOUND' });
 }
 
+const sourceOf = (file) => host.fileText(file);
+const builtInOf = (file) => (file.startsWith(BUILT_IN) && file !== EMPTY ? require(file.slice(BUILT_IN.length)) : undefined);
+
 /** Returns nothing for an ES module. */
 function compile(file) {
+	if (!file.includes('/node_modules/') && !file.endsWith('.json')) ownFiles.add(file);
 	if (isDeclaredModule(file)) return undefined;
-	const text = host.fileText(file).replace(/^#!/, '//');
+	const text = sourceOf(file).replace(/^#!/, '//');
 	if (file.endsWith('.json')) return (exports, require, module) => (module.exports = JSON.parse(text));
 	try {
 		return host.evaluate(file, `(function (exports, require, module, __filename, __dirname) { ${text}\n})`, false);
@@ -111,7 +116,7 @@ function createRequire(from) {
 function link(specifier, from) {
 	const file = resolve(specifier, from);
 	const mayWait = /^\/app\/.*(?<!\.json)$/s.test(file) && !loaded.has(file) && from?.startsWith('/app/') && compiledOf(file) && !compiledOf(from);
-	const names = mayWait && importedNames(host.fileText(from), specifier);
+	const names = mayWait && importedNames(sourceOf(from), specifier);
 	if (!names) return file;
 	const path = `${DEFERRED}${++lastDeferred}`;
 	deferred.set(path, { file, names, specifier, work: currentScope()?.work });
@@ -135,7 +140,7 @@ const passingOn = (all, names) => `const all = ${all}; export default all;`
 /** V8 never runs an ES module twice, so one that was stopped halfway can only be loaded again in a new isolate. */
 function watched(file) {
 	const work = currentScope()?.work;
-	const text = host.fileText(file);
+	const text = sourceOf(file);
 	if (!work || work.name === 'Loading') return text;
 	endings.set(file, work.ifStopped(() => isStopping && (stoppedModule = file)));
 	return `${text}\n;${SHELF}.end(${JSON.stringify(file)});`;
@@ -179,4 +184,4 @@ async function importFile(name) {
 	return shelf.get(file);
 }
 
-module.exports = { link, moduleText, afterStop, createRequire, importFile };
+module.exports = { link, moduleText, afterStop, createRequire, importFile, resolve, builtInOf, ownFiles, sourceOf };

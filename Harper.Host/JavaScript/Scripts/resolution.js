@@ -88,8 +88,8 @@ function findUsual(specifier, from, kind) {
 
 /** Whether a file says by its name or by its package that it is an ES module. */
 function isDeclaredModule(file) {
-	const folder = foldersAbove(file).find(packageIn);
-	return file.endsWith('.mjs') || (file.endsWith('.js') && folder !== undefined && packageIn(folder).type === 'module');
+	const folder = foldersAbove(file).find((above) => above.endsWith('/node_modules') || packageIn(above));
+	return file.endsWith('.mjs') || (file.endsWith('.js') && folder !== undefined && packageIn(folder)?.type === 'module');
 }
 
 module.exports = { EMPTY, findFile, isDeclaredModule, replacedBy: (file) => usualFiles.get(file) };

@@ -1,5 +1,6 @@
 // What a method returns or throws, as the reply to the host: see ScriptAnswers.cs.
 const { RequestContext } = require('harper/context');
+const { acceptedType } = require('harper/declarations');
 const { HarperError } = require('harper/errors');
 const { logger } = require('harper/logger');
 const { Resource, ADMITTED } = require('harper/resource');
@@ -21,9 +22,19 @@ function raw(status, content, context, type = content.type) {
 	return when(typeof content === 'string' ? content : readAll(content), (body) => ({ status, form: RAW, body }));
 }
 
+/** An instance of a table is serialized as the record that its caller may see. */
+function serialized(handler, value) {
+	const isList = Boolean(value[Symbol.asyncIterator]);
+	const data = value instanceof Resource ? (value.toJSON?.() ?? value) : value;
+	if (handler.serializeStream && (isList || !handler.serialize)) return handler.serializeStream(data);
+	return when(isList ? Array.fromAsync(data) : data, (whole) => handler.serialize(whole));
+}
+
 function valueOf(id, status, value, context) {
 	if (value === undefined) return { status, form: RAW };
 	if (isBytes(value)) return raw(status, value, context);
+	const own = value === null ? undefined : acceptedType(context);
+	if (own) return when(serialized(own.handler, value), (content) => raw(status, content, context, own.type));
 	if (!value?.[Symbol.asyncIterator]) return { status, form: VALUE, body: encode(value) };
 	return firstElements(id, value, context).then(({ text, done }) => (done ? { status, form: VALUE, body: `[${text}]` } : { status, form: ELEMENTS, body: text }));
 }

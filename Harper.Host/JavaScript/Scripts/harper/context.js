@@ -1,5 +1,6 @@
 // What getContext() returns in a request. The user and the headers are made when they are first asked for.
 const { absent } = require('harper/errors');
+const { hasParameters } = require('harper/patterns');
 const { userNamed } = require('harper/server');
 const { Headers } = require('web/headers');
 
@@ -19,7 +20,7 @@ class RequestContext {
 		this.#username = username;
 		this.#isSuperUser = isSuperUser;
 		this.method = head[0];
-		this.url = (path && `/${path}`) + head[1];
+		this.url = path === '' || hasParameters(path) ? head[1] : `/${path}${head[1]}`;
 		this.ip = head[2];
 		this.handlerPath = path;
 	}

@@ -5,6 +5,8 @@ const { RequestContext } = require('harper/context');
 const { HarperError } = require('harper/errors');
 const { Resource, LOAD, ADMITTED, isNewForm, missingMethod } = require('harper/resource');
 const { classes } = require('harper/paths');
+const { hasParameters, parametersOf } = require('harper/patterns');
+const { contentTypes } = require('harper/declarations');
 const { stores, define } = require('harper/databases');
 const { reachesForbidden } = require('harper/rights');
 const { handle } = require('harper/server');
@@ -30,12 +32,19 @@ function dataOf(body, context) {
 	if (context.method === 'PUBLISH') return { contentType: context.headers.get('content-type') ?? 'application/octet-stream', data: Buffer.from(body.buffer) };
 	const contentType = context.headers.get('content-type')?.split(';')[0].trim() ?? 'application/octet-stream';
 	if (body.length === 0 && contentType === 'application/json') return undefined;
+	const own = contentTypes.get(contentType.toLowerCase());
+	if (own?.deserialize) return own.deserialize(Buffer.from(body.buffer));
+	if (own && contentType === 'application/json') return JSON.parse(host.fromUtf8(body));
 	const data = contentType.startsWith('text/') ? host.fromUtf8(body) : Buffer.from(body.buffer);
 	return contentType === 'text/plain' ? data : { contentType, data };
 }
 
 function parseTarget(Class, url, context) {
 	const target = new RequestTarget(url);
+	if (hasParameters(context.handlerPath)) {
+		const parameters = parametersOf(context.handlerPath, target.pathname);
+		return Object.assign(target, parameters, { id: parameters.id === undefined ? null : Class.coerceId(parameters.id) });
+	}
 	const parsed = Class.directURLMapping ? url.slice(1) : Class.parsePath(target.pathname, context, target);
 	if (parsed?.id === undefined) target.id = parsed ?? null;
 	else Object.assign(target, parsed.query, { id: parsed.id, isCollection: parsed.isCollection });

@@ -1,5 +1,6 @@
 // The base of all resources. A static method makes an instance for its target, and calls the method of the same name in the class's calling form.
 const { HarperError } = require('harper/errors');
+const { decoded } = require('harper/patterns');
 const { RequestTarget, targetOf, clientQuery, queryTarget, isKey } = require('harper/target');
 const { contextOf, writing } = require('harper/transactions');
 const { inContext, when } = require('harper/turns');
@@ -60,16 +61,8 @@ class Resource {
 		const dot = path.lastIndexOf('.');
 		if (dot > 1 && this.attributes?.some(({ name }) => name === path.slice(dot + 1))) [path, target.property] = [path.slice(0, dot), path.slice(dot + 1)];
 		if (path.length <= 1) return null;
-		const text = decodePath(path.slice(1));
+		const text = decoded(path.slice(1));
 		return target.isCollection ? text : this.coerceId(text);
-	}
-}
-
-function decodePath(text) {
-	try {
-		return decodeURIComponent(text);
-	} catch {
-		throw new HarperError(400, 'URI malformed: a percent sign is written as %25, and text as UTF-8', 'URIError');
 	}
 }
 

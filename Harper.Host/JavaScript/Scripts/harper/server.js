@@ -1,4 +1,5 @@
 // `server`.
+const { contentTypes, warn } = require('harper/declarations');
 const { HarperError, absent } = require('harper/errors');
 const { contextOf } = require('harper/transactions');
 const { decode } = require('harper/values');
@@ -6,6 +7,11 @@ const { decode } = require('harper/values');
 const handlers = [];
 const textOf = (value) => (value == null ? undefined : String(value));
 const userNamed = (name) => JSON.parse(host.user(String(name)) ?? 'null') ?? undefined;
+
+async function authenticateUser(name, password) {
+	if (!(await host.verify(String(name), String(password ?? '')))) throw new HarperError(401, 'Login failed');
+	return userNamed(name);
+}
 
 const server = {
 	hostname: host.facts.hostname,
@@ -31,13 +37,10 @@ const server = {
 		return answer;
 	},
 
-	async authenticateUser(name, password) {
-		if (!(await host.verify(String(name), String(password ?? '')))) throw new HarperError(401, 'Login failed');
-		return userNamed(name);
-	},
+	authenticateUser,
 
 	async getUser(name, ...password) {
-		return password.length > 0 ? server.authenticateUser(name, password[0]) : userNamed(name);
+		return password.length > 0 ? authenticateUser(name, password[0]) : userNamed(name);
 	},
 
 	recordAnalytics(value, metric, path, method, type) {
@@ -53,11 +56,18 @@ const server = {
 	ws: absent('server.ws'),
 	socket: absent('server.socket'),
 	upgrade: absent('server.upgrade'),
-	contentTypes: { set: absent('contentTypes'), get: absent('contentTypes') },
+	contentTypes,
 };
 
-// The node would not ask a replacement, so assigning one must fail.
-for (const name of ['getUser', 'authenticateUser']) Object.defineProperty(server, name, { writable: false });
+// One application shall not decide who logs in to all others, so the node never asks a replacement.
+for (const name of ['getUser', 'authenticateUser']) {
+	let current = server[name];
+	const set = (replacement) => {
+		warn(`the replacement of server.${name} serves this application's own calls only: a log-in is checked against the node's users`);
+		current = replacement;
+	};
+	Object.defineProperty(server, name, { get: () => current, set });
+}
 
 function handle(request, at = 0) {
 	return at < handlers.length ? handlers[at](request, (passed = request) => handle(passed, at + 1)) : { status: 404, headers: new Headers(), body: 'Not found\n' };

@@ -1,6 +1,6 @@
 // The base of the classes in `tables`. In the old calling form an instance is its record; in the new one its methods take a target and return plain records.
 const { guard } = require('harper/conditions');
-const { HarperError, absent } = require('harper/errors');
+const { HarperError } = require('harper/errors');
 const { RecordView } = require('harper/record-view');
 const { Resource, LOAD, ADMITTED, isNewForm, missingMethod } = require('harper/resource');
 const { READ, INSERT, UPDATE, DELETE, allows, keepingOthers } = require('harper/rights');
@@ -272,7 +272,7 @@ class Table extends Resource {
 	static setResidency(rule) { require('harper/residency').setRule(this[STORE], rule, false); }
 	static setResidencyById(rule) { require('harper/residency').setRule(this[STORE], rule, true); }
 	static operation(body, context) { return require('harper/server').server.operation({ database: this.databaseName, table: this.tableName, ...body }, context); }
-	static setComputedAttribute = absent('setComputedAttribute');
+	static setComputedAttribute(name, compute) { require('harper/declarations').setComputed(this[STORE], name, compute); }
 }
 
 module.exports = { Table, STORE };

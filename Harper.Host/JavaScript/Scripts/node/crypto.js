@@ -62,6 +62,7 @@ function timingSafeEqual(...both) {
 module.exports = {
 	...crypto, createHash, createHmac, pbkdf2Sync, randomBytes, randomInt, timingSafeEqual,
 	webcrypto: crypto,
+	createECDH: (curve) => require('key-exchange').createECDH(curve),
 	pbkdf2: callbackify(pbkdf2Sync),
 	hash: (algorithm, data, encoding = 'hex') => createHash(algorithm).update(data).digest(encoding),
 };
