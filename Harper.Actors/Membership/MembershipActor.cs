@@ -19,7 +19,7 @@ namespace Harper.Actors.Membership;
 public sealed class MembershipActor : DescribedActor, IWithTimers, IWithStash
 {
     /// <summary>Copies ring no bell, because merged rows are not logged (rule 9). So this actor also checks the positions, this often.</summary>
-    private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(250);
 
     private readonly MembershipView _view;
     private readonly IDatabaseDirectory _databases;

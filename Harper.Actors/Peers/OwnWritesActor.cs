@@ -21,11 +21,12 @@ internal sealed class OwnWritesActor : DescribedActor, IWithTimers
 {
     public const string ActorName = "~own-writes";
 
-    private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan WhileHeld = TimeSpan.FromMilliseconds(50), AtRest = TimeSpan.FromMilliseconds(250);
 
     private readonly PeersServices _services;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private long _alarms;
+    private TimeSpan _interval;
 
     public OwnWritesActor(PeersServices services)
     {
@@ -42,7 +43,7 @@ internal sealed class OwnWritesActor : DescribedActor, IWithTimers
     protected override IEnumerable<KeyValuePair<string, object?>> DescribeFigures() =>
         [Figure("alarms", _alarms), .. _services.Databases.All.Where(IsHeld).Select(database => Figure(database.Name.Value, database.LocalWrites!.Held?.Reason))];
 
-    protected override void PreStart() => Timers.StartPeriodicTimer(nameof(Look), Look.Instance, LookInterval);
+    protected override void PreStart() => LookEvery(WhileHeld);
 
     private static bool IsHeld(IDatabaseHandle database) => database.LocalWrites?.Held is not null;
 
@@ -50,6 +51,12 @@ internal sealed class OwnWritesActor : DescribedActor, IWithTimers
     {
         foreach (var database in _services.Databases.All)
             if (database.LocalWrites is { Held: { } hold } gate) Judge(database, gate, hold);
+        LookEvery(_services.Databases.All.Any(IsHeld) ? WhileHeld : AtRest);
+    }
+
+    private void LookEvery(TimeSpan interval)
+    {
+        if (interval != _interval) Timers.StartPeriodicTimer(nameof(Look), Look.Instance, _interval = interval);
     }
 
     private void Judge(IDatabaseHandle database, LocalWriteGate gate, LocalWriteHold hold)

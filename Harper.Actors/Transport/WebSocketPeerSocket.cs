@@ -54,8 +54,7 @@ internal sealed class WebSocketPeerSocket : IPeerSocket
         _assembler = new MessageAssembler(_socket);
         _clock = new Timer(static self => ((WebSocketPeerSocket)self!).OnTick(), this, Timeout.Infinite, Timeout.Infinite);
         _writing = WriteAsync();
-        var tick = TickOf(settings);
-        _clock.Change(dialled ? TimeSpan.Zero : tick, tick);
+        _clock.Change(dialled ? 0 : UntilTick(), Timeout.Infinite);
     }
 
     public string Description { get; }
@@ -238,6 +237,7 @@ internal sealed class WebSocketPeerSocket : IPeerSocket
     private void OnTick()
     {
         if (_ended.Task.IsCompleted) return;
+        _clock.Change(UntilTick(), Timeout.Infinite);
         var now = Environment.TickCount64;
         if (!_identified && now - _opened > _settings.IdentityDeadline.TotalMilliseconds)
         {
@@ -308,9 +308,11 @@ internal sealed class WebSocketPeerSocket : IPeerSocket
 
     private static TimeSpan Since(long ticks) => TimeSpan.FromMilliseconds(Math.Max(0, Environment.TickCount64 - ticks));
 
-    private static TimeSpan TickOf(PeerSocketSettings settings)
+    /// <summary>In milliseconds. All sockets tick at the same moments, so that an idle node wakes once for all of them.</summary>
+    private long UntilTick()
     {
-        var shortest = Math.Min(Math.Min(settings.PingInterval.TotalMilliseconds, settings.PingTimeout.TotalMilliseconds), settings.IdentityDeadline.TotalMilliseconds);
-        return TimeSpan.FromMilliseconds(Math.Clamp(shortest / 5, 10, 1000));
+        var shortest = Math.Min(Math.Min(_settings.PingInterval.TotalMilliseconds, _settings.PingTimeout.TotalMilliseconds), _settings.IdentityDeadline.TotalMilliseconds);
+        var tick = (long)Math.Clamp(shortest / 5, 10, 1000);
+        return tick - (Environment.TickCount64 % tick);
     }
 }
