@@ -1,0 +1,95 @@
+using Harper.Core.Identity;
+using Harper.Core.Operations;
+
+namespace Harper.Actors.Consensus;
+
+/// <summary>Whose entries and requests these are. The numbers are stored and sent.</summary>
+internal enum AgreedTopic : byte
+{
+    Locks = 1,
+    Tables = 2,
+}
+
+/// <summary>
+/// One log on which the voters of the cluster agree. Nothing of it runs before the first question. Every call ends within a deadline, and fails with an
+/// <see cref="OperationError"/> of status 503 that gives the reason.
+/// </summary>
+internal interface IConsensus
+{
+    /// <summary>Names the machine of a topic while the node is put together. It is made when the consensus starts.</summary>
+    void Register(AgreedTopic topic, Func<IAgreedMachine> machine);
+
+    /// <summary>Begins to found or join the group, and returns at once. Founding needs all members, so it should not wait for the first write.</summary>
+    void Start();
+
+    /// <summary>
+    /// Has <see cref="IAgreedMachine.AnswerAsync"/> run at the leader, and founds the group if there is none. A request is sent again only while it is certain
+    /// that it changed nothing. An <see cref="OperationError"/> of the machine arrives with its status and message.
+    /// </summary>
+    /// <exception cref="OperationError">503. It has the words of <see cref="UndecidedException.Words"/> if the request may have taken effect.</exception>
+    Task<ReadOnlyMemory<byte>> AskLeaderAsync(AgreedTopic topic, ReadOnlyMemory<byte> request, CancellationToken cancellation);
+
+    /// <summary>Returns when the machines of this node have applied all that was committed before the call, whatever the clocks say.</summary>
+    Task BarrierAsync(CancellationToken cancellation);
+}
+
+/// <summary>One term in which this node leads. A machine is given it only when it has applied all entries of earlier terms.</summary>
+internal interface ILeadership
+{
+    /// <summary>Changes when a group is founded anew.</summary>
+    Guid Group { get; }
+
+    long Term { get; }
+
+    /// <summary>Cancelled when this node has noticed that it leads no more.</summary>
+    CancellationToken Lost { get; }
+
+    /// <summary>
+    /// Puts an entry into the log, in the order of the calls, and completes with its index when it is committed and applied here. Entries that wait share a
+    /// round and a sync. If one fails, so do all later ones of this leadership: the log never has an entry without those before it.
+    /// </summary>
+    /// <exception cref="UndecidedException">The lead was lost. The entry may be committed all the same.</exception>
+    /// <exception cref="NotLeadingException">The lead was lost before, and the entry is in no log.</exception>
+    Task<long> AppendAsync(AgreedTopic topic, ReadOnlyMemory<byte> entry);
+
+    /// <summary>
+    /// Returns when a majority has confirmed this lead after the call, and all entries that were appended before it are applied here. An answer that appends
+    /// nothing, such as a refusal, needs it.
+    /// </summary>
+    /// <exception cref="NotLeadingException">The lead was lost.</exception>
+    Task ConfirmAsync();
+}
+
+/// <summary>What the committed entries of a topic add up to. All calls but <see cref="AnswerAsync"/> come one at a time.</summary>
+internal interface IAgreedMachine
+{
+    /// <summary>Answers requests at the leader, many at once. After a <see cref="NotLeadingException"/> the next leader is asked.</summary>
+    Task<ReadOnlyMemory<byte>> AnswerAsync(ILeadership lead, NodeName asker, ReadOnlyMemory<byte> request, CancellationToken cancellation);
+
+    /// <summary>
+    /// Takes committed entries in order. After a start, those since the last snapshot come again. Their bytes never change and may be kept. After a failure
+    /// the consensus starts anew from the snapshot, with a new machine.
+    /// </summary>
+    ValueTask ApplyAsync(IReadOnlyList<AgreedEntry> entries, CancellationToken cancellation);
+
+    /// <summary>Returns what stands for all entries so far, which then leave the log. So their effects must be durable, or part of the result.</summary>
+    ValueTask<ReadOnlyMemory<byte>> SnapshotAsync(CancellationToken cancellation);
+
+    /// <summary>Takes a snapshot in place of entries: this node's own at a start, or the leader's when this node is new or far behind.</summary>
+    ValueTask RestoreAsync(ReadOnlyMemory<byte> snapshot, CancellationToken cancellation);
+
+    /// <summary>Called about once a second at the leader, beside all other calls, for work that no request asks for.</summary>
+    Task TendAsync(ILeadership lead) => Task.CompletedTask;
+}
+
+/// <param name="Index">Rises with every entry, not by one, and also from a group to the one that an operator founds in its place.</param>
+internal readonly record struct AgreedEntry(long Index, long Term, ReadOnlyMemory<byte> Bytes);
+
+/// <summary>This node does not lead, and has changed nothing for the request.</summary>
+internal sealed class NotLeadingException() : Exception("this node does not lead");
+
+/// <summary>Nobody can say yet whether a request took effect. It is answered with 503.</summary>
+internal sealed class UndecidedException(string reason) : Exception(reason)
+{
+    public const string Words = "may or may not have taken effect";
+}
