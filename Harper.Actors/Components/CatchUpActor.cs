@@ -23,6 +23,7 @@ internal interface IComponentOffers
 /// <summary>
 /// Gives the deployments for all nodes to those of this system that missed them, because they were away or joined later. A peer is asked what it has whenever
 /// it has connected anew or something was deployed here. A node without such deployments asks nobody. Child of <see cref="ComponentsActor"/>.
+/// Another one below the root does the same for users and roles.
 /// </summary>
 internal sealed class CatchUpActor : DescribedActor, IWithTimers
 {

@@ -66,6 +66,8 @@ internal sealed class EngineGuard(IDatabaseEngine engine) : IDatabaseEngine
 
     public ImmutableArray<QuarantinedTransaction> ReadQuarantine(int max) => Reading(() => engine.ReadQuarantine(max));
 
+    List<byte[]> IDatabaseEngine.ReadConflicts(IReadOnlySet<int> tables, Guid? id, int limit) => Reading(() => engine.ReadConflicts(tables, id, limit));
+
     bool IDatabaseEngine.HasRowsToEvict(TableDefinition table, double now)
     {
         if (!TryEnter()) return false;

@@ -57,6 +57,7 @@ public static class DatabaseMetrics
         reading.Add(LogSize, statistics.LogBytes, name);
         reading.Add(Quarantined, statistics.QuarantinedTransactions, name);
         reading.Add(QuarantineSize, statistics.QuarantinedBytes, name);
+        if (!database.Name.IsSystem) reading.Add(ConflictsWon, statistics.Conflicts, name);
         var bytesPerRow = statistics.RowBytes / Math.Max(1d, statistics.Rows.Values.Sum());
         foreach (var table in statistics.Rows.Keys.Select(table => table.Value).Order(StringComparer.Ordinal))
         {

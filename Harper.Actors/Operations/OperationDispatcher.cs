@@ -54,7 +54,7 @@ public sealed partial class OperationDispatcher(
             var call = new OperationCall(entry.Name, fields.Has("impersonate") ? fields.Without("impersonate") : fields, caller, origin);
             if (log.IsEnabled(LogLevel.Information)) LogCalled(caller.User ?? caller.Node, OperationText.Of(fields));
             if (permissions.Check(entry, call) is { } refused) throw refused;
-            if (origin != CallOrigin.Socket) ReplicatedFlag.Check(entry.Name, entry.Forwardable, fields);
+            if (origin != CallOrigin.Socket) ReplicatedFlag.Check(entry.Name, entry.Forwardable || entry.ReadsReplicated, fields);
             deadline.CancelAfter(entry.Deadline ?? settings.Deadline);
             var answer = await entry.Run(call, deadline.Token).ConfigureAwait(false);
             return entry.Forwardable && origin != CallOrigin.Socket && fields.Flag("replicated") && forwarding is not null
@@ -125,7 +125,7 @@ public sealed partial class OperationDispatcher(
     }
 
     /// <summary>Sends the operation to every peer after it ran here, and adds the peers' answers to this node's (R-NRP-09).</summary>
-    private static async Task<OperationAnswer> ForwardAsync(
+    internal static async Task<OperationAnswer> ForwardAsync(
         OperationAnswer answer, OperationCall call, IOperationForwarding forwarding, CancellationToken cancellation)
     {
         var results = await forwarding.ForwardAsync(call.Fields.Without("replicated"), call.Caller.User, cancellation).ConfigureAwait(false);

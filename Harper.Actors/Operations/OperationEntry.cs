@@ -30,6 +30,9 @@ public sealed record OperationEntry(
     /// <summary>True: <c>replicated: true</c> forwards the operation to every other node (R-NRP-09, R-MGT-03).</summary>
     public bool Forwardable { get; init; }
 
+    /// <summary>The handler carries out <c>replicated: true</c> itself.</summary>
+    internal bool ReadsReplicated { get; init; }
+
     /// <summary>Other nodes may call the operation, to join its rows with their own.</summary>
     public bool IsGathered { get; init; }
 

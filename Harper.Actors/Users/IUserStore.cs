@@ -1,7 +1,7 @@
 namespace Harper.Actors.Users;
 
 /// <summary>
-/// Users and roles of this node; they never replicate. Reads see the last durable commit, so that a change of a user holds from the next request on (R-OPS-12).
+/// Users and roles of this node. Reads see the last durable commit, so that a change of a user holds from the next request on (R-OPS-12).
 /// Safe for any thread.
 /// </summary>
 public interface IUserStore

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Harper.Core.Conflicts;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Positions;
@@ -29,6 +30,7 @@ internal sealed class CommitGroup(DatabaseState state, CommitScratch scratch, do
     private long _transaction;
     private long? _boundedTo;
     private Receipts? _receipts;
+    private GroupConflicts? _conflicts;
 
     public DatabaseState State { get; } = state;
 
@@ -77,6 +79,10 @@ internal sealed class CommitGroup(DatabaseState state, CommitScratch scratch, do
     public Receipts Receipts => _receipts ??= new Receipts(this);
 
     public void SealReceipts() => _receipts?.Seal();
+
+    public GroupConflicts Conflicts => _conflicts ??= new GroupConflicts(this);
+
+    public void SealConflicts() => _conflicts?.Seal();
 
     public KeptProperties Properties => field ??= new KeptProperties(this);
 

@@ -135,6 +135,9 @@ public abstract record CommitRequest
     /// <param name="Version">Only those of this version; null: all.</param>
     public sealed record ClearQuarantine(double? Version) : CommitRequest;
 
+    /// <summary>Takes conflicts off the list (rule 38).</summary>
+    internal sealed record ForgetConflicts(ImmutableArray<Guid> Ids) : CommitRequest;
+
     public sealed record Schema(ImmutableArray<SchemaEdit> Edits) : CommitRequest;
 
     /// <summary>

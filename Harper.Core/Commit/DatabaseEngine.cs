@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Harper.Core.Conflicts;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Positions;
@@ -129,6 +130,8 @@ public sealed class DatabaseEngine : IDatabaseEngine
         return found.DrainToImmutable();
     }
 
+    List<byte[]> IDatabaseEngine.ReadConflicts(IReadOnlySet<int> tables, Guid? id, int limit) => KeptConflicts.Read(_state.Store, tables, id, limit);
+
     bool IDatabaseEngine.HasRowsToEvict(TableDefinition table, double now) =>
         _state is var state && state.ById.TryGetValue(table.Id, out var found) && Eviction.IsDue(state.Store, found, now);
 
@@ -142,7 +145,7 @@ public sealed class DatabaseEngine : IDatabaseEngine
         var state = new DatabaseState(_state.Name, _state.Self, _state.Store, _state.Settings, _state.NewGuid)
         {
             Commits = _state.Commits, Records = _state.Records, MergedChanges = _state.MergedChanges, PartialSums = _state.PartialSums,
-            Unlogged = _state.Unlogged,
+            Unlogged = _state.Unlogged, Conflicts = _state.Conflicts,
         };
         DatabaseLoading.Load(state);
         DeclaredIndexing.IsBehind(state);
@@ -259,6 +262,7 @@ public sealed class DatabaseEngine : IDatabaseEngine
             MergedChanges = _state.MergedChanges,
             Unlogged = _state.Unlogged,
             PartialSums = _state.PartialSums,
+            Conflicts = _state.Conflicts,
         };
     }
 }

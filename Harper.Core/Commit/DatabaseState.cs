@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Collections.Frozen;
 using System.Collections.Immutable;
+using Harper.Core.Conflicts;
 using Harper.Core.Identity;
 using Harper.Core.Positions;
 using Harper.Core.Schema;
@@ -51,6 +52,14 @@ internal sealed class DatabaseState(DatabaseName name, NodeName self, IOrderedSt
     public ReplicationPositions Positions { get; set; } = new() { Incarnation = Guid.Empty, Head = 0 };
 
     public HeardMessages Heard => field ??= new HeardMessages(Positions.Head, !Positions.Cursors.IsEmpty);
+
+    public ConflictWatch ConflictWatch { get; } = new();
+
+    /// <summary>Null until the first conflict since the start.</summary>
+    public KeptConflicts? KeptConflicts { get; set; }
+
+    /// <inheritdoc cref="EngineStatistics.Conflicts"/>
+    public long Conflicts { get; set; }
 
     public OwnWriteClaims OwnWriteClaims { get; set; } = OwnWriteClaims.None;
 

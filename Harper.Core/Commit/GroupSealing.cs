@@ -45,6 +45,7 @@ internal sealed class GroupSealing
             if (table.IsDropped) group.State.Blobs.DropTable(table.Id);
         group.State.Blobs.Seal(group);
         group.SealReceipts();
+        group.SealConflicts();
         if (group.HasMessages) RaiseFormat(group, MetaKeys.MessageFormat);
         if (group.State.Format >= MetaKeys.MessageFormat) group.Properties.Seal();
         foreach (var table in group.ChangedTables) WriteTable(group.Batch, table);

@@ -73,6 +73,9 @@ public interface IDatabaseEngine : IDisposable
     /// <summary>Transactions that were set aside, oldest first (rule 24).</summary>
     ImmutableArray<QuarantinedTransaction> ReadQuarantine(int max);
 
+    /// <inheritdoc cref="Conflicts.KeptConflicts.Read"/>
+    internal List<byte[]> ReadConflicts(IReadOnlySet<int> tables, Guid? id, int limit) => [];
+
     /// <summary>Whether <see cref="CommitRequest.Evict"/> would find a row.</summary>
     internal bool HasRowsToEvict(TableDefinition table, double now) => false;
 }
@@ -107,6 +110,9 @@ public sealed record EngineStatistics(
 
     /// <summary>Table → the last commit since the start that changed its records without the log. Subscribers begin anew after one.</summary>
     internal ImmutableDictionary<TableName, long> Unlogged { get; init; } = ImmutableDictionary<TableName, long>.Empty;
+
+    /// <summary>How many changes of other nodes lost a conflict against a write of this node since the start (rule 38).</summary>
+    internal long Conflicts { get; init; }
 
     /// <summary>How often counters of partial rows were settled since the start.</summary>
     public long PartialSums { get; init; }

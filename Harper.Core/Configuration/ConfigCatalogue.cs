@@ -50,6 +50,12 @@ public static class ConfigCatalogue
     public static readonly ConfigKey CopyTimeout = Add(new("replication.copyTimeout", Milliseconds) { Default = "300000", Min = 1000, Max = Day, SetByNodes = true, Says = "A copy of a database that does not move for so long (at most a minute between our nodes, two with originals) ends and goes on from where it stopped" });
     public static readonly ConfigKey BlobTimeout = Add(new("replication.blobTimeout", Milliseconds) { Default = "120000", Min = 1000, Max = Day, SetByNodes = true, Says = "How long a record waits for the contents of its blobs, counted from their last piece; then its row comes without them" });
     public static readonly ConfigKey OperationsFromPeers = Add(new("replication.operationsFromPeers", Choice) { Default = "safe", Choices = ["safe", "all"], Says = "Which forwarded operations run here. `all`, as in the original, includes any key of `set_configuration`, authorities for clients, hosts for ssh and `read_log`: a super_user of any member can then become one here. Not in the original" });
+    internal static readonly ConfigKey UsersFromPeers = Add(new("replication.usersFromPeers", Flag)
+    {
+        Default = "false",
+        Says = "This node takes users and roles that are changed on another with `replicated: true`. A super_user of any member can then become one here. "
+            + "Not in the original",
+    });
     public static readonly ConfigKey MaxPayload = Add(new("replication.maxPayload", Size) { Default = "100000000", Min = 65_536, Max = 10_000_000_000, Says = "The longest message that is taken from another node" });
     public static readonly ConfigKey RecordConcurrency = Add(new("replication.recordConcurrency", Whole) { Min = 1, Max = 1_000_000, SetByNodes = true, Says = "Transactions of a peer that may wait for the writer at once, at most 1,000; what is in flight is bounded in bytes too" });
     public static readonly ConfigKey EnableRootCas = Add(new("replication.enableRootCAs", Flag) { Default = "true", Says = "Nodes are believed whose certificates end at a public authority: [security.md](security.md)" });

@@ -38,6 +38,8 @@ public static class MetricCatalogue
     public static readonly Metric DiskSize = Gauge("harper.disk.size", Bytes, "Size of the disk of the database", ByDatabase, Max);
     public static readonly Metric Quarantined = Gauge("harper.quarantine.transactions", None, "Transactions that are set aside", ByDatabase);
     public static readonly Metric QuarantineSize = Gauge("harper.quarantine.size", Bytes, "Size of the transactions that are set aside", ByDatabase);
+    internal static readonly Metric ConflictsWon =
+        Counter("harper.conflicts", None, "Writes of other nodes that lost a conflict against one of this node", ByDatabase);
 
     public static readonly Metric TableRows = Gauge("harper.table.rows", None, "Rows of the table", ByTable);
     public static readonly Metric TableSize = Gauge("harper.table.size", Bytes, "The table's share of the stored rows, estimated by their number", ByTable);

@@ -17,7 +17,8 @@ internal static class ReplicatedFlag
         "insert", "update", "upsert", "delete", "transaction", "sql", "csv_data_load", "csv_file_load", "csv_url_load", "import_from_s3",
         "search_by_id", "search_by_value", "search_by_conditions", "describe_all", "describe_database", "describe_table",
         "publish", "read_messages", "create_database", "create_table", "create_attribute", "set_residency",
-        "add_node", "update_node", "remove_node", "cluster_network", "cluster_overview", "component_status", "verify_database");
+        "add_node", "update_node", "remove_node", "cluster_network", "cluster_overview", "component_status", "verify_database",
+        "get_conflicts", "restore_conflict", "clear_conflicts");
 
     /// <param name="operation">The operation's name in the catalogue.</param>
     /// <param name="isForwardable">The operation can be sent on to the other nodes as it is.</param>
@@ -29,9 +30,10 @@ internal static class ReplicatedFlag
         var isAsked = check.Flag(Name) == true;
         check.Throw();
         if (!isAsked || isForwardable || Own.Contains(operation)) return;
-        var why = operation is "add_user" or "alter_user" or "drop_user" or "add_role" or "alter_role" or "drop_role"
-            ? "users and roles belong to one node, and no node takes them from another"
-            : "it concerns the node that is asked";
-        throw OperationError.Bad($"'{Name}' is not served for {operation}, because {why}. Nothing was done: leave it out, and send the operation to each node");
+        throw OperationError.Bad(
+            $"'{Name}' is not served for {operation}, because it concerns the node that is asked. "
+            + "Nothing was done: leave it out, and send the operation to each node");
     }
+
+    public static bool ChangesAccounts(string operation) => operation is "add_user" or "alter_user" or "drop_user" or "add_role" or "alter_role" or "drop_role";
 }

@@ -37,7 +37,7 @@ internal static class ListedOperations
     /// <summary>An operation that is not named here needs everything, so that a new one is closed until somebody has thought about it.</summary>
     private static (Grants Needed, bool IsWhole) NeededOnTable(string operation, OperationFields fields) => operation switch
     {
-        "read_audit_log" or "read_transaction_log" => (Grants.Read, false),
+        "read_audit_log" or "read_transaction_log" or "get_conflicts" or "restore_conflict" => (Grants.Read, false),
         "residency_status" => (Grants.None, false),
         "table_digest" => (Grants.Read, true),
         "delete_records_before" => (Grants.Delete, true),

@@ -6,7 +6,7 @@ namespace Harper.Core.Search;
 public static class SecretAttributes
 {
     public static bool HasAny(DatabaseName database, TableName table) =>
-        database.IsSystem && table.Value is ("hdb_user" or "hdb_nodes" or "hdb_certificate" or "hdb_job");
+        database.IsSystem && table.Value is ("hdb_user" or "hdb_nodes" or "hdb_certificate" or "hdb_job" or "hdb_shared_account");
 
     public static bool IsSecret(DatabaseName database, TableName table, string attribute) => database.IsSystem && table.Value switch
     {
@@ -14,6 +14,7 @@ public static class SecretAttributes
         "hdb_nodes" => attribute is "authorization",
         "hdb_certificate" => attribute is "private_key",
         "hdb_job" => attribute is "request",
+        "hdb_shared_account" => attribute is "changes",
         _ => false,
     };
 }

@@ -17,7 +17,7 @@ public static class LocalTables
     public static readonly FrozenSet<TableName> OfSystem = new[]
     {
         "hdb_analytics", "hdb_certificate", "hdb_dataloader_hash", "hdb_deployment", "hdb_durable_session", "hdb_info", "hdb_job", "hdb_license",
-        "hdb_raw_analytics", "hdb_role", "hdb_session", "hdb_session_will", "hdb_status", "hdb_temp", "hdb_user",
+        "hdb_raw_analytics", "hdb_role", "hdb_session", "hdb_session_will", "hdb_shared_account", "hdb_status", "hdb_temp", "hdb_user",
     }.Select(name => new TableName(name)).ToFrozenSet();
 
     /// <summary>In <c>system</c>, only the table that is known to be harmless passes. So a table that a later original adds stays out.</summary>

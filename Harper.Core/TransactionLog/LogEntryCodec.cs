@@ -13,7 +13,7 @@ namespace Harper.Core.TransactionLog;
 /// The stored form of a transaction in the log. Origins, tables and shapes are written as the numbers that the store gave them, values as they came.
 /// <code>
 /// format, origin, version, previous, user, count, then per change:
-/// kind and flags, table, key length, key, [why it is held], [expires at], [operation], and unless it is a delete or a stub: shape, value length, values
+/// kind and flags, table, key length, key, [why it is held], [expires at], [operation], and unless it is a delete or a bare stub: shape, value length, values
 /// at the end the marks of expiry: one for all changes, or one for each; version 0.1.0 wrote none
 /// </code>
 /// </summary>
@@ -77,7 +77,7 @@ internal static class LogEntryCodec
     {
         var to = entry.Open;
         var change = logged.Change;
-        var hasValue = !logged.IsStub && change.Kind != ChangeKind.Delete;
+        var hasValue = logged.IsPassedOn || (!logged.IsStub && change.Kind != ChangeKind.Delete);
         to.Byte((byte)((byte)change.Kind | (logged.IsStub ? Stub : 0) | (change.ExpiresAt is null ? 0 : Expires)
             | (change.Operation == OriginatingOperation.None ? 0 : HasOperation) | (hasValue ? HasValue : 0) | (logged.Held == HeldKind.None ? 0 : IsHeld)));
         to.Number(table.Id).Number(change.Key.Length).Bytes(change.Key.Span);
@@ -110,7 +110,10 @@ internal static class LogEntryCodec
             value = new EncodedRecord(shape, Memory(entry, ref parser));
         }
 
-        return new LoggedChange(new Change(last.Name, key, (ChangeKind)(flags & KindMask), value, expires, operation), (flags & Stub) != 0, held);
+        return new LoggedChange(new Change(last.Name, key, (ChangeKind)(flags & KindMask), value, expires, operation), (flags & Stub) != 0, held)
+        {
+            IsPassedOn = (flags & (Stub | HasValue)) == (Stub | HasValue),
+        };
     }
 
     private static ReadOnlyMemory<byte> Memory(ReadOnlyMemory<byte> entry, ref ByteParser parser)

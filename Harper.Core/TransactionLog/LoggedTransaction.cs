@@ -23,6 +23,11 @@ public sealed record LoggedTransaction(
 /// <param name="Held">Any value but none and <see cref="HeldKind.WithBlobs"/>: the change was set aside and had no effect here.</param>
 public readonly record struct LoggedChange(Change Change, bool IsStub, HeldKind Held = HeldKind.None)
 {
+    /// <summary>
+    /// The stub has kept its value and goes to our nodes as a whole change, because one of them may have won a conflict against it (rule 38).
+    /// </summary>
+    internal bool IsPassedOn { get; init; }
+
     /// <summary>The change was applied to a row of this node.</summary>
     public bool IsApplied => IsTaken && Change.Kind != ChangeKind.Message;
 

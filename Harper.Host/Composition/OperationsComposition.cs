@@ -3,6 +3,7 @@ using Harper.Actors.Data;
 using Harper.Actors.Jobs;
 using Harper.Actors.Operations;
 using Harper.Actors.Operations.Backup;
+using Harper.Actors.Operations.Conflicts;
 using Harper.Actors.Operations.Data;
 using Harper.Actors.Operations.Information;
 using Harper.Actors.Operations.Permissions;
@@ -19,6 +20,7 @@ using Harper.Host.BulkLoad;
 using Harper.Host.Configuration;
 using Harper.Host.Schema;
 using Harper.Host.Security;
+using Harper.Host.Security.Sharing;
 using Harper.Host.Sql;
 using Microsoft.Extensions.Logging;
 
@@ -60,18 +62,22 @@ internal static class OperationsComposition
         var nodeParts = PartsOfNode.Of(config, node);
         OperationDispatcher? dispatcher = null;
         components = new ComponentsComposition(config, loader, node, data, users, nodeParts, () => dispatcher!, loggers);
+        var sharing = new AccountSharing(node, parts, config.Get<bool>(ConfigCatalogue.UsersFromPeers), loggers);
         var catalog = composed = new OperationCatalog(
         [
             .. DataFamilies.Create(databases, data),
             .. NodeFamilies.Create(databases, writes, node.Running.Jobs, parts, configuration, new CsvHelperReader(),
                 new OutboundPolicy(config.LoadNetworks, ConfigCatalogue.LoadNetworks.Path), config.RootPath, RootFolder.KeysOf(config), config.Logging.File ? config.Logging.Path : null,
-                writer => node.Cluster.WriteStatus(databases, writer), transfers, nodeParts, config.Get<bool>(ConfigCatalogue.OriginalSysInfo)),
+                writer => node.Cluster.WriteStatus(databases, writer), transfers, nodeParts, config.Get<bool>(ConfigCatalogue.OriginalSysInfo))
+                .Select(sharing.Around),
+            sharing,
             new SqlOperation(data, sql),
             new RegistrationOperations(Version.Text),
             new FormerOperations(databases),
             new SshKeyOperations(new KeyFolder(RootFolder.SshOf(config), "*.key"), RootFolder.SshOf(config), SshKeys.Generate),
             node.Cluster.CreateOperations(databases, configuration),
             node.Cluster.CreateVerification(databases),
+            new ConflictOperations(databases, data, new ConflictLists(databases, node.Cluster.View, node.Cluster.Others), node.Running.Services.Clock),
             node.Monitoring.CreateOperations(settings, node.Cluster.Forwarding, loggers),
             new BackupOperations(databases, node.Running.Jobs, node.Running.Services.Clock, self, config.Storage.BackupPath),
             security.Certificates.CreateOperations(),

@@ -17,6 +17,9 @@ internal enum Law
 
     /// <summary>All nodes end with the model's records. So refused requests and records that were written back have changed nothing.</summary>
     NodesEndEqual,
+
+    /// <summary>A write that was made with knowledge of an earlier one has no conflict with it.</summary>
+    OverwritesAreNoConflicts,
     RolesLearnNothing,
     NoInputGives500,
 }

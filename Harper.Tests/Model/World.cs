@@ -1,4 +1,7 @@
+using System.Buffers;
 using System.Text.Json;
+using Harper.Core.Conflicts;
+using Harper.Core.Keys;
 using Harper.Tests.Model.Expected;
 using Harper.Tests.Model.Real;
 using Harper.Tests.Model.Roads;
@@ -11,6 +14,8 @@ namespace Harper.Tests.Model;
 /// <param name="patience">Seconds to wait for what the nodes do in the background.</param>
 internal sealed class World(RealCluster real, int patience)
 {
+    private readonly double _began = real.Clock.NowMs;
+
     public RealCluster Real => real;
 
     public int Patience => patience;
@@ -132,6 +137,22 @@ internal sealed class World(RealCluster real, int patience)
         }
         foreach (var subscriber in Subscribers) await subscriber.CompareAsync(this);
         await Published.AuditAsync(this);
+        AuditConflicts();
+    }
+
+    private void AuditConflicts()
+    {
+        foreach (var (node, engine) in Expected.Nodes.Select(node => (node, real[node].Data!.Engine)))
+        {
+            var conflicts = engine.ReadConflicts(engine.Catalog.Tables.Values.Select(table => table.Id).ToHashSet(), null, 20);
+            foreach (var conflict in conflicts.Select(stored => ConflictCodec.Read(stored)).Where(conflict => conflict.Lost.Stamp.Version >= _began))
+            {
+                var key = new ArrayBufferWriter<byte>();
+                KeyCodec.ToValue(conflict.Key.Span, key);
+                var record = (conflict.Table.Value, Records.Text(key.WrittenSpan));
+                if (!Expected.Crossed.Contains(record)) throw new Difference(Law.OverwritesAreNoConflicts, $"{node} has noted a conflict of {record}");
+            }
+        }
     }
 
     /// <summary>The upsert before each delete also reaches a record that has expired, or that the model takes for deleted.</summary>

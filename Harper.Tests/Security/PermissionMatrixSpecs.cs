@@ -54,6 +54,9 @@ public sealed class PermissionMatrixSpecs : IAsyncLifetime
 
     private static readonly string[] ForDeployments = ["deploy_component", "drop_component", "component_status", "restart", "restart_service", "restart_status"];
 
+    /// <summary>Nodes may ask for these, and the node that is asked decides what they get.</summary>
+    private static readonly string[] ForMembers = ["kept_conflicts", "offer_accounts"];
+
     private static readonly string[] Open = ["create_authentication_tokens", "refresh_operation_token", "login", "logout"];
 
     private SecuredNode _node = null!;
@@ -106,7 +109,7 @@ public sealed class PermissionMatrixSpecs : IAsyncLifetime
                 OperationAccess.SuperUser => true,
                 OperationAccess.User => entry.Demand is not null && Calls.ContainsKey(entry.Name),
                 OperationAccess.Anyone => RoleKinds.Everybody.Contains(entry.Name),
-                OperationAccess.Node => ForNodes.Contains(entry.Name) || ForDeployments.Contains(entry.Name),
+                OperationAccess.Node => ForNodes.Contains(entry.Name) || ForDeployments.Contains(entry.Name) || ForMembers.Contains(entry.Name),
                 _ => Open.Contains(entry.Name),
             };
             Assert.True(known, $"{entry.Name} is open to more than super_users: write down here who may call it");

@@ -55,6 +55,7 @@ internal sealed class ClusterStatusReport(MembershipView view, PeerBoard board, 
         WriteRefusals(writer);
         WriteAside(writer);
         WriteComparison(writer);
+        writer.WriteNumber("conflicts", databases.All.Sum(database => database.Engine.Counts.Conflicts));
         WriteProblems(writer, snapshot);
         writer.WriteEndObject();
     }

@@ -43,8 +43,9 @@ public sealed class LogOperations(IDatabaseDirectory databases, IJobs jobs) : IO
     {
         var database = databases.Require(arguments.Database, 404);
         var table = database.Require(arguments.Table, 404);
-        if (arguments.Database.IsSystem && arguments.Table.Value == "hdb_user")
-            throw OperationError.Forbidden("The log of 'system.hdb_user' holds the hashes of passwords, and is not shown: list_users has the present users");
+        if (arguments.Database.IsSystem && arguments.Table.Value is "hdb_user" or "hdb_shared_account")
+            throw OperationError.Forbidden(
+                $"The log of 'system.{arguments.Table}' holds the hashes of passwords, and is not shown: list_users has the present users");
         var keys = arguments.Search == AuditSearch.HashValue ? RecordKeys.ReadNames(call.Fields.Raw("search_values")!.Value, table.KeyType) : [];
         var readable = !call.Caller.SuperUser && new TableAccess(database, table, call.Caller.On(arguments.Database, arguments.Table)).Readable is { } names
             ? new JsonSelection(names, absentAsNull: false) : null;

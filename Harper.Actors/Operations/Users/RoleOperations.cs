@@ -7,7 +7,7 @@ using Harper.Core.Permissions;
 
 namespace Harper.Actors.Operations.Users;
 
-/// <summary>Operations on the roles of this node (R-USR-02). Like users, roles never replicate, and a change holds from the next request on.</summary>
+/// <summary>Operations on the roles of this node (R-USR-02). A change holds from the next request on.</summary>
 /// <param name="isOperation">Whether this node has an operation of that name.</param>
 public sealed class RoleOperations(IUserStore users, UserChanges changes, IDatabaseDirectory databases, Func<string, bool> isOperation) : IOperationFamily
 {

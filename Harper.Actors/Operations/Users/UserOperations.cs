@@ -4,7 +4,7 @@ using Harper.Core.Operations;
 
 namespace Harper.Actors.Operations.Users;
 
-/// <summary>Operations on the users of this node (R-USR-01, R-USR-06). Users never replicate, and a change holds from the next request on (R-OPS-12).</summary>
+/// <summary>Operations on the users of this node (R-USR-01, R-USR-06). A change holds from the next request on (R-OPS-12).</summary>
 public sealed class UserOperations(IUserStore users, UserChanges changes) : IOperationFamily
 {
     public IEnumerable<OperationEntry> Entries =>

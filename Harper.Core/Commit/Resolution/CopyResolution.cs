@@ -119,9 +119,15 @@ internal static class CopyResolution
                 if (TableChanges.FindOrMake(group, copied.Change.Table) is { } table)
                 {
                     var row = group.Find(table, copied.Change.Key);
+                    var before = row.Current;
                     var isChanged = fromOriginal
                         ? Merge(group, row, WithTimeOfItsVersion(row, copied), out wasHere, isLate, mayCross)
                         : Heal(group, row, copied, changes.AsSpan()[i..], compared, out wasHere);
+                    if (isChanged && stamp.Origin == group.State.Self) group.State.ConflictWatch.OnGivenBack(stamp.Version);
+
+                    // An original copies rows under its own name, so a write of this node may come back as one that was never here.
+                    if (!fromOriginal && before?.Latest > stamp && !group.Positions.Cursors.ContainsKey(stamp.Origin))
+                        group.State.ConflictWatch.OnLate(group, row, before!, copied.Change, stamp, user: null);
                     if (isChanged && !wasHere && !isLate) OriginalCopies.Crosses(group, row, copied, source);
                     if (isChanged) (changed, changedUpTo) = (changed + 1, Math.Max(changedUpTo, stamp.Version));
                     if (table.Definition.Replicate == false) continue;

@@ -59,6 +59,7 @@ internal static class GroupResolution
         CommitRequest.HeldBlob blob => HeldBlobs.Keep(group, blob.Piece),
         CommitRequest.Held held => QuarantineResolution.Resolve(group, held),
         CommitRequest.ClearQuarantine clear => QuarantineResolution.Clear(group, clear),
+        CommitRequest.ForgetConflicts forget => group.Conflicts.Forget(forget.Ids),
         CommitRequest.Schema schema => SchemaResolution.Resolve(group, schema),
         CommitRequest.OwnWritesAhead ahead => PositionResolution.Raise(group, ahead),
         CommitRequest.OwnWritesBack => PositionResolution.TakeBack(group),

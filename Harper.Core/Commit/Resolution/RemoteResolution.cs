@@ -54,6 +54,7 @@ internal static class RemoteResolution
         var changes = Collect(group, transaction, request);
         DynamicAttributes.Add(group, changes);
         var logged = changes.ApplyAll(transaction.Stamp, out var changed);
+        if (changed && transaction.Stamp.Origin == group.State.Self) group.State.ConflictWatch.OnGivenBack(transaction.Stamp.Version);
         var inOrder = !double.IsNaN(previous);
         RepeatedChanges.OnApplied(group, changes, transaction.Stamp, request, inOrder, changed);
         var isHeard = changes.HasMessages && MessageResolution.Sift(group, transaction.Stamp, request, inOrder, ref logged);
@@ -84,6 +85,8 @@ internal static class RemoteResolution
     {
         var positions = group.Positions;
         if (stamp.Origin == group.State.Self || stamp.Version <= positions.Through.GetValueOrDefault(stamp.Origin)) return;
+        if (positions.Seen.GetValueOrDefault(stamp.Origin) <= positions.Through.GetValueOrDefault(stamp.Origin))
+            group.State.ConflictWatch.OnAheadOfVector(stamp.Origin, group.Head);
         if (stamp.Version > positions.Seen.GetValueOrDefault(stamp.Origin))
             group.Positions = positions with { Seen = positions.Seen.SetItem(stamp.Origin, stamp.Version) };
     }
@@ -104,7 +107,7 @@ internal static class RemoteResolution
     /// </summary>
     private static TransactionChanges Collect(CommitGroup group, Transaction transaction, CommitRequest.Remote? request)
     {
-        var changes = new TransactionChanges(group, group.BeginTransaction());
+        var changes = new TransactionChanges(group, group.BeginTransaction()) { Received = transaction };
         foreach (ref readonly var change in transaction.Changes.AsSpan())
         {
             var table = TableChanges.FindOrMake(group, change.Table);

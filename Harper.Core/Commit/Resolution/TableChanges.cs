@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Harper.Core.Conflicts;
 using Harper.Core.Identity;
 using Harper.Core.Schema;
 using Harper.Core.Storage;
@@ -154,6 +155,7 @@ internal static class TableChanges
         group.Removes = true;
         group.RemoveRange(Family.Rows, StoreKeys.Table(table.Id));
         group.RemoveRange(Family.Index, StoreKeys.Table(table.Id));
+        group.RemoveRange(Family.Index, KeptConflicts.PrefixOf(table.Id));
         if (state.Format >= MetaKeys.MessageFormat) group.RemoveRange(Family.Index, KeptProperties.PrefixOf(table.Id));
         group.OnUndo(() =>
         {

@@ -27,6 +27,9 @@ internal sealed class TransactionChanges
 
     public int Count => _changes.Count;
 
+    /// <summary>The transaction as another node sent it; null: it is made here, so it is later than all that its rows have.</summary>
+    public Transaction? Received { get; init; }
+
     public bool HasMessages { get; private set; }
 
     public ref readonly Change this[int index] => ref CollectionsMarshal.AsSpan(_changes)[index];
@@ -91,7 +94,7 @@ internal sealed class TransactionChanges
     /// <summary>
     /// Merges every change into its row. A change that lost against a newer one is logged without its value (rule 9), because the newer one is in the log too,
     /// or will be. A change that a copy had brought already, beyond the copy's vector, changes nothing but is logged whole, because the log does not have it
-    /// yet.
+    /// yet. The value is also kept for a third node that may have won a conflict against it (rule 38).
     /// </summary>
     public ImmutableArray<LoggedChange> ApplyAll(Stamp stamp, out bool anyChanged)
     {
@@ -102,9 +105,13 @@ internal sealed class TransactionChanges
             ref readonly var change = ref this[i];
             var row = _rows[i];
             if (row is not null && !change.IsExpiryFixed) _changes[i] = row.Table.Expiry.Assume(change, stamp.Version);
+            var before = Received is null ? null : row?.Current;
             var changed = row is not null && _group.Apply(row, change, stamp);
+            var isWanted = before is not null && before.Latest > stamp
+                && _group.State.ConflictWatch.OnLate(_group, row!, before, change, stamp, Received!.User);
             anyChanged |= changed;
-            logged.Add(changed || row is null || row.Current?.Has(stamp) == true ? new LoggedChange(change, false, HeldOf(_group, change)) : Stub(change));
+            logged.Add(changed || row is null || row.Current?.Has(stamp) == true ? new LoggedChange(change, false, HeldOf(_group, change))
+                : isWanted && HeldOf(_group, change) == HeldKind.None ? new LoggedChange(change, true) { IsPassedOn = true } : Stub(change));
         }
 
         return logged.MoveToImmutable();

@@ -127,7 +127,8 @@ public sealed class OutgoingChanges(NodeName self, bool batches, bool parts, lon
         {
             if (!batches && !logged.IsTaken) continue;
             var before = _entries.WrittenCount;
-            Entry(logged.Change, logged.IsStub, logged.Held, transaction.Stamp.Version, origin, batches ? null : transaction.User, catalog, messages);
+            var isStub = logged is { IsStub: true, IsPassedOn: false };
+            Entry(logged.Change, isStub, logged.Held, transaction.Stamp.Version, origin, batches ? null : transaction.User, catalog, messages);
             if (!batches && before > 0 && _entries.WrittenCount > (apart ? before : maxMessageBytes)) CutBefore(before, transaction.Stamp.Version, messages);
         }
 

@@ -22,7 +22,7 @@ internal sealed class NodeCalls(ApplicationSource source, ScriptServices service
         "user_info", "list_users", "list_roles", "cluster_status", "system_information", "get_status", "set_status", "clear_status", "get_analytics");
 
     /// <summary>The tables of the system database that operations can write. They say who is let in, and whom the node dials.</summary>
-    private static readonly string[] Guarded = ["hdb_user", "hdb_role", "hdb_nodes"];
+    private static readonly string[] Guarded = ["hdb_user", "hdb_role", "hdb_nodes", "hdb_shared_account"];
 
     private readonly long _began = Stopwatch.GetTimestamp();
 

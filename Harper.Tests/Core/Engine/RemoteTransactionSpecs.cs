@@ -36,7 +36,7 @@ public sealed class RemoteTransactionSpecs : IDisposable
     [Fact]
     public void A_change_that_lost_should_be_logged_as_a_stub()
     {
-        _database.Receive(B, 900, 0, Put("k", ("x", "newer")));
+        _database.Write(Insert("k", ("x", "newer")));
         _database.Receive(A, 500, 0, Put("k", ("x", "older")), Put("l", ("x", 1)));
         var entry = _database.Log()[1];
         Assert.Equal([true, false], entry.Changes.Select(change => change.IsStub));

@@ -29,6 +29,9 @@ internal sealed class ExpectedCluster(string names)
 
     public IEnumerable<Table> Tables => Written.Select(record => record.Table).Distinct();
 
+    /// <summary>The records that a node wrote while it lacked a change of theirs. Only these can have conflicts.</summary>
+    public HashSet<(string Table, string Key)> Crossed { get; } = [];
+
     public bool Runs(char node) => _known.ContainsKey(node) && !Stopped.Contains(node);
 
     public void Add(char node) => _known[node] = [];
@@ -135,6 +138,8 @@ internal sealed class ExpectedCluster(string names)
 
     private void Learn(char node, Fact fact)
     {
+        var unknown = _facts.Where((_, place) => !_known[node].Contains(place)).OfType<Change>();
+        if (fact is Change change && unknown.Any(other => other.Table == change.Table && other.Key == change.Key)) Crossed.Add((change.Table.Name, change.Key));
         _known[node].Add(_facts.Count);
         _facts.Add(fact);
     }

@@ -28,7 +28,8 @@ internal static class Clerk
     {
         var tables = Shop.Tables.Where(Reads).ToDictionary(table => table.Name, _ => Table(read, read, Shop.Name, Shop.Count));
         tables[Shop.Plain.Name] = Table(true, false, Shop.Hidden);
-        return new { operations = new[] { "read_only", "sql", "user_info", "read_audit_log", "read_transaction_log", "table_digest" }, data = new { tables } };
+        string[] operations = ["read_only", "sql", "user_info", "read_audit_log", "read_transaction_log", "table_digest", "get_conflicts"];
+        return new { operations, data = new { tables } };
 
         static object Table(bool readsTable, bool read, params Field[] fields) => new
         {
@@ -56,6 +57,7 @@ internal sealed record Pry(char Node, Table Table) : StepAt(Node)
             new { operation = "sql", sql = $"SELECT * FROM `{table}`" },
             new { operation = "read_audit_log", database = "data", table, search_type = "timestamp", search_values = new[] { world.Start } },
             new { operation = "read_transaction_log", database = "data", table, from = world.Start },
+            .. world.IsStalled ? (object[])[] : [new { operation = "get_conflicts", table }],
         ];
         object[] closed =
         [

@@ -1,0 +1,59 @@
+using System.Collections.Immutable;
+using System.Security.Cryptography;
+using Harper.Core.Identity;
+using Harper.Core.Keys;
+using Harper.Core.Records;
+using Harper.Core.Storage.Layout;
+using Harper.Core.Transactions;
+using Harper.Core.Values;
+
+namespace Harper.Core.Conflicts;
+
+/// <summary>One of the two writes of a conflict.</summary>
+/// <param name="Value">What the loser wrote, or the record that the winner left. Null: a delete, or a value that is not kept.</param>
+internal sealed record ConflictSide(Stamp Stamp, ChangeKind Kind, EncodedRecord? Value);
+
+/// <summary>A write that lost against one whose writer did not know of it (rule 38).</summary>
+/// <param name="Attributes">The attributes whose values lost.</param>
+internal sealed record Conflict(DatabaseName Database, TableName Table, RecordKey Key, ImmutableArray<string> Attributes, ConflictSide Lost, ConflictSide Won)
+{
+    public const int IdBytes = 16;
+
+    /// <summary>A longer value is not kept, so that one conflict cannot push all others out of the list.</summary>
+    public const int MaxValueBytes = 256 << 10;
+
+    public double NoticedAt { get; init; }
+
+    /// <summary>The user who made the write that lost.</summary>
+    public string? User { get; init; }
+
+    /// <summary>When the earlier of the two values expires. The conflict is not shown from then on.</summary>
+    public double? EndsAt { get; init; }
+
+    /// <summary>The <c>expiresAt</c> that the lost write named.</summary>
+    public double? OwnExpiry { get; init; }
+
+    /// <summary>Names the write that lost, and is the same on every node against which it lost.</summary>
+    public Guid Id
+    {
+        get
+        {
+            var named = new ByteBuilder().Text(Database.Value).Text(Table.Value).Text(Lost.Stamp.Origin.Value).Double(Lost.Stamp.Version).Bytes(Key.Span);
+            return new Guid(SHA256.HashData(named.Written).AsSpan(0, IdBytes));
+        }
+    }
+
+    /// <summary>Null: the lost write can be made again.</summary>
+    public string? WhyNotRestorable => Lost switch
+    {
+        { Kind: ChangeKind.Delete } => null,
+        { Value: not { } } => $"its value was not kept, because it has more than {MaxValueBytes >> 10} KiB or lay on other nodes",
+        { Value: { } value } => BlobValue.Files(value) is null ? null : "the contents of its blobs were not kept",
+    };
+
+    /// <summary>Lists a write once that lost on several nodes, with its last winner. The newest conflict comes first.</summary>
+    public static IEnumerable<Conflict> Join(IEnumerable<Conflict> ofAllNodes) => ofAllNodes
+        .GroupBy(conflict => conflict.Id)
+        .Select(same => same.MaxBy(conflict => conflict.Won.Stamp)! with { Attributes = [.. same.SelectMany(conflict => conflict.Attributes).Distinct()] })
+        .OrderByDescending(conflict => conflict.NoticedAt);
+}

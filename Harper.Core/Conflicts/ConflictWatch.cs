@@ -1,0 +1,64 @@
+using Harper.Core.Commit;
+using Harper.Core.Identity;
+using Harper.Core.Records;
+using Harper.Core.Residency;
+using Harper.Core.Transactions;
+using Harper.Core.Values;
+
+namespace Harper.Core.Conflicts;
+
+/// <summary>
+/// Notices conflicts among the changes that come from other nodes (rule 38). A change that comes for the first time was unknown to every earlier write of this
+/// node. So the node that wins needs nothing but its row to tell a conflict from an overwrite, and no write carries anything for it.
+/// </summary>
+internal sealed class ConflictWatch
+{
+    /// <summary>For each origin of which changes beyond the vector are here: the head of the log when the first of them came.</summary>
+    private readonly Dictionary<NodeName, double> _aheadSince = [];
+
+    /// <summary>The newest write of this node that a peer gave back. What the node knew when it made such a write is lost (rule 16).</summary>
+    private double _givenBackTo;
+
+    public void OnAheadOfVector(NodeName origin, double head) => _aheadSince[origin] = head;
+
+    public void OnGivenBack(double version) => _givenBackTo = Math.Max(_givenBackTo, version);
+
+    /// <summary>Looks at a change that was merged into a row with a later write, before the positions move.</summary>
+    /// <returns>Whether a third node may need the change, to find that it has won against it.</returns>
+    public bool OnLate(CommitGroup group, PendingRow row, Row before, in Change change, Stamp stamp, string? user)
+    {
+        var (self, table) = (group.State.Self, row.Table.Definition);
+        if (stamp.Origin == self || group.State.Name.IsSystem || stamp.Version <= group.Positions.Through.GetValueOrDefault(stamp.Origin)) return false;
+        if (before.Has(stamp) || (group.IsBesideOriginals(row) && MergedRows.StampAt(before, stamp.Version) != default)) return false;
+        var unknownUpTo = stamp.Version > group.Positions.Seen.GetValueOrDefault(stamp.Origin) ? double.MaxValue : _aheadSince.GetValueOrDefault(stamp.Origin);
+        if (ConflictRule.Of(table, before, change, stamp, own => own.Origin == self && own.Version > _givenBackTo
+            && own.Version <= unknownUpTo) is not { } loss)
+            return WasWonElsewhere(before, stamp, self);
+
+        var after = row.Current ?? before;
+        var lost = change.Kind == ChangeKind.Delete || !PartialRow.IsWhole(change.Value) ? null : Kept(change.Value, group.Shapes);
+        var won = after.HasValues ? Kept(Counter.Visible(after), group.Shapes) : null;
+        group.Conflicts.Add(table.Id, new Conflict(
+            group.State.Name, table.Name, row.Key, loss.Attributes, new ConflictSide(stamp, change.Kind, lost),
+                new ConflictSide(loss.Winner, loss.WinnerKind, won))
+        {
+            NoticedAt = group.Now,
+            User = user,
+            EndsAt = change.ExpiresAt is null || after.ExpiresAt < change.ExpiresAt ? after.ExpiresAt : change.ExpiresAt,
+            OwnExpiry = change.ExpirySource == ExpirySource.Own ? change.ExpiresAt : null,
+        });
+        return WasWonElsewhere(before, stamp, self);
+    }
+
+    private static bool WasWonElsewhere(Row row, Stamp late, NodeName self) =>
+        row.Patched.Select(patched => patched.Stamp).Append(row.Base).Any(stamp => stamp > late && stamp.Origin != self && stamp.Origin != late.Origin);
+
+    private static EncodedRecord? Kept(EncodedRecord value, ShapeCache shapes)
+    {
+        if (value.Values.Length > Conflict.MaxValueBytes) return null;
+        var shown = new RecordBuilder(shapes);
+        for (var reader = new RecordReader(value); reader.MoveNext();)
+            if (reader.Name != Placement.Attribute && !PartialRow.IsElsewhere(reader.Value)) shown.Set(reader.Name, reader.Value);
+        return shown.Build();
+    }
+}

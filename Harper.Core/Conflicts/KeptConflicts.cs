@@ -1,0 +1,84 @@
+using System.Buffers.Binary;
+using Harper.Core.Storage;
+using Harper.Core.Storage.Layout;
+
+namespace Harper.Core.Conflicts;
+
+/// <summary>
+/// The newest conflicts of a database. They lie behind the index entries, by table, number and id, where no earlier version looks. An object of this class is
+/// the writer's list of what is stored.
+/// </summary>
+internal sealed class KeptConflicts
+{
+    public const int MaxCount = 1000, MaxBytes = 16 << 20;
+
+    /// <summary>No table has this id.</summary>
+    private const int Owner = int.MaxValue - 16;
+
+    private const int NumberAt = 2 * StoreKeys.TablePrefix, IdAt = NumberAt + sizeof(double);
+
+    private readonly LinkedList<Entry> _oldestFirst;
+    private readonly Dictionary<Guid, LinkedListNode<Entry>> _byId = [];
+    private long _bytes;
+
+    public KeptConflicts(IOrderedStore store)
+    {
+        _oldestFirst = new LinkedList<Entry>(EntriesOf(store).OrderBy(entry => entry.Number));
+        for (var node = _oldestFirst.First; node is not null; node = node.Next) (_byId[node.Value.Id], _bytes) = (node, _bytes + node.Value.Bytes);
+    }
+
+    public static byte[] PrefixOf(int table) => [.. StoreKeys.Table(Owner), .. StoreKeys.Table(table)];
+
+    /// <summary>The stored conflicts of some tables, the newest first. Any thread may call this.</summary>
+    /// <param name="id">Null: any.</param>
+    public static List<byte[]> Read(IOrderedStore store, IReadOnlySet<int> tables, Guid? id, int limit)
+    {
+        var (found, value) = (new List<byte[]>(), new ByteBuilder());
+        var asked = EntriesOf(store).Where(entry => tables.Contains(entry.Table) && (id is null || entry.Id == id));
+        foreach (var entry in asked.OrderByDescending(entry => entry.Number).Take(limit))
+            if (store.TryGet(Family.Index, entry.Key, value.Clear())) found.Add(value.Written.ToArray());
+        return found;
+    }
+
+    /// <summary>Stores a conflict, and removes the oldest ones beyond the bounds. False: it is stored already.</summary>
+    public bool Add(IStoreBatch batch, int table, Guid id, byte[] conflict)
+    {
+        if (_byId.ContainsKey(id)) return false;
+        var key = new ByteBuilder(32).Bytes(PrefixOf(table)).Double((_oldestFirst.Last?.Value.Number ?? 0) + 1).Guid(id).Written.ToArray();
+        batch.Put(Family.Index, key, conflict);
+        (_byId[id], _bytes) = (_oldestFirst.AddLast(new Entry(key, conflict.Length)), _bytes + conflict.Length);
+        while (_oldestFirst.Count > MaxCount || _bytes > MaxBytes) Remove(batch, _oldestFirst.First!);
+        return true;
+    }
+
+    public void Remove(IStoreBatch batch, Guid id)
+    {
+        if (_byId.TryGetValue(id, out var node)) Remove(batch, node);
+    }
+
+    private void Remove(IStoreBatch batch, LinkedListNode<Entry> node)
+    {
+        batch.Delete(Family.Index, node.Value.Key);
+        _oldestFirst.Remove(node);
+        _byId.Remove(node.Value.Id);
+        _bytes -= node.Value.Bytes;
+    }
+
+    private static List<Entry> EntriesOf(IOrderedStore store)
+    {
+        var (entries, prefix) = (new List<Entry>(), StoreKeys.Table(Owner));
+        using var cursor = store.Cursor(Family.Index);
+        for (cursor.Seek(prefix); cursor.Valid && cursor.Key.StartsWith(prefix); cursor.Next())
+            entries.Add(new Entry(cursor.Key.ToArray(), cursor.Value.Length));
+        return entries;
+    }
+
+    private sealed record Entry(byte[] Key, int Bytes)
+    {
+        public int Table => BinaryPrimitives.ReadInt32BigEndian(Key.AsSpan(StoreKeys.TablePrefix));
+
+        public double Number => BinaryPrimitives.ReadDoubleBigEndian(Key.AsSpan(NumberAt));
+
+        public Guid Id => new(Key.AsSpan(IdAt, Conflict.IdBytes));
+    }
+}
