@@ -65,6 +65,9 @@ internal sealed partial class MqttBroker : IAsyncDisposable
     /// <summary>The kilobytes that large packets may take while they are read and stored.</summary>
     public ConcurrencyLimiter LargePackets { get; }
 
+    /// <summary>The bytes that large CONNECT packets may take while they are read. Their senders have not logged in, so they get no other memory.</summary>
+    public ConcurrencyLimiter LargeConnects { get; } = new(new ConcurrencyLimiterOptions { PermitLimit = MqttLimits.LargeConnectsBytes });
+
     /// <summary>The topics as the tables are exported now.</summary>
     public TopicSpace Space
     {

@@ -97,6 +97,7 @@ public static class ConfigCatalogue
     internal static readonly ConfigKey MqttPacketSize = Add(new("mqtt.maxPacketSize", Size) { Default = "16M", Min = 1024, Max = 32 << 20, Says = "The longest packet that a client may send. Not in the original" });
     internal static readonly ConfigKey MqttPacketRate = Add(new("mqtt.maxPacketRate", Whole) { Default = "100000", Min = 1, Max = 100_000_000, Says = "Packets of one connection in a second, without acknowledgements; further ones wait. Not in the original" });
     internal static readonly ConfigKey MqttSubscriptions = Add(new("mqtt.maxSubscriptions", Whole) { Default = "1000", Min = 1, Max = 10_000, Says = "Subscriptions of one session. Not in the original" });
+    internal static readonly ConfigKey MqttSessions = Add(new("mqtt.maxSessions", Whole) { Default = "1000000", Min = 1, Max = 1_000_000_000, Says = "Stored sessions of the cluster. Further clients get no durable session. Not in the original" });
     internal static readonly ConfigKey MqttKeepAlive = Add(new("mqtt.maxKeepAlive", Whole) { Default = "0", Max = 65_535, Says = "The longest keep-alive of a client of MQTT 5, in seconds; 0: the client decides. Not in the original" });
     internal static readonly ConfigKey MqttSessionExpiry = Add(new("mqtt.maxSessionExpiry", Duration) { Default = "30d", Says = "How long a durable session is kept without a connection at most. Not in the original" });
 

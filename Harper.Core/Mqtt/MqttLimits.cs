@@ -23,6 +23,14 @@ internal sealed record MqttLimits
     /// <summary>Room for a will of the 65,535 bytes that MQTT allows. Nobody has logged in when this packet is read.</summary>
     public const int ConnectBytes = 96 << 10;
 
+    /// <summary>A CONNECT up to this size fits into the memory that each connection has. Larger ones share <see cref="LargeConnectsBytes"/>.</summary>
+    public const int SmallConnectBytes = 8 << 10;
+
+    public const int LargeConnectsBytes = 16 << 20;
+
+    /// <summary>The stored sessions of the whole cluster, from which on a client gets no new durable one.</summary>
+    public long Sessions { get; init; } = 1_000_000;
+
     public int PacketBytes { get; init; } = 16 << 20;
 
     public int Subscriptions { get; init; } = 1000;

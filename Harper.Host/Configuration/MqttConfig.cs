@@ -27,6 +27,7 @@ internal sealed record MqttConfig(ListenAddress? Port, ListenAddress? SecurePort
         PacketBytes = (int)config.Get<long>(MqttPacketSize),
         PacketsPerSecond = (int)config.Get<long>(MqttPacketRate),
         Subscriptions = (int)config.Get<long>(MqttSubscriptions),
+        Sessions = config.Get<long>(MqttSessions),
         KeepAlive = (ushort)config.Get<long>(MqttKeepAlive),
         SessionExpiry = (uint)Math.Clamp(config.Get<TimeSpan>(MqttSessionExpiry).TotalSeconds, 1, uint.MaxValue),
     };

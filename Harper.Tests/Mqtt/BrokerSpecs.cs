@@ -1,3 +1,4 @@
+using System.IO.Pipelines;
 using System.Net.Security;
 using System.Net.WebSockets;
 using System.Text;
@@ -5,7 +6,9 @@ using System.Text.Json;
 using Harper.Actors.Mqtt;
 using Harper.Actors.Mqtt.Clients;
 using Harper.Core.Mqtt;
+using Harper.Host.Http.Sockets;
 using Harper.Tests.Support;
+using Microsoft.Extensions.Logging.Abstractions;
 using MQTTnet.Formatter;
 using MQTTnet.Packets;
 using MQTTnet.Protocol;
@@ -224,6 +227,41 @@ public sealed class BrokerSpecs(BrokerNode broker) : IClassFixture<BrokerNode>
 
         await broker.Node.CallAsync(new { operation = "drop_user", username = "narrow" });
         Assert.Equal(MqttReason.NotAuthorized, await narrow.EndAsync());
+    }
+
+    [Fact]
+    public async Task Large_CONNECTs_that_are_not_whole_should_share_a_bounded_memory()
+    {
+        await using var small = new MqttBroker(Activator.CreateInstance<MqttParts>() with { Limits = new(), Log = NullLogger.Instance });
+        var halves = new List<(Pipe Sent, Task Served)>();
+        while (halves.Count < MqttLimits.LargeConnectsBytes / 90_116) halves.Add(await BeginAsync());
+        Assert.DoesNotContain(halves, half => half.Served.IsCompleted);
+        Assert.True((await BeginAsync()).Served.IsCompleted);
+        foreach (var half in halves) await half.Sent.Writer.CompleteAsync();
+        await Task.WhenAll(halves.Select(half => half.Served));
+        Assert.Equal(MqttLimits.LargeConnectsBytes, small.LargeConnects.GetStatistics()!.CurrentAvailablePermits);
+
+        // The header announces a packet of 90,116 bytes.
+        async Task<(Pipe Sent, Task Served)> BeginAsync()
+        {
+            var sent = new Pipe();
+            await sent.Writer.WriteAsync(new byte[] { 0x10, 0x80, 0xC0, 0x05 });
+            return (sent, small.ServeAsync(new DuplexPipe(sent.Reader, new Pipe().Writer), null!));
+        }
+    }
+
+    [Fact]
+    public async Task A_new_durable_session_should_be_refused_at_the_limit_and_the_stored_ones_should_go_on()
+    {
+        await using var node = new LocalNode($"{Loopback.TakePrefix()}.1", ("MQTT_NETWORK_PORT", "1883"), ("MQTT_MAXSESSIONS", "1"));
+        await node.StartAgainAsync();
+        using var first = await ConnectAsync(node.Address, Hello("first", expiry: 100));
+        using var second = await ConnectAsync(node.Address, Hello("second", expiry: 100));
+        Assert.Equal(MqttConnectReasonCode.QuotaExceeded, second.Welcome.ReasonCode);
+        using var passing = await ConnectAsync(node.Address, Hello("second"));
+        Assert.Equal(MqttConnectReasonCode.Success, passing.Welcome.ReasonCode);
+        using var again = await ConnectAsync(node.Address, Hello("first", expiry: 100));
+        Assert.True(again.Welcome.IsSessionPresent);
     }
 
     [Theory]

@@ -43,6 +43,16 @@ internal sealed class PacketInput(MqttBroker broker, PipeReader reader) : IDispo
     /// <exception cref="MqttFault">The first packet is no good CONNECT.</exception>
     public async Task<MqttConnectPacket?> ReadConnectAsync(CancellationToken cancellation)
     {
+        var first = await ReadFirstAsync(MqttLimits.SmallConnectBytes, cancellation).ConfigureAwait(false);
+        if (first is not null || _awaited <= MqttLimits.SmallConnectBytes) return first;
+        using var room = broker.LargeConnects.AttemptAcquire(_awaited);
+        if (!room.IsAcquired) throw new MqttFault(MqttReason.ServerBusy, "The node reads too many large CONNECT packets: try again");
+        return await ReadFirstAsync(MqttLimits.ConnectBytes, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>Null: the connection ended, or the packet is not whole and has more than <paramref name="mostBytes"/>.</summary>
+    private async Task<MqttConnectPacket?> ReadFirstAsync(int mostBytes, CancellationToken cancellation)
+    {
         while (true)
         {
             var result = await reader.ReadAsync(cancellation).ConfigureAwait(false);
@@ -57,7 +67,7 @@ internal sealed class PacketInput(MqttBroker broker, PipeReader reader) : IDispo
             {
                 reader.AdvanceTo(rest.Start, first is null ? rest.End : rest.Start);
             }
-            if (first is not null || result.IsCompleted) return (MqttConnectPacket?)first?.Packet;
+            if (first is not null || result.IsCompleted || _awaited > mostBytes) return (MqttConnectPacket?)first?.Packet;
         }
     }
 

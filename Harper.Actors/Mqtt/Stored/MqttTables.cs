@@ -45,6 +45,13 @@ internal sealed class MqttTables(MqttParts parts)
     /// <summary>The other nodes, with the time since which each is away.</summary>
     public IReadOnlyList<MemberPresence> Peers => parts.Members.Of(Name) ?? [];
 
+    /// <summary>The stored sessions of all nodes, by the table's running count.</summary>
+    public long CountSessions()
+    {
+        using IReadView? view = Database?.OpenView();
+        return view?.Catalog.Find(Sessions) is { } table ? view.Count(table, exact: false) : 0;
+    }
+
     /// <summary>The beginning of the keys of a client id or a group. Its hash keeps them short, and free of what a user wrote.</summary>
     public static string PrefixOf(string clientOrGroup) => $"{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(clientOrGroup)), 0, 12)}/";
 

@@ -66,6 +66,8 @@ internal static class SessionOpening
     private static async Task<bool> TakeAsync(MqttBroker broker, SessionKeeper keeper, StoredSession session, bool isAssigned)
     {
         var (rows, last) = isAssigned ? ([], null) : Read(broker, session);
+        if (session.ExpirySeconds > 0 && rows.Count == 0 && broker.Tables.CountSessions() >= broker.Limits.Sessions)
+            throw new MqttFault(MqttReason.QuotaExceeded, "The cluster stores too many sessions (mqtt.maxSessions): connect without a durable one");
         session = session with { Generation = rows.Aggregate(session.Generation, (newest, row) => Math.Max(newest, row.Generation + 1)) };
         keeper.Presence.Session = session;
         var isNeeded = session.ExpirySeconds > 0 || session.Will is not null || rows.Count > 0;
