@@ -34,7 +34,7 @@ internal sealed class CommitGroup(DatabaseState state, CommitScratch scratch, do
 
     public DatabaseState State { get; } = state;
 
-    public double Now { get; } = now;
+    public double Now { get; set; } = now;
 
     public IStoreBatch Batch { get; } = state.Store.CreateBatch();
 
@@ -171,11 +171,22 @@ internal sealed class CommitGroup(DatabaseState state, CommitScratch scratch, do
         _undoRows.Clear();
     }
 
+    /// <summary>A place within a request, to which its changes of rows and tables can be taken back.</summary>
+    public (int Steps, int Rows) Mark() => (_undo.Count, _undoRows.Count);
+
+    public void UndoTo((int Steps, int Rows) mark)
+    {
+        for (var i = _undo.Count - 1; i >= mark.Steps; i--) _undo[i]();
+        for (var i = _undoRows.Count - 1; i >= mark.Rows; i--)
+            (_undoRows[i].Row.Current, _undoRows[i].Row.Changed) = (_undoRows[i].Current, _undoRows[i].Changed);
+        _undo.RemoveRange(mark.Steps, _undo.Count - mark.Steps);
+        _undoRows.RemoveRange(mark.Rows, _undoRows.Count - mark.Rows);
+    }
+
     public void Restore(in Savepoint savepoint)
     {
         _ranges.Clear();
-        for (var i = _undo.Count - 1; i >= 0; i--) _undo[i]();
-        for (var i = _undoRows.Count - 1; i >= 0; i--) (_undoRows[i].Row.Current, _undoRows[i].Row.Changed) = (_undoRows[i].Current, _undoRows[i].Changed);
+        UndoTo(default);
         Unlog(savepoint.Logged);
         (Positions, Head) = (savepoint.Positions, savepoint.Head);
         (SchemaChanged, Removes) = (savepoint.SchemaChanged, savepoint.Removes);

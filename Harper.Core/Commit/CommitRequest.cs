@@ -33,6 +33,11 @@ public abstract record CommitRequest
         internal WriteSteps? Steps { get; init; }
     }
 
+    /// <summary>Judges writes to agreed tables at the leader, and writes nothing. The answer is <see cref="CommitResult.Drafted"/>.</summary>
+    /// <param name="Basis">The last change that was decided. The draft is refused unless the database is exactly there.</param>
+    /// <param name="Time">The time of the cluster, which stands in for this node's.</param>
+    internal sealed record Draft(ImmutableArray<Local> Requests, Stamp Basis, double Time) : CommitRequest;
+
     /// <summary>A transaction that arrived in a peer's stream.</summary>
     /// <param name="Previous">Version of the origin's transaction before this one, as its log states it; null from originals. A gap against
     /// <c>through</c> rejects with <see cref="CommitRejection.Gap"/> (rule 17).</param>

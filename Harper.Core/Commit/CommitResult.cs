@@ -11,6 +11,10 @@ public abstract record CommitResult
     /// <param name="NewAttributes">Attributes that the writes added to their tables, as <c>table.attribute</c>.</param>
     public sealed record Written(Stamp Stamp, ImmutableArray<bool> Done, ImmutableArray<string> NewAttributes) : CommitResult;
 
+    /// <param name="Results">Of the requests of the draft, in order. Those for which the round had no room have none.</param>
+    /// <param name="Since">See <see cref="Agreement.Decision.Since"/>.</param>
+    internal sealed record Drafted(ImmutableArray<CommitResult> Results, ImmutableArray<Transactions.Transaction> Transactions, double Since) : CommitResult;
+
     /// <param name="Changed">False: everything in it was known already.</param>
     public sealed record Applied(bool Changed) : CommitResult;
 

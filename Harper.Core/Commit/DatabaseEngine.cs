@@ -145,7 +145,7 @@ public sealed class DatabaseEngine : IDatabaseEngine
         var state = new DatabaseState(_state.Name, _state.Self, _state.Store, _state.Settings, _state.NewGuid)
         {
             Commits = _state.Commits, Records = _state.Records, MergedChanges = _state.MergedChanges, PartialSums = _state.PartialSums,
-            Unlogged = _state.Unlogged, Conflicts = _state.Conflicts,
+            Unlogged = _state.Unlogged, Conflicts = _state.Conflicts, Undecided = _state.Undecided,
         };
         DatabaseLoading.Load(state);
         DeclaredIndexing.IsBehind(state);
@@ -261,6 +261,7 @@ public sealed class DatabaseEngine : IDatabaseEngine
             HasBlobs = _state.Blobs.Any,
             MergedChanges = _state.MergedChanges,
             Unlogged = _state.Unlogged,
+            Undecided = _state.Undecided,
             PartialSums = _state.PartialSums,
             Conflicts = _state.Conflicts,
         };

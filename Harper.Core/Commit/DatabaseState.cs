@@ -94,6 +94,9 @@ internal sealed class DatabaseState(DatabaseName name, NodeName self, IOrderedSt
     /// <inheritdoc cref="EngineStatistics.Unlogged"/>
     public ImmutableDictionary<TableName, long> Unlogged { get; set; } = ImmutableDictionary<TableName, long>.Empty;
 
+    /// <inheritdoc cref="EngineStatistics.Undecided"/>
+    public ImmutableDictionary<(TableName Table, NodeName Origin), UndecidedWrite> Undecided { get; set; } = [];
+
     public void NoteUnlogged(TableName table) => Unlogged = Unlogged.SetItem(table, Commits + 1);
 
     /// <inheritdoc cref="EngineStatistics.PartialSums"/>

@@ -51,6 +51,7 @@ internal sealed class GroupSealing
         foreach (var table in group.ChangedTables) WriteTable(group.Batch, table);
         foreach (var table in group.ChangedTables) table.VectorIndexes?.Begin(group.State.Commits + 1);
         if (group.SchemaChanged && group.ChangedTables.Any(table => table.Definition.Residency is not null)) RaiseFormat(group, MetaKeys.SpreadFormat);
+        if (group.SchemaChanged && group.ChangedTables.Any(table => table.Definition.IsAgreed)) RaiseFormat(group, MetaKeys.AgreedFormat);
         var positions = group.Positions with { Head = group.Head };
         if (positions.Skipped is (var opened, null) && group.Head > opened)
             positions = positions with { Skipped = (opened, group.Logged is [var first, ..] ? first.Position : group.Head) };

@@ -114,6 +114,9 @@ public sealed record EngineStatistics(
     /// <summary>How many changes of other nodes lost a conflict against a write of this node since the start (rule 38).</summary>
     internal long Conflicts { get; init; }
 
+    /// <summary>Who has written to which agreed table without asking the cluster, since the start.</summary>
+    internal ImmutableDictionary<(TableName Table, NodeName Origin), UndecidedWrite> Undecided { get; init; } = [];
+
     /// <summary>How often counters of partial rows were settled since the start.</summary>
     public long PartialSums { get; init; }
 }

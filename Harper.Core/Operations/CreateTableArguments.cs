@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Text.Json;
+using Harper.Core.Agreement;
 using Harper.Core.Identity;
 using Harper.Core.Residency;
 using Harper.Core.Schema;
@@ -30,6 +31,7 @@ public sealed record CreateTableArguments(DatabaseName Database, TableSpec Table
             ExpirationSeconds = check.Seconds("expiration"),
             Audit = check.Flag("audit") ?? true,
             Replicate = check.Flag("replicate"),
+            IsAgreed = Consistency.IsAskedIn(fields),
             Residency = ResidencyRule.Read(fields) is { } rule ? new TableResidency(rule) : null,
         };
         check.Throw();
@@ -47,7 +49,7 @@ public sealed record CreateTableArguments(DatabaseName Database, TableSpec Table
     private static ImmutableArray<AttributeDefinition> WithKey(List<AttributeDefinition> declared, string primaryKey)
     {
         var attributes = declared.ConvertAll(attribute => attribute.Name == primaryKey
-            ? attribute with { IsPrimaryKey = true, Indexed = false, Nullable = false }
+            ? attribute with { IsPrimaryKey = true, Indexed = false, Nullable = false, IsUnique = false }
             : attribute with { IsPrimaryKey = false });
         if (!attributes.Exists(attribute => attribute.IsPrimaryKey))
             attributes.Insert(0, new AttributeDefinition(0, primaryKey, IsPrimaryKey: true, Nullable: false));
@@ -86,9 +88,13 @@ public sealed record CreateTableArguments(DatabaseName Database, TableSpec Table
         var (type, elements) = AttributeTypes.Parse(Text(item, "type"));
         if (Text(item, "elements") is { } given) elements = given;
         if (AttributeTypes.Problem(name ?? "", type, elements) is { } unknown) check.Problem(unknown);
+        if (Find(item, "unique") is { ValueKind: not (JsonValueKind.True or JsonValueKind.False or JsonValueKind.Null) })
+            check.Problem($"'attributes[{index}].unique' must be a boolean");
+        var isUnique = Set(item, "unique") ?? false;
         return name is null ? null : new AttributeDefinition(
-            0, name, type, Set(item, "indexed") ?? false, Set(item, "is_primary_key") ?? Set(item, "isPrimaryKey") ?? false,
-            Set(item, "nullable") ?? true, Times(item, name), elements);
+            0, name, type, isUnique || (Set(item, "indexed") ?? false), Set(item, "is_primary_key") ?? Set(item, "isPrimaryKey") ?? false,
+            Set(item, "nullable") ?? true, Times(item, name), elements)
+        { IsUnique = isUnique };
     }
 
     /// <summary>An index with a type is one of vectors, and takes the place of the ordered one.</summary>

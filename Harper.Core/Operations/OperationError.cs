@@ -19,6 +19,9 @@ public sealed class OperationError(int status, string message) : Exception(messa
     /// <summary>The same call may succeed later, although the status says that it is the caller's fault.</summary>
     public bool IsTransient { get; init; }
 
+    /// <summary>The cluster has not agreed within its deadline. The write may have taken effect, so the node does not repeat it by itself.</summary>
+    internal bool LacksAgreement { get; init; }
+
     /// <summary>The original's name for this kind of error, which REST puts before the message; null: the name that belongs to the status.</summary>
     public string? Kind { get; init; }
 

@@ -26,6 +26,12 @@ public sealed record TableSpec(TableName Name, string PrimaryKey, ImmutableArray
     /// <summary>In a peer's announcement: see <see cref="TableDefinition.Ruled"/>.</summary>
     internal double Ruled { get; init; }
 
+    /// <summary>The declaration says <c>consistency: "cluster"</c>.</summary>
+    internal bool IsAgreed { get; init; }
+
+    /// <summary>In a peer's announcement: see <see cref="TableDefinition.AgreedSince"/>.</summary>
+    internal double AgreedSince { get; init; }
+
     /// <summary>In a peer's announcement: when the table was created. For tables that are created here, the committer sets the time.</summary>
     public double Born { get; init; }
 

@@ -20,6 +20,9 @@ public sealed record AttributeDefinition(
 
     /// <summary>No schema file declares the attribute any more. Its values and its index stay, and it has no rules.</summary>
     internal bool HasLeft { get; init; }
+
+    /// <summary>No two records may have the same value. Only an agreed table can keep that promise.</summary>
+    internal bool IsUnique { get; init; }
 }
 
 /// <summary>A table as of one commit. It is immutable: requests are encoded against it, and only the committer makes the next one.</summary>
@@ -71,6 +74,13 @@ public sealed record TableDefinition
 
     /// <summary>When a declaration last changed the rules of the table; 0: never. A node that has no declaration of its own follows the newest.</summary>
     internal double Ruled { get; init; }
+
+    /// <summary>From when on the cluster decides the writes to the table: the earliest such time that this node knows. 0: it is an ordinary table.</summary>
+    internal double AgreedSince { get; init; }
+
+    internal bool IsAgreed => AgreedSince > 0;
+
+    internal bool HasUnique => Attributes.Any(static attribute => attribute.IsUnique);
 
     /// <summary>This copy of the definition serves writes that are stored as they come.</summary>
     internal bool IsUnchecked { get; init; }

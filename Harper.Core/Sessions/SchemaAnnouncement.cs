@@ -29,7 +29,7 @@ public static class SchemaAnnouncement
         {
             if (LocalTables.IsLocal(database, table.Table)) continue;
             if (catalog?.Find(table.Table) is { } known && (known.SchemaDefined || HasAll(known, table)) && !(table.Options?.Born > known.Born)
-                && !(table.Options?.Ruled > known.Ruled)
+                && !(table.Options?.Ruled > known.Ruled) && !TellsOfAgreement(known, table)
                 && !(table.Options is { Began: > 0 and var began } && began < known.Began) && ResidencyOf(table.Options)?.Supersedes(known.Residency) != true) continue;
             edits.Add(new SchemaEdit.EnsureTable(Spec(table), Declared: false));
         }
@@ -50,7 +50,7 @@ public static class SchemaAnnouncement
         [
             .. table.Attributes.Select(attribute => new AnnouncedAttribute(
                 attribute.Name, attribute.Type, attribute.IsPrimaryKey, attribute.Indexed, attribute.Nullable, (int)attribute.Assigned, attribute.Elements)
-            { Born = attribute.Born, HasLeft = attribute.HasLeft }),
+            { Born = attribute.Born, HasLeft = attribute.HasLeft, IsUnique = attribute.IsUnique }),
         ],
         withOptions
             ? new AnnouncedOptions(
@@ -62,11 +62,15 @@ public static class SchemaAnnouncement
                 ResidencyChanged = table.Residency?.Changed ?? 0,
                 NestedTypes = table.NestedTypes,
                 Ruled = table.Ruled,
+                AgreedSince = table.AgreedSince,
             }
             : null);
 
     private static TableResidency? ResidencyOf(AnnouncedOptions? options) =>
         options?.Residency is { } rule ? new TableResidency(ResidencyRule.Parse(rule), options.ResidencyChanged) : null;
+
+    private static bool TellsOfAgreement(TableDefinition known, AnnouncedTable table) => table.Options is { } options && Commit.AgreementRules.IsNews(
+        known, options.AgreedSince, options.Ruled, table.Attributes.Where(attribute => attribute.IsUnique).Select(attribute => attribute.Name));
 
     private static bool HasAll(TableDefinition known, AnnouncedTable table)
     {
@@ -94,7 +98,8 @@ public static class SchemaAnnouncement
             0, attribute.Name, attribute.Type,
             // Tables that get their attributes by writing have every attribute indexed. Of a declared table, originals do not say which attributes are.
             attribute.Indexed ?? (!table.SchemaDefined && !attribute.IsPrimaryKey), attribute.IsPrimaryKey, attribute.Nullable ?? true,
-            AssignedTo(attribute, table.Options is not null), attribute.Elements) { Born = attribute.Born, HasLeft = attribute.HasLeft });
+            AssignedTo(attribute, table.Options is not null), attribute.Elements)
+        { Born = attribute.Born, HasLeft = attribute.HasLeft, IsUnique = attribute.IsUnique });
         var spec = new TableSpec(table.Table, key, [.. attributes]) { SchemaDefined = table.SchemaDefined };
         return table.Options is not { } options
             ? spec
@@ -107,6 +112,7 @@ public static class SchemaAnnouncement
                 Residency = ResidencyOf(options),
                 NestedTypes = options.NestedTypes,
                 Ruled = options.Ruled,
+                AgreedSince = options.AgreedSince,
             };
     }
 }

@@ -13,8 +13,9 @@ internal sealed class GraphQlReview(GraphQLDocument document, Action<GraphQLLoca
 {
     private static readonly string[] OfTypes = ["table", "export", "sealed", "replicate", "residency", "index", "splitSegments"];
     private static readonly string[] OfFields =
-        ["primaryKey", "indexed", "createdTime", "updatedTime", "expiresAt", "relationship", "computed", "enumerable", "allow"];
-    private static readonly string[] OfTable = ["table", "database", "schema", "expiration", "eviction", "scanInterval", "audit", "replicate", "replicateTo"];
+        ["primaryKey", "indexed", "unique", "createdTime", "updatedTime", "expiresAt", "relationship", "computed", "enumerable", "allow"];
+    private static readonly string[] OfTable =
+        ["table", "database", "schema", "expiration", "eviction", "scanInterval", "audit", "replicate", "replicateTo", "consistency"];
     private static readonly string[] Numbers = ["expiration", "eviction", "scanInterval"];
     private static readonly string[] Flags = ["audit", "replicate"];
 
@@ -46,6 +47,8 @@ internal sealed class GraphQlReview(GraphQLDocument document, Action<GraphQLLoca
             if (!seen.Add(own)) problem(field.Location, $"type {name}: field {own} is declared twice");
             CheckDirectives(field, OfFields, $"type {name}: field {own}");
             if (GraphQlTable.MeasureOf(field, out var why) is null && why.Length > 0) problem(field.Location, $"type {name}: field {own} gets no index: {why}");
+            if (GraphQlDirectives.Has(field, "unique") && GraphQlDerived.Is(field))
+                problem(field.Location, $"type {name}: @unique has no effect on {own}, which records do not store");
             // The type of a relationship may be declared elsewhere, so it is not checked.
             if (!GraphQlDirectives.Has(field, "relationship")) CheckType(name, own, field.Type);
             if (!GraphQlDirectives.Has(field, "primaryKey")) continue;

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using GraphQLParser.AST;
+using Harper.Core.Agreement;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
 using Harper.Core.Schema;
@@ -39,6 +40,12 @@ internal static class GraphQlTable
             problems.Add($"type {typeName}: the types below its fields have more than {GraphQlNested.MaxLength} characters together: declare some fields as Any");
             return null;
         }
+        // A slip must not make an ordinary table of one that was meant to be agreed.
+        if (Consistency.IsCluster(ConsistencyOf(directive)) is not { } isAgreed)
+        {
+            problems.Add($"type {typeName} makes no table: {Consistency.Choice}");
+            return null;
+        }
         var spec = new TableSpec(new TableName(name), key.Name, WithKey(attributes, key.Name))
         {
             SchemaDefined = true,
@@ -48,6 +55,7 @@ internal static class GraphQlTable
             Derived = derived,
             NestedTypes = VectorDeclarations.AddTo(nested, VectorsOf(type)),
             Residency = GraphQlResidency.Read(type, directive, attributes, problems),
+            IsAgreed = isAgreed,
             Replicate = GraphQlDirectives.Flag(directive, "replicate")
                 ?? (GraphQlDirectives.Find(type, "replicate") is { } own ? GraphQlDirectives.Flag(own, "if") ?? true : null),
             Audit = GraphQlDirectives.Flag(directive, "audit") ?? true,
@@ -63,6 +71,11 @@ internal static class GraphQlTable
         GraphQlDirectives.Text(table, "database") ?? GraphQlDirectives.Text(table, "schema") ?? "data",
         GraphQlDirectives.Text(table, "table") ?? type.Name.StringValue);
 
+    private static string? ConsistencyOf(GraphQLDirective table) =>
+        table.Arguments?.Any(argument => argument.Name.StringValue == Consistency.Field) == true
+            ? GraphQlDirectives.Text(table, Consistency.Field)
+            : Consistency.Eventual;
+
     /// <summary>The path of an exported table; null if it has none or if the path is the table's name.</summary>
     private static string? ExportPath(GraphQLObjectTypeDefinition type, string table, List<string> problems)
     {
@@ -75,7 +88,7 @@ internal static class GraphQlTable
 
     private static ImmutableArray<AttributeDefinition> WithKey(List<AttributeDefinition> attributes, string key) =>
         [.. attributes.Select(attribute => attribute.Name == key
-            ? attribute with { IsPrimaryKey = true, Indexed = false, Nullable = false }
+            ? attribute with { IsPrimaryKey = true, Indexed = false, Nullable = false, IsUnique = false }
             : attribute with { IsPrimaryKey = false })];
 
     /// <summary>The attribute that a field declares; null if records do not store the field.</summary>
@@ -88,9 +101,11 @@ internal static class GraphQlTable
             : GraphQlDirectives.Has(field, "updatedTime") ? AssignedTime.Updated
             : GraphQlDirectives.Has(field, "expiresAt") ? AssignedTime.ExpiresAt
             : AssignedTime.None;
+        var isUnique = GraphQlDirectives.Has(field, "unique");
         return new AttributeDefinition(
-            0, name, typeName, GraphQlDirectives.Has(field, "indexed") && IndexType(field) is null,
-            GraphQlDirectives.Has(field, "primaryKey"), nullable, assigned, elements);
+            0, name, typeName, (isUnique || GraphQlDirectives.Has(field, "indexed")) && IndexType(field) is null,
+            GraphQlDirectives.Has(field, "primaryKey"), nullable, assigned, elements)
+        { IsUnique = isUnique };
     }
 
     /// <summary>The measure of the field's index of vectors; null: it has none.</summary>

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using Harper.Actors.Databases;
+using Harper.Core.Agreement;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
@@ -64,6 +65,7 @@ internal static class TableDescription
             json.WritePropertyName("residency");
             json.WriteRawValue(residency.Rule.Json);
         }
+        if (table.IsAgreed) json.WriteString(Consistency.Field, Consistency.Cluster);
         if (table.Sealed) json.WriteBoolean("sealed", true);
         if (table.Replicate is null)
         {
@@ -88,6 +90,7 @@ internal static class TableDescription
         if (attribute.IsPrimaryKey) json.WriteBoolean("is_primary_key", true);
         else VectorDeclarations.Describe(table, attribute, json);
         if (!attribute.Nullable && !attribute.IsPrimaryKey) json.WriteBoolean("nullable", false);
+        if (attribute.IsUnique) json.WriteBoolean("unique", true);
         // The time attributes of dynamic tables are known by their names. The original marks only declared ones.
         if (attribute.Assigned == AssignedTime.Updated && attribute.Name != CreateTableArguments.UpdatedTime) json.WriteBoolean("assigned_updated_time", true);
         if (attribute.Assigned == AssignedTime.Created && attribute.Name != CreateTableArguments.CreatedTime) json.WriteBoolean("assigned_created_time", true);

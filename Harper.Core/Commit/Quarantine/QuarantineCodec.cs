@@ -35,7 +35,11 @@ internal static class QuarantineCodec
         var entry = stored.Entry;
         to.Byte(Format).Byte(stored.Copied ? (byte)1 : (byte)0).Double(stored.Previous).Double(entry.At).Double(entry.ReleaseAt ?? double.PositiveInfinity);
         to.Text(entry.Via.Value).Text(entry.Reason);
-        var transaction = entry.Transaction;
+        WriteTransaction(to, entry.Transaction);
+    }
+
+    public static void WriteTransaction(ByteBuilder to, Transaction transaction)
+    {
         to.Text(transaction.Stamp.Origin.Value).Double(transaction.Stamp.Version).Text(transaction.User).Number(transaction.Changes.Length);
         foreach (ref readonly var change in transaction.Changes.AsSpan())
         {
@@ -66,6 +70,13 @@ internal static class QuarantineCodec
         var releaseAt = parser.Double();
         var via = new NodeName(parser.Name());
         var reason = parser.Name();
+        var transaction = ReadTransaction(ref parser);
+        return new StoredQuarantine(
+            new QuarantinedTransaction(transaction, via, reason, at, double.IsPositiveInfinity(releaseAt) ? null : releaseAt), previous, copied);
+    }
+
+    public static Transaction ReadTransaction(ref ByteParser parser)
+    {
         var origin = new NodeName(parser.Name());
         var version = parser.Double();
         var user = parser.Text();
@@ -73,9 +84,7 @@ internal static class QuarantineCodec
         var changes = ImmutableArray.CreateBuilder<Change>(count);
         for (var i = 0; i < count; i++) changes.Add(ReadChange(ref parser));
         for (var i = 0; i < count && parser.Left > 0; i++) changes[i] = ExpiryMark.On(changes[i], parser.Byte());
-        var transaction = new Transaction(new Stamp(version, origin), user, changes.MoveToImmutable());
-        return new StoredQuarantine(
-            new QuarantinedTransaction(transaction, via, reason, at, double.IsPositiveInfinity(releaseAt) ? null : releaseAt), previous, copied);
+        return new Transaction(new Stamp(version, origin), user, changes.MoveToImmutable());
     }
 
     private static Change ReadChange(ref ByteParser parser)

@@ -13,6 +13,7 @@ internal static class GroupResolution
         {
             CommitRequest.Local local => group.State.Settings.MaxWorkingBytes - MemoryPlan.CostOf(local.Bytes, local.Writes.Length),
             CommitRequest.Remote { Transaction.Changes.Length: > 1 } remote => group.State.Settings.MaxWorkingBytes / 2 - MemoryPlan.CostOf(0, remote.Transaction.Changes.Length),
+            CommitRequest.Draft => group.State.Settings.MaxWorkingBytes,
             _ => null,
         });
         CommitResult result;
@@ -48,6 +49,7 @@ internal static class GroupResolution
     {
         CommitRequest.Local local => LocalResolution.Resolve(group, local),
         CommitRequest.Remote remote => RemoteResolution.Resolve(group, remote),
+        CommitRequest.Draft draft => DraftResolution.Resolve(group, draft),
         CommitRequest.CopyChunk chunk => CopyResolution.Resolve(group, chunk),
         CommitRequest.MergeRows rows => CopyResolution.Resolve(group, rows),
         CommitRequest.CopyComplete complete => CopyResolution.Resolve(group, complete),

@@ -20,13 +20,14 @@ internal static class LocalResolution
 {
     private const int SlotBytes = 9;
 
-    public static CommitResult Resolve(CommitGroup group, CommitRequest.Local request)
+    /// <param name="draft">Gives the stamp and takes the changes in place of the log; null: the writes are this node's own.</param>
+    public static CommitResult Resolve(CommitGroup group, CommitRequest.Local request, DraftResolution? draft = null)
     {
-        if (Refuse(group, request) is { } refusal) return refusal;
+        if (Refuse(group, request, draft is not null) is { } refusal) return refusal;
         if (request.Lent is { } lent) ResidencyResolution.Fill(group, lent);
         var holders = request.Holders?.ToRecord(group.Shapes);
         var transaction = group.BeginTransaction();
-        var stamp = new Stamp(Version(group, request), group.State.Self);
+        var stamp = draft?.StampFor(request) ?? new Stamp(Version(group, request), group.State.Self);
         var done = ImmutableArray.CreateBuilder<bool>(request.Writes.Length);
         var changes = new TransactionChanges(group, transaction);
         CommitResult.Rejected? skipped = null;
@@ -82,6 +83,7 @@ internal static class LocalResolution
         var logged = changes.ApplyAll(stamp, out _);
         if (TooLargeRow(group, changes) is { } grown) return grown;
         if (CounterRange.Refuse(request.Writes, changes) is { } left) return left;
+        if (draft is not null) return (CommitResult?)draft.Take(request, changes, stamp) ?? new CommitResult.Written(stamp, done.MoveToImmutable(), added);
         changes.KeepMessages(stamp);
         group.Log(stamp, group.Positions.Through.GetValueOrDefault(stamp.Origin), request.User, logged);
         group.Positions = group.Positions with { Through = group.Positions.Through.SetItem(stamp.Origin, stamp.Version), HasHistory = true };
@@ -101,14 +103,16 @@ internal static class LocalResolution
         return version;
     }
 
-    private static CommitResult.Rejected? Refuse(CommitGroup group, CommitRequest.Local request)
+    private static CommitResult.Rejected? Refuse(CommitGroup group, CommitRequest.Local request, bool isDraft)
     {
         var settings = group.State.Settings;
         var bytes = 0L;
         foreach (ref readonly var write in request.Writes.AsSpan())
         {
-            if (!group.State.Tables.ContainsKey(write.Table))
+            if (!group.State.Tables.TryGetValue(write.Table, out var table))
                 return new(CommitRejection.NoSuchTable, $"Table '{write.Table}' does not exist in database '{group.State.Name}'");
+            if (table.Definition.IsAgreed && !isDraft && write.Mode is not (WriteMode.Check or WriteMode.Publish))
+                return new(CommitRejection.Overloaded, $"The cluster now decides the writes to '{write.Table}', so nothing was written: try again");
             if (write.Value.Shape is { NamesHolders: true } or { IsReferral: true })
                 return new(CommitRejection.InvalidValue, $"The names '{Placement.Attribute}' and '{Referral.Attribute}' are reserved: say with 'replicateTo' where a record shall lie");
             bytes += write.Key.Length + write.Value.Values.Length;

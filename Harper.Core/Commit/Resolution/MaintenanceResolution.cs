@@ -48,6 +48,12 @@ internal static class MaintenanceResolution
                 $"Records of '{table.Name}' cannot be deleted on this node alone, because it may be their last holder: use 'delete', or give the table an expiration");
         }
 
+        if (table.Definition.IsAgreed)
+        {
+            return new CommitResult.Rejected(CommitRejection.InvalidSchema,
+                $"Records of '{table.Name}' cannot be deleted on this node alone, because the cluster agrees on them: use 'delete', or an expiration");
+        }
+
         var deleted = 0L;
         foreach (var (key, stamp) in request.Rows)
         {

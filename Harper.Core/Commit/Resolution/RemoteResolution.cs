@@ -28,7 +28,9 @@ internal static class RemoteResolution
         var through = group.Positions.Through.GetValueOrDefault(origin);
         var complete = IsComplete(group, request);
         if (version <= through && complete && !request.FromOriginal && !MayBeLost(group, transaction.Stamp) && !MayBeLacking(group, transaction)) return Known(group, request);
-        if (version > group.Now + group.State.Settings.MaxClockAheadMs)
+
+        // A decided version has the time of the majority, and the next decision builds on it, also on a node whose clock is behind.
+        if (version > group.Now + group.State.Settings.MaxClockAheadMs && !Agreement.AgreedOrigin.Is(origin))
             return SetAside(group, request, $"the version is {version - group.Now:0} ms ahead of this node's clock", version - group.State.Settings.MaxClockAheadMs);
         if (complete && GapBefore(group, request) is { } gap) return gap;
 
@@ -118,6 +120,7 @@ internal static class RemoteResolution
             }
 
             var row = table is not null && transaction.Stamp.Version >= table.Definition.Began ? group.Find(table, change.Key) : null;
+            if (row is { Table.Definition.IsAgreed: true }) UndecidedWrite.Note(group, row, transaction.Stamp);
             if (row is null || RepeatedChanges.WasTaken(group, row, change.Kind, transaction.Stamp, request)) changes.AddUnapplied(change);
             else if (!RepeatedChanges.IsEcho(group, changes, row, change, request)) changes.Add(row, change);
         }

@@ -12,8 +12,10 @@ internal static class SchemaResolution
         group.SchemaChanged = false;
         foreach (var edit in request.Edits)
         {
+            var before = AgreementRules.TableOf(edit) is { } name ? group.State.Tables.GetValueOrDefault(name)?.Definition : null;
             if (Apply(group, edit) is { } refusal) return refusal;
             ResidencyResolution.Follow(group, edit);
+            if (AgreementRules.Follow(group, edit, before) is { } unfit) return unfit;
         }
 
         var changed = group.SchemaChanged;

@@ -41,6 +41,10 @@ internal static class TableRules
         };
         TableChanges.Become(group, table, table.Stored with { Definition = next });
         foreach (var wanted in announced.Attributes)
-            if (table.Definition.Find(wanted.Name) is { } present) Alter(group, table, present, wanted with { Born = present.Born });
+        {
+            // An older node says nothing of what is unique.
+            if (table.Definition.Find(wanted.Name) is { } present)
+                Alter(group, table, present, wanted with { Born = present.Born, IsUnique = announced.AgreedSince > 0 ? wanted.IsUnique : present.IsUnique });
+        }
     }
 }

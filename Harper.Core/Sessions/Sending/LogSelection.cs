@@ -100,7 +100,7 @@ public sealed class LogSelection(SendPlan plan, NodeName self)
             if (!Plan.Wants(origin)) continue;
             var start = Plan.Starts.GetValueOrDefault(origin);
             var reached = Plan.ByVersion ? _seen.TryGetValue(origin, out var seen) ? Math.Max(seen, start) : start : after;
-            if ((Plan.ByVersion || origin == self) && reached < version) return Begins(origin, version, reached);
+            if ((Plan.ByVersion || Plan.AskedAs(origin) == self) && reached < version) return Begins(origin, version, reached);
         }
 
         return null;
@@ -126,7 +126,7 @@ public sealed class LogSelection(SendPlan plan, NodeName self)
 
     private bool IsAfterStart(LoggedTransaction entry)
     {
-        var origin = entry.Stamp.Origin;
+        var origin = Plan.AskedAs(entry.Stamp.Origin);
         var start = Plan.Starts.GetValueOrDefault(origin);
 
         // A transaction that came without order promises nothing by its version. But a peer that has passed it by position too may have settled it since.

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Harper.Core.Agreement;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
 using Harper.Core.Positions;
@@ -28,7 +29,13 @@ public sealed record SendPlan(
     /// <summary>The position that a peer which asks by vector has confirmed.</summary>
     internal double Passed { get; init; }
 
-    public bool Wants(NodeName origin) => !Excluded.Contains(origin) && (!OnlyStarts || Starts.ContainsKey(origin));
+    /// <summary>An original asks for nodes only, so it gets what the cluster has decided together with the changes of this node (rule 39).</summary>
+    internal NodeName? Carrier { get; init; }
+
+    public bool Wants(NodeName origin) => !Excluded.Contains(origin) && (!OnlyStarts || Starts.ContainsKey(AskedAs(origin)));
+
+    /// <summary>The name under which a request asks for the changes of an origin.</summary>
+    internal NodeName AskedAs(NodeName origin) => Carrier is { } carrier && AgreedOrigin.Is(origin) ? carrier : origin;
 }
 
 /// <summary>A base copy and the stream that follows it.</summary>

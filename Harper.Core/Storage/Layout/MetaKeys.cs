@@ -50,6 +50,9 @@ internal static class MetaKeys
     /// <summary>The format of a database that has had a message. Earlier versions would take one in the log for a change of its row.</summary>
     public const byte MessageFormat = 4;
 
+    /// <summary>The format of a database that has had an agreed table. Earlier versions would write to it without asking the cluster.</summary>
+    public const byte AgreedFormat = 5;
+
     public static void Write(ByteBuilder to, MetaKind kind, int first = 0, int second = 0)
     {
         to.Byte((byte)kind);

@@ -32,7 +32,7 @@ internal sealed record DroppedAttribute(string Name, DroppedLife Life);
 internal static class TableCodec
 {
     private const byte SchemaDefined = 1, Sealed = 2, Audit = 4, Exported = 8, Declared = 16, Thinned = 32;
-    private const byte Indexed = 1, PrimaryKey = 2, Nullable = 4, HasLeft = 8;
+    private const byte Indexed = 1, PrimaryKey = 2, Nullable = 4, HasLeft = 8, Unique = 16;
 
     public static void Write(ByteBuilder to, StoredTable table)
     {
@@ -54,13 +54,15 @@ internal static class TableCodec
         if (definition.Residency is { } residency) to.Text(residency.Rule.Json).Double(residency.Changed).Byte(residency.IsFromSchema ? (byte)1 : (byte)0);
         else to.Text(null);
         to.Text(definition.NestedTypes).Double(definition.Ruled);
-        if (definition.Indexes.IsEmpty) return;
+        if (definition.Indexes.IsEmpty && !definition.IsAgreed) return;
         to.Number(definition.Indexes.Length);
         foreach (var index in definition.Indexes)
         {
             to.Number(index.Id).Text(index.Recipe).Byte(index.IsOwn ? (byte)1 : (byte)0).Number(index.Attributes.Length);
             foreach (var name in index.Attributes) to.Text(name);
         }
+
+        if (definition.IsAgreed) to.Double(definition.AgreedSince);
     }
 
     public static StoredTable Read(int id, ReadOnlySpan<byte> stored)
@@ -103,6 +105,7 @@ internal static class TableCodec
             NestedTypes = nestedTypes,
             Ruled = ruled,
             Indexes = parser.Left > 0 ? ReadIndexes(ref parser) : [],
+            AgreedSince = parser.Left > 0 ? parser.Double() : 0,
             ExpirationSeconds = expiration,
             EvictionSeconds = eviction,
             ScanIntervalSeconds = scanInterval,
@@ -166,7 +169,7 @@ internal static class TableCodec
     {
         to.Number(attribute.Id).Text(attribute.Name).Text(attribute.Type).Text(attribute.Elements);
         to.Byte((byte)((attribute.Indexed ? Indexed : 0) | (attribute.IsPrimaryKey ? PrimaryKey : 0) | (attribute.Nullable ? Nullable : 0)
-            | (attribute.HasLeft ? HasLeft : 0)));
+            | (attribute.HasLeft ? HasLeft : 0) | (attribute.IsUnique ? Unique : 0)));
         to.Byte((byte)attribute.Assigned);
     }
 
@@ -179,7 +182,7 @@ internal static class TableCodec
         var flags = parser.Byte();
         return new AttributeDefinition(id, name, type, (flags & Indexed) != 0, (flags & PrimaryKey) != 0, (flags & Nullable) != 0,
             (AssignedTime)parser.Byte(), elements)
-        { HasLeft = (flags & HasLeft) != 0 };
+        { HasLeft = (flags & HasLeft) != 0, IsUnique = (flags & Unique) != 0 };
     }
 
     private static void Optional(ByteBuilder to, double? value)

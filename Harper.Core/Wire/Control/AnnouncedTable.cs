@@ -21,6 +21,9 @@ public sealed record AnnouncedAttribute(
 
     /// <inheritdoc cref="Schema.AttributeDefinition.HasLeft"/>
     internal bool HasLeft { get; init; }
+
+    /// <inheritdoc cref="Schema.AttributeDefinition.IsUnique"/>
+    internal bool IsUnique { get; init; }
 }
 
 /// <summary>Table options between our nodes.</summary>
@@ -52,4 +55,7 @@ public sealed record AnnouncedOptions(
 
     /// <inheritdoc cref="Schema.TableDefinition.Ruled"/>
     internal double Ruled { get; init; }
+
+    /// <inheritdoc cref="Schema.TableDefinition.AgreedSince"/>
+    internal double AgreedSince { get; init; }
 }

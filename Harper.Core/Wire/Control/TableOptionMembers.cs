@@ -13,7 +13,7 @@ internal static class TableOptionMembers
     public static AnnouncedAttribute? ReadAttribute(ref ControlReader reader)
     {
         string? name = null, type = null, elements = null;
-        var (isPrimaryKey, hasLeft, assigned) = (false, false, 0);
+        var (isPrimaryKey, hasLeft, isUnique, assigned) = (false, false, false, 0);
         bool? indexed = null, nullable = null;
         var born = 0.0;
         for (var count = reader.MapHeader("an attribute"); count > 0; count--)
@@ -38,6 +38,7 @@ internal static class TableOptionMembers
                             case "elements": elements = reader.Text(option); break;
                             case Born: born = reader.Time(option); break;
                             case "left": hasLeft = reader.Boolean(option); break;
+                            case "unique": isUnique = reader.Boolean(option); break;
                             default: reader.Skip(); break;
                         }
                     }
@@ -45,7 +46,8 @@ internal static class TableOptionMembers
                 default: reader.Skip(); break;
             }
         }
-        return name is null ? null : new AnnouncedAttribute(name, type, isPrimaryKey, indexed, nullable, assigned, elements) { Born = born, HasLeft = hasLeft };
+        return name is null ? null
+            : new AnnouncedAttribute(name, type, isPrimaryKey, indexed, nullable, assigned, elements) { Born = born, HasLeft = hasLeft, IsUnique = isUnique };
     }
 
     public static AnnouncedOptions ReadOptions(ref ControlReader reader)
@@ -71,6 +73,7 @@ internal static class TableOptionMembers
                 case "derived": options = options with { Derived = reader.Text(member) }; break;
                 case "types": options = options with { NestedTypes = reader.Text(member) }; break;
                 case "ruled": options = options with { Ruled = reader.Time(member) }; break;
+                case "agreed": options = options with { AgreedSince = reader.Time(member) }; break;
                 case "residency": options = options with { Residency = reader.Text(member) }; break;
                 case "residencyChanged": options = options with { ResidencyChanged = reader.Time(member) }; break;
                 default: reader.Skip(); break;
@@ -82,7 +85,7 @@ internal static class TableOptionMembers
     public static void Write(ControlWriter to, AnnouncedAttribute attribute)
     {
         var ours = (attribute.Indexed is null ? 0 : 1) + (attribute.Nullable is null ? 0 : 1) + (attribute.Assigned == 0 ? 0 : 1) +
-            (attribute.Elements is null ? 0 : 1) + (attribute.Born > 0 ? 1 : 0) + (attribute.HasLeft ? 1 : 0);
+            (attribute.Elements is null ? 0 : 1) + (attribute.Born > 0 ? 1 : 0) + (attribute.HasLeft ? 1 : 0) + (attribute.IsUnique ? 1 : 0);
         to.Map(1 + (attribute.Type is null ? 0 : 1) + (attribute.IsPrimaryKey ? 1 : 0) + (ours == 0 ? 0 : 1));
         to.Member("name", attribute.Name);
         if (attribute.Type is not null) to.Member("type", attribute.Type);
@@ -96,6 +99,7 @@ internal static class TableOptionMembers
         if (attribute.Elements is not null) to.Member("elements", attribute.Elements);
         if (attribute.Born > 0) to.Member(Born, attribute.Born);
         if (attribute.HasLeft) to.Member("left", true);
+        if (attribute.IsUnique) to.Member("unique", true);
     }
 
     public static void Write(ControlWriter to, AnnouncedOptions options)
@@ -103,7 +107,7 @@ internal static class TableOptionMembers
         to.Map(4 + (options.Replicate is null ? 0 : 1) + (options.ExpirationSeconds is null ? 0 : 1) +
             (options.EvictionSeconds is null ? 0 : 1) + (options.ScanIntervalSeconds is null ? 0 : 1) + (options.Born > 0 ? 1 : 0) + (options.Began > 0 ? 1 : 0) +
             (options.ExportPath is null ? 0 : 1) + (options.Derived is null ? 0 : 1) + (options.Residency is null ? 0 : 2) +
-            (options.NestedTypes is null ? 0 : 1) + (options.Ruled > 0 ? 1 : 0));
+            (options.NestedTypes is null ? 0 : 1) + (options.Ruled > 0 ? 1 : 0) + (options.AgreedSince > 0 ? 1 : 0));
         to.Member("incarnation", options.Incarnation.ToString());
         to.Member("sealed", options.Sealed);
         to.Member("audit", options.Audit);
@@ -118,6 +122,7 @@ internal static class TableOptionMembers
         if (options.Derived is { } derived) to.Member("derived", derived);
         if (options.NestedTypes is { } types) to.Member("types", types);
         if (options.Ruled > 0) to.Member("ruled", options.Ruled);
+        if (options.AgreedSince > 0) to.Member("agreed", options.AgreedSince);
         if (options.Residency is not { } residency) return;
         to.Member("residency", residency);
         to.Member("residencyChanged", options.ResidencyChanged);

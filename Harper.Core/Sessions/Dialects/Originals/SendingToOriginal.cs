@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Harper.Core.Agreement;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
 using Harper.Core.Positions;
@@ -69,6 +70,7 @@ internal class SendingToOriginal : SendingDialect
             else if (entry.Name == self && entry.EndTime is null)
             {
                 var confirmed = ConfirmedBy(peer, start, positions);
+                floor = positions.Floor.Where(other => AgreedOrigin.Is(other.Key)).Aggregate(floor, (highest, other) => Math.Max(highest, other.Value));
                 if (confirmed == 0) copy ??= "it never confirmed anything";
 
                 // Only its clock gives whole milliseconds. A position is what it has stored, and 4.7 may count an addition twice that it gets again.
@@ -94,6 +96,7 @@ internal class SendingToOriginal : SendingDialect
         return new SendPlan(0, starts.ToImmutable(), ByVersion: false, onlyStarts, excluded, ends.ToImmutable(), SendingRequests.Agreed(context, request))
         {
             OwnOverlapMs = overlap,
+            Carrier = self,
         };
     }
 

@@ -1,0 +1,16 @@
+using Harper.Core.Identity;
+
+namespace Harper.Core.Agreement;
+
+/// <summary>
+/// The origin of the changes that the cluster has decided. It is no node, so its changes keep one order whoever leads, and every node passes them on (rule 39).
+/// </summary>
+internal static class AgreedOrigin
+{
+    /// <summary>No host name has a tilde.</summary>
+    private const string Prefix = "agreed~";
+
+    public static NodeName Of(Guid chance) => new(Prefix + chance.ToString("N")[..12]);
+
+    public static bool Is(NodeName origin) => origin.Value?.StartsWith(Prefix, StringComparison.Ordinal) == true;
+}

@@ -1,0 +1,22 @@
+using Harper.Core.Operations;
+
+namespace Harper.Core.Agreement;
+
+/// <summary>The word by which a table, or a read, asks for agreement.</summary>
+internal static class Consistency
+{
+    public const string Field = "consistency", Cluster = "cluster", Eventual = "eventual";
+
+    public const string Choice = $"'{Field}' must be '{Cluster}' or '{Eventual}'";
+
+    /// <summary>Null: the word is none of the two.</summary>
+    public static bool? IsCluster(string? word) => word switch
+    {
+        Cluster => true,
+        Eventual => false,
+        _ => null,
+    };
+
+    public static bool IsAskedIn(OperationFields fields) =>
+        fields.Has(Field) && !fields.IsNull(Field) && (IsCluster(fields.Text(Field)) ?? throw OperationError.Bad(Choice));
+}

@@ -1,0 +1,84 @@
+using System.Collections.Immutable;
+using Harper.Core.Commit;
+using Harper.Core.Identity;
+using Harper.Core.Records;
+using Harper.Core.Schema;
+using Harper.Core.Storage;
+using Harper.Core.Storage.Layout;
+using Harper.Core.Transactions;
+
+namespace Harper.Core.Agreement;
+
+/// <summary>
+/// An entry of the log of the consensus: the finished transactions of one round. It counts only if <paramref name="Basis"/> is the last change that was decided
+/// for its database, so nothing that was judged against an older state ever takes effect (rule 39).
+/// </summary>
+/// <param name="Last">The stamp of its last transaction. An origin other than that of the basis begins here, with the version 0.</param>
+/// <param name="Group">The group of voters in which it was made.</param>
+/// <param name="Since">The latest time from which on a table of its changes is agreed, as the leader knew it.</param>
+internal sealed record Decision(DatabaseName Database, Stamp Basis, Stamp Last, string Group, double Since)
+{
+    private const byte Format = 1;
+
+    public ReadOnlyMemory<byte> Bytes { get; private init; }
+
+    /// <summary>The version of the origin's transaction before the first one here.</summary>
+    public double Previous => Basis.Origin == Last.Origin ? Basis.Version : 0;
+
+    public Decision With(ImmutableArray<Transaction> transactions)
+    {
+        var to = new ByteBuilder().Byte(Format).Text(Database.Value).Text(Basis.Origin.Value).Double(Basis.Version);
+        to.Text(Last.Origin.Value).Double(Last.Version).Text(Group).Double(Since);
+        foreach (var transaction in transactions) QuarantineCodec.WriteTransaction(to, transaction);
+        return this with { Bytes = to.WrittenMemory };
+    }
+
+    public static Decision Read(ReadOnlyMemory<byte> bytes)
+    {
+        var parser = new ByteParser(bytes.Span);
+        return ReadHead(ref parser) with { Bytes = bytes };
+    }
+
+    /// <summary>The commits that bring a database from its version of the origin to the end of this decision; null: it lacks one of the tables.</summary>
+    public List<CommitRequest.Remote>? CommitsFor(DatabaseCatalog catalog, double through)
+    {
+        var (commits, previous) = (new List<CommitRequest.Remote>(), Previous);
+        var parser = new ByteParser(Bytes.Span);
+        ReadHead(ref parser);
+        while (parser.Left > 0)
+        {
+            var start = parser.Position;
+            var transaction = QuarantineCodec.ReadTransaction(ref parser);
+            if (transaction.Stamp.Version > through)
+            {
+                foreach (ref readonly var change in transaction.Changes.AsSpan())
+                    if (!Fits(catalog, change, transaction.Stamp.Version)) return null;
+                commits.Add(new CommitRequest.Remote(transaction, previous, Last.Origin, FromOriginal: false, null) { Bytes = parser.Position - start });
+            }
+
+            previous = transaction.Stamp.Version;
+        }
+
+        return commits;
+    }
+
+    /// <summary>
+    /// A change for a table that was dropped here is passed over by the writer. One for a table that this node has not heard of must wait for its definition.
+    /// So must one for a younger table of the same name, since the log is read again after a start, and its database may have been dropped meanwhile.
+    /// </summary>
+    private bool Fits(DatabaseCatalog catalog, in Change change, double version) => catalog.Find(change.Table) is { } table
+        ? change.Kind == ChangeKind.Message || version < table.Began || (table.IsAgreed && table.AgreedSince <= Since)
+        : catalog.Dropped.ContainsKey(change.Table);
+
+    private static Decision ReadHead(ref ByteParser parser)
+    {
+        if (parser.Byte() != Format) throw new StoreException(StoreFault.UnknownFormat, "a decision was made by a later version of this program");
+        return new Decision(new DatabaseName(parser.Name()), ReadStamp(ref parser), ReadStamp(ref parser), parser.Name(), parser.Double());
+    }
+
+    private static Stamp ReadStamp(ref ByteParser parser)
+    {
+        var origin = new NodeName(parser.Text()!);
+        return new Stamp(parser.Double(), origin);
+    }
+}

@@ -1,0 +1,139 @@
+using System.Collections.Immutable;
+using Harper.Core.Commit;
+using Harper.Core.Identity;
+using Harper.Core.Keys;
+using Harper.Core.Schema;
+using Harper.Core.Storage.Layout;
+using Harper.Core.TransactionLog;
+using Harper.Core.Transactions;
+using Harper.Core.Values;
+
+namespace Harper.Core.Agreement;
+
+/// <summary>A client's transaction on its way to the leader. One without writes only asks how far the decisions have come.</summary>
+/// <param name="Tables">The tables that it names, with their unique attributes as the asking node knows them.</param>
+internal sealed record Proposal(DatabaseName Database, ImmutableArray<(TableName Name, ImmutableArray<string> Unique)> Tables, CommitRequest.Local Request)
+{
+    /// <summary>A proposal and a decision must each fit one entry of the log of the consensus.</summary>
+    public const int MaxBytes = 15 << 20;
+
+    public const string TooLarge = "A transaction on agreed tables holds at most 15 MiB: send the records in several requests";
+
+    private const byte Format = 1;
+    private const byte HasAdds = 1, IsPartial = 2, MayDescribeBlobs = 4, HasCondition = 8, HasSentKey = 16;
+
+    public static Proposal Of(DatabaseCatalog catalog, CommitRequest.Local request) => new(
+        catalog.Database,
+        [.. request.Writes.Select(write => write.Table).Distinct().Select(name => (name, UniqueOf(catalog.Find(name))))],
+        request);
+
+    /// <summary>What the leader's catalogue lacks for judging the writes by the rules that the asking node knows; null: nothing.</summary>
+    public string? Lack(DatabaseCatalog? catalog)
+    {
+        if (catalog is null) return $"the database '{Database}'";
+        foreach (var (name, unique) in Tables)
+        {
+            if (catalog.Find(name) is not { } table) return $"the table '{Database}.{name}'";
+            if (!table.IsAgreed && Request.Writes.Any(write => write.Table == name && write.Mode != WriteMode.Publish))
+                return $"the consistency of '{Database}.{name}'";
+            foreach (var attribute in unique)
+                if (table.Find(attribute) is not { IsUnique: true }) return $"@unique on '{attribute}' of '{Database}.{name}'";
+        }
+
+        return null;
+    }
+
+    public ReadOnlyMemory<byte> Write()
+    {
+        var to = new ByteBuilder((int)Math.Min(Request.Bytes + 256, MaxBytes));
+        to.Byte(Format).Text(Database.Value).Text(Request.User).Number(Tables.Length);
+        foreach (var (name, unique) in Tables) WriteTexts(to.Text(name.Value), unique);
+        to.Number(Request.Writes.Length);
+        for (var i = 0; i < Request.Writes.Length; i++) Write(to, Request.Writes[i], Request.SentKeys?.GetValueOrDefault(i) ?? default);
+        WriteSteps.Write(to, Request.Steps);
+        return to.WrittenMemory;
+    }
+
+    public static Proposal Read(ReadOnlySpan<byte> bytes, ShapeCache shapes)
+    {
+        var parser = new ByteParser(bytes);
+        if (parser.Byte() != Format) throw new Operations.OperationError(503, "The node that leads is older than this one, and cannot read the write");
+        var (database, user) = (new DatabaseName(parser.Name()), parser.Text());
+        var tables = ImmutableArray.CreateBuilder<(TableName, ImmutableArray<string>)>(parser.Count());
+        while (tables.Count < tables.Capacity) tables.Add((new TableName(parser.Name()), ReadTexts(ref parser) ?? []));
+        var writes = ImmutableArray.CreateBuilder<LocalWrite>(parser.Count());
+        Dictionary<int, RecordKey>? sentKeys = null;
+        while (writes.Count < writes.Capacity)
+        {
+            var write = ReadWrite(ref parser, shapes, out var sentKey);
+            if (sentKey.Length > 0) (sentKeys ??= [])[writes.Count] = sentKey;
+            writes.Add(write);
+        }
+
+        var steps = WriteSteps.Read(ref parser);
+        var request = new CommitRequest.Local(writes.MoveToImmutable(), user) { Bytes = bytes.Length, SentKeys = sentKeys, Steps = steps };
+        return new Proposal(database, tables.MoveToImmutable(), request);
+    }
+
+    private static ImmutableArray<string> UniqueOf(TableDefinition? table) =>
+        table is null ? [] : [.. table.Attributes.Where(attribute => attribute.IsUnique).Select(attribute => attribute.Name)];
+
+    private static void Write(ByteBuilder to, in LocalWrite write, RecordKey sentKey)
+    {
+        to.Text(write.Table.Value).Number(write.Key.Length).Bytes(write.Key.Span).Byte((byte)write.Mode).Byte((byte)write.Slots).Byte((byte)write.KeyOrigin);
+        to.Byte((byte)((write.HasAdds ? HasAdds : 0) | (write.IsPartial ? IsPartial : 0) | (write.MayDescribeBlobs ? MayDescribeBlobs : 0)
+            | (write.Condition is null ? 0 : HasCondition) | (sentKey.Length > 0 ? HasSentKey : 0)));
+        LogEntryCodec.WriteShape(to.Double(write.ExpiresAt ?? double.NaN), write.Value.Shape ?? Shape.Empty, null);
+        to.Number(write.Value.Values.Length).Bytes(write.Value.Values.Span);
+        if (sentKey.Length > 0) to.Number(sentKey.Length).Bytes(sentKey.Span);
+        if (write.Condition is not { } condition) return;
+        to.Byte(condition.MayCreate ? (byte)1 : (byte)0).Byte((byte)condition.Refusal).Double(condition.UnmodifiedSince ?? double.NaN);
+        WriteTexts(to, condition.Match);
+        WriteTexts(to, condition.NoneMatch);
+        WriteTexts(to, condition.Seen);
+    }
+
+    private static LocalWrite ReadWrite(ref ByteParser parser, ShapeCache shapes, out RecordKey sentKey)
+    {
+        var (table, key) = (new TableName(parser.Name()), new RecordKey(parser.Bytes(parser.Number()).ToArray()));
+        var (mode, slots, origin, flags) = ((WriteMode)parser.Byte(), (TimeSlots)parser.Byte(), (KeyOrigin)parser.Byte(), parser.Byte());
+        var expires = ReadTime(ref parser);
+        var value = new EncodedRecord(shapes.Intern(LogEntryCodec.ReadShape(ref parser, null)), parser.Bytes(parser.Number()).ToArray());
+        sentKey = (flags & HasSentKey) == 0 ? default : new RecordKey(parser.Bytes(parser.Number()).ToArray());
+        return new LocalWrite(table, key, mode, value, slots, expires)
+        {
+            KeyOrigin = origin,
+            HasAdds = (flags & HasAdds) != 0,
+            IsPartial = (flags & IsPartial) != 0,
+            MayDescribeBlobs = (flags & MayDescribeBlobs) != 0,
+            Condition = (flags & HasCondition) == 0 ? null : ReadCondition(ref parser),
+        };
+    }
+
+    private static WriteCondition ReadCondition(ref ByteParser parser) => new()
+    {
+        MayCreate = parser.Byte() != 0,
+        Refusal = (UnmetCondition)parser.Byte(),
+        UnmodifiedSince = ReadTime(ref parser),
+        Match = ReadTexts(ref parser),
+        NoneMatch = ReadTexts(ref parser),
+        Seen = ReadTexts(ref parser),
+    };
+
+    private static double? ReadTime(ref ByteParser parser) => parser.Double() is var time && !double.IsNaN(time) ? time : null;
+
+    private static void WriteTexts(ByteBuilder to, ImmutableArray<string>? texts)
+    {
+        to.Number(texts?.Length + 1 ?? 0);
+        foreach (var text in texts ?? []) to.Text(text);
+    }
+
+    private static ImmutableArray<string>? ReadTexts(ref ByteParser parser)
+    {
+        var count = parser.Number() - 1;
+        if (count < 0) return null;
+        var texts = ImmutableArray.CreateBuilder<string>();
+        while (texts.Count < count) texts.Add(parser.Name());
+        return texts.DrainToImmutable();
+    }
+}

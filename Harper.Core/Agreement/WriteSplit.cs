@@ -1,0 +1,60 @@
+using System.Collections.Immutable;
+using Harper.Core.Commit;
+using Harper.Core.Operations;
+using Harper.Core.Schema;
+using Harper.Core.Transactions;
+
+namespace Harper.Core.Agreement;
+
+/// <summary>
+/// Says who judges which writes of a transaction that names an agreed table. It writes one kind of table. What it has only read of the other kind is judged
+/// first, where that kind is judged.
+/// </summary>
+/// <param name="Here">What this node judges; null: nothing.</param>
+/// <param name="ByCluster">What the cluster judges.</param>
+/// <param name="WritesHere">The transaction writes ordinary tables, so <paramref name="ByCluster"/> has only checks.</param>
+internal sealed record WriteSplit(CommitRequest.Local? Here, CommitRequest.Local ByCluster, bool WritesHere)
+{
+    /// <summary>Null: the transaction needs no agreement. Messages change no record, so they never do.</summary>
+    /// <exception cref="OperationError">400: the transaction cannot be decided as one.</exception>
+    public static WriteSplit? Of(DatabaseCatalog catalog, CommitRequest.Local request)
+    {
+        LocalWrite? agreed = null, ordinary = null;
+        var needsHere = false;
+        foreach (ref readonly var write in request.Writes.AsSpan())
+        {
+            if (write.Mode == WriteMode.Publish) continue;
+            var isAgreed = IsAgreed(catalog, write);
+            if (!isAgreed && write.Mode != WriteMode.Check) ordinary = write;
+            else if (isAgreed && agreed?.Mode is null or WriteMode.Check) agreed = write;
+            needsHere |= !isAgreed || write.KeyOrigin != KeyOrigin.Given;
+        }
+
+        if (agreed is not { } first) return null;
+        if (ordinary is { } other && first.Mode != WriteMode.Check)
+        {
+            throw OperationError.Bad($"One transaction cannot write both '{first.Table}', on which the cluster agrees, and the ordinary table '{other.Table}': "
+                + "commit the two apart, or give both tables consistency: \"cluster\"");
+        }
+
+        if (first.Mode == WriteMode.Check && (ordinary is not null || request.Writes.Any(write => write.Mode == WriteMode.Publish)))
+            return new WriteSplit(request, Checks(request, write => write.Mode == WriteMode.Check && IsAgreed(catalog, write)), WritesHere: true);
+        if (request.Holders is { IsEverywhere: false })
+            throw OperationError.Bad($"The records of '{first.Table}' lie on every node, because the cluster agrees on them: leave 'replicateTo' out");
+        if (!needsHere) return new WriteSplit(null, request, WritesHere: false);
+
+        // A check of a generated key makes this node remember that it gave the key.
+        var here = Checks(request, write => write.Mode != WriteMode.Publish && (!IsAgreed(catalog, write) || write.KeyOrigin != KeyOrigin.Given));
+
+        // A check without a condition keeps the place of each one that was judged here, because answers go by places.
+        var blank = new LocalWrite(first.Table, first.Key, WriteMode.Check, Values.EncodedRecord.Empty);
+        var rest = ImmutableArray.CreateRange(request.Writes, write => write.Mode == WriteMode.Check && !IsAgreed(catalog, write) ? blank : write);
+        return new WriteSplit(here with { Lent = request.Lent }, request with { Writes = rest }, WritesHere: false);
+    }
+
+    private static bool IsAgreed(DatabaseCatalog catalog, in LocalWrite write) => catalog.Find(write.Table) is { IsAgreed: true };
+
+    private static CommitRequest.Local Checks(CommitRequest.Local request, Func<LocalWrite, bool> which) => new(
+        [.. request.Writes.Where(which).Select(write => write.Mode == WriteMode.Check ? write : write with { Mode = WriteMode.Check, Condition = null })],
+        request.User);
+}

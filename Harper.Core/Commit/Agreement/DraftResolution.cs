@@ -1,0 +1,158 @@
+using System.Collections.Immutable;
+using Harper.Core.Agreement;
+using Harper.Core.Records;
+using Harper.Core.Transactions;
+using Harper.Core.Values;
+
+namespace Harper.Core.Commit;
+
+/// <summary>
+/// Judges the writes of one round at the leader, one after the other as any local writes, and then takes them back. What remains are finished transactions,
+/// which have the same effect on every node, however often they arrive (rule 39).
+/// </summary>
+internal sealed class DraftResolution
+{
+    private readonly CommitGroup _group;
+    private readonly ImmutableArray<Transaction>.Builder _transactions = ImmutableArray.CreateBuilder<Transaction>();
+    private readonly UniqueValues _unique;
+    private readonly double _latest;
+    private Stamp _last;
+    private double _since;
+    private long _bytes;
+
+    private DraftResolution(CommitGroup group, Stamp basis)
+    {
+        (_group, _unique, _latest) = (group, new UniqueValues(group), group.Now + group.State.Settings.MaxClockAheadMs);
+
+        // The head is above every change that is here, but it follows this node's own clock too, which may be wrong.
+        _last = group.Head <= _latest && group.Head > basis.Version ? basis with { Version = group.Head } : basis;
+    }
+
+    public static CommitResult Resolve(CommitGroup group, CommitRequest.Draft draft)
+    {
+        var positions = group.Positions;
+        if (positions.Through.GetValueOrDefault(draft.Basis.Origin) != draft.Basis.Version || positions is { Copy: not null, HasHistory: false })
+            return new CommitResult.Rejected(CommitRejection.Gap, "it is still being copied to");
+        var (savepoint, now) = (group.Save(), group.Now);
+        group.Now = draft.Time;
+        try
+        {
+            return new DraftResolution(group, draft.Basis).Judge(draft.Requests);
+        }
+        finally
+        {
+            group.Restore(savepoint);
+            group.Now = now;
+        }
+    }
+
+    /// <summary>The stamp for a transaction: after all that is here, and after the creation of its tables.</summary>
+    public Stamp StampFor(CommitRequest.Local request)
+    {
+        var version = Math.Max(_group.Now, Math.BitIncrement(_last.Version));
+        foreach (ref readonly var write in request.Writes.AsSpan())
+        {
+            var table = _group.State.Tables[write.Table].Definition;
+            version = Math.Max(version, Math.BitIncrement(Math.Max(table.Began, table.Born <= _latest ? table.Born : 0)));
+        }
+
+        return _last with { Version = version };
+    }
+
+    /// <summary>Takes a transaction whose changes have just been applied; null: it is part of the draft.</summary>
+    public CommitResult.Rejected? Take(CommitRequest.Local request, TransactionChanges changes, Stamp stamp)
+    {
+        var finished = ImmutableArray.CreateBuilder<Change>(changes.Count);
+        var bytes = 0L;
+        for (var i = 0; i < changes.Count; i++)
+        {
+            var change = changes[i];
+            if (changes.Row(i) is { } row)
+            {
+                if (Refuse(row, change, stamp) is { } refusal) return refusal;
+                if (change.Kind == ChangeKind.Patch) change = change with { Value = WithSums(change.Value, row.Current!) };
+                _since = Math.Max(_since, row.Table.Definition.AgreedSince);
+            }
+
+            finished.Add(change);
+            bytes += change.Key.Length + change.Value.Values.Length + change.Value.Shape.NameBytes + change.Table.Value.Length + 32;
+        }
+
+        if (_bytes + bytes > Proposal.MaxBytes) return new(CommitRejection.TooLarge, Proposal.TooLarge);
+        if (_unique.Refuse(changes) is { } taken) return taken;
+        _transactions.Add(new Transaction(stamp, request.User, finished.MoveToImmutable()));
+        (_last, _bytes) = (stamp, _bytes + bytes);
+        return null;
+    }
+
+    private CommitResult.Drafted Judge(ImmutableArray<CommitRequest.Local> requests)
+    {
+        var results = ImmutableArray.CreateBuilder<CommitResult>(requests.Length);
+        foreach (var request in requests)
+        {
+            var mark = _group.Mark();
+            var result = Unfit(request) ?? Judge(request);
+            if (result is CommitResult.Rejected) _group.UndoTo(mark);
+
+            // The request may fit a round of its own.
+            if (result is CommitResult.Rejected { Reason: CommitRejection.TooLarge } && _transactions.Count > 0) break;
+            results.Add(result);
+        }
+
+        return new CommitResult.Drafted(results.DrainToImmutable(), _transactions.DrainToImmutable(), _since);
+    }
+
+    private CommitResult Judge(CommitRequest.Local request)
+    {
+        try
+        {
+            return LocalResolution.Resolve(_group, request, this);
+        }
+        catch (Exception malformed) when (MalformedChange.Is(malformed))
+        {
+            return new CommitResult.Rejected(CommitRejection.Malformed, $"The record cannot be read: {malformed.Message}");
+        }
+    }
+
+    /// <summary>Refuses writes to a table of which this node may not have every record.</summary>
+    private CommitResult.Rejected? Unfit(CommitRequest.Local request)
+    {
+        var covered = _group.Positions.CoveredOf(_last.Origin);
+        foreach (ref readonly var write in request.Writes.AsSpan())
+        {
+            if (write.Mode == WriteMode.Publish || _group.State.Tables.GetValueOrDefault(write.Table)?.Definition is not { } table) continue;
+            if (table.Residency is not null) return new(CommitRejection.InvalidSchema, AgreementRules.NotSpread(table.Name));
+            if (!table.IsAgreed || !covered.Allows(table.Name))
+                return new(CommitRejection.Overloaded, $"{_group.State.Self} leads, but does not have all of '{table.Name}' yet, so nothing was written");
+        }
+
+        return null;
+    }
+
+    private CommitResult.Rejected? Refuse(PendingRow row, in Change change, Stamp stamp)
+    {
+        if (row.Current?.Latest is { } latest && latest > stamp)
+        {
+            return new(CommitRejection.Overloaded, $"{latest.Origin} has written the record with a clock that is {latest.Version - stamp.Version:0} ms ahead, "
+                + "and that would outlast this write, so nothing was written: set the clock right");
+        }
+
+        return TransactionChanges.HeldOf(_group, change) == TransactionLog.HeldKind.None ? null : new(
+            CommitRejection.InvalidValue,
+            "A write to an agreed table cannot keep a blob that an original has stored: leave it out of a patch, or send its content");
+    }
+
+    /// <summary>An original gets a decided change from each of our nodes, and would count an addition each time.</summary>
+    private EncodedRecord WithSums(EncodedRecord patch, Row row)
+    {
+        RecordBuilder? builder = null;
+        for (var reader = new RecordReader(patch); reader.MoveNext();)
+        {
+            if (!Counter.TryReadAdd(reader.Value, out _)) continue;
+            if (builder is null) (builder = new RecordBuilder(_group.Shapes)).AddAll(patch);
+            builder.Set(reader.Name, Counter.Visible(row, reader.Name).Span);
+        }
+
+        return builder?.Build() ?? patch;
+    }
+}

@@ -1,0 +1,112 @@
+using Harper.Core.Keys;
+using Harper.Core.Records;
+using Harper.Core.Schema;
+using Harper.Core.Storage;
+using Harper.Core.Storage.Layout;
+using Harper.Core.Transactions;
+using Harper.Core.Values;
+
+namespace Harper.Core.Commit;
+
+/// <summary>
+/// Finds a second record with the value of a unique attribute. Values are equal if the index takes them for equal, so each element of a list counts, and null
+/// does not. The index and the rows of this group only name candidates: their present values decide.
+/// </summary>
+internal sealed class UniqueValues(CommitGroup group)
+{
+    private readonly ByteBuilder _scratch = new();
+    private readonly List<(int Start, int Length)> _found = [];
+
+    /// <summary>The rows that have had a value within this group, of which the index knows nothing yet.</summary>
+    private Dictionary<(int Table, int Attribute, RecordKey Value), List<PendingRow>>? _unindexed;
+
+    /// <summary>Judges a transaction after all its changes were applied, so that two records can swap their values.</summary>
+    public CommitResult.Rejected? Refuse(TransactionChanges changes)
+    {
+        for (var i = 0; i < changes.Count; i++)
+            if (changes.Row(i) is { Table.Definition.HasUnique: true } row) Note(row);
+        for (var i = 0; i < changes.Count; i++)
+        {
+            if (changes.Row(i) is not { Table.Definition.HasUnique: true } row || changes[i].Kind == ChangeKind.Delete) continue;
+            foreach (var attribute in row.Table.Definition.Attributes)
+                if (attribute.IsUnique && changes[i].Value.Shape.IndexOf(attribute.Name) >= 0 && Refuse(row, attribute) is { } refusal) return refusal;
+        }
+
+        return null;
+    }
+
+    /// <summary>The keys of two stored records that have the same value; null: there are none.</summary>
+    public (RecordKey, RecordKey)? FindTwins(TableState table, AttributeDefinition attribute)
+    {
+        var (prefix, value, alike) = (StoreKeys.Attribute(table.Id, attribute.Id), new ByteBuilder(), new List<RecordKey>());
+        byte[] before = [];
+        using var cursor = group.State.Store.Cursor(Family.Index);
+        for (cursor.Seek(prefix); cursor.Valid && cursor.Key.StartsWith(prefix); cursor.Next())
+        {
+            var key = new RecordKey(IndexKeys.Split(cursor.Key, value).ToArray());
+            if (!value.Written.SequenceEqual(before)) (before, alike) = (value.Written.ToArray(), []);
+            foreach (var other in alike)
+                if (ValuesOf(group.Find(table, key), attribute).Intersect(ValuesOf(group.Find(table, other), attribute)).Any()) return (other, key);
+            alike.Add(key);
+        }
+
+        return null;
+    }
+
+    private CommitResult.Rejected? Refuse(PendingRow row, AttributeDefinition attribute)
+    {
+        var values = ValuesOf(row, attribute);
+        if (values.Count == 0 && ValueOf(row, attribute) is { IsEmpty: false } odd
+            && new ValueReader(odd.Span).Kind is not (ValueKind.Null or ValueKind.Undefined or ValueKind.Array))
+            return new(CommitRejection.InvalidValue, $"Property {attribute.Name} is unique, so it must be a text, a number, a date or a list of these");
+        foreach (var value in values)
+        {
+            // The other record's key is not told, because the caller may have no right to read it.
+            if (Candidates(row.Table, attribute, value).Exists(other => other != row && ValuesOf(other, attribute).Contains(value)))
+                return new(CommitRejection.RecordExists, $"Another record of '{row.Table.Name}' has this value of the unique attribute '{attribute.Name}'");
+        }
+
+        return null;
+    }
+
+    private List<PendingRow> Candidates(TableState table, AttributeDefinition attribute, RecordKey value)
+    {
+        List<PendingRow> candidates = [.. _unindexed!.GetValueOrDefault((table.Id, attribute.Id, value)) ?? []];
+        StoreKeys.IndexStart(_scratch.Clear(), table.Id, attribute.Id);
+        IndexKeys.Escape(_scratch, IndexKeys.Cut(value.Span));
+        var prefix = _scratch.UInt16(0).Written;
+        using var cursor = group.State.Store.Cursor(Family.Index);
+        for (cursor.Seek(prefix); cursor.Valid && cursor.Key.StartsWith(prefix); cursor.Next())
+            candidates.Add(group.Find(table, new RecordKey(cursor.Key[prefix.Length..].ToArray())));
+        return candidates;
+    }
+
+    private void Note(PendingRow row)
+    {
+        if (_unindexed is null)
+        {
+            _unindexed = [];
+            foreach (var earlier in group.Touched)
+                if (earlier is { Changed: true, Table.Definition.HasUnique: true }) Note(earlier);
+        }
+
+        foreach (var attribute in row.Table.Definition.Attributes.Where(attribute => attribute.IsUnique))
+        {
+            foreach (var value in ValuesOf(row, attribute))
+            {
+                if (!_unindexed.TryGetValue((row.Table.Id, attribute.Id, value), out var rows)) _unindexed[(row.Table.Id, attribute.Id, value)] = rows = [];
+                rows.Add(row);
+            }
+        }
+    }
+
+    private ReadOnlyMemory<byte> ValueOf(PendingRow row, AttributeDefinition attribute) =>
+        row.IsVisible(group.Now) && RecordReader.TryFindMemory(Counter.Visible(row.Current!), attribute.Name, out var value) ? value : default;
+
+    private List<RecordKey> ValuesOf(PendingRow row, AttributeDefinition attribute)
+    {
+        if (ValueOf(row, attribute) is not { IsEmpty: false } value) return [];
+        IndexKeys.Collect(value.Span, _scratch, _found, comparedBytes: value.Length);
+        return _found.ConvertAll(found => new RecordKey(_scratch.Slice(found.Start, found.Length).ToArray()));
+    }
+}
