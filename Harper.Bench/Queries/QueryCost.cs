@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Harper.Bench.Systems;
 
 namespace Harper.Bench.Queries;
 
@@ -18,8 +19,14 @@ internal static partial class QueryCost
         return Enumerable.Range(0, Rounds).Select(_ => Round(process, ask, repeats)).Order().ElementAt(Rounds / 2);
     }
 
+    /// <summary>The milliseconds of CPU that the process takes while <paramref name="work"/> runs.</summary>
+    public static double Used(int process, Action work) => Round(process, work, 1);
+
+    /// <summary>Waits until a node has merged its files and compiled its code, which would count as the CPU of what is measured next.</summary>
+    public static void AwaitRest(int process) => Wait.Until("the node rests", TimeSpan.FromMinutes(5), () => Used(process, () => Thread.Sleep(500)) < 10);
+
     /// <summary>The kernel's clock of the process, which is far finer than the ticks in /proc.</summary>
-    public static double Used(int process)
+    private static double Used(int process)
     {
         Span<long> time = stackalloc long[2];
         if (clock_getcpuclockid(process, out var clock) != 0 || clock_gettime(clock, time) != 0) throw new BenchFailure($"process {process} has ended");

@@ -53,11 +53,11 @@ internal sealed class QueryRun : IDisposable
             var request = query.IsRest ? RawConnection.Request("GET", query.Ours) : RawConnection.Request(query.Ours);
             return (Action)(() => ConnectionTo(query.IsRest ? _node.Rest : _node.Operations).Send(request));
         });
-        AwaitRest();
+        QueryCost.AwaitRest(_node.ProcessId);
         var first = Array.ConvertAll(asks, Once);
         var quick = warmUp ? asks.Where((ask, place) => first[place] < 1000 && Once(ask) < QuickMilliseconds).ToArray() : [];
         for (var request = 0; quick.Length > 0 && request < WarmUpRequests; request++) quick[request % quick.Length]();
-        AwaitRest();
+        QueryCost.AwaitRest(_node.ProcessId);
         foreach (var (place, query) in queries.Index())
         {
             var isRight = Lines(query, RowsOf(http, query)).SequenceEqual(Lines(query, _postgres.Rows(query.Postgres)));
@@ -101,13 +101,5 @@ internal sealed class QueryRun : IDisposable
         return (_connections[port] = (isFresh ? open.Connection! : new RawConnection(port), Environment.TickCount64)).Connection;
     }
 
-    private double Once(Action ask)
-    {
-        var before = QueryCost.Used(_node.ProcessId);
-        ask();
-        return QueryCost.Used(_node.ProcessId) - before;
-    }
-
-    /// <summary>Waits until the node has merged its files and compiled its code, which would count as the CPU of the next queries.</summary>
-    private void AwaitRest() => Wait.Until("the node rests", TimeSpan.FromMinutes(5), () => Once(() => Thread.Sleep(500)) < 10);
+    private double Once(Action ask) => QueryCost.Used(_node.ProcessId, ask);
 }

@@ -41,7 +41,7 @@ internal sealed class VectorRun(VectorSet set, string folder)
         var (load, insert) = (Each(node.ProcessId, First, Insert), Each(node.ProcessId, Last, Insert));
         using var connection = new RawConnection(node.Operations);
         for (var round = 0; round < WarmUpRounds; round++) set.RecallOf(Search);
-        Rest();
+        QueryCost.AwaitRest(node.ProcessId);
         return new VectorFigures("this system", load, insert, EachSearch(node.ProcessId, Search), set.RecallOf(Search));
 
         // The index takes vectors in when it is next searched, and the store merges its files later, so both count as part of the inserts.
@@ -54,13 +54,11 @@ internal sealed class VectorRun(VectorSet set, string folder)
                 writing.Send(RawConnection.Request(JsonSerializer.Serialize(new { operation = "insert", table = "Doc", records })));
             }
             writing.Send(searches[0]);
-            Rest();
+            QueryCost.AwaitRest(node.ProcessId);
         }
 
         IEnumerable<int> Search(int place) =>
             JsonElement.Parse(connection.Send(searches[place])).EnumerateArray().Select(row => row.GetProperty("id").GetInt32());
-
-        void Rest() => Wait.Until("the node rests", TimeSpan.FromMinutes(5), () => Used(node.ProcessId, () => Thread.Sleep(500)) < 10);
     }
 
     /// <summary>pgvector builds its index after the load, which is its quickest way, and searches as narrowly as the wanted recall allows.</summary>
@@ -106,14 +104,8 @@ internal sealed class VectorRun(VectorSet set, string folder)
         object Version() => server.Rows("select extversion from pg_extension where extname = 'vector'")[0][0];
     }
 
-    private static double Used(int process, Action work)
-    {
-        var before = QueryCost.Used(process);
-        work();
-        return QueryCost.Used(process) - before;
-    }
-
-    private static double Each(int process, IEnumerable<int> keys, Action<IEnumerable<int>> insert) => Used(process, () => insert(keys)) / keys.Count();
+    private static double Each(int process, IEnumerable<int> keys, Action<IEnumerable<int>> insert) =>
+        QueryCost.Used(process, () => insert(keys)) / keys.Count();
 
     private double EachSearch(int process, Func<int, IEnumerable<int>> search) =>
         QueryCost.Milliseconds(process, () => set.RecallOf(search)) / set.Sought.Length;
