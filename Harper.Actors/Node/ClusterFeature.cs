@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Text.Json;
 using Harper.Actors.Certificates;
 using Harper.Actors.Configuration;
+using Harper.Actors.Consensus;
 using Harper.Actors.Databases;
 using Harper.Actors.Membership;
 using Harper.Actors.Node;
@@ -102,6 +103,8 @@ public sealed class ClusterFeature
         Confirmations = new PeerConfirmations(View, parts.ConfirmationDeadline);
         Spread = new SpreadTables(View, parts.Clock, parts.Residency, DialAsync);
         AddAlarms(() => Spread.All.SelectMany(ResidencyReport.AlarmsOf));
+        Consensus = new ConsensusFeature(parts, View);
+        AddAlarms(Consensus.Alarms);
         Missed = new MissedChanges(View, parts.Clock);
         AddAlarms(Missed.Alarms);
         _values = new OriginalValues(Spread.Referred.LinkTo, peer => View.Current.Plan.Find(peer) is not null, parts.Clock, parts.Loggers.CreateLogger<OriginalValues>());
@@ -134,6 +137,8 @@ public sealed class ClusterFeature
 
     internal MissedChanges Missed { get; }
 
+    internal ConsensusFeature Consensus { get; }
+
     public OtherNodes Others => new(View, Board, _calls, _parts.Clock);
 
     /// <summary>The actors for certificates, membership and peers below the node.</summary>
@@ -150,7 +155,7 @@ public sealed class ClusterFeature
         var introduction = new NodeIntroduction(
             membership, _calls, _parts.Certificates is { } certificates ? new IntroductionCertificates(certificates.Client) : null, _parts.Retained,
             _parts.Loggers.CreateLogger<NodeIntroduction>());
-        var removal = new NodeRemoval(membership, _calls, Board, Spread, _parts.Loggers.CreateLogger<NodeRemoval>());
+        var removal = new NodeRemoval(membership, _calls, Board, Spread, _parts.Loggers.CreateLogger<NodeRemoval>()) { Retire = Consensus.RetireAsync };
         return new ClusterOperations(
             introduction,
             removal,
@@ -171,6 +176,7 @@ public sealed class ClusterFeature
     {
         ReportOf(databases).AddTo(reading, View.Current);
         foreach (var table in Spread.All) ResidencyReport.AddTo(reading, table);
+        Consensus.AddMetrics(reading);
     }
 
     /// <summary>Lets another part of the node raise alarms in <c>cluster_status</c>. Called while the node starts.</summary>
@@ -179,6 +185,7 @@ public sealed class ClusterFeature
     private ClusterStatusReport ReportOf(IDatabaseDirectory databases) =>
         new(View, Board, databases, new SocketStatusWriter(_parts.Membership.Self, new OutgoingBacklog(), _parts.Clock), ComparisonOf(databases))
         {
+            WriteConsensus = Consensus.WriteStatus,
             Clocks = _clocks, OtherAlarms = () => _alarms.SelectMany(source => source()),
         };
 
@@ -226,6 +233,7 @@ public sealed class ClusterFeature
             Self = View.Settings.Self,
             Confirmations = Confirmations,
             Spread = Spread,
+            Met = Consensus.Met,
             NodeId = _parts.NodeId,
             Databases = databases,
             Operations = _operations,

@@ -62,6 +62,11 @@ public static class MetricCatalogue
     public static readonly Metric ExpectedRows = Gauge("harper.copy.expected_rows", None, "Rows that the running copy will bring, if its source says so", ByDatabase);
     public static readonly Metric Differences = Counter("harper.comparison.differences", None, "Tables that a comparison with a peer found to differ", []);
 
+    internal static readonly Metric ConsensusMajority = Gauge("harper.consensus.majority", None, "1 if agreed tables and locks can be decided now", [], Min);
+    internal static readonly Metric ConsensusLeader = Gauge("harper.consensus.leader", None, "1 if this node leads the voters", []);
+    internal static readonly Metric ConsensusTerm = Gauge("harper.consensus.term", None, "Rises with every election", [], Max);
+    internal static readonly Metric ConsensusVoter = Gauge("harper.consensus.voter", None, "One for each voter: 1 if this node reaches it", ["voter"], Min);
+
     public static readonly Metric CopiesShort = Gauge("harper.residency.degraded", None, "1 while records of a spread table may not have the copies that were asked for", ByTable, Max);
     public static readonly Metric RecordsMissing = Gauge("harper.residency.missing", None, "Records that are whole on no node that answers, up to 20,000", ByTable);
     public static readonly Metric RecordsUnchecked = Gauge("harper.residency.unchecked", None, "Records that a running check or repair has yet to look at", ByTable);

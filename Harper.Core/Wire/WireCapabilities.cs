@@ -33,6 +33,10 @@ public static class WireCapabilities
     /// <summary>The node takes published messages. An earlier version drops them, but would take one with a blob for a put.</summary>
     internal const string Messages = "messages-1";
 
+    /// <summary>The node can be a voter, and takes sockets to <c>/consensus</c>.</summary>
+    internal const string Consensus = "consensus-1";
+
     /// <summary>Everything that this version announces.</summary>
-    public static readonly System.Collections.Immutable.ImmutableArray<string> All = [Batches, Parts, Credit, Vectors, Held, Traces, Holders, Patience, Messages];
+    public static readonly System.Collections.Immutable.ImmutableArray<string> All =
+        [Batches, Parts, Credit, Vectors, Held, Traces, Holders, Patience, Messages, Consensus];
 }

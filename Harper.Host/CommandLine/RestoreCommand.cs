@@ -1,4 +1,5 @@
 using Harper.Actors.Backups;
+using Harper.Actors.Consensus;
 using Harper.Actors.Databases;
 using Harper.Actors.Operations.Backup;
 using Harper.Core.Commit;
@@ -29,6 +30,8 @@ internal static class RestoreCommand
                 else await UnpackAsync(Open(from, config, output), database, folders, stores, found, cancellation).ConfigureAwait(false);
                 if (found.Count == 0) throw new CommandFailure(database is null ? "the backup holds no database" : $"the backup holds no database '{database}'");
                 foreach (var name in found) DemandWhole(name, StoreMending.PendingOf(folders.FolderOf(name)), stores, cancellation);
+                // The log would bring decisions into databases that lack those before them.
+                ConsensusFolder.SetAside(ConsensusFolder.In(config.RootPath), stores);
                 foreach (var name in found) Replace(name, folders, stores, output);
             }
             finally

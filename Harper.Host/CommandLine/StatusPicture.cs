@@ -15,6 +15,9 @@ internal sealed record StatusPicture(string Node, string Url, bool Enabled, IRea
     /// <summary>Problems that the operator has to solve.</summary>
     public IReadOnlyList<string> Alarms { get; init; } = [];
 
+    /// <summary>The voters, their leader and its term in a line; null: the node has not used the consensus.</summary>
+    public string? Voters { get; init; }
+
     public static StatusPicture Of(JsonElement status)
     {
         var lines = new List<StatusLine>();
@@ -32,6 +35,7 @@ internal sealed record StatusPicture(string Node, string Url, bool Enabled, IRea
         var enabled = status.TryGetProperty("is_enabled", out var on) && on.ValueKind == JsonValueKind.True;
         return new StatusPicture(Text(status, "node_name"), Text(status, "url"), enabled, lines)
         {
+            Voters = status.TryGetProperty("consensus", out var consensus) ? VotersOf(consensus) : null,
             Alarms = status.TryGetProperty("alarms", out var alarms) && alarms.ValueKind == JsonValueKind.Array ? [.. alarms.EnumerateArray().Select(alarm => alarm.ToString())] : [],
         };
     }
@@ -43,6 +47,14 @@ internal sealed record StatusPicture(string Node, string Url, bool Enabled, IRea
             JsonValueKind.Number => value.GetDouble().ToString("0.##", CultureInfo.InvariantCulture),
             _ => value.ToString(),
         };
+
+    private static string VotersOf(JsonElement consensus)
+    {
+        var voters = consensus.GetProperty("voters").EnumerateArray()
+            .Select(voter => Text(voter, "name") + (voter.GetProperty("reachable").GetBoolean() ? "" : " (not reached)")).DefaultIfEmpty("none yet");
+        var lead = consensus.GetProperty("majority").GetBoolean() ? $"{Text(consensus, "leader")} leads" : "nothing is decided";
+        return $"Voters: {string.Join(", ", voters)}; {lead} in term {Text(consensus, "term")}";
+    }
 
     /// <summary>Why there is no connection: the socket's last error, or else the reason that the peer's entry gives.</summary>
     private static string Reason(JsonElement peer, JsonElement socket)

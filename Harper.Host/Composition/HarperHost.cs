@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Runtime;
 using Harper.Actors.Certificates;
+using Harper.Actors.Consensus;
 using Harper.Actors.Data;
 using Harper.Actors.Databases;
 using Harper.Actors.Membership;
@@ -175,6 +176,7 @@ internal sealed partial class HarperHost : IAsyncDisposable
         var (operations, data) = OperationsComposition.Create(Config, loader, node, security, users, tokens, sessions, loggers, out var resumable, out var components);
         Data = data;
         _components = components;
+        node.Cluster.Consensus.Attach(node.Running, ConsensusFolder.In(Config.RootPath));
         var problems = await components.StartAsync(cancellation).ConfigureAwait(false);
         await resumable.ResumeAsync().ConfigureAwait(false);
         Operations = operations;
@@ -266,7 +268,10 @@ internal sealed partial class HarperHost : IAsyncDisposable
     private void Serve(
         NodeComposition node, OperationDispatcher operations, Authentication authentication, UserStore users, SecurityComposition security, ILoggerFactory loggers)
     {
-        var replication = new ReplicationEndpoint(node.Cluster.Acceptor, node.Control, NodeComposition.SocketsOf(Config.Replication), _stopping.Token);
+        var replication = new ReplicationEndpoint(node.Cluster.Acceptor, node.Control, NodeComposition.SocketsOf(Config.Replication), _stopping.Token)
+        {
+            Voters = node.Cluster.Consensus.Acceptor,
+        };
         _replication.Use(replication.HandleAsync);
         var front = new RequestFront(Config.Http.Cors, authentication, security.RestClients);
         var rest = new RestEndpoint(

@@ -158,6 +158,8 @@ internal sealed class NodeComposition
     public async ValueTask StopAsync(TimeSpan deadline, ILogger log)
     {
         var started = Stopwatch.GetTimestamp();
+        // What was decided is applied to the databases, so that ends before they close.
+        await Cluster.Consensus.StopAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await Running.DrainAsync(deadline).ConfigureAwait(false);
         var drained = Stopwatch.GetElapsedTime(started);
         await CoordinatedShutdown.Get(_system).Run(CoordinatedShutdown.ClrExitReason.Instance).ConfigureAwait(false);

@@ -4,6 +4,7 @@ using Harper.Actors.Jobs;
 using Harper.Actors.Operations;
 using Harper.Actors.Operations.Backup;
 using Harper.Actors.Operations.Conflicts;
+using Harper.Actors.Operations.Consensus;
 using Harper.Actors.Operations.Data;
 using Harper.Actors.Operations.Information;
 using Harper.Actors.Operations.Permissions;
@@ -78,6 +79,7 @@ internal static class OperationsComposition
             node.Cluster.CreateOperations(databases, configuration),
             node.Cluster.CreateVerification(databases),
             new ConflictOperations(databases, data, new ConflictLists(databases, node.Cluster.View, node.Cluster.Others), node.Running.Services.Clock),
+            new ConsensusOperations(node.Cluster.Consensus),
             node.Monitoring.CreateOperations(settings, node.Cluster.Forwarding, loggers),
             new BackupOperations(databases, node.Running.Jobs, node.Running.Services.Clock, self, config.Storage.BackupPath),
             security.Certificates.CreateOperations(),

@@ -1,3 +1,4 @@
+using Harper.Actors.Consensus;
 using Harper.Actors.ControlPlane;
 using Harper.Actors.Peers;
 using Harper.Actors.Transport;
@@ -15,6 +16,9 @@ internal sealed class ReplicationEndpoint(
     private const string NotReplication =
         "This is the replication port of a Harper node: it speaks WebSocket with the sub-protocol " + WebSocketTransport.SubProtocol
         + ". The operations API is on another port.\n";
+
+    /// <summary>Takes the sockets between voters.</summary>
+    public IControlAcceptor? Voters { get; init; }
 
     public async Task HandleAsync(HttpContext context)
     {
@@ -34,6 +38,7 @@ internal sealed class ReplicationEndpoint(
         await using (socket.ConfigureAwait(false))
         {
             if (control is not null && context.Request.Path == ControlAddress.Path) await control.AcceptAsync(socket, origin, stopping).ConfigureAwait(false);
+            else if (Voters is not null && context.Request.Path == Fellows.Path) await Voters.AcceptAsync(socket, origin, stopping).ConfigureAwait(false);
             else await acceptor.AcceptAsync(socket, origin, authorization.Length == 0 ? null : authorization, stopping).ConfigureAwait(false);
         }
     }

@@ -26,6 +26,8 @@ internal sealed class ClusterStatusReport(MembershipView view, PeerBoard board, 
 
     public PeerClocks Clocks { get; init; } = new();
 
+    public Action<Utf8JsonWriter>? WriteConsensus { get; init; }
+
     public Func<IEnumerable<string>> OtherAlarms { get; init; } = () => [];
 
     /// <summary>Answers with the connections to all peers, or only to the one that is named.</summary>
@@ -50,6 +52,7 @@ internal sealed class ClusterStatusReport(MembershipView view, PeerBoard board, 
         writer.WriteBoolean("is_enabled", snapshot.IsEnabled);
         WriteStatus(writer);
         WriteAlarms(writer, snapshot);
+        WriteConsensus?.Invoke(writer);
         WriteCopying(writer);
         WriteWaiting(writer);
         WriteRefusals(writer);

@@ -16,6 +16,9 @@ internal sealed partial class NodeRemoval(MembershipClient membership, PeerCalls
 {
     private static readonly TimeSpan CallDeadline = TimeSpan.FromSeconds(5);
 
+    /// <summary>Takes a node out of the voters.</summary>
+    public Func<NodeName, CancellationToken, Task> Retire { get; init; } = (_, _) => Task.CompletedTask;
+
     /// <summary>All other nodes that have a record.</summary>
     public IReadOnlyList<NodeName> Peers =>
         [.. membership.View.Current.Records.All.Select(record => record.Name).Where(name => name != membership.View.Settings.Self)];
@@ -85,6 +88,7 @@ internal sealed partial class NodeRemoval(MembershipClient membership, PeerCalls
             return;
         }
         if (snapshot.Records.Find(name) is not { } record) throw OperationError.Bad($"{name} does not exist");
+        await Retire(name, cancellation).ConfigureAwait(false);
         await TellAsync(snapshot, record, cancellation).ConfigureAwait(false);
         await membership.DeleteAsync(name, cancellation).ConfigureAwait(false);
         LogRemoved(name);

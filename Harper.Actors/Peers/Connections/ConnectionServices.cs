@@ -30,6 +30,9 @@ public sealed record ConnectionServices
     /// <summary>Null: no table is spread.</summary>
     public SpreadTables? Spread { get; init; }
 
+    /// <summary>Told what a peer announces.</summary>
+    internal Action<NodeName, Core.Wire.Control.ControlFrame.PeerName>? Met { get; init; }
+
     /// <summary>The nodes that were removed from the cluster, as of now.</summary>
     internal Func<ImmutableHashSet<NodeName>> Removed { get; init; } = () => [];
 

@@ -81,6 +81,7 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
         Receive<ReaderProtocol.FrameArrived>(frame =>
         {
             if (frame.Frame is ControlFrame.PeerName name) services.Spread?.Peers.Met(connection.Peer, name);
+            if (frame.Frame is ControlFrame.PeerName met) services.Met?.Invoke(connection.Peer, met);
             On(new ReceivingEvent.FrameReceived(frame.Frame));
         });
         Receive<ReaderProtocol.NotDecoded>(OnNotDecoded);

@@ -69,6 +69,7 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
         _database = services.Databases.Find(name);
         _shell = new ConnectionShell(services, connection.Peer, connection.Socket);
         services.Spread?.Peers.Met(connection.Peer, connection.First);
+        services.Met?.Invoke(connection.Peer, connection.First);
         var capabilities = connection.First.Announcement?.Capabilities ?? [];
         _changes = new OutgoingChanges(
             services.Self, capabilities.Contains(WireCapabilities.Batches), capabilities.Contains(WireCapabilities.Parts), held: capabilities.Contains(WireCapabilities.Held))

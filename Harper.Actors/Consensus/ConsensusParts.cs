@@ -1,0 +1,36 @@
+using Harper.Actors.Membership;
+using Harper.Actors.Transport;
+using Harper.Core.Identity;
+using Harper.Core.Storage;
+using Harper.Core.Time;
+using Microsoft.Extensions.Logging;
+
+namespace Harper.Actors.Consensus;
+
+/// <summary>What the consensus works with.</summary>
+internal sealed record ConsensusParts
+{
+    public required MembershipView View { get; init; }
+
+    public required IPeerTransport Transport { get; init; }
+
+    public required PeerSocketSettings Sockets { get; init; }
+
+    public required IStoreFactory Stores { get; init; }
+
+    public required string Folder { get; init; }
+
+    public required IClock Clock { get; init; }
+
+    public required ILogger Log { get; init; }
+
+    /// <summary>Whether a member has announced that it can; null: it was not met yet.</summary>
+    public required Func<NodeName, bool?> CanVote { get; init; }
+
+    public required IReadOnlyDictionary<AgreedTopic, Func<IAgreedMachine>> Machines { get; init; }
+
+    /// <summary>After so many entries a snapshot takes their place.</summary>
+    public int SnapshotEntries { get; init; } = 4096;
+
+    public NodeName Self => View.Settings.Self;
+}

@@ -1,0 +1,166 @@
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
+using System.Diagnostics;
+using Harper.Actors.Peers;
+using Harper.Actors.Transport;
+using Harper.Core.Consensus;
+using Harper.Core.Identity;
+using Harper.Core.Membership;
+
+namespace Harper.Actors.Consensus;
+
+/// <summary>The other members that may have a log: the links to them, and what each has last said of itself. Any thread may use it.</summary>
+/// <param name="own">What this node says of itself.</param>
+/// <param name="changed">Called when a member's word gives this node something to do.</param>
+internal sealed class Fellows(ConsensusParts parts, Func<Standing> own, Func<NodeName, bool> isVoter, Action changed)
+{
+    /// <summary>Path on the replication port.</summary>
+    public const string Path = "/consensus";
+
+    private static readonly TimeSpan DialDeadline = TimeSpan.FromSeconds(3), GreetPatience = TimeSpan.FromSeconds(3), DialPatience = TimeSpan.FromSeconds(1);
+
+    /// <summary>How long decisions wait to learn whether a new member brings a group of its own.</summary>
+    private static readonly TimeSpan NewcomerPatience = TimeSpan.FromSeconds(3);
+
+    private readonly ConcurrentDictionary<NodeName, Member> _members = new();
+    private readonly ConcurrentDictionary<IPeerSocket, NodeName> _accepted = new();
+    private volatile object? _settled;
+    private volatile bool _closed;
+
+    public Action<OwnedSocket> Opened { get; init; } = static _ => { };
+
+    public ImmutableArray<NodeName> Members => [parts.Self, .. parts.View.Current.Plan.Peers.Keys];
+
+    /// <summary>Originals and earlier versions are left out. A member that was never met may be anything, so it counts.</summary>
+    public IReadOnlyList<Fellow> All => [.. from name in Names let member = Of(name) select new Fellow(name, member.Heard, member.Trouble)];
+
+    private IEnumerable<NodeName> Names => parts.View.Current.Plan.Peers.Keys.Where(name => parts.CanVote(name) != false);
+
+    public VoterLink LinkTo(NodeName peer) => Of(peer).Link;
+
+    public bool IsSetBack(NodeName peer) => _members.GetValueOrDefault(peer) is { } member && member.SetBackRun != Guid.Empty;
+
+    /// <summary>A member that has just come and has not said yet whether it has a group; null: there is none.</summary>
+    public NodeName? Newcomer()
+    {
+        var peers = parts.View.Current.Plan.Peers;
+        if (ReferenceEquals(peers, _settled)) return null;
+        foreach (var name in Names)
+            if (!isVoter(name) && Of(name) is { Heard: null } member && Stopwatch.GetElapsedTime(member.Since) < NewcomerPatience) return name;
+        _settled = peers;
+        return null;
+    }
+
+    /// <summary>Greets all at once, and forgets the nodes that have left.</summary>
+    public Task GreetAsync()
+    {
+        var names = Names.ToHashSet();
+        foreach (var gone in _members.Keys.Where(name => !names.Contains(name) && !isVoter(name)))
+            if (_members.TryRemove(gone, out var member)) member.Link.Close();
+        foreach (var (socket, _) in _accepted.Where(each => parts.View.Current.Plan.Find(each.Value) is null))
+            _ = socket.CloseAsync(new PeerClose(PeerClose.Policy, "Unauthorized"));
+        return Task.WhenAll(names.Select(Of).Select(async member => member.Trouble = await member.Link.GreetAsync(DialPatience).ConfigureAwait(false)));
+    }
+
+    /// <summary>Serves a socket that a member has dialled, until it ends.</summary>
+    public async Task ServeAsync(IPeerSocket socket, NodeName peer, Func<VoterCall, Unpacker, Packer, Task> answer)
+    {
+        _accepted[socket] = peer;
+        Opened(new OwnedSocket("accepted", peer.Value, socket));
+        try
+        {
+            await VoterLine.ServeAsync(socket, (call, from, to) =>
+            {
+                if (call != VoterCall.Greet) return IsSetBack(peer) ? throw new VoterLinkException("its log was set back") : answer(call, from, to);
+                Hear(peer, Standing.Read(from));
+                StandingFor(peer).Write(to);
+                return Task.CompletedTask;
+            }).ConfigureAwait(false);
+        }
+        finally
+        {
+            _accepted.TryRemove(socket, out _);
+        }
+    }
+
+    public void Close()
+    {
+        _closed = true;
+        foreach (var member in _members.Values) member.Link.Close();
+    }
+
+    private Member Of(NodeName peer) => _members.GetValueOrDefault(peer)
+        ?? _members.GetOrAdd(peer, name => new Member(new VoterLink(() => DialAsync(name), line => GreetAsync(name, line))));
+
+    private Standing StandingFor(NodeName peer) => own() with { SetBackRun = Of(peer).SetBackRun };
+
+    private async Task GreetAsync(NodeName peer, VoterLine line)
+    {
+        Hear(peer, Standing.Read(await line.CallAsync(VoterCall.Greet, 0, StandingFor(peer).Write, GreetPatience, default).ConfigureAwait(false)));
+        if (!IsSetBack(peer)) return;
+        // The socket carries nothing else until the member has heard that, and has begun another life.
+        await line.CallAsync(VoterCall.Greet, 0, StandingFor(peer).Write, GreetPatience, default).ConfigureAwait(false);
+        line.Cut("its log was set back");
+        throw new VoterLinkException("its log was set back");
+    }
+
+    private void Hear(NodeName peer, Standing heard)
+    {
+        var member = Of(peer);
+        Standing? before;
+        lock (member)
+        {
+            before = member.Heard;
+            if (heard.Seat is { } seat)
+            {
+                var isSetBack = member.Furthest is { } furthest && seat.IsSetBackFrom(furthest);
+                member.SetBackRun = isSetBack ? seat.Run : Guid.Empty;
+                if (!isSetBack)
+                    member.Furthest = member.Furthest?.Life == seat.Life ? seat with { Committed = Math.Max(seat.Committed, member.Furthest.Committed) } : seat;
+            }
+            else if (!heard.Unsettled)
+            {
+                member.SetBackRun = Guid.Empty;
+            }
+
+            member.Heard = member.SetBackRun == Guid.Empty ? heard : heard with { Seat = null, Unsettled = true };
+            heard = member.Heard;
+        }
+
+        if (before is null || Gist(before) != Gist(heard)) changed();
+
+        static (bool, bool, Guid?, LogWeight?, Guid, int) Gist(Standing said) =>
+            (said.Wants, said.Unsettled, said.Seat?.Run, said.Seat?.Weight, said.SetBackRun, said.Members.Length);
+    }
+
+    private async Task<IPeerSocket> DialAsync(NodeName peer)
+    {
+        if (_closed) throw new VoterLinkException("this node stops");
+        if (parts.View.Current.Plan.Find(peer) is not { } plan) throw new VoterLinkException("it is no member");
+        if (plan.Url is null) throw new VoterLinkException(plan.NotDialled ?? "no address is known");
+        if (plan.Url.StartsWith("ws:", StringComparison.Ordinal) && Admission.AddressFault(plan.Record, plan.Route) is { } fault)
+            throw new VoterLinkException(fault);
+        if (!(parts.CanVote(peer) ?? isVoter(peer))) throw new VoterLinkException("it has not been connected since this node started");
+        var dial = new PeerDial(
+            new UriBuilder(plan.Url) { Path = Path }.Uri, PeerDial.LocalAddressOf(parts.Self.Value), [], DialDeadline, parts.Sockets) { Peer = peer };
+        var socket = await parts.Transport.DialAsync(dial, CancellationToken.None).ConfigureAwait(false);
+        Opened(new OwnedSocket("dialled", peer.Value, socket));
+        return socket;
+    }
+
+    private sealed class Member(VoterLink link)
+    {
+        public VoterLink Link { get; } = link;
+
+        public long Since { get; } = Stopwatch.GetTimestamp();
+
+        public Standing? Heard { get; set; }
+
+        public string? Trouble { get; set; } = "it has not been greeted yet";
+
+        /// <summary>Its log with the most that it has ever called committed.</summary>
+        public Seat? Furthest { get; set; }
+
+        public Guid SetBackRun { get; set; }
+    }
+}

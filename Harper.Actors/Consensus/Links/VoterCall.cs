@@ -1,0 +1,30 @@
+namespace Harper.Actors.Consensus;
+
+/// <summary>The first byte of a message to another voter. Its number follows, which the answer repeats (docs/wire-protocol.md).</summary>
+internal enum VoterCall : byte
+{
+    Greet = 1,
+    PreVote = 2,
+    Vote = 3,
+    Append = 4,
+    Snapshot = 5,
+    Ask = 6,
+}
+
+/// <summary>The first byte of an answer.</summary>
+internal enum VoterAnswer : byte
+{
+    Done = 0,
+
+    /// <summary>The call has changed nothing. The reason follows.</summary>
+    Refused = 1,
+
+    /// <summary>Nobody knows what the call has changed. The reason follows.</summary>
+    Failed = 2,
+}
+
+/// <param name="mayHaveArrived">False: the call has certainly changed nothing.</param>
+internal sealed class VoterLinkException(string reason, bool mayHaveArrived = false) : Exception(reason)
+{
+    public bool MayHaveArrived { get; } = mayHaveArrived;
+}

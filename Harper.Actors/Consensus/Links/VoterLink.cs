@@ -1,0 +1,93 @@
+using System.Diagnostics;
+using Harper.Actors.Transport;
+using Harper.Core.Consensus;
+
+namespace Harper.Actors.Consensus;
+
+/// <summary>
+/// The way to another voter, which outlives its sockets. While that voter is gone or silent, calls fail at once and the link dials in the background: a round
+/// or an election must not wait for it again and again.
+/// </summary>
+/// <param name="greet">Exchanges standings. No other call uses a socket before that.</param>
+internal sealed class VoterLink(Func<Task<IPeerSocket>> dial, Func<VoterLine, Task> greet)
+{
+    private static readonly TimeSpan DialPause = TimeSpan.FromMilliseconds(250), LongestSilence = TimeSpan.FromSeconds(4);
+
+    private readonly Lock _lock = new();
+    private volatile VoterLine? _line;
+    private volatile string _failure = "it has not been dialled yet";
+    private Task _dialling = Task.CompletedTask;
+    private long _dialledAt;
+    private bool _closed;
+
+    /// <summary>Why calls fail at once; null: they are sent.</summary>
+    public string? Trouble => _line is not { } line ? _failure : line.End ?? (line.Silence is null ? null : "it is silent");
+
+    public Task<Unpacker> CallAsync(VoterCall call, int bytes, Func<Packer, Packer> write, TimeSpan patience, CancellationToken cancellation)
+    {
+        if (_line is { End: null, Silence: null } line) return line.CallAsync(call, bytes, write, patience, cancellation);
+        _ = MendAsync(now: false);
+        return Task.FromException<Unpacker>(new VoterLinkException(Trouble ?? _failure));
+    }
+
+    /// <summary>Exchanges standings anew. Returns why that failed; null: it did not.</summary>
+    public async Task<string?> GreetAsync(TimeSpan patience)
+    {
+        try
+        {
+            // A dial that is under way may have greeted before this call, so its word does not count.
+            if (Trouble is not null) await MendAsync(now: true).WaitAsync(patience).ConfigureAwait(false);
+            if (_line is not { End: null, Silence: null } line) return Trouble ?? _failure;
+            await greet(line).ConfigureAwait(false);
+            return null;
+        }
+        catch (Exception failure) when (failure is VoterLinkException or TimeoutException or InvalidDataException)
+        {
+            return failure is TimeoutException ? "it is silent" : failure.Message;
+        }
+    }
+
+    /// <summary>Ends the calls that wait for a voter that has fallen silent.</summary>
+    public void GiveUpIfSilent()
+    {
+        if (_line is { End: null, Silence: not null } line) line.Cut("it is silent");
+    }
+
+    public void Close()
+    {
+        lock (_lock) _closed = true;
+        _line?.Cut("it is no member");
+    }
+
+    private Task MendAsync(bool now)
+    {
+        if (_line is { End: null } line)
+        {
+            if (!(line.Silence > LongestSilence)) return Task.CompletedTask;
+            GiveUpIfSilent();
+        }
+
+        lock (_lock)
+        {
+            if (_closed || _line is { End: null } || !_dialling.IsCompleted || (!now && Stopwatch.GetElapsedTime(_dialledAt) < DialPause)) return _dialling;
+            _dialledAt = Stopwatch.GetTimestamp();
+            return _dialling = Task.Run(DialAsync);
+        }
+    }
+
+    private async Task DialAsync()
+    {
+        VoterLine? line = null;
+        try
+        {
+            line = new VoterLine(await dial().ConfigureAwait(false));
+            await greet(line).ConfigureAwait(false);
+            lock (_lock) _line = _closed ? throw new VoterLinkException("it is no member") : line;
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            line?.Cut(failure.Message);
+            (_failure, _line) = (failure.Message, null);
+        }
+    }
+}

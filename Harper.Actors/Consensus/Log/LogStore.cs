@@ -1,0 +1,166 @@
+using System.Buffers;
+using Harper.Core.Consensus;
+using Harper.Core.Storage;
+
+namespace Harper.Actors.Consensus;
+
+/// <summary>
+/// The files of a voter's log, and the thread that writes them. Changes are written in their order, and those that wait share one sync. After a failed write
+/// nothing more is written.
+/// </summary>
+internal sealed class LogStore : IAsyncDisposable
+{
+    private const byte Format = 1;
+
+    private readonly IOrderedStore _store;
+    private readonly object _lock = new();
+    private readonly TaskCompletionSource _closed = NewSignal();
+    private List<Action<IStoreBatch>> _waiting = [];
+    private TaskCompletionSource _written = NewSignal();
+    private bool _closing;
+
+    public LogStore(IOrderedStore store)
+    {
+        _store = store;
+        new Thread(WriteAll) { IsBackground = true, Name = "consensus" }.UnsafeStart();
+    }
+
+    public Exception? Failure { get; private set; }
+
+    /// <summary>The end of an acknowledged write is missing.</summary>
+    public bool IsTorn => _store.TornEnd is not null;
+
+    private static ReadOnlySpan<byte> SeatKey => "seat"u8;
+
+    private static ReadOnlySpan<byte> VoteKey => "vote"u8;
+
+    private static ReadOnlySpan<byte> SnapshotKey => "snapshot"u8;
+
+    /// <summary>Null: the store holds no log.</summary>
+    public StoredLog? Read()
+    {
+        if (Get(SeatKey) is not { } seat) return null;
+        if (seat.Byte() != Format) throw new InvalidDataException("a later version of Harper has written it");
+        var (group, life) = (Group.Read(seat), seat.Id());
+        var vote = Get(VoteKey) ?? throw new InvalidDataException("its term is missing");
+        var snapshot = LogSnapshot.Read((Get(SnapshotKey) ?? throw new InvalidDataException("its snapshot is missing")).Rest());
+        var entries = new List<LogEntry>();
+        using var cursor = _store.Cursor(Family.Log);
+        for (cursor.Seek(KeyOf(snapshot.Index + 1)); cursor.Valid; cursor.Next())
+        {
+            if (!cursor.Key.SequenceEqual(KeyOf(snapshot.Index + 1 + entries.Count))) throw new InvalidDataException("an entry is missing");
+            entries.Add(LogEntry.Read(new Unpacker(cursor.Value.ToArray())));
+        }
+
+        return new StoredLog(group, life, vote.Long(), vote.Id(), snapshot, entries);
+    }
+
+    /// <summary>Replaces all that is stored, at once.</summary>
+    public Task BeginAsync(Group group, Guid life, LogSnapshot snapshot) => ChangeAsync(batch =>
+    {
+        batch.Put(Family.Meta, SeatKey, group.Write(new Packer().Byte(Format)).Id(life).Packed.Span);
+        PutVote(batch, snapshot.Term, Guid.Empty);
+        PutSnapshot(batch, snapshot, long.MaxValue);
+    });
+
+    public Task VoteAsync(long term, Guid votedFor) => ChangeAsync(batch => PutVote(batch, term, votedFor));
+
+    public Task PutAsync(long index, LogEntry entry) =>
+        ChangeAsync(batch => batch.Put(Family.Log, KeyOf(index), entry.Write(new Packer(entry.Bytes.Length + 16)).Packed.Span));
+
+    public Task CutAsync(long from) => ChangeAsync(batch => batch.DeleteRange(Family.Log, KeyOf(from), KeyOf(long.MaxValue)));
+
+    public Task SnapshotAsync(LogSnapshot snapshot, bool keepsLater) =>
+        ChangeAsync(batch => PutSnapshot(batch, snapshot, keepsLater ? snapshot.Index + 1 : long.MaxValue));
+
+    public async ValueTask DisposeAsync()
+    {
+        lock (_lock)
+        {
+            _closing = true;
+            Monitor.Pulse(_lock);
+        }
+
+        await _closed.Task.ConfigureAwait(false);
+    }
+
+    private static void PutVote(IStoreBatch batch, long term, Guid votedFor) =>
+        batch.Put(Family.Meta, VoteKey, new Packer().Long(term).Id(votedFor).Packed.Span);
+
+    private static void PutSnapshot(IStoreBatch batch, LogSnapshot snapshot, long firstKept)
+    {
+        batch.Put(Family.Meta, SnapshotKey, snapshot.Pack().Span);
+        batch.DeleteRange(Family.Log, KeyOf(0), KeyOf(firstKept));
+    }
+
+    private static ReadOnlySpan<byte> KeyOf(long index) => new Packer(8).Long(index).Packed.Span;
+
+    private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    private Unpacker? Get(ReadOnlySpan<byte> key)
+    {
+        var value = new ArrayBufferWriter<byte>();
+        return _store.TryGet(Family.Meta, key, value) ? new Unpacker(value.WrittenMemory) : null;
+    }
+
+    private Task ChangeAsync(Action<IStoreBatch> change)
+    {
+        lock (_lock)
+        {
+            if (_closing) return Task.FromException(new ObjectDisposedException(nameof(LogStore)));
+            _waiting.Add(change);
+            if (_waiting.Count == 1) Monitor.Pulse(_lock);
+            return _written.Task;
+        }
+    }
+
+    private void WriteAll()
+    {
+        while (Take() is var (changes, written))
+        {
+            try
+            {
+                if (Failure is null) Write(changes);
+            }
+            catch (Exception failure) when (failure is not OutOfMemoryException)
+            {
+                Failure = failure;
+            }
+
+            if (Failure is null) written.SetResult();
+            else written.SetException(Failure);
+        }
+
+        try
+        {
+            _store.Dispose();
+            _closed.SetResult();
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            _closed.SetException(failure);
+        }
+    }
+
+    private void Write(List<Action<IStoreBatch>> changes)
+    {
+        using var batch = _store.CreateBatch();
+        foreach (var change in changes) change(batch);
+        _store.Write(batch, sync: true);
+    }
+
+    private (List<Action<IStoreBatch>>, TaskCompletionSource)? Take()
+    {
+        lock (_lock)
+        {
+            while (_waiting.Count == 0 && !_closing) Monitor.Wait(_lock);
+            if (_waiting.Count == 0) return null;
+            var taken = (_waiting, _written);
+            (_waiting, _written) = ([], NewSignal());
+            return taken;
+        }
+    }
+}
+
+/// <param name="VotedFor">The life of the voter that has this node's vote in the term; empty: none has.</param>
+internal sealed record StoredLog(Group Group, Guid Life, long Term, Guid VotedFor, LogSnapshot Snapshot, IReadOnlyList<LogEntry> Entries);

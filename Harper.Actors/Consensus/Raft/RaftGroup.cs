@@ -1,0 +1,228 @@
+using System.Collections.Immutable;
+using System.Diagnostics;
+using DotNext.IO.Log;
+using DotNext.Net.Cluster.Consensus.Raft;
+using Harper.Core.Consensus;
+using Harper.Core.Identity;
+
+namespace Harper.Actors.Consensus;
+
+/// <summary>This node as a voter: DotNext's Raft, which elects, replicates and commits, over a <see cref="VoterLog"/> and the links to the others.</summary>
+internal sealed class RaftGroup : RaftCluster<RaftVoter>
+{
+    /// <summary>A follower whose machines are this far behind takes no further entries, since all of them stay in memory.</summary>
+    private const int MostUnapplied = 100_000;
+
+    private static readonly ElectionTimeout Election = new() { LowerValue = 1500, UpperValue = 3000 };
+
+    /// <summary>The library lets a voter vote only if it knows some voter, which a new one does not.</summary>
+    private static readonly ImmutableArray<Voter> Nobody = [new(new NodeName("nobody"), Guid.Empty)];
+
+    private readonly NodeName _self;
+    private readonly Func<NodeName, VoterLink> _linkTo;
+    private readonly SemaphoreSlim _voting = new(1), _changing = new(1);
+    private readonly Lock _lock = new();
+    private ImmutableArray<Voter> _known;
+    private volatile Leadership? _lead;
+    private volatile Heartbeat? _heartbeat;
+    private volatile Exception? _failure;
+
+    private RaftGroup(NodeName self, VoterLog log, Machines machines, Func<NodeName, VoterLink> linkTo)
+        : base(new Timing()) => (_self, Log, Machines, _linkTo) = (self, log, machines, linkTo);
+
+    public VoterLog Log { get; }
+
+    public Machines Machines { get; }
+
+    public bool KnowsItsVoters => _known == Log.Voters;
+
+    /// <summary>Why the library has given up; null: it has not.</summary>
+    public Exception? Failure => Lead is null ? _failure : null;
+
+    /// <summary>Null unless this node leads and has applied the entries of all earlier terms.</summary>
+    public Leadership? Lead => _lead is { Lost.IsCancellationRequested: false } lead ? lead : NewLead();
+
+    /// <summary>This node, or the one that it has heard as the leader within the time of an election; null: none.</summary>
+    public NodeName? LeaderName => Lead is not null ? _self
+        : _heartbeat is { } last && last.Term == Log.Term && Stopwatch.GetElapsedTime(last.At).TotalMilliseconds < Election.UpperValue ? last.From : null;
+
+    private RaftLog Trail => (RaftLog)AuditTrail;
+
+    public static async Task<RaftGroup> StartAsync(NodeName self, VoterLog log, Machines machines, string folder, Func<NodeName, VoterLink> linkTo)
+    {
+        var group = new RaftGroup(self, log, machines, linkTo) { AuditTrail = new RaftLog(log, machines, folder) };
+        try
+        {
+            await group.LearnVotersAsync().ConfigureAwait(false);
+            if (log.Voters is [var only] && only.Life == log.Life)
+            {
+                // The library lets a sole voter lead on in its old term, of which it may have sent entries that never reached its own disk.
+                await log.VoteAsync(log.Term + 1, log.Life).ConfigureAwait(false);
+                group.Trail.Begin(log.Term);
+            }
+
+            await group.StartAsync().ConfigureAwait(false);
+            group.StartFollowing();
+            return group;
+        }
+        catch
+        {
+            await group.CloseAsync().ConfigureAwait(false);
+            throw;
+        }
+    }
+
+    public async Task CloseAsync()
+    {
+        await DisposeAsync().ConfigureAwait(false);
+        await Trail.DisposeAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>Has the leader begin a round now, or right after the one that runs. It does so for a follower that says it is behind.</summary>
+    public void Hurry() => _ = SynchronizeAsync(-1, CancellationToken.None).AsTask();
+
+    /// <summary>Adds or removes one voter, if <paramref name="next"/> asks for that. Returns whether it did.</summary>
+    public async Task<bool> ChangeVotersAsync(Leadership lead, Func<ImmutableArray<Voter>, ImmutableArray<Voter>?> next, CancellationToken cancellation)
+    {
+        await _changing.WaitAsync(cancellation).ConfigureAwait(false);
+        try
+        {
+            if (next(Log.Voters) is not { } voters) return false;
+            // A majority of the present voters must have the change before. A round that began before the library knew them does not show that.
+            await LearnVotersAsync().ConfigureAwait(false);
+            await lead.ConfirmAsync().WaitAsync(cancellation).ConfigureAwait(false);
+            await lead.AppendAsync(LogEntry.Nothing, default).WaitAsync(cancellation).ConfigureAwait(false);
+            var changed = lead.AppendAsync(LogEntry.Voters, Voter.WriteAll(new Packer(), voters).Packed);
+            await LearnVotersAsync().ConfigureAwait(false);
+            await changed.WaitAsync(cancellation).ConfigureAwait(false);
+            await LearnVotersAsync().ConfigureAwait(false);
+            return true;
+        }
+        finally
+        {
+            _changing.Release();
+        }
+    }
+
+    /// <summary>Tells the library the voters that the log has.</summary>
+    public async ValueTask LearnVotersAsync()
+    {
+        if (KnowsItsVoters) return;
+        var change = await ChangeConfigurationAsync(LifecycleToken).ConfigureAwait(false);
+        var voters = Log.Voters;
+        await using (change.ConfigureAwait(false))
+        {
+            var wanted = voters.IsEmpty ? Nobody : voters;
+            foreach (var member in Members.Where(member => !wanted.Contains(member.Voter))) change.MarkAsRemoved(member);
+            foreach (var voter in wanted.Except(Members.Select(member => member.Voter)))
+                change.MarkAsAdded(new RaftVoter(this, voter, () => _linkTo(voter.Name)));
+        }
+
+        _known = voters;
+    }
+
+    /// <summary>Answers a message that a <see cref="RaftVoter"/> of another node has sent.</summary>
+    public async Task AnswerAsync(NodeName peer, VoterCall call, Unpacker from, Packer to)
+    {
+        var sender = from.Id();
+        if (from.Id() != Log.Life || from.Id() != Log.Group.Id) throw new VoterLinkException($"{_self} has another log than the one that was asked for");
+        var term = from.Long();
+        await (call switch
+        {
+            VoterCall.Append => FollowAsync(peer, sender, term, from, to),
+            VoterCall.Snapshot => InstallAsync(peer, sender, term, from, to),
+            _ => ElectAsync(call, sender, term, from, to),
+        }).ConfigureAwait(false);
+    }
+
+    private Leadership? NewLead()
+    {
+        lock (_lock)
+        {
+            if (_lead is { Lost.IsCancellationRequested: false } made) return made;
+            try
+            {
+                // The term comes from the entry that began the lead: the log's own may already be that of the next leader.
+                var (lost, led) = (LeadershipToken, Trail.Led);
+                return _lead = lost.IsCancellationRequested || led is null || Machines.Applied < led.Index ? null : new Leadership(this, led.Term, lost);
+            }
+            catch (UnreachableException failure)
+            {
+                _failure = failure;
+                return null;
+            }
+        }
+    }
+
+    private async Task ElectAsync(VoterCall call, Guid candidate, long term, Unpacker from, Packer to)
+    {
+        var (lastIndex, lastTerm) = (from.Long(), from.Long());
+        // The library refuses a candidate that it does not know. A voter that has missed a change of the voters could then keep all from being elected.
+        var id = (TryGetMember(RaftVoter.IdOf(candidate)) ?? Members.First()).Id;
+        if (call == VoterCall.PreVote)
+        {
+            var leaning = await PreVoteAsync(id, term + 1, lastIndex, lastTerm, 0, CancellationToken.None).ConfigureAwait(false);
+            to.Long(leaning.Term).Byte((byte)leaning.Value);
+            return;
+        }
+
+        await _voting.WaitAsync(LifecycleToken).ConfigureAwait(false);
+        try
+        {
+            Trail.Candidate = candidate;
+            var vote = await VoteAsync(id, term, lastIndex, lastTerm, 0, CancellationToken.None).ConfigureAwait(false);
+            to.Long(vote.Term).Flag(vote.Value);
+        }
+        finally
+        {
+            _voting.Release();
+        }
+    }
+
+    private async Task FollowAsync(NodeName peer, Guid leader, long term, Unpacker from, Packer to)
+    {
+        var (before, beforeTerm, committed, entries) = (from.Long(), from.Long(), from.Long(), from.List(LogEntry.Read));
+        if (Log.Committed - Machines.Applied > MostUnapplied && Machines.Applied > 0)
+            throw new VoterLinkException($"{_self} is behind with applying what was decided");
+        // What has left the log was committed, so it is the same as the leader's.
+        if (Log.Base is var first && before < first.Index)
+            (entries, before, beforeTerm) = (entries[(int)Math.Min(entries.Length, first.Index - before)..], first.Index, first.Term);
+        var result = await AppendEntriesAsync(
+            RaftVoter.IdOf(leader), term, new LogEntryProducer<LogEntry>(entries), before, beforeTerm, committed, 0, CancellationToken.None)
+            .ConfigureAwait(false);
+        await HeardAsync(peer, term, result.Term).ConfigureAwait(false);
+        // The leader would go back by one entry a round to find where two logs part.
+        var parts = result.Value.Result == HeartbeatResult.Rejected && result.Value.LastIndex >= before;
+        to.Long(result.Term).Byte((byte)result.Value.Result).Long(parts ? Log.Committed : result.Value.LastIndex);
+    }
+
+    private async Task InstallAsync(NodeName peer, Guid leader, long term, Unpacker from, Packer to)
+    {
+        var index = from.Long();
+        var result = await InstallSnapshotAsync(RaftVoter.IdOf(leader), term, LogEntry.Read(from), index, 0, CancellationToken.None).ConfigureAwait(false);
+        await HeardAsync(peer, term, result.Term).ConfigureAwait(false);
+        to.Long(result.Term).Flag(result.Term <= term && Log.Committed >= index);
+    }
+
+    private ValueTask HeardAsync(NodeName leader, long term, long ownTerm)
+    {
+        if (ownTerm <= term) _heartbeat = new Heartbeat(leader, term, Stopwatch.GetTimestamp());
+        return LearnVotersAsync();
+    }
+
+    private sealed record Heartbeat(NodeName From, long Term, long At);
+
+    private sealed class Timing : IClusterMemberConfiguration
+    {
+        public double HeartbeatThreshold => 0.1;
+
+        public ElectionTimeout ElectionTimeout => Election;
+
+        public bool Standby => false;
+
+        public bool IsLeaderLeaseEnabled => false;
+
+        /// <summary>Rounds by which a follower may be behind and still count.</summary>
+        public int MaxReplicationLag => 64;
+    }
+}

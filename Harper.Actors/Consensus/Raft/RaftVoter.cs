@@ -1,0 +1,122 @@
+using System.Net;
+using DotNext.IO;
+using DotNext.Net.Cluster;
+using DotNext.Net.Cluster.Consensus.Raft;
+using Harper.Core.Consensus;
+
+namespace Harper.Actors.Consensus;
+
+/// <summary>A voter as the library calls it: its messages travel over a <see cref="VoterLink"/>, and <see cref="RaftGroup"/> takes them there.</summary>
+internal sealed class RaftVoter(RaftGroup group, Voter voter, Func<VoterLink> link) : IRaftClusterMember, IDisposable
+{
+    private const int MessageBytes = 1 << 20;
+
+    /// <summary>An election waits for every voter, so a silent one must be given up before the election times out.</summary>
+    private static readonly TimeSpan VotePatience = TimeSpan.FromSeconds(1.2), AppendPatience = TimeSpan.FromSeconds(3);
+
+    private IRaftClusterMember.ReplicationState _state;
+
+    event Action<ClusterMemberStatusChangedEventArgs> IClusterMember.MemberStatusChanged
+    {
+        add { }
+        remove { }
+    }
+
+    public Voter Voter => voter;
+
+    public ClusterMemberId Id { get; } = IdOf(voter.Life);
+
+    public EndPoint EndPoint { get; } = new DnsEndPoint(voter.Name.Value, 0);
+
+    public bool IsRemote => voter.Life != group.Log.Life;
+
+    bool IClusterMember.IsLeader => group.Leader == this;
+
+    ClusterMemberStatus IClusterMember.Status => ClusterMemberStatus.Unknown;
+
+    ref IRaftClusterMember.ReplicationState IRaftClusterMember.State => ref _state;
+
+    public static ClusterMemberId IdOf(Guid life)
+    {
+        Span<byte> bytes = stackalloc byte[ClusterMemberId.Size];
+        bytes.Clear();
+        life.TryWriteBytes(bytes);
+        return new ClusterMemberId(bytes);
+    }
+
+    public async Task<Result<PreVoteResult>> PreVoteAsync(long term, long lastLogIndex, long lastLogTerm, CancellationToken token)
+    {
+        // An election among other voters than those in the log would prove nothing.
+        if (!group.KnowsItsVoters) throw new MemberUnavailableException(this);
+        if (!IsRemote) return new() { Term = term, Value = PreVoteResult.Accepted };
+        var answer = await CallAsync(VoterCall.PreVote, 0, to => to.Long(term).Long(lastLogIndex).Long(lastLogTerm), token).ConfigureAwait(false);
+        return new() { Term = answer.Long(), Value = (PreVoteResult)answer.Byte() };
+    }
+
+    public async Task<Result<bool>> VoteAsync(long term, long lastLogIndex, long lastLogTerm, CancellationToken token)
+    {
+        if (!IsRemote) return new() { Term = term, Value = true };
+        var answer = await CallAsync(VoterCall.Vote, 0, to => to.Long(term).Long(lastLogIndex).Long(lastLogTerm), token).ConfigureAwait(false);
+        return new() { Term = answer.Long(), Value = answer.Flag() };
+    }
+
+    public async Task<Result<ReplicationStatus>> AppendEntriesAsync<TEntry, TList>(
+        long term, TList entries, long prevLogIndex, long prevLogTerm, long commitIndex, CancellationToken token)
+        where TEntry : IRaftLogEntry
+        where TList : IReadOnlyList<TEntry>
+    {
+        var left = new ArraySegment<LogEntry>((LogEntry[])(object)entries);
+        while (true)
+        {
+            var (count, bytes) = (0, 0);
+            while (count < left.Count && (count == 0 || bytes + left[count].Bytes.Length < MessageBytes)) bytes += left[count++].Bytes.Length + 16;
+            var part = left[..count];
+            var answer = await CallAsync(
+                VoterCall.Append, bytes,
+                to => to.Long(term).Long(prevLogIndex).Long(prevLogTerm).Long(commitIndex).List(part, (each, entry) => entry.Write(each)),
+                token).ConfigureAwait(false);
+            var (theirs, result, last) = (answer.Long(), (HeartbeatResult)answer.Byte(), answer.Long());
+            if (result == HeartbeatResult.Rejected && last < prevLogIndex) group.Hurry();
+            if (result == HeartbeatResult.Rejected || count == left.Count) return new() { Term = theirs, Value = new() { Result = result, LastIndex = last } };
+            (left, prevLogIndex, prevLogTerm) = (left[count..], prevLogIndex + count, part[^1].Term);
+        }
+    }
+
+    public async Task<Result<HeartbeatResult>> InstallSnapshotAsync(
+        long term, IRaftLogEntry snapshot, long snapshotIndex, IDataTransferObject configuration, long configurationVersion, CancellationToken token)
+    {
+        var entry = (LogEntry)snapshot;
+        var answer = await CallAsync(VoterCall.Snapshot, entry.Bytes.Length, to => entry.Write(to.Long(term).Long(snapshotIndex)), token).ConfigureAwait(false);
+        var (theirs, isTaken) = (answer.Long(), answer.Flag());
+        if (isTaken) group.Hurry();
+        // The library would count a voter that has only the snapshot among those that have the entries of this round.
+        return new() { Term = theirs, Value = isTaken ? HeartbeatResult.Replicated : HeartbeatResult.Rejected };
+    }
+
+    /// <summary>The library's way to a current read asks no majority, so it is not used.</summary>
+    Task<long?> IRaftClusterMember.SynchronizeAsync(long commitIndex, CancellationToken token) => throw new NotSupportedException();
+
+    Task<bool> IClusterMember.ResignAsync(CancellationToken token) => throw new NotSupportedException();
+
+    ValueTask<IReadOnlyDictionary<string, string>> IClusterMember.GetMetadataAsync(bool refresh, CancellationToken token) => throw new NotSupportedException();
+
+    ValueTask IRaftClusterMember.CancelPendingRequestsAsync() => ValueTask.CompletedTask;
+
+    public void Dispose()
+    {
+    }
+
+    private async Task<Unpacker> CallAsync(VoterCall call, int bytes, Func<Packer, Packer> write, CancellationToken token)
+    {
+        var patience = call is VoterCall.Vote or VoterCall.PreVote ? VotePatience : AppendPatience + TimeSpan.FromSeconds(bytes / (4.0 * MessageBytes));
+        try
+        {
+            return await link().CallAsync(call, bytes, to => write(to.Id(group.Log.Life).Id(voter.Life).Id(group.Log.Group.Id)), patience, token)
+                .ConfigureAwait(false);
+        }
+        catch (VoterLinkException failure)
+        {
+            throw new MemberUnavailableException(this, failure.Message);
+        }
+    }
+}

@@ -1,0 +1,307 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using Harper.Actors.Peers;
+using Harper.Core.Consensus;
+using Harper.Core.Identity;
+using Harper.Core.Operations;
+using Microsoft.Extensions.Logging;
+
+namespace Harper.Actors.Consensus;
+
+/// <summary>
+/// Keeps this node in the right group: it founds, joins and leaves as <see cref="Grouping"/> says, and at the leader lets the voters follow the members.
+/// <see cref="ConsensusActor"/> says when to look.
+/// </summary>
+internal sealed class SeatKeeper
+{
+    private static readonly TimeSpan ChangeDeadline = TimeSpan.FromSeconds(8), RetryPause = TimeSpan.FromSeconds(5), GrowthPatience = TimeSpan.FromSeconds(4);
+
+    /// <summary>How long the leader's list of members may lag behind a voter's coming or going.</summary>
+    private static readonly TimeSpan GossipPatience = TimeSpan.FromSeconds(30);
+
+    private readonly ConsensusParts _parts;
+    private readonly Action _wake;
+    private readonly SemaphoreSlim _turn = new(1);
+    private readonly ConcurrentDictionary<NodeName, long> _leaving = new();
+    private readonly Dictionary<NodeName, long> _unknown = [];
+    private readonly TaskCompletionSource _opened = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile OpenSeat? _seat;
+    private volatile GroupStep _step = new GroupStep.Wait("this node is starting");
+    private volatile string? _failure;
+    private volatile bool _wants, _unsettled = true, _stopped;
+    private long _failedAt, _foundedAt, _ledAt = Stopwatch.GetTimestamp();
+    private NodeName? _leader;
+    private Task _tending = Task.CompletedTask;
+
+    public SeatKeeper(ConsensusParts parts, Action wake, Action<OwnedSocket> opened)
+    {
+        (_parts, _wake) = (parts, wake);
+        Fellows = new Fellows(parts, () => Own, name => _seat?.Log.Voters.Any(voter => voter.Name == name) == true, OnHeard) { Opened = opened };
+    }
+
+    public Fellows Fellows { get; }
+
+    public NodeName Self => _parts.Self;
+
+    /// <summary>Null while this node has no open log.</summary>
+    public RaftGroup? Raft => _seat?.Raft;
+
+    /// <summary>Completes when the first attempt to open the log has ended.</summary>
+    public Task Opened => _opened.Task;
+
+    public bool IsWanted => _wants;
+
+    public bool IsSplit => _step is GroupStep.Split;
+
+    public bool HasLeader => Raft?.LeaderName is not null;
+
+    public bool HasFailed => _failure is not null;
+
+    /// <summary>For how long this node has known no leader.</summary>
+    public TimeSpan Leaderless => Raft?.LeaderName is null ? Stopwatch.GetElapsedTime(Volatile.Read(ref _ledAt)) : TimeSpan.Zero;
+
+    /// <summary>Why nothing is decided until an operator acts; null: there is no such reason.</summary>
+    public string? Fault => _stopped ? "this node stops" : _failure ?? _step switch
+    {
+        GroupStep.Split split => $"this node and {string.Join(", ", split.Others)} have each decided in a group of their own before they were joined. "
+            + "Send reset_consensus to the node whose locks shall stay, or part them again with remove_node",
+        _ when _seat is null && IsRemoved => "this node was removed from its cluster. Rejoin it with add_node, or let it decide alone with reset_consensus",
+        _ => null,
+    };
+
+    /// <summary>Why nothing is decided for the moment, apart from a missing leader; null: nothing is in the way.</summary>
+    public string? Delay => _step switch
+    {
+        GroupStep.Wait wait => wait.Reason,
+        not GroupStep.Stay => "this node is joining the group",
+        _ when Volatile.Read(ref _foundedAt) is > 0 and var at && Stopwatch.GetElapsedTime(at) < GrowthPatience => "the members are becoming voters",
+        _ => Fellows.Newcomer() is { } name ? $"{name} has just joined" : null,
+    };
+
+    private bool IsRemoved => _parts.View.Current.Records.IsRemoved(Self);
+
+    private Standing Own
+    {
+        get
+        {
+            // The flag is read on both sides of the seat, so that a change of seats is never taken for a node without one.
+            var (unsettled, seat) = (_unsettled, _seat?.Log.Seat);
+            return new Standing(Fellows.Members, _wants, unsettled || _unsettled, seat);
+        }
+    }
+
+    public void Want()
+    {
+        if (_wants) return;
+        _wants = true;
+        if (_seat is null) Volatile.Write(ref _ledAt, Stopwatch.GetTimestamp());
+        _wake();
+    }
+
+    public bool IsReachable(Voter voter) => voter.Name == Self ? voter.Life == _seat?.Log.Life
+        : Fellows.LinkTo(voter.Name).Trouble is null && Fellows.All.Any(fellow => fellow.Name == voter.Name && fellow.Heard?.Seat?.Life == voter.Life);
+
+    public async Task LookAsync()
+    {
+        await _parts.View.Ready.ConfigureAwait(false);
+        await _turn.WaitAsync().ConfigureAwait(false);
+        try
+        {
+            if (_stopped || (_failure is not null && Stopwatch.GetElapsedTime(_failedAt) < RetryPause)) return;
+            if (_seat?.Failure is { } failure) throw new InvalidOperationException(failure.Message, failure);
+            if (_unsettled) await OpenAsync(null).ConfigureAwait(false);
+            await Fellows.GreetAsync().ConfigureAwait(false);
+            await TakeStepAsync().ConfigureAwait(false);
+            if (_seat?.Raft is { } raft) await TendAsync(raft).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            await FailAsync(failure).ConfigureAwait(false);
+        }
+        finally
+        {
+            _opened.TrySetResult();
+            _turn.Release();
+        }
+    }
+
+    /// <summary>At the leader: takes a node that is about to be removed out of the voters, while it still answers.</summary>
+    public Task RetireAsync(RaftGroup raft, Leadership lead, NodeName name, CancellationToken cancellation)
+    {
+        _leaving[name] = Stopwatch.GetTimestamp();
+        return raft.ChangeVotersAsync(lead, voters => Voter.Next(voters, [], voter => voter == name), cancellation);
+    }
+
+    /// <summary>Founds a group in place of the one that cannot decide any more, from this node's log.</summary>
+    public async Task ResetAsync(CancellationToken cancellation)
+    {
+        await Opened.WaitAsync(cancellation).ConfigureAwait(false);
+        await _turn.WaitAsync(cancellation).ConfigureAwait(false);
+        try
+        {
+            if (_stopped || _failure is not null) throw new OperationError(503, $"Nothing was changed: {Fault}");
+            await Fellows.GreetAsync().ConfigureAwait(false);
+            var fellows = Fellows.All;
+            if (!IsSplit && Raft?.LeaderName is { } leader)
+                throw new OperationError(409, $"Nothing was changed: the voters have a majority, and {leader} leads");
+            if (Grouping.WhyNoReset(Own, fellows) is { } obstacle) throw new OperationError(409, $"Nothing was changed: {obstacle}");
+            List<Seat> seats = [.. fellows.Select(fellow => fellow.Heard!.Seat).Prepend(Own.Seat).OfType<Seat>()];
+            try
+            {
+                _unsettled = true;
+                var left = _seat is { } seat ? await seat.ConcludeAsync(cancellation).ConfigureAwait(false) : LogSnapshot.None;
+                await CloseAsync().ConfigureAwait(false);
+                await FoundAsync(seats, left).ConfigureAwait(false);
+            }
+            catch (Exception failure) when (failure is not OutOfMemoryException)
+            {
+                await FailAsync(failure).ConfigureAwait(false);
+                throw new OperationError(503, $"The reset has failed: {failure.Message}");
+            }
+
+            _parts.Log.LogWarning("An operator has reset the consensus: this node has founded a new group from its own log");
+        }
+        finally
+        {
+            _turn.Release();
+        }
+    }
+
+    public async Task StopAsync()
+    {
+        _stopped = true;
+        Fellows.Close();
+        await _turn.WaitAsync().ConfigureAwait(false);
+        try
+        {
+            await CloseAsync().ConfigureAwait(false);
+        }
+        finally
+        {
+            _opened.TrySetResult();
+            _turn.Release();
+        }
+    }
+
+    /// <summary>A second group stops decisions at once, and not only at the next look.</summary>
+    private void OnHeard()
+    {
+        if (Grouping.Decide(Self, Own, Fellows.All) is var step and (GroupStep.Split or GroupStep.Leave)) _step = step;
+        _wake();
+    }
+
+    private async Task TakeStepAsync()
+    {
+        var own = Own;
+        var step = !IsRemoved ? Grouping.Decide(Self, own, Fellows.All)
+            : _seat is null ? new GroupStep.Wait("this node was removed")
+            : _seat.Log.Voters is [var only] && only.Life == _seat.Log.Life ? new GroupStep.Stay() : new GroupStep.Leave("it was removed", OnlyIfLight: false);
+        if (step is GroupStep.Split && !IsSplit) _parts.Log.LogError("Agreed tables and locks stand still: two groups of voters have met");
+        _step = step;
+        switch (step)
+        {
+            case GroupStep.Found:
+                // A member that comes from now on is told that this node is unsettled. One that came during the greetings has not been asked.
+                _unsettled = true;
+                if (Fellows.Members.SequenceEqual(own.Members)) await FoundAsync([], LogSnapshot.None).ConfigureAwait(false);
+                _wake();
+                break;
+            case GroupStep.Join join:
+                await OpenAsync((join.Group, Guid.NewGuid(), LogSnapshot.None)).ConfigureAwait(false);
+                _wake();
+                break;
+            case GroupStep.Leave leave:
+                var log = _seat!.Log;
+                await CloseAsync().ConfigureAwait(false);
+                if (!leave.OnlyIfLight || log.Seat.Weight != LogWeight.Firm)
+                {
+                    ConsensusFolder.SetAside(_parts.Folder, _parts.Stores);
+                    _parts.Log.LogWarning("This node gives up its log of the consensus: {Reason}", leave.Reason);
+                }
+
+                _wake();
+                break;
+        }
+    }
+
+    private async Task FoundAsync(List<Seat> replaced, LogSnapshot left)
+    {
+        var life = Guid.NewGuid();
+        var first = left with { Index = Grouping.FirstIndex(_parts.Clock.NowMs, replaced), Term = left.Term + 1, Voters = [new Voter(Self, life)] };
+        Volatile.Write(ref _foundedAt, Fellows.All.Count > 0 ? Stopwatch.GetTimestamp() : 0);
+        await OpenAsync((Grouping.Successor(Guid.NewGuid(), replaced), life, first)).ConfigureAwait(false);
+        _step = new GroupStep.Stay();
+        _wake();
+    }
+
+    private async Task OpenAsync((Group, Guid, LogSnapshot)? anew)
+    {
+        _unsettled = true;
+        _seat = await OpenSeat.OpenAsync(_parts, Fellows.LinkTo, anew).ConfigureAwait(false);
+        if (_seat is not null) Volatile.Write(ref _ledAt, Stopwatch.GetTimestamp());
+        (_unsettled, _failure) = (false, null);
+        _opened.TrySetResult();
+    }
+
+    private Task CloseAsync()
+    {
+        _unsettled = true;
+        return Interlocked.Exchange(ref _seat, null)?.CloseAsync() ?? Task.CompletedTask;
+    }
+
+    private async Task FailAsync(Exception failure)
+    {
+        var reason = $"this node cannot use its log in {_parts.Folder}: {failure.Message.TrimEnd('.')}. It tries again. "
+            + "If the files are damaged, stop the node and remove that folder";
+        if (reason != _failure && !_stopped) _parts.Log.LogError(failure, "Agreed tables and locks: {Reason}", reason);
+        (_failure, _failedAt) = (reason, Stopwatch.GetTimestamp());
+        await CloseAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private async Task TendAsync(RaftGroup raft)
+    {
+        await raft.LearnVotersAsync().ConfigureAwait(false);
+        if (raft.LeaderName is { } leader)
+        {
+            Volatile.Write(ref _ledAt, Stopwatch.GetTimestamp());
+            if (leader != _leader) _parts.Log.LogInformation("{Leader} leads the voters in term {Term}", leader, raft.Log.Term);
+            if (_leader is { } before && before != leader && before != Self) Fellows.LinkTo(before).GiveUpIfSilent();
+            _leader = leader;
+        }
+
+        if (raft.Lead is not { } lead || _step is not GroupStep.Stay) return;
+        if (_tending.IsCompleted) _tending = Task.WhenAll(raft.Machines.All.Select(machine => Task.Run(() => machine.TendAsync(lead))));
+        if (!IsRemoved) await FollowMembersAsync(raft, lead).ConfigureAwait(false);
+    }
+
+    private async Task FollowMembersAsync(RaftGroup raft, Leadership lead)
+    {
+        var (known, fellows) = (_parts.View.Current, Fellows.All);
+        foreach (var (name, at) in _leaving)
+            if (known.Records.IsRemoved(name) || Stopwatch.GetElapsedTime(at) > GossipPatience) _leaving.TryRemove(name, out _);
+        var strangers = raft.Log.Voters.Select(voter => voter.Name).Where(name => name != Self && fellows.All(fellow => fellow.Name != name)).ToList();
+        foreach (var name in _unknown.Keys.Except(strangers).ToList()) _unknown.Remove(name);
+        foreach (var name in strangers) _unknown.TryAdd(name, Stopwatch.GetTimestamp());
+        List<Voter> present =
+        [
+            .. from fellow in fellows
+               where fellow.Trouble is null && fellow.Heard?.Seat?.Group.Id == lead.Group
+               select new Voter(fellow.Name, fellow.Heard!.Seat!.Life),
+        ];
+        using var deadline = new CancellationTokenSource(ChangeDeadline);
+        try
+        {
+            while (await raft.ChangeVotersAsync(lead, voters => Voter.Next(voters, present, HasLeft), deadline.Token).ConfigureAwait(false))
+                _parts.Log.LogInformation("The voters are {Voters}", string.Join(", ", raft.Log.Voters.Select(voter => voter.Name)));
+        }
+        catch (Exception failure) when (failure is NotLeadingException or UndecidedException or OperationCanceledException)
+        {
+            // The next look, here or at the next leader, goes on from the voters that are in the log then.
+        }
+
+        if (raft.Log.Voters.Length > fellows.Count) Volatile.Write(ref _foundedAt, 0);
+
+        bool HasLeft(NodeName name) => known.Records.IsRemoved(name) || _leaving.ContainsKey(name)
+            || (_unknown.TryGetValue(name, out var since) && Stopwatch.GetElapsedTime(since) > GossipPatience);
+    }
+}

@@ -1,0 +1,58 @@
+using System.Collections.Immutable;
+using Harper.Core.Identity;
+
+namespace Harper.Core.Consensus;
+
+/// <summary>How much would be lost if a node gave up its log.</summary>
+internal enum LogWeight : byte
+{
+    /// <summary>The node has joined, and has not been sent anything yet.</summary>
+    Empty,
+
+    /// <summary>The node is the only voter, and has never decided anything.</summary>
+    Unused,
+    Firm,
+}
+
+/// <param name="Replaces">The groups in whose place an operator founded this one, the latest first.</param>
+internal sealed record Group(Guid Id, ImmutableArray<Guid> Replaces)
+{
+    public static Group Read(Unpacker from) => new(from.Id(), from.List(each => each.Id()));
+
+    public Packer Write(Packer to) => to.Id(Id).List(Replaces, (each, id) => each.Id(id));
+}
+
+/// <summary>A node's log of a group.</summary>
+/// <param name="Run">Changes whenever the log is opened.</param>
+/// <param name="Began">The last index when it was opened.</param>
+internal sealed record Seat(Group Group, Guid Life, Guid Run, LogWeight Weight, long Began, long Committed, long LastTerm, long Last)
+{
+    /// <summary>The log was opened without entries that it had as committed before: its files were put back from a copy.</summary>
+    public bool IsSetBackFrom(Seat before) => Life == before.Life && Run != before.Run && Began < before.Committed;
+}
+
+/// <summary>What two nodes tell each other when a socket opens, and then once a second.</summary>
+/// <param name="Members">All nodes that the node knows, itself included.</param>
+/// <param name="Wants">Somebody has asked this node for something that needs a group.</param>
+/// <param name="Unsettled">The node founds a group or cannot read its log, so that a missing seat says nothing.</param>
+/// <param name="SetBackRun">The run of the receiver's log that is known to be set back; empty: none.</param>
+internal sealed record Standing(ImmutableArray<NodeName> Members, bool Wants, bool Unsettled, Seat? Seat, Guid SetBackRun = default)
+{
+    public static Standing Read(Unpacker from) => new(
+        from.List(each => new NodeName(each.Text())), from.Flag(), from.Flag(),
+        from.Flag() ? new Seat(Group.Read(from), from.Id(), from.Id(), (LogWeight)from.Byte(), from.Long(), from.Long(), from.Long(), from.Long()) : null,
+        from.Id());
+
+    public Packer Write(Packer to)
+    {
+        to.List(Members, (each, name) => each.Text(name.Value)).Flag(Wants).Flag(Unsettled).Flag(Seat is not null);
+        if (Seat is { } seat)
+            seat.Group.Write(to).Id(seat.Life).Id(seat.Run).Byte((byte)seat.Weight).Long(seat.Began).Long(seat.Committed).Long(seat.LastTerm).Long(seat.Last);
+        return to.Id(SetBackRun);
+    }
+}
+
+/// <summary>Another member that may have a log.</summary>
+/// <param name="Heard">What it said last; null: nothing yet.</param>
+/// <param name="Trouble">Why it has not answered the latest greeting; null: it has.</param>
+internal sealed record Fellow(NodeName Name, Standing? Heard, string? Trouble);
