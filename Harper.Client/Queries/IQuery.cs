@@ -3,10 +3,10 @@ using System.Linq.Expressions;
 namespace Harper.Client;
 
 /// <summary>
-/// A search that a node runs each time that it is enumerated. The methods here return a narrower search and leave this one as it is. All other operators of
-/// LINQ run in the program, on the records as they arrive.
+/// A search that a node runs each time that it is enumerated. The methods here return a narrower search and leave this one as it is. The node also runs the
+/// operators of <see cref="NodeQueries"/> and <see cref="NodeResults"/>.
 /// </summary>
-public interface IQuery<T> : IAsyncEnumerable<T> where T : class
+public interface IQuery<T> : IAsyncEnumerable<T>, INodeQuery<T> where T : class
 {
     /// <exception cref="NotSupportedException">A node cannot search by this predicate.</exception>
     IQuery<T> Where(Expression<Func<T, bool>> predicate);

@@ -1,15 +1,16 @@
 using System.Collections;
 using System.Linq.Expressions;
-using System.Reflection;
 using System.Text.Json;
 using static System.Linq.Expressions.ExpressionType;
 
 namespace Harper.Client;
 
 /// <summary>
-/// Turns a predicate into the condition that finds the same records, or refuses it. Nodes know no "not", so a negation is carried down to the comparisons.
+/// Turns a simplified predicate into the condition that finds the same records, or refuses it. Searches know no "not", so a negation is carried down to the
+/// comparisons.
 /// </summary>
-internal sealed class PredicateReader(ParameterExpression record, JsonSerializerOptions json)
+/// <param name="list">The list whose element the parameter is; null: it is the record.</param>
+internal sealed class PredicateReader(ParameterExpression record, JsonSerializerOptions json, AttributePath? list = null)
 {
     private static readonly Dictionary<ExpressionType, (string Name, ExpressionType Mirrored, ExpressionType Opposite)> Comparators = new()
     {
@@ -31,19 +32,19 @@ internal sealed class PredicateReader(ParameterExpression record, JsonSerializer
     /// <param name="holds">False: the condition for the records of which the expression is false.</param>
     public Condition Read(Expression expression, bool holds = true) => expression switch
     {
-        _ when !UsesRecord(expression) => (bool)ValueOf(expression)! == holds ? Condition.Always : Condition.Never,
+        ConstantExpression { Value: bool truth } => truth == holds ? Condition.Always : Condition.Never,
         UnaryExpression { NodeType: Not } negation => Read(negation.Operand, !holds),
-        // The sides are read one by one, so that the right one of "filter == null || dog.Name == filter.Name" is not evaluated without need.
         BinaryExpression { NodeType: AndAlso or OrElse } pair =>
             Condition.Join(isAnd: pair.NodeType == AndAlso == holds, new[] { pair.Left, pair.Right }.Select(side => Read(side, holds))),
-        BinaryExpression pair when Comparators.TryGetValue(pair.NodeType, out var comparator) => UsesRecord(pair.Left)
+        BinaryExpression pair when Comparators.TryGetValue(pair.NodeType, out var comparator) => pair.Left is not ConstantExpression
             ? Compare(PathOf(pair.Left), pair.NodeType, ValueOf(pair.Right), holds)
             : Compare(PathOf(pair.Right), comparator.Mirrored, ValueOf(pair.Left), holds),
         MemberExpression { Member.Name: "HasValue", Expression: { } owner } when Nullable.GetUnderlyingType(owner.Type) is not null =>
             Compare(PathOf(owner), NotEqual, null, holds),
         MemberExpression flag => Compare(PathOf(flag), Equal, true, holds),
-        MethodCallExpression call => (call.Method.DeclaringType == typeof(string) ? OfText(call, holds) : OfList(call, holds)) ?? throw Refused(call, holds),
-        _ => throw Refused(expression, holds),
+        MethodCallExpression { Method.Name: "Any" or "Exists" } call => OfAny(call, holds) ?? throw Refused(call),
+        MethodCallExpression call => (call.Method.DeclaringType == typeof(string) ? OfText(call, holds) : OfList(call, holds)) ?? throw Refused(call),
+        _ => throw Refused(expression),
     };
 
     /// <summary>For a node, null differs from nothing and lies in no range. Where C# says otherwise, the condition asks for null too.</summary>
@@ -67,46 +68,35 @@ internal sealed class PredicateReader(ParameterExpression record, JsonSerializer
     /// <summary>Reads <c>dog.Tags.Contains("big")</c> and <c>names.Contains(dog.Name)</c>.</summary>
     private Condition? OfList(MethodCallExpression call, bool holds)
     {
-        Expression[] operands = call.Object is null ? [.. call.Arguments] : [call.Object, .. call.Arguments];
-        if (call.Method.Name != "Contains" || operands is not [var list, var item, .. var comparer] || comparer.Any(given => ValueOf(given) is not null)) return null;
-        // The compiler searches an array as a span.
-        if (list is MethodCallExpression { Method.Name: "op_Implicit", Arguments: [var array] }) list = array;
-        if (UsesRecord(list))
-            return holds && ValueOf(item) is { } element ? new Condition.Test(PathOf(list), "equals", json.ToJson(element)) : null;
-        if (ValueOf(list) is not IEnumerable values) return null;
+        if (call.Method.Name != "Contains" || Simplifier.OperandsOf(call) is not [var given, var item, .. var comparer]) return null;
+        var searched = Simplifier.Unspanned(given);
+        if (SqlSequences.ComparerOf(searched, comparer) is not null) return null;
+        if (searched is not ConstantExpression constant)
+            return holds && ValueOf(item) is { } element ? new Condition.Test(PathOf(searched), "equals", json.ToJson(element)) : null;
+        if (constant.Value is not IEnumerable values) return null;
         var path = PathOf(item);
         return Condition.Join(isAnd: !holds, values.Cast<object?>().Select(value => Compare(path, Equal, value, holds)));
     }
 
-    private AttributePath PathOf(Expression expression) => AttributePath.Of(expression, json);
-
-    private object? ValueOf(Expression expression) => expression switch
+    /// <summary>A node tries each comparison with each element by itself. That is what Any means only for comparisons with values, joined by "or".</summary>
+    private Condition? OfAny(MethodCallExpression call, bool holds)
     {
-        ConstantExpression constant => constant.Value,
-        MemberExpression { Member: FieldInfo variable, Expression: ConstantExpression closure } => variable.GetValue(closure.Value),
-        _ when UsesRecord(expression) => throw new NotSupportedException($"A node compares a property with a given value, and '{expression}' depends on the record"),
-        _ => Expression.Lambda<Func<object?>>(Expression.Convert(expression, typeof(object))).Compile(preferInterpretation: true)(),
-    };
-
-    private bool UsesRecord(Expression expression)
-    {
-        var search = new ParameterSearch(record);
-        search.Visit(expression);
-        return search.IsFound;
+        if (!holds || !SqlSequences.IsOfFramework(call) || Simplifier.OperandsOf(call) is not [var source, LambdaExpression test]) return null;
+        var element = test.Parameters[0];
+        var isNested = element.Type != typeof(string) && typeof(IEnumerable).IsAssignableFrom(element.Type);
+        if (list is not null || isNested || Simplifier.Mentions(test.Body, record)) return null;
+        var path = PathOf(source);
+        if (path.Last.CustomConverter is not null) return null;
+        var condition = new PredicateReader(element, json, path).Read(test.Body);
+        var tests = condition is Condition.Group { IsAnd: false } group ? group.Parts : [condition];
+        return tests.All(part => part is Condition.Test { Comparator: not "not_equal", Value.ValueKind: not JsonValueKind.Null }) ? condition : null;
     }
 
-    private static NotSupportedException Refused(Expression expression, bool holds) => new(
-        $"A node cannot search by '{(holds ? "" : "!")}{expression}'. It knows comparisons, &&, ||, and Contains, StartsWith and EndsWith by exact letters; "
-        + "filter the rest in the program, after AsAsyncEnumerable()");
+    private AttributePath PathOf(Expression expression) => list is null ? AttributePath.Of(expression, json)
+        : expression == record && (record.Type == typeof(string) || record.Type.IsPrimitive) ? list
+        : new AttributePath([.. list.Steps, .. AttributePath.Of(expression, json).Steps]);
 
-    private sealed class ParameterSearch(ParameterExpression sought) : ExpressionVisitor
-    {
-        public bool IsFound { get; private set; }
+    private static object? ValueOf(Expression expression) => expression is ConstantExpression constant ? constant.Value : throw Refused(expression);
 
-        protected override Expression VisitParameter(ParameterExpression node)
-        {
-            IsFound |= node == sought;
-            return node;
-        }
-    }
+    private static NotSupportedException Refused(Expression expression) => new($"No search expresses '{expression}'");
 }

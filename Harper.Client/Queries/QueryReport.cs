@@ -12,6 +12,16 @@ public sealed class QueryReport
         (RecordsRead, EntriesRead) = (report.GetProperty("records_read").GetInt64(), report.GetProperty("entries_read").GetInt64());
     }
 
+    /// <param name="steps">The rows of EXPLAIN ANALYZE, which does not tell records from entries.</param>
+    internal QueryReport(List<JsonElement> steps)
+    {
+        var read = steps.First(step => step.GetProperty("step").ValueEquals("read"));
+        (Plan, Estimate, RecordsRead) = (read.GetProperty("how").GetString()!, Figure(read, "estimate") ?? 0, Figure(read, "read") ?? 0);
+        Returned = steps.Select(step => Figure(step, "rows")).LastOrDefault(rows => rows is not null) ?? 0;
+
+        static long? Figure(JsonElement step, string name) => step.GetProperty(name) is { ValueKind: JsonValueKind.Number } figure ? figure.GetInt64() : null;
+    }
+
     /// <summary>The way to the records in a few words, such as <c>index email</c>.</summary>
     public string Plan { get; }
 

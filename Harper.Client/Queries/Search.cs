@@ -19,7 +19,8 @@ internal sealed record Search(Condition Condition, IReadOnlyList<(AttributePath 
 
     public bool IsPaged => Offset > 0 || Limit is not null;
 
-    public ReadOnlyMemory<byte> ToOperation(TableBinding table) => RecordJson.Object(json =>
+    /// <param name="attributes">Null: whole records.</param>
+    public ReadOnlyMemory<byte> ToOperation(TableBinding table, IEnumerable<string>? attributes = null) => RecordJson.Object(json =>
     {
         WriteCondition(table, json);
         for (var index = 0; index < Order.Count; index++)
@@ -31,11 +32,10 @@ internal sealed record Search(Condition Condition, IReadOnlyList<(AttributePath 
         }
         foreach (var _ in Order) json.WriteEndObject();
         if (Explain) json.WriteBoolean("explain", true);
-        if (IsNear)
+        if ((IsNear ? ["*", Distance] : attributes) is { } selected)
         {
             json.WriteStartArray("select");
-            json.WriteStringValue("*");
-            json.WriteStringValue(Distance);
+            foreach (var name in selected) json.WriteStringValue(name);
             json.WriteEndArray();
         }
         if (Offset > 0) json.WriteNumber("offset", Offset);

@@ -32,6 +32,18 @@ internal static class RecordJson
     public static JsonElement ToJson(this JsonSerializerOptions options, object? value) =>
         value is null ? Null : JsonSerializer.SerializeToElement(value, options.GetTypeInfo(value.GetType()));
 
+    /// <summary>A constant in the form in which a value of a type is stored.</summary>
+    public static JsonElement ToJson(this JsonSerializerOptions options, object? value, Type stored)
+    {
+        var plain = Nullable.GetUnderlyingType(stored) ?? stored;
+        // The compiler compares enumerations and characters as numbers.
+        if (value is not null && plain.IsEnum) value = Enum.ToObject(plain, value);
+        if (value is int letter && plain == typeof(char)) value = (char)letter;
+        return stored.IsInstanceOfType(value) ? JsonSerializer.SerializeToElement(value, options.GetTypeInfo(stored)) : options.ToJson(value);
+    }
+
+    public static JsonElement ListOf(IEnumerable<JsonElement> items) => JsonElement.Parse($"[{string.Join(',', items.Select(item => item.GetRawText()))}]");
+
     public static JsonElement Of(string text) => JsonSerializer.SerializeToElement(text, PlainJson.Default.String);
 
     public static JsonElement Of(double number) => JsonSerializer.SerializeToElement(number, PlainJson.Default.Double);

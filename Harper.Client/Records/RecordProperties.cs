@@ -30,25 +30,20 @@ internal static class RecordProperties
     public static Type PlainType(this JsonPropertyInfo property) => Nullable.GetUnderlyingType(property.PropertyType) ?? property.PropertyType;
 
     /// <summary>A value in the form in which the property would store it.</summary>
-    public static JsonElement ToJson(this JsonPropertyInfo property, object? value)
-    {
-        // The compiler compares enumerations and characters as numbers.
-        if (value is not null && property.PlainType().IsEnum) value = Enum.ToObject(property.PlainType(), value);
-        if (value is int letter && property.PlainType() == typeof(char)) value = (char)letter;
-        return property.PropertyType.IsInstanceOfType(value)
-            ? JsonSerializer.SerializeToElement(value, OptionsOf(property).GetTypeInfo(property.PropertyType))
-            : OptionsOf(property).ToJson(value);
-    }
+    public static JsonElement ToJson(this JsonPropertyInfo property, object? value) => property.OwnOptions().ToJson(value, property.PropertyType);
 
-    public static object? FromJson(this JsonPropertyInfo property, JsonElement value) => value.Deserialize(OptionsOf(property).GetTypeInfo(property.PropertyType));
+    public static object? FromJson(this JsonPropertyInfo property, JsonElement value) =>
+        value.Deserialize(property.OwnOptions().GetTypeInfo(property.PropertyType));
 
-    private static JsonSerializerOptions OptionsOf(JsonPropertyInfo property) =>
+    /// <summary>The settings of the client, with the converter of the property.</summary>
+    public static JsonSerializerOptions OwnOptions(this JsonPropertyInfo property) =>
         property.CustomConverter is null or RecordJson.IKeepsForm ? property.Options : WithOwnConverter.GetValue(property, AddConverter);
 
     private static JsonSerializerOptions AddConverter(JsonPropertyInfo property)
     {
         var options = new JsonSerializerOptions(property.Options);
         options.Converters.Insert(0, property.CustomConverter!);
+        options.MakeReadOnly();
         return options;
     }
 }

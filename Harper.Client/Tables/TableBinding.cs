@@ -1,6 +1,5 @@
 using System.ComponentModel.DataAnnotations.Schema;
 using System.Reflection;
-using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 
@@ -49,12 +48,7 @@ internal sealed record TableBinding(HarperClient Client, string Database, string
     /// <summary>A table without a declared schema makes numbers as keys, also where the type has texts.</summary>
     public object KeyOf(JsonElement key) => Key.PropertyType == typeof(string) ? key.ToString() : Key.FromJson(key)!;
 
-    public async IAsyncEnumerable<T> ReadAsync<T>(ReadOnlyMemory<byte> search, [EnumeratorCancellation] CancellationToken cancellation)
-    {
-        using var answer = await Client.Connection.RunAsync(search, isRepeatable: true, cancellation).ConfigureAwait(false);
-        await foreach (var record in JsonSerializer.DeserializeAsyncEnumerable(answer, Client.Json.Info<T>(), cancellation).ConfigureAwait(false))
-            yield return record!;
-    }
+    public IAsyncEnumerable<T> ReadAsync<T>(ReadOnlyMemory<byte> search, CancellationToken cancellation) => Answers.ReadAsync<T>(Client, search, cancellation);
 
     public override string ToString() => $"{Database}.{Name}";
 }

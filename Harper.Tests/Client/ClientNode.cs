@@ -16,6 +16,8 @@ public sealed class ClientNode : IAsyncLifetime
 
     public HarperClient Remote { get; } = new(Url, "admin", SecuredNode.Password);
 
+    public IHarperConnection Local { get; private set; } = null!;
+
     public HarperClient By(Way way) => way == Way.Network ? Remote : _local;
 
     public Task<ITable<T>> NewTableAsync<T>(Way way) where T : class => By(way).EnsureTableAsync<T>("t" + Guid.NewGuid().ToString("N"));
@@ -23,7 +25,8 @@ public sealed class ClientNode : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         _node = await SecuredNode.StartAsync(new Uri(Url).Host);
-        _local = new HarperClient(new LocalConnection(_node.Operations, OperationNode.Admin, Path.Combine(_node.Root, "tmp")));
+        Local = new LocalConnection(_node.Operations, OperationNode.Admin, Path.Combine(_node.Root, "tmp"));
+        _local = new HarperClient(Local);
     }
 
     public ValueTask DisposeAsync()
@@ -32,6 +35,10 @@ public sealed class ClientNode : IAsyncLifetime
         return _node.DisposeAsync();
     }
 }
+
+/// <summary>The classes of the client share their node, whose address is fixed.</summary>
+[CollectionDefinition(nameof(ClientNode))]
+public sealed class ClientNodeUsers : ICollectionFixture<ClientNode>;
 
 public enum Way { Network, InProcess }
 

@@ -10,7 +10,8 @@ using Xunit;
 namespace Harper.Tests.Client;
 
 /// <summary>Typed tables, queries and subscriptions do the same over the network and in process.</summary>
-public sealed class TypedClientSpecs(ClientNode node) : IClassFixture<ClientNode>
+[Collection(nameof(ClientNode))]
+public sealed class TypedClientSpecs(ClientNode node)
 {
     private static readonly DateTimeOffset Epoch = new(2020, 1, 1, 0, 0, 0, TimeSpan.FromHours(2));
 
@@ -106,11 +107,11 @@ public sealed class TypedClientSpecs(ClientNode node) : IClassFixture<ClientNode
         var dogs = node.Remote.Table<Dog>();
         Expression<Func<Dog, bool>>[] predicates =
         [
-            dog => dog.Age + 1 > 3, dog => dog.Age > dog.Weight, dog => dog.Name!.Length > 3, dog => (int)dog.Weight! == 3, dog => !dog.Tags!.Contains("big"),
-            dog => dog.Name!.Contains("re", StringComparison.OrdinalIgnoreCase), dog => dog.Born.Year == 2020, dog => dog.Collar > Size.Small,
+            dog => dog.Name!.Contains("re", StringComparison.CurrentCulture), dog => dog.Collar > Size.Small, dog => dog.Collar == dog.Size,
+            dog => (int)dog.Collar + 1 == 2, dog => dog.ToString() == "", dog => Math.Round(dog.Weight!.Value) == 2, dog => (byte)dog.Age == 1,
         ];
-        Assert.All(predicates, predicate => Assert.Throws<NotSupportedException>(() => dogs.Where(predicate)));
-        Assert.Throws<NotSupportedException>(() => dogs.Take(1).Where(dog => dog.IsGood));
+        Assert.All(predicates, predicate => Assert.Contains("AsAsyncEnumerable", Assert.Throws<NotSupportedException>(() => dogs.Where(predicate)).Message));
+        Assert.Throws<NotSupportedException>(() => dogs.Where(dog => dog.Age + 1 > 3).SubscribeAsync());
         Assert.Throws<NotSupportedException>(() => dogs.Take(1).SubscribeAsync());
         Assert.Contains("[PrimaryKey]", Assert.Throws<InvalidOperationException>(() => node.Remote.Table<Owner>()).Message);
     }
@@ -120,8 +121,8 @@ public sealed class TypedClientSpecs(ClientNode node) : IClassFixture<ClientNode
     {
         var dogs = await node.NewTableAsync<Dog>(way);
         await dogs.InsertAsync(Enumerable.Range(0, 2000).Select(index => new Dog($"{index:0000}") { Owner = new Owner(new string('x', 1000)) }));
-        Assert.Equal("0000", (await dogs.FirstAsync()).Id);
-        Assert.Equal(2000, await dogs.CountAsync());
+        Assert.Equal("0000", (await dogs.AsAsyncEnumerable().FirstAsync()).Id);
+        Assert.Equal(2000, await dogs.AsAsyncEnumerable().CountAsync());
         var report = await dogs.Where(dog => dog.Id == "0007").ExplainAsync();
         Assert.Equal(("by key", 1, 1), (report.Plan, report.RecordsRead, report.Returned));
     }

@@ -37,6 +37,7 @@ internal static class Aggregates
     {
         "COUNT" => (_, _) => new Count(),
         "SUM" => (_, _) => new Total(isMean: false),
+        "DECIMAL_SUM" => (_, _) => new DecimalFunctions.Sum(),
         "AVG" or "MEAN" => (_, _) => new Total(isMean: true),
         "PROD" => (_, _) => new Numbers(1d, NumberFunctions.Multiply, (product, count) => count == 0 ? null : product),
         "MIN" => (_, _) => new Extreme(-1),

@@ -1,0 +1,194 @@
+using System.Linq.Expressions;
+
+namespace Harper.Client;
+
+/// <summary>A query of this library, as opposed to a program's own implementation of its interfaces.</summary>
+internal interface IPlanned
+{
+    Plan Plan { get; }
+}
+
+/// <summary>
+/// What the operators of a query have asked for, both as a search and as SQL. A search goes first, because only it can be followed and can find near vectors.
+/// </summary>
+/// <param name="Shape">What the query gives for each record or group.</param>
+internal sealed record Plan(TableBinding Table, ParameterExpression Record, Expression Shape, Search Search)
+{
+    /// <summary>The part of the query that no search can express; null: there is none.</summary>
+    public string? NoSearch { get; private init; }
+
+    public bool IsGrouped => Keys is not null;
+
+    public bool IsSql => NoSearch is not null || (HasInnerTimes && NoSql is null);
+
+    public bool IsWholeTable => Shape == Record && NoSearch is null && Search == Search.Everything;
+
+    public bool IsEmpty => Search.Limit <= 0 || Search.Condition == Condition.Never;
+
+    public SqlReader Reader => new(Record, Table.Client.Json);
+
+    /// <summary>Why the query cannot be SQL; null: it can.</summary>
+    private string? NoSql => NoSqlFilter ?? NoSqlOrder;
+
+    private string? NoSqlFilter { get; init; }
+
+    private string? NoSqlOrder { get; init; }
+
+    private bool HasInnerTimes { get; init; }
+
+    /// <summary>The query whose records this one takes; null: it reads the table.</summary>
+    private Plan? Source { get; init; }
+
+    /// <summary>What the source computes beside the attributes.</summary>
+    private IReadOnlyList<SqlText> Computed { get; init; } = [];
+
+    private IReadOnlyList<SqlText> Filters { get; init; } = [];
+
+    private IReadOnlyList<SqlText>? Keys { get; init; }
+
+    private IReadOnlyList<SqlText> GroupFilters { get; init; } = [];
+
+    private IReadOnlyList<SqlText> Order { get; init; } = [];
+
+    public static Plan Of(TableBinding table, Search search)
+    {
+        var record = Expression.Parameter(table.Type.Type, "record");
+        return new Plan(table, record, record, search);
+    }
+
+    public Plan Select(LambdaExpression selector) => this with { Shape = Inliner.Apply(selector, Shape) };
+
+    public Plan Where(LambdaExpression predicate)
+    {
+        var (plan, test) = (Unpaged(), Read(predicate));
+        if (IsGrouped) return plan with { GroupFilters = [.. GroupFilters, Reader.Condition(test)] };
+        return plan.Both(
+            predicate,
+            search => search with { Condition = Condition.Join(isAnd: true, search.Condition, new PredicateReader(Record, Table.Client.Json).Read(test)) },
+            (before, reader) => before with { Filters = [.. before.Filters, reader.Condition(test)] },
+            (before, reason) => before with { NoSqlFilter = reason });
+    }
+
+    /// <param name="isFirst">False: the key orders what the earlier ones leave equal.</param>
+    public Plan OrderBy(LambdaExpression key, bool descending, bool isFirst)
+    {
+        var (plan, value) = (Unpaged(), Read(key));
+        if (value is ConstantExpression) return plan;
+        if (isFirst) plan = plan with { Order = [], NoSqlOrder = null, Search = plan.Search with { Order = [], Target = null } };
+        return plan.Both(
+            key,
+            search => search with { Order = [.. search.Order, (AttributePath.Of(value, Table.Client.Json), descending)] },
+            (before, reader) => before with { Order = [.. before.Order, $"{reader.Sortable(value).Sql}{SqlText.Words(descending ? " DESC" : "")}"] },
+            (before, reason) => before with { NoSqlOrder = reason });
+    }
+
+    public Plan Skip(int count) =>
+        count <= 0 ? this : this with { Search = Search with { Offset = checked(Search.Offset + count), Limit = Search.Limit - count } };
+
+    public Plan Take(int count) => this with { Search = Search with { Limit = Math.Clamp(count, 0, Math.Max(0, Search.Limit ?? int.MaxValue)) } };
+
+    /// <summary>Adds a condition or an order by distance.</summary>
+    public Plan Near(Func<Search, Search> change) =>
+        (Unpaged() with { Search = change(Search), NoSqlFilter = $"A search for near vectors takes plain comparisons only. {SqlReader.Remedy}" }).Checked();
+
+    /// <summary>Groups come in the order of their first records.</summary>
+    public Plan GroupBy(Type group, LambdaExpression key, LambdaExpression? element)
+    {
+        var plan = Grouped(Read(key), out var keyShape);
+        return plan with { Shape = new NodeGroup(group, keyShape, element is null ? Shape : Inliner.Apply(element, Shape)) };
+    }
+
+    public Plan Distinct() => Shape == Record ? this : Grouped(Simplifier.Apply(Shape), out var shape) with { Shape = shape };
+
+    /// <summary>The same elements in any order, where the order does not choose them.</summary>
+    public Plan Unordered() =>
+        Search.IsPaged || Search.IsNear ? this : this with { Order = [], NoSqlOrder = null, Search = Search with { Order = [] } };
+
+    /// <summary>The SELECT of one aggregate, in the column <c>v</c>.</summary>
+    /// <param name="name">The name of its method in LINQ.</param>
+    public (SqlText Statement, NodeValue Result) Total(string name, Type type)
+    {
+        var (plan, reader) = ((Unordered() with { NoSearch = name }).Checked(), Reader);
+        var value = name == "Count" ? Expression.Constant(1) : Simplifier.Apply(Shape);
+        if (!IsGrouped && !Search.IsPaged)
+        {
+            var total = reader.Sequences.Total(name, value, type);
+            return (plan.Statement($"{total.Sql} AS v"), total);
+        }
+        var each = reader.Value(value);
+        var result = reader.Sequences.Total(name, new NodeValue($"s.v", each.Type, each.Json) { IsInner = each.IsInner }, type);
+        return ($"SELECT {result.Sql} AS v FROM ({plan.Statement($"{each.Sql} AS v")}) AS s", result);
+    }
+
+    /// <summary>The offset is always there and a parameter, so that an original, which ignores parameters, refuses the statement.</summary>
+    public SqlText Statement(SqlText columns)
+    {
+        SqlText from = Source is null ? SqlText.Table(Table.Database, Table.Name) : $"({Source.Statement(SqlText.Join(", ", [$"*", .. Computed]))})";
+        SqlText limit = Search.Limit is { } most ? $" LIMIT {RecordJson.Of(Math.Max(0, most))}" : SqlText.Empty;
+        SqlText rows = $"{from} AS t{Clause("WHERE", " AND ", Filters)}{Clause("GROUP BY", ", ", Keys ?? [])}{Clause("HAVING", " AND ", GroupFilters)}";
+        return $"SELECT {columns} FROM {rows}{Clause("ORDER BY", ", ", Order)}{limit} OFFSET {RecordJson.Of(Search.Offset)}";
+
+        static SqlText Clause(string word, string separator, IReadOnlyList<SqlText> parts) =>
+            parts.Count == 0 ? SqlText.Empty : $" {SqlText.Words(word)} {SqlText.Join(separator, parts)}";
+    }
+
+    private Expression Read(LambdaExpression lambda) => Simplifier.Apply(Inliner.Apply(lambda, Shape));
+
+    /// <summary>Adds an operator in each form that can express it.</summary>
+    private Plan Both(LambdaExpression lambda, Func<Search, Search> search, Func<Plan, SqlReader, Plan> sql, Func<Plan, string, Plan> noSql)
+    {
+        var (plan, reader) = (this, Reader);
+        try
+        {
+            if (NoSearch is null) plan = plan with { Search = search(Search) };
+        }
+        catch (NotSupportedException)
+        {
+            plan = plan with { NoSearch = lambda.ToString() };
+        }
+        try
+        {
+            plan = sql(plan, reader);
+        }
+        catch (NotSupportedException refusal) when (plan.NoSearch is null)
+        {
+            plan = noSql(plan, refusal.Message);
+        }
+        return (plan with { HasInnerTimes = HasInnerTimes || reader.HasInnerTimes }).Checked();
+    }
+
+    private Plan Checked() => NoSearch is null || NoSql is null ? this
+        : throw new NotSupportedException($"'{NoSearch}' cannot be part of this query. {NoSql}");
+
+    private Plan Unpaged() => !Search.IsPaged ? this
+        : IsGrouped ? throw new NotSupportedException("A node filters and sorts groups and distinct values first: call Skip and Take last") : Nested();
+
+    private Plan Nested() => (this with { Source = this, Search = Search.Everything, Filters = [], NoSearch = "operators after Skip or Take" }).Checked();
+
+    private Plan Grouped(Expression key, out Expression shape)
+    {
+        if (IsGrouped) throw new NotSupportedException("A node makes groups or distinct values once: call AsAsyncEnumerable() before this operator");
+        List<SqlText> keys = [], computed = [];
+        shape = Part(key);
+        var plan = Search.IsPaged || Order.Count > 0 || computed.Count > 0 ? Nested() with { Computed = computed } : this;
+        // Without a key SQL has one group even if there are no records.
+        return (plan with { Keys = keys, GroupFilters = keys.Count > 0 ? [] : [$"COUNT(*) > 0"], Order = [], NoSearch = "GroupBy or Distinct" }).Checked();
+
+        Expression Part(Expression part)
+        {
+            if (part is ConstantExpression) return part;
+            if (part is NewExpression made && Inliner.HoldsArguments(made)) return made.Update([.. made.Arguments.Select(Part)]);
+            var reader = Reader;
+            var value = reader.Comparable(part);
+            // SQL does not know a sub-select again where it is selected, so such a key becomes a column first.
+            if (reader.Sequences.HasSubSelects)
+            {
+                var name = SqlText.Name($"key/{keys.Count}");
+                computed.Add($"{value.Sql} AS {name}");
+                value = new NodeValue($"t.{name}", value.Type, value.Json);
+            }
+            keys.Add(value.Sql);
+            return value;
+        }
+    }
+}

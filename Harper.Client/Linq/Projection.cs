@@ -1,0 +1,107 @@
+using System.Linq.Expressions;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using System.Text.Json.Serialization.Metadata;
+
+namespace Harper.Client;
+
+/// <summary>
+/// Reads the elements of a query. The node sends only the attributes, keys and aggregates that they need, and the program puts these together.
+/// </summary>
+internal sealed class Projection : ExpressionVisitor
+{
+    private readonly ParameterExpression _row = Expression.Parameter(typeof(object[]));
+    private readonly List<(string Name, NodeValue Value)> _columns = [];
+    private readonly Plan _plan;
+    private bool _needsRecord;
+
+    private Projection(Plan plan) => _plan = plan;
+
+    public static IAsyncEnumerable<T> Read<T>(Plan plan)
+    {
+        if (plan.Shape == plan.Record && plan.Record.Type == typeof(T)) return Rows(plan, null, plan.Table.Client.Json.Info<T>());
+        var projection = new Projection(plan);
+        var body = Expression.Convert(projection.Visit(plan.Shape)!, typeof(object));
+        if (projection._needsRecord)
+        {
+            var whole = Expression.Parameter(typeof(object));
+            var shape = new Inliner(plan.Record, Expression.Convert(whole, plan.Record.Type)).Visit(plan.Shape);
+            var fromRecord = Expression.Lambda<Func<object?, object?>>(Expression.Convert(shape, typeof(object)), whole).Compile();
+            var neverNull = SqlRows.NeverNull(plan.Table.Type);
+            return Rows(plan, null, PlainJson.Default.JsonElement).Select(row => (T)fromRecord(SqlRows.ToObject(row, plan.Table.Type, neverNull))!);
+        }
+        var make = Expression.Lambda<Func<object?[], object?>>(body, projection._row).Compile();
+        return projection.Values().Select(values => (T)make(values)!);
+    }
+
+    /// <summary>Asks for one key, or one number of a group.</summary>
+    public static ValueTask<bool> AnyAsync(Plan plan, CancellationToken cancellation) =>
+        new Projection(plan.Unordered().Take(1)).Values().AnyAsync(cancellation);
+
+    public static async ValueTask<T> TotalAsync<T>(Plan plan, string name, CancellationToken cancellation)
+    {
+        var (statement, result) = plan.Total(name, typeof(T));
+        var row = await plan.Table.ReadAsync<JsonElement>(RecordJson.Object(statement.Write), cancellation).SingleAsync(cancellation).ConfigureAwait(false);
+        return (T)result.Read(row.GetProperty("v"))!;
+    }
+
+    /// <summary>The records of a search for near vectors, each with its distance.</summary>
+    public static IAsyncEnumerable<(JsonObject Record, double Distance)> WithDistances(Plan plan) =>
+        plan.IsEmpty ? AsyncEnumerable.Empty<(JsonObject, double)>()
+        : plan.Table.ReadAsync<JsonObject>(plan.Search.ToOperation(plan.Table), default).Select(record =>
+        {
+            var distance = (double?)record[Search.Distance] ?? throw new NotSupportedException("This node is too old to search for near vectors");
+            record.Remove(Search.Distance);
+            return (record, distance);
+        });
+
+    public override Expression? Visit(Expression? node) => node switch
+    {
+        NodeValue value => Column($"c{_columns.Count}", value),
+        MethodCallExpression { Method.Name: "Count" or "LongCount" or "Sum" or "Average" or "Min" or "Max" or "Any" or "All" or "Contains" } call
+            when SqlSequences.IsOfFramework(call) && SqlSequences.IsOfGroup(call) => Visit(_plan.Reader.Value(Simplifier.Apply(call))),
+        NodeGroup => throw new NotSupportedException(
+            "A node gives the keys and aggregates of groups, as in Select(group => new { group.Key, Count = group.Count() }). "
+            + "To fetch their records, call AsAsyncEnumerable() before GroupBy"),
+        MemberExpression member when member.Expression == _plan.Record && _plan.Table.Type.Find(member.Member.Name) is { } property =>
+            Column(property.Name, SqlReader.Column(property)),
+        _ => base.Visit(node),
+    };
+
+    protected override Expression VisitParameter(ParameterExpression node)
+    {
+        _needsRecord |= node == _plan.Record;
+        return node;
+    }
+
+    /// <param name="columns">Null: whole records.</param>
+    private static IAsyncEnumerable<T> Rows<T>(Plan plan, List<(string Name, NodeValue Value)>? columns, JsonTypeInfo<T> type)
+    {
+        if (plan.IsEmpty) return AsyncEnumerable.Empty<T>();
+        if (plan.Search.IsNear) return WithDistances(plan).Select(near => near.Record.Deserialize(type)!);
+        if (!plan.IsSql) return plan.Table.ReadAsync<T>(plan.Search.ToOperation(plan.Table, columns?.Select(column => column.Name)), default);
+        var selected = columns is null ? $"*" : SqlText.Join(", ", columns.Select(SqlText (column) => $"{column.Value.Sql} AS {SqlText.Name(column.Name)}"));
+        return SqlRows.Read<T>(plan.Table.Client, plan.Statement(selected));
+    }
+
+    private IAsyncEnumerable<object?[]> Values()
+    {
+        var key = _plan.Table.Key;
+        if (_columns.Count == 0)
+            _columns.Add(_plan.IsGrouped ? ("c", _plan.Reader.Made($"COUNT(*)", typeof(long))) : (key.Name, SqlReader.Column(key).As(typeof(object))));
+        return Rows(_plan, _columns, PlainJson.Default.JsonElement).Select(row => _columns.Select(column => ValueOf(row, column.Name, column.Value)).ToArray());
+    }
+
+    private object? ValueOf(JsonElement row, string name, NodeValue column)
+    {
+        if (row.TryGetProperty(name, out var value) && value.ValueKind != JsonValueKind.Null) return column.Read(value);
+        var property = _plan.IsGrouped ? null : _plan.Table.Type.Stored().FirstOrDefault(stored => stored.Name == name && !stored.IsSetNullable);
+        return (property is null ? null : SqlRows.InitialValue(_plan.Table.Type, property)) ?? column.Read(value);
+    }
+
+    private UnaryExpression Column(string name, NodeValue value)
+    {
+        if (!_columns.Exists(column => column.Name == name)) _columns.Add((name, value));
+        return Expression.Convert(Expression.ArrayIndex(_row, Expression.Constant(_columns.FindIndex(column => column.Name == name))), value.Type);
+    }
+}

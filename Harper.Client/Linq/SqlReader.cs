@@ -1,0 +1,196 @@
+using System.Globalization;
+using System.Linq.Expressions;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using static System.Linq.Expressions.ExpressionType;
+
+namespace Harper.Client;
+
+/// <summary>
+/// Turns a simplified expression into the SQL that has the same value, or refuses it. A condition may be null where C# has false, so it is negated by
+/// <c>IS NOT TRUE</c>.
+/// </summary>
+internal sealed class SqlReader(ParameterExpression record, JsonSerializerOptions json)
+{
+    public const string Remedy = "To fetch the records and go on in the program, call AsAsyncEnumerable() before this operator";
+
+    private static readonly Dictionary<ExpressionType, string> Signs = new()
+    {
+        [LessThan] = "<",
+        [LessThanOrEqual] = "<=",
+        [GreaterThan] = ">",
+        [GreaterThanOrEqual] = ">=",
+        [Add] = "+",
+        [AddChecked] = "+",
+        [Subtract] = "-",
+        [SubtractChecked] = "-",
+        [Multiply] = "*",
+        [MultiplyChecked] = "*",
+        [Divide] = "/",
+        [Modulo] = "%",
+    };
+
+    public JsonSerializerOptions Json => json;
+
+    public SqlSequences Sequences => field ??= new SqlSequences(this);
+
+    /// <summary>A time within an object or a list was compared. A search would compare its text, which has another order.</summary>
+    public bool HasInnerTimes { get; private set; }
+
+    public static NotSupportedException Refused(Expression expression, string? reason = null) => new(
+        $"A node cannot compute '{expression}'{(reason is null ? "" : ": " + reason)}. {Remedy}");
+
+    public SqlText Condition(Expression expression) => Test(expression) ?? $"{Plain(expression).Sql} = TRUE";
+
+    public NodeValue Value(Expression expression) => expression switch
+    {
+        NodeValue known => known,
+        ConstantExpression constant => Made($"{json.ToJson(constant.Value)}", constant.Type),
+        _ when expression.Type == typeof(bool) && Test(expression) is { } test => Made($"(({test}) IS TRUE)", typeof(bool)),
+        MemberExpression { Expression: { } owner } member => Member(member, owner),
+        UnaryExpression { NodeType: ExpressionType.Convert or ConvertChecked or TypeAs } cast => Converted(cast),
+        UnaryExpression { NodeType: Negate or NegateChecked } minus => Made($"(0 - {Number(minus.Operand)})", minus.Type),
+        UnaryExpression { NodeType: ArrayLength } length => Sequences.Length(length.Operand),
+        BinaryExpression { NodeType: ArrayIndex } item => Item(item, item.Left, item.Right),
+        BinaryExpression { NodeType: Coalesce, Conversion: null } pair => Choice(pair, pair.Left, pair.Right, (one, other) => $"COALESCE({one}, {other})"),
+        ConditionalExpression choice =>
+            Choice(choice, choice.IfTrue, choice.IfFalse, (one, other) => $"CASE WHEN {Condition(choice.Test)} THEN {one} ELSE {other} END"),
+        BinaryExpression { NodeType: Add } pair when pair.Type == typeof(string) => Made($"CONCAT({Text(pair.Left)}, {Text(pair.Right)})", pair.Type),
+        BinaryExpression pair when Signs.TryGetValue(pair.NodeType, out var sign) => Arithmetic(Number(pair.Left), sign, Number(pair.Right), pair.Type),
+        MethodCallExpression { Method.Name: "get_Item", Object: { } owner, Arguments: [var place] } item => Item(item, owner, place),
+        MethodCallExpression { Method.Name: "GetValueOrDefault", Object: { } owner, Arguments: var given } call
+            when Nullable.GetUnderlyingType(owner.Type) is not null =>
+            Value(Expression.Coalesce(owner, given is [var other] ? other : Expression.Constant(RecordJson.DefaultOf(call.Type)))),
+        MethodCallExpression call => SqlFunctions.Value(call, this) ?? Sequences.Value(call) ?? throw Refused(call),
+        _ => throw Refused(expression),
+    };
+
+    /// <summary>A value that is equal to another on the node when it is in C#.</summary>
+    public NodeValue Comparable(Expression expression)
+    {
+        var value = Value(expression);
+        if (value.Info.Kind != JsonTypeInfoKind.None || value.PlainType == typeof(byte[])) throw Refused(expression, "it is no single value");
+        if (value is not { IsTime: true, IsInner: true, IsPlain: true }) return value;
+        HasInnerTimes = true;
+        return new NodeValue($"CAST({value.Sql} AS TIMESTAMP)", value.Type, value.Json);
+    }
+
+    /// <summary>A value that has the same order on the node as in C#.</summary>
+    public NodeValue Sortable(Expression expression) => Comparable(Plain(expression)) is var value && value.PlainType != typeof(TimeSpan) ? value
+        : throw Refused(expression, "a TimeSpan is stored as a text, which has another order");
+
+    public NodeValue Plain(Expression expression) => Value(expression) is { IsPlain: true } value ? value
+        : throw Refused(expression, "it is stored as a name or by a converter, so only == and != apply");
+
+    public SqlText Number(Expression expression) => Plain(expression) is { IsNumber: true } value ? value.Sql : throw Refused(expression, "it is no number");
+
+    public SqlText Text(Expression expression) => Plain(expression) is var value && (value.Type == typeof(string) || value.Type == typeof(char)) ? value.Sql
+        : throw Refused(expression, "it is no text");
+
+    public NodeValue Made(SqlText sql, Type type) => new(sql, type, json);
+
+    /// <summary>A float64 would lose the digits of a decimal and of a large long.</summary>
+    public static bool NeedsDigits(Type type) =>
+        Type.GetTypeCode(Nullable.GetUnderlyingType(type) ?? type) is TypeCode.Decimal or TypeCode.Int64 or TypeCode.UInt64;
+
+    public NodeValue Arithmetic(SqlText left, string sign, SqlText right, Type type)
+    {
+        var word = SqlText.Words(sign == "/" && Type.GetTypeCode(Nullable.GetUnderlyingType(type) ?? type) < TypeCode.Single ? "DIV" : sign);
+        return NeedsDigits(type) ? Made($"DECIMAL_OF({left}, '{word}', {right})", type) : Made($"({left} {word} {right})", type);
+    }
+
+    public SqlText Same(Expression left, Expression right)
+    {
+        (left, right) = left is ConstantExpression ? (Unconverted(right), left) : (Unconverted(left), Unconverted(right));
+        if (right is ConstantExpression { Value: null }) return $"{Value(left).Sql} IS NULL";
+        var value = Comparable(left);
+        if (right is ConstantExpression constant) return $"({SqlFunctions.Narrowing(left, constant, this)}{value.Sql} = {value.Write(constant.Value)})";
+        var other = Comparable(right);
+        if (!(value.IsPlain && other.IsPlain) && (value.IsPlain != other.IsPlain || value.Info.Converter.GetType() != other.Info.Converter.GetType()))
+            throw Refused(right, $"it is stored in another form than '{left}'");
+        return $"{value.Sql} IS NOT DISTINCT FROM {other.Sql}";
+    }
+
+    /// <summary>Null: the expression is a value, and no test.</summary>
+    private SqlText? Test(Expression expression) => expression switch
+    {
+        UnaryExpression { NodeType: Not } negation when negation.Type == typeof(bool) => $"({Condition(negation.Operand)}) IS NOT TRUE",
+        BinaryExpression { NodeType: AndAlso or And } pair when pair.Type == typeof(bool) => $"({Condition(pair.Left)} AND {Condition(pair.Right)})",
+        BinaryExpression { NodeType: OrElse or Or } pair when pair.Type == typeof(bool) => $"({Condition(pair.Left)} OR {Condition(pair.Right)})",
+        BinaryExpression { NodeType: Equal } pair => Same(pair.Left, pair.Right),
+        BinaryExpression { NodeType: NotEqual } pair => $"({Same(pair.Left, pair.Right)}) IS NOT TRUE",
+        BinaryExpression { NodeType: LessThan or LessThanOrEqual or GreaterThan or GreaterThanOrEqual } pair =>
+            $"{Side(pair.Left, pair.Right)} {SqlText.Words(Signs[pair.NodeType])} {Side(pair.Right, pair.Left)}",
+        MemberExpression { Member.Name: "HasValue", Expression: { } owner } when Nullable.GetUnderlyingType(owner.Type) is not null =>
+            $"{Value(owner).Sql} IS NOT NULL",
+        MethodCallExpression call => SqlFunctions.Test(call, this) ?? Sequences.Test(call),
+        _ => null,
+    };
+
+    private SqlText Side(Expression side, Expression other) =>
+        side is ConstantExpression constant ? $"{Value(Unconverted(other)).Write(constant.Value)}" : Sortable(Unconverted(side)).Sql;
+
+    /// <summary>The compiler compares enumerations and characters as numbers.</summary>
+    private static Expression Unconverted(Expression expression) => expression is UnaryExpression { NodeType: ExpressionType.Convert } cast
+        && (Nullable.GetUnderlyingType(cast.Operand.Type) ?? cast.Operand.Type) is var type && (type.IsEnum || type == typeof(char))
+        && Type.GetTypeCode(Nullable.GetUnderlyingType(cast.Type) ?? cast.Type) is >= TypeCode.Char and <= TypeCode.UInt64
+        ? Unconverted(cast.Operand) : expression;
+
+    private NodeValue Member(MemberExpression member, Expression owner)
+    {
+        var name = member.Member.Name;
+        if (name == "Value" && Nullable.GetUnderlyingType(owner.Type) is not null) return Value(owner).As(member.Type);
+        var isRecord = owner == record || (owner is UnaryExpression { NodeType: ExpressionType.Convert or TypeAs } cast && cast.Operand == record);
+        if (isRecord)
+            return json.GetTypeInfo(owner.Type).Find(name) is { } column ? Column(column) : throw Refused(member, "it is no stored property of the record");
+        if (owner is NewExpression or MemberInitExpression) throw Refused(member, "only the program knows what the constructor or the property does");
+        var whole = Value(owner);
+        return whole.Info.Find(name) is { } property ? Within(whole, property.Name, member.Type, property.OwnOptions())
+            : name is "Count" or "Length" && whole.Info.Kind == JsonTypeInfoKind.Enumerable ? Sequences.Length(whole)
+            : SqlFunctions.Member(member, whole, this) ?? throw Refused(member);
+    }
+
+    public static NodeValue Column(JsonPropertyInfo property) => new($"t.{SqlText.Name(property.Name)}", property.PropertyType, property.OwnOptions());
+
+    /// <summary>A plain name that begins with a dollar would be read as a path.</summary>
+    private static NodeValue Within(NodeValue whole, string name, Type type, JsonSerializerOptions options) => new(
+        name.StartsWith('$') ? (SqlText)$"({whole.Sql}->(CONCAT({RecordJson.Of(name)})))" : $"({whole.Sql}->{RecordJson.Of(name)})", type, options)
+    {
+        IsInner = true,
+    };
+
+    private NodeValue Item(Expression item, Expression owner, Expression place) => Value(owner) is var whole && whole.Info.Kind == JsonTypeInfoKind.Enumerable
+        ? new NodeValue($"({whole.Sql}->({Number(place)}))", item.Type, json) { IsInner = true }
+        : Within(whole, KeyOf(whole, place) ?? throw Refused(item), item.Type, json);
+
+    /// <summary>The stored name for the key of a dictionary; null: it is something else.</summary>
+    public string? KeyOf(NodeValue whole, Expression key) => (whole.Info.Kind, (key as ConstantExpression)?.Value) switch
+    {
+        (JsonTypeInfoKind.Dictionary, string name) => json.DictionaryKeyPolicy?.ConvertName(name) ?? name,
+        (JsonTypeInfoKind.Dictionary, (int or long or Guid) and IFormattable name) => name.ToString(null, CultureInfo.InvariantCulture),
+        _ => null,
+    };
+
+    private NodeValue Converted(UnaryExpression cast)
+    {
+        var value = Value(cast.Operand);
+        var wanted = Made(value.Sql, cast.Type);
+        if (wanted.PlainType == value.PlainType || (cast.Method is null && !cast.Type.IsValueType && !value.Type.IsValueType)) return value.As(cast.Type);
+        if (!wanted.IsNumber || !wanted.IsPlain) throw Refused(cast);
+        var cuts = Type.GetTypeCode(wanted.PlainType) < TypeCode.Single && Type.GetTypeCode(value.PlainType) >= TypeCode.Single;
+        if (!cuts && Type.GetTypeCode(wanted.PlainType) < TypeCode.Int32 && Type.GetTypeCode(wanted.PlainType) < Type.GetTypeCode(value.PlainType))
+            throw Refused(cast, "the cast may drop bits");
+        return Made(cuts ? $"TRUNC({Number(value)})" : Number(value), cast.Type);
+    }
+
+    private NodeValue Choice(Expression choice, Expression one, Expression other, Func<SqlText, SqlText, SqlText> choose)
+    {
+        NodeValue[] stored = [.. new[] { one, other }.Where(side => side is not ConstantExpression).Select(Value)];
+        if (stored is [var first, var second] && first.IsPlain != second.IsPlain) throw Refused(choice, "its sides are stored in different forms");
+        var form = stored is [var any, ..] ? any.As(choice.Type) : Made(SqlText.Empty, choice.Type);
+        // One side may be the text of a time and the other a date.
+        return new NodeValue(choose(Of(one), Of(other)), choice.Type, form.Json) { IsInner = true };
+
+        SqlText Of(Expression side) => side is ConstantExpression constant ? $"{form.Write(constant.Value)}" : Value(side).Sql;
+    }
+}

@@ -1,0 +1,236 @@
+using System.Linq.Expressions;
+using System.Text.Json;
+using Harper.Client;
+using Harper.Tests.Support;
+using Xunit;
+
+namespace Harper.Tests.Client;
+
+/// <summary>A node answers a query as LINQ does on a list, and sends no more than the answer.</summary>
+[Collection(nameof(ClientNode))]
+public sealed class NodeLinqSpecs(ClientNode node)
+{
+    [Fact]
+    public async Task Every_comparison_and_its_negation_should_find_and_count_what_they_do_in_a_list()
+    {
+        var (pets, table, all) = await FillAsync(seed: 1);
+        for (var round = 0; round < LongRun.Scale(2, 100); round++)
+            foreach (var predicate in pets.Comparisons().SelectMany(one => new[] { one, one.Update(Expression.Not(one.Body), one.Parameters) }))
+            {
+                var expected = all.Where(predicate.Compile()).Select(pet => pet.Id).ToList();
+                await SameAsync($"{predicate}", () => expected, async () => await table.Where(predicate).Select(pet => pet.Id).Order().ToListAsync());
+                await SameAsync($"the count of {predicate}", () => expected.Count, async () => await table.CountAsync(predicate));
+            }
+    }
+
+    [Fact]
+    public async Task Generated_queries_should_answer_as_they_do_on_a_list()
+    {
+        for (var seed = 0; seed < LongRun.Scale(1, 200); seed++)
+        {
+            var (pets, table, all) = await FillAsync(seed);
+            for (var round = 0; round < 10 * Endings.Length; round++)
+            {
+                var (query, list, story) = (table.OrderBy(pet => pet.Id), all.AsEnumerable(), $"seed {seed}");
+                for (var steps = pets.Pick(0, 1, 2, 3, 4); steps > 0; steps--)
+                {
+                    var (predicate, count) = (pets.Predicate(), pets.Pick(0, 1, 5, 20, 20, 100));
+                    (query, list, story) = pets.Pick(0, 0, 0, 1, 2, 3, 4, 5, 6) switch
+                    {
+                        0 => (query.Where(predicate), list.Where(predicate.Compile()), $"{story}, {predicate}"),
+                        1 => (query.Skip(count), list.Skip(count), $"{story}, skip {count}"),
+                        2 => (query.Take(count), list.Take(count), $"{story}, take {count}"),
+                        3 => Sorted(pet => pet.Name),
+                        4 => Sorted(pet => pet.Weight),
+                        5 => Sorted(pet => pet.Note.Length * pet.Age),
+                        _ => Sorted(pet => pet.Visits.Max(visit => (DateTimeOffset?)visit.At)),
+                    };
+
+                    (IQuery<Pet>, IEnumerable<Pet>, string) Sorted<TKey>(Expression<Func<Pet, TKey>> key) => count < 20
+                        ? (query.OrderBy(key).ThenBy(pet => pet.Id), list.OrderBy(key.Compile()).ThenBy(pet => pet.Id), $"{story}, by {key}")
+                        : (query.OrderByDescending(key).ThenBy(pet => pet.Id), list.OrderByDescending(key.Compile()).ThenBy(pet => pet.Id),
+                        $"{story}, down by {key}");
+                }
+                var (onNode, onList) = Endings[round % Endings.Length];
+                await SameAsync($"{story}, ending {round % Endings.Length}", () => onList(list), () => onNode(query));
+            }
+        }
+    }
+
+    [Fact]
+    public async Task An_answer_should_hold_no_more_than_was_asked_for()
+    {
+        var (_, table, _) = await FillAsync(seed: 2);
+        var watched = new WatchedConnection(node.Local);
+        using var client = new HarperClient(watched);
+        var pets = client.Table<Pet>(table.Name);
+        await pets.CountAsync(pet => pet.Note != "secret");
+        await pets.AnyAsync(pet => pet.Age > -5);
+        await pets.Where(pet => pet.Id == "007").Select(pet => Shout(pet.Id)).ToListAsync();
+        await pets.GroupBy(pet => pet.Age > -5).Select(group => group.Count()).ToListAsync();
+        await pets.Select(pet => pet.Id).FirstAsync(id => id.EndsWith("9", StringComparison.OrdinalIgnoreCase));
+        Assert.Equal(["""[{"v":60}]""", """[{"id":"X"}]""", """[{"id":"007"}]""", """[{"c0":60}]""", """[{"id":"009"}]"""],
+            watched.Answers.Select((answer, place) => place == 1 ? answer[..8] + "X" + answer[11..] : answer));
+        Assert.DoesNotContain("secret", JsonElement.Parse(watched.Operations[0]).GetProperty("sql").GetString());
+    }
+
+    [Fact]
+    public async Task A_record_that_lacks_attributes_should_be_read_alike_by_every_query()
+    {
+        var pets = await node.NewTableAsync<Pet>(Way.InProcess);
+        await node.By(Way.InProcess).Table<Line>(pets.Name).InsertAsync(new Line("old", 1));
+        await SameAsync("whole", () => new[] { new Pet("old", null, 0, null, 0, 0, null, default) },
+            async () => await pets.Where(pet => pet.Id.Length == 3).ToListAsync());
+        Assert.Equal("0 Small ", await pets.Select(pet => $"{pet.Tags.Length} {pet.Collar} {pet.Owner.City}").SingleAsync());
+        Assert.Equal((0, 1), (await pets.CountAsync(pet => pet.Age == 0), await pets.CountAsync(pet => pet.Age != 1 && !pet.Tags.Any())));
+    }
+
+    [Fact]
+    public async Task Indexes_should_serve_texts_in_any_case_and_their_ranges()
+    {
+        var pets = await node.NewTableAsync<Dog>(Way.InProcess);
+        await pets.InsertAsync(Enumerable.Range(0, 500).Select(number => new Dog($"{number:000}", $"Name{number:000}")));
+        var anyCase = await pets.Where(dog => dog.Name!.Equals("nAME007", StringComparison.OrdinalIgnoreCase)).ExplainAsync();
+        Assert.Equal(("index name", 1), (anyCase.Plan, anyCase.Returned));
+        var page = await pets.Where(dog => string.CompareOrdinal(dog.Id, "250") > 0).OrderBy(dog => dog.Id).Take(3).ExplainAsync();
+        Assert.Equal(("range of keys", 3), (page.Plan, page.RecordsRead));
+    }
+
+    [Fact]
+    public async Task What_a_node_cannot_compute_should_be_refused_before_anything_is_sent()
+    {
+        var watched = new WatchedConnection(node.Local);
+        using var client = new HarperClient(watched);
+        var pets = client.Table<Pet>();
+        Func<Task>[] queries =
+        [
+            async () => await pets.CountAsync(pet => Shout(pet.Id) == ""), async () => await pets.FirstAsync(pet => pet.Label == ""),
+            async () => await pets.Select(pet => Shout(pet.Id)).Distinct().ToListAsync(), async () => await pets.MaxAsync(pet => pet.Collar),
+            async () => await pets.GroupBy(pet => pet.Age).ToListAsync(), async () => await pets.GroupBy(pet => pet.Owner).CountAsync(),
+            async () => await pets.GroupBy(pet => pet.Age).Select(group => group.First()).ToListAsync(),
+            async () => await pets.Within(pet => pet.Tags, [1.0], 0.5).CountAsync(),
+        ];
+        foreach (var query in queries) Assert.Contains("AsAsyncEnumerable()", (await Assert.ThrowsAsync<NotSupportedException>(query)).Message);
+        Assert.Empty(watched.Operations);
+    }
+
+    [Fact]
+    public async Task A_subscription_should_follow_elements_of_lists_and_ranges_of_texts()
+    {
+        var (_, table, all) = await FillAsync(seed: 3);
+        Expression<Func<Pet, bool>> followed = pet => pet.Visits.Any(visit => visit.Cost > 3) && string.CompareOrdinal(pet.Id, "030") <= 0;
+        var loaded = table.Where(followed).SubscribeAsync().TakeWhile(change => change.Kind == ChangeKind.Put);
+        Assert.Equal(all.Where(followed.Compile()).Select(pet => pet.Id), await loaded.Select(change => change.Record!.Id).Order().ToListAsync());
+    }
+
+    [Theory, InlineData(Way.Network), InlineData(Way.InProcess)]
+    public async Task Typed_SQL_should_send_values_as_parameters_and_read_rows_into_types(Way way)
+    {
+        var (client, dogs) = (node.By(way), await node.NewTableAsync<Dog>(way));
+        const string Odd = "x\\' OR '1'='1";
+        string[] keys = ["a", "b"];
+        Assert.Equal(3, await client.ExecuteSqlAsync($"INSERT INTO {dogs} (id, name, age) VALUES ('a', {Odd}, {4}), ('b', 'Fly?', 7), ('c', {null}, 1)"));
+        Assert.Equal([new Dog("a", Odd, 4)], await client.Sql<Dog>($"SELECT * FROM {dogs} WHERE name = {Odd} -- it's one").ToListAsync());
+        Assert.Equal(2, await client.ExecuteSqlAsync($"UPDATE {dogs} SET age = age + {1} WHERE id IN ({keys})"));
+        Assert.Equal([8, 5], await client.Sql<int>($"SELECT age FROM {dogs} ORDER BY age DESC LIMIT {2}").ToListAsync());
+        Assert.Equal(new Line("a", 14), await client.Sql<Line>($"SELECT MIN(id) AS id, SUM(age) AS total FROM {dogs}").SingleAsync());
+        Assert.Equal("""{"o":{"a":"{}"}}""", (await client.Sql<JsonElement>($"SELECT {{\"a\": '{{}}'}} AS o").SingleAsync()).GetRawText());
+
+        Assert.Contains("quotes", Assert.Throws<ArgumentException>(() => client.Sql<Dog>($"SELECT * FROM {dogs} WHERE name LIKE '{Odd}%'")).Message);
+        Assert.Contains("ExecuteSqlAsync", Assert.Throws<ArgumentException>(() => client.Sql<Dog>($"/* all */ delete FROM {dogs}")).Message);
+        await Assert.ThrowsAsync<InvalidOperationException>(async () => await client.Sql<int>($"SELECT 1, 2").ToListAsync());
+        Assert.Equal(3, await client.ExecuteSqlAsync($"WITH old AS (SELECT id FROM {dogs}) DELETE FROM {dogs} WHERE id IN (SELECT id FROM old)"));
+    }
+
+    private static readonly (Func<IQuery<Pet>, Task<object?>> OnNode, Func<IEnumerable<Pet>, object?> OnList)[] Endings =
+    [
+        (async pets => await pets.ToListAsync(), pets => pets),
+        (async pets => await pets.LongCountAsync(), pets => pets.LongCount()),
+        (async pets => await pets.AnyAsync(), pets => pets.Any()),
+        (async pets => await pets.AllAsync(pet => pet.Age < 9), pets => pets.All(pet => pet.Age < 9)),
+        (async pets => await pets.FirstAsync(pet => pet.Age > 6), pets => pets.First(pet => pet.Age > 6)),
+        (async pets => await pets.SingleOrDefaultAsync(pet => pet.Age == 3), pets => pets.SingleOrDefault(pet => pet.Age == 3)),
+        (async pets => await pets.Select(pet => pet.Label).ElementAtAsync(1), pets => pets.Select(pet => pet.Label).ElementAt(1)),
+        (async pets => await pets.SumAsync(pet => pet.Price * pet.Age), pets => pets.Sum(pet => pet.Price * pet.Age)),
+        (async pets => await pets.SumAsync(pet => pet.Chip), pets => pets.Sum(pet => pet.Chip)),
+        (async pets => await pets.AverageAsync(pet => pet.Weight), pets => pets.Average(pet => pet.Weight)),
+        (async pets => Math.Round(await pets.AverageAsync(pet => pet.Price), 9), pets => Math.Round(pets.Average(pet => pet.Price), 9)),
+        (async pets => await pets.MinAsync(pet => pet.Born), pets => pets.Min(pet => pet.Born)),
+        (async pets => await pets.Select(pet => pet.Name).MaxAsync(), pets => pets.Max(pet => pet.Name)),
+        (async pets => await pets.Select(pet => pet.Collar).Distinct().ToListAsync(), pets => pets.Select(pet => pet.Collar).Distinct()),
+        (async pets => await pets.Select(pet => new { pet.Name, pet.IsTame }).Distinct().CountAsync(),
+            pets => pets.Select(pet => new { pet.Name, pet.IsTame }).Distinct().Count()),
+        (async pets => await pets.Select(pet => new Line(Shout(pet.Note), pet.Age + pet.Tags.Length)).Where(line => line.Total > 4).Skip(1).ToListAsync(),
+            pets => pets.Select(pet => new Line(Shout(pet.Note), pet.Age + pet.Tags.Length)).Where(line => line.Total > 4).Skip(1)),
+        (async pets => await pets.CountBy(pet => pet.Born.Year).ToListAsync(), pets => pets.CountBy(pet => pet.Born.Year)),
+        (async pets => await pets.CountBy(pet => pet.Tags.Any(tag => tag.Length > 3)).ToListAsync(),
+            pets => pets.CountBy(pet => pet.Tags.Any(tag => tag.Length > 3))),
+        (async pets => await pets.GroupBy(pet => 1, pet => pet.Age).Select(ages => ages.Max() - ages.Average()).ToListAsync(),
+            pets => pets.GroupBy(pet => 1, pet => pet.Age).Select(ages => ages.Max() - ages.Average())),
+        (async pets => await pets.GroupBy(pet => pet.Size).MaxAsync(group => group.Sum(pet => pet.Visits.Sum(visit => visit.Cost))),
+            pets => pets.GroupBy(pet => pet.Size).Max(group => group.Sum(pet => pet.Visits.Sum(visit => visit.Cost)))),
+        (async pets => await (from pet in pets
+                              let city = pet.Owner.City.ToUpperInvariant()
+                              group pet by new { city, pet.IsTame } into same
+                              where same.Count() > 1 && same.Any(pet => pet.Age > 2)
+                              orderby same.Sum(pet => pet.Price) descending, same.Key.city, same.Key.IsTame
+                              select new { same.Key, Names = same.Select(pet => pet.Name).Distinct().Count(), Old = same.Count(pet => pet.Age > 5) })
+                .Take(4).ToListAsync(),
+            pets => (from pet in pets
+                     let city = pet.Owner.City.ToUpperInvariant()
+                     group pet by new { city, pet.IsTame } into same
+                     where same.Count() > 1 && same.Any(pet => pet.Age > 2)
+                     orderby same.Sum(pet => pet.Price) descending, same.Key.city, same.Key.IsTame
+                     select new { same.Key, Names = same.Select(pet => pet.Name).Distinct().Count(), Old = same.Count(pet => pet.Age > 5) }).Take(4)),
+    ];
+
+    private static string Shout(string text) => text + "!";
+
+    /// <summary>Where a list has no such element, the node must have none either.</summary>
+    private static async Task SameAsync(string story, Func<object?> onList, Func<Task<object?>> onNode)
+    {
+        var (expected, found) = (await ShownAsync(() => Task.FromResult(onList())), await ShownAsync(onNode));
+        Assert.True(expected == found, $"{story}\nexpected {expected}\n   found {found}");
+
+        static async Task<string> ShownAsync(Func<Task<object?>> run)
+        {
+            try
+            {
+                var result = await run();
+                return result is decimal number ? number.ToString("G29", null) : JsonSerializer.Serialize(result);
+            }
+            catch (Exception failure)
+            {
+                return failure is InvalidOperationException or ArgumentOutOfRangeException ? failure.GetType().Name : failure.ToString();
+            }
+        }
+    }
+
+    private async Task<(Pets Pets, ITable<Pet> Table, List<Pet> All)> FillAsync(int seed)
+    {
+        var (pets, table) = (new Pets(new Random(seed)), await node.NewTableAsync<Pet>(Way.InProcess));
+        var all = Enumerable.Range(0, 60).Select(pets.Next).ToList();
+        await table.InsertAsync(all);
+        return (pets, table, all);
+    }
+
+    private sealed record Line(string Id, int Total);
+
+    private sealed class WatchedConnection(IHarperConnection inner) : IHarperConnection
+    {
+        public List<string> Operations { get; } = [];
+
+        public List<string> Answers { get; } = [];
+
+        public async Task<Stream> RunAsync(ReadOnlyMemory<byte> operation, bool isRepeatable, CancellationToken cancellation)
+        {
+            Operations.Add(System.Text.Encoding.UTF8.GetString(operation.Span));
+            using var answer = new StreamReader(await inner.RunAsync(operation, isRepeatable, cancellation));
+            Answers.Add(await answer.ReadToEndAsync(cancellation));
+            return new MemoryStream(System.Text.Encoding.UTF8.GetBytes(Answers[^1]));
+        }
+
+        public IAsyncEnumerable<RawEvent> SubscribeAsync(ReadOnlyMemory<byte> search, string? after, CancellationToken cancellation) =>
+            inner.SubscribeAsync(search, after, cancellation);
+    }
+}
