@@ -48,6 +48,15 @@ public sealed class DataAccess(
     /// <summary>Lets a function say where the records of a table lie, until the result is disposed. Of several for one table, the newest counts.</summary>
     public Task<IDisposable> SetResidencyAsync(DatabaseName database, TableName table, ResidencyFunction function) => Spread.SetFunctionAsync(database, table, function);
 
+    /// <inheritdoc cref="Agreement.AgreedTables.CatchUpAsync(CancellationToken)"/>
+    internal Task CatchUpAsync(CancellationToken cancellation) => writes?.Agreed?.CatchUpAsync(cancellation) ?? Task.CompletedTask;
+
+    /// <summary>Comes before a search whose result is written, so that in an agreed table it misses no record that was decided before.</summary>
+    internal Task CatchUpAsync(DatabaseName name, TableName table, CancellationToken cancellation) =>
+        databases.Find(name) is { } database && database.Engine.Catalog.Find(table) is { IsAgreed: true } && writes?.Agreed is { } agreed
+            ? agreed.CatchUpAsync(database, cancellation)
+            : Task.CompletedTask;
+
     /// <inheritdoc cref="BoundTable.Find"/>
     internal BoundTable? Bind(DatabaseName database, TableName table) => BoundTable.Find(databases, database, table);
 

@@ -215,6 +215,10 @@ public sealed class DataSession : IDisposable, IQueryScope
     /// <summary>Another session of the same caller. It keeps its own view of the data while this session commits.</summary>
     public DataSession Beside() => new(_access, _databases, _settings, _roles, _computed, Caller) { ReadsOnlyHere = ReadsOnlyHere };
 
+    /// <inheritdoc cref="DataAccess.CatchUpAsync(DatabaseName, TableName, CancellationToken)"/>
+    internal Task CatchUpAsync(TableAccess table, CancellationToken cancellation) =>
+        _access.CatchUpAsync(table.DatabaseName, table.Definition.Name, cancellation);
+
     private TableWrites Writer => _access.Writes;
 
     internal Subscribers.SubscriberRoom Subscribers => _access.Subscribers;

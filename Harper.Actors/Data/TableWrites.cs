@@ -1,5 +1,7 @@
+using Harper.Actors.Agreement;
 using Harper.Actors.Data;
 using Harper.Actors.Databases;
+using Harper.Core.Agreement;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
@@ -21,6 +23,9 @@ public sealed class TableWrites(IDatabaseDirectory databases, NodeName self, Ope
 
     private readonly IWriteConfirmation _confirmation = confirmation ?? NoConfirmation.Instance;
     private readonly GeneratedKeys _keys = new(databases, self);
+
+    /// <summary>Null: the node is part of no cluster, and the writer refuses writes to agreed tables.</summary>
+    internal AgreedTables? Agreed { get; init; }
 
     /// <summary>Writes the records of a JSON array, or deletes the records whose keys it lists, as one transaction.</summary>
     public async Task<WriteOutcome> WriteAsync(WriteArguments arguments, string? user, CancellationToken cancellation = default)
@@ -102,19 +107,23 @@ public sealed class TableWrites(IDatabaseDirectory databases, NodeName self, Ope
         try
         {
             if (writes.MixesKeys) MoveTakenKeys(database, writes);
-            var result = await database.CommitAsync(writes.ToRequest(user)).ConfigureAwait(false);
+            var result = await SendAsync(database, writes.ToRequest(user), cancellation).ConfigureAwait(false);
             for (var moves = 0; result is CommitResult.Rejected { Reason: CommitRejection.KeyTaken } && moves < MaxKeyMoves && MoveTakenKeys(database, writes); moves++)
-                result = await database.CommitAsync(writes.ToRequest(user)).ConfigureAwait(false);
+                result = await SendAsync(database, writes.ToRequest(user), cancellation).ConfigureAwait(false);
             written = DatabaseLookup.OrThrow<CommitResult.Written>(result);
         }
         finally
         {
             writes.Release();
         }
-        // A local write's version is its position in the log, and positions are what peers confirm.
-        await _confirmation.WaitAsync(database.Name, written.Stamp.Version, wish, cancellation).ConfigureAwait(false);
+        // A local write's version is its position in the log, and positions are what peers confirm. A decided write lies anywhere before the head.
+        var position = wish.Nodes > 0 && AgreedOrigin.Is(written.Stamp.Origin) ? database.Engine.Positions.Head : written.Stamp.Version;
+        await _confirmation.WaitAsync(database.Name, position, wish, cancellation).ConfigureAwait(false);
         return written;
     }
+
+    private Task<CommitResult> SendAsync(IDatabaseHandle database, CommitRequest.Local request, CancellationToken cancellation) =>
+        database.Engine.Catalog.HasAgreedTables && Agreed is { } agreed ? agreed.CommitAsync(database, request, cancellation) : database.CommitAsync(request);
 
     /// <summary>Replaces the counted keys that a stored row has, or that another write of the list names. False: there were none.</summary>
     private bool MoveTakenKeys(IDatabaseHandle database, WriteList writes)

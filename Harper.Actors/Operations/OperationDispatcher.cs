@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text.Json;
 using Harper.Actors.Operations.Permissions;
 using Harper.Actors.Operations.Prepared;
+using Harper.Core.Agreement;
 using Harper.Core.Memory;
 using Harper.Core.Operations;
 using Microsoft.Extensions.Logging;
@@ -25,6 +26,9 @@ public sealed partial class OperationDispatcher(
     public int InFlight => Volatile.Read(ref _inFlight);
 
     public OperationCatalog Catalog { get; } = catalog;
+
+    /// <summary>Waits until this node has all that the cluster has decided.</summary>
+    internal Func<CancellationToken, Task> CatchUpAsync { get; init; } = _ => Task.CompletedTask;
 
     /// <summary>Throws only if the caller cancels. Every other failure becomes an answer.</summary>
     public async Task<OperationAnswer> RunAsync(
@@ -56,6 +60,7 @@ public sealed partial class OperationDispatcher(
             if (permissions.Check(entry, call) is { } refused) throw refused;
             if (origin != CallOrigin.Socket) ReplicatedFlag.Check(entry.Name, entry.Forwardable || entry.ReadsReplicated, fields);
             deadline.CancelAfter(entry.Deadline ?? settings.Deadline);
+            if (entry.Name != "create_table" && Consistency.IsAskedIn(fields)) await CatchUpAsync(deadline.Token).ConfigureAwait(false);
             var answer = await entry.Run(call, deadline.Token).ConfigureAwait(false);
             return entry.Forwardable && origin != CallOrigin.Socket && fields.Flag("replicated") && forwarding is not null
                 ? await ForwardAsync(answer, call, forwarding, deadline.Token).ConfigureAwait(false)
@@ -80,7 +85,7 @@ public sealed partial class OperationDispatcher(
     public PreparedOperation? Prepare(OperationFields fields, Caller caller)
     {
         var entry = Catalog.Find(fields.Text("operation")!);
-        if (entry.Prepare is null || fields.Has("impersonate") || log.IsEnabled(LogLevel.Information)) return null;
+        if (entry.Prepare is null || fields.Has("impersonate") || fields.Has(Consistency.Field) || log.IsEnabled(LogLevel.Information)) return null;
         var call = new OperationCall(entry.Name, fields, caller, CallOrigin.Http);
         try
         {

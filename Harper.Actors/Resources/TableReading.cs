@@ -83,6 +83,7 @@ internal static class TableReading
         var query = UrlQueryParser.Parse(request.Target.Query);
         if (query.Condition is null && SaysSomething((await request.Body.ReadAsync(cancellation).ConfigureAwait(false)).Span))
             throw OperationError.Bad("DELETE would ignore its body and delete all records: put the conditions into the URL, or send no body");
+        await request.Data.CatchUpAsync(access, cancellation).ConfigureAwait(false);
         // A commit closes the views of its session, so the search reads through a session of its own.
         using var reading = request.Data.Beside();
         var search = Below(request.Target.Id, access, new QueryBinding(access.DatabaseName, access.Definition, reading).Bind(query));

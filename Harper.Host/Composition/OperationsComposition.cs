@@ -44,7 +44,8 @@ internal static class OperationsComposition
             Queries = new QueryWatch(config.Get<TimeSpan>(ConfigCatalogue.SlowQueries)),
         };
         var configuration = new ConfigurationStore(loader, config, TimeProvider.System);
-        var writes = new TableWrites(databases, self, settings, node.Cluster.Confirmations);
+        var agreement = AgreementComposition.Create(node, loggers);
+        var writes = new TableWrites(databases, self, settings, node.Cluster.Confirmations) { Agreed = agreement.Tables };
         var data = new DataAccess(databases, settings, writes, new ComputedExpressions(), node.Cluster.Spread)
         {
             Subscribers = new(settings.Memory)
@@ -80,14 +81,19 @@ internal static class OperationsComposition
             node.Cluster.CreateVerification(databases),
             new ConflictOperations(databases, data, new ConflictLists(databases, node.Cluster.View, node.Cluster.Others), node.Running.Services.Clock),
             new ConsensusOperations(node.Cluster.Consensus),
+            agreement.Operations,
             node.Monitoring.CreateOperations(settings, node.Cluster.Forwarding, loggers),
             new BackupOperations(databases, node.Running.Jobs, node.Running.Services.Clock, self, config.Storage.BackupPath),
             security.Certificates.CreateOperations(),
             .. components.Families,
         ]);
         var permissions = new RolePermissions(databases, users) { TrustsPeers = config.Get<string>(ConfigCatalogue.OperationsFromPeers) == "all" };
-        dispatcher = new OperationDispatcher(catalog, permissions, node.Cluster.Forwarding, settings, loggers.CreateLogger<OperationDispatcher>());
+        dispatcher = new OperationDispatcher(catalog, permissions, node.Cluster.Forwarding, settings, loggers.CreateLogger<OperationDispatcher>())
+        {
+            CatchUpAsync = data.CatchUpAsync,
+        };
         node.Cluster.Attach(dispatcher);
+        agreement.Tables.Watch();
         return (dispatcher, data);
     }
 

@@ -134,6 +134,7 @@ internal sealed partial class OperationsEndpoint(
         if (log.IsEnabled(LogLevel.Information)) LogRequest(caller.User, RequestLog.Shorten(fields));
         if (subscribes && fields.Text("operation") is not ("search_by_value" or "search_by_conditions" or "read_messages"))
             throw new OperationError(406, "Only search_by_value, search_by_conditions and read_messages answer with events");
+        if (refusal is null && CurrentRead.IsAsked(context.Request.Headers)) await dispatcher.CatchUpAsync(context.RequestAborted).ConfigureAwait(false);
         var answer = await dispatcher.RunAsync(fields, caller, CallOrigin.Http, context.RequestAborted).ConfigureAwait(false);
         if (subscribes && answer.Events is { } events)
         {

@@ -34,6 +34,7 @@ internal sealed record Feature(string Name, int Odds, Action<Dice> Prepare, para
         new("nonsense", 8, Nothing, Nonsense.Draw),
         new("loads and exports", 20, dice => dice.Fields.Add(Shop.Name), Load, dice => new Export(dice.Node(), dice.Table(), dice.Pick("json", "csv"))),
         new("spread tables", 25, dice => Use(dice, Shop.Spread), dice => dice.OneIn(8) ? new ValuesMove(dice.Node()) : null),
+        new("agreed tables", 12, dice => Use(dice, Shop.Seat, Shop.Name).Keys.Add("b"), Write, Transaction),
         new("cuts", 100, Nothing, CutOff, dice => dice.OneIn(2) ? new Heal() : null) { Opening = [CutOff] },
         new("deployments", 400, dice => Use(dice, Shop.Item, Shop.Name), Deploy) { Opening = [Deploy], Ending = [Deploy, Write, Write] },
         new("restarts", 400, Nothing, dice => dice.OneIn(2) ? Stop(dice) : new Heal()) { Opening = [Stop] },

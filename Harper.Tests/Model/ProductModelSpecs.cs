@@ -14,6 +14,7 @@ public sealed class ProductModelSpecs(Searcher searcher) : IClassFixture<Searche
     [InlineData(6, "cuts", "expiry")]
     [InlineData(3, "cuts", "spread tables", "subscribers")]
     [InlineData(3, "restarts", "expiry", "generated keys")]
+    [InlineData(1, "restarts", "agreed tables", "subscribers")]
     [InlineData(4, "deployments", "expiry")]
     [InlineData(1, "a new node", "expiry", "spread tables")]
     public async Task Nodes_that_come_and_go_should_keep_the_laws(int histories, params string[] features)

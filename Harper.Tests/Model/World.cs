@@ -44,7 +44,8 @@ internal sealed class World(RealCluster real, int patience)
         {
             foreach (var step in steps.Append(new Heal()).Where(step => step.Applies(world)))
             {
-                await step.RunAsync(world);
+                if (step is not StepAt { NeedsMajority: true } agreed) await step.RunAsync(world);
+                else if (world.Expected.HasMajority(agreed.Node) && !await world.TryAgreedAsync(agreed.Node, () => step.RunAsync(world))) return null;
                 await world.ReplicateAsync();
             }
             await world.AuditAsync();
@@ -116,6 +117,29 @@ internal sealed class World(RealCluster real, int patience)
         if (seen != content.GetString()) throw new Difference(law, $"the blob of {table}/{key} on {node} holds '{seen}', not '{content}'");
     }
 
+    /// <summary>Waits until the node has a leader, and then writes to the agreed table.</summary>
+    /// <returns>False: the leader changed meanwhile, as it may on a busy machine. Nobody knows the outcome then, so the history and the cluster end.</returns>
+    private async Task<bool> TryAgreedAsync(char node, Func<Task> write)
+    {
+        await real[node].UntilCurrentAsync();
+        var term = await TermAsync();
+        try
+        {
+            await write();
+            return true;
+        }
+        catch (Refusal)
+        {
+            await real[node].UntilCurrentAsync();
+            if (await TermAsync() == term) throw;
+            foreach (var subscriber in Subscribers) await subscriber.DisposeAsync();
+            real.IsSpent = true;
+            return false;
+        }
+
+        async Task<long> TermAsync() => (await real[node].DoAsync(new { operation = "cluster_status" })).Member("consensus").Member("term").GetInt64();
+    }
+
     private async Task ReplicateAsync()
     {
         var before = Expected.Connected.ToDictionary(node => node, Expected.ReleaseAt);
@@ -167,7 +191,11 @@ internal sealed class World(RealCluster real, int patience)
             if (Expected.ReleaseAt('a') != Release.First) await new Deploy('a', Release.First).RunAsync(this);
             var keys = Expected.Written.Union(differs ? await StoredAsync() : []).ToList();
             Write[] writes = [.. new[] { Verb.Upsert, Verb.Delete }.SelectMany(verb => keys.Select(key => new Write(verb, key.Table, key.Key, Json.NoValues)))];
-            if (writes.Length > 0) await By(Via.Operations, 'a').WriteAsync(writes);
+            foreach (var ofOneKind in writes.GroupBy(write => write.Table == Shop.Seat))
+            {
+                if (ofOneKind.Key) await real['a'].UntilCurrentAsync();
+                await By(Via.Operations, 'a').WriteAsync([.. ofOneKind]);
+            }
             await ReplicateAsync();
         }
         catch (Exception stuck) when (stuck is Difference or Refusal)

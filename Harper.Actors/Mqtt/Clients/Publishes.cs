@@ -53,12 +53,13 @@ internal sealed class Publishes(MqttBroker broker, Caller caller, string client)
             var mayCreate = caller.On(table.Database, table.Name) is { Attributes: null } permission && permission.Granted.HasFlag(Grants.Insert);
 
             // The writer refuses a whole transaction for one record that the role may not create, and folds two writes of one key into one.
-            var standsAlone = packet.Retain && !mayCreate;
+            // A record of an agreed table may be refused for a unique value, and shares no transaction with ordinary ones.
+            var standsAlone = packet.Retain && (!mayCreate || table.Definition.IsAgreed);
             if (_open is { Table: { } first } open && (standsAlone || open.StandsAlone || first.DatabaseName != table.Database
                 || (packet.Retain && key is { } named && open.Keys.Contains(named.Key)) || open.HasMessages == packet.Retain))
             {
-                // A commit in a database with spread tables may wait for holders, and a later one would pass it.
-                if (first.Database.Engine.Catalog.HasSpreadTables) return false;
+                // A commit may wait for the holders of a spread table, or for the cluster, and a later one would pass it.
+                if (first.Database.Engine.Catalog.HasSpreadTables || (first.Definition.IsAgreed && !open.HasMessages)) return false;
                 Commit();
             }
             Write(Open, table, key, packet);

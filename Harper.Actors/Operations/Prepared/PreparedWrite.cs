@@ -26,7 +26,9 @@ internal sealed class PreparedWrite(BoundTable table, TableWrites writing, Write
         {
             TableWrites.Add(arguments, list, table.Database, _encoder, _keys, writes);
             if (writes.Count == 0 || writes.MixesKeys) return false;
-            var result = await table.Database.CommitForWritersTurnAsync(writes.ToRequest(user)).ConfigureAwait(false);
+            var result = await (table.Definition.IsAgreed && writing.Agreed is { } agreed
+                ? agreed.CommitAsync(table.Database, writes.ToRequest(user), default)
+                : table.Database.CommitForWritersTurnAsync(writes.ToRequest(user))).ConfigureAwait(false);
             if (result is CommitResult.Rejected { Reason: CommitRejection.KeyTaken }) return false;
             WriteAnswer.Write(answer, arguments.Mode, writes, DatabaseLookup.OrThrow<CommitResult.Written>(result));
             return true;

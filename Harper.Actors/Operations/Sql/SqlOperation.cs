@@ -41,6 +41,7 @@ public sealed class SqlOperation(DataAccess data, SqlSettings settings) : IOpera
         var confirmation = ConfirmationWish.Parse(check, call.Fields);
         var maySkip = check.Flag(WriteSteps.Allowance) ?? false;
         check.Throw();
+        if (target.Mode != WriteMode.Insert) await data.CatchUpAsync(target.Database, target.Table, cancellation).ConfigureAwait(false);
 
         var began = settings.Time.GetTimestamp();
         for (var pause = 2; ; pause = Math.Min(2 * pause, LongestPauseMilliseconds))

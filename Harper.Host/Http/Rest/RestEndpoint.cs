@@ -95,6 +95,7 @@ internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory
             return;
         }
         var caller = await front.IdentifyAsync(context).ConfigureAwait(false);
+        if (CurrentRead.IsAsked(context.Request.Headers)) await data.CatchUpAsync(context.RequestAborted).ConfigureAwait(false);
         writer.ChooseType(method is "GET" or "HEAD" or "QUERY" or "POST");
         using var session = data.Open(caller);
         session.ReadsOnlyHere = context.Request.Headers["X-Replicate-From"] == "none";

@@ -20,5 +20,5 @@ internal sealed class RequestPreparation(RequestFront front, OperationDispatcher
     }
 
     private static bool NeedsPlainAnswer(IHeaderDictionary headers) =>
-        headers.Origin.Count == 0 && headers.Expect.Count == 0 && AnswerTypes.Choose(headers.Accept) == AnswerType.Json;
+        headers.Origin.Count == 0 && headers.Expect.Count == 0 && !CurrentRead.IsAsked(headers) && AnswerTypes.Choose(headers.Accept) == AnswerType.Json;
 }

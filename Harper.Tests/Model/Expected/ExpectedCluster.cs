@@ -34,6 +34,8 @@ internal sealed class ExpectedCluster(string names)
 
     public bool Runs(char node) => _known.ContainsKey(node) && !Stopped.Contains(node);
 
+    public bool HasMajority(char node) => Connected.Contains(node) && 2 * Connected.Count() > Nodes.Count();
+
     public void Add(char node) => _known[node] = [];
 
     public void Replicate()
@@ -64,9 +66,11 @@ internal sealed class ExpectedCluster(string names)
         var isTaken = writes.All(write =>
         {
             var isValid = IsValid(node, write, deletesMustFind);
-            if (isValid && write.Key is not null) Apply(node, write);
+            if (isValid) Apply(node, write with { Key = write.Key ?? "(generated)" });
             return isValid;
         });
+        var names = Search(node, new Query(Shop.Seat)).Values.Select(seat => seat.Member(Shop.Name.Name).GetString()).OfType<string>().ToList();
+        isTaken &= names.Distinct().Count() == names.Count && writes.DistinctBy(write => write.Table == Shop.Seat).Count() == 1;
         _known[node].RemoveWhere(place => place >= before);
         _facts.RemoveRange(before, _facts.Count - before);
         return isTaken;

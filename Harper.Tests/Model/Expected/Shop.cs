@@ -37,7 +37,10 @@ internal static class Shop
     public static readonly Table Item = new("Item"), Plain = new("Plain"), Team = new("Team"), Session = new("Session"), Token = new("Token"),
         Ticket = new("Ticket"), Spread = new("Spread", ", replicateTo: 1"), Loose = new("Loose"), Copy = new("Copy"), LooseCopy = new("LooseCopy");
 
-    public static readonly Table[] Tables = [Item, Plain, Team, Session, Token, Ticket, Spread, Loose, Copy, LooseCopy];
+    /// <summary>The cluster decides its writes, and its names are unique.</summary>
+    public static readonly Table Seat = new("Seat", ", consistency: \"cluster\"");
+
+    public static readonly Table[] Tables = [Item, Plain, Team, Session, Token, Ticket, Spread, Seat, Loose, Copy, LooseCopy];
 
     /// <summary>An index holds only the first 254 bytes of a text.</summary>
     private static readonly string Long = new('x', 254);
@@ -99,5 +102,6 @@ internal static class Shop
         + (field == Name && NeedsName(table, release) ? "!" : "")
         + (field.IsIndexed && (table != Plain || release == Release.PlainIsIndexed) ? " @indexed" : "")
         + (field == Place && (table != Plain || release == Release.PlainIsIndexed) ? " @indexed(type: \"HNSW\", distance: \"euclidean\")" : "")
+        + (field == Name && table == Seat ? " @unique" : "")
         + (field == Until && table == Token ? " @expiresAt" : "");
 }

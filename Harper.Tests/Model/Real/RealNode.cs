@@ -69,6 +69,27 @@ internal sealed class RealNode(char name, string address, MovedClock clock) : IA
     public async Task<JsonElement> DoAsync(object operation, string user = "admin") =>
         JsonElement.Parse(await ReadAsync(Request("POST", 9925, "/", operation, user), CancellationToken.None));
 
+    /// <summary>Waits until the node reaches a leader, and has all that was decided.</summary>
+    public async Task UntilCurrentAsync()
+    {
+        var last = "";
+        await Wait.UntilAsync(IsCurrentAsync, $"{name} answers a current read", seen: () => last);
+
+        async Task<bool> IsCurrentAsync()
+        {
+            try
+            {
+                await DoAsync(new { operation = "sql", sql = "SELECT 1", consistency = "cluster" });
+                return true;
+            }
+            catch (Refusal refusal) when (refusal.Status == 503)
+            {
+                last = refusal.Answer;
+                return false;
+            }
+        }
+    }
+
     /// <summary>Runs an operation that starts a job, and gives the job once it is complete.</summary>
     public async Task<JsonElement> JobAsync(object operation)
     {
@@ -80,6 +101,14 @@ internal sealed class RealNode(char name, string address, MovedClock clock) : IA
 
     public Task<string> RestAsync(string method, string path, object? body = null, string user = "admin", string accept = "application/json") =>
         ReadAsync(Request(method, 9926, path, body, user, ("Accept", accept)), CancellationToken.None);
+
+    /// <summary>Sends a request of REST whose status is not known before.</summary>
+    public async Task<(int Status, string Text, string? Tag)> TryRestAsync(string method, string path, object? body, params (string, string?)[] headers)
+    {
+        using var request = Request(method, 9926, path, body, "admin", headers);
+        using var answer = await _http.SendAsync(request);
+        return ((int)answer.StatusCode, await answer.Content.ReadAsStringAsync(), answer.Headers.ETag?.ToString());
+    }
 
     public async Task<Stream> EventsAsync(string path, string? after, string user, CancellationToken cancellation)
     {

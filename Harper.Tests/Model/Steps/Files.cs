@@ -10,10 +10,17 @@ internal sealed record Load(char Node, Table Table, (string Key, string Name, in
 {
     private string Csv => "id,name,count\n" + string.Concat(Lines.Select(line => $"{line.Key},{Cell(line.Name)},{line.Count}\n"));
 
+    private Write[] Writes =>
+        [.. Lines.Select(line => new Write(Verb.Upsert, Table, line.Key, Json.Of(new { name = line.Name, count = line.Count }).ToValues()))];
+
+    public override bool NeedsMajority => Table == Shop.Seat;
+
+    public override bool Applies(World world) => base.Applies(world) && world.Expected.Takes(Node, Writes);
+
     public override async Task RunAsync(World world)
     {
         await world.Real[Node].JobAsync(new { operation = "csv_data_load", table = Table.Name, action = "upsert", data = Csv });
-        foreach (var (key, name, count) in Lines) world.Expected.Apply(Node, new Write(Verb.Upsert, Table, key, Json.Of(new { name, count }).ToValues()));
+        foreach (var write in Writes) world.Expected.Apply(Node, write);
     }
 
     public override string ToString() => $"{Node}: Load into {Table} {Json.Text(Csv)}";

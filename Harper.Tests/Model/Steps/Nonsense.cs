@@ -26,6 +26,8 @@ internal sealed record Nonsense(char Node, Table Table, string Method, string? P
     private static readonly JsonElement[] Junk =
         [.. Json.Parse("""[null, true, -1, 1e300, "", "*", "twice", "team", "photo", [], [[]], [null], {}, {"a": 1}]"""), Json.Of(new string('x', 3000))];
 
+    public override bool NeedsMajority => Table == Shop.Seat && Method == "DELETE";
+
     public static Nonsense Draw(Dice dice)
     {
         var (node, table) = (dice.Node(), dice.Table());

@@ -19,4 +19,7 @@ internal abstract record Step
 internal abstract record StepAt(char Node) : Step
 {
     public override bool Applies(World world) => world.Expected.Runs(Node);
+
+    /// <summary>The step may write to the agreed table, so it is passed over at a node without a majority.</summary>
+    public virtual bool NeedsMajority => false;
 }

@@ -10,6 +10,8 @@ internal sealed record Commit(char Node, Via Via, params Write[] Writes) : StepA
     /// <summary>Stand for the key that was generated last, and for the number after it.</summary>
     public const string LastKey = "(last generated)", NextKey = "(next to be generated)";
 
+    public override bool NeedsMajority => Writes.Any(write => write.Table == Shop.Seat);
+
     public override bool Applies(World world) =>
         base.Applies(world) && !ComesBackToExpired(world.Expected.Now)
         && Writes.All(write => write.Key is not (LastKey or NextKey) || world.LastGenerated.ContainsKey(write.Table));
@@ -64,6 +66,8 @@ internal sealed record Commit(char Node, Via Via, params Write[] Writes) : StepA
 
 internal sealed record DeleteFound(char Node, Via Via, Query Query) : StepAt(Node)
 {
+    public override bool NeedsMajority => Query.Table == Shop.Seat;
+
     public override async Task RunAsync(World world)
     {
         if (!await World.DemandAsync(() => world.By(Via, Node).DeleteAsync(Query)!, Query.Table)) return;
@@ -78,6 +82,8 @@ internal sealed record DeleteFound(char Node, Via Via, Query Query) : StepAt(Nod
 /// <summary>Reads a record and writes it back. That is a write like any other, of the values that the record has.</summary>
 internal sealed record WriteBack(char Node, Via Via, Table Table, string Key) : StepAt(Node)
 {
+    public override bool NeedsMajority => Table == Shop.Seat;
+
     /// <summary>Roads differ in whether they show missing attributes as null, and only writes that cross could tell that from no change.</summary>
     public override bool Applies(World world) => world.Expected.IsWhole && base.Applies(world)
         && world.Expected.Get(Node, Table, Key) is { } record && world.Expected.Takes(Node, [new Write(Verb.Put, Table, Key, record)]);

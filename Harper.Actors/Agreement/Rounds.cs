@@ -1,0 +1,203 @@
+using System.Diagnostics;
+using Harper.Actors.Consensus;
+using Harper.Actors.Databases;
+using Harper.Core.Agreement;
+using Harper.Core.Commit;
+using Harper.Core.Operations;
+using Harper.Core.Records;
+using Microsoft.Extensions.Logging;
+
+namespace Harper.Actors.Agreement;
+
+/// <summary>
+/// Decides the writes to the agreed tables of one database while this node leads. All that wait are judged together and become one entry of the log. One round
+/// runs at a time, against a database that has all earlier ones.
+/// </summary>
+internal sealed partial class Rounds(ILeadership lead, DecidedChanges decided, ClusterTime time, AgreementParts parts)
+{
+    /// <summary>Fewer than the additions that a counter keeps one by one, so that a draft never adds them up early.</summary>
+    private const int MaxRequests = 1000;
+
+    private const long MaxRoundBytes = 2 << 20, MaxWaitingBytes = 64 << 20;
+
+    private static readonly TimeSpan CatchUpDeadline = TimeSpan.FromSeconds(5), BeforeAskingMembers = TimeSpan.FromMilliseconds(500);
+
+    private readonly Lock _gate = new();
+    private readonly LinkedList<Waiting> _waiting = [];
+    private readonly string _group = lead.Group.ToString("N");
+    private long _waitingBytes;
+    private bool _isRunning;
+
+    public static OperationError Refusal(AgreementParts parts, string reason) =>
+        new(503, $"Nothing was written, because {parts.Others.Self} leads the cluster and {reason}") { RetryAfterSeconds = 1 };
+
+    public Task<Verdict> DecideAsync(CommitRequest.Local request, CancellationToken cancellation)
+    {
+        var waiting = new Waiting(request, cancellation);
+        lock (_gate)
+        {
+            if (_waitingBytes + request.Bytes > MaxWaitingBytes) throw Refusal(parts, "has more writes waiting than it can take: try again in a moment");
+            _waiting.AddLast(waiting);
+            _waitingBytes += request.Bytes;
+            if (_isRunning) return waiting.Task.WaitAsync(cancellation);
+            _isRunning = true;
+        }
+
+        _ = RunAsync();
+        return waiting.Task.WaitAsync(cancellation);
+    }
+
+    private async Task RunAsync()
+    {
+        do
+        {
+            List<Waiting>? round = null;
+            try
+            {
+                var database = await CatchUpAsync().ConfigureAwait(false);
+                var now = await time.NowAsync().ConfigureAwait(false);
+                await DecideAsync(database, round = Take(), now).ConfigureAwait(false);
+            }
+            catch (Exception failure)
+            {
+                // Whatever went wrong is the answer of those who wait, and the next round begins afresh.
+                foreach (var waiting in round ?? Take()) waiting.TrySetException(failure);
+            }
+        }
+        while (GoesOn());
+    }
+
+    private async Task DecideAsync(IDatabaseHandle database, List<Waiting> round, double now)
+    {
+        var basis = decided.Last!.Last;
+        var draft = new CommitRequest.Draft([.. round.Select(waiting => waiting.Request)], basis, Math.Max(now, basis.Version))
+        {
+            Bytes = round.Sum(waiting => waiting.Request.Bytes),
+        };
+        var result = round.TrueForAll(waiting => waiting.Request.Writes.IsEmpty)
+            ? new CommitResult.Drafted([.. round.Select(_ => new CommitResult.Written(default, [], []))], [], 0)
+            : await database.CommitAsync(draft).ConfigureAwait(false);
+        if (result is CommitResult.Rejected { Reason: CommitRejection.TooLarge } large) throw new OperationError(round.Count == 1 ? 413 : 503, large.Message);
+
+        // The database has moved on by itself if another node leads by now, and that one can judge the writes.
+        if (result is CommitResult.Rejected { Reason: CommitRejection.Gap }) await lead.ConfirmAsync().ConfigureAwait(false);
+        if (result is not CommitResult.Drafted drafted) throw Refusal(parts, $"cannot judge writes now: {((CommitResult.Rejected)result).Message}");
+        PutBack(round, from: drafted.Results.Length);
+        var last = drafted.Transactions.IsEmpty ? basis : drafted.Transactions[^1].Stamp;
+        try
+        {
+            if (drafted.Transactions.IsEmpty) await lead.ConfirmAsync().ConfigureAwait(false);
+            else await AppendAsync(new Decision(decided.Name, basis, last, _group, drafted.Since).With(drafted.Transactions)).ConfigureAwait(false);
+        }
+        catch (UndecidedException)
+        {
+            // A request that has no change in the entry can be judged again by the next leader.
+            for (var i = 0; i < round.Count; i++)
+                if (drafted.Results[i] is not CommitResult.Written { Stamp.Version: > 0 }) round[i].TrySetException(new NotLeadingException());
+            throw;
+        }
+
+        if (decided.Last?.Last != last) throw new NotLeadingException();
+        for (var i = 0; i < round.Count; i++) round[i].TrySetResult(new Verdict(last, drafted.Results[i]));
+    }
+
+    /// <summary>
+    /// Waits until the database has exactly what was decided. Begins a new origin where that cannot come about: for the first write, in a new group of voters,
+    /// and when no member has the changes any more, because the database was dropped or put back from a backup.
+    /// </summary>
+    private async ValueTask<IDatabaseHandle> CatchUpAsync()
+    {
+        for (var began = Stopwatch.GetTimestamp(); ; await Task.Delay(100).ConfigureAwait(false))
+        {
+            if (lead.Lost.IsCancellationRequested) throw new NotLeadingException();
+            var database = parts.Databases.Find(decided.Name) ?? throw Refusal(parts, $"cannot use its database '{decided.Name}'");
+            var last = decided.Last;
+            var isOfGroup = last?.Group == _group;
+            decided.Apply();
+            if (isOfGroup && await Arrival.WaitAsync(database, last!.Last, BeforeAskingMembers, default).ConfigureAwait(false))
+            {
+                if (Arrival.VersionOf(database, last.Last) == last.Last.Version) return database;
+
+                // The database has more than this node has decided, so most likely another one leads.
+                await lead.ConfirmAsync().ConfigureAwait(false);
+                if (decided.Last != last) continue;
+            }
+
+            var obstacle = await MemberPositions.WhyNotAnewAsync(parts.Others, database, decided, mustHearAll: isOfGroup).ConfigureAwait(false);
+            if (obstacle is null && (!isOfGroup || Arrival.VersionOf(database, last!.Last) != last.Last.Version))
+            {
+                if (isOfGroup) LogAnew(parts.Log, decided.Name.Value);
+                await BeginOriginAsync(last?.Last ?? default).ConfigureAwait(false);
+                return database;
+            }
+
+            if (obstacle is not null && Stopwatch.GetElapsedTime(began) > CatchUpDeadline)
+                throw Refusal(parts, $"lacks changes that were decided for database '{decided.Name}': {obstacle}");
+        }
+    }
+
+    private async Task BeginOriginAsync(Stamp basis)
+    {
+        var beginning = new Stamp(0, AgreedOrigin.Of(Guid.NewGuid()));
+        try
+        {
+            await AppendAsync(new Decision(decided.Name, basis, beginning, _group, 0).With([])).ConfigureAwait(false);
+        }
+        catch (UndecidedException)
+        {
+            // No write is in this entry.
+            throw new NotLeadingException();
+        }
+    }
+
+    private async Task AppendAsync(Decision decision)
+    {
+        await lead.AppendAsync(AgreedTopic.Tables, decision.Bytes).ConfigureAwait(false);
+        if (decided.Last?.Last != decision.Last) throw new UndecidedException("another decision came in between");
+    }
+
+    private List<Waiting> Take()
+    {
+        List<Waiting> round = [];
+        lock (_gate)
+        {
+            for (var bytes = 0L; _waiting.First?.Value is { } next && round.Count < MaxRequests && (bytes == 0 || bytes + next.Request.Bytes <= MaxRoundBytes);)
+            {
+                _waiting.RemoveFirst();
+                _waitingBytes -= next.Request.Bytes;
+                if (next.IsGivenUp) continue;
+                round.Add(next);
+                bytes += next.Request.Bytes;
+            }
+        }
+
+        return round;
+    }
+
+    private void PutBack(List<Waiting> round, int from)
+    {
+        lock (_gate)
+        {
+            for (var i = round.Count - 1; i >= from; i--) _waitingBytes += _waiting.AddFirst(round[i]).Value.Request.Bytes;
+        }
+
+        round.RemoveRange(from, round.Count - from);
+    }
+
+    private bool GoesOn()
+    {
+        lock (_gate) return _isRunning = _waiting.Count > 0;
+    }
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Database [{Database}]: the members do not have what was last decided for its agreed tables, "
+        + "as after a drop or a restore. The cluster goes on from the records that they have")]
+    private static partial void LogAnew(ILogger log, string database);
+
+    private sealed class Waiting(CommitRequest.Local request, CancellationToken cancellation)
+        : TaskCompletionSource<Verdict>(TaskCreationOptions.RunContinuationsAsynchronously)
+    {
+        public CommitRequest.Local Request => request;
+
+        public bool IsGivenUp => cancellation.IsCancellationRequested;
+    }
+}

@@ -1,0 +1,101 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Runtime.CompilerServices;
+using Harper.Actors.Cluster;
+using Harper.Actors.Consensus;
+using Harper.Actors.Databases;
+using Harper.Core.Agreement;
+using Harper.Core.Commit;
+using Harper.Core.Identity;
+using Harper.Core.Storage.Layout;
+using Harper.Core.Time;
+using Harper.Core.Values;
+using Microsoft.Extensions.Logging;
+
+namespace Harper.Actors.Agreement;
+
+/// <summary>What the agreed tables work with at the leader.</summary>
+internal sealed record AgreementParts(IDatabaseDirectory Databases, OtherNodes Others, IClock Clock, ILogger Log);
+
+/// <summary>
+/// What the log of the consensus adds up to for agreed tables: the last decision of each database. The records themselves are in the databases, and a node that
+/// lacks some gets them as it gets any others.
+/// </summary>
+internal sealed class TablesMachine(AgreementParts parts) : IAgreedMachine
+{
+    /// <summary>How long a write waits for the leader to hear of a table that has just been made elsewhere.</summary>
+    private static readonly TimeSpan SchemaDeadline = TimeSpan.FromSeconds(5);
+
+    private readonly ConcurrentDictionary<DatabaseName, DecidedChanges> _decided = new();
+    private readonly ConditionalWeakTable<ILeadership, ConcurrentDictionary<DatabaseName, Rounds>> _rounds = [];
+    private readonly ClusterTime _time = new(parts.Others, parts.Clock);
+    private readonly ShapeCache _shapes = new();
+
+    public DecidedChanges? Find(DatabaseName database) => _decided.GetValueOrDefault(database);
+
+    public async Task<ReadOnlyMemory<byte>> AnswerAsync(ILeadership lead, NodeName asker, ReadOnlyMemory<byte> request, CancellationToken cancellation)
+    {
+        var proposal = Proposal.Read(request.Span, _shapes);
+        if (proposal.Tables.IsEmpty && parts.Databases.Find(proposal.Database) is null)
+        {
+            await lead.ConfirmAsync().ConfigureAwait(false);
+            return new Verdict(Find(proposal.Database)?.Last?.Last ?? default, new CommitResult.Written(default, [], [])).Write();
+        }
+
+        for (var began = Stopwatch.GetTimestamp(); proposal.Lack(parts.Databases.Find(proposal.Database)?.Engine.Catalog) is { } lack;)
+        {
+            if (lead.Lost.IsCancellationRequested) throw new NotLeadingException();
+            if (Stopwatch.GetElapsedTime(began) > SchemaDeadline) throw Rounds.Refusal(parts, $"does not know {lack}: declare the table alike on every node");
+            await Task.Delay(10, cancellation).ConfigureAwait(false);
+        }
+
+        var rounds = _rounds.GetOrCreateValue(lead)
+            .GetOrAdd(proposal.Database, static (name, with) => with.Machine.RoundsOf(name, with.Lead), (Machine: this, Lead: lead));
+        return (await rounds.DecideAsync(proposal.Request, cancellation).ConfigureAwait(false)).Write();
+    }
+
+    public ValueTask ApplyAsync(IReadOnlyList<AgreedEntry> entries, CancellationToken cancellation)
+    {
+        foreach (var entry in entries)
+        {
+            var decision = Decision.Read(entry.Bytes);
+            Of(decision.Database).Take(decision);
+        }
+
+        foreach (var (_, decided) in _decided) decided.Apply();
+        return ValueTask.CompletedTask;
+    }
+
+    public async ValueTask<ReadOnlyMemory<byte>> SnapshotAsync(CancellationToken cancellation)
+    {
+        var snapshot = new ByteBuilder();
+        foreach (var decided in _decided.Values)
+        {
+            foreach (var decision in decided.Save()) snapshot.Number(decision.Bytes.Length).Bytes(decision.Bytes.Span);
+
+            // What the snapshot leaves out must be on the disk, also where commits are not synced.
+            if (parts.Databases.Find(decided.Name) is { } database) await database.CommitAsync(new CommitRequest.Sync()).ConfigureAwait(false);
+        }
+
+        return snapshot.WrittenMemory;
+    }
+
+    public ValueTask RestoreAsync(ReadOnlyMemory<byte> snapshot, CancellationToken cancellation)
+    {
+        List<Decision> saved = [];
+        for (var parser = new ByteParser(snapshot.Span); parser.Left > 0;) saved.Add(Decision.Read(parser.Bytes(parser.Number()).ToArray()));
+        var byDatabase = saved.ToLookup(decision => decision.Database);
+        foreach (var decided in _decided.Keys.Union(byDatabase.Select(decisions => decisions.Key)).Select(Of))
+        {
+            decided.Restore(byDatabase[decided.Name]);
+            decided.Apply();
+        }
+
+        return ValueTask.CompletedTask;
+    }
+
+    private Rounds RoundsOf(DatabaseName database, ILeadership lead) => new(lead, Of(database), _time, parts);
+
+    private DecidedChanges Of(DatabaseName database) =>
+        _decided.GetOrAdd(database, static (name, databases) => new DecidedChanges(name, databases), parts.Databases);
+}

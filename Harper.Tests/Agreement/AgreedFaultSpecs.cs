@@ -1,0 +1,89 @@
+using Harper.Tests.Model.Expected;
+using Harper.Tests.Model.Real;
+using Harper.Tests.Support;
+using Xunit;
+using static Harper.Tests.Agreement.BoxOffice;
+
+namespace Harper.Tests.Agreement;
+
+/// <summary>Agreed tables through cuts, starts, wrong clocks and drops.</summary>
+public sealed class AgreedFaultSpecs(BoxOffice office) : IClassFixture<BoxOffice>
+{
+    [Fact]
+    public async Task A_leader_that_is_cut_off_should_only_serve_reads_and_ordinary_tables_while_the_others_go_on()
+    {
+        var alone = await office.LeaderAsync();
+        var others = office.Nodes.FindAll(node => node != alone);
+        await PutAsync(alone, "/Seat/before", new { holder = "Ann" });
+        foreach (var other in others) office.Links.Cut(alone.Address, other.Address);
+        try
+        {
+            var (write, read) = (Take(alone, "Bob"), alone.TryRestAsync("GET", "/Seat/before", null, ("X-Harper-Read", "current")));
+            await PutAsync(others[0], "/Seat/during", new { holder = "Cy" });
+            Assert.Equal(503, (await write).Status);
+            Assert.Equal(503, (await read).Status);
+            Assert.Contains("majority", (await Take(alone, "Bob")).Text);
+            Assert.Contains("Ann", await alone.RestAsync("GET", "/Seat/before"));
+            Assert.Equal(404, (await alone.TryRestAsync("GET", "/Seat/during", null)).Status);
+            await alone.RestAsync("PUT", "/Visit/alone", new { });
+        }
+        finally
+        {
+            foreach (var other in others) office.Links.Mend(alone.Address, other.Address);
+        }
+
+        foreach (var node in office.Nodes) Assert.Equal("Cy", (await ReadCurrentAsync(node, "/Seat/during")).Record.Member("holder").GetString());
+
+        static Task<(int Status, string Text, string? Tag)> Take(RealNode node, string holder) =>
+            node.TryRestAsync("PUT", "/Seat/during", new { holder }, ("If-None-Match", "*"));
+    }
+
+    [Fact]
+    public async Task A_leader_whose_clock_jumps_should_go_on_by_the_time_of_the_others()
+    {
+        var leader = await office.LeaderAsync();
+        var other = office.Nodes.First(node => node != leader);
+        await PutAsync(other, "/Seat/early", new { });
+        office.ClockOf(leader).Move(TimeSpan.FromSeconds(50));
+        try
+        {
+            await PutAsync(other, "/Seat/late", new { });
+            Assert.All(other.Data!.Engine.Positions.Through.Values, version => Assert.True(version < other.Data.Now + 25_000));
+        }
+        finally
+        {
+            office.ClockOf(leader).Move(TimeSpan.FromSeconds(-50));
+        }
+    }
+
+    [Fact]
+    public async Task A_node_alone_should_decide_over_starts_and_keep_nothing_of_a_dropped_database()
+    {
+        await using var node = new RealNode('a', $"{Loopback.TakePrefix()}.2", new MovedClock());
+        await node.StartAsync();
+        await CreateAsync();
+        Assert.Equal(1, await InsertAsync("kept"));
+        await RestartAsync();
+        Assert.Equal(0, await InsertAsync("kept"));
+
+        await node.DoAsync(new { operation = "drop_database", database = "club" });
+        await CreateAsync();
+        await RestartAsync();
+        Assert.Equal(1, await InsertAsync("kept"));
+
+        Task CreateAsync() => node.DoAsync(new { operation = "create_table", database = "club", table = "Name", primary_key = "id", consistency = "cluster" });
+
+        async Task RestartAsync()
+        {
+            await node.StopAsync();
+            await node.StartAsync();
+        }
+
+        async Task<int> InsertAsync(string id)
+        {
+            await node.UntilCurrentAsync();
+            var answer = await node.DoAsync(new { operation = "insert", database = "club", table = "Name", records = new[] { new { id } } });
+            return answer.Member("inserted_hashes").GetArrayLength();
+        }
+    }
+}
