@@ -43,7 +43,7 @@ internal sealed class DevBuild(DevSettings settings, DevTerminal terminal)
     private async Task<bool> CompileAsync(string project, CancellationToken cancellation)
     {
         terminal.Say($"Building {Path.GetFileName(project)}");
-        string[] arguments = ["build", project, "--nologo", "--verbosity", "quiet", "-terminalLogger:off", "-nodeReuse:false", "-clp:NoSummary"];
+        string[] arguments = ["build", project, "--nologo", "--verbosity", "quiet", "-terminalLogger:off", "-nodeReuse:false"];
         using var build = new Process { StartInfo = new("dotnet", arguments) { WorkingDirectory = settings.Folder, RedirectStandardOutput = true } };
         try
         {
@@ -53,7 +53,8 @@ internal sealed class DevBuild(DevSettings settings, DevTerminal terminal)
             var lines = said.Replace($" [{project}]", "", StringComparison.Ordinal)
                 .Replace(settings.Folder + Path.DirectorySeparatorChar, "", StringComparison.Ordinal)
                 .Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries).Distinct().ToList();
-            if (build.ExitCode != 0) terminal.Fail(string.Join('\n', ["The build failed, so what ran before goes on:", .. lines]));
+            var errors = lines.FindAll(line => line.Contains(": error ", StringComparison.Ordinal));
+            if (build.ExitCode != 0) terminal.Fail(string.Join('\n', ["The build failed, so what ran before goes on:", .. errors.Count > 0 ? errors : lines]));
             else foreach (var line in lines.Where(line => line.Contains(": warning ", StringComparison.Ordinal))) terminal.Say(line);
             return build.ExitCode == 0;
         }

@@ -39,9 +39,11 @@ internal sealed class GraphQlRuns(ResourceDirectory resources, MemoryBudget memo
             var document = QueryLimits.Parse(request.Query);
             RefuseWrites(document, request.OperationName, asking.Method);
             var (all, role) = (resources.All, asking.Data.Caller.Sight);
+            var schema = _schemas.GetOrCreateValue(all).GetValue(role, _ => RoleSchema.Of(all.Values, asking.Data));
+            if (request.Query.Contains("Any", StringComparison.Ordinal)) new UntypedQuery(document).GiveTypes(schema);
             result = await _executer.ExecuteAsync(new ExecutionOptions
             {
-                Schema = _schemas.GetOrCreateValue(all).GetValue(role, _ => RoleSchema.Of(all.Values, asking.Data)),
+                Schema = schema,
                 Query = request.Query,
                 Document = document,
                 OperationName = request.OperationName,

@@ -94,6 +94,9 @@ public sealed class GraphQlSpecs(Kennel kennel)
     [InlineData("{ Dog(where: {looks: {target: [1, 1], distance: cosine, lt: 0.5}}, age: 4) { looks } }", "{'Dog':[{'looks':[1,0]}]}")]
     [InlineData("{ price_plan(limit: 7, limit_: 1) { id } }", "{'price_plan':[{'id':7}]}")]
     [InlineData("{ Dog(age: 1, home: {}) { id } Dog(home: { }, age: 1) { name } }", "{'Dog':[{'id':'mo','name':'Mo'}]}")]
+    [InlineData("{ ...Top } fragment Top on Any { Dog(age: 1) { ...Key breed { ...Key ... on Any { name } } } } fragment Key on Any { id }",
+        "{'Dog':[{'id':'mo','breed':{'id':'pug','name':'Pug'}}]}")]
+    [InlineData("query ($breed: Any = {name: 'Pug'}) { Dog(breed: $breed) { id } }", "{'Dog':[{'id':'mo'}]}")]
     [InlineData("{ Visit { id } }", "{'Visit':[{'id':'1'}]}")]
     public async Task A_query_should_answer_with_what_it_selects(string query, string data) => Assert.Equal($"200 {{'data':{data}}}", await AskAsync(query));
 
@@ -108,6 +111,8 @@ public sealed class GraphQlSpecs(Kennel kennel)
     [Theory]
     [InlineData("{ Dog { colour } }", "colour")]
     [InlineData("{ Hidden { id } }", "Hidden")]
+    [InlineData("{ Dog { ...F } } fragment F on Any { colour }", "colour")]
+    [InlineData("{ Dog { ...F } } fragment F on Any { id ...G } fragment G on Any { ...F }", "within itself")]
     [InlineData("{ Dog(age: 'old') { id } }", "age")]
     [InlineData("{ Dog { name { first } } }", "name")]
     [InlineData("{ Breed { dogs(limit: 1) { id } } }", "limit")]

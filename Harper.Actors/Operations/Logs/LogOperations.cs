@@ -68,7 +68,7 @@ public sealed class LogOperations(IDatabaseDirectory databases, IJobs jobs) : IO
                 deleted += trimmed.Count;
                 stopping.ThrowIfCancellationRequested();
             }
-            return $"{deleted} transactions deleted from the log of database '{arguments.Database}'";
+            return $"{deleted} transactions deleted from the log of database '{arguments.Database}'. Successfully completed";
         }).ConfigureAwait(false);
     }
 }

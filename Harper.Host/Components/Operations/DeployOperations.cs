@@ -111,9 +111,11 @@ internal sealed class DeployOperations(
         var change = ChangeOf(name, call);
         if (file is null)
         {
+            var done = call.Fields.Text("operation") == "drop_custom_function_project" ? "deleted project" : "dropped";
             return await deployments.DropAsync(change with { Given = change.Given is { } given ? given with { Version = null } : null }, cancellation).ConfigureAwait(false) is { } state
                 ? WithoutSuccess(
-                    await PassOnAsync(call, new Answer($"Successfully dropped: {name}"), ForwardedChange.Of(name, state, null), restart, cancellation).ConfigureAwait(false),
+                    await PassOnAsync(call, new Answer($"Successfully {done}: {name}"), ForwardedChange.Of(name, state, null), restart, cancellation)
+                        .ConfigureAwait(false),
                     "Dropped", name)
                 : Overtaken(name);
         }

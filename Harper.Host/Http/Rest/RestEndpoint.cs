@@ -82,6 +82,9 @@ internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory
                 await writer.WriteAsync(ResourceAnswer.Json(json => description.WriteTo(json)), RequestConditions.None).ConfigureAwait(false);
                 return;
             }
+
+            // Wrong credentials and revoked certificates are refused on every path.
+            await front.IdentifyAsync(context).ConfigureAwait(false);
             await writer.WriteTextAsync(404, "Not found\n").ConfigureAwait(false);
             return;
         }

@@ -45,7 +45,7 @@ function apply({ type, id, value }) {
   if (type === 'reset') records.clear();
   if (type === 'put' || type === 'delete') records.delete(id);
   if (type === 'put') records.set(id, value);
-  drawing ??= setTimeout(draw, 50);
+  drawing ??= setTimeout(draw, 100);
 }
 
 // EventSource cannot send a password, so the events are read from fetch. First come the records that are there, then each change.
