@@ -21,7 +21,7 @@ internal sealed class DevSettings
     {
         Folder = Path.TrimEndingDirectorySeparator(Path.GetFullPath(folder));
         if (!Directory.Exists(Folder)) throw new CommandFailure($"there is no folder {Folder}; 'harper new NAME' makes an application");
-        if (!((string[])["config.yaml", "resources.js", "*.graphql", "web"]).Any(part => Directory.GetFileSystemEntries(Folder, part).Length > 0))
+        if (!((string[])["config.yaml", "resources.?s", "*.graphql", "web"]).Any(part => Directory.GetFileSystemEntries(Folder, part).Length > 0))
             throw new CommandFailure($"{Folder} has no config.yaml, schema or resources.js; 'harper new NAME' makes an application");
         if (!IPAddress.TryParse(host == "localhost" ? "127.0.0.1" : host, out var address) || !IPAddress.IsLoopback(address))
             throw new CommandFailure($"'{host}' is no loopback address. This node asks for no password; to serve others, use 'harper run' and 'harper deploy'");

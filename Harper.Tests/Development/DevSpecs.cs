@@ -67,6 +67,7 @@ public sealed class DevSpecs(OneNode fixture) : IClassFixture<OneNode>, IDisposa
 
     [Theory]
     [InlineData("javascript")]
+    [InlineData("typescript")]
     public async Task A_template_should_deploy_and_answer(string language) => await DeploysAndCountsAsync(New(language));
 
     [Fact]

@@ -119,6 +119,42 @@ public sealed class ScriptDeclarationSpecs(OneScriptNode fixture) : IClassFixtur
         Assert.StartsWith("401", await _node.AskAsync("/Later", user: "guest"));
     }
 
+    [Fact]
+    public async Task TypeScript_should_run_without_a_build_and_its_errors_should_name_the_lines_of_the_source()
+    {
+        var application = new Application
+        {
+            ["resources.ts"] = """
+                import { Resource, type User } from 'harper';
+                import { Box, Size, Unused } from './lib/box.js';
+                export class Typed extends Resource {
+                    get(): unknown[] { return [new Box<Size>(Size.Large).held, `a
+                  b` satisfies string]; }
+                    post(user?: User | Unused) { return new Box(user!).fail(); }
+                }
+                """,
+            ["lib/box.ts"] = """
+                export enum Size { Small, Large }
+                export interface Unused {
+                    name: string;
+                }
+                export class Box<T> {
+                    constructor(public readonly held: T) {}
+
+                    // The next line is the ninth.
+                    fail(): never { throw new Error('boxed'); }
+                }
+                """,
+        };
+        await _node.DoAsync(application.Deployment("typed"));
+
+        Assert.Equal("""200 [1,"a\n  b"]""", await _node.AskAsync("/Typed"));
+        Assert.StartsWith("500", await _node.AskAsync("/Typed", "POST", "{}"));
+        string Log() => File.ReadAllText(_node.Host.Config.Logging.Path);
+        await Wait.UntilAsync(() => Log().Contains("(lib/box.ts:9:") && Log().Contains("(resources.ts:6:"), "the log names both lines", seen: Log);
+        await _node.RefusesAsync(application.With("lib/box.ts", "\nlet size: = 1;").Deployment("typed"), 400, "Type expected. at lib/box.ts:2:11");
+    }
+
     private static Application Files(string code, string? schema) =>
         schema is null ? new() { ["resources.js"] = code } : new() { ["resources.js"] = code, ["schema.graphql"] = schema };
 

@@ -27,14 +27,16 @@ public sealed class ScriptPlatformSpecs(OneScriptNode fixture) : IClassFixture<O
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
-    [Fact]
+    [Theory]
+    [InlineData("cases")]
+    [InlineData("streams")]
     [StartsProcesses]
-    public async Task One_script_should_print_the_same_here_as_in_Node_js()
+    public async Task One_script_should_print_the_same_here_as_in_Node_js(string script)
     {
         var folder = Path.Combine(ScriptNode.Folder, "likeness");
         await _node.DoAsync(new { operation = "deploy_component", package = folder });
-        var expected = await Shell.RunAsync(folder, """node --input-type=module -e "console.log(await (await import('./cases.mjs')).run())" """);
-        var seen = await _node.AskAsync("/Likeness");
+        var expected = await Shell.RunAsync(folder, $"""node --input-type=module -e "console.log(await (await import('./{script}.mjs')).run())" """);
+        var seen = await _node.AskAsync($"/Likeness/{script}");
         Assert.StartsWith("200 ", seen);
         var different = expected.Split('\n').Zip(seen[4..].Split('\n')).Where(pair => pair.First != pair.Second);
         Assert.True(expected == seen[4..], string.Concat(different.Select(pair => $"\nNode.js: {pair.First}\nhere:    {pair.Second}")));

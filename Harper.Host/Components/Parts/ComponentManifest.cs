@@ -35,7 +35,8 @@ internal sealed class ComponentManifest
     {
         Folder = folder;
         var isWritten = File.Exists(Path.Combine(folder, FileName));
-        _parts = isWritten ? ComponentDocument.Read(folder, FileName) : JsonElement.Parse(Usual);
+        var code = File.Exists(Path.Combine(folder, "resources.js")) ? "resources.js" : "resources.ts";
+        _parts = isWritten ? ComponentDocument.Read(folder, FileName) : JsonElement.Parse(Usual.Replace("resources.js", code, StringComparison.Ordinal));
         if (!isWritten && Directory.Exists(Path.Combine(folder, "routes"))) Warnings.Add("routes: routes of Fastify are not served by this node");
         if (ServesGraphQl && !ServesRest)
             Warnings.Add($"{FileName}: 'graphql' serves what REST serves, so 'rest: false' hides the component's tables from it too");

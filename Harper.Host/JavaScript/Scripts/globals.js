@@ -10,6 +10,7 @@ const scripts = {
 	'web/fetch': ['fetch'],
 	'web/blob': ['Blob'],
 	'web/readable-stream': ['ReadableStream'],
+	'web/writable-stream': ['WritableStream', 'TransformStream', 'TextDecoderStream', 'TextEncoderStream'],
 	'web/abort': ['AbortController', 'AbortSignal', 'DOMException'],
 	'web/text': ['TextEncoder', 'TextDecoder', 'atob', 'btoa'],
 	'web/clone': ['structuredClone'],

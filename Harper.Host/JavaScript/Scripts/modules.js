@@ -26,13 +26,13 @@ function resolve(specifier, from, kind = 'import') {
 	const builtIn = `node/${specifier.replace(/^node:/, '')}`;
 	if (require(builtIn)) return BUILT_IN + builtIn;
 	const file = findFile(specifier, from ?? '/app/resources.js', kind);
-	if (/\.(node|[cm]?tsx?)$/.test(file)) throw new Error(`${file} is not JavaScript: TypeScript must be compiled first, and native modules do not run here`);
+	if (/\.(node|[jt]sx)$/.test(file)) throw new Error(`${file} cannot be loaded: JSX must be compiled first, and native modules do not run here`);
 	if (file) return file;
 	const where = /^[./]/.test(specifier) ? "it is not in the application's folder" : 'it is neither in node_modules nor among the modules of Node.js that run here (docs/javascript.md)';
 	throw Object.assign(new Error(`Cannot find module '${specifier}', which ${from} needs: ${where}`), { code: 'MODULE_NOT_FOUND' });
 }
 
-const sourceOf = (file) => host.fileText(file);
+const sourceOf = (file) => (/\.[cm]?ts$/.test(file) ? host.compiled(file) : host.fileText(file));
 const builtInOf = (file) => (file.startsWith(BUILT_IN) && file !== EMPTY ? require(file.slice(BUILT_IN.length)) : undefined);
 
 /** Returns nothing for an ES module. */

@@ -1,5 +1,5 @@
 // Finds all that an application uses and this node lacks, so that its author learns it in one go. ScriptNeeds.cs reads the texts.
-const { resolve, builtInOf, ownFiles, sourceOf } = require('modules');
+const { resolve, builtInOf, ownFiles, sourceOf } = /** @type {any} */ (require('modules'));
 
 const MAX_FILES = 2000;
 const MAX_NAMED = 40;

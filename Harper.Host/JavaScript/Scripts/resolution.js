@@ -17,7 +17,9 @@ function* foldersAbove(file) {
 	for (let folder = path.dirname(file); folder !== '/'; folder = path.dirname(folder)) yield folder;
 }
 
-const withEnding = (name) => ['', '.js', '.json', '.mjs', '.cjs'].map((ending) => name + ending).find(isFile);
+/** TypeScript names its files by the ending that they would have once compiled. */
+const withEnding = (name) =>
+	[...['', '.js', '.json', '.mjs', '.cjs', '.ts'].map((ending) => name + ending), name.replace(/\.([cm]?)js$/, '.$1ts')].find(isFile);
 
 function fileOrFolder(name) {
 	const main = () => path.join(name, packageIn(name)?.main ?? 'index');
@@ -89,7 +91,7 @@ function findUsual(specifier, from, kind) {
 /** Whether a file says by its name or by its package that it is an ES module. */
 function isDeclaredModule(file) {
 	const folder = foldersAbove(file).find((above) => above.endsWith('/node_modules') || packageIn(above));
-	return file.endsWith('.mjs') || (file.endsWith('.js') && folder !== undefined && packageIn(folder)?.type === 'module');
+	return /\.m[jt]s$/.test(file) || (/\.[jt]s$/.test(file) && folder !== undefined && packageIn(folder)?.type === 'module');
 }
 
 module.exports = { EMPTY, findFile, isDeclaredModule, replacedBy: (file) => usualFiles.get(file) };

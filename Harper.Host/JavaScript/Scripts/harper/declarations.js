@@ -1,6 +1,7 @@
 // What code tells the node while it loads, besides its classes and rules of residency.
 const { HarperError } = require('harper/errors');
 
+const WARNING = 3;
 const declared = { computed: [], warnings: [] };
 /** The handlers of `contentTypes`, by their media type. */
 const contentTypes = new Map();
@@ -14,7 +15,7 @@ function whileLoading(what) {
 }
 
 function warn(text) {
-	if (hasLoaded) console.warn(text);
+	if (hasLoaded) host.log(WARNING, text);
 	else declared.warnings.push(`${place()}: ${text}`);
 }
 

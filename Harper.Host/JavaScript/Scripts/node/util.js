@@ -43,6 +43,7 @@ module.exports = {
 	format: (...values) => formatTo(2, values),
 	promisify: Object.assign(promisify, { custom: PROMISIFIED }),
 	inherits: (Class, Base) => void Object.setPrototypeOf(Object.assign(Class, { super_: Base }).prototype, Base.prototype),
+	isDeepStrictEqual: (one, other) => require('equality').isDeepEqual(one, other, true),
 	deprecate: (call) => call,
 	[Symbol.for('harper.logLine')]: (values) => formatTo(LOG_DEPTH, values),
 };

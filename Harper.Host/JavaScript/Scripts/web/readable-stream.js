@@ -35,6 +35,28 @@ class ReadableStream {
 	[Symbol.asyncIterator]() { return this.#pieces; }
 	async cancel() { await this.#pieces.return(); }
 	getReader() { return { read: () => this.#pieces.next(), cancel: () => this.cancel(), releaseLock() {} }; }
+
+	async pipeTo(target, { preventClose = false, preventAbort = false, signal = undefined } = {}) {
+		const writer = target.getWriter();
+		try {
+			for await (const piece of this) {
+				signal?.throwIfAborted();
+				await writer.write(piece);
+			}
+			if (!preventClose) await writer.close();
+		} catch (error) {
+			if (!preventAbort) await writer.abort(error);
+			throw error;
+		} finally {
+			writer.releaseLock();
+		}
+	}
+
+	/** A failure reaches the reader of the other end. */
+	pipeThrough({ readable, writable }, options) {
+		this.pipeTo(writable, options).catch(() => {});
+		return readable;
+	}
 }
 
 module.exports = { ReadableStream };

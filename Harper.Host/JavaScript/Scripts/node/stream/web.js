@@ -1,0 +1,2 @@
+// node:stream/web.
+module.exports = { ...require('web/readable-stream'), ...require('web/writable-stream') };
