@@ -75,7 +75,8 @@ internal sealed partial class MqttBroker : IAsyncDisposable
         {
             var all = _parts.Resources.All;
             if (_space is { } known && known.Item1 == all) return known.Item2;
-            var tables = all.Values.OfType<TableResource>().Select(table => new TopicTable(table.Path, table.Database, table.Table));
+            var tables = all.Values.OfType<TableResource>().Where(table => !table.Table.HasNoTopics)
+                .Select(table => new TopicTable(table.Path, table.Database, table.Table));
             return (_space = new(all, new TopicSpace(tables, all.Keys))).Item2;
         }
     }

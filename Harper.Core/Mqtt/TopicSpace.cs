@@ -26,7 +26,7 @@ internal sealed class TopicSpace
     private readonly Dictionary<(DatabaseName, TableName), TopicTable> _byName = [];
     private readonly int _longestPath;
 
-    /// <param name="applications">The paths that classes of applications answer. Their code may guard the records, so these are no topics.</param>
+    /// <param name="applications">The paths that are no topics: of tables that say so, and of classes of applications, whose code may guard the records.</param>
     public TopicSpace(IEnumerable<TopicTable> tables, IEnumerable<string> applications)
     {
         foreach (var path in applications) _byPath[path] = null;
@@ -43,7 +43,7 @@ internal sealed class TopicSpace
         if (!TopicFilter.IsTopic(topic)) throw Invalid("A topic is not empty, and has no wildcards");
         if (topic.StartsWith("$share/", StringComparison.Ordinal)) throw Invalid("$share begins filters: publish to the topic after the name of the share");
         if (!TryFind(topic, out var table)) throw Invalid("No exported table has this topic: export one under its first level, or under the empty name");
-        if (table is null) throw Invalid("A class of an application answers this path, and MQTT serves only exported tables");
+        if (table is null) throw Invalid("This path has no topics: a class of an application answers it, or its table is exported with mqtt: false");
         var key = KeyTextOf(table, topic);
         if (key.Length == 0) return (table, null);
         try

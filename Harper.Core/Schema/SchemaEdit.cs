@@ -16,6 +16,7 @@ public sealed record TableSpec(TableName Name, string PrimaryKey, ImmutableArray
     public double? ScanIntervalSeconds { get; init; }
     public bool Exported { get; init; }
     public string? ExportPath { get; init; }
+    internal bool HasNoTopics { get; init; }
     public DerivedAttributes Derived { get; init; } = DerivedAttributes.None;
 
     public TableResidency? Residency { get; init; }
@@ -43,6 +44,7 @@ public sealed record TableSpec(TableName Name, string PrimaryKey, ImmutableArray
     {
         SchemaDefined = table.SchemaDefined, Sealed = table.Sealed, Replicate = table.Replicate, Audit = table.Audit, ExpirationSeconds = table.ExpirationSeconds,
         EvictionSeconds = table.EvictionSeconds, ScanIntervalSeconds = table.ScanIntervalSeconds, Exported = table.Exported, ExportPath = table.ExportPath, Derived = table.Derived,
+        HasNoTopics = table.HasNoTopics,
         Residency = table.Residency, NestedTypes = table.NestedTypes,
     };
 }

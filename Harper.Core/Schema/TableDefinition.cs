@@ -63,6 +63,9 @@ public sealed record TableDefinition
     /// <summary>The path under which the exported table is served; null: its name.</summary>
     public string? ExportPath { get; init; }
 
+    /// <summary>The table is exported with <c>mqtt: false</c>.</summary>
+    internal bool HasNoTopics { get; init; }
+
     /// <summary>Attributes that records do not hold: relationships and computed values.</summary>
     public DerivedAttributes Derived { get; init; } = DerivedAttributes.None;
 

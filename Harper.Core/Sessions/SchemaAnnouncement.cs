@@ -62,6 +62,7 @@ public static class SchemaAnnouncement
                 ResidencyChanged = table.Residency?.Changed ?? 0,
                 NestedTypes = table.NestedTypes,
                 Ruled = table.Ruled,
+                HasNoTopics = table.HasNoTopics,
                 AgreedSince = table.AgreedSince,
             }
             : null);
@@ -112,6 +113,7 @@ public static class SchemaAnnouncement
                 Residency = ResidencyOf(options),
                 NestedTypes = options.NestedTypes,
                 Ruled = options.Ruled,
+                HasNoTopics = options.HasNoTopics,
                 AgreedSince = options.AgreedSince,
             };
     }

@@ -51,6 +51,7 @@ internal static class GraphQlTable
             SchemaDefined = true,
             Sealed = GraphQlDirectives.Has(type, "sealed"),
             Exported = GraphQlDirectives.Find(type, "export") is { } export && GraphQlDirectives.Flag(export, "rest") != false,
+            HasNoTopics = GraphQlDirectives.Find(type, "export") is { } limited && GraphQlDirectives.Flag(limited, "mqtt") == false,
             ExportPath = ExportPath(type, name, problems),
             Derived = derived,
             NestedTypes = VectorDeclarations.AddTo(nested, VectorsOf(type)),

@@ -11,6 +11,7 @@ public sealed class BrokerNode : IAsyncLifetime
     private const string Schema = """
         type Topic @table @export(name: "") { id: ID @primaryKey }
         type Sensor @table @export { id: ID @primaryKey, temp: Float, secret: String }
+        type Quiet @table @export(mqtt: false) { id: ID @primaryKey }
         type Day @table @export { id: Date @primaryKey }
         type Aged @table @export { id: ID @primaryKey, made: Float @createdTime }
         type Line @table(database: "plant") @export(name: "plant/line") @sealed { id: Int @primaryKey, speed: Int }

@@ -230,6 +230,17 @@ public sealed class BrokerSpecs(BrokerNode broker) : IClassFixture<BrokerNode>
     }
 
     [Fact]
+    public async Task A_table_that_is_exported_without_MQTT_should_be_neither_heard_nor_written()
+    {
+        using var client = await ConnectAsync(broker.Address);
+        await broker.Node.CallAsync(new { operation = "insert", table = "Quiet", records = new[] { new { id = "hushed" } } });
+        await client.SubscribeAsync("+/hushed");
+        Assert.Equal(MqttReason.TopicInvalid, await client.PublishAsync(Message("Quiet/hushed", "{}", retain: true)));
+        await client.PublishAsync("loud/hushed", "1");
+        Assert.Equal(["loud/hushed 1"], await client.HearAsync(1));
+    }
+
+    [Fact]
     public async Task Large_CONNECTs_that_are_not_whole_should_share_a_bounded_memory()
     {
         await using var small = new MqttBroker(Activator.CreateInstance<MqttParts>() with { Limits = new(), Log = NullLogger.Instance });

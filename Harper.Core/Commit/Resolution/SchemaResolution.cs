@@ -68,7 +68,8 @@ internal static class SchemaResolution
             else TableChanges.AddAttribute(group, table, wanted);
         }
 
-        if (table.Definition with { Exported = before.Exported, ExportPath = before.ExportPath } != before) TableRules.NoteChange(group, table);
+        if (table.Definition with { Exported = before.Exported, ExportPath = before.ExportPath, HasNoTopics = before.HasNoTopics } != before)
+            TableRules.NoteChange(group, table);
         return null;
     }
 

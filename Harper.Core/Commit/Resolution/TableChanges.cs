@@ -75,6 +75,7 @@ internal static class TableChanges
         EvictionSeconds = spec.EvictionSeconds,
         ScanIntervalSeconds = spec.ScanIntervalSeconds,
         Exported = spec.Exported,
+        HasNoTopics = spec.HasNoTopics,
         ExportPath = spec.ExportPath,
         Derived = spec.Derived,
         NestedTypes = spec.NestedTypes,

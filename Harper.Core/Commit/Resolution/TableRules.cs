@@ -35,6 +35,7 @@ internal static class TableRules
         var next = TableChanges.WithOptions(own, announced) with
         {
             Exported = own.Exported,
+            HasNoTopics = own.HasNoTopics,
             ExportPath = own.ExportPath,
             Replicate = own.Replicate,
             Ruled = announced.Ruled,

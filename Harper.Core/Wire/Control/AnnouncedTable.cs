@@ -41,6 +41,9 @@ public sealed record AnnouncedOptions(
 
     public string? ExportPath { get; init; }
 
+    /// <inheritdoc cref="Schema.TableDefinition.HasNoTopics"/>
+    internal bool HasNoTopics { get; init; }
+
     /// <summary>Relationships and computed attributes, in the form of <see cref="Schema.DerivedAttributes.ToText"/>.</summary>
     public string? Derived { get; init; }
 

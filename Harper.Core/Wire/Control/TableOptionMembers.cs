@@ -69,6 +69,7 @@ internal static class TableOptionMembers
                 case "exported": options = options with { Exported = reader.Boolean(member) }; break;
                 case Born: options = options with { Born = reader.Time(member) }; break;
                 case Began: options = options with { Began = reader.Time(member) }; break;
+                case "noTopics": options = options with { HasNoTopics = reader.Boolean(member) }; break;
                 case "exportPath": options = options with { ExportPath = reader.Text(member) }; break;
                 case "derived": options = options with { Derived = reader.Text(member) }; break;
                 case "types": options = options with { NestedTypes = reader.Text(member) }; break;
@@ -107,7 +108,7 @@ internal static class TableOptionMembers
         to.Map(4 + (options.Replicate is null ? 0 : 1) + (options.ExpirationSeconds is null ? 0 : 1) +
             (options.EvictionSeconds is null ? 0 : 1) + (options.ScanIntervalSeconds is null ? 0 : 1) + (options.Born > 0 ? 1 : 0) + (options.Began > 0 ? 1 : 0) +
             (options.ExportPath is null ? 0 : 1) + (options.Derived is null ? 0 : 1) + (options.Residency is null ? 0 : 2) +
-            (options.NestedTypes is null ? 0 : 1) + (options.Ruled > 0 ? 1 : 0) + (options.AgreedSince > 0 ? 1 : 0));
+            (options.NestedTypes is null ? 0 : 1) + (options.Ruled > 0 ? 1 : 0) + (options.AgreedSince > 0 ? 1 : 0) + (options.HasNoTopics ? 1 : 0));
         to.Member("incarnation", options.Incarnation.ToString());
         to.Member("sealed", options.Sealed);
         to.Member("audit", options.Audit);
@@ -118,6 +119,7 @@ internal static class TableOptionMembers
         if (options.ScanIntervalSeconds is { } interval) to.Member("scanInterval", interval);
         if (options.Born > 0) to.Member(Born, options.Born);
         if (options.Began > 0) to.Member(Began, options.Began);
+        if (options.HasNoTopics) to.Member("noTopics", true);
         if (options.ExportPath is { } path) to.Member("exportPath", path);
         if (options.Derived is { } derived) to.Member("derived", derived);
         if (options.NestedTypes is { } types) to.Member("types", types);

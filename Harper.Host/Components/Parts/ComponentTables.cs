@@ -92,7 +92,7 @@ internal sealed class ComponentTables(IDatabaseDirectory databases, ComponentSch
     private static AttributeDefinition Left(AttributeDefinition attribute) => new(0, attribute.Name) { Born = attribute.Born, HasLeft = true };
 
     private static DeclaredTable WithPathOf(TableDefinition? now, DeclaredTable table) =>
-        table with { Spec = table.Spec with { Exported = now?.Exported ?? false, ExportPath = now?.ExportPath } };
+        table with { Spec = table.Spec with { Exported = now?.Exported ?? false, ExportPath = now?.ExportPath, HasNoTopics = now?.HasNoTopics ?? false } };
 
     private TableDefinition? Find(DeclaredTable table) => databases.Find(table.Database)?.Engine.Catalog.Find(table.Spec.Name);
 }
