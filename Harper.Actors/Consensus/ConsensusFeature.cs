@@ -6,6 +6,7 @@ using Harper.Actors.Cluster;
 using Harper.Actors.ControlPlane;
 using Harper.Actors.Membership;
 using Harper.Actors.Node;
+using Harper.Actors.Transport;
 using Harper.Core.Identity;
 using Harper.Core.Metrics;
 using Harper.Core.Operations;
@@ -38,13 +39,7 @@ internal sealed class ConsensusFeature : IConsensus
     {
         (_cluster, _view) = (cluster, view);
         var door = new ControlDoor(view, cluster.Certificates?.Tls.Live);
-        door.Open(async (socket, peer) =>
-        {
-            _canVote[peer] = true;
-            var (keeper, requests) = Running;
-            await keeper.Opened.ConfigureAwait(false);
-            await keeper.Fellows.ServeAsync(socket, peer, (call, from, to) => requests.AnswerAsync(peer, call, from, to)).ConfigureAwait(false);
-        });
+        door.Open(ServeAsync);
         Acceptor = door;
         Register(AgreedTopic.Locks, () => new LockMachine());
     }
@@ -79,16 +74,12 @@ internal sealed class ConsensusFeature : IConsensus
 
     public Task BarrierAsync(CancellationToken cancellation) => Running.Requests.AskAsync(LeaderRequests.Barrier, default, cancellation);
 
-    public async Task ResetAsync(CancellationToken cancellation)
-    {
-        await Running.Keeper.ResetAsync(cancellation).ConfigureAwait(false);
-        await BarrierAsync(cancellation).ConfigureAwait(false);
-    }
+    public Task ResetAsync(CancellationToken cancellation) => Running.Keeper.ResetAsync(cancellation);
 
     /// <summary>Called before a node is removed. Of two voters, the one that is left could not decide without the other that it is alone.</summary>
     public async Task RetireAsync(NodeName node, CancellationToken cancellation)
     {
-        if (_started is not { Keeper.HasLeader: true } started) return;
+        if (_started is not { Keeper.HasSeat: true } started) return;
         try
         {
             await started.Requests.AskAsync(LeaderRequests.Retire, Encoding.UTF8.GetBytes(node.Value), cancellation).ConfigureAwait(false);
@@ -124,6 +115,21 @@ internal sealed class ConsensusFeature : IConsensus
     public Task StopAsync()
     {
         lock (_lock) return _stopping ??= _started is { } started ? Task.Run(started.Keeper.StopAsync).WaitAsync(StopDeadline) : Task.CompletedTask;
+    }
+
+    private async Task ServeAsync(IPeerSocket socket, NodeName peer)
+    {
+        _canVote[peer] = true;
+        Started? started;
+        lock (_lock) started = _stopping is null ? Running : null;
+        if (started is not var (keeper, requests))
+        {
+            await socket.CloseAsync(new PeerClose(PeerClose.GoingAway, "the node stops")).ConfigureAwait(false);
+            return;
+        }
+
+        await keeper.Opened.ConfigureAwait(false);
+        await keeper.Fellows.ServeAsync(socket, peer, (call, from, to) => requests.AnswerAsync(peer, call, from, to)).ConfigureAwait(false);
     }
 
     private void Wake() => _actor?.Tell(ConsensusActor.Look.Instance, ActorRefs.NoSender);

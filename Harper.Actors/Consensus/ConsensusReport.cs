@@ -15,6 +15,8 @@ internal static class ConsensusReport
 
     public static string WhyNoLeader(SeatKeeper keeper)
     {
+        if (keeper.Raft?.LeaderName is { } leader && leader != keeper.Self && keeper.Fellows.LinkTo(leader).Trouble is { } trouble)
+            return $"this node cannot reach the leader, {leader} ({trouble})";
         if (keeper.Raft?.Log.Voters is not { IsEmpty: false } voters) return "this node waits for a leader to make it a voter";
         var missing = voters.Where(voter => !keeper.IsReachable(voter)).Select(voter =>
             $"{voter.Name} ({(voter.Name == keeper.Self ? null : keeper.Fellows.LinkTo(voter.Name).Trouble) ?? "it has lost its log"})").ToList();
@@ -66,7 +68,7 @@ internal static class ConsensusReport
         foreach (var voter in raft.Log.Voters) reading.Add(MetricCatalogue.ConsensusVoter, keeper.IsReachable(voter) ? 1 : 0, voter.Name.Value);
     }
 
-    private static bool Decides(SeatKeeper keeper) => keeper.Fault is null && keeper.Raft?.LeaderName is not null;
+    private static bool Decides(SeatKeeper keeper) => keeper.Fault is null && keeper.HasLeader;
 
     private static string Problem(SeatKeeper keeper) => keeper.Fault ?? keeper.Delay ?? WhyNoLeader(keeper);
 }

@@ -42,8 +42,10 @@ internal sealed class LeaderRequests(SeatKeeper keeper)
             catch (Exception failure) when (failure is UndecidedException or VoterLinkException or OperationCanceledException)
             {
                 cancellation.ThrowIfCancellationRequested();
-                reason = failure is OperationCanceledException ? $"the leader gave no answer within {Deadline.TotalSeconds} s" : failure.Message;
-                if (topic != Barrier) throw new OperationError(503, $"The request {UndecidedException.Words}: {reason}. Read before you repeat it");
+                reason = failure is OperationCanceledException ? $"the leader gave no answer within {Deadline.TotalSeconds} s"
+                    : failure is VoterLinkException ? $"the leader gave no answer ({failure.Message})" : failure.Message;
+                if (topic is not (Barrier or Retire))
+                    throw new OperationError(503, $"The request {UndecidedException.Words}: {reason}. Read before you repeat it");
             }
 
             // Callers need not wait for an election that has been failing for long.

@@ -53,12 +53,15 @@ internal sealed class SeatKeeper
 
     public bool IsSplit => _step is GroupStep.Split;
 
-    public bool HasLeader => Raft?.LeaderName is not null;
+    public bool HasSeat => _seat is not null;
+
+    /// <summary>This node leads, or can ask the one that does.</summary>
+    public bool HasLeader => Raft?.LeaderName is { } leader && (leader == Self || Fellows.LinkTo(leader).Trouble is null);
 
     public bool HasFailed => _failure is not null;
 
     /// <summary>For how long this node has known no leader.</summary>
-    public TimeSpan Leaderless => Raft?.LeaderName is null ? Stopwatch.GetElapsedTime(Volatile.Read(ref _ledAt)) : TimeSpan.Zero;
+    public TimeSpan Leaderless => HasLeader ? TimeSpan.Zero : Stopwatch.GetElapsedTime(Volatile.Read(ref _ledAt));
 
     /// <summary>Why nothing is decided until an operator acts; null: there is no such reason.</summary>
     public string? Fault => _stopped ? "this node stops" : _failure ?? _step switch
@@ -246,6 +249,7 @@ internal sealed class SeatKeeper
     private Task CloseAsync()
     {
         _unsettled = true;
+        _leaving.Clear();
         return Interlocked.Exchange(ref _seat, null)?.CloseAsync() ?? Task.CompletedTask;
     }
 
@@ -263,7 +267,7 @@ internal sealed class SeatKeeper
         await raft.LearnVotersAsync().ConfigureAwait(false);
         if (raft.LeaderName is { } leader)
         {
-            Volatile.Write(ref _ledAt, Stopwatch.GetTimestamp());
+            if (HasLeader) Volatile.Write(ref _ledAt, Stopwatch.GetTimestamp());
             if (leader != _leader) _parts.Log.LogInformation("{Leader} leads the voters in term {Term}", leader, raft.Log.Term);
             if (_leader is { } before && before != leader && before != Self) Fellows.LinkTo(before).GiveUpIfSilent();
             _leader = leader;

@@ -34,6 +34,7 @@ internal static class BenchCommands
         root.Subcommands.Add(Rivals());
         root.Subcommands.Add(Queries());
         root.Subcommands.Add(Mqtt());
+        root.Subcommands.Add(AgreedWrites());
         root.Subcommands.Add(NearVectors());
         root.Subcommands.Add(Micro());
         root.Subcommands.Add(Gate());
@@ -82,6 +83,13 @@ internal static class BenchCommands
     {
         var command = MqttCommand.Create();
         command.SetAction(parse => Guard(() => MqttCommand.Execute(Settings(parse), parse)));
+        return command;
+    }
+
+    private static Command AgreedWrites()
+    {
+        var command = AgreedCommand.Create();
+        command.SetAction(parse => Guard(() => AgreedCommand.Execute(Settings(parse), parse)));
         return command;
     }
 

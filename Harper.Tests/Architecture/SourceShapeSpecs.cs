@@ -14,7 +14,7 @@ public sealed partial class SourceShapeSpecs
         ["Harper.Client"] = ["Microsoft.Extensions.Diagnostics.HealthChecks", "System.Linq.AsyncEnumerable", "System.Text.Json"],
         ["Harper.Embedded"] = ["Harper.Client", "Harper.Host"],
         ["Harper.Storage.Rocks"] = ["Harper.Core", "RocksDB"],
-        ["Harper.Actors"] = ["Harper.Core", "Akka.Cluster", "Akka.Streams", "Hyperion", "MQTTnet"],
+        ["Harper.Actors"] = ["Harper.Core", "Akka.Cluster", "Akka.Streams", "DotNext.Net.Cluster", "Hyperion", "MQTTnet"],
     };
 
     [Fact]
