@@ -91,6 +91,8 @@ public sealed class PeerTls(CertificateView view, LiveCertificates live, Func<Da
         ShownCertificate? seen = null;
         string? refusal = null;
         var own = dial.ShowsCertificate ? snapshot.Shown(CertificateRow.ReplicationUse, null, now()) : null;
+        (X509Certificate2Collection Authorities, PublicRoots? PublicRoots) trusted =
+            dial.Authority is { } only ? ([only], null) : TrustedBy(CertificateRow.ReplicationUse, snapshot);
         var ssl = new SslStream(plain, leaveInnerStreamOpen: false);
         try
         {
@@ -104,14 +106,16 @@ public sealed class PeerTls(CertificateView view, LiveCertificates live, Func<Da
                     AllowRenegotiation = false,
                     AllowTlsResume = false,
                     CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
-                    CertificateChainPolicy = ChainVerdict.PolicyOf(snapshot.TrustedAt(now())),
+                    CertificateChainPolicy = ChainVerdict.PolicyOf(trusted.Authorities),
                     RemoteCertificateValidationCallback = (_, certificate, chain, _) =>
                     {
-                        if (certificate is not null) seen = Judge(certificate, chain, TrustedBy(CertificateRow.ReplicationUse, snapshot), CertificateRole.Server);
+                        if (certificate is not null) seen = Judge(certificate, chain, trusted, CertificateRole.Server);
                         refusal = dial.VerifiesTls ? RefusalOf(seen, host) : null;
                         return refusal is null;
                     },
                 }, cancellation).ConfigureAwait(false);
+            // The further checks go by this node's own authorities, which a newcomer has yet to learn.
+            if (dial.Authority is not null) seen = null;
             if (dial.VerifiesTls && seen is not null) refusal = await CheckAsync(seen, dial, cancellation).ConfigureAwait(false);
             if (refusal is not null) throw new AuthenticationException(refusal);
             return new SecuredStream(ssl, dial.VerifiesTls ? seen : null);

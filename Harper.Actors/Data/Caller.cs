@@ -18,6 +18,9 @@ public sealed record Caller(string? User, bool SuperUser, string? Node = null)
     /// <summary>The bearer token of a call that could not be logged in with it; <c>refresh_operation_token</c> takes it as the refresh token.</summary>
     public string? Bearer { get; init; }
 
+    /// <summary>The token with which a node asks to be let in. Such a caller may do nothing else.</summary>
+    internal Actors.Cluster.JoinTokens.Issued? Joins { get; init; }
+
     /// <summary>True: the caller acts for another user or role.</summary>
     public bool Acting { get; init; }
 

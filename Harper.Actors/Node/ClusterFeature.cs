@@ -117,7 +117,12 @@ public sealed class ClusterFeature
                 foreach (var removed in snapshot.Records.Removed) retained.Forget(removed);
             };
         }
-        _acceptor = new PeerAcceptor(View, parts.Credentials, _operations, parts.Loggers.CreateLogger<PeerAcceptor>(), parts.Certificates?.Tls.Live, Spread) { Owner = _sockets };
+        JoinTokens = new JoinTokens(View, parts.Certificates?.View, parts.Clock);
+        _acceptor = new PeerAcceptor(View, parts.Credentials, _operations, parts.Loggers.CreateLogger<PeerAcceptor>(), parts.Certificates?.Tls.Live, Spread)
+        {
+            Owner = _sockets,
+            Tokens = JoinTokens,
+        };
         parts.Certificates?.UseSigners(new CertificateSigners(View, Board, _calls).SignAsync);
     }
 
@@ -138,6 +143,8 @@ public sealed class ClusterFeature
     internal MissedChanges Missed { get; }
 
     internal ConsensusFeature Consensus { get; }
+
+    internal JoinTokens JoinTokens { get; }
 
     public OtherNodes Others => new(View, Board, _calls, _parts.Clock);
 

@@ -23,7 +23,11 @@ public sealed record UserParts(IUserStore Users, UserChanges Changes, ITokenIssu
 
 /// <summary>What exports and loads from S3 need.</summary>
 /// <param name="Find">Finds the catalogue's row of the search whose answer is exported.</param>
-public sealed record TransferParts(ResumableJobs Jobs, IObjectStore Objects, IExportWriter Writer, Func<string, OperationEntry> Find);
+public sealed record TransferParts(ResumableJobs Jobs, IObjectStore Objects, IExportWriter Writer, Func<string, OperationEntry> Find)
+{
+    /// <summary>Where files wait that are on their way to a client.</summary>
+    internal string? Spool { get; init; }
+}
 
 /// <summary>Creates the families of operations on this node itself: its users, jobs, logs and configuration.</summary>
 public static class NodeFamilies
@@ -46,7 +50,8 @@ public static class NodeFamilies
         TransferParts? transfers = null, NodeParts? parts = null, bool originalSysInfo = false) =>
     [
         new BulkLoadOperations(databases, jobs, csv, writes, outbound, keys, transfers?.Jobs, transfers?.Objects),
-        .. transfers is null ? (IOperationFamily[])[] : [new ExportOperations(transfers.Jobs, transfers.Find, transfers.Writer, transfers.Objects, outbound, keys, TimeProvider.System) { Databases = databases }],
+        .. transfers is null ? (IOperationFamily[])[] : [new ExportOperations(transfers.Jobs, transfers.Find, transfers.Writer, transfers.Objects, outbound,
+            keys, TimeProvider.System) { Databases = databases, Spool = transfers.Spool }],
         new DeleteBeforeOperation(databases, jobs),
         new JobOperations(databases) { Jobs = jobs },
         new UserOperations(users.Users, users.Changes),

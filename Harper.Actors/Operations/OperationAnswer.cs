@@ -83,4 +83,13 @@ public delegate IAsyncEnumerable<Resources.ResourceEvent> SearchEvents(string? a
 
 /// <param name="Name">The name under which a client may store the file.</param>
 /// <param name="Write">Throws before the first byte if the file cannot be made.</param>
-public sealed record FileAnswer(string Name, Func<Stream, CancellationToken, Task> Write);
+public sealed record FileAnswer(string Name, Func<Stream, CancellationToken, Task> Write)
+{
+    /// <summary>The header in which <see cref="Notes"/> travel, as a JSON list.</summary>
+    internal const string NotesHeader = "X-Harper-Notes";
+
+    internal long? Length { get; init; }
+
+    /// <summary>What the caller should know about the file.</summary>
+    internal IReadOnlyList<string> Notes { get; init; } = [];
+}

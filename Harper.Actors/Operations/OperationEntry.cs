@@ -1,5 +1,6 @@
 using Harper.Actors.Operations.Permissions;
 using Harper.Actors.Operations.Prepared;
+using Harper.Core.Operations.Manual;
 using Harper.Core.Permissions;
 
 namespace Harper.Actors.Operations;
@@ -41,6 +42,9 @@ public sealed record OperationEntry(
 
     /// <summary>Prepares a call that the caller's role allows; gives null if this one cannot be prepared.</summary>
     internal Func<OperationCall, PreparedOperation?>? Prepare { get; init; }
+
+    /// <summary>Its fields and an example. A spec demands a page for every row.</summary>
+    internal OperationPage? Page => OperationManual.Find(Name);
 
     /// <summary>The operation's name in the original's messages.</summary>
     public string Function { get; } = OriginalFunctions.Of(Name);

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Net;
+using System.Security.Cryptography.X509Certificates;
 using Harper.Core.Identity;
 
 namespace Harper.Actors.Transport;
@@ -23,6 +24,9 @@ public sealed record PeerDial(
     /// in the way.
     /// </summary>
     public bool ShowsCertificate { get; init; } = true;
+
+    /// <summary>The only authority that is trusted on this socket; null: those of this node.</summary>
+    internal X509Certificate2? Authority { get; init; }
 
     /// <summary>Transactions of users will come over this socket, so it is worth a thread of its own.</summary>
     internal bool BringsData { get; init; }

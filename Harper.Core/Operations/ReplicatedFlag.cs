@@ -14,7 +14,7 @@ internal static class ReplicatedFlag
     /// <summary>These operations work on what replicates, or on all nodes, with and without the flag.</summary>
     private static readonly FrozenSet<string> ForAllAnyway = FrozenSet.Create(
         StringComparer.Ordinal,
-        "insert", "update", "upsert", "delete", "transaction", "sql", "csv_data_load", "csv_file_load", "csv_url_load", "import_from_s3",
+        "insert", "update", "upsert", "delete", "transaction", "sql", "csv_data_load", "csv_file_load", "csv_url_load", "import_from_s3", "import_upload",
         "search_by_id", "search_by_value", "search_by_conditions", "describe_all", "describe_database", "describe_table",
         "publish", "read_messages", "create_database", "create_table", "create_attribute", "set_residency",
         "add_node", "update_node", "remove_node", "cluster_network", "cluster_overview", "component_status", "verify_database",

@@ -9,13 +9,14 @@ public static class OperationGroups
     private static readonly string[] ReadOnly =
     [
         "describe_all", "describe_database", "describe_table", "search_by_id", "search_by_value", "search_by_conditions", "get_job", "user_info", "registration_info",
-        "create_authentication_tokens", "refresh_operation_token", "login", "logout", "sql", "read_messages",
+        "create_authentication_tokens", "refresh_operation_token", "login", "logout", "sql", "read_messages", "describe_operation",
     ];
 
     private static readonly FrozenDictionary<string, string[]> Groups = new Dictionary<string, string[]>
     {
         ["read_only"] = ReadOnly,
-        ["standard_user"] = [.. ReadOnly, "insert", "update", "upsert", "delete", "transaction", "publish", "csv_data_load", "cancel_job", "create_attribute"],
+        ["standard_user"] = [.. ReadOnly, "insert", "update", "upsert", "delete", "transaction", "publish", "csv_data_load", "cancel_job", "create_attribute",
+            "upload_file", "describe_upload", "import_upload", "delete_upload"],
     }.ToFrozenDictionary(StringComparer.Ordinal);
 
     /// <summary>
@@ -25,7 +26,8 @@ public static class OperationGroups
     /// </summary>
     private static readonly FrozenSet<string> NeverDelegated = FrozenSet.ToFrozenSet(
         ["add_user", "alter_user", "drop_user", "add_role", "alter_role", "drop_role", "set_configuration", "add_certificate", "csv_file_load", "export_local", "export_to_s3", "get_backup", "add_ssh_key",
-            "set_ssh_known_hosts", "deploy_component", "add_component", "set_component_file", "drop_component", "get_deployment_payload"], StringComparer.Ordinal);
+            "set_ssh_known_hosts", "deploy_component", "add_component", "set_component_file", "drop_component", "get_deployment_payload",
+            "export_records", "create_join_token"], StringComparer.Ordinal);
 
     public static bool IsGroup(string name) => Groups.ContainsKey(name);
 

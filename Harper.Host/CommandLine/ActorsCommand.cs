@@ -11,11 +11,12 @@ internal static class ActorsCommand
             async () =>
             {
                 using var client = NodeClient.Connect(target);
-                var path = node is null ? "/admin/actors" : $"/admin/actors?node={Uri.EscapeDataString(node)}";
-                var top = await client.GetAsync(path, cancellation).ConfigureAwait(false);
+                var top = await client.GetAsync(PathOf(node), cancellation).ConfigureAwait(false);
                 if (Console.IsOutputRedirected) ActorTreeView.WritePlain(top, Console.Out);
                 else ActorTreeView.Draw(top, AnsiConsole.Console);
                 return 0;
             },
             errors);
+
+    public static string PathOf(string? node) => node is null ? "/admin/actors" : $"/admin/actors?node={Uri.EscapeDataString(node)}";
 }

@@ -10,7 +10,9 @@ internal static class ClusterOutcome
 {
     /// <summary>Where the operation was not carried out; null: nowhere, or the caller has asked to ignore that.</summary>
     public static string? ProblemOf(Dictionary<string, JsonElement> request, JsonElement answer) =>
-        IsSet(request, ReplicatedFlag.Name) && !IsSet(request, "ignore_replication_errors") && FailuresOf(request, answer) is { } failures
+        !IsSet(request, "ignore_replication_errors")
+        && ((IsSet(request, ReplicatedFlag.Name) ? FailuresOf(request, answer) : null)
+            ?? FailedPartsOf(request["operation"].ToString(), answer)) is { } failures
             // The reasons come from other nodes, and must not steer the terminal.
             ? string.Concat(failures.Select(letter => char.IsControl(letter) ? ' ' : letter))
             : null;
@@ -32,6 +34,21 @@ internal static class ClusterOutcome
         var isGathered = answer.ValueKind == JsonValueKind.Array && request["operation"].ToString() is "read_log" or "get_analytics";
         return isGathered && NodeFailure.In(answer.EnumerateArray()) is [_, ..] failures ? $"The list is incomplete. {string.Join(". ", failures)}" : null;
     }
+
+    /// <summary>Some operations go to other nodes without being told to, and list what failed there.</summary>
+    private static string? FailedPartsOf(string operation, JsonElement answer)
+    {
+        var failures = operation switch
+        {
+            "verify_database" or "verify" => ItemsOf(answer.Member("tables")).Where(table => table.Member("state").Text() is "failed" or "differs")
+                .Select(table => $"{table.Member("database")}.{table.Member("table")} with {table.Member("peer")}: {table.Member("error")}"),
+            "configure_cluster" => ItemsOf(answer.Member("connections")).Select(connection => connection.Member("error").Text()).OfType<string>(),
+            _ => ItemsOf(answer.Member("unreached")).Select(node => $"Not on {node.Member("node")}: {node.Member("reason")}"),
+        };
+        return string.Join(". ", failures) is { Length: > 0 } all ? all : null;
+    }
+
+    private static IEnumerable<JsonElement> ItemsOf(JsonElement list) => list.ValueKind == JsonValueKind.Array ? list.EnumerateArray() : [];
 
     private static bool IsSet(Dictionary<string, JsonElement> request, string flag) =>
         request.TryGetValue(flag, out var value) && value.GetRawText() is "true" or "\"true\"";

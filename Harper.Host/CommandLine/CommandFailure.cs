@@ -6,6 +6,12 @@ internal sealed class CommandFailure(string message) : Exception(message)
     /// <summary>The status with which a node refused; null: none answered.</summary>
     public int? Status { get; init; }
 
+    /// <summary>The failure of a file that cannot be read.</summary>
+    public static CommandFailure OfFile(string path, Exception failure) => new(
+        Directory.Exists(path) ? $"{path} is a folder, not a file"
+        : failure is FileNotFoundException or DirectoryNotFoundException or ArgumentException ? $"there is no file '{path}'"
+        : $"{path} cannot be read: {failure.Message}");
+
     /// <summary>Runs a command. A failure gives one line and the exit code 1.</summary>
     public static async Task<int> GuardAsync(Func<Task<int>> command, TextWriter errors, string? hint = null)
     {
@@ -15,7 +21,7 @@ internal sealed class CommandFailure(string message) : Exception(message)
         }
         catch (CommandFailure failure)
         {
-            await errors.WriteLineAsync("harper: " + failure.Message + hint).ConfigureAwait(false);
+            await errors.WriteLineAsync("harper: " + string.Join('\n', failure.Message.Split('\n').Select(Terminal.Printable)) + hint).ConfigureAwait(false);
             return 1;
         }
         catch (OperationCanceledException)

@@ -11,21 +11,25 @@ namespace Harper.Host.CommandLine;
 /// <param name="Url">The node's URL; null for the node of the root folder, through its socket.</param>
 internal sealed record CommandTarget(Uri? Url, string? Username = null, string? Password = null, bool VerifiesTls = true)
 {
+    public const string UrlVariable = "CLI_TARGET", UserVariable = "CLI_TARGET_USERNAME", PasswordVariable = "CLI_TARGET_PASSWORD";
+    public const string VerifyVariable = "CLI_TARGET_VERIFY_TLS";
+
     /// <summary>Operations about a user. Their argument <c>username=</c> names that user and not the caller.</summary>
     private static readonly string[] OfUsers = ["add_user", "alter_user", "drop_user", "create_authentication_tokens", "login"];
 
     /// <summary>Reads a URL or a bare host, with the user and the password that it may hold.</summary>
     public static CommandTarget Of(string? target, Func<string, string?> variable)
     {
-        target ??= variable("CLI_TARGET");
+        target ??= variable(UrlVariable);
         if (string.IsNullOrEmpty(target)) return new CommandTarget((Uri?)null);
-        var url = Parse(target);
+        var (url, verifies) = (Parse(target), variable(VerifyVariable) != "false");
         if (url.UserInfo is { Length: > 0 } user)
         {
             var parts = user.Split(':', 2);
-            return new CommandTarget(url, Uri.UnescapeDataString(parts[0]), parts.Length > 1 ? Uri.UnescapeDataString(parts[1]) : "");
+            return new CommandTarget(url, Uri.UnescapeDataString(parts[0]), parts.Length > 1 ? Uri.UnescapeDataString(parts[1]) : "", verifies);
         }
-        return new CommandTarget(url, variable("CLI_TARGET_USERNAME") ?? variable("HDB_ADMIN_USERNAME"), variable("CLI_TARGET_PASSWORD") ?? variable("HDB_ADMIN_PASSWORD"));
+        return new CommandTarget(
+            url, variable(UserVariable) ?? variable("HDB_ADMIN_USERNAME"), variable(PasswordVariable) ?? variable("HDB_ADMIN_PASSWORD"), verifies);
     }
 
     /// <summary>Takes the arguments that are for the command itself out of those of the operation.</summary>
@@ -36,7 +40,7 @@ internal sealed record CommandTarget(Uri? Url, string? Username = null, string? 
         if (!OfUsers.Contains(operation))
         {
             var (username, password) = (Taken(body, "username"), Taken(body, "password"));
-            return username is null ? given : given with { Username = username, Password = password ?? given.Password };
+            return given with { Username = username ?? given.Username, Password = password ?? given.Password };
         }
         return given.Username is null && given.Url is not null ? given with { Username = Text(body, "username"), Password = Text(body, "password") } : given;
     }

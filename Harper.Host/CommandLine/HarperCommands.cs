@@ -9,31 +9,86 @@ namespace Harper.Host.CommandLine;
 /// <summary>The commands of the program <c>harper</c>. Any other name is run as an operation on a running node.</summary>
 internal static class HarperCommands
 {
-    public static Task<int> RunAsync(string[] args)
+    /// <summary>These commands answer <c>--json</c> in a form of their own.</summary>
+    private static readonly string[] WithOwnJson = ["status", "top", "actors", "verify", "import", "export", "sql", "logs", "token", "help"];
+
+    public static Task<int> RunAsync(string[] args) => CommandFailure.GuardAsync(() => RouteAsync(args), Console.Error);
+
+    private static Task<int> RouteAsync(string[] args)
     {
-        string? hint = null;
-        var root = Create(() => hint);
+        var root = Create();
         // The original accepts the operation's name anywhere among the arguments: "harper target=http://one:9925 describe_all".
-        if (args.Length > 1 && args[0].IndexOf('=') > 0 && Array.Find(args, argument => !argument.Contains('=') && !argument.StartsWith('-')) is { } named) args = [named, .. args.Where(argument => argument != named)];
-        // "harper describe_all", "harper insert table=dog ...": an operation by its name.
-        if (args.Length > 0 && !args[0].StartsWith('-') && root.Subcommands.All(command => command.Name != args[0] && !command.Aliases.Contains(args[0])))
+        if (CommonOptions.PlaceOfCommand(args) is > 0 and var place) args = [args[place], .. args[..place], .. args[(place + 1)..]];
+        var wantsHelp = args.Any(argument => argument is "--help" or "-h" or "-?");
+        if (args is [] or [['-', ..], ..]) return wantsHelp ? Task.FromResult(HelpCommand.Run(root, [], false, Console.Out)) : root.Parse(args).InvokeAsync();
+        if (OperationIn(args, root) is [var name, .. var fields])
         {
-            if (NearestName.Find(args[0], root.Subcommands.Select(command => command.Name)) is { } near) hint = $" (If a command was meant: harper {near}.)";
-            args = ["operation", .. args];
+            if (wantsHelp) return Task.FromResult(HelpCommand.Run(root, [name], args.Contains(CommonOptions.JsonFlag), Console.Out));
+            var given = CommonOptions.Take(fields, isOperation: true);
+            given.Apply();
+            var (target, hint) = (given.Variables.GetValueOrDefault(CommandTarget.UrlVariable),
+                HelpCommand.PageOf(name) is null ? HelpCommand.Suggestion(root, name) : null);
+            return OperationCommand.RunAsync(name, given.Json ? [.. given.Rest, "json=true"] : given.Rest, target, hint, Console.Out, Console.Error, default);
         }
-        // Flags are keys of the configuration, which the parser does not know.
-        if (args is ["config", "check", .. var rest] && !rest.Any(argument => argument is "--help" or "-h" or "-?")) return Task.FromResult(ConfigCheck.Run(rest, Console.Out));
-        // Lines for a pipe or a file must not be wrapped.
-        if (Console.IsOutputRedirected) AnsiConsole.Profile.Width = 1000;
-        return root.Parse(args).InvokeAsync();
+        if (wantsHelp || args[0] == "complete") return root.Parse(args, Plain).InvokeAsync();
+        var options = CommonOptions.Take(args, isOperation: false);
+        if (options.HasTarget && args[0] is "run" or "start" or "stop" or "restore" or "repair" or "config")
+            throw new CommandFailure($"harper {args[0]} works on a folder of this machine: give --ROOTPATH and not --target");
+        options.Apply();
+        if (!options.Json) return RunCommandAsync(root, args, options.Rest);
+        if (WithOwnJson.Contains(args[0])) return RunCommandAsync(root, args, [args[0], CommonOptions.JsonFlag, .. options.Rest[1..]]);
+        return args[0] is "run" or "demo" or "dev" or "completion" || args is ["backup", ..] && args.Contains("-")
+            ? throw new CommandFailure($"harper {args[0]} has no JSON form: leave {CommonOptions.JsonFlag} out")
+            : JsonForm.OfLinesAsync(() => RunCommandAsync(root, [.. args.Where(argument => argument != CommonOptions.JsonFlag)], options.Rest));
     }
 
-    internal static RootCommand Create(Func<string?> hint)
+    /// <summary>An argument that begins with @ names a file of data, and not one of more arguments.</summary>
+    private static ParserConfiguration Plain => new() { ResponseFileTokenReplacer = null };
+
+    /// <summary>The name and the arguments of the operation that is called: "harper insert table=dog ...". Empty: a command is called.</summary>
+    private static string[] OperationIn(string[] args, Command root) => args switch
+    {
+        ["operation", .. var rest] => CommonOptions.PlaceOfCommand(rest) is >= 0 and var place ? [rest[place], .. rest[..place], .. rest[(place + 1)..]] : [],
+        ["sql", ..] => args.Any(argument => argument.StartsWith("sql=", StringComparison.Ordinal)) ? args : [],
+        _ => root.Subcommands.Any(command => command.Name == args[0] || command.Aliases.Contains(args[0])) ? [] : args,
+    };
+
+    /// <param name="all">For the commands whose flags are keys of the configuration, which the parser does not know.</param>
+    /// <param name="own">The arguments without the common options.</param>
+    private static Task<int> RunCommandAsync(Command root, string[] all, string[] own)
+    {
+        if (all is ["config", "check", .. var rest]) return Task.FromResult(ConfigCheck.Run(rest, Console.Out));
+        if (all is ["start", .. var flags]) return StartCommand.RunAsync(flags, Console.Out, Console.Error);
+        if (all is ["run", .. var keys]) return RunCommand.RunAsync(keys, Console.Out, Console.Error);
+        // Lines for a pipe or a file must not be wrapped.
+        if (Console.IsOutputRedirected) AnsiConsole.Profile.Width = 1000;
+        var parsed = root.Parse(own, Plain);
+        if (parsed.Errors.Count > 0) throw new CommandFailure(Usage(parsed, own));
+        // The SQL shell ends a statement on Ctrl-C, and an import needs a moment to end its job.
+        return parsed.InvokeAsync(
+            new InvocationConfiguration { ProcessTerminationTimeout = own[0] == "sql" ? null : TimeSpan.FromSeconds(own[0] == "import" ? 10 : 2) });
+    }
+
+    private static string Usage(ParseResult parsed, string[] args)
+    {
+        var command = parsed.CommandResult.Command;
+        var names = command.Options.Concat(CommonOptions.Declared).Select(option => option.Name).Concat(command.Subcommands.Select(one => one.Name)).ToList();
+        var near = args.Skip(1).Where(word => word.StartsWith("--", StringComparison.Ordinal) || parsed.UnmatchedTokens.Contains(word)).Except(names)
+            .Select(word => NearestName.Find(word, names)).OfType<string>().FirstOrDefault();
+        return $"{parsed.Errors[0].Message} {(near is null ? "" : $"Did you mean {near}? ")}harper help {args[0]} explains the command.";
+    }
+
+    internal static RootCommand Create()
     {
         var root = new RootCommand("Harper, a distributed document database. Without a command a node is run in the foreground.")
         {
-            Run(), Stop(), Config(), Operation(hint), Actors(), Status(), Top(), Verify(), Resync(), Repair(), Backup(), Restore(), Certificates(), RenewCerts(), Version(), Demo(),
+            Run(), StartCommand.Create(), Stop(), TokenCommand.Create(), ImportCommand.Create(), ExportCommand.Create(), SqlCommand.Create(),
+            LogsCommand.Create(),
+            Config(), Operation(), Actors(), Status(), Top(), Verify(), Resync(), Repair(), Backup(), Restore(), Certificates(), RenewCerts(), Version(),
+            Demo(),
+            HelpCommand.Create(),
         };
+        foreach (var option in CommonOptions.Declared) root.Add(option);
         root.SetAction((_, _) => RunCommand.RunAsync([], Console.Out, Console.Error));
         root.Add(Development.DevelopmentCommands.New());
         root.Add(Development.DevelopmentCommands.Dev());
@@ -44,7 +99,7 @@ internal static class HarperCommands
 
     private static Command Run()
     {
-        var flags = new Argument<string[]>("flags") { Description = "--KEY value: any configuration key, for example --ROOTPATH /data --REPLICATION_PORT 9933" };
+        var flags = new Argument<string[]>("flags") { Description = RunCommand.Flags };
         var command = new Command("run", "Run a node in the foreground; it stops on SIGTERM or Ctrl-C.") { flags };
         command.SetAction((parsed, _) => RunCommand.RunAsync(parsed.GetValue(flags) ?? [], Console.Out, Console.Error));
         return command;
@@ -68,82 +123,79 @@ internal static class HarperCommands
         return new Command("config", "About the configuration.") { check, keys };
     }
 
-    /// <param name="hint">The command that may have been meant instead, shown if the operation fails.</param>
-    private static Command Operation(Func<string?> hint)
+    /// <summary>The command for help and completion. <see cref="OperationArguments"/> reads its arguments, since the parser does not know the fields.</summary>
+    private static Command Operation() => new("operation", "Run an operation on a node. The word 'operation' may be left out: harper describe_table table=dog")
     {
-        var name = new Argument<string>("operation") { Description = "For example describe_all" };
-        var values = new Argument<string[]>("key=value") { Arity = ArgumentArity.ZeroOrMore, Description = "Arguments; JSON values are understood. json=true answers JSON instead of YAML" };
-        var target = Target();
-        var command = new Command("operation", "Run an operation on a node: harper describe_table table=dog. harper deploy sends the current folder as a component") { name, values, target };
-        command.SetAction((parsed, cancellation) => OperationCommand.RunAsync(
-            parsed.GetRequiredValue(name), parsed.GetValue(values) ?? [], parsed.GetValue(target), hint(), Console.Out, Console.Error, cancellation));
-        return command;
-    }
+        new Argument<string>("operation") { Description = "For example describe_all" },
+        new Argument<string[]>("key=value") { Arity = ArgumentArity.ZeroOrMore, Description = "Its fields. JSON is understood, and @FILE reads a file" },
+    };
 
     private static Command Actors()
     {
-        var target = Target();
         var node = new Option<string>("--node") { Description = "Another node of the cluster to look into, by way of the one that is asked" };
-        var command = new Command("actors", "Show the tree of actors of a running node and what each is doing.") { target, node };
-        command.SetAction((parsed, cancellation) => ActorsCommand.RunAsync(parsed.GetValue(target), parsed.GetValue(node), Console.Error, cancellation));
+        var command = new Command("actors", "Show the tree of actors of a running node and what each is doing.") { node };
+        command.SetAction((parsed, cancellation) => parsed.WantsJson()
+            ? JsonForm.AskAsync(client => client.GetAsync(ActorsCommand.PathOf(parsed.GetValue(node)), cancellation), repeats: false, cancellation)
+            : ActorsCommand.RunAsync(null, parsed.GetValue(node), Console.Error, cancellation));
         return command;
     }
 
     private static Command Status()
     {
-        var target = Target();
         var watch = new Option<bool>("--watch") { Description = "Refresh every second until Ctrl-C" };
-        var command = new Command("status", "Show a node and its connections to the others.") { target, watch };
-        command.SetAction((parsed, cancellation) => StatusCommand.RunAsync(parsed.GetValue(target), parsed.GetValue(watch), Console.Error, cancellation));
+        var command = new Command("status", "Show a node and its connections to the others.") { watch };
+        command.SetAction((parsed, cancellation) => parsed.WantsJson()
+            ? JsonForm.AskAsync(client => client.RunAsync(new { operation = "cluster_status" }, cancellation), parsed.GetValue(watch), cancellation)
+            : StatusCommand.RunAsync(null, parsed.GetValue(watch), Console.Error, cancellation));
         return command;
     }
 
     private static Command Top()
     {
-        var target = Target();
-        var command = new Command("top", "Show what a node is busy with: requests, tables and peers, every second until Ctrl-C.") { target };
-        command.SetAction((parsed, cancellation) => TopCommand.RunAsync(parsed.GetValue(target), Console.Error, cancellation));
+        var command = new Command("top", "Show what a node is busy with: requests, tables and peers, every second until Ctrl-C.");
+        command.SetAction((parsed, cancellation) => parsed.WantsJson()
+            ? JsonForm.AskAsync(client => client.RunAsync(new { operation = "get_metrics" }, cancellation), repeats: false, cancellation)
+            : TopCommand.RunAsync(null, Console.Error, cancellation));
         return command;
     }
 
     private static Command Verify()
     {
-        var target = Target();
-        var command = new Command("verify", "Compare the rows of every table on all nodes of the cluster.") { target };
-        command.SetAction((parsed, cancellation) => VerifyCommand.RunAsync(parsed.GetValue(target), Console.Out, Console.Error, cancellation));
+        var command = new Command("verify", "Compare the rows of every table on all nodes of the cluster.");
+        command.SetAction((parsed, cancellation) => VerifyCommand.RunAsync(null, parsed.WantsJson(), Console.Out, Console.Error, cancellation));
         return command;
     }
 
     private static Command Certificates()
     {
-        var list = new Command("list", "What the node has: each certificate, who signed it, when it ends.") { Target() };
-        list.SetAction((parsed, cancellation) => CertificatesCommand.ListAsync(parsed.GetValue<string?>("--target"), DateTimeOffset.UtcNow, Console.Out, Console.Error, cancellation));
-        var trust = new Command("trust", "The authorities that the node trusts, and why.") { Target() };
-        trust.SetAction((parsed, cancellation) => CertificatesCommand.TrustAsync(parsed.GetValue<string?>("--target"), DateTimeOffset.UtcNow, Console.Out, Console.Error, cancellation));
-        var renew = new Command("renew", "Make the node's own certificates anew.") { Target() };
-        renew.SetAction((parsed, cancellation) => CertificatesCommand.RenewAsync(parsed.GetValue<string?>("--target"), Console.Out, Console.Error, cancellation));
-        var command = new Command("certificates", "The certificates of a running node; without more, their list.") { list, trust, renew, Target() };
-        command.SetAction((parsed, cancellation) => CertificatesCommand.ListAsync(parsed.GetValue<string?>("--target"), DateTimeOffset.UtcNow, Console.Out, Console.Error, cancellation));
+        var list = new Command("list", "What the node has: each certificate, who signed it, when it ends.");
+        list.SetAction((parsed, cancellation) => CertificatesCommand.ListAsync(null, DateTimeOffset.UtcNow, Console.Out, Console.Error, cancellation));
+        var trust = new Command("trust", "The authorities that the node trusts, and why.");
+        trust.SetAction((parsed, cancellation) => CertificatesCommand.TrustAsync(null, DateTimeOffset.UtcNow, Console.Out, Console.Error, cancellation));
+        var renew = new Command("renew", "Make the node's own certificates anew.");
+        renew.SetAction((parsed, cancellation) => CertificatesCommand.RenewAsync(null, Console.Out, Console.Error, cancellation));
+        var command = new Command("certificates", "The certificates of a running node; without more, their list.") { list, trust, renew };
+        command.SetAction((parsed, cancellation) => CertificatesCommand.ListAsync(null, DateTimeOffset.UtcNow, Console.Out, Console.Error, cancellation));
         return command;
     }
 
     /// <summary>The original's name for <c>harper certificates renew</c>.</summary>
     private static Command RenewCerts()
     {
-        var command = new Command("renew-certs", "Make the node's own certificates anew (harper certificates renew).") { Target() };
-        command.SetAction((parsed, cancellation) => CertificatesCommand.RenewAsync(parsed.GetValue<string?>("--target"), Console.Out, Console.Error, cancellation));
+        var command = new Command("renew-certs", "Make the node's own certificates anew (harper certificates renew).");
+        command.SetAction((parsed, cancellation) => CertificatesCommand.RenewAsync(null, Console.Out, Console.Error, cancellation));
         return command;
     }
 
     private static Command Resync()
     {
-        var target = Target();
         var database = new Argument<string>("database") { Description = "The database to copy" };
         var from = new Option<string?>("--from") { Description = "The name of the node to copy from" };
         var to = new Option<string?>("--to") { Description = "The name of an original to copy to: it cannot ask for a copy itself" };
-        var command = new Command("resync", "Copy a database from another node again, or to an original, by merging, and show the progress. Reads and writes go on.") { database, from, to, target };
+        var command = new Command("resync",
+            "Copy a database from another node again, or to an original, by merging, and show the progress. Reads and writes go on.") { database, from, to };
         command.SetAction((parsed, cancellation) => ResyncCommand.RunAsync(
-            parsed.GetValue(target), parsed.GetValue(database)!, parsed.GetValue(from), parsed.GetValue(to), Console.Out, Console.Error, cancellation));
+            null, parsed.GetValue(database)!, parsed.GetValue(from), parsed.GetValue(to), Console.Out, Console.Error, cancellation));
         return command;
     }
 
@@ -151,10 +203,9 @@ internal static class HarperCommands
     {
         var to = new Argument<string?>("TO") { Arity = ArgumentArity.ZeroOrOne, Description = "A file, a folder, or - for standard output; without it, the folder of storage.backupPath" };
         var database = new Option<string?>("--database") { Description = "One database; without it, all" };
-        var target = Target();
-        var command = new Command("backup", "Save the databases of a running node. Reads and writes go on.") { to, database, target };
+        var command = new Command("backup", "Save the databases of a running node. Reads and writes go on.") { to, database };
         command.SetAction((parsed, cancellation) => BackupCommand.RunAsync(
-            parsed.GetValue(to), parsed.GetValue(database), parsed.GetValue(target), Console.Out, Console.Error, cancellation));
+            parsed.GetValue(to), parsed.GetValue(database), null, Console.Out, Console.Error, cancellation));
         return command;
     }
 
@@ -198,9 +249,4 @@ internal static class HarperCommands
         command.SetAction((parsed, cancellation) => DemoCommand.RunAsync(parsed.GetValue(exit), cancellation));
         return command;
     }
-
-    private static Option<string?> Target() => new("--target")
-    {
-        Description = "URL of the node's operations port, for example http://admin:password@127.0.0.2:9925; without it, the node of ROOTPATH through its domain socket",
-    };
 }

@@ -8,7 +8,7 @@ namespace Harper.Host.CommandLine;
 /// <summary>Lets a command that started a job end as the job does. What it says goes to standard error, so that the output stays one document.</summary>
 internal static class JobWait
 {
-    private const int FirstPauseMilliseconds = 20, LongestPauseMilliseconds = 1000;
+    private const int FirstPauseMilliseconds = 20, LongestPauseMilliseconds = 500;
 
     /// <summary>How long the node may give no answer, since a job may restart it or go on after its restart.</summary>
     private static readonly TimeSpan Absence = TimeSpan.FromMinutes(2);
@@ -21,16 +21,24 @@ internal static class JobWait
     public static async Task UntilEndAsync(NodeClient node, JsonElement answer, TextWriter errors, CancellationToken cancellation)
     {
         if ((answer.Member("job_id").Text() ?? answer.Member("restartJobId").Text()) is not { } id) return;
+        using var progress = ProgressLine.OnStandardError();
+        var job = await FollowAsync(node, id, message => progress.Show(message[..Math.Min(message.Length, 60)]), cancellation).ConfigureAwait(false);
+        progress.Clear();
+        await errors.WriteLineAsync(Printable(job.Member("message").Text())).ConfigureAwait(false);
+    }
+
+    /// <param name="show">Is told the job's message while it runs.</param>
+    /// <returns>The row of the job that is complete.</returns>
+    /// <exception cref="CommandFailure">The job failed, or its end cannot be learnt.</exception>
+    public static async Task<JsonElement> FollowAsync(NodeClient node, string id, Action<string> show, CancellationToken cancellation)
+    {
         for (var pause = FirstPauseMilliseconds; ; pause = Math.Min(2 * pause, LongestPauseMilliseconds))
         {
             var job = await AskAsync(node, id, cancellation).ConfigureAwait(false);
             var (status, message) = (job.Member("status").Text(), Printable(job.Member("message").Text()));
             if (status == JobStatus.Error) throw new CommandFailure($"job {id} failed: {message}");
-            if (status == JobStatus.Complete)
-            {
-                await errors.WriteLineAsync(message).ConfigureAwait(false);
-                return;
-            }
+            if (status == JobStatus.Complete) return job;
+            show(message);
             await Task.Delay(pause, cancellation).ConfigureAwait(false);
         }
     }

@@ -3,6 +3,9 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
+using Harper.Actors.Operations;
+using Harper.Actors.Operations.BulkLoad;
+using Harper.Host.Components.Parts;
 using Harper.Host.Configuration;
 
 namespace Harper.Host.CommandLine;
@@ -10,6 +13,8 @@ namespace Harper.Host.CommandLine;
 /// <summary>Calls a running node, through the domain socket of its root folder or by a URL. A failure is one line that says what to do.</summary>
 internal sealed class NodeClient : IDisposable
 {
+    private const int MostTries = 60;
+
     private readonly HttpClient _http;
     private readonly string _where;
 
@@ -31,21 +36,40 @@ internal sealed class NodeClient : IDisposable
         return await SendAsync(() => _http.PostAsync(new Uri("/", UriKind.Relative), content, cancellation), cancellation).ConfigureAwait(false);
     }
 
+    /// <summary>Runs an operation that may be repeated, and does that for a while if the node says that it is starting or busy.</summary>
+    public async Task<JsonElement> RunWhenFreeAsync(object operation, CancellationToken cancellation)
+    {
+        for (var tries = 1; ; tries++)
+        {
+            try
+            {
+                return await RunAsync(operation, cancellation).ConfigureAwait(false);
+            }
+            catch (CommandFailure busy) when (busy.Status == 503 && tries < MostTries)
+            {
+                await Task.Delay(TimeSpan.FromSeconds(1), cancellation).ConfigureAwait(false);
+            }
+        }
+    }
+
     /// <summary>Runs an operation whose answer is a file.</summary>
-    public async Task DownloadAsync(object operation, Stream to, CancellationToken cancellation)
+    /// <param name="type">The content type to ask for.</param>
+    /// <param name="received">Is told how many bytes have come, and of how many if that is known.</param>
+    /// <returns>What the node says about the file.</returns>
+    public async Task<string[]> DownloadAsync(object operation, Stream to, CancellationToken cancellation, string? type = null, Action<long,
+        long?>? received = null)
     {
         using var request = new HttpRequestMessage(HttpMethod.Post, new Uri("/", UriKind.Relative));
         request.Content = new StringContent(JsonSerializer.Serialize(operation), Encoding.UTF8, "application/json");
+        if (type is not null) request.Headers.TryAddWithoutValidation("Accept", type);
+        using var answer = await ReachAsync(() =>
+            _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellation), cancellation).ConfigureAwait(false);
         try
         {
-            using var answer = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellation).ConfigureAwait(false);
-            if (!answer.IsSuccessStatusCode)
-            {
-                var text = await answer.Content.ReadAsStringAsync(cancellation).ConfigureAwait(false);
-                throw new CommandFailure($"{_where} answered {(int)answer.StatusCode}: {text}");
-            }
-
-            await answer.Content.CopyToAsync(to, cancellation).ConfigureAwait(false);
+            if (!answer.IsSuccessStatusCode) throw Refusal(answer, await answer.Content.ReadAsStringAsync(cancellation).ConfigureAwait(false));
+            var counted = new CountedStream(to, count => received?.Invoke(count, answer.Content.Headers.ContentLength));
+            await answer.Content.CopyToAsync(counted, cancellation).ConfigureAwait(false);
+            return answer.Headers.NonValidated.TryGetValues(FileAnswer.NotesHeader, out var notes) ? Parse(notes.ToString()).Texts() : [];
         }
         catch (Exception failure) when (failure is HttpRequestException or IOException)
         {
@@ -60,14 +84,28 @@ internal sealed class NodeClient : IDisposable
 
     private async Task<JsonElement> SendAsync(Func<Task<HttpResponseMessage>> send, CancellationToken cancellation)
     {
+        using var answer = await ReachAsync(send, cancellation).ConfigureAwait(false);
+        var text = await answer.Content.ReadAsStringAsync(cancellation).ConfigureAwait(false);
+        return answer.IsSuccessStatusCode ? Parse(text) : throw Refusal(answer, text);
+    }
+
+    private CommandFailure Refusal(HttpResponseMessage answer, string text)
+    {
+        var status = (int)answer.StatusCode;
+        var body = Parse(text);
+        var reason = body.Member("error") is { ValueKind: not JsonValueKind.Undefined } error ? error.ToString() : text;
+        if (body.Member("unauthorized_access") is { ValueKind: JsonValueKind.Array } lacking && lacking.GetArrayLength() > 0) reason += " " + lacking;
+        if (body.Member("invalid_schema_items").Texts() is [_, ..] unknown) reason += " " + string.Join(". ", unknown);
+        if (status == 401 && _http.DefaultRequestHeaders.Authorization is null && reason == "Must login")
+            reason += $". Give --username and --password, or set {CommandTarget.UserVariable} and {CommandTarget.PasswordVariable}";
+        return new CommandFailure($"{_where} answered {status}: {reason}") { Status = status };
+    }
+
+    private async Task<HttpResponseMessage> ReachAsync(Func<Task<HttpResponseMessage>> send, CancellationToken cancellation)
+    {
         try
         {
-            using var answer = await send().ConfigureAwait(false);
-            var text = await answer.Content.ReadAsStringAsync(cancellation).ConfigureAwait(false);
-            var body = Parse(text);
-            if (answer.IsSuccessStatusCode) return body;
-            var reason = body.ValueKind == JsonValueKind.Object && body.TryGetProperty("error", out var error) ? error.ToString() : text;
-            throw new CommandFailure($"{_where} answered {(int)answer.StatusCode}: {reason}") { Status = (int)answer.StatusCode };
+            return await send().ConfigureAwait(false);
         }
         catch (TaskCanceledException failure) when (!cancellation.IsCancellationRequested)
         {
@@ -80,7 +118,8 @@ internal sealed class NodeClient : IDisposable
             var reason = failure.InnerException is SocketException { SocketErrorCode: SocketError.ConnectionRefused or SocketError.AddressNotAvailable }
                 ? "nobody listens there" : failure.InnerException?.Message ?? failure.Message;
             var hint = failure.InnerException is System.Security.Authentication.AuthenticationException
-                ? " A plain port is asked by http:// in the target; rejectUnauthorized=false takes a certificate that this machine does not know." : " Is the node running?";
+                ? " A plain port is asked by http:// in the target; --insecure (rejectUnauthorized=false) takes a certificate that this machine does not know."
+                    : " Is the node running?";
             throw new CommandFailure($"{_where} cannot be reached: {reason.TrimEnd('.')}.{hint}");
         }
     }
@@ -92,7 +131,7 @@ internal sealed class NodeClient : IDisposable
     {
         try
         {
-            using var document = JsonDocument.Parse(text);
+            using var document = JsonDocument.Parse(text, new JsonDocumentOptions { MaxDepth = 256 });
             return document.RootElement.Clone();
         }
         catch (JsonException)

@@ -8,14 +8,42 @@ namespace Harper.Host.CommandLine;
 /// <summary><c>harper</c> or <c>harper run</c>: runs a node in the foreground, until SIGTERM, SIGINT, SIGHUP or SIGQUIT.</summary>
 internal static class RunCommand
 {
+    public const string Flags = "--KEY value for any configuration key, such as --ROOTPATH /data --NODE_HOSTNAME server-two. --join TOKEN joins a cluster";
+
     private static readonly string[] NotFlagsOfANode = ["--help", "-h", "-?", "--version"];
 
     public static bool Is(string[] args) =>
-        !args.Any(NotFlagsOfANode.Contains) && (args.Length == 0 || args[0] == "run" || args[0].StartsWith("--", StringComparison.Ordinal));
+        !args.Any(NotFlagsOfANode.Contains)
+            && (args.Length == 0 || args[0] == "run" || (args[0].StartsWith("--", StringComparison.Ordinal) && !HasCommand(args)));
 
     public static string[] FlagsOf(string[] args) => args is ["run", ..] ? args[1..] : args;
 
-    public static async Task<int> RunAsync(string[] flags, TextWriter output, TextWriter errors)
+    public static async Task<int> RunAsync(string[] flags, TextWriter output, TextWriter errors) =>
+        await ServeAsync(flags, mayAsk: true, output, errors).ConfigureAwait(false) ?? await AskAndServeAsync(flags, output, errors).ConfigureAwait(false);
+
+    /// <summary>Whether a word follows the flags and their values, as in <c>harper --target server-one status</c>.</summary>
+    private static bool HasCommand(string[] args) => args[0] is "--json" or "--insecure"
+        || Enumerable.Range(1, args.Length - 1).Any(i => !args[i].StartsWith('-') && (!args[i - 1].StartsWith('-') || args[i - 1].Contains('=')));
+
+    /// <summary>The questions come only after a start has failed for want of their answers, so that no other start pays for them.</summary>
+    private static async Task<int> AskAndServeAsync(string[] flags, TextWriter output, TextWriter errors)
+    {
+        var loader = HarperConfigLoader.OfThisProcess(flags);
+        try
+        {
+            if (loader.Load().Config is { } config)
+                flags = [.. flags, .. FirstQuestions.OnTerminal().Ask(loader, config).Select(one => $"--{one.Key}={one.Value}")];
+        }
+        catch (HostStartException failure)
+        {
+            await errors.WriteLineAsync("harper: " + failure.Message).ConfigureAwait(false);
+            return failure.ExitCode;
+        }
+        return (await ServeAsync(flags, mayAsk: false, output, errors).ConfigureAwait(false))!.Value;
+    }
+
+    /// <returns>The exit code; null: the node has no administrator, and a person can name one.</returns>
+    private static async Task<int?> ServeAsync(string[] flags, bool mayAsk, TextWriter output, TextWriter errors)
     {
         var stop = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         using var starting = new CancellationTokenSource();
@@ -55,6 +83,7 @@ internal static class RunCommand
         }
         catch (HostStartException failure)
         {
+            if (mayAsk && failure.ExitCode == HostStartException.NoAdministrator && Terminal.CanAsk) return null;
             await errors.WriteLineAsync("harper: " + failure.Message).ConfigureAwait(false);
             return failure.ExitCode;
         }

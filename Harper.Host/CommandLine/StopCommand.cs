@@ -20,7 +20,7 @@ internal static class StopCommand
                 using (var terminate = Process.Start("kill", ["-TERM", node.Id.ToString(CultureInfo.InvariantCulture)]))
                     await terminate.WaitForExitAsync(cancellation).ConfigureAwait(false);
                 var watch = Stopwatch.StartNew();
-                while (!node.HasExited)
+                while (!node.HasExited && !IsUnreaped(node.Id))
                 {
                     if (watch.Elapsed > Deadline) throw new CommandFailure($"process {node.Id} does not stop; its log says what it is doing");
                     await Task.Delay(50, cancellation).ConfigureAwait(false);
@@ -29,4 +29,18 @@ internal static class StopCommand
                 return 0;
             },
             errors);
+
+    /// <summary>A node of <c>harper start</c> has no parent that waits for it, and the first process of a container may not do so either.</summary>
+    private static bool IsUnreaped(int id)
+    {
+        try
+        {
+            return File.ReadAllText($"/proc/{id}/status") is var status
+                && status.Contains("State:\tZ", StringComparison.Ordinal) && status.Contains("Threads:\t1\n", StringComparison.Ordinal);
+        }
+        catch (IOException)
+        {
+            return false;
+        }
+    }
 }

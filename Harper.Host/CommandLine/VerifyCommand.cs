@@ -8,7 +8,7 @@ namespace Harper.Host.CommandLine;
 /// </summary>
 internal static class VerifyCommand
 {
-    public static Task<int> RunAsync(string? target, TextWriter output, TextWriter errors, CancellationToken cancellation) =>
+    public static Task<int> RunAsync(string? target, bool json, TextWriter output, TextWriter errors, CancellationToken cancellation) =>
         CommandFailure.GuardAsync(
             async () =>
             {
@@ -18,10 +18,11 @@ internal static class VerifyCommand
                 foreach (var table in answer.GetProperty("tables").EnumerateArray())
                 {
                     failed |= Text(table, "state") is "failed" or "differs";
+                    if (json) continue;
                     await output.WriteLineAsync($"{Text(table, "database")}.{Text(table, "table")} with {Text(table, "peer")}: {Verdict(table)}").ConfigureAwait(false);
                 }
 
-                await output.WriteLineAsync(Text(answer, "message")).ConfigureAwait(false);
+                await output.WriteLineAsync(json ? Terminal.Json(answer) : Text(answer, "message")).ConfigureAwait(false);
                 return failed ? 1 : 0;
             },
             errors);

@@ -33,6 +33,9 @@ internal sealed partial class HarperHost : IAsyncDisposable
     /// <summary>A peer opens one socket per database and direction, so a real cluster stays far below this limit.</summary>
     private const int MaxPeerSockets = 4096;
 
+    private const string NoUsers =
+        "this node has no users, so nobody can log in: harper add_user username=admin password=... role=super_user active=true, with its ROOTPATH";
+
     private static readonly TimeSpan UpgradeDeadline = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan DrainDeadline = TimeSpan.FromSeconds(10);
@@ -90,6 +93,8 @@ internal sealed partial class HarperHost : IAsyncDisposable
             foreach (var warning in report.Warnings) await errors.WriteLineAsync("warning: " + warning).ConfigureAwait(false);
             throw new HostStartException(report.ErrorMessage, HostStartException.BadConfiguration);
         }
+        // Refused before the root folder is made, so that a start that was only tried leaves nothing behind.
+        if (LacksAdministrator(loader, config)) throw UserStore.NoAdministrator();
         var host = new HarperHost(config);
         try
         {
@@ -165,7 +170,7 @@ internal sealed partial class HarperHost : IAsyncDisposable
         LogPhase(log, "databases open");
 
         var users = new UserStore(node.Running.Databases, verifier, node.Running.Services.Clock);
-        await users.EnsureAsync(username, password, hashing, mayStayEmpty: loader.Embedding is not null && username is null).ConfigureAwait(false);
+        await users.EnsureAsync(username, password, hashing, mayStayEmpty: username is null && MayLackUsers(loader, Config)).ConfigureAwait(false);
         var access = Config.Authentication;
         var tokens = new JwtTokens(keys, access.OperationTokenLife, access.RefreshTokenLife, TimeProvider.System);
         var sessions = new SessionStore(node.Running.Databases, access.EnableSessions, access.SessionLife, node.Running.Services.Clock);
@@ -191,10 +196,19 @@ internal sealed partial class HarperHost : IAsyncDisposable
         if (loader.Embedding is null) root.WritePid();
         _started = node;
         log.Log(LogLevel.Information, LogSeverity.Notify, "Node {Name} (Harper {Version}) is running: {Addresses}", Config.NodeName, Version.Text, Addresses());
+        if (username is null && loader.Embedding is null && MayLackUsers(loader, Config) && users.List().Count == 0) problems = [.. problems, NoUsers];
         if (!Config.Logging.StdStreams) await GreetAsync(report.Warnings.Concat(problems), output).ConfigureAwait(false);
         Undo(() => log.Log(LogLevel.Information, LogSeverity.Notify, "Stopping"));
         components.Restart.HasStarted = true;
     }
+
+    /// <summary>Whether this would be a first start, and nobody could log in afterwards.</summary>
+    public static bool LacksAdministrator(HarperConfigLoader loader, HarperConfig config) =>
+        !Directory.Exists(config.Storage.Path) && loader.FirstAdministrator is (null, _) or (_, null) && !MayLackUsers(loader, config);
+
+    /// <summary>A program can add users itself. A node that joins by a token has its domain socket, through which its operator can.</summary>
+    private static bool MayLackUsers(HarperConfigLoader loader, HarperConfig config) =>
+        loader.Embedding is not null || loader.JoinToken is not null || config.Get<bool>(ConfigCatalogue.Cloned);
 
     /// <param name="made">The users, if this start created the first administrator; null if the node had users before.</param>
     private async Task JoinAsync(
@@ -271,6 +285,7 @@ internal sealed partial class HarperHost : IAsyncDisposable
         var replication = new ReplicationEndpoint(node.Cluster.Acceptor, node.Control, NodeComposition.SocketsOf(Config.Replication), _stopping.Token)
         {
             Voters = node.Cluster.Consensus.Acceptor,
+            Authority = node.Cluster.JoinTokens.AuthorityPem,
         };
         _replication.Use(replication.HandleAsync);
         var front = new RequestFront(Config.Http.Cors, authentication, security.RestClients);

@@ -17,6 +17,7 @@ internal static class JoinPatience
     /// <summary>After a refusal another try is useless.</summary>
     public static TimeSpan Of(int status, string message) =>
         IsBusy(status, message) ? ForBusyNode
-        : status < 500 || message.Contains("authoriz", StringComparison.OrdinalIgnoreCase) ? TimeSpan.Zero
+        : status < 500 || message.Contains("authoriz", StringComparison.OrdinalIgnoreCase) || message.Contains("token", StringComparison.Ordinal)
+            ? TimeSpan.Zero
         : ForAbsentNode;
 }

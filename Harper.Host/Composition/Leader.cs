@@ -19,9 +19,13 @@ namespace Harper.Host.Composition;
 /// <param name="Authorization">In the form that <c>add_node</c> takes.</param>
 internal sealed record Leader(Uri Url, object Authorization)
 {
+    /// <summary>The authorization is a join token.</summary>
+    private bool HasToken { get; init; }
+
     /// <summary>The leader to join; null if none is named, if this node has joined it before, or if the variables have errors.</summary>
     public static Leader? Of(HarperConfigLoader loader, HarperConfig config, List<string> errors)
     {
+        if (loader.JoinToken is { } joinToken) return config.Get<bool>(ConfigCatalogue.Cloned) ? null : OfToken(joinToken, loader, config, errors);
         if (loader.Variable(StartVariables.LeaderUrl) is not { } written || config.Get<bool>(ConfigCatalogue.Cloned)) return null;
         var before = errors.Count;
         if (!Uri.TryCreate(written, UriKind.Absolute, out var url) || url.Scheme is not ("http" or "https" or "ws" or "wss") || !PeerAddress.IsNodeName(PeerAddress.Unbracketed(url.Host)))
@@ -30,10 +34,23 @@ internal sealed record Leader(Uri Url, object Authorization)
         var (username, password) = (loader.Variable(StartVariables.LeaderUsername), loader.Variable(StartVariables.LeaderPassword));
         if (token is null && (username is null || password is null))
             errors.Add($"{StartVariables.LeaderUrl} is given without {StartVariables.LeaderUsername} and {StartVariables.LeaderPassword}: a super_user of the leader lets this node in");
-        if (config.Values!.Get<string>(ConfigCatalogue.NodeHostname) is null && config.Values.Get<string>(ConfigCatalogue.Hostname) is null)
+        if (!HasName(config))
             errors.Add($"{StartVariables.LeaderUrl} makes this node a member of its leader's cluster, for which it needs a name that the others reach it by: set REPLICATION_HOSTNAME");
         return errors.Count > before ? null : new Leader(url!, token is null ? new { username, password } : $"Bearer {token}");
     }
+
+    private static Leader? OfToken(string written, HarperConfigLoader loader, HarperConfig config, List<string> errors)
+    {
+        var before = errors.Count;
+        var token = JoinToken.TryParse(written);
+        if (token is null) errors.Add($"--join ({StartVariables.JoinToken}): {JoinToken.Unreadable}");
+        if (loader.Variable(StartVariables.LeaderUrl) is not null) errors.Add($"--join and {StartVariables.LeaderUrl} both name a cluster: leave one out");
+        if (!HasName(config)) errors.Add("a node that joins a cluster needs a name that the others reach it by: give --NODE_HOSTNAME");
+        return errors.Count > before ? null : new Leader(token!.Url, written) { HasToken = true };
+    }
+
+    private static bool HasName(HarperConfig config) =>
+        (config.Values!.Get<string>(ConfigCatalogue.NodeHostname) ?? config.Values.Get<string>(ConfigCatalogue.Hostname)) is not null;
 
     /// <summary>Warnings about variables of a clone that have no effect.</summary>
     public static IEnumerable<string> Unheard(HarperConfigLoader loader)
@@ -58,7 +75,8 @@ internal sealed record Leader(Uri Url, object Authorization)
     {
         if (IsKnownTo(members)) return;
         // A URL of the operations API gives only the host; port and encryption come from this node's own replication settings.
-        object call = Url.Scheme is "ws" or "wss"
+        object call = HasToken ? new { operation = "add_node", join_token = Authorization }
+            : Url.Scheme is "ws" or "wss"
             ? new { operation = "add_node", url = Url.ToString().TrimEnd('/'), verify_tls = false, authorization = Authorization }
             : new { operation = "add_node", hostname = PeerAddress.Unbracketed(Url.Host), verify_tls = false, authorization = Authorization };
         var began = Stopwatch.GetTimestamp();
@@ -66,7 +84,9 @@ internal sealed record Leader(Uri Url, object Authorization)
         {
             var (status, message) = await RunAsync(operations, JsonSerializer.SerializeToUtf8Bytes(call), cancellation).ConfigureAwait(false);
             if (status == 200) break;
-            if (Stopwatch.GetElapsedTime(began) >= JoinPatience.Of(status, message))
+            var givesUp = Stopwatch.GetElapsedTime(began) >= JoinPatience.Of(status, message);
+            if (givesUp && HasToken) throw new HostStartException($"this node cannot join {Url.Host}: {message}", HostStartException.NoLeader);
+            if (givesUp)
                 throw new HostStartException($"this node cannot be cloned from {Url.Host}: {message}. Mend that and start again, or take {StartVariables.LeaderUrl} away to start a node of its own", HostStartException.NoLeader);
             if (isFirst) await output.WriteLineAsync($"Waiting for {Url.Host}, and trying again: {message}").ConfigureAwait(false);
             await Task.Delay(JoinPatience.Pause, cancellation).ConfigureAwait(false);

@@ -3,6 +3,7 @@ using Harper.Actors.Data;
 using Harper.Actors.Jobs;
 using Harper.Actors.Operations;
 using Harper.Actors.Operations.Backup;
+using Harper.Actors.Operations.BulkLoad;
 using Harper.Actors.Operations.Conflicts;
 using Harper.Actors.Operations.Consensus;
 using Harper.Actors.Operations.Data;
@@ -60,7 +61,7 @@ internal static class OperationsComposition
         var sql = new SqlSettings(settings, RootFolder.SpoolOf(config), new PlaneShapes(), TimeProvider.System);
         var exporting = data.With(settings with { ReadDeadline = LongestExport });
         var exported = new OperationCatalog([new SearchOperations(exporting), new SqlOperation(exporting, sql)]);
-        var transfers = new TransferParts(resumable, new S3ObjectStore(), new ExportWriter(), exported.Find);
+        var transfers = new TransferParts(resumable, new S3ObjectStore(), new ExportWriter(), exported.Find) { Spool = RootFolder.SpoolOf(config) };
         var nodeParts = PartsOfNode.Of(config, node);
         OperationDispatcher? dispatcher = null;
         components = new ComponentsComposition(config, loader, node, data, users, nodeParts, () => dispatcher!, loggers);
@@ -73,11 +74,15 @@ internal static class OperationsComposition
                 writer => node.Cluster.WriteStatus(databases, writer), transfers, nodeParts, config.Get<bool>(ConfigCatalogue.OriginalSysInfo))
                 .Select(sharing.Around),
             sharing,
+            new UploadOperations(new Uploads(RootFolder.SpoolOf(config), TimeProvider.System), new Workbooks(), new CsvHelperReader(),
+                databases, writes, node.Running.Jobs),
             new SqlOperation(data, sql),
             new RegistrationOperations(Version.Text),
+            new ManualOperation(() => composed!),
             new FormerOperations(databases),
             new SshKeyOperations(new KeyFolder(RootFolder.SshOf(config), "*.key"), RootFolder.SshOf(config), SshKeys.Generate),
             node.Cluster.CreateOperations(databases, configuration),
+            node.Cluster.JoinTokens,
             node.Cluster.CreateVerification(databases),
             new ConflictOperations(databases, data, new ConflictLists(databases, node.Cluster.View, node.Cluster.Others), node.Running.Services.Clock),
             new ConsensusOperations(node.Cluster.Consensus),

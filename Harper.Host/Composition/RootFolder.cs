@@ -148,7 +148,7 @@ internal sealed class RootFolder : IDisposable
         return made;
     }
 
-    private static void CreatePrivate(string path)
+    public static void CreatePrivate(string path)
     {
         if (Directory.Exists(path)) return;
         if (OperatingSystem.IsWindows()) Directory.CreateDirectory(path);

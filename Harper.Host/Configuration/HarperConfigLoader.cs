@@ -39,6 +39,10 @@ internal sealed class HarperConfigLoader(IReadOnlyDictionary<string, string> env
         // The user whose credentials let a clone into its leader's cluster also becomes the clone's first administrator.
         : Variable(StartVariables.LeaderUrl) is null ? (null, null) : (Variable(StartVariables.LeaderUsername), Variable(StartVariables.LeaderPassword));
 
+    /// <summary>The token with which this node joins a cluster; null: none is given. A flag without a value is an empty token.</summary>
+    public string? JoinToken => ConfigSources.Flags(arguments).Where(flag => flag.Name.Equals(StartVariables.JoinFlag, StringComparison.OrdinalIgnoreCase))
+        .Select(flag => flag.Value ?? "").FirstOrDefault() ?? Variable(StartVariables.JoinToken);
+
     /// <summary>Reads everything; writes nothing.</summary>
     /// <param name="file">A file to read instead of the one in the root folder.</param>
     public ConfigReport Load(string? file = null) => Load(file, replaced: null);

@@ -67,6 +67,8 @@ internal static class AnswerWriter
     {
         context.Response.ContentType = "application/octet-stream";
         context.Response.Headers.ContentDisposition = $"attachment; filename=\"{file.Name}\"";
+        context.Response.ContentLength = file.Length;
+        if (file.Notes.Count > 0) context.Response.Headers[FileAnswer.NotesHeader] = JsonSerializer.Serialize(file.Notes.Take(10));
         try
         {
             await file.Write(context.Response.Body, cancellation).ConfigureAwait(false);

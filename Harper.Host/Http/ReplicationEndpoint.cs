@@ -1,3 +1,4 @@
+using Harper.Actors.Cluster;
 using Harper.Actors.Consensus;
 using Harper.Actors.ControlPlane;
 using Harper.Actors.Peers;
@@ -8,7 +9,7 @@ namespace Harper.Host.Http;
 
 /// <summary>
 /// The replication port. It upgrades requests to the sub-protocol and passes the socket to membership, which decides who the peer is. Sockets to
-/// <c>/control</c> go to the control plane. Nothing else is served here.
+/// <c>/control</c> go to the control plane. <c>/authority</c> shows new nodes the authority of this one.
 /// </summary>
 internal sealed class ReplicationEndpoint(
     IPeerAcceptor acceptor, IControlAcceptor? control, PeerSocketSettings settings, CancellationToken stopping)
@@ -20,9 +21,18 @@ internal sealed class ReplicationEndpoint(
     /// <summary>Takes the sockets between voters.</summary>
     public IControlAcceptor? Voters { get; init; }
 
+    /// <summary>The certificate of this node's authority; null: it has none of its own.</summary>
+    public Func<string?> Authority { get; init; } = () => null;
+
     public async Task HandleAsync(HttpContext context)
     {
         context.Response.Headers.Server = "Harper";
+        if (context.Request.Path == JoinAuthority.Path && Authority() is { } authority)
+        {
+            context.Response.ContentType = "application/x-pem-file";
+            await context.Response.WriteAsync(authority).ConfigureAwait(false);
+            return;
+        }
         if (!WebSocketTransport.IsPeerRequest(context))
         {
             context.Response.StatusCode = StatusCodes.Status426UpgradeRequired;

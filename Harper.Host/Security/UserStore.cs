@@ -47,16 +47,17 @@ internal sealed class UserStore(IDatabaseDirectory databases, PasswordVerifier v
         if (FindRole(UserRole.SuperUserId) is null) await SaveAsync(Role(UserRole.SuperUserId, """{"super_user": true}""")).ConfigureAwait(false);
         if (FindRole(UserRole.ClusterUserId) is null) await SaveAsync(Role(UserRole.ClusterUserId, """{"cluster_user": true}""")).ConfigureAwait(false);
         if (mayStayEmpty || List().Count > 0) return;
-        if (username is null || password is null)
-            throw new HostStartException(
-                "this node has no users yet: set HDB_ADMIN_USERNAME and HDB_ADMIN_PASSWORD for the first start, they become its first administrator",
-                HostStartException.NoAdministrator);
+        if (username is null || password is null) throw NoAdministrator();
         if (NameKey.Of(username) is null)
             throw new HostStartException($"HDB_ADMIN_USERNAME is longer than the {RecordKey.MaxBytes} bytes of a key: choose a shorter name", HostStartException.NoAdministrator);
         var hash = await (hashing ?? verifier.HashAsync(password, CancellationToken.None)).ConfigureAwait(false);
         await SaveAsync(new UserAccount(username, UserRole.SuperUserId, true, hash)).ConfigureAwait(false);
         verifier.Remember(hash, password);
     }
+
+    public static HostStartException NoAdministrator() => new(
+        "this node has no users yet: set HDB_ADMIN_USERNAME and HDB_ADMIN_PASSWORD for the first start, they become its first administrator",
+        HostStartException.NoAdministrator);
 
     public UserAccount? Find(string username) => Find(Read.Accounts, Users, username, UserRows.ReadUser);
 

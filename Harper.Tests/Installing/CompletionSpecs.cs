@@ -10,7 +10,9 @@ public sealed class CompletionSpecs
     private const string Target = $"http://admin:{SecuredNode.Password}@127.17.4.2:9925";
 
     [Theory]
-    [InlineData("harper ver", "verify version")]
+    [InlineData("harper ver", "verify verify_database version")]
+    [InlineData("harper help describe_t", "describe_table")]
+    [InlineData("harper insert rec", "records=")]
     [InlineData("harper compl", "completion")]
     [InlineData("harper completion ", "bash fish zsh")]
     [InlineData("harper  config ", "check keys")]
@@ -42,5 +44,5 @@ public sealed class CompletionSpecs
         """));
 
     private static async Task<string> CompleteAsync(string line) =>
-        string.Join(' ', await CompletionCommands.FindAsync(HarperCommands.Create(() => null), line, Target, TestContext.Current.CancellationToken));
+        string.Join(' ', await CompletionCommands.FindAsync(HarperCommands.Create(), line, Target, TestContext.Current.CancellationToken));
 }

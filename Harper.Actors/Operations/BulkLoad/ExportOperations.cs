@@ -39,6 +39,9 @@ public sealed class ExportOperations : IOperationFamily
     /// <summary>Tells declared types and the contents of stored blobs; null: the job names such blobs as left out.</summary>
     internal IDatabaseDirectory? Databases { get; init; }
 
+    /// <summary>Where an export waits for its caller; null: there is no <c>export_records</c>.</summary>
+    internal string? Spool { get; init; }
+
     public IEnumerable<OperationEntry> Entries =>
     [
         new("export_local", OperationAccess.SuperUser, (call, _) => _jobs.StartAsync(call)),
@@ -49,7 +52,29 @@ public sealed class ExportOperations : IOperationFamily
             check.Throw();
             return _jobs.StartAsync(call);
         }),
+        .. Spool is null ? (OperationEntry[])[] : [new("export_records", OperationAccess.SuperUser, AnswerAsync) { Deadline = TimeSpan.FromHours(24) }],
     ];
+
+    /// <summary>The file is whole before its first byte is sent, so that a failure is an error of the call, and no slow client holds the snapshot.</summary>
+    private async ValueTask<OperationAnswer> AnswerAsync(OperationCall call, CancellationToken cancellation)
+    {
+        var arguments = ExportArguments.Parse(call.Fields);
+        var path = Path.Combine(Spool!, Guid.NewGuid().ToString("N"));
+        try
+        {
+            var notes = await WriteAsync(call, arguments, path, Spool, new SpoolRoom(Spool!).Watch, cancellation).ConfigureAwait(false);
+            var written = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.Delete);
+            var file = new FileAnswer("records" + arguments.Extension, async (to, stop) =>
+            {
+                await using (written.ConfigureAwait(false)) await written.CopyToAsync(to, stop).ConfigureAwait(false);
+            });
+            return OperationAnswer.Message("The records are sent only over HTTP") with { File = file with { Length = written.Length, Notes = notes } };
+        }
+        finally
+        {
+            File.Delete(path);
+        }
+    }
 
     private async Task<string> ExportAsync(OperationCall call, JobMemory memory, IJobProgress progress, CancellationToken stopping)
     {
@@ -104,8 +129,12 @@ public sealed class ExportOperations : IOperationFamily
     }
 
     /// <returns>What the file lacks, and what its load must be told.</returns>
+    private Task<List<string>> WriteAsync(
+        OperationCall call, ExportArguments arguments, string path, JobMemory memory, IJobProgress progress, CancellationToken stopping) =>
+        WriteAsync(call, arguments, path, Path.GetDirectoryName(memory.FilePath), count => progress.Report($"written {count} bytes"), stopping);
+
     private async Task<List<string>> WriteAsync(
-        OperationCall call, ExportArguments arguments, string path, JobMemory memory, IJobProgress progress, CancellationToken stopping)
+        OperationCall call, ExportArguments arguments, string path, string? scratch, Action<long> written, CancellationToken stopping)
     {
         var entry = _find(arguments.Search.Text("operation")!);
         var answer = await entry.Run(new OperationCall(entry.Name, arguments.Search, call.Caller, CallOrigin.Job), stopping).ConfigureAwait(false);
@@ -113,12 +142,12 @@ public sealed class ExportOperations : IOperationFamily
         var records = entry.Name == "sql"
             ? new ExportedRecords(arguments.IsCsv, null, ReadContent) { MayBeBlobs = BlobsOfTablesIn(arguments.Search.Text("sql") ?? "") }
             : new ExportedRecords(arguments.IsCsv, TableOf(arguments.Search), ReadContent);
-        var style = new ExportStyle(records, arguments.IsGuarded, Path.GetDirectoryName(memory.FilePath));
+        var style = new ExportStyle(records, arguments.IsGuarded, scratch);
         var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write, BufferSize = 1 << 16, Options = FileOptions.Asynchronous };
         var file = new FileStream(path, options);
         await using (file.ConfigureAwait(false))
         {
-            var counted = new CountedStream(arguments.IsPacked ? new GZipStream(file, CompressionLevel.Fastest) : file, count => progress.Report($"written {count} bytes"));
+            var counted = new CountedStream(arguments.IsPacked ? new GZipStream(file, CompressionLevel.Fastest) : file, written);
             await using (counted.ConfigureAwait(false)) await _writer.WriteAsync(answer, style, counted, stopping).ConfigureAwait(false);
         }
         return [.. records.Notes()];

@@ -1,4 +1,6 @@
+using System.Text;
 using Harper.Core.BulkLoad;
+using Harper.Core.Operations;
 
 namespace Harper.Actors.Operations.BulkLoad;
 
@@ -8,6 +10,10 @@ namespace Harper.Actors.Operations.BulkLoad;
 internal sealed record LoadInput(Func<TextReader> OpenText, LoadedFile? File)
 {
     public static LoadInput Of(LoadedFile file) => new(file.OpenText, file);
+
+    public OperationError Undecodable(DecoderFallbackException wrong) => OperationError.Bad(
+        $"The file is not {File!.Encoding.WebName}: it has the bytes {Convert.ToHexString(wrong.BytesUnknown ?? [])}. "
+        + "Say with 'encoding' what it is, or save it as 'CSV UTF-8'");
 
     /// <summary>The first characters, and whether they are the whole text.</summary>
     public (string Text, bool IsWhole) Sample()

@@ -7,6 +7,7 @@ using Harper.Actors.Operations.Data;
 using Harper.Core.BulkLoad;
 using Harper.Core.Operations;
 using Harper.Core.Operations.Writes;
+using Harper.Core.Schema;
 
 namespace Harper.Actors.Operations.BulkLoad;
 
@@ -26,6 +27,9 @@ internal sealed class RecordLoad(IDatabaseDirectory databases, ICsvReader csv, T
     /// <summary>Null: the node sets the time of creation. Only a super_user may date records back.</summary>
     private GivenCreation? _creation;
 
+    /// <summary>What the caller calls the file. The job's result then names it and the table.</summary>
+    public string? FileName { get; init; }
+
     /// <param name="memory">Null: the job does not resume after the node has stopped.</param>
     public async Task<string> RunAsync(LoadInput input, JobMemory? memory, IJobProgress progress, CancellationToken stopping)
     {
@@ -37,8 +41,7 @@ internal sealed class RecordLoad(IDatabaseDirectory databases, ICsvReader csv, T
         }
         catch (DecoderFallbackException wrong)
         {
-            throw OperationError.Bad(
-                $"The file is not {input.File!.Encoding.WebName}: it has the bytes {Convert.ToHexString(wrong.BytesUnknown ?? [])}. Say with 'encoding' what it is, or save it as 'CSV UTF-8'");
+            throw input.Undecodable(wrong);
         }
     }
 
@@ -46,16 +49,22 @@ internal sealed class RecordLoad(IDatabaseDirectory databases, ICsvReader csv, T
     private IRecordFile? Recognise(LoadInput input)
     {
         var table = databases.Require(arguments.Database, 400).Require(arguments.Table, 400);
+        _creation = caller.SuperUser ? GivenCreation.Of(table) : null;
+        return Recognise(csv, input, table, arguments.Options);
+    }
+
+    /// <summary>Null: the file is empty.</summary>
+    public static IRecordFile? Recognise(ICsvReader csv, LoadInput input, TableDefinition table, LoadOptions options)
+    {
         var sample = input.Sample();
         FileKinds.RefuseOthers(sample.Text);
-        _creation = caller.SuperUser ? GivenCreation.Of(table) : null;
-        if (arguments.Options.Types.Count > 0 && JsonBatches.IsJson(sample.Text))
+        if (options.Types.Count > 0 && JsonBatches.IsJson(sample.Text))
             throw OperationError.Bad("'types' is for CSV, and the file is JSON, whose values have their own types: leave it out, or declare the attributes");
         if (JsonBatches.IsJson(sample.Text))
             return input.File is { } file ? new JsonRecordFile(file, ChunkRecords, ChunkBytes) : throw OperationError.Bad("'data' is JSON and not CSV: send its records with insert or upsert");
         if (JsonBatches.LineAbove(sample.Text) is { } above) throw OperationError.Bad($"The file is JSON but for the line '{above}' above it: take that line out, and what belongs to it below");
-        return CsvHeader.Find(csv, sample.Text, sample.IsWhole, table, arguments.Options) is { } header
-            ? new CsvRecordFile(csv, input, header, table, arguments.Options, ChunkRecords, ChunkBytes)
+        return CsvHeader.Find(csv, sample.Text, sample.IsWhole, table, options) is { } header
+            ? new CsvRecordFile(csv, input, header, table, options, ChunkRecords, ChunkBytes)
             : null;
     }
 
@@ -161,8 +170,14 @@ internal sealed class RecordLoad(IDatabaseDirectory databases, ICsvReader csv, T
         return new WriteOutcome(list, await writes.CommitAsync(database, list, caller.User, records.Confirmation, CancellationToken.None).ConfigureAwait(false));
     }
 
-    private static void Keep(IRecordFile file, LoadInput input, LoadAccount account, IJobProgress progress) => progress.Keep(account.ToJson(json =>
+    private void Keep(IRecordFile file, LoadInput input, LoadAccount account, IJobProgress progress) => progress.Keep(account.ToJson(json =>
     {
+        if (FileName is not null)
+        {
+            json.WriteString("file", FileName);
+            json.WriteString("database", arguments.Database.Value);
+            json.WriteString("table", arguments.Table.Value);
+        }
         if (input.File is { } recognised)
         {
             json.WriteString("encoding", recognised.Encoding.WebName);

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Collections.Immutable;
+using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
@@ -20,6 +21,9 @@ internal sealed record NodeChange(
 
     /// <summary>Has a certificate signed even if this node has one (R-XGN-11).</summary>
     public bool ForcesSigning { get; init; }
+
+    /// <summary>The authority that a join token names; null: those that this node trusts anyway.</summary>
+    public X509Certificate2? Authority { get; init; }
 
     public bool IsSecure => Target.Url.Scheme == "wss";
 

@@ -50,9 +50,23 @@ internal sealed partial class NodeIntroduction(
     /// <summary>Adds the node and returns the original's text.</summary>
     public async Task<Introduced> AddAsync(JsonElement body, CancellationToken cancellation)
     {
+        if (body.TryGetProperty(JoinToken.Field, out var token))
+            return await JoinAsync(body, JoinToken.Parse(token.ToString()), cancellation).ConfigureAwait(false);
         var change = NodeChange.Parse(body, "add_node", Settings);
         var (url, peer) = await IntroduceAsync(change, cancellation).ConfigureAwait(false);
         return new Introduced($"Successfully added '{url}' to cluster", change.Directions(Settings.Self, peer));
+    }
+
+    /// <summary>The token's secret leaves this node only after the other has shown a certificate of the token's authority.</summary>
+    private async Task<Introduced> JoinAsync(JsonElement body, JoinToken token, CancellationToken cancellation)
+    {
+        if (body.EnumerateObject().Select(field => field.Name).Except(["operation", "replicated", JoinToken.Field]).FirstOrDefault() is { } other)
+            throw OperationError.Bad($"'{other}' cannot stand beside '{JoinToken.Field}', which says all: leave it out, and use update_node afterwards");
+        var change = NodeChange.Parse(JsonSerializer.SerializeToElement(new { url = PeerAddress.Write(token.Url) }), "add_node", Settings);
+        using var authority = await JoinAuthority.FetchAsync(token, cancellation).ConfigureAwait(false);
+        change = change with { Authorization = token.Authorization, Authority = authority };
+        var (url, _) = await IntroduceAsync(change, cancellation).ConfigureAwait(false);
+        return new Introduced($"Successfully added '{url}' to cluster", null);
     }
 
     public async Task<Introduced> UpdateAsync(JsonElement body, CancellationToken cancellation)
@@ -86,6 +100,9 @@ internal sealed partial class NodeIntroduction(
         if (caller.Node is { } node && node != change.Target.Name.Value)
             throw new OperationError(403, $"{node} may add only itself, not {change.Target.Name}");
         var records = membership.View.Current.Records;
+        if (caller.Joins is not null && FlagOf(body, "removed") == true)
+            throw new OperationError(403, $"{change.Target.Name} has removed {Settings.Self} from its cluster, and cannot join it with a token");
+        caller.Joins?.Use(change.Target.Name, TextOf(body, "csr"), isMember: records.Find(change.Target.Name) is { IsUsable: true });
         if (records.IsRemoved(change.Target.Name) && FlagOf(body, "emptied") == false) return Rejoins();
         var emptied = FlagOf(body, "removed") == true && !records.IsRemoved(Settings.Self);
         if (emptied) await membership.SetAsideAsync(cancellation).ConfigureAwait(false);
@@ -217,7 +234,7 @@ internal sealed partial class NodeIntroduction(
         }
         catch (Exception failure) when (failure is PeerCallException or OperationError)
         {
-            var ending = joining?.Csr is null ? "" : " and connection was required to sign certificate";
+            var ending = joining?.Csr is null || JoinToken.SecretIn(change.Authorization) is not null ? "" : " and connection was required to sign certificate";
             throw new PeerCallException($"Error returned from {url}: {failure.Message}{ending}", failure is PeerCallException { Answered: true });
         }
         var target = TargetOf(answer, change.Target);
@@ -237,8 +254,8 @@ internal sealed partial class NodeIntroduction(
         LogAdded(target.Name, url);
         return (url, target.Name);
 
-        Task<JsonElement> CallAsync(bool emptied, NodeName? ownName = null) => calls.CallAsync(
-            change.Target.Url, change.Authorization, Request(emptied, ownName), CallDeadline, cancellation, change.VerifiesTls);
+        Task<JsonElement> CallAsync(bool emptied, NodeName? ownName = null) => calls.CallInTurnAsync(
+            change.Target.Url, change.Authorization, [Request(emptied, ownName)], CallDeadline, change.VerifiesTls, cancellation, change.Authority);
 
         ReadOnlyMemory<byte> Request(bool emptied, NodeName? ownName) => change.ToAddNodeBack(Settings, joining?.Csr, joining?.OwnAuthority, wasRemoved, emptied, ownName);
 

@@ -35,6 +35,8 @@ public sealed class PeerOperations : IPeerOperations, IPeerCallOperations
         {
             return Failed(request, error.Message);
         }
+        if (caller.Joins is not null && (fields.Text("operation") != "add_node_back" || fields.Has("impersonate")))
+            return Failed(request, JoinTokens.OnlyToJoin);
         if (NotServedHere(fields, caller, dispatcher.Catalog) is { } skipped)
             return new ControlFrame.OperationResponse(request.RequestId, skipped);
         var answer = await dispatcher.RunAsync(fields, caller, CallOrigin.Socket, cancellation).ConfigureAwait(false);

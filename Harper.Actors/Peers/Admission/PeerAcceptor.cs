@@ -1,6 +1,7 @@
 using System.Net;
 using Akka.Actor;
 using Harper.Actors.Certificates;
+using Harper.Actors.Cluster;
 using Harper.Actors.Membership;
 using Harper.Actors.Operations;
 using Harper.Actors.Residency;
@@ -49,6 +50,9 @@ public sealed partial class PeerAcceptor(
     /// <summary>Puts each socket that carries operations or questions to a holder below the node; null: there is no node.</summary>
     internal CallSockets? Owner { get; init; }
 
+    /// <summary>The tokens that let new nodes in; null: there are none.</summary>
+    internal JoinTokens? Tokens { get; init; }
+
     /// <summary>The form that compiled programs call.</summary>
     public PeerAcceptor(MembershipView view, IPeerCredentials credentials, IPeerCallOperations operations, ILogger<PeerAcceptor> log, LiveCertificates? live)
         : this(view, credentials, operations, log, live, spread: null) { }
@@ -84,6 +88,12 @@ public sealed partial class PeerAcceptor(
         if (!view.Ready.IsCompleted)
         {
             await socket.CloseAsync(new PeerClose(PeerClose.GoingAway, "the node is starting, try again")).ConfigureAwait(false);
+            return null;
+        }
+        if (JoinToken.SecretIn(authorization) is { } secret)
+        {
+            if (Tokens?.Find(secret) is { } token) return new Caller(null, SuperUser: true) { Joins = token };
+            await RefuseAsync(socket, origin.Address, JoinTokens.Unknown, "Only the node that gave a token out takes it", stopping).ConfigureAwait(false);
             return null;
         }
         var known = view.Current;
@@ -125,7 +135,7 @@ public sealed partial class PeerAcceptor(
         var spoke = await Task.WhenAny(receiving, Task.Delay(RefusedDeadline, stopping)).ConfigureAwait(false) == receiving;
         var first = spoke ? await receiving.ConfigureAwait(false) : null;
         // An introduction that lacks credentials is refused with the original's own word. A subscriber is told what is missing.
-        var told = first is { } message && IsOperation(message.Span) ? "Unauthorized" : Admission.Cut(reason);
+        var told = first is { } message && IsOperation(message.Span) && reason != JoinTokens.Unknown ? "Unauthorized" : Admission.Cut(reason);
         await socket.CloseAsync(new PeerClose(PeerClose.Policy, told)).ConfigureAwait(false);
     }
 
@@ -153,6 +163,11 @@ public sealed partial class PeerAcceptor(
             {
                 LogUnreadable(socket.Description, error.Message);
                 await socket.CloseAsync(new PeerClose(PeerClose.Transient, "undecodable message")).ConfigureAwait(false);
+                return;
+            }
+            if (caller.Joins is not null && frame is not ControlFrame.OperationRequest)
+            {
+                await socket.CloseAsync(new PeerClose(PeerClose.Policy, JoinTokens.OnlyToJoin)).ConfigureAwait(false);
                 return;
             }
             if (!isAdopted && frame is ControlFrame.OperationRequest or ControlFrame.HolderRequest)

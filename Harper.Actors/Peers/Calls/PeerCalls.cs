@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using Harper.Actors.Peers;
 using Harper.Actors.Transport;
@@ -40,7 +41,8 @@ public sealed class PeerCalls(IPeerTransport transport, NodeName self, PeerSocke
 
     /// <summary>Runs operations one after the other on one socket. Only the answer to the last one counts, also if it is an error.</summary>
     internal async Task<JsonElement> CallInTurnAsync(
-        Uri url, string? authorization, ReadOnlyMemory<byte>[] operations, TimeSpan deadline, bool verifiesTls, CancellationToken cancellation)
+        Uri url, string? authorization, ReadOnlyMemory<byte>[] operations, TimeSpan deadline, bool verifiesTls, CancellationToken cancellation,
+        X509Certificate2? authority = null)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         limit.CancelAfter(deadline);
@@ -49,7 +51,7 @@ public sealed class PeerCalls(IPeerTransport transport, NodeName self, PeerSocke
         {
             var dial = new PeerDial(url, PeerDial.LocalAddressOf(self.Value), headers, DialDeadline, sockets)
             {
-                Peer = PeerAddress.NameOf(url), VerifiesTls = verifiesTls, ShowsCertificate = authorization is null,
+                Peer = PeerAddress.NameOf(url), VerifiesTls = verifiesTls, ShowsCertificate = authorization is null, Authority = authority,
             };
             var socket = await transport.DialAsync(dial, limit.Token).ConfigureAwait(false);
             Owner?.Adopt("calling", dial.Peer?.Value ?? url.Host, socket);

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json;
 using Harper.Core.Configuration;
+using Harper.Core.Operations.Manual;
 
 namespace Harper.Host.CommandLine.Completion;
 
@@ -36,19 +37,23 @@ internal static class CompletionCommands
     }
 
     /// <summary>The words that can end a line. Names that a shell would have to quote are left out, because a table's name must not become a command.</summary>
-    /// <param name="target">The node that knows operations, databases and tables; null: the one that commands call by default.</param>
+    /// <param name="target">The node that knows databases and tables; null: the one that commands call by default.</param>
     internal static async Task<IEnumerable<string>> FindAsync(Command root, string line, string? target, CancellationToken cancellation)
     {
         var word = line[(line.LastIndexOf(' ') + 1)..];
         string[] before = [.. line[..^word.Length].Split(' ', StringSplitOptions.RemoveEmptyEntries).Skip(1)];
         var database = Array.Find(before, given => given.StartsWith("database=", StringComparison.Ordinal))?["database=".Length..] ?? "data";
         var keys = ConfigCatalogue.Keys.Where(key => !key.HasWildcard && key.Says.Length > 0);
+        var operations = OperationManual.Pages.Select(page => page.Name);
         var found = (before, word.Split('=')) switch
         {
-            ([] or ["run", ..] or [['-', ..], ..] or ["config", "check", ..], [['-', ..]]) => keys.Select(key => "--" + key.FlatName).Append("--help"),
+            ([] or ["run" or "start", ..] or [['-', ..], ..] or ["config", "check", ..], [['-', ..]]) =>
+                keys.Select(key => "--" + key.FlatName).Append("--help").Append("--join"),
             ([['-', ..], ..], _) => [],
-            ([], _) => OfParser().Concat(await AskAsync(Operations).ConfigureAwait(false)),
-            (["operation"], _) => await AskAsync(Operations).ConfigureAwait(false),
+            ([], _) => OfParser().Concat(operations).Append("deploy"),
+            (["help"], _) => root.Subcommands.Where(command => !command.Hidden).Select(command => command.Name).Concat(operations),
+            (["operation"], _) => operations,
+            (["export"] or ["import", _], [not ['-', ..]]) => await AskAsync(Tables).ConfigureAwait(false),
             (["config", "keys"], _) => keys.Select(key => key.Path),
             (["set_configuration", ..], [var name, _]) => ConfigCatalogue.ByFlatName.GetValueOrDefault(name)?.Choices.Select(choice => $"{name}={choice}") ?? [],
             (["set_configuration", ..], _) => keys.Select(key => key.Path.Replace('.', '_') + "="),
@@ -56,7 +61,7 @@ internal static class CompletionCommands
             (_, ["database", _]) => (await AskAsync(Databases).ConfigureAwait(false)).Select(name => "database=" + name),
             (_, ["table", _]) => (await AskAsync(Tables).ConfigureAwait(false)).Select(name => "table=" + name),
             _ when root.Subcommands.Any(command => command.Name == before[0]) => OfParser(),
-            _ => ["database=", "table=", "target=", "json=true"],
+            _ => (HelpCommand.PageOf(before[0])?.Fields.Select(field => field.Name + "=") ?? []).Concat(["target=", "json=true"]),
         };
         return found
             .Where(one => one.StartsWith(word, StringComparison.OrdinalIgnoreCase) && one.All(letter => char.IsLetterOrDigit(letter) || "-_.=".Contains(letter)))
@@ -65,8 +70,6 @@ internal static class CompletionCommands
         // Options are offered only after a dash, so that the shell offers files otherwise.
         IEnumerable<string> OfParser() => root.Parse($"{string.Join(' ', before)} {word}").GetCompletions()
             .Select(item => item.Label).Where(label => label.StartsWith('-') == word.StartsWith('-'));
-
-        async Task<JsonElement> Operations(NodeClient node) => (await node.GetAsync("/admin/access", cancellation).ConfigureAwait(false)).GetProperty("operations");
 
         Task<JsonElement> Databases(NodeClient node) => node.RunAsync(new { operation = "describe_all" }, cancellation);
 
@@ -78,7 +81,7 @@ internal static class CompletionCommands
             {
                 using var node = NodeClient.Connect(target);
                 var names = await ask(node).ConfigureAwait(false);
-                return names.ValueKind == JsonValueKind.Array ? names.EnumerateArray().Select(name => name.ToString()) : names.EnumerateObject().Select(field => field.Name);
+                return names.EnumerateObject().Select(field => field.Name);
             }
             catch (Exception failure) when (failure is CommandFailure or OperationCanceledException)
             {

@@ -1,0 +1,12 @@
+namespace Harper.Actors.Operations.BulkLoad;
+
+/// <summary>The port to the library that reads Excel workbooks (.xlsx).</summary>
+internal interface IWorkbooks
+{
+    /// <summary>Writes a sheet as CSV in UTF-8, with commas and decimal points.</summary>
+    /// <param name="sheet">Null: the first.</param>
+    /// <param name="written">Is told the size of the CSV as it grows.</param>
+    /// <returns>The names of all sheets; null: the file is no workbook, and nothing was written.</returns>
+    /// <exception cref="Core.Operations.OperationError">400: the workbook is damaged, or has no such sheet.</exception>
+    IReadOnlyList<string>? SaveAsCsv(string path, string? sheet, string csvPath, Action<long> written, CancellationToken cancellation);
+}

@@ -1,0 +1,89 @@
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Harper.Core.BulkLoad;
+using Harper.Core.Identity;
+using Harper.Core.Operations;
+using Harper.Core.Schema;
+
+namespace Harper.Actors.Operations.BulkLoad;
+
+/// <summary>Reads a whole file as a load would, writes nothing, and says what it holds: the answer of <c>describe_upload</c>.</summary>
+/// <param name="table">Null: the table does not exist yet.</param>
+/// <param name="key">The key that the caller wants for a new table; null: one is proposed.</param>
+internal sealed class UploadSurvey(ICsvReader csv, LoadInput input, LoadOptions options, TableDefinition? table, string? key)
+{
+    private const int PreviewRecords = 20;
+
+    private static readonly JsonDocumentOptions Deep = new() { MaxDepth = OperationFields.MaxDepth + 1 };
+
+    public JsonObject Run()
+    {
+        try
+        {
+            var planned = table ?? new TableDefinition
+            {
+                Id = 0,
+                Name = new TableName("new"),
+                PrimaryKey = key ?? "id",
+                Incarnation = Guid.Empty,
+                Attributes = CreateTableArguments.Dynamic(key ?? "id"),
+            };
+            var file = RecordLoad.Recognise(csv, input, planned, table is null && key is null ? options with { GenerateKeys = true } : options)
+                ?? throw OperationError.Bad("The file is empty");
+            var (columns, account) = Read(file);
+            if (file.Learn() || account.Refused > 0) (columns, account) = Read(file);
+            return Describe(file, columns, account);
+        }
+        catch (DecoderFallbackException wrong)
+        {
+            throw input.Undecodable(wrong);
+        }
+    }
+
+    private (FileColumns Columns, LoadAccount Account) Read(IRecordFile file)
+    {
+        var (columns, account) = (new FileColumns(table?.PrimaryKey ?? key), new LoadAccount());
+        foreach (var batch in file.Batches())
+        {
+            foreach (var refused in batch.Refused) account.Refuse(refused);
+            if (batch.Count > 0) columns.Add(batch.Json.Span);
+        }
+        return (columns, account);
+    }
+
+    private JsonObject Describe(IRecordFile file, FileColumns columns, LoadAccount account)
+    {
+        var found = JsonNode.Parse(account.ToJson(file.Describe).Span)!.AsObject();
+        var types = found["types"]?.AsObject().ToDictionary(column => column.Key, column => column.Value!.GetValue<string>()) ?? [];
+        foreach (var name in (string[])["types", "loaded", "skipped"]) found.Remove(name);
+        string TypeOf(string name) => types.GetValueOrDefault(name) is { } type and not "Any" ? type : table?.Find(name)?.Type ?? columns.TypeOf(name);
+        var names = types.Keys.Union(columns.Names).ToList();
+        var chosen = table?.PrimaryKey ?? key ?? (options.GenerateKeys ? null : columns.ProposeKey(TypeOf));
+        var notes = file.Notes.Prepend(input.File?.Note).Concat(columns.NotesOnKeys(chosen)).OfType<string>().Take(PreviewRecords);
+        found["encoding"] = input.File?.Encoding.WebName;
+        found["records"] = columns.Records + account.Refused;
+        found["columns"] = JsonSerializer.SerializeToNode(names.Select(name => new { name, type = TypeOf(name) }));
+        found["primary_key"] = chosen ?? FreeKey(names);
+        found["generate_keys"] = chosen is null || options.GenerateKeys;
+        found["table_exists"] = table is not null;
+        found["notes"] = JsonSerializer.SerializeToNode(notes);
+        found["preview"] = Preview(file);
+        if (table is null && key is not null && !options.GenerateKeys && !options.SkipRefused && columns.Lacking(key) is > 0 and var lacking)
+            throw OperationError.Bad($"{lacking} of {columns.Records} records have no value in '{key}', which is to be the key");
+        return found;
+    }
+
+    private static string FreeKey(List<string> names)
+    {
+        var name = names.Contains("id", StringComparer.OrdinalIgnoreCase) ? "row_id" : "id";
+        while (names.Contains(name)) name = "_" + name;
+        return name;
+    }
+
+    private static JsonArray Preview(IRecordFile file) =>
+    [
+        .. file.Batches().Where(batch => batch.Count > 0).Take(1)
+            .SelectMany(batch => JsonElement.Parse(batch.Json.Span, Deep).EnumerateArray().Take(PreviewRecords)).Select(record => JsonObject.Create(record)),
+    ];
+}

@@ -1,0 +1,49 @@
+using System.Net;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Harper.Actors.Certificates.X509;
+using Harper.Core.Membership;
+using Harper.Core.Operations;
+
+namespace Harper.Actors.Cluster;
+
+/// <summary>Fetches the authority that a join token names. TLS does not send it, and the token has room only for its fingerprint.</summary>
+internal static class JoinAuthority
+{
+    public const string Path = "/authority";
+
+    private const int MaxBytes = 32 * 1024;
+
+    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(15);
+
+    /// <returns>Null: the token names none.</returns>
+    /// <exception cref="OperationError">The member cannot be reached, or has another authority.</exception>
+    public static async Task<X509Certificate2?> FetchAsync(JoinToken token, CancellationToken cancellation)
+    {
+        if (token.Fingerprint is null) return null;
+        var member = PeerAddress.Write(token.Url);
+        using var handler = new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false };
+#pragma warning disable CA5359 // This connection carries no secret, and what comes over it counts only if it has the token's fingerprint.
+        handler.SslOptions.RemoteCertificateValidationCallback = (_, _, _, _) => true;
+#pragma warning restore CA5359
+        handler.SslOptions.CertificateChainPolicy = ChainVerdict.PolicyOf([]);
+        using var http = new HttpClient(handler) { Timeout = Deadline, MaxResponseContentBufferSize = MaxBytes };
+        try
+        {
+            using var answer = await http.GetAsync(new UriBuilder("https", token.Url.Host, token.Url.Port, Path).Uri, cancellation).ConfigureAwait(false);
+            if (answer.StatusCode == HttpStatusCode.ServiceUnavailable) throw new OperationError(503, $"{member} is starting; try again in a moment");
+            var authority = CertificateReader.Read(await answer.Content.ReadAsStringAsync(cancellation).ConfigureAwait(false));
+            return authority?.GetCertHashString(HashAlgorithmName.SHA256) == token.Fingerprint ? authority : throw OperationError.Bad(
+                $"{member} does not have the authority that the token names, so it was told nothing. Another node answers there, or its certificates "
+                + "have changed since: 'harper token' gives a new one");
+        }
+        catch (HttpRequestException failure)
+        {
+            throw new OperationError(500, $"{member} cannot be reached: {failure.GetBaseException().Message}");
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            throw new OperationError(504, $"{member} did not answer within {Deadline.TotalSeconds} s");
+        }
+    }
+}

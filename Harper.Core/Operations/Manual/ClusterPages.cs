@@ -1,0 +1,217 @@
+namespace Harper.Core.Operations.Manual;
+
+/// <summary>The pages of operations on the cluster, its certificates and its applications, in the form that <see cref="OperationManual"/> reads.</summary>
+internal static class ClusterPages
+{
+    public const string Text = """
+        +peer:
+          hostname text the other node's name
+          url text instead: its replication port, such as wss://server-one:9933
+          authorization any username and password of a super_user there; used once
+          verify_tls boolean false: believe any certificate at this first contact
+          force_signing boolean true: have this node's certificate signed anew
+          replicates any false, or an object with sends and receives
+          sendsTo list the databases that this node sends
+          receivesFrom list the databases that this node receives
+          start_time any take only changes after this time
+          shard number the other node's shard
+          retain_authorization boolean true: keep the credentials for later connections
+        +project:
+          project! text the component's name
+        +deployment:
+          deployment_id! text as list_deployments shows it
+
+        # The cluster
+        create_join_token: Gives out a token with which one new node joins. "harper token" prints it.
+          expires_in number seconds for which it holds; without it, 900
+        add_node set_node set_node_replication: Introduces this node to a member of a cluster.
+          join_token text from "harper token" on a member; it needs no other field
+          + peer
+          > {"join_token": "hjt1..."}
+        update_node: Changes what was agreed with another node.
+          + peer
+          revoked_certificates list serial numbers that no longer identify it
+          > {"hostname": "server-two", "revoked_certificates": ["1A2B"]}
+        remove_node: Removes a node from the cluster.
+          hostname! text its name
+          force boolean true: also if it may have the last copy of a record
+          > {"hostname": "server-two"}
+        configure_cluster: Replaces all peers of this node.
+          connections! list the nodes, each with the fields of add_node
+          force boolean true: also remove nodes that may have the last copy of a record
+          > {"connections": [{"hostname": "server-two"}]}
+        cluster_status: Shows the connections and alarms of this node. "harper status" draws them.
+          peer text one peer only
+        cluster_overview: Shows lag, counters, copies and alarms of all members.
+        cluster_network: Shows which member is connected to which.
+          timeout number how long to wait for each, in milliseconds
+        cluster_get_routes: Lists the configured routes to other nodes.
+        cluster_set_routes: Adds routes, which take effect at once.
+          routes! list names, URLs or objects with hostname and port
+          > {"routes": ["server-two"]}
+        cluster_delete_routes: Removes routes.
+          routes! list as they were set
+          > {"routes": ["server-two"]}
+        resync_database: Copies a database again, and merges the rows.
+          database! text the database
+          from text the node to copy from
+          to text instead: an original to copy to
+          > {"database": "data", "from": "server-two"}
+        verify_database verify: Compares every table with every peer, and merges differences.
+          database text one database; without it, all
+        table_digest: Answers with the digest of a table's rows.
+          + table replicated
+          > {"table": "dog", "replicated": true}
+        repair_blob_data: Fetches the contents of blobs that came without them.
+          database text one database; without it, all
+        set_residency: Says which nodes hold the records of a table.
+          + table
+          replicateTo number so many copies beside the first; 0: every node
+          residency object instead: a rule that places the records
+          > {"table": "dog", "replicateTo": 1}
+        residency_status: Shows whether records lie where they should.
+          database text one database
+          table text one table
+          exact_count boolean true: count the records exactly
+          + replicated
+        get_conflicts: Lists the writes that lost a conflict on any member, the newest first.
+          database text of one database
+          table text of one table
+          limit number at most so many; without it, 100
+        restore_conflict: Makes such a write again.
+          id! text as get_conflicts shows it
+          > {"id": "..."}
+        clear_conflicts: Takes such writes off the list.
+          id text one of them
+          database text instead: all of a database
+          table text only those of this table
+          > {"database": "data"}
+        get_quarantine: Lists changes of other nodes that cannot be applied here.
+          database text one database
+          limit number at most so many
+        clear_quarantine: Removes such changes.
+          database! text the database
+          > {"database": "data"}
+
+        # Locks and voters
+        acquire_lock: Takes a lock of the whole cluster, and answers with its token and a rising fence.
+          name! text the lock
+          ttl number milliseconds after which it is free again; without it, 30000
+          wait number how long to wait for it, in milliseconds
+          holder text what list_locks calls the holder
+          > {"name": "nightly", "ttl": 60000}
+        renew_lock: Keeps a lock for longer.
+          name! text the lock
+          token! text from acquire_lock
+          ttl number milliseconds from now
+          > {"name": "nightly", "token": "..."}
+        release_lock: Gives a lock back.
+          name! text the lock
+          token! text from acquire_lock
+          > {"name": "nightly", "token": "..."}
+        list_locks: Lists the locks that are held.
+        reset_consensus: Founds the group of voters anew from this node, when a majority is lost for good.
+          confirm! boolean must be true
+          > {"confirm": true}
+
+        # Certificates
+        list_certificates: Lists the certificates of this node.
+        list_authorities: Lists the authorities that this node trusts.
+        add_certificate: Adds a certificate or an authority.
+          certificate! document in PEM form
+          is_authority! boolean whether it signs others
+          name text without it, the certificate's own
+          private_key document its key in PEM form
+          hosts list the names for which it is shown
+          uses list the listeners that use it, such as replication or https
+          ciphers text the cipher suites to offer with it
+          + replicated
+          > {"certificate": "@ca.pem", "is_authority": true}
+        remove_certificate: Removes a certificate, and its key if no other uses it.
+          name! text as list_certificates shows it
+          + replicated
+          > {"name": "old"}
+        renew_certificates: Makes the node's own certificates anew.
+        create_csr: Answers with a request to sign this node's key.
+        sign_certificate: Signs such a request with this node's authority.
+          csr! document the request in PEM form
+          url text the replication URL of the node that asks
+          > {"csr": "@request.pem"}
+        get_key: Is always refused, because keys never leave a node.
+
+        # Applications
+        deploy_component deploy_custom_function_project: Installs or replaces a component. "harper deploy FOLDER" sends a folder.
+          project text its name; without it, that of the package or the folder
+          package text an npm package, a git URL, or a path on the node
+          payload bytes instead: a tar or tar.gz archive
+          + replicated
+          ignore_replication_errors boolean false: fail with 500 if another node fails; true: the command ends with 0 even then
+          restart any for originals: true, or rolling
+          install_command text runs in its folder, instead of npm install
+          install_timeout number how long that may take, in milliseconds
+          > {"package": "owner/kennel", "replicated": true}
+        drop_component drop_custom_function_project: Removes a component, or one of its files.
+          + project
+          file text only this file or folder
+          + replicated
+          > {"project": "kennel", "replicated": true}
+        add_component add_custom_function_project: Writes a small application to begin with.
+          + project replicated
+          > {"project": "kennel"}
+        component_status: Shows which version of each component runs.
+          + replicated
+        get_components: Lists the components with their files.
+        get_component_file: Reads a file of a component.
+          + project
+          file! text its path in the component
+          encoding text utf8, base64, hex, latin1 or utf16le
+          > {"project": "kennel", "file": "schema.graphql"}
+        set_component_file: Writes a file of a component.
+          + project
+          file! text its path in the component
+          payload document its content; without it, a folder is made
+          encoding text utf8, base64, hex, latin1 or utf16le
+          + replicated
+          > {"project": "kennel", "file": "resources.js", "payload": "@resources.js"}
+        package_component package_custom_function_project: Answers with a component as an archive.
+          + project
+          skip_node_modules boolean true: without node_modules
+          > {"project": "kennel"}
+        list_deployments: Lists past deployments, the newest first.
+          project text of one component
+          status text pending, success or failed
+          since number from this time, in milliseconds since 1970
+          until number up to this time
+          limit number at most so many; without it, 100
+          offset number pass over so many
+        get_deployment: Shows how a deployment went on each node.
+          + deployment
+          > {"deployment_id": "..."}
+        get_deployment_payload: Answers with the archive of a deployment.
+          + deployment
+          > {"deployment_id": "..."}
+        delete_deployment_payload: Removes that archive. The record stays.
+          + deployment replicated
+          > {"deployment_id": "..."}
+        restart: Starts the node's process anew, with its configuration.
+          + replicated
+          rolling boolean true: all nodes, one after the other
+        restart_service: Loads the components anew, while the ports stay open.
+          service! text http
+          + replicated
+          rolling boolean false: all nodes at once
+          > {"service": "http"}
+        restart_status: Shows when the node started, and whether it has caught up.
+
+        # Between nodes
+        add_node_back: Is what add_node asks of the other node.
+        remove_node_back: Is what remove_node tells the other node.
+        kept_conflicts: Shows a peer the conflicts that this node has noted.
+        offer_accounts: Gives a peer the changes of users and roles.
+        agreed_versions: Tells a peer which decided changes this node has.
+        node_time: Tells a peer the time of this node.
+        range_digest: Gives a peer the digests of ranges of rows.
+        exchange_rows: Merges a range of rows with a peer.
+        exchange_blob: Gives a peer the content of a blob, or takes it.
+        """;
+}

@@ -1,0 +1,178 @@
+namespace Harper.Core.Operations.Manual;
+
+/// <summary>
+/// The pages of operations on tables and records, and the fields that many operations share, in the form that <see cref="OperationManual"/> reads.
+/// </summary>
+internal static class DataPages
+{
+    public const string Text = """
+        +database:
+          database text the database; without it, data
+        +table:
+          table! text the table
+          + database
+        +replicated:
+          replicated boolean true: on every node of the cluster
+        +confirmed:
+          replicatedConfirmation number answer when so many other nodes have the write
+          replicatedConfirmationTimeout number how long to wait for them, in milliseconds
+        +write:
+          + table
+          records! list the records, as objects
+          expiresAt number when they expire, in milliseconds since 1970
+          + confirmed
+        +found:
+          get_attributes list the attributes to answer with; ["*"] is all
+          explain boolean true: say how the search went
+        +ordered:
+          sort object attribute, descending and next; with a target, the nearest vectors
+          limit number at most so many records
+          offset number pass over so many
+
+        # Databases and tables
+        describe_all: Lists all databases with their tables and attributes.
+          exact_count boolean true: count the records exactly
+        describe_database describe_schema: Lists the tables of a database.
+          + database
+          exact_count boolean true: count the records exactly
+        describe_table: Shows the key, attributes, indexes and size of a table.
+          + table
+          exact_count boolean true: count the records exactly
+          include_computed boolean true: list computed attributes too
+          > {"table": "dog"}
+        create_database create_schema: Makes a database.
+          database! text its name
+          > {"database": "shelter"}
+        create_table: Makes a table, and its database if that is missing.
+          + table
+          primary_key! text the attribute that names a record
+          attributes list declared attributes with name, type, indexed, unique and nullable; without them the table takes and indexes any
+          consistency text cluster: a majority of the nodes decides each write
+          expiration number seconds after which a record expires
+          audit boolean false: keep no history of the records
+          replicate boolean false: the table stays on this node
+          replicateTo number spread the table: so many copies of a record beside the first
+          residency object spread the table by a rule
+          > {"table": "dog", "primary_key": "id"}
+        create_attribute: Adds an attribute, or builds its index.
+          + table
+          attribute! text its name
+          type text its type, such as String, Int or Date
+          indexed boolean true: build its index
+          > {"table": "dog", "attribute": "breed"}
+        create_index: Builds an index over several attributes, or over a computed one.
+          + table
+          attributes! list their names, in the order of the index
+          + replicated
+          > {"table": "dog", "attributes": ["breed", "age"]}
+        drop_index: Removes such an index.
+          + table
+          attributes! list its attributes
+          + replicated
+          > {"table": "dog", "attributes": ["breed", "age"]}
+        drop_attribute: Removes an attribute from all records.
+          + table
+          attribute! text its name
+          + replicated
+          > {"table": "dog", "attribute": "breed"}
+        drop_table: Removes a table with its records.
+          + table replicated
+          > {"table": "dog", "replicated": true}
+        drop_database drop_schema: Removes a database with its tables.
+          database! text its name
+          + replicated
+          > {"database": "shelter", "replicated": true}
+
+        # Records
+        insert: Adds records. Those whose key is taken are skipped, and those without a key get one.
+          + write
+          > {"table": "dog", "records": [{"id": "rex", "age": 4}]}
+        update: Changes the given attributes of records that exist.
+          + write
+          > {"table": "dog", "records": [{"id": "rex", "age": 5}]}
+        upsert: Changes records, and adds those that are missing.
+          + write
+          > {"table": "dog", "records": [{"id": "rex", "age": {"__op__": "add", "value": 1}}]}
+        delete: Removes records by their keys.
+          + table
+          ids! list the keys
+          + confirmed
+          > {"table": "dog", "ids": ["rex"]}
+        transaction: Writes to several tables of one database: all of it, or nothing.
+          operations! list the steps: insert, update, upsert, delete or publish, each with its fields
+          + database
+          allow_skips boolean true: pass over keys that are taken or missing, instead of failing
+          + confirmed
+          > {"operations": [{"operation": "insert", "table": "dog", "records": [{"id": "fly"}]}]}
+        publish: Sends messages to the subscribers of records, and changes no record.
+          + table
+          messages! list objects with id and value
+          > {"table": "dog", "messages": [{"id": "rex", "value": {"barks": 2}}]}
+        read_messages: Reads published messages.
+          + table
+          id any one key
+          prefix text the keys that begin so
+          after any go on after this place
+          previous_count number begin with so many of the last messages
+          limit number at most so many; without it, 1000
+          > {"table": "dog", "previous_count": 10}
+        delete_records_before delete_files_before: Deletes old records on this node only, as a job.
+          + table
+          date! text records that were created before this time go
+          > {"table": "dog", "date": "2020-01-01T00:00:00Z"}
+
+        # Searches
+        sql: Runs one SQL statement. "harper sql" shows its answer as a table.
+          sql! document SELECT, INSERT, UPDATE, DELETE or EXPLAIN
+          parameters any the values of the statement's placeholders
+          allow_skips boolean true: an INSERT passes over keys that are taken
+          + confirmed
+          > {"sql": "SELECT id FROM data.dog WHERE age > ?", "parameters": [1]}
+        search_by_id search_by_hash: Reads records by their keys.
+          + table
+          ids! list the keys
+          + found
+          > {"table": "dog", "ids": ["rex"], "get_attributes": ["*"]}
+        search_by_value: Finds records by one attribute.
+          + table
+          attribute! any its name
+          value! any what it must be; * at either end stands for any text
+          + found ordered
+          > {"table": "dog", "attribute": "id", "value": "r*", "get_attributes": ["*"]}
+        search_by_conditions: Finds records by several conditions.
+          + table
+          conditions! list objects with attribute, value and comparator: equals, not_equal, contains, starts_with, greater_than, between and so on
+          operator text and, or or; without it, and
+          + found ordered
+          > {"table": "dog", "conditions": [{"attribute": "id", "comparator": "starts_with", "value": "r"}]}
+        list_running_queries: Lists the queries that have run for long.
+        list_slow_queries: Lists the last queries that took long.
+        cancel_query: Ends a running query.
+          id! text as list_running_queries shows it
+          > {"id": "17"}
+
+        # History
+        read_audit_log: Shows the changes of a table.
+          database! text the database
+          table! text the table
+          search_type text timestamp, username or hash_value
+          search_values list the times from and to, the users, or the keys
+          limit number at most so many
+          > {"database": "data", "table": "dog", "search_type": "hash_value", "search_values": ["rex"]}
+        read_transaction_log: Shows the transactions of a table.
+          + table
+          from any the first time, in milliseconds since 1970 or as an ISO date
+          to any the last time
+          limit number at most so many
+          > {"database": "data", "table": "dog", "limit": 10}
+        +trim:
+          + table
+          timestamp! number entries before this time go, in milliseconds since 1970
+        delete_audit_logs_before: Trims the log of the table's whole database, as a job.
+          + trim
+          > {"table": "dog", "timestamp": 1700000000000}
+        delete_transaction_logs_before: Does the same as delete_audit_logs_before.
+          + trim
+          > {"table": "dog", "timestamp": 1700000000000}
+        """;
+}

@@ -1,0 +1,97 @@
+namespace Harper.Core.Operations.Manual;
+
+/// <summary>The pages of operations that load, export and save, in the form that <see cref="OperationManual"/> reads.</summary>
+internal static class FilePages
+{
+    public const string Text = """
+        +reading:
+          encoding text such as windows-1250; without it, it is found out
+          separator text one character, or tab
+          decimal text the decimal mark: a point or a comma
+          dates text dmy or mdy, for dates such as 01/02/2024
+          quotes text text: a value in quotes is a text; any: it may be a number
+          columns object the names of columns in the table; null leaves one out
+          types object the types of columns, such as {"zip": "String"}
+          nulls list the texts that mean null
+          skip_empty boolean true: an empty cell leaves its attribute out
+          formula_guard boolean whether the apostrophe before a formula is removed
+          generate_keys boolean true: records without a key get one
+          skip_refused boolean true: lines that cannot be loaded are left out
+        +load:
+          + table
+          action text insert, update or upsert; without it, insert
+          + reading
+        +export:
+          search_operation! object the search or SELECT whose records are exported
+          format! text csv or json
+          gzip boolean true: pack the file
+          formula_guard boolean false: no apostrophe before texts that look like formulas
+        +s3:
+          s3! object bucket, key, region or endpoint, aws_access_key_id and aws_secret_access_key
+
+        # Files and jobs
+        csv_data_load: Loads CSV that stands in the call, as a job. "harper import" sends a file of any size.
+          data! document the CSV
+          + load
+          > {"table": "dog", "data": "id,age\nace,3\n"}
+        csv_file_load: Loads a CSV or JSON file that lies on the node, as a job.
+          file_path! text its path there
+          + load
+          > {"table": "dog", "file_path": "/srv/dogs.csv"}
+        csv_url_load: Loads a file that the node fetches, as a job.
+          csv_url! text its URL
+          passthrough_headers object headers to send with the request
+          + load
+          > {"table": "dog", "csv_url": "https://example.org/dogs.csv"}
+        import_from_s3: Loads an object of S3, as a job.
+          + s3 load
+          > {"table": "dog", "s3": {"bucket": "b", "key": "dogs.csv", "region": "eu-west-1", "aws_access_key_id": "...", "aws_secret_access_key": "..."}}
+        upload_file: Sends a piece of a file to the node, for import_upload.
+          data! bytes up to 8 MiB of the file
+          name text what the job's result calls the file
+          upload_id text from the answer to the first piece
+          offset number how many bytes were sent before
+          > {"data": "aWQKYWNlCg=="}
+        describe_upload: Reads an uploaded file, and answers with its columns, their types, a key and the first records.
+          upload_id! text from upload_file
+          table text the table that it is meant for; if that exists, its key and types count
+          + database
+          primary_key text the key of a new table; without it, one is proposed
+          sheet text the sheet of a workbook; without it, the first
+          + reading
+          > {"upload_id": "..."}
+        import_upload: Loads an uploaded CSV, JSON or xlsx file, as a job.
+          upload_id! text from upload_file
+          sheet text the sheet of a workbook; without it, the first
+          + load
+          > {"upload_id": "...", "table": "dog"}
+        delete_upload: Removes an uploaded file that is not to be imported.
+          upload_id! text from upload_file
+          > {"upload_id": "..."}
+        export_records: Answers with a file of the records that a search finds. "harper export" saves it.
+          + export
+          > {"format": "csv", "search_operation": {"operation": "sql", "sql": "SELECT * FROM data.dog"}}
+        export_local: Writes the records that a search finds to a file on the node, as a job.
+          path! text the folder
+          filename text the file's name, without its ending
+          + export
+          > {"format": "csv", "path": "/srv/exports", "search_operation": {"operation": "sql", "sql": "SELECT * FROM data.dog"}}
+        export_to_s3: Writes the records that a search finds to an object of S3, as a job.
+          + s3 export
+          > {"format": "csv", "s3": {"bucket": "b", "key": "dogs"}, "search_operation": {"operation": "sql", "sql": "SELECT * FROM data.dog"}}
+        get_job: Shows the status and the message of a job.
+          id! text the job
+          > {"id": "6567396a-328a-493c-b183-55cf5d474660"}
+        cancel_job: Ends a job. What it has done stays done.
+          id! text the job
+          > {"id": "6567396a-328a-493c-b183-55cf5d474660"}
+        search_jobs_by_start_date: Lists the jobs that began in a time.
+          from_date! text its beginning
+          to_date! text its end
+          > {"from_date": "2020-01-01", "to_date": "2100-01-01"}
+        create_backup: Writes a backup into the node's storage.backupPath, as a job.
+          database text one database; without it, all
+        get_backup: Answers with a backup. "harper backup" saves it.
+          database text the database, or * for all; without it, data
+        """;
+}

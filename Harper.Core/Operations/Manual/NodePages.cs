@@ -1,0 +1,149 @@
+namespace Harper.Core.Operations.Manual;
+
+/// <summary>The pages of operations on one node: its users, state, configuration and logs, in the form that <see cref="OperationManual"/> reads.</summary>
+internal static class NodePages
+{
+    public const string Text = """
+        +login:
+          username! text the user
+          password! text the password
+        +key:
+          name! text the key's name
+
+        # Users and roles
+        add_user: Adds a user.
+          + login
+          role! text a role, such as super_user
+          active! boolean false: the user cannot log in
+          + replicated
+          > {"username": "ann", "password": "correct horse", "role": "super_user", "active": true}
+        alter_user: Changes the password, the role or the state of a user.
+          username! text the user
+          password text the new password
+          role text the new role
+          active boolean false: the user cannot log in
+          + replicated
+          > {"username": "ann", "active": false}
+        drop_user: Removes a user.
+          username! text the user
+          + replicated
+          > {"username": "ann"}
+        list_users: Lists the users with their roles.
+        user_info: Shows the caller and what the caller's role allows.
+        add_role: Adds a role.
+          role! text its name
+          permission! object super_user, structure_user, operations, and for each database its tables with their rights
+          + replicated
+          > {"role": "builder", "permission": {"structure_user": true}}
+        alter_role: Replaces what a role allows.
+          id! text the role
+          role text a new name
+          permission! object as for add_role, whole
+          + replicated
+          > {"id": "builder", "permission": {"structure_user": ["data"]}}
+        drop_role: Removes a role that no user has.
+          id! text the role
+          + replicated
+          > {"id": "builder"}
+        list_roles: Lists the roles.
+        create_authentication_tokens: Gives a token for calls, and one to refresh it.
+          + login
+          expires_in any how long the token holds: seconds, or a text such as 1d
+          operation_token_only boolean true: the last refresh token stays valid
+          > {"username": "ann", "password": "correct horse"}
+        refresh_operation_token: Gives a new token for calls.
+          refresh_token text from create_authentication_tokens; without it, the bearer of the call
+          > {"refresh_token": "..."}
+        login: Begins a session with a cookie.
+          + login
+          > {"username": "ann", "password": "correct horse"}
+        logout: Ends the session of the call.
+
+        # The node
+        describe_operation: Shows the fields of an operation, and an example.
+          name text the operation; without it, all are listed
+          > {"name": "insert"}
+        get_configuration: Shows the configuration.
+        set_configuration: Writes keys into the configuration file, each as a field. "harper config keys" lists them.
+          + replicated
+          > {"logging_level": "info"}
+        read_log: Reads the node's log. "harper logs" shows it as lines.
+          level text only this level: notify, fatal, error, warn, info, debug or trace
+          from text the first time
+          until text the last time
+          filter text only messages with this text
+          order text asc or desc
+          start number pass over so many
+          limit number at most so many; without it, 1000
+          + replicated
+          > {"limit": 5, "order": "desc"}
+        system_information: Shows the machine, the process and the sizes of tables.
+          attributes list the parts to show, such as system, time, cpu, memory, disk and network
+          > {"attributes": ["memory"]}
+        get_status: Shows how the parts of the node are doing.
+          id text one status: availability, maintenance or primary
+        set_status: Tells load balancers and other operators about the node.
+          id text availability, maintenance or primary
+          status! text for availability: Available or Unavailable
+          > {"id": "availability", "status": "Unavailable"}
+        clear_status: Takes such a status back.
+          id text availability, maintenance or primary
+          > {"id": "availability"}
+        get_metrics: Shows all counters and gauges. "harper top" draws them.
+        list_metrics: Names the metrics of the analytics.
+          metric_types list builtin, custom, or both
+        describe_metric: Names the attributes of such a metric.
+          metric! text its name
+          > {"metric": "table-size"}
+        get_analytics: Answers with a row for each period of a metric.
+          metric! text its name
+          start_time number from this time, in milliseconds since 1970
+          end_time number up to this time
+          conditions list as for search_by_conditions
+          get_attributes list the attributes to answer with
+          + replicated
+          > {"metric": "table-size"}
+
+        # Keys for private repositories
+        add_ssh_key: Stores a key with which components are fetched.
+          + key
+          key document the private key, without a passphrase
+          generate boolean instead: true has the node make one
+          hostname! text the server, such as github.com
+          host! text its name in the addresses of components
+          known_hosts document what ssh-keyscan prints for the server
+          + replicated
+          > {"name": "mine", "generate": true, "hostname": "github.com", "host": "mine.github.com"}
+        update_ssh_key: Replaces such a key.
+          + key
+          key! document the private key
+          + replicated
+          > {"name": "mine", "key": "@id_ed25519"}
+        delete_ssh_key: Removes such a key.
+          + key replicated
+          > {"name": "mine"}
+        get_ssh_key: Shows the host and the public half of such a key.
+          + key
+          > {"name": "mine"}
+        list_ssh_keys: Lists these keys.
+        set_ssh_known_hosts: Replaces the keys of the servers from which components may come.
+          known_hosts! document what ssh-keyscan prints
+          + replicated
+          > {"known_hosts": "@known_hosts"}
+        get_ssh_known_hosts: Shows the keys of those servers.
+
+        # For clients of the original
+        registration_info: Shows the version.
+        get_fingerprint: Answers as the original does; no licence is needed here.
+        set_license: Changes nothing; no licence is needed here.
+        install_usage_license: Changes nothing; no licence is needed here.
+          license! document the licence
+          > {"license": "..."}
+        get_usage_licenses: Answers with an empty list.
+        cleanup_orphan_blobs: Changes nothing, because no blob is left behind here.
+          database text the database
+          > {"database": "data"}
+        catchup: Is refused, because nodes catch up by themselves.
+        purge_stream: Is refused; delete_transaction_logs_before trims the log.
+        """;
+}

@@ -1,0 +1,81 @@
+using System.Globalization;
+using System.IO.Compression;
+using System.Text;
+using Harper.Actors.Operations.BulkLoad;
+using Harper.Core.Operations;
+using MiniExcelLibs;
+using MiniExcelLibs.OpenXml;
+
+namespace Harper.Host.BulkLoad;
+
+/// <summary>Reads Excel workbooks row by row with MiniExcel. A formula gives the value that was saved with it.</summary>
+internal sealed class Workbooks : IWorkbooks
+{
+    /// <summary>The most bytes of the parts that the library holds in memory, such as the styles.</summary>
+    private const long MaxHeldBytes = 64 << 20;
+
+    public IReadOnlyList<string>? SaveAsCsv(string path, string? sheet, string csvPath, Action<long> written, CancellationToken cancellation)
+    {
+        using var file = File.OpenRead(path);
+        if (!IsWorkbook(file)) return null;
+        try
+        {
+            var settings = new OpenXmlConfiguration
+            {
+                EnableConvertByteArray = false,
+                TrimColumnNames = false,
+                SharedStringCachePath = Path.GetDirectoryName(csvPath),
+            };
+            file.Position = 0;
+            var sheets = file.GetSheetNames(settings);
+            if (sheet is not null && !sheets.Contains(sheet))
+                throw OperationError.Bad($"The workbook has no sheet '{sheet}'. It has {string.Join(", ", sheets.Select(name => $"'{name}'"))}");
+            file.Position = 0;
+            using var csv = new StreamWriter(csvPath, append: false, new UTF8Encoding(false));
+            var size = 0L;
+            foreach (var row in file.Query(false, sheet ?? sheets[0], ExcelType.XLSX, "A1", settings).Cast<IDictionary<string, object?>>())
+            {
+                cancellation.ThrowIfCancellationRequested();
+                var line = row.Values.All(cell => cell is null) ? "" : string.Join(',', row.Values.Select(CellOf));
+                csv.WriteLine(line);
+                written(size += line.Length + 1);
+            }
+            return sheets;
+        }
+        catch (Exception failure) when (failure is not (OperationError or OperationCanceledException or OutOfMemoryException))
+        {
+            throw OperationError.Bad($"The workbook cannot be read: {failure.Message.TrimEnd('.')}. Save it anew, or as 'CSV UTF-8'");
+        }
+    }
+
+    private static bool IsWorkbook(FileStream file)
+    {
+        if (file.ReadByte() != 'P' || file.ReadByte() != 'K' || file.ReadByte() != 3) return false;
+        try
+        {
+            using var zip = new ZipArchive(file, ZipArchiveMode.Read, leaveOpen: true);
+            if (zip.GetEntry("xl/workbook.xml") is null) return false;
+            return zip.Entries.FirstOrDefault(part =>
+                part.Length > MaxHeldBytes && part.Name is "workbook.xml" or "styles.xml" or "workbook.xml.rels") is { } large
+                ? throw OperationError.Bad($"The part {large.Name} of the workbook has more than {MaxHeldBytes >> 20} MiB: save the sheet as 'CSV UTF-8'")
+                : true;
+        }
+        catch (InvalidDataException)
+        {
+            throw OperationError.Bad("The file begins like a workbook or a zip archive, but it is cut or damaged");
+        }
+    }
+
+    private static string CellOf(object? cell)
+    {
+        var text = cell switch
+        {
+            bool flag => flag ? "true" : "false",
+            // Excel keeps a time of day as a time on the day before its first.
+            DateTime { Year: < 1900 } time => time.ToString("HH:mm:ss", CultureInfo.InvariantCulture),
+            DateTime time => time.ToString(time.TimeOfDay == default ? "yyyy-MM-dd" : "yyyy-MM-dd'T'HH:mm:ss.FFF", CultureInfo.InvariantCulture),
+            _ => Convert.ToString(cell, CultureInfo.InvariantCulture) ?? "",
+        };
+        return text.AsSpan().ContainsAny(",\"\r\n") ? $"\"{text.Replace("\"", "\"\"", StringComparison.Ordinal)}\"" : text;
+    }
+}

@@ -1,0 +1,63 @@
+using System.CommandLine;
+using System.Text.Json;
+using Harper.Core.Operations.Manual;
+
+namespace Harper.Host.CommandLine;
+
+/// <summary>The arguments of <c>harper import FILE [TABLE]</c>. The options of a load are those on the page of its operation.</summary>
+internal static class ImportCommand
+{
+    /// <summary>The fields of <c>import_upload</c> that are options of the command.</summary>
+    public static IEnumerable<OperationField> Fields =>
+        OperationManual.Find("import_upload")!.Fields.Where(known => !known.IsRequired && known.Name != "database");
+
+    public static string FlagOf(string field) => "--" + field.Replace('_', '-');
+
+    public static Command Create()
+    {
+        var file = new Argument<string>("FILE") { Description = "CSV, JSON, JSON lines or xlsx, also packed with gzip; - is standard input" };
+        var table = new Argument<string?>("TABLE") { Arity = ArgumentArity.ZeroOrOne, Description = "Made if it is missing; without it, named after the file" };
+        var database = new Option<string?>("--database") { Description = TableChoice.DatabaseMeaning };
+        var key = new Option<string?>("--key") { Description = "The key of a new table; without it, a column id or the first, if its values differ" };
+        var dry = new Option<bool>("--dry-run") { Description = "Only show what the file holds" };
+        var command = new Command("import", "Load a file of this machine into a table of any node.") { file, table, database, key, dry };
+        foreach (var field in Fields)
+        {
+            Option option = field.Kind == "boolean" ? new Option<bool>(FlagOf(field.Name)) : new Option<string>(FlagOf(field.Name));
+            option.Description = field.Meaning.Replace("true: ", "", StringComparison.Ordinal)
+                + (field.Kind == "object" ? ". Or as name=value,name=value" : "");
+            command.Add(option);
+        }
+        command.SetAction((parsed, cancellation) => CommandFailure.GuardAsync(
+            async () =>
+            {
+                var path = parsed.GetRequiredValue(file);
+                var into = parsed.GetValue(table) is { } name ? TableChoice.Of(name, parsed.GetValue(database))
+                    : path == "-" ? throw new CommandFailure("standard input has no name: harper import - TABLE")
+                    : TableChoice.OfFile(path, parsed.GetValue(database));
+                using var node = NodeClient.Connect((string?)null);
+                using var progress = ProgressLine.OnStandardError();
+                var import = new FileImport(node, Console.Out, progress) { Json = parsed.WantsJson(), IsDry = parsed.GetValue(dry) };
+                return await import.RunAsync(path, into, parsed.GetValue(key), OptionsOf(parsed), cancellation).ConfigureAwait(false);
+            },
+            Console.Error));
+        return command;
+    }
+
+    private static Dictionary<string, object?> OptionsOf(ParseResult parsed) => Fields
+        .Where(field => parsed.GetResult(FlagOf(field.Name)) is System.CommandLine.Parsing.OptionResult { Implicit: false })
+        .ToDictionary(field => field.Name, field => field.Kind == "boolean"
+            ? parsed.GetValue<bool>(FlagOf(field.Name))
+            : (object?)ValueOf(field, parsed.GetValue<string>(FlagOf(field.Name))!));
+
+    private static JsonElement ValueOf(OperationField field, string text)
+    {
+        if (field.Kind == "text") return JsonSerializer.SerializeToElement(text);
+        if (text.TrimStart() is ['{' or '[', ..]) return OperationArguments.ValueOf(field.Name, field.Kind, text);
+        if (field.Kind == "list") return JsonSerializer.SerializeToElement(text.Split(','));
+        var pairs = new Dictionary<string, string?>();
+        foreach (var pair in text.Split(',').Select(one => one.Split('=', 2)))
+            pairs[pair[0]] = pair is [_, var value] ? value is "" or "null" ? null : value : throw new CommandFailure($"{FlagOf(field.Name)} takes name=value");
+        return JsonSerializer.SerializeToElement(pairs);
+    }
+}

@@ -1,0 +1,126 @@
+using System.CommandLine;
+using System.Globalization;
+using System.Text.Json;
+using Harper.Actors.Operations.Logs;
+using Harper.Host.Components.Parts;
+using Harper.Host.Configuration;
+
+namespace Harper.Host.CommandLine;
+
+/// <summary><c>harper logs</c>: the last entries of a node's log. Without a target it reads the file, so that it also tells why a node does not run.</summary>
+internal static class LogsCommand
+{
+    private const int MostAtOnce = 100_000;
+
+    public static Command Create()
+    {
+        var lines = new Option<int>("--lines", "-n") { Description = "So many of the last entries", DefaultValueFactory = _ => 50 };
+        var follow = new Option<bool>("--follow", "-f") { Description = "Go on with new entries until Ctrl-C" };
+        var level = new Option<string?>("--level") { Description = "Only this level" };
+        level.AcceptOnlyFromAmong("notify", "fatal", "error", "warn", "info", "debug", "trace");
+        var filter = new Option<string?>("--filter") { Description = "Only messages with this text" };
+        var command = new Command("logs", "Show the last entries of a node's log.") { lines, follow, level, filter };
+        command.SetAction((parsed, cancellation) => RunAsync(
+            null, new ReadLogArguments(parsed.GetValue(level), null, null, parsed.GetValue(filter), 0, parsed.GetValue(lines), Descending: true),
+            parsed.GetValue(follow), parsed.WantsJson(), Console.Out, Console.Error, cancellation));
+        return command;
+    }
+
+    public static Task<int> RunAsync(
+        string? target, ReadLogArguments wanted, bool follows, bool json, TextWriter output, TextWriter errors, CancellationToken cancellation) =>
+        CommandFailure.GuardAsync(
+            async () =>
+            {
+                if (wanted.Limit is < 1 or > MostAtOnce) throw new CommandFailure($"--lines must be from 1 to {MostAtOnce}");
+                var place = CommandTarget.Of(target, Environment.GetEnvironmentVariable);
+                using var node = place.Url is null ? null : NodeClient.Connect(place);
+                var path = node is null ? PathOfLog() : null;
+                var entries = await ReadAsync(wanted).ConfigureAwait(false);
+                entries.Reverse();
+                Write(entries, json, output);
+                if (!follows) return 0;
+
+                // Entries may share their time, so those of the last time are counted.
+                var (last, seen) = (entries.LastOrDefault()?.Time, 0);
+                if (last is not null) seen = (await FromAsync(last).ConfigureAwait(false)).FindLastIndex(entry => IsSame(entry, entries[^1])) + 1;
+                for (var isAway = false; ; await Task.Delay(LiveView.Interval, cancellation).ConfigureAwait(false))
+                {
+                    try
+                    {
+                        entries = await FromAsync(last).ConfigureAwait(false);
+                        isAway = false;
+                    }
+                    catch (CommandFailure failure) when (failure.Status is null or >= 500)
+                    {
+                        if (!isAway) await errors.WriteLineAsync($"harper: {failure.Message} Trying again.").ConfigureAwait(false);
+                        isAway = true;
+                        continue;
+                    }
+                    Write(entries.SkipWhile((entry, index) => index < seen && entry.Time == last), json, output);
+                    if (entries.Count > 0) (last, seen) = (entries[^1].Time, entries.Count(entry => entry.Time == entries[^1].Time));
+                }
+
+                Task<List<LogLine>> FromAsync(DateTimeOffset? from) => ReadAsync(wanted with { From = from, Limit = MostAtOnce, Descending = false });
+
+                Task<List<LogLine>> ReadAsync(ReadLogArguments part) =>
+                    node is null ? Task.FromResult(ReadFile(path!, part)) : AskAsync(node, part, cancellation);
+            },
+            errors);
+
+    private static bool IsSame(LogLine one, LogLine other) => one.Time == other.Time && one.Message == other.Message;
+
+    private static string PathOfLog()
+    {
+        var report = HarperConfigLoader.OfThisProcess([]).Load();
+        var config = report.Config ?? throw new CommandFailure($"{report.ErrorMessage}; mend it (harper config check), or give --target");
+        return File.Exists(config.Logging.Path)
+            ? config.Logging.Path
+            : throw new CommandFailure($"there is no log at {config.Logging.Path}; give --ROOTPATH or --target, or see logging.file");
+    }
+
+    private static List<LogLine> ReadFile(string path, ReadLogArguments wanted)
+    {
+        try
+        {
+            using var log = new StreamReader(new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete));
+            return [.. wanted.Choose(LogLine.Read(log))];
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            throw CommandFailure.OfFile(path, failure);
+        }
+    }
+
+    private static async Task<List<LogLine>> AskAsync(NodeClient node, ReadLogArguments wanted, CancellationToken cancellation)
+    {
+        var call = new Dictionary<string, object?>
+        {
+            ["operation"] = "read_log",
+            ["replicated"] = false,
+            ["level"] = wanted.Level,
+            ["filter"] = wanted.Filter,
+            ["from"] = wanted.From is { } from ? TextOf(from) : null,
+            ["limit"] = wanted.Limit,
+            ["order"] = wanted.Descending ? "desc" : "asc",
+        };
+        var answer = await node.RunAsync(call.Where(field => field.Value is not null).ToDictionary(), cancellation).ConfigureAwait(false);
+        return [.. answer.EnumerateArray().Select(EntryOf)];
+    }
+
+    private static LogLine EntryOf(JsonElement entry) => new(
+        DateTimeOffset.TryParse(entry.Member("timestamp").Text(), CultureInfo.InvariantCulture, out var time) ? time : default,
+        entry.Member("thread").Text() ?? "", entry.Member("level").Text() ?? "", entry.Member("tags").Texts(), entry.Member("message").Text() ?? "");
+
+    private static void Write(IEnumerable<LogLine> entries, bool json, TextWriter output)
+    {
+        foreach (var entry in entries)
+        {
+            var text = $"{TextOf(entry.Time)} {entry.Level,-6} {string.Concat(entry.Tags.Select(tag => $"[{tag}] "))}{entry.Message}";
+            output.WriteLine(json
+                ? Terminal.JsonLine(new { timestamp = TextOf(entry.Time), level = entry.Level, tags = entry.Tags, message = entry.Message })
+                : string.Join("\n    ", text.Split('\n').Select(Terminal.Printable)));
+        }
+    }
+
+    private static string TextOf(DateTimeOffset time) => time.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
+}

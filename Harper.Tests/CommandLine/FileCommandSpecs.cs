@@ -1,0 +1,161 @@
+using System.Text.Json;
+using Harper.Host.CommandLine;
+using Harper.Tests.Support;
+using MiniExcelLibs;
+using Xunit;
+
+namespace Harper.Tests.CommandLine;
+
+/// <summary><c>harper import</c> and <c>harper export</c>, with the operations behind them.</summary>
+public sealed class FileCommandSpecs(CommandNode fixture) : IClassFixture<CommandNode>
+{
+    [Fact]
+    public async Task A_file_should_be_sent_in_pieces_and_become_a_table_with_one_type_for_each_column()
+    {
+        var (code, said) = await ImportAsync(fixture.Write("us zips.csv", "zip;city;people\n01067;Dresden;1,5\n25988;TRUE;\n10001;New York;7\n"));
+        Assert.True(code == 0, said);
+        Assert.Matches(@"zip +│ String +│ 01067\ncity +│ String +│ Dresden\npeople +│ Float +│ 1.5\n", said);
+        Assert.Contains("Made table data.us_zips with the key zip.\nLoaded 3 records", said, StringComparison.Ordinal);
+        Assert.Equal("""[{"city":"TRUE","people":null}]""", await fixture.SelectAsync("SELECT city, people FROM us_zips WHERE zip = '25988'"));
+        Assert.Empty(Directory.GetDirectories(Path.Combine(fixture.Node.Root, "tmp"), "upload-*"));
+    }
+
+    [Theory]
+    [InlineData("a.csv", "name,ID\nx,1\ny,2\n", "the key ID.")]
+    [InlineData("b.csv", "kind,n\nx,1\nx,2\n", "the key id, whose values are generated.")]
+    [InlineData("c.csv", "id,n\n1,1\n1.0,2\n", "the key row_id, whose values are generated.")]
+    [InlineData("d.csv", "price,n\n1.5,1\n2.5,2\n", "the key id, whose values are generated.")]
+    [InlineData("e.json", """[{"code": "x", "tags": [1]}, {"tags": [], "code": "y"}]""", "the key code.")]
+    [InlineData("f.jsonl", "{\"code\": \"x\"}\n{\"other\": 1}\n", "the key id, whose values are generated.")]
+    public async Task The_key_of_a_new_table_should_lose_no_record(string name, string text, string key)
+    {
+        var (code, said) = await ImportAsync(fixture.Write(name, text));
+        Assert.True(code == 0, said);
+        Assert.Contains(key, said, StringComparison.Ordinal);
+        Assert.Equal("""[{"n":2}]""", await fixture.SelectAsync($"SELECT COUNT(*) AS n FROM {name[0]}"));
+    }
+
+    [Theory]
+    [InlineData("id,n\n1,2\n2,3,4\n", "line 3 has 3 values")]
+    [InlineData("[{\"id\": 1}, {\"id\": ", "The JSON is broken")]
+    [InlineData("id,n\n", "no records")]
+    [InlineData("", "is empty")]
+    [InlineData("%PDF-1.4", "a PDF document")]
+    [InlineData("PK\u0003\u0004 and no more", "cut or damaged")]
+    [InlineData("a,b;c\n1,2;3\n", "say which with --separator")]
+    public async Task A_bad_file_should_fail_with_its_reason_and_make_no_table(string text, string reason)
+    {
+        var (code, said) = await ImportAsync(fixture.Write("bad.csv", text));
+        Assert.Equal(1, code);
+        Assert.Contains(reason, said, StringComparison.Ordinal);
+        Assert.Null((await fixture.Node.DoAsync("""{"operation": "describe_all"}"""))["data"]?["bad"]);
+        Assert.Empty(Directory.GetDirectories(Path.Combine(fixture.Node.Root, "tmp"), "upload-*"));
+    }
+
+    [Fact]
+    public async Task Records_that_are_skipped_should_fail_the_command_unless_an_action_was_chosen()
+    {
+        await ImportAsync(fixture.Write("twice.csv", "id,n\n1,1\n"));
+        var again = fixture.Write("twice.csv", "id,n\n1,2\n2,2\n");
+        var (code, said) = await ImportAsync(again);
+        Assert.Equal(1, code);
+        Assert.Contains("skipped 1 record of the file, the first in line 2", said, StringComparison.Ordinal);
+        Assert.Equal(0, (await ImportAsync(again, options: new() { ["action"] = "upsert" })).Code);
+        Assert.Equal("""[{"n":2},{"n":2}]""", await fixture.SelectAsync("SELECT n FROM twice"));
+    }
+
+    [Fact]
+    public async Task A_sheet_of_a_workbook_should_be_loaded_with_its_dates_and_texts()
+    {
+        var path = fixture.Folder.Below("book.xlsx");
+        await MiniExcel.SaveAsAsync(path, new Dictionary<string, object>
+        {
+            ["notes"] = new[] { new { text = "none" } },
+            ["dogs"] = new[] { new { chip = "007", name = "Rex, \"the\"\nking", born = new DateTime(2020, 2, 29), kilos = 1.234, good = true } },
+        });
+        Assert.Contains("It has 'notes', 'dogs'", (await ImportAsync(path, options: new() { ["sheet"] = "cats" })).Said, StringComparison.Ordinal);
+        var (code, said) = await ImportAsync(path, options: new() { ["sheet"] = "dogs" });
+        Assert.True(code == 0, said);
+        Assert.Equal(
+            JsonSerializer.Serialize(new[] { new { chip = "007", name = "Rex, \"the\"\nking", born = "2020-02-29", kilos = 1.234, good = true } }),
+            await fixture.SelectAsync("SELECT chip, name, born, kilos, good FROM book"));
+    }
+
+    [Theory]
+    [InlineData("csv", "")]
+    [InlineData("csv", ".gz")]
+    [InlineData("json", "")]
+    [InlineData("jsonl", ".gz")]
+    [InlineData("xlsx", "")]
+    public async Task An_export_should_import_to_the_same_records(string format, string packed)
+    {
+        var table = format + packed.Length;
+        await ImportAsync(fixture.Write($"from_{table}.json", """
+            [{"id": "007", "sum": "=1+1", "n": 1.5, "tags": ["a"], "ok": true}, {"id": "b", "sum": "é, \"q\"", "n": null, "tags": {"x": 1}, "ok": false}]
+            """));
+        var path = fixture.Folder.Below($"to_{table}.{format}{packed}");
+        Assert.Equal((0, ""), await ExportAsync($"from_{table}", path, format));
+        var (code, said) = await ImportAsync(path);
+        Assert.True(code == 0, said);
+        const string Select = "SELECT id, `sum`, n, tags, ok FROM ";
+        Assert.Equal(await fixture.SelectAsync($"{Select}from_{table}"), await fixture.SelectAsync($"{Select}to_{table}"));
+    }
+
+    [Fact]
+    public async Task An_export_that_fails_should_leave_the_earlier_file()
+    {
+        var path = fixture.Write("kept.csv", "earlier");
+        var (code, said) = await ExportAsync("SELECT * FROM missing", path, "csv");
+        Assert.Equal((1, "earlier"), (code, File.ReadAllText(path)));
+        Assert.Contains("answered 404", said, StringComparison.Ordinal);
+        Assert.Empty(Directory.GetFiles(fixture.Folder.Path, "*.part*"));
+    }
+
+    [Fact]
+    public async Task A_role_should_import_and_export_only_what_it_may_write_and_read()
+    {
+        foreach (var table in (string[])["mine", "theirs"]) await ImportAsync(fixture.Write(table + ".csv", "id,secret\n1,x\n"));
+        await fixture.AddUserAsync("clerk", """
+            {"data": {"tables": {"mine": {"read": true, "insert": true, "update": false, "delete": false, "attribute_permissions": []},
+             "theirs": {"read": true, "insert": true, "update": false, "delete": false,
+                        "attribute_permissions": [{"attribute_name": "id", "read": true, "insert": true, "update": false}]}}}}
+            """);
+        Assert.Equal(0, (await ImportAsync(fixture.Write("mine.csv", "id,secret\n2,y\n"), "clerk")).Code);
+        Assert.Equal(1, (await ImportAsync(fixture.Write("theirs.csv", "id,secret\n2,y\n"), "clerk")).Code);
+        var id = (await fixture.Node.CallAsync("""{"operation": "upload_file", "data": "aWQKMgo="}""", SecuredNode.Basic("clerk"))).Body["upload_id"];
+        var import = $$"""{"operation": "import_upload", "table": "theirs", "upload_id": "{{id}}"}""";
+        Assert.Equal(403, (await fixture.Node.CallAsync(import, SecuredNode.Basic("clerk"))).Status);
+        Assert.Equal(404, (await fixture.Node.CallAsync(import, SecuredNode.Basic("admin"))).Status);
+        await fixture.Node.CallAsync($$"""{"operation": "delete_upload", "upload_id": "{{id}}"}""", SecuredNode.Basic("clerk"));
+
+        var path = fixture.Folder.Below("seen.json");
+        Assert.Equal((0, ""), await ExportAsync("theirs", path, "json", "clerk"));
+        Assert.Equal("""[{"id":1}]""", File.ReadAllText(path));
+    }
+
+    [Fact]
+    public async Task A_piece_should_be_taken_again_but_not_after_a_gap()
+    {
+        var id = (await fixture.Node.DoAsync("""{"operation": "upload_file", "data": "aWQK"}"""))["upload_id"];
+        string Piece(int offset) => $$"""{"operation": "upload_file", "upload_id": "{{id}}", "offset": {{offset}}, "data": "Nwo="}""";
+        Assert.Equal(409, (await fixture.Node.CallAsync(Piece(4), SecuredNode.Basic("admin"))).Status);
+        await fixture.Node.DoAsync(Piece(3));
+        Assert.Equal(5, (int)(await fixture.Node.DoAsync(Piece(3)))["size"]!);
+        Assert.Equal("""[{"id":7}]""",
+            (await fixture.Node.DoAsync($$"""{"operation": "describe_upload", "upload_id": "{{id}}"}"""))["preview"]!.ToJsonString());
+        await fixture.Node.DoAsync($$"""{"operation": "delete_upload", "upload_id": "{{id}}"}""");
+    }
+
+    private Task<(int Code, string Said)> ImportAsync(string path, string user = "admin", Dictionary<string, object?>? options = null) => fixture.RunAsync(
+        (node, said) => new FileImport(node, said, new ProgressLine(null)) { PieceBytes = new FileInfo(path).Length > 100 ? 1000 : 16 }
+            .RunAsync(path, TableChoice.OfFile(path, null), null, options ?? [], default),
+        user);
+
+    private Task<(int Code, string Said)> ExportAsync(string source, string path, string format, string user = "admin") => fixture.RunAsync(
+        async (node, _) =>
+        {
+            await ExportCommand.SaveAsync(node, await ExportCommand.SearchOfAsync(node, source, null, default), path, format, isGuarded: true, default);
+            return 0;
+        },
+        user);
+}

@@ -1,0 +1,77 @@
+using System.Text.Json;
+using Harper.Actors.Cluster;
+using Harper.Actors.Transport;
+using Harper.Core.Identity;
+using Harper.Core.Membership;
+using Harper.Tests.Support;
+using Xunit;
+
+namespace Harper.Tests.CommandLine;
+
+public sealed class JoinTokenSpecs
+{
+    private readonly string _prefix = Loopback.TakePrefix();
+
+    [Fact]
+    public async Task A_token_should_let_one_node_in_and_only_at_the_member_that_it_describes()
+    {
+        await using var one = await Secure(2).StartAndWaitAsync();
+        await one.CallAsync(new { operation = "create_table", table = "dog", primary_key = "id" });
+        var token = await TokenAsync(one);
+
+        await using var two = Secure(3, ("HDB_JOIN_TOKEN", token.Text), ("HDB_ADMIN_USERNAME", ""), ("HDB_ADMIN_PASSWORD", ""));
+        two.Start();
+        await two.UntilLoggedAsync($"Joined the cluster of {one.Address}");
+        await two.UntilLoggedAsync("is running");
+        await two.StopAsync();
+
+        await using var three = await Secure(4).StartAndWaitAsync();
+        Assert.Contains("was used", await RefusalAsync(three, token.Text), StringComparison.Ordinal);
+        Assert.Contains("has expired", await RefusalAsync(three, (await TokenAsync(one, seconds: 0.001)).Text), StringComparison.Ordinal);
+        Assert.Contains("no whole join token", await RefusalAsync(three, token.Text[..^2]), StringComparison.Ordinal);
+        var fresh = await TokenAsync(one);
+        var ofAnother = fresh with { Fingerprint = (await TokenAsync(three)).Fingerprint };
+        Assert.Contains("does not have the authority", await RefusalAsync(three, ofAnother.Text), StringComparison.Ordinal);
+        Assert.Contains("self-signed", await RefusalAsync(three, (fresh with { Fingerprint = null }).Text), StringComparison.Ordinal);
+
+        await three.CallAsync(new { operation = "add_node", join_token = fresh.Text });
+        await one.CallAsync(new { operation = "insert", table = "dog", records = new[] { new { id = 1 } } });
+        await Wait.UntilAsync(async () =>
+            (await three.RunAsync(new { operation = "sql", sql = "SELECT id FROM dog" })).Body.GetRawText() == """[{"id":1}]""", "the row");
+        Assert.DoesNotContain(fresh.Secret, one.Output + three.Output, StringComparison.Ordinal);
+
+        // The node that has no users starts again with its token used up.
+        var before = two.Output.Length;
+        two.Start();
+        await Wait.UntilAsync(() => two.Output[before..].Contains("is running", StringComparison.Ordinal), "two runs again");
+    }
+
+    [Fact]
+    public async Task A_token_should_serve_for_nothing_but_to_join_under_a_new_name()
+    {
+        await using var one = await new LocalNode($"{_prefix}.5").StartAndWaitAsync();
+        var calls = new PeerCalls(new WebSocketTransport(), new NodeName($"{_prefix}.6"), new PeerSocketSettings());
+        var (first, second) = (await TokenAsync(one), await TokenAsync(one));
+        var joins = new { operation = "add_node_back", hostname = $"{_prefix}.6", url = $"ws://{_prefix}.6:9933" };
+        Assert.Equal(JoinTokens.OnlyToJoin, (await Assert.ThrowsAsync<PeerCallException>(() => CallAsync(first, new { operation = "list_users" }))).Message);
+        await CallAsync(first, joins);
+        await CallAsync(first, joins);
+        Assert.Contains("is a member already", (await Assert.ThrowsAsync<PeerCallException>(() => CallAsync(second, joins))).Message, StringComparison.Ordinal);
+
+        Task<JsonElement> CallAsync(JoinToken token, object call) =>
+            calls.CallAsync(token.Url, token.Authorization, JsonSerializer.SerializeToUtf8Bytes(call), Wait.Deadline, default);
+    }
+
+    private LocalNode Secure(int number, params (string, string)[] settings)
+    {
+        var node = new LocalNode($"{_prefix}.{number}", [("REPLICATION_PORT", ""), ("REPLICATION_SECUREPORT", "9933"), .. settings]);
+        node.GiveKey();
+        return node;
+    }
+
+    private static async Task<JoinToken> TokenAsync(LocalNode member, double seconds = 900) =>
+        JoinToken.Parse((await member.CallAsync(new { operation = "create_join_token", expires_in = seconds })).GetProperty("token").GetString()!);
+
+    private static async Task<string> RefusalAsync(LocalNode node, string token) =>
+        (await node.RunAsync(new { operation = "add_node", join_token = token })).Body.GetProperty("error").GetString()!;
+}
