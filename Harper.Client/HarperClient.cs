@@ -27,6 +27,11 @@ public sealed class HarperClient : IDisposable
         Json = RecordJson.From(Options.Json);
     }
 
+    /// <summary>
+    /// Names what this client has written and read, for another client or for <c>X-Harper-Session</c>. Null: nothing yet, or it runs in process.
+    /// </summary>
+    public string? Session => (_owned as HttpConnection)?.Session.Token;
+
     internal IHarperConnection Connection { get; }
 
     internal HarperClientOptions Options { get; }
@@ -50,6 +55,28 @@ public sealed class HarperClient : IDisposable
 
     /// <summary>Begins to collect writes that take effect together.</summary>
     public HarperTransaction BeginTransaction() => new(this);
+
+    /// <summary>
+    /// Runs code that reads and writes through a transaction, and commits it. If a record that it has read has changed by then, nothing is written and the code
+    /// runs again. So the code must have no other effects.
+    /// </summary>
+    /// <exception cref="HarperException">409: other writes kept changing the records for <see cref="HarperClientOptions.TransactionTimeout"/>.</exception>
+    public Task<TResult> TransactAsync<TResult>(Func<HarperTransaction, Task<TResult>> work, CancellationToken cancellation = default) =>
+        TransactionRuns.RunAsync(this, work, cancellation);
+
+    /// <inheritdoc cref="TransactAsync{TResult}"/>
+    public Task TransactAsync(Func<HarperTransaction, Task> work, CancellationToken cancellation = default) => TransactAsync(
+        async transaction =>
+        {
+            await work(transaction).ConfigureAwait(false);
+            return true;
+        },
+        cancellation);
+
+    /// <summary>Lets further requests see what the client of another <see cref="Session"/> has written and read.</summary>
+    /// <exception cref="NotSupportedException">The client runs in process.</exception>
+    public void JoinSession(string session) =>
+        (_owned as HttpConnection ?? throw new NotSupportedException("Only a client with URLs has a session")).Session.Add(session);
 
     /// <summary>Runs any operation of the operations API: <c>RunAsync(new { operation = "cluster_status" })</c>. Names are sent as they are written.</summary>
     /// <exception cref="HarperException">The node refused it, or did not answer.</exception>

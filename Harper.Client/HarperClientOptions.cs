@@ -5,7 +5,7 @@ namespace Harper.Client;
 /// <summary>Where a client finds its nodes, and how it stores records. A client in process uses only the latter.</summary>
 public sealed class HarperClientOptions
 {
-    /// <summary>The operations ports of nodes of one cluster, such as <c>https://server-one:9925</c>. The client stays with one until it fails.</summary>
+    /// <summary>The operations ports of nodes of one cluster, such as <c>https://server-one:9925</c>. The client uses the first one that serves it.</summary>
     public IList<string> Urls { get; set; } = [];
 
     public string? Username { get; set; }
@@ -35,4 +35,18 @@ public sealed class HarperClientOptions
 
     /// <summary>How records become JSON. By default the names of attributes are in camel case. A trimmed program names its generated context here.</summary>
     public JsonSerializerOptions Json { get; set; } = RecordJson.Web;
+
+    /// <summary>
+    /// The client asks for the other members of the cluster, and turns to them with its credentials when the nodes in <see cref="Urls"/> fail.
+    /// </summary>
+    public bool LearnMembers { get; set; } = true;
+
+    /// <summary>A node that keeps a request waiting is asked whether it is there. It is left when that question too has no answer for so long.</summary>
+    public TimeSpan SilenceTimeout { get; set; } = TimeSpan.FromSeconds(4);
+
+    /// <summary>How long reads fail while no node that answers has all that the client has written or read. After that it goes on with what is there.</summary>
+    public TimeSpan SessionTimeout { get; set; } = TimeSpan.FromSeconds(10);
+
+    /// <summary>How long <c>TransactAsync</c> and <c>ModifyAsync</c> run their code again while other writes change what it has read.</summary>
+    public TimeSpan TransactionTimeout { get; set; } = TimeSpan.FromSeconds(30);
 }

@@ -230,6 +230,8 @@ public sealed class DataSession : IDisposable, IQueryScope
 
     public bool HasWrites => _writes.Count > 0;
 
+    internal IReadOnlyCollection<DatabaseName> WrittenDatabases => _writes.Keys;
+
     internal WriteList WritesTo(TableAccess table)
     {
         if (!_writes.TryGetValue(table.DatabaseName, out var open)) _writes[table.DatabaseName] = open = Writer.Begin(table.DatabaseName, 404);

@@ -11,6 +11,7 @@ public sealed class DatabaseDirectory : IDatabaseDirectory
 {
     private ImmutableDictionary<DatabaseName, IDatabaseHandle> _open = ImmutableDictionary<DatabaseName, IDatabaseHandle>.Empty;
     private ImmutableDictionary<DatabaseName, string> _closed = ImmutableDictionary<DatabaseName, string>.Empty;
+    private ImmutableArray<(DatabaseName Name, double Time)> _dropped = [];
     private IActorRef? _owner;
 
     private readonly System.Collections.Concurrent.ConcurrentDictionary<string, DiskRoom> _rooms = new();
@@ -34,9 +35,13 @@ public sealed class DatabaseDirectory : IDatabaseDirectory
     public Task<bool> DropAsync(DatabaseName name)
     {
         var done = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+        if (Find(name) is { } database && Math.Max(database.Now, database.Engine.Positions.Head) is var time)
+            ImmutableInterlocked.Update(ref _dropped, before => [.. before.Where(one => one.Name != name).TakeLast(31), (name, time)]);
         Owner().Tell(new DatabaseProtocol.Drop(name, done));
         return done.Task;
     }
+
+    ImmutableArray<(DatabaseName Name, double Time)> IDatabaseDirectory.Dropped => _dropped;
 
     public Task<string?> SetAsideAsync(DatabaseName name, bool replicates)
     {

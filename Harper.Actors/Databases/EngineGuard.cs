@@ -28,6 +28,8 @@ internal sealed class EngineGuard(IDatabaseEngine engine) : IDatabaseEngine
 
     public ReplicationPositions Positions => engine.Positions;
 
+    ReplicationPositions IDatabaseEngine.Readable => engine.Readable;
+
     public EngineStatistics Counts => engine.Counts;
 
     public EngineStatistics Statistics

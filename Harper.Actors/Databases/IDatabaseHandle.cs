@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Reading;
@@ -94,6 +95,9 @@ public interface IDatabaseDirectory
 
     /// <summary>Closes the database and removes its files; false when there is none.</summary>
     Task<bool> DropAsync(DatabaseName name);
+
+    /// <summary>The last databases that were dropped since the start, each with the time.</summary>
+    internal ImmutableArray<(DatabaseName Name, double Time)> Dropped => [];
 
     /// <summary>Closes the database, renames its folder and opens an empty one in its place; tables that stay local keep their rows (rule 25).</summary>
     /// <param name="replicates">Whether tables are replicated that do not say so themselves.</param>

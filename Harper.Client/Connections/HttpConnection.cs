@@ -1,35 +1,48 @@
-using System.Net.Http.Headers;
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using System.Text.Json;
 
 namespace Harper.Client;
 
-/// <summary>
-/// Sends operations to the operations port of a node, and turns to the next node when that one fails. It does not spread requests over the nodes, because a
-/// program would then not read what it has just written.
-/// </summary>
-internal sealed class HttpConnection(HarperClientOptions options) : IHarperConnection, IDisposable
+/// <summary>Sends operations to the operations port of one node, and turns to another when that one fails. Its session goes along.</summary>
+internal sealed class HttpConnection : IHarperConnection, IDisposable
 {
-    private const int LongestRefusal = 16 * 1024;
+    private const string Json = "application/json";
 
     /// <summary>A node tells a subscriber its place every 15 s, and searches for 30 s at most.</summary>
     private static readonly TimeSpan SilenceOfEvents = TimeSpan.FromSeconds(45);
 
-    private readonly Uri[] _nodes = options.Urls.Count > 0
-        ? [.. options.Urls.Select(NodeAt)]
-        : throw new ArgumentException("Urls is empty: name the operations port of a node, such as http://localhost:9925", nameof(options));
+    private static readonly byte[] ClusterMembers = """{"operation":"cluster_members"}"""u8.ToArray();
 
-    private readonly HttpClient _http = ClientOf(options);
-    private int _current;
+    private readonly TimeSpan _timeout;
+    private readonly HttpClient _http;
+    private readonly Lazy<HttpClient> _probes;
+    private readonly NodeList _nodes;
+
+    public HttpConnection(HarperClientOptions options)
+    {
+        Uri[] urls = options.Urls.Count > 0
+            ? [.. options.Urls.Select(NodeAt)]
+            : throw new ArgumentException("Urls is empty: name the operations port of a node, such as http://localhost:9925", nameof(options));
+        if (options.SilenceTimeout <= TimeSpan.Zero && options.SilenceTimeout != Timeout.InfiniteTimeSpan)
+            throw new ArgumentException("SilenceTimeout must be more than zero, or Timeout.InfiniteTimeSpan", nameof(options));
+        (_timeout, _http, Session) = (options.Timeout, ClientOf(options), new ClientSession(options.SessionTimeout));
+        _probes = new Lazy<HttpClient>(() => ProbesOf(options));
+        _nodes = new NodeList([.. urls.Select(Known)], Known, options.LearnMembers ? AskMembersAsync : null);
+
+        KnownNode Known(Uri url) => new(url, _probes, options.SilenceTimeout);
+    }
+
+    public ClientSession Session { get; }
 
     public Task<Stream> RunAsync(ReadOnlyMemory<byte> operation, bool isRepeatable, CancellationToken cancellation) =>
-        SendAsync(new Request(operation, isRepeatable, "application/json", options.Timeout), cancellation);
+        SendAsync(new HttpOperation(operation, isRepeatable ? Repetition.Read : RepetitionOf(operation.Span), Json, _timeout), cancellation);
 
     /// <summary>Reads server-sent events by their lines. The framework's parser drops events without data, and those carry places.</summary>
     public async IAsyncEnumerable<RawEvent> SubscribeAsync(ReadOnlyMemory<byte> search, string? after, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var request = new Request(search, IsRepeatable: true, "text/event-stream", SilenceOfEvents, after);
+        var request = new HttpOperation(search, Repetition.Read, "text/event-stream", SilenceOfEvents, after);
         using var lines = new StreamReader(await SendAsync(request, cancellation).ConfigureAwait(false), Encoding.UTF8, bufferSize: 16 * 1024);
         RawEvent next = default;
         while (await lines.ReadLineAsync(cancellation).ConfigureAwait(false) is { } line)
@@ -45,69 +58,51 @@ internal sealed class HttpConnection(HarperClientOptions options) : IHarperConne
         }
     }
 
-    public void Dispose() => _http.Dispose();
-
-    private async Task<Stream> SendAsync(Request request, CancellationToken cancellation)
+    public void Dispose()
     {
-        var first = Volatile.Read(ref _current);
-        List<string> failures = [];
-        var allRefused = true;
-        for (var index = first; ; index = Next(index))
-        {
-            using var silence = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-            silence.CancelAfter(request.Silence);
-            try
-            {
-                return await SendAsync(_nodes[index], request, silence.Token).ConfigureAwait(false);
-            }
-            catch (Exception failure) when (failure is HttpRequestException or OperationCanceledException or HarperException { IsTransient: true } or HarperException { Status: 401 })
-            {
-                cancellation.ThrowIfCancellationRequested();
-                Interlocked.CompareExchange(ref _current, Next(index), index);
-                var reason = silence.IsCancellationRequested ? $"no answer within {request.Silence.TotalSeconds:0} s" : failure.GetBaseException().Message;
-                failures.Add($"{_nodes[index]}: {reason.TrimEnd('.')}");
-                // Users belong to single nodes, so the next one may know a user that this one has refused before doing anything.
-                var isRefusal = failure is HarperException { Status: 401 };
-                allRefused &= isRefusal;
-                var mayRepeat = request.IsRepeatable || isRefusal || WasNotSent(failure);
-                if (mayRepeat && Next(index) != first) continue;
-                if (failure is HarperException && (!isRefusal || allRefused)) throw;
-                var outcome = mayRepeat ? "No node answered" : "The answer was lost, and the operation may have taken effect";
-                throw new HarperException(HarperException.NoAnswer, $"{outcome}. {string.Join("; ", failures)}", failure);
-            }
-        }
+        _http.Dispose();
+        if (_probes.IsValueCreated) _probes.Value.Dispose();
     }
 
-    private async Task<Stream> SendAsync(Uri node, Request request, CancellationToken cancellation)
+    private Task<Stream> SendAsync(HttpOperation operation, CancellationToken cancellation) =>
+        new HttpCall(_http, _nodes, Session, operation, cancellation).RunAsync();
+
+    private async Task<JsonElement> AskMembersAsync(KnownNode node)
     {
-        using var message = new HttpRequestMessage(HttpMethod.Post, node) { Content = new ReadOnlyMemoryContent(request.Body) };
-        message.Content.Headers.ContentType = new MediaTypeHeaderValue("application/json");
-        message.Headers.TryAddWithoutValidation("Accept", request.Accept);
-        if (request.After is { } after) message.Headers.Add("Last-Event-ID", after);
-        var response = await _http.SendAsync(message, HttpCompletionOption.ResponseHeadersRead, cancellation).ConfigureAwait(false);
-        var answer = new HttpAnswer(await response.Content.ReadAsStreamAsync(CancellationToken.None).ConfigureAwait(false), node, request.Silence);
-        if (response.IsSuccessStatusCode) return answer;
-        using (answer)
-        {
-            var refusal = new byte[LongestRefusal];
-            var length = await answer.ReadAtLeastAsync(refusal, refusal.Length, throwOnEndOfStream: false, cancellation).ConfigureAwait(false);
-            throw HarperException.Of((int)response.StatusCode, Encoding.UTF8.GetString(refusal, 0, length));
-        }
+        using var deadline = new CancellationTokenSource(SilenceOfEvents);
+        using var question = new ByteArrayContent(ClusterMembers) { Headers = { ContentType = new(Json) } };
+        using var response = await _http.PostAsync(node.Url, question, deadline.Token).ConfigureAwait(false);
+        var answer = await response.Content.ReadAsStringAsync(deadline.Token).ConfigureAwait(false);
+        return response.IsSuccessStatusCode ? JsonElement.Parse(answer) : throw HarperException.Of((int)response.StatusCode, answer);
     }
 
-    private int Next(int index) => (index + 1) % _nodes.Length;
-
-    /// <summary>The handler reports the end of its time to connect as a cancellation with a time-out inside.</summary>
-    private static bool WasNotSent(Exception failure) => failure
-        is HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError or HttpRequestError.SecureConnectionError }
-        or OperationCanceledException { InnerException: TimeoutException };
+    /// <summary>What an operation is that its caller has not declared a read.</summary>
+    private static Repetition RepetitionOf(ReadOnlySpan<byte> operation)
+    {
+        var json = new Utf8JsonReader(operation, new JsonReaderOptions { MaxDepth = int.MaxValue });
+        string? name = null, statement = null;
+        for (json.Read(); (name is null || (name == "sql" && statement is null)) && json.Read() && json.TokenType == JsonTokenType.PropertyName; json.Skip())
+        {
+            var field = json.GetString();
+            if (!json.Read() || json.TokenType != JsonTokenType.String) continue;
+            if (field == "operation") name = json.GetString();
+            else if (field == "sql") statement = json.GetString()!.TrimStart();
+        }
+        return name switch
+        {
+            "search_by_id" or "search_by_hash" or "search_by_value" or "search_by_conditions" or "read_messages" => Repetition.Read,
+            "sql" when statement?.StartsWith("select", StringComparison.OrdinalIgnoreCase) == true => Repetition.Read,
+            "insert" or "update" or "upsert" or "delete" or "transaction" or "publish" or "sql" => Repetition.Named,
+            _ => Repetition.Never,
+        };
+    }
 
     /// <summary>The message leaves the URL out, because it may hold a password.</summary>
     private static Uri NodeAt(string url) => Uri.TryCreate(url, UriKind.Absolute, out var node) && node is { Scheme: "http" or "https", UserInfo: "" }
         ? node
         : throw new ArgumentException("A node's URL has the form http://localhost:9925 or https://server-one:9925, without name and password", nameof(url));
 
-    private static HttpClient ClientOf(HarperClientOptions options)
+    private static SocketsHttpHandler HandlerOf(HarperClientOptions options)
     {
         var handler = new SocketsHttpHandler
         {
@@ -119,7 +114,19 @@ internal sealed class HttpConnection(HarperClientOptions options) : IHarperConne
         };
         if (options.CertificateAuthority is { } file) handler.SslOptions.CertificateChainPolicy = Trusting(file);
         options.ConfigureHandler?.Invoke(handler);
-        var http = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };
+        return handler;
+    }
+
+    private static HttpClient ProbesOf(HarperClientOptions options)
+    {
+        var handler = HandlerOf(options);
+        handler.MaxConnectionsPerServer = int.MaxValue;
+        return new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };
+    }
+
+    private static HttpClient ClientOf(HarperClientOptions options)
+    {
+        var http = new HttpClient(HandlerOf(options)) { Timeout = Timeout.InfiniteTimeSpan };
         if (options.Token is { } token) http.DefaultRequestHeaders.Authorization = new("Bearer", token);
         else if (options.Username is { } name)
             http.DefaultRequestHeaders.Authorization = new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{name}:{options.Password}")));
@@ -132,6 +139,4 @@ internal sealed class HttpConnection(HarperClientOptions options) : IHarperConne
         policy.CustomTrustStore.ImportFromPemFile(file);
         return policy.CustomTrustStore.Count > 0 ? policy : throw new ArgumentException($"{file} holds no certificate in PEM form", nameof(file));
     }
-
-    private sealed record Request(ReadOnlyMemory<byte> Body, bool IsRepeatable, string Accept, TimeSpan Silence, string? After = null);
 }

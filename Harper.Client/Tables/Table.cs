@@ -8,6 +8,8 @@ public sealed class Table<T>(HarperClient client, string? name = null, string? d
 
     public string Name => Binding.Name;
 
+    internal TableBinding Bound => Binding;
+
     public async Task<T?> GetAsync(object key, CancellationToken cancellation = default) =>
         await GetManyAsync([key], cancellation).SingleOrDefaultAsync(cancellation).ConfigureAwait(false);
 

@@ -27,6 +27,7 @@ public sealed class DatabaseEngine : IDatabaseEngine
     private readonly Lock _changing = new();
     private volatile DatabaseCatalog _catalog;
     private volatile ReplicationPositions _positions;
+    private volatile ReplicationPositions? _writing;
     private volatile EngineStatistics _statistics;
     private volatile StoreException? _failed;
 
@@ -45,6 +46,8 @@ public sealed class DatabaseEngine : IDatabaseEngine
     public DatabaseCatalog Catalog => _catalog;
 
     public ReplicationPositions Positions => _positions;
+
+    ReplicationPositions IDatabaseEngine.Readable => (_failed is null ? _writing : null) ?? _positions;
 
     public EngineStatistics Counts => _statistics;
 
@@ -154,7 +157,7 @@ public sealed class DatabaseEngine : IDatabaseEngine
             _state = state;
             _log = new LogScan(state);
             _catalog = state.Catalog();
-            _positions = state.Positions;
+            (_positions, _writing) = (state.Positions, null);
         }
 
         _statistics = Measure(allTables: true);
@@ -240,6 +243,8 @@ public sealed class DatabaseEngine : IDatabaseEngine
 
     private void WriteAndPublish(CommitGroup group, CommitStep step, ReplicationPositions positions, bool sync)
     {
+        _writing = positions;
+
         // A group of duplicates changes nothing and needs no sync.
         if (group.Batch.Bytes > 0 || group.MustSync) _state.Store.Write(group.Batch, group.MustSync || (sync && _state.Settings.Sync));
         step.IsDurable = true;

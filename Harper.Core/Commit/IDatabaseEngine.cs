@@ -22,6 +22,9 @@ public interface IDatabaseEngine : IDisposable
     /// <summary>The replication positions as of the last durable commit.</summary>
     ReplicationPositions Positions { get; }
 
+    /// <summary>Positions that cover whatever a reader has seen. The store shows a commit a moment before <see cref="Positions"/> does.</summary>
+    internal ReplicationPositions Readable => Positions;
+
     EngineStatistics Statistics { get; }
 
     /// <summary><see cref="Statistics"/> without the sizes for which the store must be asked: cheap enough for every message. Each commit makes a new object.</summary>

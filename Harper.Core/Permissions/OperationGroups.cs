@@ -9,7 +9,7 @@ public static class OperationGroups
     private static readonly string[] ReadOnly =
     [
         "describe_all", "describe_database", "describe_table", "search_by_id", "search_by_value", "search_by_conditions", "get_job", "user_info", "registration_info",
-        "create_authentication_tokens", "refresh_operation_token", "login", "logout", "sql", "read_messages", "describe_operation",
+        "create_authentication_tokens", "refresh_operation_token", "login", "logout", "sql", "read_messages", "describe_operation", "cluster_members",
     ];
 
     private static readonly FrozenDictionary<string, string[]> Groups = new Dictionary<string, string[]>

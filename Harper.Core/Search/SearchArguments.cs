@@ -44,6 +44,9 @@ public sealed record SearchArguments(SearchKind Kind, DatabaseName Database, Tab
 
     internal bool Explain { get; init; }
 
+    /// <summary>Each record is answered together with its version.</summary>
+    internal bool WithVersions { get; init; }
+
     /// <summary>The status with which the original answers an error in this search. Where the original gave its error no status, that is 500.</summary>
     public int ErrorStatus => Kind == SearchKind.ByConditions ? 400 : 500;
 
@@ -60,6 +63,8 @@ public sealed record SearchArguments(SearchKind Kind, DatabaseName Database, Tab
         };
         if (kind != SearchKind.ByConditions && check.Fields.Element("conditions") is { ValueKind: JsonValueKind.Array } conditions && conditions.GetArrayLength() > 0)
             throw OperationError.Bad("This search would ignore 'conditions': send them with search_by_conditions");
+        if (kind != SearchKind.ById && arguments.WithVersions)
+            throw OperationError.Bad("Only search_by_id gives 'versions': send it the keys that this search finds");
         check.Throw(arguments.ErrorStatus);
         return arguments;
     }
@@ -107,6 +112,7 @@ public sealed record SearchArguments(SearchKind Kind, DatabaseName Database, Tab
             Sort = order.IsEmpty ? [] : [.. order.Select(term => new SortTerm(term.Path, term.Descending))],
             Order = order,
             Reverse = (check.Flag("reverse") ?? false) || (check.Flag("desc") ?? false),
+            WithVersions = check.Flag("versions") ?? false,
             Explain = check.Flag("explain") ?? false,
             Limit = check.Count("limit", 1),
             Offset = check.Count("offset", 0) ?? 0,

@@ -9,11 +9,21 @@ namespace Harper.Core.Transactions;
 /// </summary>
 public sealed record WriteCondition
 {
+    internal const string StaleRead = "has changed since it was read, so nothing was written: read it again";
+
     /// <summary>There must be no record yet: the client creates one.</summary>
     public static readonly WriteCondition New = new() { NoneMatch = [], Refusal = UnmetCondition.Exists };
 
     /// <summary>There must be a record, and nothing else is asked.</summary>
     public static readonly WriteCondition Known = new() { MayCreate = false };
+
+    /// <summary>The record must be as it was read.</summary>
+    /// <param name="version">Its <see cref="RecordTag"/>; null: there was no record.</param>
+    internal static WriteCondition AsRead(string? version, ImmutableArray<string>? seen) =>
+        new() { Match = version is null ? null : [version], NoneMatch = version is null ? [] : null, Seen = seen, Refusal = UnmetCondition.Stale };
+
+    /// <summary>Whether a refusal is that of <see cref="AsRead"/>. Only its words tell, also when another node has judged it.</summary>
+    internal static bool IsStaleRead(string refusal) => refusal.EndsWith(StaleRead, StringComparison.Ordinal);
 
     /// <summary>False: the caller's role may change records but not create them, whatever the other parts of the condition say.</summary>
     public bool MayCreate { get; init; } = true;
@@ -54,4 +64,7 @@ public enum UnmetCondition : byte
 
     /// <summary>The record that was to be created exists: 409.</summary>
     Exists,
+
+    /// <summary>A record that the transaction has read has changed since: 412, with its key.</summary>
+    Stale,
 }

@@ -50,6 +50,7 @@ internal sealed partial class HarperHost : IAsyncDisposable
     private readonly TaskCompletionSource<string> _lost = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly MqttComposition _mqtt;
     private ComponentsComposition? _components;
+    private SessionComposition? _sessions;
 
     private HarperHost(HarperConfig config) => (Config, _mqtt) = (config, new MqttComposition(config));
 
@@ -178,7 +179,9 @@ internal sealed partial class HarperHost : IAsyncDisposable
         credentials.Use(authentication);
         LogPhase(log, "users read");
 
-        var (operations, data) = OperationsComposition.Create(Config, loader, node, security, users, tokens, sessions, loggers, out var resumable, out var components);
+        _sessions = new SessionComposition(Config, node, isFirstStart: hashing is not null);
+        var (operations, data) = OperationsComposition.Create(
+            Config, loader, node, security, users, tokens, sessions, _sessions, loggers, out var resumable, out var components);
         Data = data;
         _components = components;
         node.Cluster.Consensus.Attach(node.Running, ConsensusFolder.In(Config.RootPath));
@@ -288,7 +291,7 @@ internal sealed partial class HarperHost : IAsyncDisposable
             Authority = node.Cluster.JoinTokens.AuthorityPem,
         };
         _replication.Use(replication.HandleAsync);
-        var front = new RequestFront(Config.Http.Cors, authentication, security.RestClients);
+        var front = new RequestFront(Config.Http.Cors, authentication, security.RestClients) { Sessions = _sessions!.Tokens };
         var rest = new RestEndpoint(
             front, Resources!, Data!, RootFolder.SpoolOf(Config), Config.Http.Timeout,
             loggers.CreateLogger<RestEndpoint>(), _stopping.Token)
@@ -299,19 +302,22 @@ internal sealed partial class HarperHost : IAsyncDisposable
         _rest.Use(_mqtt.WithWebSockets(
             node.Monitoring.Measure(RequestApi.Rest, new StaticEndpoint(front, _components!.Running, Resources!, rest.HandleAsync).HandleAsync)));
         var admin = new AdminEndpoint(node.Running.Admin, _stopping.Token);
-        var operationsFront = new RequestFront(Config.OperationsApi.Cors, authentication, security.OperationsClients);
+        var operationsFront = new RequestFront(Config.OperationsApi.Cors, authentication, security.OperationsClients) { Sessions = _sessions.Tokens };
         var meters = node.Monitoring.Meters;
         _operations.Use(node.Monitoring.Measure(RequestApi.Operations, new OperationsEndpoint(
             operationsFront, Config.Authentication, operations, admin, RootFolder.SpoolOf(Config), node.Running.Databases,
             request => OpenApi.Describe(Resources!.All, Config.Http.UrlFor(request.Host.Host)), loggers.CreateLogger<OperationsEndpoint>())
         {
             Stopping = _stopping.Token,
+            Repeats = _sessions.Writes,
             Awaited = new Readiness(() => _started is null ? "the end of its start" : Readiness.BacklogOf(node.Running.Databases, node.Cluster.Board), TimeProvider.System).Awaited,
             ServesConsole = Config.Get<bool>(ConfigCatalogue.WebConsole),
             Metrics = new MetricsEndpoint(operations, node.Monitoring.Read),
 
             // The short way makes no spans.
-            Preparation = meters.Traces is null ? new RequestPreparation(operationsFront, operations, new RequestCounts(RequestApi.Operations, meters)) : null,
+            Preparation = meters.Traces is null
+                ? new RequestPreparation(operationsFront, operations, new RequestCounts(RequestApi.Operations, meters), _sessions.Writes.Ledger)
+                : null,
         }.HandleAsync));
     }
 

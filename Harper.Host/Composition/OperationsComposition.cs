@@ -36,7 +36,7 @@ internal static class OperationsComposition
 
     public static (OperationDispatcher Operations, DataAccess Data) Create(
         HarperConfig config, HarperConfigLoader loader, NodeComposition node, SecurityComposition security, UserStore users, ITokenIssuer tokens,
-        ISessions sessions, ILoggerFactory loggers, out ResumableJobs resumable, out ComponentsComposition components)
+        ISessions sessions, SessionComposition moving, ILoggerFactory loggers, out ResumableJobs resumable, out ComponentsComposition components)
     {
         var databases = node.Running.Databases;
         var self = new NodeName(config.NodeName);
@@ -90,6 +90,7 @@ internal static class OperationsComposition
             node.Monitoring.CreateOperations(settings, node.Cluster.Forwarding, loggers),
             new BackupOperations(databases, node.Running.Jobs, node.Running.Services.Clock, self, config.Storage.BackupPath),
             security.Certificates.CreateOperations(),
+            .. moving.Families,
             .. components.Families,
         ]);
         var permissions = new RolePermissions(databases, users) { TrustsPeers = config.Get<string>(ConfigCatalogue.OperationsFromPeers) == "all" };

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text.Json;
+using Harper.Actors.Callers;
 using Harper.Actors.Data;
 using Harper.Actors.Resources;
 using Harper.Core.Operations;
@@ -35,6 +36,7 @@ internal sealed class GraphQlEndpoint(RequestFront front, RunningComponents comp
             var caller = await front.CallerAsync(context).ConfigureAwait(false);
             if (type is null) throw new OperationError(406, $"GraphQL answers as {Strict} or {Plain}");
             var request = await GraphQlRequest.ReadAsync(context.Request, spoolFolder).ConfigureAwait(false);
+            await front.EnterSessionAsync(context, SessionScope.All).ConfigureAwait(false);
             if (CurrentRead.IsAsked(context.Request.Headers)) await data.CatchUpAsync(context.RequestAborted).ConfigureAwait(false);
             using var session = data.Open(caller);
             session.ReadsOnlyHere = context.Request.Headers["X-Replicate-From"] == "none";

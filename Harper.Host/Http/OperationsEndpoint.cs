@@ -1,10 +1,12 @@
 using System.Text.Json.Nodes;
+using Harper.Actors.Callers;
 using Harper.Actors.Databases;
 using Harper.Actors.Operations;
 using Harper.Actors.Operations.Status;
 using Harper.Core.Memory;
 using Harper.Core.Operations;
 using Harper.Host.Configuration;
+using Harper.Host.Http.Callers;
 using Harper.Host.Http.ContentTypes;
 using Harper.Host.Http.Rest;
 using Harper.Host.Http.ShortWay;
@@ -32,6 +34,8 @@ internal sealed partial class OperationsEndpoint(
     /// <summary>Ends the subscriptions.</summary>
     public CancellationToken Stopping { get; init; }
 
+    public required RepeatedWrites Repeats { get; init; }
+
     public bool ServesConsole { get; init; }
 
     /// <summary>Null: the port has no <c>/metrics</c>.</summary>
@@ -48,6 +52,8 @@ internal sealed partial class OperationsEndpoint(
         {
             if (ServesConsole && IsRead(request) && await ConsoleFiles.TryAnswerAsync(context).ConfigureAwait(false)) return;
             if (request.Path.Value is "/" or "") await RootAsync(context, started).ConfigureAwait(false);
+            else if (request.Path.Value == NamedRequest.RepeatPath && HttpMethods.IsPost(request.Method))
+                await OperationAsync(context, started).ConfigureAwait(false);
             else if (request.Path.Value == "/health" && IsRead(request)) await HealthAsync(context, started).ConfigureAwait(false);
             else if (request.Path.Value == "/ready" && IsRead(request)) await ReadyAsync(context, started).ConfigureAwait(false);
             else if (request.Path.Value == MetricsEndpoint.Path && IsRead(request) && Metrics is { } metrics)
@@ -114,6 +120,7 @@ internal sealed partial class OperationsEndpoint(
     {
         var connection = context.Features.Get<RepeatedRequests>();
         var isRepeated = connection?.BeginOperation() ?? false;
+        var named = NamedRequest.Of(context.Request);
         var (caller, refusal) = await IdentifyAsync(context).ConfigureAwait(false);
         var type = BodyTypes.Of(context.Request.ContentType);
         if (refusal is null) CheckRequest(context.Request, type);
@@ -134,8 +141,12 @@ internal sealed partial class OperationsEndpoint(
         if (log.IsEnabled(LogLevel.Information)) LogRequest(caller.User, RequestLog.Shorten(fields));
         if (subscribes && fields.Text("operation") is not ("search_by_value" or "search_by_conditions" or "read_messages"))
             throw new OperationError(406, "Only search_by_value, search_by_conditions and read_messages answer with events");
+        named?.Check(context.Response, fields);
+        var seen = refusal is null ? await front.EnterSessionAsync(context, front.Sessions.ScopeOf(fields)).ConfigureAwait(false) : null;
         if (refusal is null && CurrentRead.IsAsked(context.Request.Headers)) await dispatcher.CatchUpAsync(context.RequestAborted).ConfigureAwait(false);
-        var answer = await dispatcher.RunAsync(fields, caller, CallOrigin.Http, context.RequestAborted).ConfigureAwait(false);
+        var answer = await (named?.Id is { } id
+            ? named.RunAsync(context, Repeats, seen!, id.For(caller.User, body.Bytes.Span), fields, ToItsEnd(fields, caller))
+            : dispatcher.RunAsync(fields, caller, CallOrigin.Http, context.RequestAborted)).ConfigureAwait(false);
         if (subscribes && answer.Events is { } events)
         {
             await SubscribeAsync(context, caller, events).ConfigureAwait(false);
@@ -147,6 +158,9 @@ internal sealed partial class OperationsEndpoint(
         connection.EndOperation();
         if (isRepeated) Preparation.Offer(connection, context, body.Bytes, fields);
     }
+
+    private Func<Task<OperationAnswer>> ToItsEnd(OperationFields fields, Caller caller) =>
+        () => dispatcher.RunAsync(fields, caller, CallOrigin.Http, CancellationToken.None);
 
     private async Task SubscribeAsync(HttpContext context, Caller caller, SearchEvents events)
     {

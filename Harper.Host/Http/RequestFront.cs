@@ -1,7 +1,9 @@
 using System.Diagnostics;
+using Harper.Actors.Callers;
 using Harper.Actors.Operations;
 using Harper.Core.Operations;
 using Harper.Host.Configuration;
+using Harper.Host.Http.Callers;
 using Harper.Host.Http.Rest;
 using Harper.Host.Security;
 using Microsoft.AspNetCore.Http;
@@ -11,6 +13,11 @@ namespace Harper.Host.Http;
 /// <summary>Does what the operations port and the data port have in common: checks pages of other origins, and finds out who calls.</summary>
 internal sealed class RequestFront(CorsConfig cors, Authentication authentication, ClientCertificates? clients)
 {
+    public required SessionTokens Sessions { get; init; }
+
+    /// <inheritdoc cref="RequestSession.EnterAsync"/>
+    public ValueTask<RequestSession> EnterSessionAsync(HttpContext context, SessionScope scope) => RequestSession.EnterAsync(context, Sessions, scope);
+
     /// <summary>Begins the answer. Returns true if the request was a browser's preflight, which is answered then.</summary>
     public bool Begin(HttpContext context, out long started)
     {

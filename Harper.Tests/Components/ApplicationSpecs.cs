@@ -51,6 +51,13 @@ public sealed partial class ApplicationSpecs(OneNode fixture) : IClassFixture<On
         var rows = Exchange().Matches(Page).Select(row => row.Groups).ToList();
         Assert.NotEmpty(rows);
         foreach (var row in rows) Assert.Equal(row[4].Value, await _node.AskAsync(row[2].Value, row[1].Value, row[3].Success ? row[3].Value : null));
+
+        var each = LongRun.Scale(3, 25);
+        await Task.WhenAll(Enumerable.Range(0, 20).Select(async _ =>
+        {
+            for (var i = 0; i < each; i++) Assert.StartsWith("200", await _node.AskAsync("/Birthday/rex", "POST", """{"gift":"a bone"}"""));
+        }));
+        Assert.Equal($"200 {2 + (20 * each)}", await _node.AskAsync("/Dog/rex.age"));
     }
 
     [Fact]

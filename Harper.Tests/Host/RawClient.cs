@@ -17,6 +17,9 @@ internal sealed class RawClient(Stream stream) : IDisposable
 
     private static CancellationToken Ended => TestContext.Current.CancellationToken;
 
+    /// <summary>The token of the last answer.</summary>
+    public string? Session { get; private set; }
+
     public static async Task<RawClient> ConnectAsync(string address, int port = 9925, bool secure = false)
     {
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
@@ -57,8 +60,10 @@ internal sealed class RawClient(Stream stream) : IDisposable
         if (lines.Find(line => line.StartsWith("Content-Length", StringComparison.Ordinal)) is { } length) body.Append(await BytesAsync(int.Parse(length[16..], CultureInfo.InvariantCulture)));
         else if (lines.Contains("Transfer-Encoding: chunked"))
             for (var chunk = 1; chunk > 0; await LineAsync()) body.Append(await BytesAsync(chunk = Convert.ToInt32(await LineAsync(), 16)));
+        Session = lines.Find(line => line.StartsWith("X-Harper-Session: ", StringComparison.Ordinal))?[18..];
         var isPrepared = lines.Remove("x-harper-prepared: 1");
-        var head = lines.Select(line => line.Split(':')[0] is ("Date" or "server-timing" or "Content-Length") and var name ? name : line).Order(StringComparer.Ordinal);
+        var head = lines.Select(line => line.Split(':')[0] is ("Date" or "server-timing" or "Content-Length" or "X-Harper-Session") and var name ? name : line)
+            .Order(StringComparer.Ordinal);
         return new RawAnswer(int.Parse(lines[0][9..12], CultureInfo.InvariantCulture), string.Join('\n', head), body.ToString(), isPrepared);
     }
 

@@ -38,6 +38,8 @@ internal sealed record Feature(string Name, int Odds, Action<Dice> Prepare, para
         new("cuts", 100, Nothing, CutOff, dice => dice.OneIn(2) ? new Heal() : null) { Opening = [CutOff] },
         new("deployments", 400, dice => Use(dice, Shop.Item, Shop.Name), Deploy) { Opening = [Deploy], Ending = [Deploy, Write, Write] },
         new("restarts", 400, Nothing, dice => dice.OneIn(2) ? Stop(dice) : new Heal()) { Opening = [Stop] },
+        new("callers that move", 10, dice => dice.Fields.Add(Shop.Count), WriteAndMove.DrawStep) { Opening = [WriteAndMove.DrawStep] },
+        new("versions", 8, Nothing, WriteIfUnchanged.DrawStep) { Opening = [WriteIfUnchanged.DrawStep] },
         new("a new node", 4000, dice => dice.Nodes += "d", _ => new Join('d')) { Ending = [_ => new Join('d')] },
     ];
 

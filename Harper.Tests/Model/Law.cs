@@ -20,6 +20,8 @@ internal enum Law
 
     /// <summary>A write that was made with knowledge of an earlier one has no conflict with it.</summary>
     OverwritesAreNoConflicts,
+    SessionsSeeTheirWrites,
+    WritesCountOnce,
     RolesLearnNothing,
     NoInputGives500,
 }

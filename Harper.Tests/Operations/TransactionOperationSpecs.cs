@@ -57,7 +57,7 @@ public sealed class TransactionOperationSpecs : IAsyncLifetime
     [InlineData("""{"operation":"update","table":"entry","records":[{"amount":1}]}""",
         "operations[1]: a valid hash attribute must be provided with update record, check log for more info")]
     [InlineData("""{"operation":"drop_table","table":"entry"}""",
-        "operations[1]: 'drop_table' cannot be part of a transaction: use insert, update, upsert, delete or publish")]
+        "operations[1]: 'drop_table' cannot be part of a transaction: use insert, update, upsert, delete, publish or check")]
     [InlineData("""{"operation":"insert","database":"other","table":"entry","records":[]}""",
         "operations[1]: a transaction stays in one database, and this one is in 'data'")]
     [InlineData("17", "operations[1]: a transaction's operations must be objects")]

@@ -52,11 +52,12 @@ public sealed class PermissionMatrixSpecs : IAsyncLifetime
         ["list_slow_queries"] = "{}",
         ["cancel_query"] = """{"id":"none"}""",
         ["user_info"] = "{}",
+        ["cluster_members"] = "{}",
     };
 
     /// <summary>What nodes ask of each other; and what they ask for an operator's sake, who was checked where the call came in.</summary>
     private static readonly string[] ForNodes = ["add_node_back", "remove_node_back", "range_digest", "exchange_rows", "exchange_blob", "node_time", "sign_certificate", "cluster_network", "cluster_overview",
-        "agreed_versions"];
+        "agreed_versions", "request_outcome"];
 
     private static readonly string[] ForDeployments = ["deploy_component", "drop_component", "component_status", "restart", "restart_service", "restart_status"];
 
@@ -162,7 +163,7 @@ public sealed class PermissionMatrixSpecs : IAsyncLifetime
         foreach (var entry in _node.Operations.Catalog.Entries)
         {
             var allowed = entry.Access == OperationAccess.Node || entry is { Forwardable: true, Name: not "read_log" }
-                || entry.Name is "get_analytics" or "get_job" or "user_info" or "registration_info";
+                || entry.Name is "get_analytics" or "get_job" or "user_info" or "cluster_members" or "registration_info";
             var call = new OperationCall(entry.Name, OperationFields.ParseBody(Encoding.UTF8.GetBytes(Body(entry.Name))), peer, CallOrigin.Socket);
             Assert.True(gate.Check(entry, call) is null == allowed, $"{entry.Name} from a node");
             if (!allowed) Assert.True((await RunAsync(Body(entry.Name), peer, CallOrigin.Socket)).IsDenied, entry.Name);

@@ -14,7 +14,8 @@ internal static class RoleKinds
     private static readonly string[] OwnQueries = ["list_running_queries", "list_slow_queries", "cancel_query"];
 
     /// <summary>What every user may, whatever the role.</summary>
-    public static readonly string[] Everybody = ["user_info", "get_job", "cancel_job", "describe_all", "registration_info", "describe_operation", .. OwnQueries];
+    public static readonly string[] Everybody =
+        ["user_info", "get_job", "cancel_job", "describe_all", "registration_info", "describe_operation", "cluster_members", .. OwnQueries];
 
     public static readonly IReadOnlyList<RoleKind> All =
     [
@@ -35,7 +36,7 @@ internal static class RoleKinds
             {"super_user":false,"operations":["read_only","insert"],
             "dev":{"tables":{"dog":{"read":true,"insert":true,"update":true,"delete":true,"attribute_permissions":[]}}}}
             """, [.. Reads, "insert"]) { WithoutEverybody = ["cancel_job", .. OwnQueries] },
-        new("delegated", """{"super_user":false,"operations":["cluster_status","describe_all"]}""", ["cluster_status"]) { WithoutEverybody = ["user_info", "get_job", "cancel_job", "registration_info", "describe_operation", .. OwnQueries] },
+        new("delegated", """{"super_user":false,"operations":["cluster_status","describe_all"]}""", ["cluster_status"]) { WithoutEverybody = ["user_info", "get_job", "cancel_job", "registration_info", "describe_operation", "cluster_members", .. OwnQueries] },
     ];
 }
 

@@ -40,7 +40,7 @@ public sealed class DataOperations(DataAccess data) : IOperationFamily
     internal static TableDemand DemandOn(WriteArguments write) => new(
         write.Database, write.Table, Needed(write.Mode), write.Mode switch
         {
-            WriteMode.Delete => [],
+            WriteMode.Delete or WriteMode.Check => [],
             WriteMode.Publish => [.. PublishedList.Attributes(write.Items)],
             _ => [.. RecordAttributes.Of(write.Items.Span)],
         });
@@ -50,6 +50,7 @@ public sealed class DataOperations(DataAccess data) : IOperationFamily
         WriteMode.Insert => Grants.Insert,
         WriteMode.Update or WriteMode.Publish => Grants.Update,
         WriteMode.Delete => Grants.Delete,
+        WriteMode.Check => Grants.Read,
         _ => Grants.Insert | Grants.Update,
     };
 

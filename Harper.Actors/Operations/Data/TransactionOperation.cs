@@ -1,9 +1,13 @@
+using System.Text.Json;
 using Harper.Actors.Data;
+using Harper.Actors.Databases;
 using Harper.Core.Commit;
+using Harper.Core.Keys;
 using Harper.Core.Operations;
 using Harper.Core.Operations.Writes;
 using Harper.Core.Permissions;
 using Harper.Core.Transactions;
+using Harper.Core.Values;
 
 namespace Harper.Actors.Operations.Data;
 
@@ -23,8 +27,11 @@ public sealed class TransactionOperation(DataAccess data) : IOperationFamily
             RunAsync(arguments, call.Caller, cancellation)),
     ];
 
-    private static AccessDemand Demand(TransactionArguments arguments) =>
-        new() { Tables = [.. arguments.Steps.Select(step => DataOperations.DemandOn(step.Arguments))], Steps = [.. arguments.Steps.Select(step => step.Operation)] };
+    private static AccessDemand Demand(TransactionArguments arguments) => new()
+    {
+        Tables = [.. arguments.Steps.Select(step => DataOperations.DemandOn(step.Arguments))],
+        Steps = [.. arguments.Steps.Select(step => step.Arguments.Mode == WriteMode.Check ? "search_by_id" : step.Operation)],
+    };
 
     private async ValueTask<OperationAnswer> RunAsync(TransactionArguments arguments, Caller caller, CancellationToken cancellation)
     {
@@ -35,7 +42,8 @@ public sealed class TransactionOperation(DataAccess data) : IOperationFamily
         {
             try
             {
-                data.Writes.Add(arguments.Steps[index].Arguments, database, writes);
+                if (arguments.Steps[index].Arguments.Mode == WriteMode.Check) AddCheck(arguments.Steps[index], caller, database, writes);
+                else data.Writes.Add(arguments.Steps[index].Arguments, database, writes);
             }
             catch (OperationError error)
             {
@@ -46,6 +54,23 @@ public sealed class TransactionOperation(DataAccess data) : IOperationFamily
         }
         var result = await data.CommitAsync(caller, database, writes, arguments.Confirmation, cancellation).ConfigureAwait(false);
         return Answer(arguments, writes, result, ends);
+    }
+
+    private static void AddCheck(TransactionStep step, Caller caller, IDatabaseHandle database, WriteList writes)
+    {
+        DatabaseLookup.RefuseSystem(database.Name);
+        var table = new TableAccess(database, database.Require(step.Arguments.Table, 400), caller.On(database.Name, step.Arguments.Table));
+        var json = new Utf8JsonReader(step.Arguments.Items.Span);
+        json.Read();
+        try
+        {
+            var (key, condition) = (KeyName.Of(ref json, table.Definition.KeyType), WriteCondition.AsRead(step.Version, table.Readable));
+            writes.Add(new LocalWrite(table.Definition.Name, key.Key, WriteMode.Check, EncodedRecord.Empty) { Condition = condition }, key.Sent);
+        }
+        catch (KeyFormatException error)
+        {
+            throw OperationError.Bad(error.Message);
+        }
     }
 
     private static OperationAnswer Answer(TransactionArguments arguments, WriteList writes, CommitResult.Written result, int[] ends) => new(200, json =>
@@ -59,7 +84,7 @@ public sealed class TransactionOperation(DataAccess data) : IOperationFamily
             json.WriteStartObject();
             json.WriteString("operation", step.Operation);
             json.WriteString("table", step.Arguments.Table.Value);
-            WriteAnswer.WriteProperties(json, step.Arguments.Mode, writes, result, first, ends[index] - first);
+            if (step.Arguments.Mode != WriteMode.Check) WriteAnswer.WriteProperties(json, step.Arguments.Mode, writes, result, first, ends[index] - first);
             json.WriteEndObject();
         }
         json.WriteEndArray();

@@ -49,7 +49,7 @@ public sealed class SearchOperations(DataAccess data) : IOperationFamily
     private PreparedKeyRead? PrepareKeyRead(OperationCall call)
     {
         var arguments = SearchArguments.Parse(call.Fields, SearchKind.ById);
-        if (arguments.Explain || data.Bind(arguments.Database, arguments.Table) is not { } table) return null;
+        if (arguments.Explain || arguments.WithVersions || data.Bind(arguments.Database, arguments.Table) is not { } table) return null;
         arguments = ForRole(arguments, new TableAccess(table.Database, table.Definition, call.Caller.On(arguments.Database, arguments.Table)));
         SearchBinding.CheckAttributes(arguments, table.Definition, []);
         return SearchBinding.WantsDerived(arguments, table.Definition)
@@ -72,7 +72,8 @@ public sealed class SearchOperations(DataAccess data) : IOperationFamily
             if (arguments.Explain) throw OperationError.Bad("A search by keys has no plan to explain: it reads the record of each key");
             SearchBinding.CheckAttributes(arguments, table, []);
             var keys = RecordKeys.ReadNames(arguments.Ids, table.KeyType, arguments.ErrorStatus);
-            return OperationAnswer.Streamed(new KeyRead(session, access, keys, Selection, derived).WriteAsync) with { Columns = columns };
+            var read = new KeyRead(session, access, keys, Selection, derived) { WithVersions = arguments.WithVersions };
+            return OperationAnswer.Streamed(read.WriteAsync) with { Columns = columns };
         }
         var query = SearchBinding.Read(arguments, table);
         var search = new QueryBinding(arguments.Database, table, session).Bind(query);

@@ -145,6 +145,8 @@ internal static class LocalResolution
         return condition.Refusal switch
         {
             UnmetCondition.Exists => new(CommitRejection.RecordExists, "Record already exists"),
+            UnmetCondition.Stale =>
+                new(CommitRejection.ConditionFailed, $"The record {WriteRefusals.TextOf(row.Key)} of table '{table.Name}' {WriteCondition.StaleRead}"),
             _ => new(CommitRejection.ConditionFailed, exists
                 ? "The record is not, or no longer, the one that the conditions of the request name: read it again"
                 : "There is no record for which the conditions of the request could hold"),

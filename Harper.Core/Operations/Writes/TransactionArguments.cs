@@ -10,6 +10,9 @@ public sealed record TransactionStep(string Operation, WriteArguments Arguments)
 {
     /// <summary>A key that an insert finds taken, or that an update or a delete does not find, is passed over instead of aborting the transaction.</summary>
     internal bool MaySkip { get; init; }
+
+    /// <summary>For a check, whose items are one key: the version that the record must have; null: there must be no record.</summary>
+    internal string? Version { get; init; }
 }
 
 /// <summary>Several writes to several tables of one database (R-TXN-20). Every step is parsed before the first is prepared.</summary>
@@ -66,11 +69,13 @@ public sealed record TransactionArguments(DatabaseName Database, ImmutableArray<
             "upsert" => WriteMode.Upsert,
             "delete" => WriteMode.Delete,
             "publish" => WriteMode.Publish,
+            "check" => WriteMode.Check,
             null => throw OperationError.Bad("'operation' is required"),
-            _ => throw OperationError.Bad($"'{operation}' cannot be part of a transaction: use insert, update, upsert, delete or publish"),
+            _ => throw OperationError.Bad($"'{operation}' cannot be part of a transaction: use insert, update, upsert, delete, publish or check"),
         };
         if (fields.Has("database") && fields.Text("database") != database)
             throw OperationError.Bad($"a transaction stays in one database, and this one is in '{database}'");
+        if (mode == WriteMode.Check) return ReadCheck(fields, database);
         var arguments = WriteArguments.Parse(fields, mode);
         if (arguments.Confirmation.Nodes > 0) throw OperationError.Bad("'replicatedConfirmation' belongs beside 'operations': a transaction is confirmed as a whole");
         if (arguments.Confirmation.Holders is { IsEverywhere: false }) throw OperationError.Bad("'replicateTo' belongs beside 'operations': it holds for the whole transaction");
@@ -78,5 +83,17 @@ public sealed record TransactionArguments(DatabaseName Database, ImmutableArray<
         maySkip = check.Flag(WriteSteps.Allowance) ?? maySkip;
         check.Throw();
         return new TransactionStep(operation, arguments with { Database = new DatabaseName(database) }) { MaySkip = maySkip };
+    }
+
+    private static TransactionStep ReadCheck(OperationFields fields, string database)
+    {
+        var check = new FieldCheck(fields);
+        var table = check.RequiredName("table");
+        if (!fields.Has("id") || fields.IsNull("id")) check.Problem("'id' is required");
+        if (fields.Raw("version") is not { Span: [(byte)'"' or (byte)'n', ..] })
+            check.Problem("'version' must be the text that a search with 'versions': true has given, or null for a record that must not exist");
+        check.Throw();
+        var arguments = new WriteArguments(new DatabaseName(database), new TableName(table), WriteMode.Check, fields.Raw("id")!.Value, null);
+        return new TransactionStep("check", arguments) { MaySkip = true, Version = fields.Text("version") };
     }
 }

@@ -1,3 +1,4 @@
+using Harper.Actors.Callers;
 using Harper.Actors.Data;
 using Harper.Actors.Operations;
 using Harper.Actors.Resources;
@@ -5,6 +6,7 @@ using Harper.Core.Memory;
 using Harper.Core.Operations;
 using Harper.Core.Operations.Writes;
 using Harper.Core.Rest;
+using Harper.Host.Http.Callers;
 using Harper.Host.Monitoring;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -62,6 +64,8 @@ internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory
     private async ValueTask AnswerAsync(HttpContext context, RestWriter writer, long started)
     {
         var (path, query) = Split(context);
+        if (context.Request.Headers.ContainsKey(NamedRequest.Header))
+            throw OperationError.Bad($"Only the operations port can repeat a write: send it there, or leave {NamedRequest.Header} out and use If-Match");
         if (SocketRequests.IsWebSocket(context.Request))
         {
             var form = SocketForm.Of(path, RestType.Choose(context.Request.Headers.Accept) ?? RestType.Json, resources);
@@ -100,6 +104,7 @@ internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory
         var caller = await front.IdentifyAsync(context).ConfigureAwait(false);
         if (CurrentRead.IsAsked(context.Request.Headers)) await data.CatchUpAsync(context.RequestAborted).ConfigureAwait(false);
         writer.ChooseType(method is "GET" or "HEAD" or "QUERY" or "POST");
+        await EnterSessionAsync(context, resource, caller).ConfigureAwait(false);
         using var session = data.Open(caller);
         session.ReadsOnlyHere = context.Request.Headers["X-Replicate-From"] == "none";
         writer.Reads = session;
@@ -120,6 +125,12 @@ internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory
         if (session.HasWrites) await session.CommitAsync(default, context.RequestAborted).ConfigureAwait(false);
         await writer.WriteAsync(answer, request.Conditions).ConfigureAwait(false);
     }
+
+    /// <summary>Code may use any database. A table refuses a stranger, who is not to learn when it was written.</summary>
+    private ValueTask<RequestSession> EnterSessionAsync(HttpContext context, IResource resource, Caller caller) =>
+        resource is not TableResource || resource.ShownTable is not var (database, table) ? front.EnterSessionAsync(context, SessionScope.All)
+        : caller.IsNobody ? default
+        : front.EnterSessionAsync(context, front.Sessions.ScopeOf(database, table));
 
     private ValueTask AnswerGraphQlAsync(GraphQl.GraphQlEndpoint endpoint, HttpContext context, long started)
     {
@@ -158,6 +169,7 @@ internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory
             {
                 var resource = resources.Find(path.Span) ?? throw new OperationError(404, $"No resource was found to handle {path}");
                 var caller = await front.IdentifyAsync(context).ConfigureAwait(false);
+                await EnterSessionAsync(context, resource, caller).ConfigureAwait(false);
                 session = data.Open(caller);
                 var request = RequestOf(context, BaseOf(resource), session, path, query) with { Listen = listen, ReadMessage = form.Read };
                 return (resource.SubscribeAsync(request, request.Header("Last-Event-ID"), ended.Token), front.Watch(context, caller));

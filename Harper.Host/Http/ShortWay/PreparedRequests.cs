@@ -1,3 +1,4 @@
+using Harper.Actors.Callers;
 using Harper.Actors.Operations;
 using Harper.Actors.Operations.Prepared;
 using Harper.Core.Operations;
@@ -7,7 +8,15 @@ using Harper.Host.Security;
 namespace Harper.Host.Http.ShortWay;
 
 /// <param name="Name">The operation as the body names it.</param>
-internal sealed record PreparedRequest(OperationTemplate Body, string Name, PreparedOperation Operation, OperationDispatcher Dispatcher, RequestCounts Counts);
+internal sealed record PreparedRequest(OperationTemplate Body, string Name, PreparedOperation Operation, OperationDispatcher Dispatcher, RequestCounts Counts)
+{
+    public required SessionTokens Sessions { get; init; }
+
+    public required SessionScope Scope { get; init; }
+
+    /// <summary>Null: the operation cannot be repeated.</summary>
+    public required RequestLedger? Ledger { get; init; }
+}
 
 /// <summary>The operations that one connection has prepared under one log-in. They end with it, after a second at the latest.</summary>
 internal sealed class PreparedRequests(RecentLogIn logIn)

@@ -1,8 +1,10 @@
 using System.Buffers;
 using System.Diagnostics;
 using System.IO.Pipelines;
+using Harper.Actors.Callers;
 using Harper.Actors.Commit;
 using Harper.Actors.Operations;
+using Harper.Core.Callers;
 using Harper.Host.Http.Sockets;
 using Harper.Host.Security;
 using Microsoft.AspNetCore.Connections;
@@ -107,7 +109,8 @@ internal sealed class RepeatedRequests : PipeReader, IDisposable
                 var read = await _input.ReadAsync(cancellation).ConfigureAwait(false);
                 if (read.IsCanceled || read.IsCompleted) return read;
                 var bytes = read.Buffer.First;
-                if (!HasKnownHead(read.Buffer, out var body) || _prepared is null) return read;
+                if (!HasKnownHead(read.Buffer, out var parts) || _prepared is null) return read;
+                var body = parts.Body;
                 if (read.Buffer.Length < body.End.Value)
                 {
                     _input.AdvanceTo(read.Buffer.Start, read.Buffer.End);
@@ -122,6 +125,7 @@ internal sealed class RepeatedRequests : PipeReader, IDisposable
 
                 // A quick client's next write is there when the writer has sent the answer. The writer queues that one, and does nothing else.
                 if (WritersTurn.IsCurrent && !ReferenceEquals(request, waitedFor)) await Task.Yield();
+                if (!TryEnter(request, bytes.Span, parts, out var brought, out var named)) return read;
                 var started = Stopwatch.GetTimestamp();
                 OperationAnswer? refusal = null;
                 try
@@ -129,16 +133,22 @@ internal sealed class RepeatedRequests : PipeReader, IDisposable
                     using var underWay = request.Counts.Begin();
                     var running = request.Operation.TryRunAsync(list, (_answer ??= new ShortAnswer()).Begin());
                     waitedFor = running.IsCompleted ? null : request;
-                    if (!await running.ConfigureAwait(false)) return read;
+                    if (!await running.ConfigureAwait(false))
+                    {
+                        if (named is not null) request.Ledger!.End(named, null);
+                        return read;
+                    }
                 }
                 catch (Exception failure)
                 {
                     refusal = request.Dispatcher.AnswerTo(failure, request.Name);
                 }
 
+                var isUntouched = EndBody(request, named, refusal);
                 _input.AdvanceTo(read.Buffer.GetPosition(body.End.Value));
                 request.Counts.Add(request.Name, "POST", refusal?.Status ?? 200, started);
-                await SendAsync(_answer!.End(started, refusal, _keepAlive)).ConfigureAwait(false);
+                var session = request.Sessions.Issue(brought, request.Scope).Utf8;
+                await SendAsync(_answer!.End(started, refusal, _keepAlive, session, isUntouched)).ConfigureAwait(false);
                 LetLargeAnswerGo();
             }
         }
@@ -149,12 +159,32 @@ internal sealed class RepeatedRequests : PipeReader, IDisposable
         }
     }
 
-    /// <summary>A head that is not known takes the place of the known one.</summary>
-    private bool HasKnownHead(in ReadOnlySequence<byte> buffer, out Range body)
+    /// <summary>False: the request must wait for its session, be refused, or get an earlier answer, all of which the long way does.</summary>
+    private bool TryEnter(PreparedRequest request, ReadOnlySpan<byte> bytes, in RequestParts parts, out SessionToken? brought, out RequestLedger.Entry? named)
     {
-        body = default;
+        (brought, named) = (null, null);
+        if (bytes[parts.Session] is { IsEmpty: false } token && ((brought = SessionToken.Parse(token)) is null || !request.Sessions.IsMet(brought)))
+            return false;
+        return bytes[parts.Name].IsEmpty || (RequestId.Parse(bytes[parts.Name]) is { } id && RequestLedger.IsFresh(id)
+            && (named = request.Ledger?.TryBegin(id.For(_prepared!.LogIn.Caller.User, bytes[parts.Body]))) is not null);
+    }
+
+    /// <summary>Keeps the answer of a named write for its repeats. True: the node has refused such a write, and kept nothing of it.</summary>
+    private bool EndBody(PreparedRequest request, RequestLedger.Entry? named, OperationAnswer? refusal)
+    {
+        var answer = (_answer ??= new ShortAnswer()).EndBody(refusal);
+        if (named is null) return false;
+        var isUntouched = refusal is not null && RepeatRules.LeftNothing(refusal.Status, answer);
+        request.Ledger!.End(named, isUntouched ? null : new KeptAnswer(refusal?.Status ?? 200, answer.ToArray()));
+        return isUntouched;
+    }
+
+    /// <summary>A head that is not known takes the place of the known one.</summary>
+    private bool HasKnownHead(in ReadOnlySequence<byte> buffer, out RequestParts parts)
+    {
+        parts = default;
         var request = buffer.IsSingleSegment ? buffer.FirstSpan : buffer.Slice(0, Math.Min(buffer.Length, RequestHead.MostBytes)).ToArray();
-        _isRepeated = _head is not null && _head.Fits(request, out body);
+        _isRepeated = _head is not null && _head.Fits(request, out parts);
         if (!_isRepeated) (_head, _prepared) = (RequestHead.Of(request), null);
         return _isRepeated;
     }

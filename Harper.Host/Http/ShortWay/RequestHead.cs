@@ -1,10 +1,14 @@
 using System.Text;
+using Harper.Core.Callers;
 
 namespace Harper.Host.Http.ShortWay;
 
+/// <summary>Where the parts of a request lie that vary. A header that is absent has an empty range, and not all of the body may have come yet.</summary>
+internal record struct RequestParts(Range Body, Range Session, Range Name);
+
 /// <summary>
-/// The bytes of a request's head, with a gap in the place of the body's length. Kestrel has parsed these bytes once. A head that fits means the same, so no
-/// second parser of HTTP is needed that could disagree with it.
+/// The bytes of a request's head, without the body's length and the lines of the session and the request's name. Kestrel has parsed these bytes once. A head
+/// that fits means the same, so no second parser of HTTP is needed that could disagree with it.
 /// </summary>
 internal sealed class RequestHead
 {
@@ -22,6 +26,10 @@ internal sealed class RequestHead
 
     private static ReadOnlySpan<byte> LengthHeader => "\r\ncontent-length: "u8;
 
+    private static ReadOnlySpan<byte> SessionHeader => "x-harper-session:"u8;
+
+    private static ReadOnlySpan<byte> NameHeader => "x-harper-request:"u8;
+
     /// <summary>Null: the bytes do not begin with the whole head of a short operation, in the strictest form of HTTP/1.1.</summary>
     public static RequestHead? Of(ReadOnlySpan<byte> request)
     {
@@ -35,17 +43,63 @@ internal sealed class RequestHead
         if (lower[..lowered].IndexOf(LengthHeader) is not (> 0 and var line)) return null;
         var gap = line + LengthHeader.Length;
         var after = head[(gap + ReadLength(head[gap..], out _))..];
-        return after[0] == '\r' ? new RequestHead(head[..gap].ToArray(), after.ToArray()) : null;
+        return after[0] == '\r' && WithoutVarying(head[..gap]) is { } first && WithoutVarying(after) is { } second ? new RequestHead(first, second) : null;
     }
 
-    /// <param name="body">Where the body lies. Not all of it may have come yet.</param>
-    public bool Fits(ReadOnlySpan<byte> request, out Range body)
+    public bool Fits(ReadOnlySpan<byte> request, out RequestParts parts)
     {
-        body = default;
-        if (!request.StartsWith(_before)) return false;
-        var after = _before.Length + ReadLength(request[_before.Length..], out var length);
-        body = (after + _after.Length)..(after + _after.Length + length);
-        return length is > 0 and <= MostBodyBytes && request[after..].StartsWith(_after);
+        parts = default;
+        var at = 0;
+        if (!Follows(request, _before, ref at, ref parts)) return false;
+        at += ReadLength(request[at..], out var length);
+        if (length is not (> 0 and <= MostBodyBytes) || !Follows(request, _after, ref at, ref parts)) return false;
+        parts.Body = at..(at + length);
+        return true;
+    }
+
+    /// <summary>Moves over the known bytes, and over one line of each varying header among them.</summary>
+    private static bool Follows(ReadOnlySpan<byte> request, ReadOnlySpan<byte> known, ref int at, ref RequestParts parts)
+    {
+        while (request[at..].CommonPrefixLength(known) is var same && same < known.Length)
+        {
+            var line = known[..same].LastIndexOf((byte)'\n') + 1;
+            at += line;
+            known = known[line..];
+            if (at == 0 || request[at - 1] != '\n') return false;
+            if (parts.Session.End.Value == 0 && TryPass(request, SessionHeader, ref at, out var token)) parts.Session = token;
+            else if (parts.Name.End.Value == 0 && TryPass(request, NameHeader, ref at, out var name)) parts.Name = name;
+            else return false;
+        }
+        at += known.Length;
+        return true;
+    }
+
+    /// <summary>The value may hold only letters that mean nothing to HTTP.</summary>
+    private static bool TryPass(ReadOnlySpan<byte> request, ReadOnlySpan<byte> header, ref int at, out Range value)
+    {
+        value = default;
+        var from = at + header.Length + 1;
+        if (request.Length < from || !Ascii.EqualsIgnoreCase(request.Slice(at, header.Length), header) || request[from - 1] != ' ') return false;
+        var length = request[from..].IndexOfAnyExcept(RequestId.Letters);
+        if (length is not (> 0 and <= SessionToken.MostLetters) || !request[(from + length)..].StartsWith("\r\n"u8)) return false;
+        (value, at) = (from..(from + length), from + length + 2);
+        return true;
+    }
+
+    /// <summary>Null: a varying header has a form that only Kestrel reads.</summary>
+    private static byte[]? WithoutVarying(ReadOnlySpan<byte> lines)
+    {
+        var kept = new List<byte>(lines.Length);
+        for (var at = 0; at < lines.Length;)
+        {
+            if (TryPass(lines, SessionHeader, ref at, out _) || TryPass(lines, NameHeader, ref at, out _)) continue;
+            var line = lines[at..].IndexOf((byte)'\n') is >= 0 and var end ? lines.Slice(at, end + 1) : lines[at..];
+            var name = line[..(line.IndexOf((byte)':') + 1)];
+            if (Ascii.EqualsIgnoreCase(name, SessionHeader) || Ascii.EqualsIgnoreCase(name, NameHeader)) return null;
+            kept.AddRange(line);
+            at += line.Length;
+        }
+        return [.. kept];
     }
 
     /// <summary>Returns the number of digits.</summary>

@@ -1,4 +1,6 @@
+using Harper.Actors.Callers;
 using Harper.Actors.Operations;
+using Harper.Actors.Operations.Prepared;
 using Harper.Core.Operations;
 using Harper.Host.Http.ContentTypes;
 using Harper.Host.Monitoring;
@@ -7,7 +9,7 @@ using Microsoft.AspNetCore.Http;
 namespace Harper.Host.Http.ShortWay;
 
 /// <summary>Decides which of the operations that Kestrel has read may take the short way when they come again.</summary>
-internal sealed class RequestPreparation(RequestFront front, OperationDispatcher dispatcher, RequestCounts counts)
+internal sealed class RequestPreparation(RequestFront front, OperationDispatcher dispatcher, RequestCounts counts, RequestLedger ledger)
 {
     /// <summary>Called when an operation with a repeated head was answered.</summary>
     public void Offer(RepeatedRequests connection, HttpContext context, ReadOnlyMemory<byte> body, OperationFields fields)
@@ -16,7 +18,12 @@ internal sealed class RequestPreparation(RequestFront front, OperationDispatcher
         var prepared = connection.PreparedFor(logIn);
         if (prepared.MayTryAnother() && dispatcher.Prepare(fields, logIn.Caller) is { } operation
             && OperationTemplate.Of(body.Span, fields.Raw(operation.ListField)!.Value.Span) is { } template)
-            prepared.Add(new PreparedRequest(template, fields.Text("operation")!, operation, dispatcher, counts));
+            prepared.Add(new PreparedRequest(template, fields.Text("operation")!, operation, dispatcher, counts)
+            {
+                Sessions = front.Sessions,
+                Scope = front.Sessions.ScopeOf(fields),
+                Ledger = operation is PreparedWrite ? ledger : null,
+            });
     }
 
     private static bool NeedsPlainAnswer(IHeaderDictionary headers) =>

@@ -4,6 +4,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Harper.Actors.Operations;
+using Harper.Core.Callers;
 using Microsoft.AspNetCore.WebUtilities;
 
 namespace Harper.Host.Http.ShortWay;
@@ -12,11 +13,11 @@ namespace Harper.Host.Http.ShortWay;
 internal sealed class ShortAnswer : IDisposable
 {
     /// <summary>The head is written last, because it holds the length. It is written backwards into this room before the body.</summary>
-    private const int HeadBytes = 352;
+    private const int HeadBytes = 416 + SessionToken.MostLetters;
 
     private static DatedHeaders _dated = new(-1, []);
 
-    private readonly ArrayBufferWriter<byte> _bytes = new(2048);
+    private readonly ArrayBufferWriter<byte> _bytes = new(4096);
     private readonly Utf8JsonWriter _json;
 
     public ShortAnswer() => _json = new Utf8JsonWriter(_bytes, AnswerWriter.Json);
@@ -34,10 +35,16 @@ internal sealed class ShortAnswer : IDisposable
     }
 
     /// <param name="refusal">Replaces the body that was written; null: the status is 200.</param>
-    public ReadOnlySpan<byte> End(long started, OperationAnswer? refusal, ReadOnlySpan<byte> keepAlive)
+    public ReadOnlySpan<byte> EndBody(OperationAnswer? refusal)
     {
         refusal?.Write(Begin());
         _json.Flush();
+        return _bytes.WrittenSpan[HeadBytes..];
+    }
+
+    /// <summary>Puts the head before the body that has ended.</summary>
+    public ReadOnlySpan<byte> End(long started, OperationAnswer? refusal, ReadOnlySpan<byte> keepAlive, ReadOnlySpan<byte> session, bool isUntouched)
+    {
         var all = System.Runtime.InteropServices.MemoryMarshal.AsMemory(_bytes.WrittenMemory).Span;
         var room = all[..HeadBytes];
         var microseconds = Stopwatch.GetElapsedTime(started).Ticks / TimeSpan.TicksPerMicrosecond;
@@ -46,6 +53,9 @@ internal sealed class ShortAnswer : IDisposable
         Prepend(ref room, "."u8);
         Prepend(ref room, microseconds / 1000);
         Prepend(ref room, Headers());
+        Prepend(ref room, session);
+        Prepend(ref room, "\r\nX-Harper-Session: "u8);
+        if (isUntouched) Prepend(ref room, "\r\nX-Harper-Outcome: untouched"u8);
         Prepend(ref room, keepAlive);
         Prepend(ref room, all.Length - HeadBytes);
         Prepend(ref room, refusal is null ? "HTTP/1.1 200 OK\r\nContent-Length: "u8 : BeginningOf(refusal));

@@ -49,6 +49,14 @@ internal sealed class RecordCalls : IHostCalls, IDisposable
         host["write"] = Write;
         host["publish"] = Publish;
         host["guard"] = Guard;
+        host["version"] = Version;
+        host["check"] = Check;
+        host["noteReads"] = (in a) =>
+        {
+            TransactionOf(a.GetInt64(0)).Reads = new ScriptReads(_services.Data);
+            return null;
+        };
+        host["commitChecked"] = (in a) => CommitCheckedAsync(End(a.GetInt64(0), keep: a.IsTruthy(1)));
         host["search"] = Search;
         host["nextRecords"] = (in a) => Next(a.GetInt64(0), a.IsTruthy(1));
         host["closeSearch"] = (in a) => Close(a.GetInt64(0));
@@ -81,6 +89,7 @@ internal sealed class RecordCalls : IHostCalls, IDisposable
             using var closing = snapshot;
             if (own is null || !(await own.RecordsAsync(table).ConfigureAwait(false)).TryGetValue(key.Key, out var found))
                 found = await snapshot.Session.FindAsync(table, key).ConfigureAwait(false);
+            if (transaction.Reads is { } reads) await reads.NoteAsync(snapshot.Session, table, key).ConfigureAwait(false);
             if (found is not { } record) return null;
             tagged?.RecordTag = RecordTag.Of(record.Record, table.Readable);
             var writer = new SelectionWriter(select, table.DatabaseName, table.Definition, table.Readable, snapshot.Session);
@@ -94,6 +103,28 @@ internal sealed class RecordCalls : IHostCalls, IDisposable
                 json.WriteEndArray();
             });
         }));
+    }
+
+    /// <summary>The version of a record in the snapshot, before the transaction's own writes. A further argument: the key.</summary>
+    private Task<object?> Version(in V8FastArgs a)
+    {
+        using var held = Open(a, out var transaction, out var table);
+        var (key, snapshot) = (KeyOf(a.GetString(4), table), held.Hold());
+        return transaction.InTurn(async () =>
+        {
+            using var closing = snapshot;
+            return await snapshot.Session.FindAsync(table, key).ConfigureAwait(false) is { } found ? RecordTag.Of(found.Record, table.Readable) : null;
+        });
+    }
+
+    /// <summary>Makes the transaction depend on the version of a record. Further arguments: the key, and the version unless there must be no record.</summary>
+    private object? Check(in V8FastArgs a)
+    {
+        using var held = Open(a, out var transaction, out var table);
+        if (table.DatabaseName.IsSystem) throw SystemIsReadOnly;
+        var condition = WriteCondition.AsRead(a.TextOrNull(5), table.Readable) with { Refusal = UnmetCondition.Changed };
+        transaction.Writes.Check(table, KeyOf(a.GetString(4), table), condition);
+        return null;
     }
 
     /// <summary>Further arguments: the mode, the key, the record, when it expires, whether it is unchecked. Returns a generated key.</summary>
@@ -173,12 +204,15 @@ internal sealed class RecordCalls : IHostCalls, IDisposable
     private Snapshot Open(in V8FastArgs a, out ScriptTransaction transaction, out TableAccess table, Grants needed = Grants.Read)
     {
         var id = a.GetInt64(0);
-        transaction = id == 0 ? new ScriptTransaction(_services, null) : _transactions.GetValueOrDefault(id) ?? (_transactions[id] = new ScriptTransaction(_services, _isolate.Find(id)));
+        transaction = id == 0 ? new ScriptTransaction(_services, null) : TransactionOf(id);
         using var snapshot = transaction.Hold(a.TextOrNull(3));
         if (id == 0) transaction.Refresh();
         table = snapshot.Session.Table(new DatabaseName(a.GetString(1)), new TableName(a.GetString(2)), needed);
         return snapshot.Hold();
     }
+
+    private ScriptTransaction TransactionOf(long id) =>
+        _transactions.GetValueOrDefault(id) ?? (_transactions[id] = new ScriptTransaction(_services, _isolate.Find(id)));
 
     private ScriptTransaction? End(long id, bool keep)
     {
@@ -192,7 +226,7 @@ internal sealed class RecordCalls : IHostCalls, IDisposable
     private ScriptTransaction? EndAndGoOn(long id, bool keep, long? next)
     {
         var ended = End(id, keep);
-        if (next < 0) _transactions[next.Value] = new ScriptTransaction(_services, null, ended?.Request ?? _isolate.Find(id)?.Request);
+        if (next < 0) _transactions[next.Value] = new ScriptTransaction(_services, null, ended?.Request ?? _isolate.Find(id)?.Request) { Reads = ended?.Reads };
         return ended;
     }
 
@@ -204,6 +238,10 @@ internal sealed class RecordCalls : IHostCalls, IDisposable
         if (transaction?.Guarded is { } guarded && transaction.WrittenTo(guarded.Table) is not null) guarded.Call.HasMetConditions = true;
         return null;
     }
+
+    /// <returns>Null: it is committed, or its code has failed on reads that were right. Otherwise the words about a read that has changed.</returns>
+    private static async Task<object?> CommitCheckedAsync(ScriptTransaction? transaction) =>
+        transaction?.Reads is { } reads ? await reads.CommitAsync(transaction.Writes, () => CommitAsync(transaction, null)).ConfigureAwait(false) : null;
 
     private Task<object?> CountAsync(DatabaseName database, TableName table) => Task.Run<object?>(() =>
     {

@@ -61,6 +61,8 @@ internal sealed class ScriptSearch(ScriptTransaction transaction, Snapshot snaps
             for (var count = 1; !more && await _records.MoveNextAsync().ConfigureAwait(false); count++)
             {
                 writer.Write(_records.Current, json);
+                if (transaction.Reads is { } reads)
+                    await reads.NoteAsync(snapshot.Session, table, new KeyName(_records.Current.Key, default)).ConfigureAwait(false);
                 more = count == BatchRecords || json.BytesCommitted + json.BytesPending >= BatchBytes;
             }
             json.WriteBooleanValue(more);

@@ -22,6 +22,9 @@ internal sealed class ScriptTransaction(ScriptServices services, ScriptCall? cal
 
     public ScriptCall? Call => call;
 
+    /// <summary>Null: the commit does not depend on what was read.</summary>
+    public ScriptReads? Reads { get; set; }
+
     /// <summary>The request whose conditions the commit judges, and the table that they speak of.</summary>
     public (ScriptCall Call, TableAccess Table)? Guarded { get; set; }
 

@@ -54,7 +54,14 @@ internal sealed class RealNode(char name, string address, MovedClock clock) : IA
         };
         _host = await HarperHost.StartAsync(new HarperConfigLoader(environment, []) { Clock = clock }, TextWriter.Null, TextWriter.Null, default);
         _http = new HttpClient(new SocketsHttpHandler { UseCookies = false, UseProxy = false, MaxResponseDrainSize = 0 }) { Timeout = Wait.Deadline };
-        Client = new(new HarperClientOptions { Urls = [$"http://{address}:9925"], Username = "admin", Password = SecuredNode.Password, Json = WithoutNulls });
+        Client = new(new HarperClientOptions
+        {
+            Urls = [$"http://{address}:9925"],
+            LearnMembers = false,
+            Username = "admin",
+            Password = SecuredNode.Password,
+            Json = WithoutNulls,
+        });
     }
 
     public async Task StopAsync()
@@ -88,6 +95,16 @@ internal sealed class RealNode(char name, string address, MovedClock clock) : IA
                 return false;
             }
         }
+    }
+
+    /// <summary>Sends an operation with a header, and gives any answer.</summary>
+    public async Task<(int Status, string Body, string? Session, string? Outcome)> ExchangeAsync(string path, object operation, (string, string?) header)
+    {
+        using var request = Request("POST", 9925, path, operation, "admin", header);
+        using var answer = await _http.SendAsync(request);
+        return ((int)answer.StatusCode, await answer.Content.ReadAsStringAsync(), Header("X-Harper-Session"), Header("X-Harper-Outcome"));
+
+        string? Header(string header) => answer.Headers.TryGetValues(header, out var values) ? values.Single() : null;
     }
 
     /// <summary>Runs an operation that starts a job, and gives the job once it is complete.</summary>

@@ -43,7 +43,7 @@ internal sealed class OperationsRoad(RealNode node, long start) : Road(node, sta
 
     private static string NameOf(Write write) => write.Verb.ToString().ToLowerInvariant();
 
-    private object Operation(Write write) => write switch
+    public object Operation(Write write) => write switch
     {
         { Verb: Verb.Delete } => new { operation = "delete", table = write.Table.Name, ids = new[] { write.Table.Key(write.Key!) } },
         { Expires: null } => new { operation = NameOf(write), table = write.Table.Name, records = new[] { Sent(write) } },

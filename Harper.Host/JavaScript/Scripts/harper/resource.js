@@ -7,6 +7,8 @@ const { inContext, when } = require('harper/turns');
 
 /** The method by which an instance of a table reads its record before it is called. */
 const LOAD = Symbol('load');
+/** The static method by which a table makes a transaction depend on the version of a record. */
+const CHECK = Symbol('check');
 /** On a request's context: { target, instance } that its URL names, with the `record` that was read and the limits of the caller's role (rights.js). */
 const ADMITTED = Symbol('admitted');
 
@@ -87,9 +89,21 @@ function call(Class, method, target, context, content, argument = target) {
 
 /** A write that is refused at once throws at once, so that it fails its request even if the code does not await it. */
 function change(Class, method, target, given, content) {
+	if (given && Object.hasOwn(given, 'ifVersion')) return changeIf(Class, method, target, given, content);
 	const context = contextOf(given);
 	const result = writing(context, (transaction) => call(Class, method, targetOf(target), context.transaction === transaction ? context : { ...context, transaction }, content), true);
 	return result instanceof Promise ? result : Promise.resolve(result);
+}
+
+/** The condition is not handed on, because it speaks of this record alone. */
+function changeIf(Class, method, target, { ifVersion, ...options }, content) {
+	if (typeof ifVersion !== 'string' && ifVersion !== null)
+		throw new HarperError(400, 'ifVersion must be a version that getVersioned has given, or null for a record that must not exist');
+	if (!Class[CHECK] || targetOf(target).id == null) throw new HarperError(400, 'ifVersion needs a table and the key of a record');
+	return Promise.resolve(writing(contextOf(options), (transaction) => {
+		Class[CHECK](transaction, targetOf(target).id, ifVersion);
+		return change(Class, method, target, { ...contextOf(options), transaction }, content);
+	}, true));
 }
 
 /** Takes (target, data, context) and (record, context). */
@@ -98,4 +112,4 @@ function changeWith(Class, method, [first, second, third]) {
 	return change(Class, method, method === 'post' ? {} : (first[Class.primaryKey] ?? {}), second, [first]);
 }
 
-module.exports = { Resource, LOAD, ADMITTED, isSuperUser, isNewForm, missingMethod };
+module.exports = { Resource, LOAD, CHECK, ADMITTED, isSuperUser, isNewForm, missingMethod };

@@ -2,12 +2,12 @@
 const { guard } = require('harper/conditions');
 const { HarperError } = require('harper/errors');
 const { RecordView } = require('harper/record-view');
-const { Resource, LOAD, ADMITTED, isNewForm, missingMethod } = require('harper/resource');
+const { Resource, LOAD, CHECK, ADMITTED, isNewForm, missingMethod } = require('harper/resource');
 const { READ, INSERT, UPDATE, DELETE, allows, keepingOthers } = require('harper/rights');
 const { targetOf, queryTarget } = require('harper/target');
 const { contextOf, openTransaction, writing } = require('harper/transactions');
 const { when } = require('harper/turns');
-const { decode } = require('harper/values');
+const { decode, encode } = require('harper/values');
 const { setImmediate } = require('web/timers');
 
 /** On the class of a table: its Store. */
@@ -250,6 +250,22 @@ class Table extends Resource {
 		const context = contextOf(given);
 		const change = () => when(new this(null, context).#instanceOf(targetOf(target).id), (instance) => instance.update(changes));
 		return changes ? writing(context, change) : change();
+	}
+
+	/** Returns { record, version }, or nothing. Both are of one snapshot. */
+	static async getVersioned(target, given) {
+		const [store, context, { id }] = [this[STORE], contextOf(given), targetOf(target)];
+		const read = async (transaction) => {
+			const versionNow = host.version(transaction.id, store.database, store.name, undefined, encode(id));
+			const [entry, version] = await Promise.all([store.read({ transaction }, id), versionNow]);
+			return entry && { record: store.dress(entry.record), version: version ?? null };
+		};
+		const open = openTransaction(context);
+		return open ? read(open) : writing({}, read);
+	}
+
+	static [CHECK](transaction, id, version) {
+		host.check(transaction.id, this[STORE].database, this[STORE].name, undefined, encode(id), version ?? undefined);
 	}
 
 	static coerceId(text) {

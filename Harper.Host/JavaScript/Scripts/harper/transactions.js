@@ -12,6 +12,8 @@ class Transaction {
 	#watched;
 	open = true;
 	failed = false;
+	/** Set by checked.js, whose commit depends on what was read. */
+	commitChecked;
 
 	constructor(context, id = --lastId) {
 		this.id = id;
@@ -49,6 +51,7 @@ class Transaction {
 
 	/** Commits what was written until now. The transaction goes on. */
 	commit() {
+		if (this.commitChecked) throw new HarperError(400, 'transaction.checked commits when its callback has ended: leave commit out');
 		this.save();
 		// The method that commits is pending itself, so only single writes are waited for.
 		return Promise.resolve(this.include(when(this.#complete(this.#pending.filter(({ isMethod }) => !isMethod)), () => {
@@ -78,6 +81,7 @@ class Transaction {
 		this.save();
 		if (this.#pending.length > 0) return this.#complete(this.#pending).then(() => this.finish(then));
 		this.open = false;
+		if (this.commitChecked) return this.commitChecked().then(then);
 		return this.id < 0 ? when(host.commit(this.id, null, this.#replicateTo), then) : then();
 	}
 
@@ -112,12 +116,21 @@ const rolledBack = () => new HarperError(500, 'The transaction has failed and wa
 /** The context that a call names by an instance, a transaction or an object of options; otherwise that of the running request. */
 function contextOf(given) {
 	const context = given?.getContext?.() ?? given;
-	if (context?.transaction) return context;
+	const checked = checkedTransaction();
+	if (context?.transaction) return checked && checked !== context.transaction ? { user: context.user, transaction: checked } : context;
 	const current = currentContext();
 	return context ? { user: current?.user, ...context, transaction: current?.transaction } : (current ?? {});
 }
 
+/** Within transaction.checked, a call that names the request's context would otherwise go unnoticed. */
+function checkedTransaction() {
+	const current = currentContext()?.transaction;
+	return current?.commitChecked && current.open ? current : undefined;
+}
+
 function openTransaction(context) {
+	const checked = checkedTransaction();
+	if (checked) return checked;
 	if (context?.transaction?.open) return context.transaction;
 	const current = currentContext()?.transaction;
 	return current?.open ? current : undefined;
@@ -158,6 +171,7 @@ function transaction(given, action) {
 	const context = given?.getContext?.() ?? given ?? {};
 	return context.transaction?.open ? inContext(context, () => action(context.transaction)) : transact(context, action);
 }
+transaction.checked = (action, options) => require('harper/checked').checked(action, options);
 transaction.commit = (given) => contextOf(given).transaction.commit();
 transaction.abort = (given) => contextOf(given).transaction.abort();
 

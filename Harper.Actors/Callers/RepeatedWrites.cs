@@ -1,0 +1,182 @@
+using System.Buffers;
+using System.Text;
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using Harper.Actors.Cluster;
+using Harper.Actors.Databases;
+using Harper.Actors.Operations;
+using Harper.Core.Callers;
+using Harper.Core.Identity;
+using Harper.Core.Operations;
+
+namespace Harper.Actors.Callers;
+
+/// <summary>What became of a named write, where its status does not say it.</summary>
+internal enum WriteOutcomeKind
+{
+    Ran,
+
+    /// <summary>An earlier attempt has run, and this is its answer.</summary>
+    Replayed,
+
+    /// <summary>This attempt has changed nothing, and another node may take it.</summary>
+    Untouched,
+
+    /// <summary>No node can tell whether an earlier attempt has run.</summary>
+    Unknown,
+}
+
+/// <param name="Elsewhere">What the node has that ran an earlier attempt.</param>
+internal sealed record NamedAnswer(OperationAnswer Answer, WriteOutcomeKind Kind, SessionToken? Elsewhere = null);
+
+/// <summary>
+/// Runs a write that has a name at most once in the cluster. Before a repeat runs, every member must have said that it has not run the write and will not.
+/// </summary>
+internal sealed class RepeatedWrites(RequestLedger ledger, OtherNodes others, IDatabaseDirectory databases, SessionTokens sessions) : IOperationFamily
+{
+    private const string Question = "request_outcome";
+    private const int MostAnswerBetweenNodes = 1 << 20;
+
+    private static readonly TimeSpan AskDeadline = TimeSpan.FromSeconds(4), RunningPatience = TimeSpan.FromSeconds(2);
+    private static readonly JsonWriterOptions Json = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, SkipValidation = true };
+
+    public RequestLedger Ledger => ledger;
+
+    public IEnumerable<OperationEntry> Entries => [new(Question, OperationAccess.Node, TellAsync)];
+
+    /// <param name="run">Must not end because its caller leaves, since the repeat needs its answer.</param>
+    public async Task<NamedAnswer> RunAsync(
+        RequestId id, bool isRepeat, OperationFields fields, Func<Task<OperationAnswer>> run, CancellationToken cancellation)
+    {
+        if (!isRepeat && ledger.TryBegin(id) is { } first) return await RunAsync(first, run, null).ConfigureAwait(false);
+        var asker = new object();
+        if (ledger.Bar(id, asker, out var entry) is { } earlier)
+            return await earlier.WaitAsync(cancellation).ConfigureAwait(false) is { } kept
+                ? Replay(kept, null) : Untouched("An earlier attempt has failed just now");
+
+        var doubt = entry.MayBeForgotten ? $"{others.Self} {Forgetful}" : others.Ready.IsCompleted ? null : $"{others.Self} is starting";
+        using var enough = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        await foreach (var asked in Task.WhenEach(others.All.Select(peer => AskAsync(peer, id, enough.Token)).ToList()).ConfigureAwait(false))
+        {
+            var (found, why) = await asked.ConfigureAwait(false);
+            doubt ??= why;
+            if (found is null) continue;
+            await enough.CancelAsync().ConfigureAwait(false);
+            return found;
+        }
+        if (doubt is not null && !IsHarmlessTwice(fields)) return Unknown(doubt);
+        return ledger.TryRun(entry, asker) ? await RunAsync(entry, run, doubt).ConfigureAwait(false) : Untouched("Another repeat of this write is under way");
+    }
+
+    private static string Forgetful => "has restarted since, or has forgotten writes of that age";
+
+    private async Task<NamedAnswer> RunAsync(RequestLedger.Entry entry, Func<Task<OperationAnswer>> run, string? doubt)
+    {
+        KeptAnswer? kept = new(500, null);
+        try
+        {
+            var answer = await run().ConfigureAwait(false);
+            if (answer.Stream is not null)
+            {
+                // Only a SELECT is streamed, and it may run any number of times.
+                kept = null;
+                return new NamedAnswer(answer, WriteOutcomeKind.Ran);
+            }
+            kept = Keep(answer);
+            if (RepeatRules.LeftNothing(kept.Status, kept.Json))
+            {
+                kept = null;
+                return new NamedAnswer(answer, WriteOutcomeKind.Untouched);
+            }
+            if (doubt is null || (kept.Status == 200 && !RepeatRules.HasSkips(JsonElement.Parse(kept.Json))))
+                return new NamedAnswer(answer, WriteOutcomeKind.Ran);
+            var unknown = Unknown(doubt);
+            kept = Keep(unknown.Answer);
+            return unknown;
+        }
+        finally
+        {
+            ledger.End(entry, kept);
+        }
+    }
+
+    private bool IsHarmlessTwice(OperationFields fields)
+    {
+        try
+        {
+            return RepeatRules.IsHarmlessTwice(fields, (database, table) => databases.Find(database)?.Engine.Catalog.Find(table));
+        }
+        catch (OperationError)
+        {
+            return false;
+        }
+    }
+
+    /// <returns>What the caller is to be told, or why the peer leaves a doubt; neither: it has not run the write, and will not.</returns>
+    private async Task<(NamedAnswer? Found, string? Doubt)> AskAsync(NodeName peer, RequestId id, CancellationToken cancellation)
+    {
+        if (others.IsOriginal(peer)) return (null, $"{peer} is an original, which remembers no writes");
+        try
+        {
+            var question = new { Operation = Question, Request = id.Name, Writer = id.User, Checksum = id.Body };
+            var told = await others.CallAsync(peer, question, AskDeadline, cancellation).ConfigureAwait(false);
+            return told.GetProperty("outcome").GetString() switch
+            {
+                "none" => (null, null),
+                "running" => (Untouched($"An earlier attempt is still running on {peer}"), null),
+                "done" => (Replay(
+                    new KeptAnswer(told.GetProperty("answered").GetInt32(),
+                        told.GetProperty("answer").GetString() is { } json ? Encoding.UTF8.GetBytes(json) : null),
+                    SessionToken.Parse(Encoding.ASCII.GetBytes(told.GetProperty("session").GetString()!))), null),
+                _ => (null, $"{peer} {Forgetful}"),
+            };
+        }
+        catch (PeerCallException failure)
+        {
+            return (null, $"{peer} cannot be asked ({failure.Message.TrimEnd('.')})");
+        }
+    }
+
+    private async ValueTask<OperationAnswer> TellAsync(OperationCall call, CancellationToken cancellation)
+    {
+        if (RequestId.Parse(Encoding.UTF8.GetBytes(call.Fields.Text("request") ?? "")) is not { } named || call.Fields.Number("checksum") is not { } checksum)
+            throw OperationError.Bad("'request' and 'checksum' must name a write");
+        var earlier = ledger.Bar(named with { User = call.Fields.Text("writer"), Body = (uint)checksum }, null, out var entry);
+        if (earlier is not null) await ((Task)earlier.WaitAsync(RunningPatience, cancellation)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var (isRunning, kept) = earlier is { IsCompleted: true } ? (false, await earlier.ConfigureAwait(false)) : (earlier is not null, null);
+        return new OperationAnswer(200, json =>
+        {
+            json.WriteStartObject();
+            json.WriteString("outcome", isRunning ? "running" : kept is not null ? "done" : entry.MayBeForgotten ? "unknown" : "none");
+            if (kept is not null)
+            {
+                json.WriteNumber("answered", kept.Status);
+                json.WriteString("answer", kept.Json is { Length: <= MostAnswerBetweenNodes } answer ? Encoding.UTF8.GetString(answer) : null);
+                json.WriteString("session", sessions.Issue(null, SessionScope.All).Text);
+            }
+            json.WriteEndObject();
+        });
+    }
+
+    private static KeptAnswer Keep(OperationAnswer answer)
+    {
+        var bytes = new ArrayBufferWriter<byte>(256);
+        using (var json = new Utf8JsonWriter(bytes, Json)) answer.Write(json);
+        return new KeptAnswer(answer.Status, bytes.WrittenSpan.ToArray());
+    }
+
+    private static NamedAnswer Replay(KeptAnswer kept, SessionToken? elsewhere) => new(
+        kept.Json is { } json
+            ? OperationAnswer.Json(JsonElement.Parse(json), kept.Status)
+            : OperationAnswer.Error(new OperationError(410,
+                $"The write has run with the status {kept.Status}, and its answer was not kept: do not send it anew")),
+        WriteOutcomeKind.Replayed, elsewhere);
+
+    private static NamedAnswer Untouched(string reason) =>
+        new(OperationAnswer.Error(new OperationError(503, $"{reason}: repeat it again") { RetryAfterSeconds = 1 }), WriteOutcomeKind.Untouched);
+
+    private static NamedAnswer Unknown(string doubt) => new(
+        OperationAnswer.Error(new OperationError(502,
+            $"The write may or may not have taken effect, because {doubt}: read its records before you send it anew")),
+        WriteOutcomeKind.Unknown);
+}

@@ -1,0 +1,166 @@
+using System.Diagnostics;
+using System.Runtime.CompilerServices;
+using Harper.Actors.Databases;
+using Harper.Actors.Membership;
+using Harper.Actors.Mqtt.Stored;
+using Harper.Core.Callers;
+using Harper.Core.Identity;
+using Harper.Core.Operations;
+using Harper.Core.Positions;
+using Harper.Core.Time;
+
+namespace Harper.Actors.Callers;
+
+/// <summary>What a request may have written or seen. The default is nothing.</summary>
+/// <param name="Created">A table of <paramref name="Database"/> that the request creates. Tables travel beside the log, so no version stands for them.</param>
+internal readonly record struct SessionScope(DatabaseName? Database, bool IsAll = false, TableName? Created = null)
+{
+    public static readonly SessionScope All = new(null, IsAll: true);
+}
+
+/// <summary>Gives out the tokens of <c>X-Harper-Session</c>, and lets a request wait until this node has what its token names.</summary>
+internal sealed class SessionTokens(IDatabaseDirectory databases, MembershipView members, IClock clock)
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2), NextLook = TimeSpan.FromMilliseconds(20);
+
+    /// <summary>A table may be kept from a node for good, so it does not stay in a token.</summary>
+    private const double TableMarkMs = 60_000;
+
+    private readonly SessionToken _empty = new((ulong)Random.Shared.NextInt64(1, long.MaxValue), []);
+    private readonly ConditionalWeakTable<IDatabaseHandle, StrongBox<Issued>> _issued = [];
+
+    public SessionScope ScopeOf(OperationFields fields)
+    {
+        if (fields.Text("table") is not { } table)
+        {
+            return fields.Text("operation") switch
+            {
+                "sql" or "get_job" or "restore_conflict" => SessionScope.All,
+                "transaction" => new(Named()),
+                _ => default,
+            };
+        }
+        return fields.Text("operation") == "create_table" ? new(Named(), Created: new TableName(table)) : ScopeOf(Named(), new TableName(table));
+
+        DatabaseName Named() => new(fields.Text("database") ?? DatabaseName.Data.Value);
+    }
+
+    /// <summary>Relationships may lead into other databases.</summary>
+    public SessionScope ScopeOf(DatabaseName database, TableName table) =>
+        databases.Find(database)?.Engine.Catalog.Find(table) is { Derived.Items.IsEmpty: false } ? SessionScope.All : new(database);
+
+    /// <summary>The token for an answer whose records have been read or written.</summary>
+    /// <param name="brought">The request's token, which this node has met.</param>
+    public SessionToken Issue(SessionToken? brought, in SessionScope scope)
+    {
+        var token = _empty;
+        if (scope.IsAll)
+        {
+            foreach (var database in databases.All)
+                if (database.Name != MqttTables.Name) token = token == _empty ? Of(database) : token.With(Of(database).Marks);
+        }
+        else if (scope.Database is { } name && databases.Find(name) is { } database)
+        {
+            token = Of(database);
+            if (scope.Created is { } created && Replicates(name) && database.Engine.Catalog.Find(created) is { Replicate: not false })
+                token = token.With([new SessionMark(SessionMark.KeyOf(name, created), -clock.NowMs)]);
+        }
+        if (brought is null) return token;
+        foreach (ref readonly var mark in brought.Marks.AsSpan())
+            if (!IsVoid(mark)) token = token.With(new ReadOnlySpan<SessionMark>(in mark));
+        return token;
+    }
+
+    public bool IsMet(SessionToken token) => token.Issuer == _empty.Issuer || Lacking(token, out _) is null;
+
+    /// <returns>Null: this node has what the token names. Otherwise the refusal, which says what it lacks.</returns>
+    public async Task<OperationError?> WaitAsync(SessionToken token, CancellationToken cancellation)
+    {
+        var started = Stopwatch.GetTimestamp();
+        using var over = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        try
+        {
+            Task bell = Task.CompletedTask;
+            while (Lacking(token, out var database) is { } mark)
+            {
+                if (Stopwatch.GetElapsedTime(started) > Patience) return Refusal(mark, database);
+                if (bell.IsCompleted && database is not null)
+                {
+                    // The bell is set before the look that it follows, so that no change falls between the two.
+                    bell = database.WaitForLogAsync(database.LogEnd, over.Token);
+                    if (!bell.IsCompleted) continue;
+                }
+                var pause = Task.Delay(NextLook, over.Token);
+                await Task.WhenAny(bell.IsCompleted ? pause : bell, pause).ConfigureAwait(false);
+
+                // The log wakes its readers on the writer's thread, which must not run the request.
+                await Task.Yield();
+                cancellation.ThrowIfCancellationRequested();
+            }
+            return null;
+        }
+        finally
+        {
+            await over.CancelAsync().ConfigureAwait(false);
+        }
+    }
+
+    private SessionToken Of(IDatabaseHandle database)
+    {
+        if (!Replicates(database.Name)) return _empty;
+        var (positions, kept) = (database.Engine.Readable, _issued.GetOrCreateValue(database));
+        if (kept.Value is { } last && ReferenceEquals(last.Positions, positions)) return last.Token;
+        return (kept.Value = new Issued(positions, SessionToken.Of(_empty.Issuer, database.Name, positions))).Token;
+    }
+
+    private bool Replicates(DatabaseName database) => !database.IsSystem && members.Settings.Databases.Includes(database);
+
+    private SessionMark? Lacking(SessionToken token, out IDatabaseHandle? database)
+    {
+        var all = databases.All;
+        foreach (var mark in token.Marks)
+        {
+            database = all.FirstOrDefault(one => SessionMark.Hash(one.Name.Value) == mark.Database);
+            if (IsVoid(mark) || members.Settings.Databases.Listed?.Any(name => SessionMark.Hash(name.Value) == mark.Database) == false) continue;
+            if (database is null || !Has(database, mark)) return mark;
+        }
+        database = null;
+        return null;
+    }
+
+    private bool Has(IDatabaseHandle database, SessionMark mark)
+    {
+        if (mark.IsTable)
+            return database.Engine.Catalog is var catalog
+                && catalog.Tables.Keys.Concat(catalog.Dropped.Keys).Any(table => SessionMark.KeyOf(database.Name, table) == mark.Key);
+        foreach (var (origin, version) in database.Engine.Positions.CopyVector)
+            if (version >= mark.Version && SessionMark.KeyOf(database.Name, origin) == mark.Key) return true;
+
+        // A node without peers has nobody from whom its own changes could come back.
+        return SessionMark.KeyOf(database.Name, members.Settings.Self) == mark.Key && members.Of(database.Name) is [];
+    }
+
+    private bool IsVoid(in SessionMark mark)
+    {
+        if (mark.IsTable && clock.NowMs - mark.Time > TableMarkMs) return true;
+        foreach (var (name, time) in databases.Dropped)
+            if (mark.Time <= time && SessionMark.Hash(name.Value) == mark.Database) return true;
+        return false;
+    }
+
+    /// <summary>The database is not named, because the caller's role may not see it.</summary>
+    private OperationError Refusal(SessionMark mark, IDatabaseHandle? database)
+    {
+        var origin = members.Current.Records.All.Select(record => record.Name.Value).FirstOrDefault(name => SessionMark.Hash(name) == (uint)mark.Key);
+        var lacking = database is null ? "a database" : mark.IsTable ? "a new table" : origin is null ? "changes" : $"changes of the node {origin}";
+        return new OperationError(
+            503,
+            $"This node lacks {lacking} that the session has written or seen, and has waited {Patience.TotalSeconds:0} s, so nothing was done: "
+            + "try again or at another node, or send the request without X-Harper-Session to use what is here")
+        {
+            RetryAfterSeconds = 1,
+        };
+    }
+
+    private sealed record Issued(ReplicationPositions Positions, SessionToken Token);
+}

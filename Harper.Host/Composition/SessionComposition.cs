@@ -1,0 +1,38 @@
+using System.Net;
+using Harper.Actors.Callers;
+using Harper.Actors.Operations;
+using Harper.Host.Configuration;
+
+namespace Harper.Host.Composition;
+
+/// <summary>Builds what lets a client move between nodes: session tokens, repeated writes and the list of members.</summary>
+internal sealed class SessionComposition
+{
+    private const long MostLedgerBytes = 16 << 20;
+
+    /// <param name="isFirstStart">No earlier run of this node can have taken a write.</param>
+    public SessionComposition(HarperConfig config, NodeComposition node, bool isFirstStart)
+    {
+        var (databases, cluster) = (node.Running.Databases, node.Cluster);
+        Tokens = new SessionTokens(databases, cluster.View, node.Running.Services.Clock);
+
+        // The run before this one took writes whose time was a little ahead of its clock.
+        var completeFrom = RequestLedger.Now + (isFirstStart ? 0 : RequestLedger.FreshMs);
+        var ledger = new RequestLedger(Math.Min(MostLedgerBytes, ProcessMemory.Plan.RequestBytes / 16), completeFrom);
+        Writes = new RepeatedWrites(ledger, cluster.Others, databases, Tokens);
+        string?[] urls = [UrlOf("https", config.OperationsApi.SecurePort, config.NodeName), UrlOf("http", config.OperationsApi.Port, config.NodeName)];
+        Families = [Writes, new MemberList([.. urls.OfType<string>()], cluster.Others, cluster.View, databases)];
+    }
+
+    public SessionTokens Tokens { get; }
+
+    public RepeatedWrites Writes { get; }
+
+    public IOperationFamily[] Families { get; }
+
+    /// <summary>Null: the port is closed, or open to this machine alone while the node's name leads elsewhere.</summary>
+    private static string? UrlOf(string scheme, ListenAddress? address, string name) =>
+        address is null || (address.Host != name && IsLoopback(address.Host)) ? null : $"{scheme}://{new ListenAddress(name, address.Port)}";
+
+    private static bool IsLoopback(string? host) => host == "localhost" || (IPAddress.TryParse(host, out var address) && IPAddress.IsLoopback(address));
+}

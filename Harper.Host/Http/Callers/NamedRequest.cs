@@ -1,0 +1,51 @@
+using System.Globalization;
+using System.Text;
+using Harper.Actors.Callers;
+using Harper.Actors.Operations;
+using Harper.Core.Callers;
+using Harper.Core.Operations;
+using Microsoft.AspNetCore.Http;
+
+namespace Harper.Host.Http.Callers;
+
+/// <summary>An operation with the header <c>X-Harper-Request</c>, which may be repeated when its answer is lost.</summary>
+/// <param name="IsLate">A first attempt that did not arrive near the time in its name.</param>
+internal sealed record NamedRequest(RequestId? Id, bool IsRepeat, bool IsLate)
+{
+    public const string Header = "X-Harper-Request";
+
+    /// <summary>Repeats have a path of their own, which a node that does not know them refuses. A header it would ignore, and run the write again.</summary>
+    public const string RepeatPath = "/repeat";
+
+    /// <summary>Called before the body is read, which may take long. Null: the request has no name.</summary>
+    public static NamedRequest? Of(HttpRequest request)
+    {
+        var isRepeat = request.Path.Value == RepeatPath;
+        if (!request.Headers.TryGetValue(Header, out var name) && !isRepeat) return null;
+        var id = RequestId.Parse(Encoding.UTF8.GetBytes(name.ToString()));
+        return new NamedRequest(id, isRepeat, !isRepeat && id is { } first && !RequestLedger.IsFresh(first));
+    }
+
+    /// <exception cref="OperationError">400: the name or the operation does not fit. 408: the request is late, or the client's clock differs.</exception>
+    public void Check(HttpResponse response, OperationFields fields)
+    {
+        if (Id is null)
+            throw OperationError.Bad($"{Header} must hold the time of the first attempt in milliseconds since 1970, a hyphen, and up to 64 letters or digits");
+        if (!RepeatRules.Serves(fields.Text("operation"))) throw OperationError.Bad($"Only {RepeatRules.Operations} can be repeated: leave {Header} out");
+        if (!IsLate) return;
+        var now = RequestLedger.Now.ToString(CultureInfo.InvariantCulture);
+        response.Headers[RequestSession.OutcomeHeader] = $"late {now}";
+        throw new OperationError(
+            408,
+            $"The time in {Header} is more than {RequestLedger.FreshMs / 1000} s from this node's, {now}, so nothing was done: send the write with a new name");
+    }
+
+    public async Task<OperationAnswer> RunAsync(
+        HttpContext context, RepeatedWrites writes, RequestSession session, RequestId id, OperationFields fields, Func<Task<OperationAnswer>> run)
+    {
+        var named = await writes.RunAsync(id, IsRepeat, fields, run, context.RequestAborted).ConfigureAwait(false);
+        session.Elsewhere = named.Elsewhere;
+        if (named.Kind != WriteOutcomeKind.Ran) context.Response.Headers[RequestSession.OutcomeHeader] = named.Kind.ToString().ToLowerInvariant();
+        return named.Answer;
+    }
+}

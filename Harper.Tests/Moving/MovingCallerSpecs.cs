@@ -1,0 +1,208 @@
+using System.Text.Json;
+using Harper.Client;
+using Harper.Tests.Host;
+using Harper.Tests.Support;
+using Xunit;
+using static Harper.Tests.Moving.ThreeNodes;
+
+namespace Harper.Tests.Moving;
+
+/// <summary>A caller that moves between nodes finds its own writes, and applies none of them twice.</summary>
+public sealed class MovingCallerSpecs(ThreeNodes nodes) : IClassFixture<ThreeNodes>
+{
+    private static readonly object One = new { __op__ = "add", value = 1 };
+
+    private readonly string _key = NewKey();
+    private readonly ClientWires _wires = new();
+
+    [Fact]
+    public async Task A_read_on_another_node_should_find_the_write_of_its_session()
+    {
+        for (var count = 0; count < LongRun.Scale(40, 3000); count++)
+        {
+            var written = await AskAsync(nodes.All[count % 3], Upsert(_key, count));
+            Assert.Equal($$"""[{"count":{{count}}}]""", (await AskPatientlyAsync(nodes.All[(count + 1) % 3], Read(_key), written.Session)).Body);
+        }
+    }
+
+    [Fact]
+    public async Task A_node_that_lacks_what_any_road_has_written_or_shown_should_refuse_until_it_has_it()
+    {
+        await AskAsync(nodes.A, Upsert(_key + "x", 0));
+        await nodes.UntilAllHaveAsync(_key + "x", 0);
+        nodes.Isolate(nodes.C);
+        Answer[] answers;
+        try
+        {
+            answers =
+            [
+                await AskAsync(nodes.A, new { count = 7 }, path: $":9926/Tally/{_key}", method: "PUT"),
+                await AskAsync(nodes.A, Read(_key)),
+                await AskAsync(nodes.A, new { operation = "sql", sql = "SELECT COUNT(*) FROM data.Tally" }),
+                await AskAsync(nodes.A, new { query = "{ Tally(limit: 1) { id } }" }, path: ":9926/graphql"),
+            ];
+            Assert.All(answers, answer => Assert.InRange(answer.Status, 200, 204));
+            var carried = await AskAsync(nodes.A, new { operation = "user_info" }, answers[0].Session);
+            var refusals = await Task.WhenAll(answers.Append(carried).Select(answer => AskAsync(nodes.C, Upsert(_key, 8), answer.Session)));
+            Assert.All(refusals, refusal => Assert.Equal((503, "behind"), (refusal.Status, refusal.Outcome)));
+            Assert.Contains($"lacks changes of the node {nodes.A.Address}", refusals[0].Body, StringComparison.Ordinal);
+            Assert.Equal("[]", (await AskAsync(nodes.C, Read(_key))).Body);
+        }
+        finally
+        {
+            nodes.Rejoin(nodes.C);
+        }
+        Assert.Equal("""[{"count":7}]""", (await AskPatientlyAsync(nodes.C, Read(_key), answers[0].Session)).Body);
+    }
+
+    [Fact]
+    public async Task A_session_should_wait_for_a_new_table_but_not_for_what_will_never_come()
+    {
+        var session = (await AskAsync(nodes.A, new { operation = "create_table", database = "brief", table = "t", primary_key = "id" })).Session;
+        var insert = new { operation = "insert", database = "brief", table = "t", records = new[] { new { id = 1 } } };
+        var inserted = await AskPatientlyAsync(nodes.B, insert, session);
+        Assert.Equal(200, inserted.Status);
+        var local = new { operation = "insert", table = "Own", records = new[] { new { id = _key } } };
+        session = (await AskPatientlyAsync(nodes.A, local, inserted.Session)).Session;
+        Assert.Equal(200, (await AskPatientlyAsync(nodes.C, Read(_key), session)).Status);
+        await nodes.A.CallAsync(new { operation = "drop_database", database = "brief", replicated = true });
+        Assert.Equal(200, (await AskPatientlyAsync(nodes.C, Read(_key), session)).Status);
+    }
+
+    [Theory]
+    [InlineData("nonsense", null, ":9925/")]
+    [InlineData("AQAAAAAAAAAAAAAAAAAAAAB_-AAAAAAAAA", null, ":9925/")]
+    [InlineData("AQ", null, ":9926/Tally/")]
+    [InlineData(null, "nameless", ":9925/")]
+    [InlineData(null, null, ":9925/repeat")]
+    [InlineData(null, "1-a", ":9926/Tally/")]
+    public async Task A_header_that_cannot_be_served_should_be_refused_by_name(string? session, string? name, string path)
+    {
+        var answer = await AskAsync(nodes.A, Upsert(_key, 1), session, name, path);
+        Assert.Equal(400, answer.Status);
+        Assert.Contains(session is null ? "X-Harper-Request" : "X-Harper-Session", answer.Body, StringComparison.Ordinal);
+        Assert.Equal("[]", (await AskAsync(nodes.A, Read(_key))).Body);
+    }
+
+    [Fact]
+    public async Task The_short_way_should_take_sessions_and_names_that_change()
+    {
+        using var raw = await RawClient.ConnectAsync(nodes.A.Address);
+        var (body, count, name) = (JsonSerializer.Serialize(Upsert(_key, One)), 0, "");
+        var session = (await AskAsync(nodes.A, Read(_key))).Session;
+        await Wait.UntilAsync(
+            async () =>
+            {
+                var answer = await raw.AskAsync(RawClient.Request(body, headers: $"x-harper-request: {name = NewName()}\r\nX-Harper-Session: {session}\r\n"));
+                if (answer.Status == 200) (count, session) = (count + 1, raw.Session);
+                return answer is { IsPrepared: true, Status: 200 };
+            },
+            "the write is prepared");
+        Assert.Equal(400, (await raw.AskAsync(RawClient.Request(body, headers: "X-Harper-Session: AQ\r\n"))).Status);
+        Assert.Equal($$"""[{"count":{{count}}}]""", (await AskPatientlyAsync(nodes.B, Read(_key), session)).Body);
+        Assert.Equal("replayed", (await AskAsync(nodes.A, body, name: name, path: ":9925/repeat")).Outcome);
+        await nodes.UntilAllHaveAsync(_key, count);
+    }
+
+    [Fact]
+    public async Task Repeats_on_all_nodes_at_once_should_run_a_write_once()
+    {
+        var (name, answers) = (NewName(), new List<Answer>());
+        await Wait.UntilAsync(
+            async () =>
+            {
+                answers.AddRange(await Task.WhenAll(nodes.All.Select(node => RepeatAsync(node, name))));
+                answers.Add(await RepeatAsync(nodes.B, name));
+                return answers.Count(answer => answer.Status == 200) > 3;
+            },
+            "the write has run");
+        Assert.Single(answers.Where(answer => answer.Status == 200).DistinctBy(answer => answer.Body));
+        await AskAsync(nodes.C, Upsert(_key, One), name: name);
+        await nodes.UntilAllHaveAsync(_key, 1);
+    }
+
+    [Fact]
+    public async Task A_first_attempt_that_comes_late_should_not_run()
+    {
+        var answer = await AskAsync(nodes.A, Upsert(_key, 1), name: $"{DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() - 5000}-late");
+        Assert.Equal((408, "[]"), (answer.Status, (await AskAsync(nodes.A, Read(_key))).Body));
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task The_client_should_get_a_lost_answer_without_writing_again(bool fromAnotherNode)
+    {
+        using var client = ClientOf(_wires, [nodes.A, nodes.B]);
+        var tallies = client.Table<Tally>();
+        await tallies.InsertAsync(new Tally(_key));
+        _wires.LoseNextAnswer(fromAnotherNode ? () => _wires.Dead[nodes.A.Address] = true : null);
+        try
+        {
+            Assert.True(await tallies.UpdateAsync(_key, patch => patch.Add(tally => tally.Count, 1)));
+        }
+        catch (HarperException doubt) when (doubt.Message.Contains("(no answer within", StringComparison.Ordinal))
+        {
+            throw new MissedDeadlineException(doubt.Message);
+        }
+        Assert.Equal(fromAnotherNode, _wires.Asked.Contains(nodes.B.Address));
+        await nodes.UntilAllHaveAsync(_key, 1);
+    }
+
+    [Fact]
+    public async Task Without_the_node_of_its_last_write_the_client_should_say_what_it_cannot_know_and_go_on_writing()
+    {
+        using var client = ClientOf(_wires, [nodes.A, nodes.B], options => (options.LearnMembers, options.SessionTimeout) = (false, Timeout.InfiniteTimeSpan));
+        var (tallies, other) = (client.Table<Tally>(), NewKey());
+        await tallies.InsertAsync(new Tally(_key));
+        await nodes.UntilAllHaveAsync(_key, 0);
+        nodes.Isolate(nodes.A);
+        try
+        {
+            await tallies.UpdateAsync(_key, patch => patch.Add(tally => tally.Count, 1));
+            _wires.LoseNextAnswer(() => _wires.Dead[nodes.A.Address] = true);
+            var doubt = await Assert.ThrowsAsync<HarperException>(() => tallies.UpdateAsync(_key, patch => patch.Add(tally => tally.Count, 1)));
+            Assert.Contains($"may or may not have taken effect, because {nodes.A.Address} cannot be asked", doubt.Message, StringComparison.Ordinal);
+            await tallies.UpsertAsync(new Tally(other, 5));
+
+            using var easy = ClientOf(_wires, [nodes.B], options => options.SessionTimeout = TimeSpan.Zero);
+            easy.JoinSession(client.Session!);
+            var stale = easy.Table<Tally>().GetAsync(_key);
+            Assert.Equal(503, (await Assert.ThrowsAsync<HarperException>(() => tallies.GetAsync(_key))).Status);
+            Assert.Equal(0, (await stale)!.Count);
+        }
+        finally
+        {
+            nodes.Rejoin(nodes.A);
+        }
+        await nodes.UntilAllHaveAsync(_key, 2);
+        Assert.Equal((2, 5), ((await tallies.GetAsync(_key))!.Count, (await tallies.GetAsync(other))!.Count));
+    }
+
+    [Fact]
+    public async Task The_client_should_leave_a_silent_node_for_one_that_it_has_learned_of_and_come_back()
+    {
+        using var client = ClientOf(
+            _wires, [nodes.A], options => (options.SilenceTimeout, options.Timeout) = (TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(20)));
+        var tallies = client.Table<Tally>();
+        await tallies.InsertAsync(new Tally(_key));
+        _wires.Dead[nodes.A.Address] = true;
+        await UntilServedAsync(byFirst: false);
+        _wires.Dead.Clear();
+        await UntilServedAsync(byFirst: true);
+
+        _wires.Silent[nodes.A.Address] = true;
+        await UntilServedAsync(byFirst: false);
+
+        Task UntilServedAsync(bool byFirst) => Wait.UntilAsync(
+            async () =>
+            {
+                var reading = tallies.GetAsync(_key);
+                await ((Task)reading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                return reading.IsCompletedSuccessfully && _wires.Asked.Last() == nodes.A.Address == byFirst;
+            },
+            byFirst ? "the client comes back" : "another node serves the client");
+    }
+
+    private static string NewName() => $"{DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()}-{NewKey()}";
+
+    private Task<Answer> RepeatAsync(LocalNode node, string name) => AskAsync(node, Upsert(_key, One), name: name, path: ":9925/repeat");
+}

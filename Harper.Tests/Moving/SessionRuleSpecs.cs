@@ -1,0 +1,100 @@
+using System.Text;
+using Harper.Actors.Callers;
+using Harper.Core.Callers;
+using Harper.Core.Operations;
+using Harper.Core.Schema;
+using Harper.Host.Http.ShortWay;
+using Xunit;
+
+namespace Harper.Tests.Moving;
+
+public sealed class SessionRuleSpecs
+{
+    private const string Head = "POST / HTTP/1.1\r\nHost: a\r\nFIRSTContent-Length: 2\r\nAccept: */*\r\nLAST\r\n{}";
+
+    [Fact]
+    public void A_token_should_keep_the_newest_version_of_its_newest_marks()
+    {
+        var token =
+            new SessionToken(7, [new(1, 500), new(2, 1)]).With([new(1, 2), .. Enumerable.Range(3, 200).Select(key => new SessionMark((ulong)key, key))]);
+        var read = SessionToken.Parse(token.Utf8)!;
+        Assert.Equal((7UL, SessionToken.MostLetters), (read.Issuer, token.Text.Length));
+        Assert.Equal([500, .. Enumerable.Range(104, 99).Reverse()], read.Marks.Select(mark => mark.Version));
+        Assert.Null(SessionToken.Parse([.. token.Utf8, .. "AAAAAAAAAAAAAAAAAAAAA"u8]));
+    }
+
+    [Fact]
+    public void A_client_should_keep_what_its_threads_have_seen_in_whatever_order_their_answers_come()
+    {
+        using var client = new Harper.Client.HarperClient("http://127.0.0.1:1", "", "");
+        client.JoinSession(new SessionToken(7, [new(1, 5), new(2, 9)]).Text);
+        client.JoinSession(new SessionToken(8, [new(1, 6), new(2, 3), new(3, -4)]).Text);
+        var merged = SessionToken.Parse(Encoding.ASCII.GetBytes(client.Session!))!;
+        Assert.Equal(0UL, merged.Issuer);
+        Assert.Equal([new(1, 6), new(2, 9), new(3, -4)], merged.Marks.OrderBy(mark => mark.Key));
+        Assert.Throws<ArgumentException>(() => client.JoinSession("a\r\nb"));
+    }
+
+    [Theory]
+    [InlineData("", "", "|")]
+    [InlineData("X-Harper-Session: aB-_\r\n", "x-harper-request: 1-b\r\n", "aB-_|1-b")]
+    [InlineData("", "X-Harper-Request: 1-b\r\nX-Harper-Session: s\r\n", "s|1-b")]
+    [InlineData("X-Harper-Session: a\r\n", "X-Harper-Session: b\r\n", null)]
+    [InlineData("X-Harper-Session:a\r\n", "", null)]
+    [InlineData("X-Harper-Session: a b\r\n", "", null)]
+    [InlineData("X-Harper-Session: a\nOther: b\r\n", "", null)]
+    [InlineData("", "Other: b\r\n", null)]
+    public void A_head_should_fit_with_one_plain_line_of_each_varying_header(string first, string last, string? expected)
+    {
+        var request = With(first, last);
+        var fits = RequestHead.Of(With("X-Harper-Session: old\r\n", ""))!.Fits(request, out var parts);
+        Assert.Equal(expected, fits ? $"{Encoding.ASCII.GetString(request[parts.Session])}|{Encoding.ASCII.GetString(request[parts.Name])}" : null);
+        if (fits) Assert.Equal("{}"u8.ToArray(), request[parts.Body]);
+        Assert.Null(RequestHead.Of(With("X-Harper-Session:odd\r\n", "")));
+
+        static byte[] With(string first, string last) =>
+            Encoding.ASCII.GetBytes(Head.Replace("FIRST", first, StringComparison.Ordinal).Replace("LAST", last, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void A_ledger_should_know_what_it_may_have_forgotten_and_forget_nothing_that_runs()
+    {
+        var ledger = new RequestLedger(mostBytes: 3000, completeFrom: 10);
+        var running = ledger.TryBegin(Id(11))!;
+        for (var began = 12; began < 100; began++) ledger.End(ledger.TryBegin(Id(began))!, new KeptAnswer(200, [1]));
+        Assert.False(ledger.Bar(Id(11), null, out _)!.IsCompleted);
+        Assert.True(ledger.Bar(Id(99), null, out _)!.IsCompleted);
+        foreach (var (began, mayBeForgotten) in new[] { (9, true), (12, true), (100, false) })
+        {
+            Assert.True(ledger.Bar(Id(began), null, out var entry) is null);
+            Assert.Equal(mayBeForgotten, entry.MayBeForgotten);
+        }
+        Assert.Null(ledger.TryBegin(Id(100)));
+        ledger.End(running, null);
+    }
+
+    [Fact]
+    public void A_repeat_that_another_has_overtaken_should_not_run()
+    {
+        var (ledger, asker) = (new RequestLedger(3000, 0), new object());
+        _ = ledger.Bar(Id(1), asker, out var entry);
+        _ = ledger.Bar(Id(1), null, out _);
+        Assert.False(ledger.TryRun(entry, asker));
+    }
+
+    [Theory]
+    [InlineData("""{"operation":"upsert","table":"t","records":[{"id":1,"n":{"a":1}}]}""", true)]
+    [InlineData("""{"operation":"transaction","operations":[{"operation":"delete","table":"t","ids":[1]}]}""", true)]
+    [InlineData("""{"operation":"update","table":"t","records":[{"id":1,"n":{"__op__":"add","value":1}}]}""", false)]
+    [InlineData("""{"operation":"insert","table":"t","records":[{"id":1},{"id":null}]}""", false)]
+    [InlineData("""{"operation":"transaction","operations":[{"operation":"check","table":"t","id":1,"version":null}]}""", false)]
+    [InlineData("""{"operation":"publish","table":"t","messages":[{"value":1}]}""", false)]
+    [InlineData("""{"operation":"sql","sql":"UPDATE t SET n = n + 1"}""", false)]
+    public void Only_a_write_of_plain_values_under_given_keys_should_run_in_doubt(string operation, bool runs) => Assert.Equal(
+        runs,
+        RepeatRules.IsHarmlessTwice(
+            OperationFields.ParseBody(Encoding.UTF8.GetBytes(operation)),
+            (_, name) => new TableDefinition { Id = 1, Name = name, PrimaryKey = "id", Incarnation = Guid.Empty, Attributes = [] }));
+
+    private static RequestId Id(long began) => new($"{began}-a", began, "ann", 0);
+}
