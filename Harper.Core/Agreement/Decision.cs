@@ -53,7 +53,11 @@ internal sealed record Decision(DatabaseName Database, Stamp Basis, Stamp Last, 
             {
                 foreach (ref readonly var change in transaction.Changes.AsSpan())
                     if (!Fits(catalog, change, transaction.Stamp.Version)) return null;
-                commits.Add(new CommitRequest.Remote(transaction, previous, Last.Origin, FromOriginal: false, null) { Bytes = parser.Position - start });
+                commits.Add(new CommitRequest.Remote(transaction, previous, Last.Origin, FromOriginal: false, null)
+                {
+                    Bytes = parser.Position - start,
+                    IsInAgreedLog = true,
+                });
             }
 
             previous = transaction.Stamp.Version;

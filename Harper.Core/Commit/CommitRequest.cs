@@ -59,6 +59,9 @@ public abstract record CommitRequest
         /// </summary>
         public bool IsPiece { get; init; }
 
+        /// <summary>This node's log of the consensus has the transaction on the disk, and brings it again after a loss of power (rule 39).</summary>
+        internal bool IsInAgreedLog { get; init; }
+
         /// <summary>The run that brought the messages of the transaction; null: it has none, or cannot come twice.</summary>
         internal Messages.MessageRun? Run { get; init; }
     }

@@ -238,7 +238,14 @@ public sealed class DatabaseEngine : IDatabaseEngine
         {
             lock (_changing) WriteAndPublish(group, step, positions, sync: true);
         }
-        else WriteAndPublish(group, step, positions, sync: !CopyResolution.CanBeTakenAgain(group, step.Requests));
+        else WriteAndPublish(group, step, positions, sync: !CopyResolution.CanBeTakenAgain(group, step.Requests) && !AreInAgreedLog(step.Requests));
+    }
+
+    private static bool AreInAgreedLog(IReadOnlyList<CommitRequest> requests)
+    {
+        for (var i = 0; i < requests.Count; i++)
+            if (requests[i] is not (CommitRequest.Remote { IsInAgreedLog: true } or CommitRequest.Draft)) return false;
+        return requests.Count > 0;
     }
 
     private void WriteAndPublish(CommitGroup group, CommitStep step, ReplicationPositions positions, bool sync)
@@ -246,7 +253,13 @@ public sealed class DatabaseEngine : IDatabaseEngine
         _writing = positions;
 
         // A group of duplicates changes nothing and needs no sync.
-        if (group.Batch.Bytes > 0 || group.MustSync) _state.Store.Write(group.Batch, group.MustSync || (sync && _state.Settings.Sync));
+        if (group.Batch.Bytes > 0 || group.MustSync)
+        {
+            sync = group.MustSync || (sync && _state.Settings.Sync);
+            _state.Store.Write(group.Batch, sync);
+            _state.MayBeUnsynced = !sync;
+        }
+
         step.IsDurable = true;
         _state.Positions = positions;
         _state.Commits++;

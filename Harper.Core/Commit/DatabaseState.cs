@@ -86,6 +86,9 @@ internal sealed class DatabaseState(DatabaseName name, NodeName self, IOrderedSt
 
     public long Commits { get; set; }
 
+    /// <summary>False only while the last write is known to have been synced.</summary>
+    internal bool MayBeUnsynced { get; set; } = true;
+
     public long Records { get; set; }
 
     /// <inheritdoc cref="EngineStatistics.MergedChanges"/>

@@ -30,6 +30,18 @@ public sealed class DraftSpecs : IDisposable
     public void Dispose() => _leader.Dispose();
 
     [Fact]
+    public void A_decision_should_wait_for_no_second_sync_and_be_on_the_disk_once_a_snapshot_asks()
+    {
+        var disk = (Harper.Core.Storage.Memory.MemoryStore)_leader.Store;
+        Decide(Insert("a"));
+        Assert.NotEqual(0, disk.Unsynced);
+
+        _leader.Commit<CommitResult.Maintained>(new CommitRequest.Sync());
+        disk.LosePower();
+        Assert.Equal("id=a", _leader.Read("a"));
+    }
+
+    [Fact]
     public void A_draft_should_let_each_write_see_those_before_it_and_leave_nothing_behind()
     {
         var create = Local(WriteMode.Put, "a", ("x", 1)) with { Condition = WriteCondition.New };

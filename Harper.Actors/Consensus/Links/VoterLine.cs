@@ -75,7 +75,8 @@ internal sealed class VoterLine
     {
         var (number, began) = (Interlocked.Increment(ref _numbers), Stopwatch.GetTimestamp());
         var message = write(new Packer(bytes + 128).Byte((byte)call).Int(number)).Packed;
-        var answer = _calls[number] = new TaskCompletionSource<Unpacker>(TaskCreationOptions.RunContinuationsAsynchronously);
+        // What follows the answer to entries is short, and every decision waits for it, so the thread that reads the socket does it.
+        var answer = _calls[number] = new(call == VoterCall.Append ? TaskCreationOptions.None : TaskCreationOptions.RunContinuationsAsynchronously);
         var others = Interlocked.Increment(ref _open) - 1;
         try
         {

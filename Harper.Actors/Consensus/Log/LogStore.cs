@@ -14,9 +14,9 @@ internal sealed class LogStore : IAsyncDisposable
 
     private readonly IOrderedStore _store;
     private readonly object _lock = new();
-    private readonly TaskCompletionSource _closed = NewSignal();
+    private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private List<Action<IStoreBatch>> _waiting = [];
-    private TaskCompletionSource _written = NewSignal();
+    private TaskCompletionSource _written = new();
     private bool _closing;
 
     public LogStore(IOrderedStore store)
@@ -65,8 +65,9 @@ internal sealed class LogStore : IAsyncDisposable
 
     public Task VoteAsync(long term, Guid votedFor) => ChangeAsync(batch => PutVote(batch, term, votedFor));
 
+    /// <summary>Completes on the writing thread, which so sends a follower's answer itself. Code that continues there must be short.</summary>
     public Task PutAsync(long index, LogEntry entry) =>
-        ChangeAsync(batch => batch.Put(Family.Log, KeyOf(index), entry.Write(new Packer(entry.Bytes.Length + 16)).Packed.Span));
+        Enqueue(batch => batch.Put(Family.Log, KeyOf(index), entry.Write(new Packer(entry.Bytes.Length + 16)).Packed.Span));
 
     public Task CutAsync(long from) => ChangeAsync(batch => batch.DeleteRange(Family.Log, KeyOf(from), KeyOf(long.MaxValue)));
 
@@ -95,15 +96,19 @@ internal sealed class LogStore : IAsyncDisposable
 
     private static ReadOnlySpan<byte> KeyOf(long index) => new Packer(8).Long(index).Packed.Span;
 
-    private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
-
     private Unpacker? Get(ReadOnlySpan<byte> key)
     {
         var value = new ArrayBufferWriter<byte>();
         return _store.TryGet(Family.Meta, key, value) ? new Unpacker(value.WrittenMemory) : null;
     }
 
-    private Task ChangeAsync(Action<IStoreBatch> change)
+    private async Task ChangeAsync(Action<IStoreBatch> change)
+    {
+        await Enqueue(change).ConfigureAwait(false);
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+    }
+
+    private Task Enqueue(Action<IStoreBatch> change)
     {
         lock (_lock)
         {
@@ -156,7 +161,7 @@ internal sealed class LogStore : IAsyncDisposable
             while (_waiting.Count == 0 && !_closing) Monitor.Wait(_lock);
             if (_waiting.Count == 0) return null;
             var taken = (_waiting, _written);
-            (_waiting, _written) = ([], NewSignal());
+            (_waiting, _written) = ([], new());
             return taken;
         }
     }

@@ -41,7 +41,7 @@ internal static class ResidencyResolution
 
     public static CommitResult Sync(CommitGroup group)
     {
-        group.MustSync |= !group.State.Settings.Sync;
+        group.MustSync |= !group.State.Settings.Sync || group.State.MayBeUnsynced;
         return new CommitResult.Maintained(0);
     }
 
