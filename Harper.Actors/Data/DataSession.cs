@@ -198,8 +198,8 @@ public sealed class DataSession : IDisposable, IQueryScope
     {
         var outcomes = new Dictionary<DatabaseName, WriteOutcome>();
         var open = _writes.ToList();
-        // Writes with conditions go first, so that no other database has committed when they are refused.
-        if (open.Count > 1) open = [.. open.OrderByDescending(one => one.Value.Writes.HasConditions)];
+        // Writes with conditions go first, so that no other database has committed when they are refused. The cluster may refuse any write that it decides.
+        if (open.Count > 1) open = [.. open.OrderByDescending(one => one.Value.Writes.HasConditions || one.Value.Database.Engine.Catalog.HasAgreedTables)];
         foreach (var (name, (writes, database)) in open)
         {
             _writes.Remove(name);

@@ -64,11 +64,21 @@ internal sealed class TableReplay
     private void Ensure(StoredTable table)
     {
         var definition = table.Definition;
-        var spec = TableSpec.Of(definition) with { Attributes = [.. definition.Attributes.Where(Existed)], Born = definition.Born, Began = definition.Began };
+        var spec = TableSpec.Of(definition) with
+        {
+            Attributes = [.. definition.Attributes.Where(Existed).Select(attribute => attribute with { IsUnique = WasUnique(attribute) })],
+            Born = definition.Born,
+            Began = definition.Began,
+            AgreedSince = definition.AgreedSince <= _untilMs ? definition.AgreedSince : 0,
+        };
         var isNew = _database.Catalog.Find(spec.Name) is null;
         Edit(new SchemaEdit.EnsureTable(spec, Declared: false), _untilMs);
         if (table.Declared && _database.Catalog.Find(spec.Name) is { } present && (isNew || present.Born == definition.Born))
             Edit(new SchemaEdit.EnsureTable(spec, Declared: true), _untilMs);
+
+        // Under older rules two records may have had the same value.
+        bool WasUnique(AttributeDefinition attribute) => attribute.IsUnique && (Math.Max(definition.AgreedSince, definition.Ruled) <= _untilMs
+            || _database.Catalog.Find(definition.Name)?.Find(attribute.Name) is { IsUnique: true });
 
         // An attribute that a record brought has no time. It comes back with that record.
         bool Existed(AttributeDefinition attribute) => attribute.Born > 0

@@ -57,10 +57,14 @@ public sealed class AgreedFaultSpecs(BoxOffice office) : IClassFixture<BoxOffice
     }
 
     [Fact]
-    public async Task A_node_alone_should_decide_over_starts_and_keep_nothing_of_a_dropped_database()
+    public async Task A_node_alone_should_load_records_decide_over_starts_and_keep_nothing_of_a_dropped_database()
     {
         await using var node = new RealNode('a', $"{Loopback.TakePrefix()}.2", new MovedClock());
         await node.StartAsync();
+        await node.DoAsync(Application.With("config.yaml", "rest: true\ngraphqlSchema:\n  files: schema.graphql\ndataLoader:\n  files: '*.json'\n")
+            .With("seats.json", """{"table": "Seat", "records": [{"id": "1A"}]}""").With("visits.json", """{"table": "Visit", "records": [{"id": "1A"}]}""")
+            .Deployment("office", replicated: false));
+        foreach (var path in new[] { "/Seat/1A", "/Visit/1A" }) await node.RestAsync("GET", path);
         await CreateAsync();
         Assert.Equal(1, await InsertAsync("kept"));
         await RestartAsync();

@@ -28,6 +28,8 @@ public sealed class BoxOffice : IAsyncLifetime
 
     private readonly Dictionary<RealNode, MovedClock> _clocks = [];
 
+    internal static Application Application => new() { ["schema.graphql"] = Schema, ["resources.js"] = Script };
+
     internal List<RealNode> Nodes { get; } = [];
 
     internal CuttableLinks Links { get; } = new();
@@ -51,8 +53,7 @@ public sealed class BoxOffice : IAsyncLifetime
 
         foreach (var node in Nodes)
             await Wait.UntilAsync(async () => (await StatusAsync(node)).Member("connections").GetArrayLength() == 2, $"{node.Name} knows all");
-        var application = new Application { ["schema.graphql"] = Schema, ["resources.js"] = Script };
-        foreach (var node in Nodes) await node.DoAsync(application.Deployment("office", replicated: false));
+        foreach (var node in Nodes) await node.DoAsync(Application.Deployment("office", replicated: false));
         await UntilAllVoteAsync();
     }
 

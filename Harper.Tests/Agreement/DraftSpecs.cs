@@ -1,4 +1,5 @@
 using Harper.Core.Agreement;
+using Harper.Core.Backups;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
@@ -10,8 +11,8 @@ using Harper.Core.Sessions;
 using Harper.Core.Transactions;
 using Harper.Core.Values;
 using Harper.Tests.Support;
-using Xunit;
 using static Harper.Tests.Support.Records;
+using Xunit;
 
 namespace Harper.Tests.Agreement;
 
@@ -156,6 +157,20 @@ public sealed class DraftSpecs : IDisposable
         Assert.True(peer.Table.Find("chip") is { IsUnique: true, Indexed: true });
         peer.Commit(new CommitRequest.Schema([new SchemaEdit.EnsureTable(TableSpec.Of(peer.Table), Declared: true)]));
         Assert.True(peer.Table.IsAgreed);
+    }
+
+    [Fact]
+    public void A_restore_to_a_time_should_give_an_agreed_table_with_its_decided_records()
+    {
+        _leader.Commit(new CommitRequest.Schema([new SchemaEdit.EnsureTable(Agreed(TableSpec.Of(_leader.Table)), Declared: true)]));
+        Decide(Insert("a", ("chip", 1)));
+        _leader.Now += 1000;
+        Decide(Insert("b", ("chip", 2)));
+        using var restored = new TestDatabase(withTable: false);
+        LogReplay.Run(restored.Engine, _leader.Engine, _leader.Now - 500, TestContext.Current.CancellationToken);
+
+        Assert.Equal(("id=a chip=1", null), (restored.Read("a"), restored.Read("b")));
+        Assert.True(restored.Table is { IsAgreed: true, HasUnique: true });
     }
 
     [Fact]

@@ -37,6 +37,30 @@ public sealed class ChangeSpecs(MixedPair pair) : IClassFixture<MixedPair>
         Assert.Equal("{a=7 b=\"x\" c=[1 2 ] d=\"from the other\" id=1 }", CborValue.Describe(row));
     }
 
+    /// <summary>Rule 39.</summary>
+    [Fact]
+    public async Task What_the_cluster_has_decided_should_reach_the_original_and_a_write_there_should_raise_an_alarm()
+    {
+        await pair.Ours.CallAsync(new { operation = "create_table", database = "data", table = "seats", primary_key = "id", consistency = "cluster" });
+        var current = new { operation = "sql", sql = "SELECT 1", consistency = "cluster" };
+        await pair.Cluster.UntilAsync("our node leads", async () => (await pair.Ours.RunAsync(current)).Status == 200);
+        await pair.Cluster.UntilAsync("the original has the table", async () => await MixedCluster.CountAsync(pair.Original, "data", "seats") >= 0);
+        await ChangeAsync(pair.Ours, "insert", "seats", new { id = 1, sold = 1 }, new { id = 2 });
+        await ChangeAsync(pair.Ours, "update", "seats", new { id = 1, sold = new { __op__ = "add", value = 2 } });
+        await pair.Cluster.UntilReadsAsync(pair.Original, "data", "seats", 1, "sold", 3);
+        Assert.DoesNotContain("data.seats", await AlarmsAsync());
+
+        await ChangeAsync(pair.Original, "update", "seats", new { id = 2, sold = 9 });
+        var alarm = $"{pair.Original.Address} has written to 'data.seats'";
+        await pair.Cluster.UntilAsync("the write is named", async () => (await AlarmsAsync()).Contains(alarm, StringComparison.Ordinal));
+        await ChangeAsync(pair.Ours, "update", "seats", new { id = 2, sold = 10 });
+        await pair.Cluster.UntilReadsAsync(pair.Original, "data", "seats", 2, "sold", 10);
+        await pair.AssertEqualAsync("seats", 2);
+
+        async Task<string> AlarmsAsync() => (await pair.Ours.CallAsync(new { operation = "cluster_status" })).TryGetProperty("alarms", out var alarms)
+            ? string.Join('\n', alarms.EnumerateArray()) : "";
+    }
+
     /// <summary>Rule 32. The original compresses a long record where it stores it.</summary>
     [Fact]
     public async Task Records_that_the_original_places_should_be_read_whole_from_their_holder()

@@ -125,7 +125,8 @@ public sealed class TableEncoder
             if (write.Mode == WriteMode.Update && write.Key == EmptyKey) throw OperationError.Bad(NoKey);
             if (write.Mode != WriteMode.Upsert) continue;
             if (writes.HasOddKeys && RecordReader.TryFind(write.Value, _table.PrimaryKey, out var key) && RecordKeys.Problem(key) is { } problem) throw problem;
-            _policy.CheckRequired(write.Value.Shape);
+            // The leader may have a record that has not come here yet, and refuses the write itself if it has none.
+            if (!_table.IsAgreed) _policy.CheckRequired(write.Value.Shape);
         }
         TablePolicy.ThrowProblems();
     }

@@ -38,21 +38,32 @@ internal sealed class ComponentRecords(DataAccess data, IDatabaseDirectory datab
         }
     }
 
-    /// <summary>Writes one transaction for each database, after all records were checked.</summary>
+    /// <summary>Writes one transaction for each database and kind of table, after all records were checked.</summary>
     public async Task LoadAsync(IEnumerable<RecordFile> files, IReadOnlyList<RecordFile> before, CancellationToken cancellation)
     {
         using var session = data.Open(new Caller(null, SuperUser: true));
+        using var agreed = session.Beside();
         foreach (var file in files)
         {
             try
             {
                 var loaded = before.Where(old => old.Database == file.Database && old.Table == file.Table).SelectMany(old => old.Records);
-                await AddAsync(session, file, loaded, cancellation).ConfigureAwait(false);
+                var isAgreed = databases.Find(file.Database)?.Engine.Catalog.Find(file.Table) is { IsAgreed: true };
+                await AddAsync(isAgreed ? agreed : session, file, loaded, cancellation).ConfigureAwait(false);
             }
             catch (Exception failure) when (failure is OperationError or KeyFormatException)
             {
                 throw OperationError.Bad($"{file.Path}: {failure.Message}");
             }
+        }
+        try
+        {
+            await agreed.CommitAsync(default, cancellation).ConfigureAwait(false);
+        }
+        catch
+        {
+            session.Discard();
+            throw;
         }
         await session.CommitAsync(default, cancellation).ConfigureAwait(false);
     }

@@ -1,3 +1,4 @@
+using Harper.Core.Agreement;
 using Harper.Core.Identity;
 
 namespace Harper.Core.Sessions;
@@ -38,8 +39,8 @@ internal static class RelayedOrigins
 
     private static IEnumerable<NodeName> Missing(ReceivingSteps step) => Of(step).Where(origin => !step.Asked.Origins.Contains(origin));
 
-    /// <summary>The nodes whose changes the peer is asked for besides its own.</summary>
+    /// <summary>The nodes whose changes the peer is asked for besides its own. What the cluster has decided comes from our nodes.</summary>
     public static IEnumerable<NodeName> Of(ReceivingSteps step) => step.Relay.Mapped
         .Concat(step.Relay.Members.Where(member => !step.Relay.Mapped.Contains(member)))
-        .Where(origin => origin != step.Context.Self && origin != step.Context.Peer && !step.Relay.Unwanted.Contains(origin));
+        .Where(origin => origin != step.Context.Self && origin != step.Context.Peer && !step.Relay.Unwanted.Contains(origin) && !AgreedOrigin.Is(origin));
 }

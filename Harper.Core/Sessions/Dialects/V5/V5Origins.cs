@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Harper.Core.Agreement;
 using Harper.Core.Identity;
 using Harper.Core.Wire.Control;
 
@@ -17,8 +18,9 @@ internal static class V5Origins
     /// </summary>
     public const double Patience = 30_000;
 
-    /// <summary>The nodes whose changes should not come from this peer. The peer and this node are not considered here.</summary>
-    public static ImmutableHashSet<NodeName> Excluded(ReceivingSteps step) => step.Relay.Unwanted.Union(step.Relay.Members.Except(Lost(step)));
+    /// <summary>The nodes whose changes should not come from this peer, and what the cluster has decided. The peer and this node are not considered here.</summary>
+    public static ImmutableHashSet<NodeName> Excluded(ReceivingSteps step) =>
+        step.Relay.Unwanted.Union(step.Relay.Members.Except(Lost(step))).Union(step.Moment.Positions.Through.Keys.Where(AgreedOrigin.Is));
 
     /// <summary>Excludes nodes that send directly now, or have just become members.</summary>
     public static void Follow(ReceivingSteps step)
