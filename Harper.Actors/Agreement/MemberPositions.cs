@@ -25,13 +25,16 @@ internal sealed class MemberPositions(IDatabaseDirectory databases, Func<TablesM
 
     /// <summary>Why the leader must not begin a new origin; null: it may.</summary>
     /// <param name="mustHearAll">False: a member that is away does not count.</param>
-    public static async Task<string?> WhyNotAnewAsync(OtherNodes others, IDatabaseHandle database, DecidedChanges decided, bool mustHearAll)
+    /// <returns><c>IsBehind</c>: another member has more, and would be the better leader.</returns>
+    public static async Task<(string Reason, bool IsBehind)?> WhyNotAnewAsync(
+        OtherNodes others, IDatabaseHandle database, DecidedChanges decided, bool mustHearAll)
     {
         var peers = others.All.Where(peer => !others.IsOriginal(peer) && (mustHearAll || others.ConnectionWith(peer) is not null));
         var obstacles = await Task.WhenAll(peers.Select(AskAsync)).ConfigureAwait(false);
-        return decided.IsApplying ? "it is still writing them" : obstacles.FirstOrDefault(obstacle => obstacle is not null);
+        return decided.IsApplying ? ("it is still writing them", false)
+            : obstacles.Where(obstacle => obstacle is not null).MaxBy(obstacle => obstacle?.IsBehind);
 
-        async Task<string?> AskAsync(NodeName peer)
+        async Task<(string Reason, bool IsBehind)?> AskAsync(NodeName peer)
         {
             JsonElement answer;
             try
@@ -42,14 +45,14 @@ internal sealed class MemberPositions(IDatabaseDirectory databases, Func<TablesM
             {
                 // An older node does not know the operation, and has acknowledged nothing.
                 var isOlder = failure.Answered && failure.Message.Contains($"'{Operation}' not found", StringComparison.Ordinal);
-                return isOlder || !mustHearAll ? null : $"{peer} may have them, and does not answer ({failure.Message}). Start it, or remove it";
+                return isOlder || !mustHearAll ? null : ($"{peer} may have them, and does not answer ({failure.Message}). Start it, or remove it", false);
             }
 
             var own = database.Engine.Positions.Through;
             if (TakenVersions.Read(answer.GetProperty(TakenVersions.Member))!.Any(theirs => theirs.Value > own.GetValueOrDefault(theirs.Key)))
-                return $"they have not come from {peer} yet";
+                return ($"they have not come from {peer} yet", true);
             var hasReadLog = !mustHearAll || answer.GetProperty(Decided).GetDouble() == decided.Last!.Last.Version;
-            return hasReadLog && !answer.GetProperty(Applying).GetBoolean() ? null : $"{peer} is still writing them";
+            return hasReadLog && !answer.GetProperty(Applying).GetBoolean() ? null : ($"{peer} is still writing them", false);
         }
     }
 

@@ -20,7 +20,7 @@ internal sealed partial class Rounds(ILeadership lead, DecidedChanges decided, C
 
     private const long MaxRoundBytes = 2 << 20, MaxWaitingBytes = 64 << 20;
 
-    private static readonly TimeSpan CatchUpDeadline = TimeSpan.FromSeconds(5), BeforeAskingMembers = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan CatchUpDeadline = TimeSpan.FromSeconds(4), BeforeAskingMembers = TimeSpan.FromMilliseconds(500);
 
     private readonly Lock _gate = new();
     private readonly LinkedList<Waiting> _waiting = [];
@@ -30,6 +30,14 @@ internal sealed partial class Rounds(ILeadership lead, DecidedChanges decided, C
 
     public static OperationError Refusal(AgreementParts parts, string reason) =>
         new(503, $"Nothing was written, because {parts.Others.Self} leads the cluster and {reason}") { RetryAfterSeconds = 1 };
+
+    /// <summary>The refusal for what another node may not lack, so that one should lead.</summary>
+    public static OperationError Resign(ILeadership lead, AgreementParts parts, string reason)
+    {
+        LogUnfit(parts.Log, reason);
+        lead.Resign();
+        return Refusal(parts, reason);
+    }
 
     public Task<Verdict> DecideAsync(CommitRequest.Local request, CancellationToken cancellation)
     {
@@ -81,7 +89,7 @@ internal sealed partial class Rounds(ILeadership lead, DecidedChanges decided, C
 
         // The database has moved on by itself if another node leads by now, and that one can judge the writes.
         if (result is CommitResult.Rejected { Reason: CommitRejection.Gap }) await lead.ConfirmAsync().ConfigureAwait(false);
-        if (result is not CommitResult.Drafted drafted) throw Refusal(parts, $"cannot judge writes now: {((CommitResult.Rejected)result).Message}");
+        if (result is not CommitResult.Drafted drafted) throw Resign(lead, parts, $"cannot judge writes now: {((CommitResult.Rejected)result).Message}");
         PutBack(round, from: drafted.Results.Length);
         var last = drafted.Transactions.IsEmpty ? basis : drafted.Transactions[^1].Stamp;
         try
@@ -110,7 +118,14 @@ internal sealed partial class Rounds(ILeadership lead, DecidedChanges decided, C
         for (var began = Stopwatch.GetTimestamp(); ; await Task.Delay(100).ConfigureAwait(false))
         {
             if (lead.Lost.IsCancellationRequested) throw new NotLeadingException();
-            var database = parts.Databases.Find(decided.Name) ?? throw Refusal(parts, $"cannot use its database '{decided.Name}'");
+            var database = parts.Databases.Find(decided.Name) ?? throw Resign(lead, parts, $"cannot use its database '{decided.Name}'");
+            var isLate = Stopwatch.GetElapsedTime(began) > CatchUpDeadline;
+            if (database.Engine.Positions.IsFirstCopyRunning)
+            {
+                if (isLate) throw Resign(lead, parts, $"is still copying database '{decided.Name}'");
+                continue;
+            }
+
             var last = decided.Last;
             var isOfGroup = last?.Group == _group;
             decided.Apply();
@@ -131,8 +146,9 @@ internal sealed partial class Rounds(ILeadership lead, DecidedChanges decided, C
                 return database;
             }
 
-            if (obstacle is not null && Stopwatch.GetElapsedTime(began) > CatchUpDeadline)
-                throw Refusal(parts, $"lacks changes that were decided for database '{decided.Name}': {obstacle}");
+            if (obstacle is not { } found || !isLate) continue;
+            var reason = $"lacks changes that were decided for database '{decided.Name}': {found.Reason}";
+            throw found.IsBehind ? Resign(lead, parts, reason) : Refusal(parts, reason);
         }
     }
 
@@ -192,6 +208,9 @@ internal sealed partial class Rounds(ILeadership lead, DecidedChanges decided, C
     [LoggerMessage(Level = LogLevel.Warning, Message = "Database [{Database}]: the members do not have what was last decided for its agreed tables, "
         + "as after a drop or a restore. The cluster goes on from the records that they have")]
     private static partial void LogAnew(ILogger log, string database);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "This node leaves the lead of the cluster to another voter, if there is one, because it {Reason}")]
+    private static partial void LogUnfit(ILogger log, string reason);
 
     private sealed class Waiting(CommitRequest.Local request, CancellationToken cancellation)
         : TaskCompletionSource<Verdict>(TaskCreationOptions.RunContinuationsAsynchronously)

@@ -45,7 +45,8 @@ internal sealed class TablesMachine(AgreementParts parts) : IAgreedMachine
         for (var began = Stopwatch.GetTimestamp(); proposal.Lack(parts.Databases.Find(proposal.Database)?.Engine.Catalog) is { } lack;)
         {
             if (lead.Lost.IsCancellationRequested) throw new NotLeadingException();
-            if (Stopwatch.GetElapsedTime(began) > SchemaDeadline) throw Rounds.Refusal(parts, $"does not know {lack}: declare the table alike on every node");
+            if (Stopwatch.GetElapsedTime(began) > SchemaDeadline)
+                throw Rounds.Resign(lead, parts, $"does not know {lack}: declare the table alike on every node");
             await Task.Delay(10, cancellation).ConfigureAwait(false);
         }
 

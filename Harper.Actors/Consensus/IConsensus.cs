@@ -58,6 +58,9 @@ internal interface ILeadership
     /// </summary>
     /// <exception cref="NotLeadingException">The lead was lost.</exception>
     Task ConfirmAsync();
+
+    /// <summary>Gives up the lead if there are other voters, because this node cannot do the work of a leader now. It may be elected again.</summary>
+    void Resign();
 }
 
 /// <summary>What the committed entries of a topic add up to. All calls but <see cref="AnswerAsync"/> come one at a time.</summary>

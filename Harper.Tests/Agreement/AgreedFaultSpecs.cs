@@ -57,6 +57,15 @@ public sealed class AgreedFaultSpecs(BoxOffice office) : IClassFixture<BoxOffice
     }
 
     [Fact]
+    public async Task A_leader_that_lacks_the_table_should_leave_the_lead_to_a_node_that_has_it()
+    {
+        var leader = await office.LeaderAsync();
+        await leader.DoAsync(new { operation = "drop_table", table = "Ticket" });
+
+        await PutAsync(office.Nodes.First(node => node != leader), "/Ticket/1", new { });
+    }
+
+    [Fact]
     public async Task A_node_alone_should_load_records_decide_over_starts_and_keep_nothing_of_a_dropped_database()
     {
         await using var node = new RealNode('a', $"{Loopback.TakePrefix()}.2", new MovedClock());

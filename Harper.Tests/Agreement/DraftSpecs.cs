@@ -162,14 +162,15 @@ public sealed class DraftSpecs : IDisposable
     [Fact]
     public void A_restore_to_a_time_should_give_an_agreed_table_with_its_decided_records()
     {
-        _leader.Commit(new CommitRequest.Schema([new SchemaEdit.EnsureTable(Agreed(TableSpec.Of(_leader.Table)), Declared: true)]));
+        var declared = Agreed(TableSpec.Of(_leader.Table)) with { SchemaDefined = true };
+        _leader.Commit(new CommitRequest.Schema([new SchemaEdit.EnsureTable(declared, Declared: true)]));
         Decide(Insert("a", ("chip", 1)));
         _leader.Now += 1000;
         Decide(Insert("b", ("chip", 2)));
         using var restored = new TestDatabase(withTable: false);
         LogReplay.Run(restored.Engine, _leader.Engine, _leader.Now - 500, TestContext.Current.CancellationToken);
 
-        Assert.Equal(("id=a chip=1", null), (restored.Read("a"), restored.Read("b")));
+        Assert.Equal(("chip=1 id=a", null), (restored.Read("a"), restored.Read("b")));
         Assert.True(restored.Table is { IsAgreed: true, HasUnique: true });
     }
 

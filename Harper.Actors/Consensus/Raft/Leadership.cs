@@ -27,6 +27,11 @@ internal sealed class Leadership(RaftGroup group, long term, CancellationToken l
         }
     }
 
+    public void Resign()
+    {
+        if (!lost.IsCancellationRequested && group.Log.Voters.Length > 1) group.Resign();
+    }
+
     public Task ConfirmAsync() => ConfirmAsync(group.Log.Last);
 
     /// <summary>Returns when a round that began after the call has reached a majority, and an index is applied.</summary>

@@ -81,6 +81,8 @@ internal sealed class RaftGroup : RaftCluster<RaftVoter>
     /// <summary>Has the leader begin a round now, or right after the one that runs. It does so for a follower that says it is behind.</summary>
     public void Hurry() => _ = SynchronizeAsync(-1, CancellationToken.None).AsTask();
 
+    public void Resign() => _ = ResignAsync(CancellationToken.None).AsTask();
+
     /// <summary>Adds or removes one voter, if <paramref name="next"/> asks for that. Returns whether it did.</summary>
     public async Task<bool> ChangeVotersAsync(Leadership lead, Func<ImmutableArray<Voter>, ImmutableArray<Voter>?> next, CancellationToken cancellation)
     {

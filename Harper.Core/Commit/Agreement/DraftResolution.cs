@@ -31,8 +31,8 @@ internal sealed class DraftResolution
     public static CommitResult Resolve(CommitGroup group, CommitRequest.Draft draft)
     {
         var positions = group.Positions;
-        if (positions.Through.GetValueOrDefault(draft.Basis.Origin) != draft.Basis.Version || positions is { Copy: not null, HasHistory: false })
-            return new CommitResult.Rejected(CommitRejection.Gap, "it is still being copied to");
+        if (positions.Through.GetValueOrDefault(draft.Basis.Origin) != draft.Basis.Version || positions.IsFirstCopyRunning)
+            return new CommitResult.Rejected(CommitRejection.Gap, "its database is not where the last decision left it");
         var (savepoint, now) = (group.Save(), group.Now);
         group.Now = draft.Time;
         try
