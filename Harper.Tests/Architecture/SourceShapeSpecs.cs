@@ -13,6 +13,7 @@ public sealed partial class SourceShapeSpecs
         ["Harper.Core"] = [],
         ["Harper.Client"] = ["Microsoft.Extensions.Diagnostics.HealthChecks", "System.Linq.AsyncEnumerable", "System.Text.Json"],
         ["Harper.Embedded"] = ["Harper.Client", "Harper.Host"],
+        ["Harper.Aspire.Hosting"] = ["Aspire.Hosting", "Harper.Embedded"],
         ["Harper.Storage.Rocks"] = ["Harper.Core", "RocksDB"],
         ["Harper.Actors"] = ["Harper.Core", "Akka.Cluster", "Akka.Streams", "DotNext.Net.Cluster", "Hyperion", "MQTTnet"],
     };

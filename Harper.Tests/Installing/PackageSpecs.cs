@@ -10,15 +10,20 @@ namespace Harper.Tests.Installing;
 /// <summary>The packages of this build, and the tool installed from them, outside the repository.</summary>
 public sealed class Packages : IAsyncLifetime
 {
+    /// <summary>What is installed after this command leaves the user's own tools, sources and cache alone.</summary>
+    public const string OwnHome = "mkdir -p home; export HOME=$PWD/home DOTNET_CLI_HOME=$PWD/home; unset XDG_DATA_HOME XDG_CONFIG_HOME NUGET_PACKAGES";
+
     internal TemporaryFolder Folder { get; } = new();
 
     public string Feed => Folder.Below("packages");
 
     public async ValueTask InitializeAsync() => await Shell.RunAsync(Folder.Path, $"""
         dotnet pack '{Repository.Root}/harper.sln' -c {Shell.Configuration} --no-build -m:1 -o packages -p:PublishDir="$PWD/publish/"
-        dotnet tool install harper --source packages --tool-path tools
+        {OwnHome}
+        '{Repository.Root}/install.sh' packages
+        ln -s home/.dotnet/tools tools
         # A key of the real length takes each node seconds to make.
-        sed -i 's/key-bits = 4096/key-bits = {LongRun.Scale(2048, 4096)}/' $(find tools -name harper.hocon)
+        sed -i 's/key-bits = 4096/key-bits = {LongRun.Scale(2048, 4096)}/' $(find tools/ -name harper.hocon)
         """);
 
     public ValueTask DisposeAsync()
@@ -38,6 +43,7 @@ public sealed partial class PackageSpecs(Packages packages) : IClassFixture<Pack
     [InlineData("harper", "")]
     [InlineData("Harper.Client", "Microsoft.Extensions.Diagnostics.HealthChecks System.Linq.AsyncEnumerable System.Text.Json")]
     [InlineData("Harper.Embedded", "Harper.Client")]
+    [InlineData("Harper.Aspire.Hosting", "Aspire.Hosting Harper.Embedded")]
     public void A_package_should_describe_itself_and_depend_on_little(string id, string dependencies)
     {
         using var package = ZipFile.OpenRead(Path.Combine(packages.Feed, $"{id}.{Harper.Host.Version.Text}.nupkg"));
@@ -53,15 +59,16 @@ public sealed partial class PackageSpecs(Packages packages) : IClassFixture<Pack
             var hasSymbols = image.ReadDebugDirectory().Any(entry => entry.Type == DebugDirectoryEntryType.EmbeddedPortablePdb);
             Assert.True(hasSymbols || package.GetEntry(Path.ChangeExtension(assembly.FullName, "pdb")) is not null, assembly.FullName);
         }
-        Assert.Equal(id != "Harper.Client", package.Entries.Any(entry => entry.FullName.Contains("/licenses/Akka/", StringComparison.Ordinal)));
+        Assert.Equal(id is "harper" or "Harper.Embedded", package.Entries.Any(entry => entry.FullName.Contains("/licenses/Akka/", StringComparison.Ordinal)));
     }
 
     /// <summary>R-P2P-01, 03, 04, 06, 09, R-GOS-01 to 03, R-SYN-04, R-TXN-05, 13, 14. No other class may run it, because its addresses are fixed.</summary>
     [Theory, MemberData(nameof(Sources))]
     public async Task The_tool_should_run_the_demonstration(string source)
     {
-        var folder = source == "clone" ? await CloneAsync() : packages.Folder.Path;
-        if (source == "clone") await Shell.RunAsync(folder, "dotnet pack -o packages; dotnet tool install harper --source packages --tool-path tools", minutes: 30);
+        var folder = source == "clone" ? packages.Folder.Below("piped") : packages.Folder.Path;
+        var install = $"{Packages.OwnHome}; bash -s 'file://{Repository.Root}' < '{Repository.Root}/install.sh'; ln -s home/.dotnet/tools tools";
+        if (source == "clone") await Shell.RunAsync(folder, install, minutes: 30);
         var output = await Shell.RunAsync(folder, "tools/harper demo --exit");
         Assert.All(["three was introduced to two only", "airports on every node", "Every check held"], line => Assert.Contains(line, output));
     }
@@ -94,7 +101,7 @@ public sealed partial class PackageSpecs(Packages packages) : IClassFixture<Pack
     [Theory, MemberData(nameof(Sources))]
     public async Task A_program_should_embed_nodes_beside_its_own_libraries_and_culture(string source)
     {
-        var output = await RunProgramAsync(source, "Harper.Embedded", File.ReadAllText(Path.Combine(Repository.Root, "Harper.Tests", "Installing", "EmbeddingProgram.txt")),
+        var output = await RunProgramAsync(source, "Harper.Embedded", Program("EmbeddingProgram.txt"),
             """<PackageReference Include="YamlDotNet" Version="13.7.1" />""");
         Assert.Contains("The program has YamlDotNet 13", output);
         Assert.Contains("The second node has Item { Id = Idle, Price = 1,5 }", output);
@@ -109,8 +116,59 @@ public sealed partial class PackageSpecs(Packages packages) : IClassFixture<Pack
         Assert.Contains("Dog { Id = rex, Name = Rex, Age = 4 }", await RunProgramAsync(source, "Harper.Client", program));
     }
 
+    [Fact]
+    public async Task Installing_should_register_the_libraries_and_keep_the_tool_when_it_fails()
+    {
+        var output = await Shell.RunAsync(packages.Folder.Path, $"""
+            {Packages.OwnHome}
+            mkdir -p damaged; echo nothing > damaged/harper.9.0.0.nupkg
+            for source in damaged missing; do '{Repository.Root}/install.sh' $source || echo "ended with $?"; done
+            dotnet nuget list source; ls home/.local/share/harper/packages tools/
+            """);
+        string[] expected = ["the installed one stays\nended with 1", "no git URL\nended with 1", "harper [Enabled]", "Harper.Client.", "tools/:\nharper"];
+        Assert.All(expected, part => Assert.Contains(part, output));
+    }
+
+    /// <summary>The analyzers of the build stand for the trimmer in the usual run, which only looks at the package.</summary>
+    [Theory, InlineData("8", "PublishTrimmed"), InlineData("10", "PublishAot")]
+    public async Task The_client_should_serve_programs_without_reflection(string version, string mode)
+    {
+        using (var package = ZipFile.OpenRead(Path.Combine(packages.Feed, $"Harper.Client.{Harper.Host.Version.Text}.nupkg")))
+        using (var assembly = new StreamReader(package.GetEntry($"lib/net{version}.0/Harper.Client.dll")!.Open()))
+            Assert.Contains("IsTrimmable", await assembly.ReadToEndAsync());
+        if (!LongRun.IsOn) return;
+        await using var node = await SecuredNode.StartAsync("127.17.3.10");
+        var output = await RunProgramAsync(
+            "package", "Harper.Client", Program("TrimmedProgram.txt"),
+            """<PackageReference Include="Microsoft.Extensions.DependencyInjection" Version="10.0.0" />""",
+            $"<TargetFramework>net{version}.0</TargetFramework><{mode}>true</{mode}><Nullable>enable</Nullable><TrimmerSingleWarn>false</TrimmerSingleWarn>",
+            $"dotnet publish --use-current-runtime -warnaserror -o out; ls -l out/program; out/program http://127.17.3.10:9925 '{SecuredNode.Password}'");
+        Assert.Contains($".NET {version}: 5, 1, Rex5, 0.3, Total {{ IsOld = False, Count = 2 }}, Small, 5, Rex, number", output);
+    }
+
+    /// <summary>The usual run only starts the node as the hosting package does, because Aspire's orchestrator is a large download.</summary>
+    [Fact]
+    public async Task An_app_host_should_start_a_cluster_of_three()
+    {
+        var built = Path.Combine(AppContext.BaseDirectory, "harper-node", "harper.dll");
+        Assert.Contains(Harper.Host.Version.Text, await Shell.RunAsync(packages.Folder.Path, $"dotnet '{built}' version"));
+        if (!LongRun.IsOn) return;
+        // The orchestrator looks for a container engine, which it does not need and must not find.
+        var output = await RunProgramAsync("package", "Harper.Aspire.Hosting", Program("AppHostProgram.txt"), "", "<NoWarn>ASPIRE010</NoWarn>", """
+            dotnet build -o out; mkdir path; ln -s "$(command -v dotnet)" path
+            export ASPIRE_VERSION_CHECK_DISABLED=true
+            run() { env PATH="$PWD/path" DOCKER_HOST="unix://$PWD/none" Parameters__harper-password='a b;c=1234' dotnet out/program.dll 127.17.4 "$@"; }
+            run; run kept; run kept
+            """, sdk: "Aspire.AppHost.Sdk/13.6.5");
+        Assert.Equal([1, 1, 1, 1, 1, 1, 2, 2, 2], output.Split('\n').Where(line => line.Contains(":9925 has ")).Select(line => line[^1] - '0'));
+    }
+
+    private static string Program(string name) => File.ReadAllText(Path.Combine(Repository.Root, "Harper.Tests", "Installing", name));
+
     /// <summary>The program has a cache of its own, because the user's would keep an earlier build with the same version.</summary>
-    private async Task<string> RunProgramAsync(string source, string library, string program, string references = "")
+    private async Task<string> RunProgramAsync(
+        string source, string library, string program, string references = "", string properties = "",
+        string script = "dotnet publish -warnaserror -p:RunAnalyzers=false -o out; dotnet out/program.dll", string sdk = "Microsoft.NET.Sdk")
     {
         using var folder = new TemporaryFolder();
         references += source == "clone"
@@ -118,7 +176,7 @@ public sealed partial class PackageSpecs(Packages packages) : IClassFixture<Pack
             : $"""<PackageReference Include="{library}" Version="{Harper.Host.Version.Text}" />""";
         File.WriteAllText(folder.Below("Program.cs"), program);
         File.WriteAllText(folder.Below("program.csproj"), $"""
-            <Project Sdk="Microsoft.NET.Sdk">
+            <Project Sdk="{sdk}">
               <PropertyGroup>
                 <OutputType>Exe</OutputType>
                 <TargetFramework>net10.0</TargetFramework>
@@ -126,11 +184,12 @@ public sealed partial class PackageSpecs(Packages packages) : IClassFixture<Pack
                 <NuGetAudit>false</NuGetAudit>
                 <RestorePackagesPath>{packages.Folder.Below("cache")}</RestorePackagesPath>
                 <RestoreAdditionalProjectSources>{packages.Feed}</RestoreAdditionalProjectSources>
+                {properties}
               </PropertyGroup>
               <ItemGroup>{references}</ItemGroup>
             </Project>
             """);
-        return await Shell.RunAsync(folder.Path, "dotnet publish -warnaserror -p:RunAnalyzers=false -o out; dotnet out/program.dll", minutes: LongRun.Scale(10, 30));
+        return await Shell.RunAsync(folder.Path, script, minutes: LongRun.Scale(10, 30));
     }
 
     private async Task<string> CloneAsync()
