@@ -16,6 +16,7 @@ internal sealed class DecidedChanges(DatabaseName name, IDatabaseDirectory datab
 
     private readonly Lock _gate = new();
     private readonly Queue<Decision> _waiting = new();
+    private readonly DecidedNames _names = new();
     private Decision? _last;
     private long _waitingBytes;
     private bool _isApplying;
@@ -32,7 +33,21 @@ internal sealed class DecidedChanges(DatabaseName name, IDatabaseDirectory datab
     public void Take(Decision decision)
     {
         lock (_gate)
-            if (decision.Basis == (_last?.Last ?? default)) Add(decision);
+        {
+            if (decision.Basis != (_last?.Last ?? default)) return;
+            _names.Take(decision);
+            Add(decision);
+        }
+    }
+
+    /// <summary>What was decided for a named write; null: nothing, unless that was forgotten.</summary>
+    public Verdict? Recall(WriteName write, out bool mayBeForgotten)
+    {
+        lock (_gate)
+        {
+            mayBeForgotten = write.Began <= _names.Forgotten;
+            return _names.Find(write);
+        }
     }
 
     /// <summary>The waiting decisions, and then the last one without its changes.</summary>
@@ -41,7 +56,7 @@ internal sealed class DecidedChanges(DatabaseName name, IDatabaseDirectory datab
         lock (_gate)
         {
             ForgetApplied(databases.Find(name));
-            return _last is null ? [] : [.. _waiting, (_last with { Basis = _last.Last }).With([])];
+            return _last is null ? [] : [.. _waiting, (_last with { Basis = _last.Last, Names = _names.Repeats, Forgotten = _names.Newest }).With([])];
         }
     }
 
@@ -54,7 +69,7 @@ internal sealed class DecidedChanges(DatabaseName name, IDatabaseDirectory datab
             foreach (var decision in saved)
             {
                 if (decision.Last.Origin != _last?.Last.Origin || decision.Last.Version > _last.Last.Version) Add(decision);
-                last = decision;
+                _names.Take(last = decision);
             }
 
             _last = last;

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Diagnostics;
 using Harper.Actors.Consensus;
 using Harper.Actors.Databases;
@@ -78,6 +79,7 @@ internal sealed partial class Rounds(ILeadership lead, DecidedChanges decided, C
     private async Task DecideAsync(IDatabaseHandle database, List<Waiting> round, double now)
     {
         var basis = decided.Last!.Last;
+        if (!LeavesSomeAfterRepeats(round, basis)) return;
         var draft = new CommitRequest.Draft([.. round.Select(waiting => waiting.Request)], basis, Math.Max(now, basis.Version))
         {
             Bytes = round.Sum(waiting => waiting.Request.Bytes),
@@ -92,10 +94,11 @@ internal sealed partial class Rounds(ILeadership lead, DecidedChanges decided, C
         if (result is not CommitResult.Drafted drafted) throw Resign(lead, parts, $"cannot judge writes now: {((CommitResult.Rejected)result).Message}");
         PutBack(round, from: drafted.Results.Length);
         var last = drafted.Transactions.IsEmpty ? basis : drafted.Transactions[^1].Stamp;
+        var decision = new Decision(decided.Name, basis, last, _group, drafted.Since) { Names = NamesOf(round, drafted, last) };
         try
         {
-            if (drafted.Transactions.IsEmpty) await lead.ConfirmAsync().ConfigureAwait(false);
-            else await AppendAsync(new Decision(decided.Name, basis, last, _group, drafted.Since).With(drafted.Transactions)).ConfigureAwait(false);
+            if (drafted.Transactions.IsEmpty && decision.Names.IsEmpty) await lead.ConfirmAsync().ConfigureAwait(false);
+            else await AppendAsync(decision.With(drafted.Transactions)).ConfigureAwait(false);
         }
         catch (UndecidedException)
         {
@@ -108,6 +111,32 @@ internal sealed partial class Rounds(ILeadership lead, DecidedChanges decided, C
         if (decided.Last?.Last != last) throw new NotLeadingException();
         for (var i = 0; i < round.Count; i++) round[i].TrySetResult(new Verdict(last, drafted.Results[i]));
     }
+
+    /// <summary>Answers the named writes that were decided before. The second of two attempts waits for the next round.</summary>
+    private bool LeavesSomeAfterRepeats(List<Waiting> round, Stamp basis)
+    {
+        HashSet<string>? names = null;
+        for (var i = 0; i < round.Count; i++)
+        {
+            if (round[i].Request.Name is not { } name) continue;
+            if (decided.Recall(name, out var mayBeForgotten) is { } earlier) round[i].TrySetResult(earlier with { Last = basis });
+            else if (mayBeForgotten && name.IsInDoubt)
+                round[i].TrySetException(new OperationError(503, $"The write {UndecidedException.Words}: the leader has forgotten writes of that age"));
+            else if (!(names ??= []).Add(name.Text)) PutBack(round, from: i);
+        }
+
+        round.RemoveAll(waiting => waiting.Task.IsCompleted);
+        return round.Count > 0;
+    }
+
+    /// <summary>The refusal of a repeat is logged too, so that an earlier attempt cannot succeed after it.</summary>
+    private static ImmutableArray<NamedVerdict> NamesOf(List<Waiting> round, CommitResult.Drafted drafted, Stamp last) =>
+    [
+        .. from pair in round.Zip(drafted.Results)
+           let name = pair.First.Request.Name
+           where name is not null && (name.IsInDoubt || pair.Second is CommitResult.Written { Stamp.Version: > 0 })
+           select new NamedVerdict(name, new Verdict(last, pair.Second).Write().ToArray()),
+    ];
 
     /// <summary>
     /// Waits until the database has exactly what was decided. Begins a new origin where that cannot come about: for the first write, in a new group of voters,

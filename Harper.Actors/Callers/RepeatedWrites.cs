@@ -5,26 +5,12 @@ using System.Text.Json;
 using Harper.Actors.Cluster;
 using Harper.Actors.Databases;
 using Harper.Actors.Operations;
+using Harper.Core.Agreement;
 using Harper.Core.Callers;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
 
 namespace Harper.Actors.Callers;
-
-/// <summary>What became of a named write, where its status does not say it.</summary>
-internal enum WriteOutcomeKind
-{
-    Ran,
-
-    /// <summary>An earlier attempt has run, and this is its answer.</summary>
-    Replayed,
-
-    /// <summary>This attempt has changed nothing, and another node may take it.</summary>
-    Untouched,
-
-    /// <summary>No node can tell whether an earlier attempt has run.</summary>
-    Unknown,
-}
 
 /// <param name="Elsewhere">What the node has that ran an earlier attempt.</param>
 internal sealed record NamedAnswer(OperationAnswer Answer, WriteOutcomeKind Kind, SessionToken? Elsewhere = null);
@@ -46,15 +32,15 @@ internal sealed class RepeatedWrites(RequestLedger ledger, OtherNodes others, ID
 
     /// <param name="run">Must not end because its caller leaves, since the repeat needs its answer.</param>
     public async Task<NamedAnswer> RunAsync(
-        RequestId id, bool isRepeat, OperationFields fields, Func<Task<OperationAnswer>> run, CancellationToken cancellation)
+        RequestId id, bool isRepeat, OperationFields fields, Func<WriteName, Task<OperationAnswer>> run, CancellationToken cancellation)
     {
-        if (!isRepeat && ledger.TryBegin(id) is { } first) return await RunAsync(first, run, null).ConfigureAwait(false);
+        if (!isRepeat && ledger.TryBegin(id) is { } first) return await RunAsync(first, run, null, default).ConfigureAwait(false);
         var asker = new object();
         if (ledger.Bar(id, asker, out var entry) is { } earlier)
             return await earlier.WaitAsync(cancellation).ConfigureAwait(false) is { } kept
                 ? Replay(kept, null) : Untouched("An earlier attempt has failed just now");
 
-        var doubt = entry.MayBeForgotten ? $"{others.Self} {Forgetful}" : others.Ready.IsCompleted ? null : $"{others.Self} is starting";
+        var doubt = entry.IsInDoubt ? $"{others.Self} {Forgetful}" : others.Ready.IsCompleted ? null : $"{others.Self} is starting";
         using var enough = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         await foreach (var asked in Task.WhenEach(others.All.Select(peer => AskAsync(peer, id, enough.Token)).ToList()).ConfigureAwait(false))
         {
@@ -64,51 +50,52 @@ internal sealed class RepeatedWrites(RequestLedger ledger, OtherNodes others, ID
             await enough.CancelAsync().ConfigureAwait(false);
             return found;
         }
-        if (doubt is not null && !IsHarmlessTwice(fields)) return Unknown(doubt);
-        return ledger.TryRun(entry, asker) ? await RunAsync(entry, run, doubt).ConfigureAwait(false) : Untouched("Another repeat of this write is under way");
+        var way = doubt is null ? default : Judge(fields);
+        if (doubt is not null && way == DoubtfulRepeat.Refused) return Unknown(doubt);
+        return ledger.TryRun(entry, asker)
+            ? await RunAsync(entry, run, doubt, way).ConfigureAwait(false)
+            : Untouched("Another repeat of this write is under way");
     }
 
-    private static string Forgetful => "has restarted since, or has forgotten writes of that age";
+    private static string Forgetful => "has restarted since, has forgotten the write, or never learned its outcome";
 
-    private async Task<NamedAnswer> RunAsync(RequestLedger.Entry entry, Func<Task<OperationAnswer>> run, string? doubt)
+    private async Task<NamedAnswer> RunAsync(RequestLedger.Entry entry, Func<WriteName, Task<OperationAnswer>> run, string? doubt, DoubtfulRepeat way)
     {
-        KeptAnswer? kept = new(500, null);
+        (WriteOutcomeKind Kind, KeptAnswer? Answer) kept = (WriteOutcomeKind.Undecided, null);
         try
         {
-            var answer = await run().ConfigureAwait(false);
+            var answer = await run(WriteName.Of(entry.Id, isInDoubt: way == DoubtfulRepeat.Decided)).ConfigureAwait(false);
             if (answer.Stream is not null)
             {
                 // Only a SELECT is streamed, and it may run any number of times.
-                kept = null;
+                kept.Kind = WriteOutcomeKind.Untouched;
                 return new NamedAnswer(answer, WriteOutcomeKind.Ran);
             }
-            kept = Keep(answer);
-            if (RepeatRules.LeftNothing(kept.Status, kept.Json))
-            {
-                kept = null;
-                return new NamedAnswer(answer, WriteOutcomeKind.Untouched);
-            }
-            if (doubt is null || (kept.Status == 200 && !RepeatRules.HasSkips(JsonElement.Parse(kept.Json))))
-                return new NamedAnswer(answer, WriteOutcomeKind.Ran);
-            var unknown = Unknown(doubt);
-            kept = Keep(unknown.Answer);
-            return unknown;
+            var own = Keep(answer);
+            kept = (RepeatRules.OutcomeOf(own.Status, own.Json), own);
+            if (doubt is null || kept.Kind != WriteOutcomeKind.Ran || HoldsForAllAttempts(own, way)) return new NamedAnswer(answer, kept.Kind);
+            kept.Kind = WriteOutcomeKind.Undecided;
+            return Unknown(doubt);
         }
         finally
         {
-            ledger.End(entry, kept);
+            ledger.End(entry, kept.Kind, kept.Answer);
         }
     }
 
-    private bool IsHarmlessTwice(OperationFields fields)
+    private static bool HoldsForAllAttempts(KeptAnswer answer, DoubtfulRepeat way) => way == DoubtfulRepeat.Decided
+        ? answer.Status is 200 or 409 or 412
+        : answer.Status == 200 && !RepeatRules.HasSkips(JsonElement.Parse(answer.Json));
+
+    private DoubtfulRepeat Judge(OperationFields fields)
     {
         try
         {
-            return RepeatRules.IsHarmlessTwice(fields, (database, table) => databases.Find(database)?.Engine.Catalog.Find(table));
+            return RepeatRules.Judge(fields, (database, table) => databases.Find(database)?.Engine.Catalog.Find(table));
         }
         catch (OperationError)
         {
-            return false;
+            return DoubtfulRepeat.Refused;
         }
     }
 
@@ -147,7 +134,7 @@ internal sealed class RepeatedWrites(RequestLedger ledger, OtherNodes others, ID
         return new OperationAnswer(200, json =>
         {
             json.WriteStartObject();
-            json.WriteString("outcome", isRunning ? "running" : kept is not null ? "done" : entry.MayBeForgotten ? "unknown" : "none");
+            json.WriteString("outcome", isRunning ? "running" : kept is not null ? "done" : entry.IsInDoubt ? "unknown" : "none");
             if (kept is not null)
             {
                 json.WriteNumber("answered", kept.Status);

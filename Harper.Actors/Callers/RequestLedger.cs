@@ -73,14 +73,15 @@ internal sealed class RequestLedger(long mostBytes, long completeFrom)
         }
     }
 
-    /// <param name="answer">Null: nothing was written, so the write may be sent again as it is.</param>
-    public void End(Entry entry, KeptAnswer? answer)
+    /// <summary>Keeps the answer of an attempt that has run. After any other a repeat may run the write.</summary>
+    public void End(Entry entry, WriteOutcomeKind outcome, KeptAnswer? answer)
     {
         lock (_lock)
         {
-            if (answer?.Json?.Length > mostBytes / 8) answer = answer with { Json = null };
+            answer = outcome != WriteOutcomeKind.Ran ? null : answer!.Json?.Length > mostBytes / 8 ? answer with { Json = null } : answer;
             (entry.Stage, entry.Answer) = (answer is null ? Stage.Barred : Stage.Done, answer);
-            if (answer is null && entry.Ended is null) _entries.Remove(entry.Id);
+            entry.IsInDoubt |= outcome == WriteOutcomeKind.Undecided;
+            if (answer is null && !entry.IsInDoubt && entry.Ended is null) _entries.Remove(entry.Id);
             entry.Ended?.SetResult(answer);
             entry.Ended = null;
             _bytes += answer?.Json?.Length ?? 0;
@@ -90,7 +91,7 @@ internal sealed class RequestLedger(long mostBytes, long completeFrom)
     private Entry Add(in RequestId id, Stage stage)
     {
         for (var looks = _oldest.Count; looks > 0 && _bytes > mostBytes; looks--) ForgetOldest();
-        var entry = _entries[id] = new Entry(id) { Stage = stage, MayBeForgotten = id.Began < _completeFrom };
+        var entry = _entries[id] = new Entry(id) { Stage = stage, IsInDoubt = id.Began < _completeFrom };
         _oldest.Enqueue(entry);
         _bytes += EntryBytes;
         return entry;
@@ -116,8 +117,8 @@ internal sealed class RequestLedger(long mostBytes, long completeFrom)
     {
         public RequestId Id { get; } = id;
 
-        /// <summary>The write is so old that it may have run here before this entry was made.</summary>
-        public bool MayBeForgotten { get; init; }
+        /// <summary>The write may have run here: before this entry was made, or in an attempt whose outcome the node has not learned.</summary>
+        public bool IsInDoubt { get; set; }
 
         public Stage Stage { get; set; }
 

@@ -24,6 +24,9 @@ public sealed record Caller(string? User, bool SuperUser, string? Node = null)
     /// <summary>True: the caller acts for another user or role.</summary>
     public bool Acting { get; init; }
 
+    /// <summary>The name of the call's one transaction; null: it has none.</summary>
+    internal Core.Agreement.WriteName? WriteName { get; init; }
+
     public bool IsNobody => User is null && !SuperUser && Node is null;
 
     /// <summary>What the caller may do with a table, and which attributes of its records it sees.</summary>

@@ -48,7 +48,7 @@ internal sealed class HttpCall(HttpClient http, NodeList nodes, ClientSession se
         /// <summary>The node has not taken the time in the name.</summary>
         Late,
 
-        /// <summary>The connection broke after the request had set out.</summary>
+        /// <summary>The connection broke after the request had set out, or the node has not learned the outcome itself.</summary>
         Broken,
         Silent,
     }
@@ -168,6 +168,7 @@ internal sealed class HttpCall(HttpClient http, NodeList nodes, ClientSession se
             node.Now = now;
             return Fail(node, refusal, Outcome.Late, refusal.Message);
         }
+        if (outcome == "undecided") return Fail(node, refusal, Outcome.Broken, refusal.Message);
         if (outcome == "behind" && _token is not null) return Fail(node, refusal, Outcome.Behind, refusal.Message);
 
         // Users belong to single nodes, so the next one may know a user that this one has refused. An older node refuses a repeat.

@@ -22,13 +22,20 @@ internal sealed record Decision(DatabaseName Database, Stamp Basis, Stamp Last, 
 
     public ReadOnlyMemory<byte> Bytes { get; private init; }
 
+    /// <summary>The verdicts on the named writes of the round.</summary>
+    public ImmutableArray<NamedVerdict> Names { get; init; } = [];
+
+    /// <summary>In a snapshot: it leaves out verdicts on writes that began up to this time.</summary>
+    public long Forgotten { get; init; }
+
     /// <summary>The version of the origin's transaction before the first one here.</summary>
     public double Previous => Basis.Origin == Last.Origin ? Basis.Version : 0;
 
     public Decision With(ImmutableArray<Transaction> transactions)
     {
         var to = new ByteBuilder().Byte(Format).Text(Database.Value).Text(Basis.Origin.Value).Double(Basis.Version);
-        to.Text(Last.Origin.Value).Double(Last.Version).Text(Group).Double(Since);
+        to.Text(Last.Origin.Value).Double(Last.Version).Text(Group).Double(Since).Number(Forgotten).Number(Names.Length);
+        foreach (var (name, verdict) in Names) WriteName.Write(to, name).Number(verdict.Length).Bytes(verdict.Span);
         foreach (var transaction in transactions) QuarantineCodec.WriteTransaction(to, transaction);
         return this with { Bytes = to.WrittenMemory };
     }
@@ -77,7 +84,10 @@ internal sealed record Decision(DatabaseName Database, Stamp Basis, Stamp Last, 
     private static Decision ReadHead(ref ByteParser parser)
     {
         if (parser.Byte() != Format) throw new StoreException(StoreFault.UnknownFormat, "a decision was made by a later version of this program");
-        return new Decision(new DatabaseName(parser.Name()), ReadStamp(ref parser), ReadStamp(ref parser), parser.Name(), parser.Double());
+        var decision = new Decision(new DatabaseName(parser.Name()), ReadStamp(ref parser), ReadStamp(ref parser), parser.Name(), parser.Double());
+        var (forgotten, names) = (parser.Number(), ImmutableArray.CreateBuilder<NamedVerdict>(parser.Count()));
+        while (names.Count < names.Capacity) names.Add(new NamedVerdict(WriteName.Read(ref parser)!, parser.Bytes(parser.Number()).ToArray()));
+        return decision with { Forgotten = forgotten, Names = names.MoveToImmutable() };
     }
 
     private static Stamp ReadStamp(ref ByteParser parser)

@@ -50,7 +50,7 @@ internal sealed record Proposal(DatabaseName Database, ImmutableArray<(TableName
         foreach (var (name, unique) in Tables) WriteTexts(to.Text(name.Value), unique);
         to.Number(Request.Writes.Length);
         for (var i = 0; i < Request.Writes.Length; i++) Write(to, Request.Writes[i], Request.SentKeys?.GetValueOrDefault(i) ?? default);
-        WriteSteps.Write(to, Request.Steps);
+        WriteSteps.Write(WriteName.Write(to, Request.Name), Request.Steps);
         return to.WrittenMemory;
     }
 
@@ -70,8 +70,8 @@ internal sealed record Proposal(DatabaseName Database, ImmutableArray<(TableName
             writes.Add(write);
         }
 
-        var steps = WriteSteps.Read(ref parser);
-        var request = new CommitRequest.Local(writes.MoveToImmutable(), user) { Bytes = bytes.Length, SentKeys = sentKeys, Steps = steps };
+        var (name, steps) = (WriteName.Read(ref parser), WriteSteps.Read(ref parser));
+        var request = new CommitRequest.Local(writes.MoveToImmutable(), user) { Bytes = bytes.Length, SentKeys = sentKeys, Steps = steps, Name = name };
         return new Proposal(database, tables.MoveToImmutable(), request);
     }
 

@@ -7,6 +7,36 @@ using Harper.Core.Transactions;
 
 namespace Harper.Core.Callers;
 
+/// <summary>What became of a named write, where its status does not say it.</summary>
+internal enum WriteOutcomeKind
+{
+    Ran,
+
+    /// <summary>An earlier attempt has run, and this is its answer.</summary>
+    Replayed,
+
+    /// <summary>This attempt has changed nothing, and another node may take it.</summary>
+    Untouched,
+
+    /// <summary>The node cannot tell what became of this attempt, and a repeat may find out.</summary>
+    Undecided,
+
+    /// <summary>No node can tell whether an earlier attempt has run.</summary>
+    Unknown,
+}
+
+/// <summary>What is done with a repeat when a member cannot tell whether it has run the write.</summary>
+internal enum DoubtfulRepeat
+{
+    Refused,
+
+    /// <summary>It runs, because two runs leave the records that one leaves.</summary>
+    Harmless,
+
+    /// <summary>It goes to the leader, who decides each name once.</summary>
+    Decided,
+}
+
 /// <summary>Says which writes can be repeated, and what may be done where no node knows what became of the first attempt.</summary>
 internal static class RepeatRules
 {
@@ -16,23 +46,25 @@ internal static class RepeatRules
 
     public static bool Serves(string? operation) => operation is "insert" or "update" or "upsert" or "delete" or "transaction" or "publish" or "sql";
 
-    /// <summary>
-    /// Whether two runs leave what one leaves. Additions, generated keys and messages would count twice, a condition may hold a second time, and an agreed
-    /// table promises each write one place in its order.
-    /// </summary>
     /// <param name="find">Null: there is no such table.</param>
-    public static bool IsHarmlessTwice(OperationFields fields, Func<DatabaseName, TableName, TableDefinition?> find)
+    public static DoubtfulRepeat Judge(OperationFields fields, Func<DatabaseName, TableName, TableDefinition?> find)
     {
-        IEnumerable<WriteArguments> steps = fields.Text("operation") switch
+        WriteArguments[] steps = fields.Text("operation") switch
         {
             "insert" => [WriteArguments.Parse(fields, WriteMode.Insert)],
             "update" => [WriteArguments.Parse(fields, WriteMode.Update)],
             "upsert" => [WriteArguments.Parse(fields, WriteMode.Upsert)],
             "delete" => [WriteArguments.Parse(fields, WriteMode.Delete)],
-            "transaction" => TransactionArguments.Parse(fields).Steps.Select(step => step.Arguments),
+            "transaction" => [.. TransactionArguments.Parse(fields).Steps.Select(step => step.Arguments)],
             _ => [],
         };
-        return steps.Any() && steps.All(step => find(step.Database, step.Table) is { } table && IsHarmlessTwice(step, table));
+        var tables = steps.Select(step => find(step.Database, step.Table)).OfType<TableDefinition>().ToList();
+        if (steps.Length == 0 || tables.Count < steps.Length || !steps.Zip(tables, HasKeys).All(has => has)) return DoubtfulRepeat.Refused;
+        if (!tables.Exists(table => table.IsAgreed)) return steps.All(IsPlain) ? DoubtfulRepeat.Harmless : DoubtfulRepeat.Refused;
+
+        // Messages without a record stay on this node, and a caller who acts for another loses the name.
+        var reachesLeader = steps.Any(step => step.Mode is not (WriteMode.Publish or WriteMode.Check)) || steps.All(step => step.Mode == WriteMode.Check);
+        return reachesLeader && tables.TrueForAll(table => table.IsAgreed) && !fields.Has("impersonate") ? DoubtfulRepeat.Decided : DoubtfulRepeat.Refused;
     }
 
     /// <summary>Whether an answer tells of a skipped record, which the first attempt may have written or deleted.</summary>
@@ -40,18 +72,25 @@ internal static class RepeatRules
         (answer.TryGetProperty("skipped_hashes", out var skipped) && skipped.GetArrayLength() > 0)
         || (answer.TryGetProperty("results", out var results) && results.EnumerateArray().Any(HasSkips));
 
-    /// <summary>Whether a refusal says that the node could not take the write, and is certain that nothing of it is kept.</summary>
-    public static bool LeftNothing(int status, ReadOnlySpan<byte> answer) =>
-        status is 503 or 507 && answer.IndexOf("may or may not"u8) < 0 && answer.IndexOf("is not known"u8) < 0;
+    /// <summary>What an answer says of its attempt. Only its words tell whether a node that could not take the write has kept something of it.</summary>
+    public static WriteOutcomeKind OutcomeOf(int status, ReadOnlySpan<byte> answer) =>
+        status is not (503 or 507) ? WriteOutcomeKind.Ran
+        : answer.IndexOf("may or may not"u8) >= 0 || answer.IndexOf("is not known"u8) >= 0 ? WriteOutcomeKind.Undecided
+        : WriteOutcomeKind.Untouched;
 
-    private static bool IsHarmlessTwice(WriteArguments step, TableDefinition table)
+    /// <summary>Each attempt would generate other keys.</summary>
+    private static bool HasKeys(WriteArguments step, TableDefinition table) => step.Mode is WriteMode.Publish or WriteMode.Check or WriteMode.Delete
+        || AllRecords(step, record => record.TryGetProperty(table.PrimaryKey, out var key) && key.ToString().Length > 0);
+
+    /// <summary>Additions and messages would count twice, and a condition may hold a second time.</summary>
+    private static bool IsPlain(WriteArguments step) => step.Mode == WriteMode.Delete || (step.Mode is not (WriteMode.Publish or WriteMode.Check)
+        && AllRecords(step, record => !record.EnumerateObject().Any(attribute => IsAddition(attribute.Value))));
+
+    private static bool IsAddition(JsonElement value) => value.ValueKind == JsonValueKind.Object && value.TryGetProperty("__op__", out _);
+
+    private static bool AllRecords(WriteArguments step, Func<JsonElement, bool> holds)
     {
-        if (step.Mode is WriteMode.Publish or WriteMode.Check || table.IsAgreed) return false;
-        if (step.Mode == WriteMode.Delete) return true;
         using var records = JsonDocument.Parse(step.Items, Deep);
-        return records.RootElement.EnumerateArray().All(record =>
-            record.ValueKind == JsonValueKind.Object && record.TryGetProperty(table.PrimaryKey, out var key) && key.ToString().Length > 0
-            && !record.EnumerateObject().Any(attribute => attribute.Value.ValueKind == JsonValueKind.Object
-                && attribute.Value.TryGetProperty("__op__", out _)));
+        return records.RootElement.EnumerateArray().All(record => record.ValueKind == JsonValueKind.Object && holds(record));
     }
 }

@@ -31,6 +31,9 @@ public abstract record CommitRequest
 
         /// <summary>Null: every write may be skipped.</summary>
         internal WriteSteps? Steps { get; init; }
+
+        /// <summary>Null: the client cannot repeat the writes. Only agreed tables heed it.</summary>
+        internal Agreement.WriteName? Name { get; init; }
     }
 
     /// <summary>Judges writes to agreed tables at the leader, and writes nothing. The answer is <see cref="CommitResult.Drafted"/>.</summary>

@@ -3,6 +3,7 @@ using Harper.Actors.Callers;
 using Harper.Actors.Databases;
 using Harper.Actors.Operations;
 using Harper.Actors.Operations.Status;
+using Harper.Core.Agreement;
 using Harper.Core.Memory;
 using Harper.Core.Operations;
 using Harper.Host.Configuration;
@@ -159,8 +160,8 @@ internal sealed partial class OperationsEndpoint(
         if (isRepeated) Preparation.Offer(connection, context, body.Bytes, fields);
     }
 
-    private Func<Task<OperationAnswer>> ToItsEnd(OperationFields fields, Caller caller) =>
-        () => dispatcher.RunAsync(fields, caller, CallOrigin.Http, CancellationToken.None);
+    private Func<WriteName, Task<OperationAnswer>> ToItsEnd(OperationFields fields, Caller caller) =>
+        name => dispatcher.RunAsync(fields, caller with { WriteName = name }, CallOrigin.Http, CancellationToken.None);
 
     private async Task SubscribeAsync(HttpContext context, Caller caller, SearchEvents events)
     {

@@ -11,6 +11,7 @@ namespace Harper.Tests.Moving;
 public sealed class MovingCallerSpecs(ThreeNodes nodes) : IClassFixture<ThreeNodes>
 {
     private static readonly object One = new { __op__ = "add", value = 1 };
+    private static readonly string[] Count = ["count"];
 
     private readonly string _key = NewKey();
     private readonly ClientWires _wires = new();
@@ -200,6 +201,36 @@ public sealed class MovingCallerSpecs(ThreeNodes nodes) : IClassFixture<ThreeNod
                 return reading.IsCompletedSuccessfully && _wires.Asked.Last() == nodes.A.Address == byFirst;
             },
             byFirst ? "the client comes back" : "another node serves the client");
+    }
+
+    [Fact]
+    public async Task A_repeat_on_an_agreed_table_should_count_once_although_its_first_node_cannot_be_asked()
+    {
+        await nodes.A.CallAsync("""
+            {"operation": "create_table", "database": "box", "table": "Tally", "primary_key": "id", "consistency": "cluster", "attributes": [{"name": "count"}]}
+            """);
+        var (name, lost, first) = ("", NewName(), (Answer)null!);
+        var add = new { operation = "upsert", database = "box", table = "Tally", records = new[] { new { id = _key, count = One } } };
+        var count = new { operation = "search_by_id", database = "box", table = "Tally", ids = new[] { _key }, select = Count, consistency = "cluster" };
+        foreach (var node in nodes.All) await Wait.UntilAsync(async () => (await AskAsync(node, count)).Status == 200, "the cluster decides");
+        await Wait.UntilAsync(async () => (first = await AskAsync(nodes.A, add, name: name = NewName())).Outcome is null or "undecided", "the write is taken");
+        nodes.Isolate(nodes.A);
+        try
+        {
+            foreach (var (node, which) in new[] { (nodes.B, name), (nodes.B, lost), (nodes.C, lost) })
+            {
+                var repeat = first;
+                await Wait.UntilAsync(
+                    async () => (repeat = await AskAsync(node, add, name: which, path: ":9925/repeat")).Status == 200, "an answer", seen: () => repeat.Body);
+                if (which == name && first.Status == 200) Assert.Equal(first.Body, repeat.Body);
+            }
+            await Wait.UntilAsync(async () => (first = await AskAsync(nodes.B, count)).Status == 200, "a current read");
+            Assert.Equal("""[{"count":2}]""", first.Body);
+        }
+        finally
+        {
+            nodes.Rejoin(nodes.A);
+        }
     }
 
     private static string NewName() => $"{DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()}-{NewKey()}";

@@ -1,7 +1,11 @@
 using System.Text;
 using Harper.Actors.Callers;
+using Harper.Core.Agreement;
 using Harper.Core.Callers;
+using Harper.Core.Commit;
+using Harper.Core.Identity;
 using Harper.Core.Operations;
+using Harper.Core.Records;
 using Harper.Core.Schema;
 using Harper.Host.Http.ShortWay;
 using Xunit;
@@ -61,16 +65,30 @@ public sealed class SessionRuleSpecs
     {
         var ledger = new RequestLedger(mostBytes: 3000, completeFrom: 10);
         var running = ledger.TryBegin(Id(11))!;
-        for (var began = 12; began < 100; began++) ledger.End(ledger.TryBegin(Id(began))!, new KeptAnswer(200, [1]));
+        for (var began = 12; began < 100; began++) ledger.End(ledger.TryBegin(Id(began))!, WriteOutcomeKind.Ran, new KeptAnswer(200, [1]));
         Assert.False(ledger.Bar(Id(11), null, out _)!.IsCompleted);
         Assert.True(ledger.Bar(Id(99), null, out _)!.IsCompleted);
         foreach (var (began, mayBeForgotten) in new[] { (9, true), (12, true), (100, false) })
         {
             Assert.True(ledger.Bar(Id(began), null, out var entry) is null);
-            Assert.Equal(mayBeForgotten, entry.MayBeForgotten);
+            Assert.Equal(mayBeForgotten, entry.IsInDoubt);
         }
         Assert.Null(ledger.TryBegin(Id(100)));
-        ledger.End(running, null);
+        ledger.End(running, WriteOutcomeKind.Undecided, null);
+        Assert.True(running.IsInDoubt);
+    }
+
+    [Fact]
+    public void A_snapshot_of_the_decided_names_should_keep_those_of_repeats_and_say_what_it_leaves_out()
+    {
+        var (stamp, names, restored) = (new Stamp(1, new NodeName("o")), new DecidedNames(), new DecidedNames());
+        var (first, repeat) = (WriteName.Of(Id(7), isInDoubt: false), WriteName.Of(Id(5), isInDoubt: true));
+        var verdict = new Verdict(stamp, new CommitResult.Rejected(CommitRejection.ConditionFailed, "no"));
+        var decision = new Decision(DatabaseName.Data, stamp, stamp, "group", 0) { Names = [new(first, verdict.Write()), new(repeat, verdict.Write())] };
+        names.Take(Decision.Read(decision.With([]).Bytes));
+        Assert.Equal((verdict, 0), (names.Find(first), names.Forgotten));
+        restored.Take(Decision.Read((decision with { Names = names.Repeats, Forgotten = names.Newest }).With([]).Bytes));
+        Assert.Equal((null, verdict, 7), (restored.Find(first), restored.Find(repeat), restored.Forgotten));
     }
 
     [Fact]
@@ -92,7 +110,7 @@ public sealed class SessionRuleSpecs
     [InlineData("""{"operation":"sql","sql":"UPDATE t SET n = n + 1"}""", false)]
     public void Only_a_write_of_plain_values_under_given_keys_should_run_in_doubt(string operation, bool runs) => Assert.Equal(
         runs,
-        RepeatRules.IsHarmlessTwice(
+        DoubtfulRepeat.Harmless == RepeatRules.Judge(
             OperationFields.ParseBody(Encoding.UTF8.GetBytes(operation)),
             (_, name) => new TableDefinition { Id = 1, Name = name, PrimaryKey = "id", Incarnation = Guid.Empty, Attributes = [] }));
 

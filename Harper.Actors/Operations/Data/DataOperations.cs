@@ -27,6 +27,7 @@ public sealed class DataOperations(DataAccess data) : IOperationFamily
         async (arguments, call, cancellation) =>
         {
             var (writes, database) = data.Writes.Encode(arguments, new ShownValues(data, call.Caller, arguments.Database));
+            writes.Name = call.Caller.WriteName;
             return Answer(mode, new WriteOutcome(writes, await data.CommitAsync(call.Caller, database, writes, arguments.Confirmation, cancellation).ConfigureAwait(false)));
         }) with { Prepare = call => Prepare(WriteArguments.Parse(call.Fields, mode), call.Caller) };
 

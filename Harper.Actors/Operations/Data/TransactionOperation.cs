@@ -36,7 +36,7 @@ public sealed class TransactionOperation(DataAccess data) : IOperationFamily
     private async ValueTask<OperationAnswer> RunAsync(TransactionArguments arguments, Caller caller, CancellationToken cancellation)
     {
         var (writes, database) = data.Writes.Begin(arguments.Database, missing: 400);
-        (writes.Steps, writes.Derived) = (new WriteSteps(), new ShownValues(data, caller, arguments.Database));
+        (writes.Steps, writes.Derived, writes.Name) = (new WriteSteps(), new ShownValues(data, caller, arguments.Database), caller.WriteName);
         var ends = new int[arguments.Steps.Length];
         for (var index = 0; index < ends.Length; index++)
         {

@@ -1,6 +1,8 @@
 using System.Text.Json;
 using Harper.Actors.Data;
 using Harper.Actors.Operations.Data;
+using Harper.Core.Agreement;
+using Harper.Core.Callers;
 using Harper.Core.Commit;
 using Harper.Core.Operations.Writes;
 using Harper.Core.Transactions;
@@ -15,6 +17,9 @@ internal sealed class PreparedWrite(BoundTable table, TableWrites writing, Write
 
     public IDerivedValues? Derived { get; init; }
 
+    /// <summary>Names the next call; null: it has no name.</summary>
+    public RequestId? Named { get; set; }
+
     public override string ListField => arguments.Mode == WriteMode.Delete ? "ids" : "records";
 
     public override async ValueTask<bool> TryRunAsync(ReadOnlyMemory<byte> list, Utf8JsonWriter answer)
@@ -22,6 +27,7 @@ internal sealed class PreparedWrite(BoundTable table, TableWrites writing, Write
         if (!table.IsCurrent) return false;
         var writes = writing.NewList();
         writes.Derived = Derived;
+        if (table.Definition.IsAgreed && Named is { } id) writes.Name = WriteName.Of(id, isInDoubt: false);
         try
         {
             TableWrites.Add(arguments, list, table.Database, _encoder, _keys, writes);

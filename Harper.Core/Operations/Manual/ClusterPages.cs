@@ -43,6 +43,7 @@ internal static class ClusterPages
         cluster_status: Shows the connections and alarms of this node. "harper status" draws them.
           peer text one peer only
         cluster_overview: Shows lag, counters, copies and alarms of all members.
+        cluster_members: Lists the operations ports of the nodes to which a client can turn.
         cluster_network: Shows which member is connected to which.
           timeout number how long to wait for each, in milliseconds
         cluster_get_routes: Lists the configured routes to other nodes.
@@ -209,6 +210,7 @@ internal static class ClusterPages
         kept_conflicts: Shows a peer the conflicts that this node has noted.
         offer_accounts: Gives a peer the changes of users and roles.
         agreed_versions: Tells a peer which decided changes this node has.
+        request_outcome: Tells a peer whether this node has run a write that a client repeats.
         node_time: Tells a peer the time of this node.
         range_digest: Gives a peer the digests of ranges of rows.
         exchange_rows: Merges a range of rows with a peer.

@@ -99,7 +99,7 @@ internal static class DataPages
           + confirmed
           > {"table": "dog", "ids": ["rex"]}
         transaction: Writes to several tables of one database: all of it, or nothing.
-          operations! list the steps: insert, update, upsert, delete or publish, each with its fields
+          operations! list the steps: insert, update, upsert, delete or publish, each with its fields, or check with table, id and version
           + database
           allow_skips boolean true: pass over keys that are taken or missing, instead of failing
           + confirmed
@@ -131,6 +131,7 @@ internal static class DataPages
         search_by_id search_by_hash: Reads records by their keys.
           + table
           ids! list the keys
+          versions boolean true: each record comes with its version, for a check in a transaction
           + found
           > {"table": "dog", "ids": ["rex"], "get_attributes": ["*"]}
         search_by_value: Finds records by one attribute.

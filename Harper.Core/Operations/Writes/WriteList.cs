@@ -59,6 +59,9 @@ public sealed class WriteList(int maxRecords, long maxBytes, MemoryBudget? memor
     /// <inheritdoc cref="CommitRequest.Local.Steps"/>
     internal WriteSteps? Steps { get; set; }
 
+    /// <inheritdoc cref="CommitRequest.Local.Name"/>
+    internal Agreement.WriteName? Name { get; set; }
+
     /// <summary>Null: no value is taken for a computed or related attribute.</summary>
     internal IDerivedValues? Derived { get; set; }
 
@@ -154,7 +157,7 @@ public sealed class WriteList(int maxRecords, long maxBytes, MemoryBudget? memor
             _writes = ImmutableCollectionsMarshal.AsImmutableArray(all);
         }
 
-        return new CommitRequest.Local(_writes, user) { Bytes = Bytes, SentKeys = _sentKeys, Holders = Holders, Lent = Lent, Steps = Steps };
+        return new CommitRequest.Local(_writes, user) { Bytes = Bytes, SentKeys = _sentKeys, Holders = Holders, Lent = Lent, Steps = Steps, Name = Name };
     }
 
     /// <summary>Returns the transaction's memory to the budget, once the transaction was committed, refused or given up.</summary>

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using Harper.Actors.Callers;
 using Harper.Actors.Operations;
+using Harper.Core.Agreement;
 using Harper.Core.Callers;
 using Harper.Core.Operations;
 using Microsoft.AspNetCore.Http;
@@ -41,7 +42,7 @@ internal sealed record NamedRequest(RequestId? Id, bool IsRepeat, bool IsLate)
     }
 
     public async Task<OperationAnswer> RunAsync(
-        HttpContext context, RepeatedWrites writes, RequestSession session, RequestId id, OperationFields fields, Func<Task<OperationAnswer>> run)
+        HttpContext context, RepeatedWrites writes, RequestSession session, RequestId id, OperationFields fields, Func<WriteName, Task<OperationAnswer>> run)
     {
         var named = await writes.RunAsync(id, IsRepeat, fields, run, context.RequestAborted).ConfigureAwait(false);
         session.Elsewhere = named.Elsewhere;

@@ -4,6 +4,7 @@ using System.IO.Pipelines;
 using Harper.Actors.Callers;
 using Harper.Actors.Commit;
 using Harper.Actors.Operations;
+using Harper.Actors.Operations.Prepared;
 using Harper.Core.Callers;
 using Harper.Host.Http.Sockets;
 using Harper.Host.Security;
@@ -126,6 +127,7 @@ internal sealed class RepeatedRequests : PipeReader, IDisposable
                 // A quick client's next write is there when the writer has sent the answer. The writer queues that one, and does nothing else.
                 if (WritersTurn.IsCurrent && !ReferenceEquals(request, waitedFor)) await Task.Yield();
                 if (!TryEnter(request, bytes.Span, parts, out var brought, out var named)) return read;
+                (request.Operation as PreparedWrite)?.Named = named?.Id;
                 var started = Stopwatch.GetTimestamp();
                 OperationAnswer? refusal = null;
                 try
@@ -135,7 +137,7 @@ internal sealed class RepeatedRequests : PipeReader, IDisposable
                     waitedFor = running.IsCompleted ? null : request;
                     if (!await running.ConfigureAwait(false))
                     {
-                        if (named is not null) request.Ledger!.End(named, null);
+                        if (named is not null) request.Ledger!.End(named, WriteOutcomeKind.Untouched, null);
                         return read;
                     }
                 }
@@ -144,11 +146,11 @@ internal sealed class RepeatedRequests : PipeReader, IDisposable
                     refusal = request.Dispatcher.AnswerTo(failure, request.Name);
                 }
 
-                var isUntouched = EndBody(request, named, refusal);
+                var outcome = EndBody(request, named, refusal);
                 _input.AdvanceTo(read.Buffer.GetPosition(body.End.Value));
                 request.Counts.Add(request.Name, "POST", refusal?.Status ?? 200, started);
                 var session = request.Sessions.Issue(brought, request.Scope).Utf8;
-                await SendAsync(_answer!.End(started, refusal, _keepAlive, session, isUntouched)).ConfigureAwait(false);
+                await SendAsync(_answer!.End(started, refusal, _keepAlive, session, outcome)).ConfigureAwait(false);
                 LetLargeAnswerGo();
             }
         }
@@ -169,14 +171,14 @@ internal sealed class RepeatedRequests : PipeReader, IDisposable
             && (named = request.Ledger?.TryBegin(id.For(_prepared!.LogIn.Caller.User, bytes[parts.Body]))) is not null);
     }
 
-    /// <summary>Keeps the answer of a named write for its repeats. True: the node has refused such a write, and kept nothing of it.</summary>
-    private bool EndBody(PreparedRequest request, RequestLedger.Entry? named, OperationAnswer? refusal)
+    /// <summary>Keeps the answer of a named write for its repeats.</summary>
+    private WriteOutcomeKind EndBody(PreparedRequest request, RequestLedger.Entry? named, OperationAnswer? refusal)
     {
         var answer = (_answer ??= new ShortAnswer()).EndBody(refusal);
-        if (named is null) return false;
-        var isUntouched = refusal is not null && RepeatRules.LeftNothing(refusal.Status, answer);
-        request.Ledger!.End(named, isUntouched ? null : new KeptAnswer(refusal?.Status ?? 200, answer.ToArray()));
-        return isUntouched;
+        if (named is null) return WriteOutcomeKind.Ran;
+        var outcome = RepeatRules.OutcomeOf(refusal?.Status ?? 200, answer);
+        request.Ledger!.End(named, outcome, new KeptAnswer(refusal?.Status ?? 200, answer.ToArray()));
+        return outcome;
     }
 
     /// <summary>A head that is not known takes the place of the known one.</summary>

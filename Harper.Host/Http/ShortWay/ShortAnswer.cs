@@ -43,7 +43,7 @@ internal sealed class ShortAnswer : IDisposable
     }
 
     /// <summary>Puts the head before the body that has ended.</summary>
-    public ReadOnlySpan<byte> End(long started, OperationAnswer? refusal, ReadOnlySpan<byte> keepAlive, ReadOnlySpan<byte> session, bool isUntouched)
+    public ReadOnlySpan<byte> End(long started, OperationAnswer? refusal, ReadOnlySpan<byte> keepAlive, ReadOnlySpan<byte> session, WriteOutcomeKind outcome)
     {
         var all = System.Runtime.InteropServices.MemoryMarshal.AsMemory(_bytes.WrittenMemory).Span;
         var room = all[..HeadBytes];
@@ -55,7 +55,7 @@ internal sealed class ShortAnswer : IDisposable
         Prepend(ref room, Headers());
         Prepend(ref room, session);
         Prepend(ref room, "\r\nX-Harper-Session: "u8);
-        if (isUntouched) Prepend(ref room, "\r\nX-Harper-Outcome: untouched"u8);
+        if (outcome != WriteOutcomeKind.Ran) Prepend(ref room, Encoding.ASCII.GetBytes($"\r\nX-Harper-Outcome: {outcome.ToString().ToLowerInvariant()}"));
         Prepend(ref room, keepAlive);
         Prepend(ref room, all.Length - HeadBytes);
         Prepend(ref room, refusal is null ? "HTTP/1.1 200 OK\r\nContent-Length: "u8 : BeginningOf(refusal));

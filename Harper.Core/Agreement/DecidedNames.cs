@@ -1,0 +1,69 @@
+using System.Collections.Immutable;
+using Harper.Core.Callers;
+using Harper.Core.Storage.Layout;
+
+namespace Harper.Core.Agreement;
+
+/// <summary>The name under which the cluster decides a client's write once, whichever nodes propose it.</summary>
+/// <param name="Began">When the client first sent the write.</param>
+/// <param name="IsInDoubt">It is a repeat, and no node could say what became of an earlier attempt.</param>
+internal sealed record WriteName(string Text, long Began, bool IsInDoubt)
+{
+    public static WriteName Of(in RequestId id, bool isInDoubt) => new($"{id.Name}/{id.Body}/{id.User}", id.Began, isInDoubt);
+
+    public static ByteBuilder Write(ByteBuilder to, WriteName? name) =>
+        name is null ? to.Text(null) : to.Text(name.Text).Number(name.Began).Byte(name.IsInDoubt ? (byte)1 : (byte)0);
+
+    public static WriteName? Read(ref ByteParser parser) => parser.Text() is { } text ? new WriteName(text, parser.Number(), parser.Byte() != 0) : null;
+}
+
+/// <param name="Verdict">As <see cref="Agreement.Verdict.Write"/> gives it.</param>
+internal sealed record NamedVerdict(WriteName Name, ReadOnlyMemory<byte> Verdict);
+
+/// <summary>
+/// The verdicts on the latest named writes, as the log of the consensus gives them to every voter. So any later leader can answer a repeat. Those of repeats
+/// are few and stay longer, because the first attempt may still be waiting in a paused node.
+/// </summary>
+internal sealed class DecidedNames
+{
+    private const int MostBytes = 8 << 20, MostBytesOfRepeats = 256 << 10, EntryBytes = 300;
+
+    private readonly Dictionary<string, NamedVerdict> _verdicts = new(StringComparer.Ordinal);
+    private readonly Queue<NamedVerdict> _firsts = new(), _repeats = new();
+    private long _firstBytes, _repeatBytes;
+
+    /// <summary>Of the writes that began up to this time, some verdicts may be missing here.</summary>
+    public long Forgotten { get; private set; }
+
+    /// <summary>The same for a node that begins with a snapshot of this one.</summary>
+    public long Newest { get; private set; }
+
+    /// <summary>What a snapshot keeps.</summary>
+    public ImmutableArray<NamedVerdict> Repeats => [.. _repeats];
+
+    public Verdict? Find(WriteName name) => _verdicts.TryGetValue(name.Text, out var found) ? Verdict.Read(found.Verdict.Span) : null;
+
+    public void Take(Decision decision)
+    {
+        Forgotten = Math.Max(Forgotten, decision.Forgotten);
+        Newest = Math.Max(Newest, Forgotten);
+        foreach (var verdict in decision.Names)
+        {
+            (_verdicts[verdict.Name.Text], Newest) = (verdict, Math.Max(Newest, verdict.Name.Began));
+            if (verdict.Name.IsInDoubt) Keep(verdict, _repeats, ref _repeatBytes, MostBytesOfRepeats);
+            else Keep(verdict, _firsts, ref _firstBytes, MostBytes);
+        }
+    }
+
+    private void Keep(NamedVerdict verdict, Queue<NamedVerdict> line, ref long bytes, long most)
+    {
+        line.Enqueue(verdict);
+        for (bytes += EntryBytes + verdict.Verdict.Length; bytes > most;)
+        {
+            var oldest = line.Dequeue();
+            bytes -= EntryBytes + oldest.Verdict.Length;
+            if (ReferenceEquals(_verdicts.GetValueOrDefault(oldest.Name.Text), oldest)) _verdicts.Remove(oldest.Name.Text);
+            Forgotten = Math.Max(Forgotten, oldest.Name.Began);
+        }
+    }
+}
