@@ -3,13 +3,11 @@ using Harper.Actors.Components;
 namespace Harper.Host.JavaScript;
 
 /// <summary>Runs <c>resources.js</c> on V8. Each application has isolates of its own, and V8 is loaded with the first of them.</summary>
-internal sealed class JavaScriptRuntime(ScriptServices services, ILoggerFactory loggers) : IApplicationRuntime, IAsyncDisposable
+internal sealed class JavaScriptRuntime(ScriptServices services, ILoggerFactory loggers) : IApplicationRuntime
 {
-    private readonly Reading.TypeScriptCompiler _compiler = new();
-
     public async Task<IRunningApplication> LoadAsync(ApplicationSource source, CancellationToken cancellation)
     {
-        var application = new ScriptApplication(source, services, new ScriptLog(source.Component, loggers.CreateLogger<JavaScriptRuntime>()), _compiler);
+        var application = new ScriptApplication(source, services, new ScriptLog(source.Component, loggers.CreateLogger<JavaScriptRuntime>()));
         try
         {
             await application.StartAsync(cancellation).ConfigureAwait(false);
@@ -20,11 +18,5 @@ internal sealed class JavaScriptRuntime(ScriptServices services, ILoggerFactory 
             await application.DisposeAsync().ConfigureAwait(false);
             throw;
         }
-    }
-
-    public ValueTask DisposeAsync()
-    {
-        _compiler.Dispose();
-        return ValueTask.CompletedTask;
     }
 }

@@ -19,15 +19,13 @@ internal sealed class ScriptApplication : IRunningApplication
     private readonly IsolatePool _pool;
     private readonly List<IDisposable> _rules = [];
 
-    public ScriptApplication(ApplicationSource source, ScriptServices services, ScriptLog log, TypeScriptCompiler compiler)
+    public ScriptApplication(ApplicationSource source, ScriptServices services, ScriptLog log)
     {
-        var typeScript = compiler.For(source.Component);
         (_services, Component, Tables) = (services, source.Component, source.Tables);
         _client = new HttpClient(FetchCalls.Tune(GuardedFetch.HandlerFor(services.Settings.Hosts.Addresses))) { Timeout = Timeout.InfiniteTimeSpan };
         _pool = new IsolatePool(services.Settings, log, isolate =>
         [
-            new NodeCalls(source, services, _values, log, isolate.Index), new FileCalls(source.Folder, services.Settings, typeScript),
-            new ByteCalls(services.Settings),
+            new NodeCalls(source, services, _values, log, isolate.Index), new FileCalls(source.Folder, services.Settings), new ByteCalls(services.Settings),
             new FetchCalls(_client, services.Settings), new SchemaCalls(source.Tables, services, _values), new RecordCalls(services, _values, isolate), new EventCalls(services, _values),
             new NeighbourCalls(source.Component, services, _values), new CurveCalls(),
         ]);

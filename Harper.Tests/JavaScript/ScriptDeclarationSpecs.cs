@@ -152,7 +152,8 @@ public sealed class ScriptDeclarationSpecs(OneScriptNode fixture) : IClassFixtur
         Assert.StartsWith("500", await _node.AskAsync("/Typed", "POST", "{}"));
         string Log() => File.ReadAllText(_node.Host.Config.Logging.Path);
         await Wait.UntilAsync(() => Log().Contains("(lib/box.ts:9:") && Log().Contains("(resources.ts:6:"), "the log names both lines", seen: Log);
-        await _node.RefusesAsync(application.With("lib/box.ts", "\nlet size: = 1;").Deployment("typed"), 400, "Type expected. at lib/box.ts:2:11");
+        await _node.RefusesAsync(application.With("lib/box.ts", "\nlet size: = 1;").Deployment("typed"), 400, "at lib/box.ts:2:");
+        await _node.RefusesAsync(application.With("lib/box.ts", "\nexport namespace Size { export const Large = 1; }").Deployment("typed"), 400, "A namespace");
     }
 
     private static Application Files(string code, string? schema) =>

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 using Harper.Host.Components.Packages;
@@ -16,7 +15,6 @@ internal sealed class ByteCalls(ScriptSettings settings) : IHostCalls
     {
         host["toUtf8"] = (in a) => Encoding.UTF8.GetBytes(a.GetString(0));
         host["fromUtf8"] = (in a) => Encoding.UTF8.GetString(a.Bytes(0));
-        host["asciiHost"] = (in a) => new IdnMapping().GetAscii(a.GetString(0));
         host["uuid"] = (in _) => Guid.NewGuid().ToString();
         host["random"] = (in a) => RandomNumberGenerator.GetBytes(AtMost(a.GetInt32(0), MaxRandomBytes, "random bytes"));
         host["digest"] = (in a) => CryptographicOperations.HashData(Algorithm(a.GetString(0)), a.Bytes(1));

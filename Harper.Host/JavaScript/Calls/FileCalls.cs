@@ -5,7 +5,7 @@ using Harper.Host.JavaScript.Engine;
 namespace Harper.Host.JavaScript.Calls;
 
 /// <summary>Reads the application's files. The code sees its folder, which holds no links, as <c>/app</c>, and nothing beside it.</summary>
-internal sealed class FileCalls(string folder, ScriptSettings settings, Func<string, string, string> compile) : IHostCalls
+internal sealed class FileCalls(string folder, ScriptSettings settings) : IHostCalls
 {
     private const string Root = "/app";
     private const double IsFolder = -1;
@@ -14,7 +14,6 @@ internal sealed class FileCalls(string folder, ScriptSettings settings, Func<str
     {
         host["fileSize"] = (in a) => Place(a.GetString(0)) is not { } path ? null : File.Exists(path) ? new FileInfo(path).Length : Directory.Exists(path) ? IsFolder : null;
         host["fileText"] = (in a) => File.ReadAllText(Readable(a.GetString(0)));
-        host["compiled"] = (in a) => compile(a.GetString(0)[(Root.Length + 1)..], File.ReadAllText(Readable(a.GetString(0))));
         host["needs"] = (in a) => Reading.ScriptNeeds.Of(a.GetString(0));
         host["fileBytes"] = (in a) => File.ReadAllBytes(Readable(a.GetString(0)));
         host["fileNames"] = (in a) => JsonSerializer.Serialize(Directory.EnumerateFileSystemEntries(Existing(a.GetString(0), Directory.Exists)).Select(Path.GetFileName).Order(StringComparer.Ordinal));

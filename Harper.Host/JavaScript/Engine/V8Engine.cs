@@ -160,7 +160,7 @@ internal sealed class V8Engine : IDisposable
         }
     }
 
-    public static string? Embedded(string name)
+    private static string? Embedded(string name)
     {
         if (typeof(V8Engine).Assembly.GetManifestResourceStream("scripts/" + name) is not { } stream) return null;
         using var reader = new StreamReader(stream);

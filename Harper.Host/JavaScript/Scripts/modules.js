@@ -32,7 +32,7 @@ function resolve(specifier, from, kind = 'import') {
 	throw Object.assign(new Error(`Cannot find module '${specifier}', which ${from} needs: ${where}`), { code: 'MODULE_NOT_FOUND' });
 }
 
-const sourceOf = (file) => (/\.[cm]?ts$/.test(file) ? host.compiled(file) : host.fileText(file));
+const sourceOf = (file) => (/\.[cm]?ts$/.test(file) ? require('typescript').withoutTypes(file) : host.fileText(file));
 const builtInOf = (file) => (file.startsWith(BUILT_IN) && file !== EMPTY ? require(file.slice(BUILT_IN.length)) : undefined);
 
 /** Returns nothing for an ES module. */

@@ -19,7 +19,7 @@ function onlyOnce(emitter, name, listener) {
 	const wrapper = (...values) => {
 		if (hasRun) return undefined;
 		hasRun = true;
-		return listener.apply(emitter.off(name, wrapper), values);
+		return listener.apply(emitter.removeListener(name, wrapper), values);
 	};
 	return Object.assign(wrapper, { listener: check.typed(listener, 'listener', 'function') });
 }
@@ -35,8 +35,6 @@ Object.assign(EventEmitter.prototype, {
 	once(name, listener) { return this.on(name, onlyOnce(this, name, listener)); },
 	prependListener(name, listener) { return add(this, name, listener, 0); },
 	prependOnceListener(name, listener) { return this.prependListener(name, onlyOnce(this, name, listener)); },
-	addListener(name, listener) { return this.on(name, listener); },
-	removeListener(name, listener) { return this.off(name, listener); },
 	setMaxListeners() { return this; },
 
 	off(name, listener) {
@@ -65,6 +63,9 @@ Object.assign(EventEmitter.prototype, {
 		return listeners.length > 0;
 	},
 });
+
+// A class may override one name of each pair, and call the other one from there.
+Object.assign(EventEmitter.prototype, { addListener: EventEmitter.prototype.on, removeListener: EventEmitter.prototype.off });
 
 /** Waits for an event of an emitter or of a signal. An error event ends the wait too. */
 function once(emitter, name, { signal } = {}) {

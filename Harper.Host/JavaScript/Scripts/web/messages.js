@@ -1,7 +1,6 @@
 // Request and Response. A body is read whole and kept, so it can be read more than once.
 const { Blob, readAll } = require('web/blob');
 const { Headers } = require('web/headers');
-const { ReadableStream } = require('web/readable-stream');
 const { URLSearchParams } = require('web/search-params');
 const { TextDecoder } = require('web/text');
 
@@ -19,7 +18,7 @@ class Message {
 		this.#content = readAll(isForm || typeof body !== 'object' ? String(body) : body);
 	}
 
-	get body() { return this.#content ? (this.#stream ??= ReadableStream.from([this.#content])) : null; }
+	get body() { return this.#content ? (this.#stream ??= require('web/readable-stream').ReadableStream.from([this.#content])) : null; }
 
 	async bytes() {
 		this.bodyUsed = true;

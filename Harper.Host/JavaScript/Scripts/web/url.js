@@ -1,38 +1,24 @@
-// URL. As in Node.js, a part keeps its value when it is given one that it cannot have.
-const { hostOf } = require('web/hosts');
+// URL, over the parser of the package whatwg-url. The class is our own, so that its parameters are the URLSearchParams of all other code.
+const parser = require('packages/url');
 const { URLSearchParams, tie } = require('web/search-params');
 
-const PORTS = { 'http:': '80', 'https:': '443', 'ws:': '80', 'wss:': '443', 'ftp:': '21', 'file:': '' };
-const escape = (text, unsafe) => String(text).toWellFormed().replace(/[^!-~]+/g, encodeURIComponent).replace(unsafe, (letter) => `%${letter.charCodeAt(0).toString(16).toUpperCase()}`);
-const NOT_IN_CREDENTIALS = /["#/:;<=>?@[\\\]^`{|}]/g;
-const invalid = () => Object.assign(new TypeError('Invalid URL'), { code: 'ERR_INVALID_URL' });
+const textOf = (value) => String(value).toWellFormed();
 
-function withoutDots(path) {
-	const kept = [];
-	path.replace(/^\//, '').split('/').forEach((part, at, parts) => {
-		const dots = part.replace(/%2e/gi, '.');
-		if (dots === '..') kept.pop();
-		if (dots !== '.' && dots !== '..') kept.push(part);
-		else if (at === parts.length - 1) kept.push('');
-	});
-	return `/${kept.join('/')}`;
+function parse(url, base) {
+	const baseURL = base === undefined ? undefined : parser.basicURLParse(textOf(base));
+	const parts = baseURL === null ? null : parser.basicURLParse(textOf(url), { baseURL });
+	if (parts === null) throw Object.assign(new TypeError('Invalid URL'), { code: 'ERR_INVALID_URL' });
+	return parts;
 }
 
 class URL {
-	#protocol;
-	#username;
-	#password;
-	/** Undefined for a URL without two slashes, such as mailto:. */
-	#hostname;
-	#port;
-	#pathname;
-	#search;
-	#hash;
+	#parts;
 	#parameters = new URLSearchParams();
-	#replaceParameters = tie(this.#parameters, (text) => (this.#search = text && `?${text}`));
+	#replaceParameters = tie(this.#parameters, (text) => (this.#parts.query = text || null));
 
 	constructor(url, base) {
-		this.#read(url, base === undefined ? undefined : new URL(base));
+		this.#parts = parse(url, base);
+		this.#replaceParameters(this.search);
 	}
 
 	static parse(url, base) {
@@ -45,92 +31,60 @@ class URL {
 
 	static canParse(url, base) { return URL.parse(url, base) !== null; }
 
-	#read(url, base) {
-		let [, protocol, path, search, hash] = /^([a-z][a-z\d+.-]*:)?([^?#]*)(\?[^#]*)?(#.*)?$/is.exec(String(url).replace(/^[\0- ]+|[\t\r\n]/g, '').trimEnd());
-		if (!protocol && !base) throw invalid();
-		if (!protocol && base.#isOpaque && (path !== '' || search || !hash)) throw invalid();
-		this.#protocol = (protocol ?? base.protocol).toLowerCase();
-		const needsHost = Boolean(PORTS[this.#protocol]);
-		if (this.#isSpecial) path = path.replaceAll('\\', '/');
-		[this.#username, this.#password, this.#hostname, this.#port] = ['', '', this.#protocol === 'file:' ? '' : undefined, ''];
-		if (!path.startsWith('//') && (!protocol || (needsHost && this.#protocol === base?.protocol))) {
-			[this.#username, this.#password, this.#hostname, this.#port] = [base.username, base.password, base.#hostname, base.#port];
-			if (path === '') [path, search] = [base.pathname, search ?? base.search];
-			else if (!path.startsWith('/')) path = base.pathname.slice(0, base.pathname.lastIndexOf('/') + 1) + path;
-		} else if (needsHost || path.startsWith('//')) {
-			const [, credentials = '', authority, rest] = /^(?:([^/]*)@)?([^/]*)(.*)$/s.exec(path.replace(needsHost ? /^\/*/ : '//', ''));
-			const [, name, port = ''] = /^(\[.*\]|[^:]*)(?::(.*))?$/s.exec(authority);
-			if (!this.#takeHost(name) || !/^\d*$/.test(port) || port > 65535) throw invalid();
-			[this.username, this.password] = /^([^:]*):?(.*)$/s.exec(credentials).slice(1);
-			[this.port, path] = [port, rest];
-		}
-		if (this.#hostname === undefined && !path.startsWith('/')) this.#pathname = path.toWellFormed().replace(/[^ -~]+/g, encodeURIComponent);
-		else this.#takePath(path);
-		[this.search, this.hash] = [search ?? '', hash ?? ''];
-	}
+	/** Reads one part anew. It keeps its value when it is given one that it cannot have. */
+	#read(text, stateOverride) { parser.basicURLParse(textOf(text), { url: this.#parts, stateOverride }); }
 
-	get #isSpecial() { return this.#protocol in PORTS; }
-	get #isOpaque() { return this.#hostname === undefined && !this.#pathname.startsWith('/'); }
-	get #hasAuthority() { return Boolean(this.#hostname) && this.#protocol !== 'file:'; }
+	get #isOpaque() { return parser.hasAnOpaquePath(this.#parts); }
+	get #hasAuthority() { return !parser.cannotHaveAUsernamePasswordPort(this.#parts); }
 
-	#takeHost(text) {
-		const name = hostOf(text, this.#isSpecial);
-		if (name === undefined || (name === '' && PORTS[this.#protocol])) return false;
-		this.#hostname = this.#protocol === 'file:' && name === 'localhost' ? '' : name;
-		return true;
-	}
+	get protocol() { return `${this.#parts.scheme}:`; }
+	set protocol(text) { this.#read(`${text}:`, 'scheme start'); }
 
-	#takePath(text) {
-		this.#pathname = text === '' && !this.#isSpecial ? text : withoutDots(escape(this.#isSpecial ? text.replaceAll('\\', '/') : text, /["#<>?`{}]/g));
-	}
+	get username() { return this.#parts.username; }
+	set username(text) { if (this.#hasAuthority) parser.setTheUsername(this.#parts, textOf(text)); }
 
-	get protocol() { return this.#protocol; }
-	set protocol(text) {
-		const protocol = `${String(text).split(':')[0].toLowerCase()}:`;
-		if (/^[a-z][a-z\d+.-]*:$/.test(protocol) && protocol in PORTS === this.#isSpecial) [this.#port, this.#protocol] = [this.port, protocol];
-	}
+	get password() { return this.#parts.password; }
+	set password(text) { if (this.#hasAuthority) parser.setThePassword(this.#parts, textOf(text)); }
 
-	get username() { return this.#username; }
-	set username(text) { if (this.#hasAuthority) this.#username = escape(text, NOT_IN_CREDENTIALS); }
+	get hostname() { return this.#parts.host === null ? '' : parser.serializeHost(this.#parts.host); }
+	set hostname(text) { if (!this.#isOpaque) this.#read(text, 'hostname'); }
 
-	get password() { return this.#password; }
-	set password(text) { if (this.#hasAuthority) this.#password = escape(text, NOT_IN_CREDENTIALS); }
-
-	get hostname() { return this.#hostname ?? ''; }
-	set hostname(text) { if (!this.#isOpaque) this.#takeHost(String(text).split(/[/?#\\]/)[0]); }
-
-	get port() { return this.#port === PORTS[this.#protocol] ? '' : this.#port; }
+	get port() { return String(this.#parts.port ?? ''); }
 	set port(text) {
-		const port = text === '' ? '' : Number(/^\d+/.exec(text)?.[0]);
-		if (this.#hasAuthority && port <= 65535) this.#port = String(port);
+		if (text === '') this.#parts.port = null;
+		else if (this.#hasAuthority) this.#read(text, 'port');
 	}
 
 	get host() { return this.hostname + (this.port && `:${this.port}`); }
-	set host(text) {
-		const [, name, port] = /^(\[.*\]|[^:/?#\\]*)(?::(\d+))?/s.exec(text);
-		if (!this.#isOpaque && this.#takeHost(name) && port) this.port = port;
+	set host(text) { if (!this.#isOpaque) this.#read(text, 'host'); }
+
+	get pathname() { return parser.serializePath(this.#parts); }
+	set pathname(text) {
+		if (this.#isOpaque) return;
+		this.#parts.path = [];
+		this.#read(text, 'path start');
 	}
 
-	get pathname() { return this.#pathname; }
-	set pathname(text) { if (!this.#isOpaque) this.#takePath(String(text)); }
-
-	get search() { return this.#search === '?' ? '' : this.#search; }
-	set search(text) { this.#replaceParameters((this.#search = escape(text, this.#isSpecial ? /["#<>']/g : /["#<>]/g).replace(/^(?=[^?])/, '?'))); }
-
-	get hash() { return this.#hash === '#' ? '' : this.#hash; }
-	set hash(text) { this.#hash = escape(text, /["<>`]/g).replace(/^(?=[^#])/, '#'); }
-
-	get href() {
-		const credentials = this.username + (this.password && `:${this.password}`);
-		return this.#protocol + (this.#hostname === undefined ? '' : `//${credentials && `${credentials}@`}${this.host}`) + this.#pathname + this.#search + this.#hash;
-	}
-	set href(url) { this.#read(url); }
-
-	get origin() {
-		if (this.#protocol === 'blob:') return (/^https?:/.test(this.#pathname) && URL.parse(this.#pathname)?.origin) || 'null';
-		return PORTS[this.#protocol] ? `${this.#protocol}//${this.host}` : 'null';
+	get search() { return this.#parts.query ? `?${this.#parts.query}` : ''; }
+	set search(text) {
+		this.#parts.query = text === '' ? null : '';
+		if (text !== '') this.#read(String(text).replace(/^\?/, ''), 'query');
+		this.#replaceParameters(this.search);
 	}
 
+	get hash() { return this.#parts.fragment ? `#${this.#parts.fragment}` : ''; }
+	set hash(text) {
+		this.#parts.fragment = text === '' ? null : '';
+		if (text !== '') this.#read(String(text).replace(/^#/, ''), 'fragment');
+	}
+
+	get href() { return parser.serializeURL(this.#parts); }
+	set href(url) {
+		this.#parts = parse(url);
+		this.#replaceParameters(this.search);
+	}
+
+	get origin() { return parser.serializeURLOrigin(this.#parts); }
 	get searchParams() { return this.#parameters; }
 	toString() { return this.href; }
 	toJSON() { return this.href; }

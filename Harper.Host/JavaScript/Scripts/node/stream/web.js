@@ -1,2 +1,2 @@
 // node:stream/web.
-module.exports = { ...require('web/readable-stream'), ...require('web/writable-stream') };
+module.exports = { ...require('packages/web-streams'), ...require('web/text-streams') };

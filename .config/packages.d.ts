@@ -1,0 +1,2 @@
+// The bundle of Harper.Host/JavaScript/Packages has no types.
+declare module 'packages/*';
