@@ -49,6 +49,7 @@ public sealed class ScriptDeclarationSpecs(OneScriptNode fixture) : IClassFixtur
                 get(to) { return [this.getId(), to.part, to.get('q'), this.getContext().url]; }
             }
             export class Rest extends Resource { static path = 'shop/*rest'; get({ rest }) { return { rest }; } }
+            export class Shown extends Resource { get(target) { return { target }; } }
             class Kept extends tables.Shelf {}
             export { Kept as '/room/:room/shelf/:id', Kept as 'Shelf/:id/never' };
             """, "type Shelf @table @export { id: Int @primaryKey }");
@@ -59,6 +60,7 @@ public sealed class ScriptDeclarationSpecs(OneScriptNode fixture) : IClassFixtur
         Assert.Equal(("""200 {"id":3}""", "404 Not found"), (await _node.AskAsync("/Shelf/3"), await _node.AskAsync("/room/hall/shelf/")));
         Assert.StartsWith("401", await _node.AskAsync("/room/hall/shelf/3", user: null));
         Assert.Contains("\"/shop/{id}/part/{part}\"", await _node.AskAsync("/openapi"));
+        Assert.Contains("\"search\":\"a=1\"", await _node.AskAsync("/Shown/?a=1"));
         Assert.Contains("/Shelf/:id/never is never reached", warnings);
     }
 

@@ -14,18 +14,13 @@ const ENTRIES = {
 /** The modules that an isolate has itself. */
 const OWN = {
   'abort-controller': 'web/abort', 'buffer': 'node/buffer', 'events': 'node/events', 'process/': 'node/process', 'string_decoder/': 'node/string_decoder',
-  'tr46': 'web/domains',
+  'tr46': 'web/domains', '@exodus/bytes/whatwg.js': 'web/query-escapes', '@exodus/bytes/encoding.js': 'web/query-escapes',
 };
 
 const ownModules = {
   name: 'own modules',
   setup(bundler) {
-    bundler.onResolve({ filter: /^[^.]/ }, ({ path }) => {
-      // The queries of URLs are always UTF-8 here, so the tables of older encodings stay out.
-      if (path === '@exodus/bytes/encoding.js') return { path, namespace: 'empty' };
-      return OWN[path] && { path: OWN[path], external: true };
-    });
-    bundler.onLoad({ filter: /./, namespace: 'empty' }, () => ({ contents: '' }));
+    bundler.onResolve({ filter: /^[^.]/ }, ({ path }) => OWN[path] && { path: OWN[path], external: true });
   },
 };
 

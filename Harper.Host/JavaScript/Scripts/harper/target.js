@@ -28,6 +28,11 @@ class RequestTarget extends URLSearchParams {
 		return this.#url ?? this.pathname + (this.size > 0 ? `?${super.toString()}` : '');
 	}
 
+	/** A target in an answer shows its fields, and not the list of its parameters. */
+	toJSON() {
+		return { ...this, parseError: undefined };
+	}
+
 	append(name, value) {
 		super.append(name, value);
 		this.#url = undefined;
