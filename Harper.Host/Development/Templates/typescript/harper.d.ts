@@ -57,10 +57,11 @@ declare module 'harper' {
     get(id: Key): Promise<T | undefined>;
     search(query: Query): AsyncIterable<T> & { toArray(): Promise<T[]> };
     create(record: Partial<T>): Promise<T>;
-    put(record: T): Promise<void>;
-    patch(id: Key, changes: Partial<T>): Promise<void>;
+    getVersioned(id: Key): Promise<{ record: T; version: string } | undefined>;
+    put(record: T, options?: { ifVersion?: string | null }): Promise<void>;
+    patch(id: Key, changes: Partial<T>, options?: { ifVersion?: string | null }): Promise<void>;
     update(id: Key): Promise<T & Changeable>;
-    delete(id: Key): Promise<boolean>;
+    delete(id: Key, options?: { ifVersion?: string }): Promise<boolean>;
     publish(id: Key, message: unknown): Promise<void>;
     subscribe(query?: Query & { id?: Key }): Promise<AsyncIterable<{ type: string; id: Key; value?: T }>>;
     getRecordCount(): Promise<{ recordCount: number }>;
@@ -69,5 +70,9 @@ declare module 'harper' {
   export const tables: Record<string, Table>;
   export const databases: Record<string, Record<string, Table>>;
   export const logger: Record<'debug' | 'info' | 'warn' | 'error', (...values: unknown[]) => void>;
-  export function transaction<T>(work: () => T): Promise<Awaited<T>>;
+  export const transaction: {
+    <T>(work: () => T): Promise<Awaited<T>>;
+    /** Runs the work again when a record that it has read has changed. */
+    checked<T>(work: () => T, options?: { timeout?: number }): Promise<Awaited<T>>;
+  };
 }
