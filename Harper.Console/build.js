@@ -5,7 +5,9 @@ import { build } from 'esbuild';
 
 const { outputFiles, metafile } = await build({
   entryPoints: [{ in: 'src/main.tsx', out: 'console' }, { in: 'src/styles/all.css', out: 'console' }, { in: 'src/index.html', out: 'index' }, { in: 'src/icon.svg', out: 'icon' }],
-  loader: { '.woff2': 'file', '.html': 'copy', '.svg': 'copy' },
+  loader: { '.woff2': 'file', '.html': 'copy', '.svg': 'copy', '.txt': 'text' },
+  // The editor of SQL is a file of its own, which only its page loads.
+  splitting: true, chunkNames: '[name]',
   banner: { js: '/* Made from Harper.Console/src. notices.txt has the licences of the libraries in here. */' },
   outdir: 'bundle', assetNames: '[name]', format: 'esm', legalComments: 'none', lineLimit: 400, bundle: true, minify: true, metafile: true, write: false,
 });

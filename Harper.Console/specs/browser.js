@@ -11,13 +11,15 @@ export async function openBrowser(options) {
   const executablePath = execSync('command -v "${CHROMIUM:-chromium}"').toString().trim();
   // The browser resolves no names, so that it reaches nothing but the nodes.
   const browser = await chromium.launch({ executablePath, args: ['--disable-gpu', '--disable-quic', '--no-proxy-server', '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.*'] });
-  const page = await browser.newPage({ viewport: desktop, reducedMotion: 'reduce', ...options });
-  page.setDefaultTimeout(deadlineMs);
+  const context = await browser.newContext({ viewport: desktop, reducedMotion: 'reduce', ...options });
+  context.setDefaultTimeout(deadlineMs);
   // Runs by hand take the bundle from the disk, so that a change of the console needs no new build of the node.
-  if (!process.env.HARPER_DLL) await page.route('**/console/*', route => route.fulfill({ path: `bundle/${route.request().url().split('/').pop()}` }));
+  if (!process.env.HARPER_DLL) await context.route('**/console/*', route => route.fulfill({ path: `bundle/${route.request().url().split('/').pop()}` }));
+  return tabOf(browser, await context.newPage(), []);
+}
 
-  /** Errors of scripts, and breaches of the page's content security policy, which include every request to another host. */
-  const faults = [];
+function tabOf(browser, page, faults) {
+  // Faults are errors of scripts, and breaches of the page's content security policy, which include every request to another host.
   page.on('pageerror', failure => faults.push(failure.stack));
   page.on('console', message => message.type() === 'error' && !message.text().startsWith('Failed to load resource') && faults.push(message.text()));
 
@@ -29,6 +31,24 @@ export async function openBrowser(options) {
     see: (text, within = page) => within.getByText(text).first().waitFor(),
     row: (table, text) => role('table', table).locator('tbody tr').filter({ hasText: text }).first(),
     visit: title => role('navigation', 'Pages').getByRole('link', { name: title }).click(),
+
+    async another(url) {
+      const other = tabOf(browser, await page.context().newPage(), faults);
+      await other.page.goto(url);
+      return other;
+    },
+
+    /** Goes there with Tab alone, as a person without a mouse must, and presses a key. */
+    async reach(target, key = 'Enter') {
+      const element = await target.elementHandle();
+      const look = () => element.evaluate(it => it === document.activeElement ? ''
+        : it.compareDocumentPosition(document.activeElement) & Node.DOCUMENT_POSITION_FOLLOWING ? 'Shift+Tab' : 'Tab');
+      for (let presses = 0, way = await look(); way; way = await look()) {
+        assert.ok(++presses < 60, `The keyboard does not reach ${target}`);
+        await page.keyboard.press(way);
+      }
+      if (key) await page.keyboard.press(key);
+    },
 
     async signIn({ username, password } = admin) {
       await tab.fill('User', username);

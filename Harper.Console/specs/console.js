@@ -1,57 +1,33 @@
-// One visit of an operator, from a single empty node to a cluster and its troubles. The steps build on each other, so the first failure ends the run.
+// One visit of an operator, from a single node to a cluster and its troubles. It follows the first hour of building.js.
 import assert from 'node:assert/strict';
 import { execSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { after, test } from 'node:test';
-import { desktop, openBrowser, phone } from './browser.js';
+import { desktop, phone } from './browser.js';
+import './building.js';
 import { largeAnswers } from './large.js';
-import { admin, eventually, folder, killNodes, startNode } from './nodes.js';
+import { admin, eventually, folder } from './nodes.js';
+import { closed, isLong, keys, one, step, tab, three, two, withAnswers } from './visit.js';
 
-const [tab, one, two, three] = await Promise.all([openBrowser(), ...[1, 2, 3].map(number => startNode(`127.16.3.${number}`))]);
 const { page, role, press, fill, see, row, visit, signIn, audit } = tab;
-const isLong = ['1', 'true'].includes(process.env.HARPER_LONG);
 const dogs = { database: 'shelter', table: 'dog' };
 const read = async (node, id) => (await node.call('search_by_id', { ...dogs, ids: [id], get_attributes: ['*'] }))[0];
-const closed = () => page.locator('dialog').first().waitFor({ state: 'detached' });
-const keys = async (...all) => { for (const key of all) await page.keyboard.press(key); };
 
-let hasFailed = false;
-const step = (name, body) => test(name, async context => {
-  if (hasFailed) return context.skip();
-  try {
-    await body();
-    assert.deepEqual(tab.faults, []);
-  } catch (failure) {
-    hasFailed = true;
-    context.diagnostic(`${tab.faults.join('\n')}\nThe page said: ${(await page.locator('body').innerText()).replace(/\s+/g, ' ').slice(0, 3000)}`);
-    throw failure;
-  }
-});
-
-/** Answers some operations in the node's place, for states that three healthy processes do not get into. */
-async function withAnswers(answers, body) {
-  await page.route(one.url, route => {
-    const call = route.request().postDataJSON();
-    return answers[call?.operation] ? route.fulfill({ json: answers[call.operation](call) }) : route.fallback();
-  });
-  await body();
-  await page.unroute(one.url);
-}
-
-after(async () => {
-  killNodes();
-  await tab.browser.close();
-});
-
-step('a wrong password should be refused, and the right one should outlast a reload', async () => {
-  await page.goto(one.url);
-  await signIn({ ...admin, password: 'wrong' });
-  await see('Invalid credentials', role('alert'));
+step('a node should join with a token that one console gives and the other takes', async () => {
+  await visit('Get started');
+  await role('link', 'Add a node').click();
+  await fill(/^Host name/, two.name);
+  await keys('Enter');
+  const command = await page.locator('pre', { hasText: `--NODE_HOSTNAME ${two.name} --join` }).innerText();
   await audit();
-  await signIn();
-  await see('This node runs alone');
-  await two.join(one);
-  await page.reload();
+  const other = await tab.another(`${two.url}#/add-node`);
+  await other.signIn();
+  await other.press('Join with a token');
+  await other.fill(/^Token/, command);
+  await other.press('Join');
+  await other.page.waitForURL(/#\/cluster/);
+  await other.page.close();
+  await see('It has the data and follows all changes');
+  await page.goto(one.url);
   await row('Nodes', two.name).waitFor();
 });
 
@@ -70,7 +46,7 @@ step('a table and a record should be made, and bad input should be named', async
   await fill('id', 'fly');
   await fill('age', 'four');
   await press('Save');
-  await see('The value of age is not JSON');
+  await see('The value of age is not a number');
   await fill('age', '4');
   await press('Save');
   await see('a record with this key exists already');
@@ -124,23 +100,10 @@ step('records should be paged, filtered and sorted, and a script should get the 
   assert.equal(await page.locator(':focus').innerText(), 'As a script');
 });
 
-step('SQL should be explained without running, run from the keyboard, and name its mistakes', async () => {
-  await visit('SQL');
-  await fill('Statement', 'DELETE FROM shelter.visit');
-  await press('Explain');
-  await row('Answer', 'shelter.visit').waitFor();
-  await fill('Statement', 'SELECT FOO(1)');
-  await press('Run');
-  await see('line 1, column 8', role('alert'));
-  await fill('Statement', 'SELECT COUNT(*) AS visits FROM shelter.visit');
-  await keys('Control+Enter');
-  await row('Answer', /^60$/).waitFor();
-  await audit();
-});
-
 step('a node should be added step by step, and its certificate should be checked unless the operator says otherwise', async () => {
   await visit('Cluster');
   await role('link', 'Add a node').click();
+  await press('Use a password instead');
   await fill(/^Host name/, three.name);
   await see(`NODE_HOSTNAME=${three.name}`);
   await press('It is running');
@@ -169,9 +132,64 @@ step('the map should show what flows between two other nodes', async () => {
   await role('link', two.name).click();
   await row('Databases', /shelter.*Connected/).waitFor();
   await audit();
+  await keys('Escape');
+});
+
+step('an agreed table should be made, and its voters should be shown', async () => {
+  await page.goto(`${one.url}#/data?make=table`);
+  await fill('Name', 'seat');
+  await role('checkbox', /^One winner/).check();
+  await press('Declare an attribute');
+  await fill('Name of the attribute', 'guest');
+  await role('checkbox', 'Unique').check();
+  await press('Create');
+  await see('agreed by the cluster');
+  const seat = { database: new URLSearchParams(page.url().split('?')[1]).get('database'), table: 'seat' };
+  assert.equal((await one.call('describe_table', seat)).attributes[1].unique, true);
+  await eventually(() => one.call('upsert', { ...seat, records: [{ id: '1', guest: 'Ann' }] }));
+  await visit('Cluster');
+  await see('3 of 3 can vote');
+  await see('Leader', role('list', 'Voters'));
+  await audit();
+});
+
+step('a user for all nodes should reach them, and a node that does not take a change should be named', async () => {
+  await visit('Users and roles');
+  await press('New user');
+  await fill('Name', 'everywhere');
+  await fill('Password', admin.password);
+  await role('combobox', 'Role').selectOption('cluster_user');
+  await role('checkbox', /^On all nodes/).check();
+  await press('Add the user');
+  await closed();
+  for (const node of [two, three]) await eventually(async () => assert.ok((await node.call('list_users')).some(({ username }) => username === 'everywhere')));
+  // A real refusal would be an alarm for the rest of the visit.
+  const replicated = [{ node: three.name, status: 'failed', reason: 'it takes no users' }];
+  await withAnswers({ drop_user: () => ({ message: 'deleted', replicated }) }, async () => {
+    await press('Remove everywhere');
+    await press('Remove the user');
+    await see(`Not on ${three.name}: it takes no users`);
+  });
+  await audit();
+  await press('Put the warning away');
+});
+
+step('a value that lost a conflict should be listed and brought back', async () => {
+  await eventually(async () => {
+    await Promise.all([one, two].map(node => node.call('update', { ...dogs, records: [{ id: 'fly', name: `Fly of ${node.name} at ${Date.now()}` }] })));
+    assert.ok((await one.call('get_conflicts')).conflicts.length > 0);
+  });
+  await visit('Conflicts');
+  await press('Bring back', row('Conflicts', 'shelter.dog'));
+  const lost = await role('dialog').getByText(/^Fly of/).innerText();
+  await audit();
+  await press('Bring it back');
+  await eventually(async () => assert.equal((await read(three, 'fly')).name, lost));
 });
 
 step('the actors of another node should be walked with the keyboard', async () => {
+  await visit('Cluster');
+  await role('link', two.name, role('table', 'Nodes')).click();
   await role('link', 'Its actors').click();
   await see(`actors on ${two.name}`);
   await fill('Find an actor', `peers/${one.name}`);
@@ -196,6 +214,7 @@ step('a job should be started and followed, and events should come as they happe
   await audit();
   await visit('Copies and jobs');
   await row('Jobs', /backup.*Complete/).waitFor();
+  await row('Jobs', 'towns.csv into data.towns').waitFor();
 });
 
 step('an application should be shown with the nodes that lack it, and with its files', async () => {
@@ -209,7 +228,7 @@ step('an application should be shown with the nodes that lack it, and with its f
   await see('Not in step');
   await press('Files of site');
   await role('combobox', 'File').selectOption('index.html');
-  await see('<h1>Shelter</h1>');
+  await eventually(async () => assert.equal(await role('textbox', 'Content of index.html').inputValue(), '<h1>Shelter</h1>'));
   await press('Close');
 });
 

@@ -34,9 +34,16 @@ export async function eventually(check) {
 
 export async function startNode(address, name = address, environment = {}) {
   const [root, url] = [`${folder}/${name}`, `http://${address}:9925/`];
-  // The key that a node would make for itself is longer, and takes seconds.
+  // The keys that a node would make for itself are longer, and take seconds.
   mkdirSync(`${root}/keys`, { recursive: true });
-  writeFileSync(`${root}/keys/privateKey.pem`, generateKeyPairSync('rsa', { modulusLength: 2048 }).privateKey.export({ type: 'pkcs8', format: 'pem' }), { mode: 0o600 });
+  const { privateKey, publicKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
+  const files = {
+    'privateKey.pem': privateKey.export({ type: 'pkcs8', format: 'pem' }),
+    '.jwtPrivate.key': privateKey.export({ type: 'pkcs8', format: 'pem', cipher: 'aes-256-cbc', passphrase: admin.password }),
+    '.jwtPublic.key': publicKey.export({ type: 'spki', format: 'pem' }),
+    '.jwtPass': admin.password,
+  };
+  for (const [file, text] of Object.entries(files)) writeFileSync(`${root}/keys/${file}`, text, { mode: 0o600 });
   const env = {
     ...process.env, ROOTPATH: root, NODE_HOSTNAME: name, HDB_ADMIN_USERNAME: admin.username, HDB_ADMIN_PASSWORD: admin.password,
     OPERATIONSAPI_NETWORK_PORT: `${address}:9925`, HTTP_PORT: `${address}:9926`, REPLICATION_SECUREPORT: `${address}:9933`, ...environment,

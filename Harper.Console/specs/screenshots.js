@@ -1,6 +1,6 @@
 // Takes the pictures of docs/images.
 import { openBrowser } from './browser.js';
-import { killNodes } from './nodes.js';
+import { airports, killNodes } from './nodes.js';
 import { startShowcase } from './showcase.js';
 
 const { nodes, write } = await startShowcase();
@@ -33,6 +33,22 @@ await role('treeitem', /^aviation/).click();
 await page.keyboard.press('ArrowRight');
 await role('treeitem', /^commit/).click();
 await shoot('actors', 'dark');
+
+await visit('SQL');
+await role('textbox', 'Statement').fill(`SELECT country, COUNT(*) AS airports
+FROM aviation.airport
+WHERE scheduled_service = TRUE
+GROUP BY country
+ORDER BY airports DESC LIMIT 14`);
+await press('Run');
+await press('Chart');
+await shoot('sql', 'dark');
+
+await visit('Data');
+await role('link', 'Import').click();
+await page.getByLabel('Choose a file').setInputFiles(airports);
+await role('table', 'First records').waitFor();
+await shoot('import', 'light');
 
 await visit('Data');
 for (const [attribute, value] of [['type', 'large_airport'], ['continent', 'EU']]) {

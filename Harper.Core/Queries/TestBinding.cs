@@ -22,6 +22,7 @@ internal static class TestBinding
         var (operand, high) = test.Comparator switch
         {
             Comparator.StartsWith or Comparator.EndsWith or Comparator.Contains => (Part(name, test), null),
+            Comparator.ContainsAnyCase => (SearchOperand.Of(System.Text.Encoding.UTF8.GetString(Part(name, test).Text).ToUpperInvariant()), null),
             Comparator.Between => Bounds(name, test.Value, type),
             _ when test.Value is QueryValue.Text text => (Checked(name, OfText(name, text, type, isNested: path.Length > 1), test.Comparator, type), null),
             _ => (Checked(name, OfJson(((QueryValue.Json)test.Value).Value, type), test.Comparator, type), (SearchOperand?)null),

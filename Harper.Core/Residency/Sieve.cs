@@ -47,6 +47,8 @@ public sealed class Sieve
     {
         return depth > MaxDepth ? null : condition switch
         {
+            // Holders of an older version would take this comparator for another.
+            Comparison { Comparator: Comparator.ContainsAnyCase } => null,
             Comparison => condition,
             And all when Among(all.Parts) is { IsEmpty: false } parts => new And(parts),
             Or any when Among(any.Parts) is var parts && parts.Length == any.Parts.Length => new Or(parts),

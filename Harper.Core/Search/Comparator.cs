@@ -6,7 +6,7 @@ namespace Harper.Core.Search;
 /// <summary>How a condition compares.</summary>
 public enum Comparator : byte
 {
-    Equals, NotEqual, LessThan, LessThanEqual, GreaterThan, GreaterThanEqual, Between, StartsWith, EndsWith, Contains,
+    Equals, NotEqual, LessThan, LessThanEqual, GreaterThan, GreaterThanEqual, Between, StartsWith, EndsWith, Contains, ContainsAnyCase,
 }
 
 /// <summary>The names of comparators in requests, long and short (R-SRC-03).</summary>
@@ -24,6 +24,7 @@ public static class Comparators
         ["starts_with"] = Comparator.StartsWith, ["sw"] = Comparator.StartsWith,
         ["ends_with"] = Comparator.EndsWith, ["ew"] = Comparator.EndsWith,
         ["contains"] = Comparator.Contains, ["ct"] = Comparator.Contains,
+        ["contains_any_case"] = Comparator.ContainsAnyCase,
     }.ToFrozenDictionary(StringComparer.Ordinal);
 
     public static Comparator Parse(string? name) => name is null ? Comparator.Equals

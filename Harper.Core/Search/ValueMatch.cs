@@ -1,3 +1,4 @@
+using System.Text;
 using Harper.Core.Values;
 
 namespace Harper.Core.Search;
@@ -73,9 +74,14 @@ internal static class ValueMatch
             _ when operand.Class != ValueClass.Text => false,
             Comparator.StartsWith => kind == ValueClass.Text && new ValueReader(value).ReadText().StartsWith(operand.Sought.Text),
             Comparator.EndsWith => ValueText.Of(value, stackalloc byte[ValueText.MaxBytes]).EndsWith(operand.Sought.Text) && kind is not (ValueClass.Null or ValueClass.Other),
+            Comparator.ContainsAnyCase => kind is not (ValueClass.Null or ValueClass.Other)
+                && operand.Sought.IsIn(InCapitals(ValueText.Of(value, stackalloc byte[ValueText.MaxBytes]))),
             _ => kind is not (ValueClass.Null or ValueClass.Other) && operand.Sought.IsIn(ValueText.Of(value, stackalloc byte[ValueText.MaxBytes])),
         };
     }
+
+    /// <summary>The sought text was put into capitals when its condition was bound.</summary>
+    private static byte[] InCapitals(ReadOnlySpan<byte> text) => Encoding.UTF8.GetBytes(Encoding.UTF8.GetString(text).ToUpperInvariant());
 
     private static bool Equal(ReadOnlySpan<byte> value, ValueClass kind, SearchOperand operand)
     {

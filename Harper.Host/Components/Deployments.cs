@@ -36,6 +36,9 @@ internal sealed class Deployments(
 
     private double Now => time.GetUtcNow().ToUnixTimeMilliseconds();
 
+    /// <summary>Null: no version of the component runs here.</summary>
+    public ServedParts? ServedBy(string name) => running.Find(name) is { } loaded ? ServedParts.Of(loaded) : null;
+
     public List<ComponentReport> Report() =>
     [
         .. from name in store.States.Keys.Union(_problems.Keys).Order(StringComparer.Ordinal)

@@ -60,6 +60,17 @@ public sealed class ListSearchSpecs : IAsyncLifetime
     }
 
     [Theory]
+    [InlineData("\"fr\"", "1 2 3")]
+    [InlineData("\"ZÜRi\"", "10")]
+    [InlineData("\"zuri\"", "")]
+    public async Task A_part_of_a_text_should_be_found_in_any_case_if_the_search_says_so(string value, string ids)
+    {
+        await InsertAsync("""{"id":10,"b":"Zürich"}""");
+        foreach (var table in (string[])["with", "without"])
+            Assert.Equal(ids, await IdsAsync(table, $$"""{"attribute":"b","comparator":"contains_any_case","value":{{value}}}"""));
+    }
+
+    [Theory]
     [InlineData("tel", "\"*23\"", "1 3 8")]
     [InlineData("tel", "\"*15*\"", "1 2")]
     [InlineData("b", "\"FR*\"", "1 2 3")]

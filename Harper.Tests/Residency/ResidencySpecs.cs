@@ -275,6 +275,7 @@ public sealed class ResidencySpecs : ScriptedPeerSpecBase
             """ "search_by_value", "search_attribute": "id", "search_value": "*" """,
             """ "search_by_value", "search_attribute": "name", "search_value": "*1*" """,
             """ "search_by_value", "search_attribute": "age", "search_value": 4 """,
+            """ "search_by_conditions", "conditions": [{"attribute": "name", "comparator": "contains_any_case", "value": "NAMED"}] """,
             """ "search_by_conditions", "conditions": [{"attribute": "tags", "comparator": "greater_than", "value": 0}] """,
             """ "search_by_conditions", "conditions": [{"attribute": ["home", "floor"], "comparator": "equals", "value": 2}], "sort": {"attribute": "name"} """,
             """ "search_by_conditions", "conditions": [{"attribute": "age", "comparator": "between", "value": [2, 9]}], "sort": {"attribute": "age", "descending": true}, "offset": 30, "limit": 150 """,

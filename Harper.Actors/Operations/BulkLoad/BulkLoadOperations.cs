@@ -119,7 +119,9 @@ public sealed class BulkLoadOperations : IOperationFamily
     private Task<string> LoadAsync(LoadArguments load, OperationCall call, Func<Stream> open, string? charset, JobMemory memory, IJobProgress progress, CancellationToken stopping) =>
         LoadOf(load, call).RunAsync(LoadInput.Of(LoadedFile.Recognise(() => new StoppableStream(open(), stopping), load.Options, _csv, charset)), memory, progress, stopping);
 
-    private RecordLoad LoadOf(LoadArguments load, OperationCall call) => new(_databases, _csv, _writes, load, call.Caller);
+    /// <summary>A URL is not named in the job's result, because it may hold a secret.</summary>
+    private RecordLoad LoadOf(LoadArguments load, OperationCall call) =>
+        new(_databases, _csv, _writes, load, call.Caller) { FileName = Path.GetFileName(call.Fields.Text("file_path")) ?? "" };
 
     private static (LoadArguments Load, ObjectPlace Place) ParseObject(OperationCall call) => LoadArguments.Parse(call, check =>
     {

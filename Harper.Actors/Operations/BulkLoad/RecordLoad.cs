@@ -174,7 +174,7 @@ internal sealed class RecordLoad(IDatabaseDirectory databases, ICsvReader csv, T
     {
         if (FileName is not null)
         {
-            json.WriteString("file", FileName);
+            if (FileName.Length > 0) json.WriteString("file", FileName);
             json.WriteString("database", arguments.Database.Value);
             json.WriteString("table", arguments.Table.Value);
         }

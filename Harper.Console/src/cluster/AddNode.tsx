@@ -5,22 +5,25 @@ import { ask } from '../node/ask';
 import { Answer, Code, Notice } from '../parts/basics';
 import { Field, Form } from '../parts/Form';
 import { Page } from '../parts/Page';
-import { link } from '../shell/route';
+import { go, link } from '../shell/route';
 import { useCluster } from './ClusterWatch';
 import { Copies } from './Copies';
 import { conditionOfLink } from './health';
+import { hostPattern, type Invitation, Invite, Invited, JoinACluster } from './JoinByToken';
 import { type Cluster, isUp, linksOf } from './overview';
 
-const steps = ['Start it', 'Introduce it', 'See it join'];
+const stepsByToken = ['Name it', 'Start it', 'See it join'], stepsByPassword = ['Start it', 'Introduce it', 'See it join'];
 const usualPort = '9933';
 const askAndStart = `read -rsp 'Password: ' secret && HDB_ADMIN_PASSWORD=$secret harper`;
 
 interface Target { host: string; port: string }
 
 export function AddNode() {
+  const live = useCluster();
   return (
-    <Page title="Add a node" about="One introduction is enough: all other nodes hear of it by themselves.">
-      <Answer of={useCluster()}>{cluster => cluster.self.url
+    <Page title="Add a node" about="One introduction is enough: all other nodes hear of it by themselves."
+      actions={live.data?.nodes.length === 1 && <JoinACluster onDone={() => go('cluster')} />}>
+      <Answer of={live}>{cluster => cluster.self.url
         ? <Steps cluster={cluster} secure={cluster.self.url.startsWith('wss:')} />
         : <Notice tone="warning">This node has no replication port. Set <code>replication.securePort</code> and restart it.</Notice>}
       </Answer>
@@ -29,19 +32,25 @@ export function AddNode() {
 }
 
 function Steps({ cluster, secure }: { cluster: Cluster; secure: boolean }) {
-  const [step, setStep] = useState(0);
+  const [reached, setStep] = useState(0);
+  const [byToken, setByToken] = useState(true);
+  const [invitation, setInvitation] = useState<Invitation>();
   const [target, setTarget] = useState<Target>({ host: '', port: usualPort });
   const [before] = useState(() => new Set(cluster.nodes.map(node => node.name)));
   const body = useRef<HTMLDivElement>(null);
-  useLayoutEffect(() => body.current!.querySelector<HTMLElement>('input, a')?.focus(), [step]);
   // A node joins under the name that it gives itself, which need not be the one that was dialled.
-  const joined = cluster.nodes.find(node => node.name === target.host) ?? cluster.nodes.find(node => !before.has(node.name));
+  const newcomers = cluster.nodes.filter(node => !before.has(node.name));
+  const joined = byToken ? newcomers[0] : cluster.nodes.find(node => node.name === target.host) ?? newcomers[0];
+  const [steps, step] = byToken ? [stepsByToken, !invitation ? 0 : joined ? 2 : 1] : [stepsByPassword, reached];
+  useLayoutEffect(() => body.current!.querySelector<HTMLElement>('input, a, button')?.focus(), [step, byToken]);
   return (
     <div class="card wizard">
       <ol>{steps.map((title, index) => <li aria-current={index === step ? 'step' : undefined}><span>{index < step ? <Check /> : index + 1}</span>{title}</li>)}</ol>
       <div ref={body}>
-        {step === 0 && <Start target={target} secure={secure} onChange={setTarget} onDone={async () => setStep(1)} />}
-        {step === 1 && <Introduce target={target} secure={secure} onBack={() => setStep(0)} onDone={() => setStep(2)} />}
+        {byToken && step === 0 && <Invite onDone={setInvitation} onOtherWay={() => setByToken(false)} />}
+        {invitation && step === 1 && <Invited invitation={invitation} onBack={() => setInvitation(undefined)} />}
+        {!byToken && step === 0 && <Start target={target} secure={secure} onChange={setTarget} onDone={async () => setStep(1)} />}
+        {!byToken && step === 1 && <Introduce target={target} secure={secure} onBack={() => setStep(0)} onDone={() => setStep(2)} />}
         {step === 2 && <Joining cluster={cluster} name={joined?.name ?? target.host} />}
       </div>
     </div>
@@ -54,7 +63,7 @@ function Start({ target, secure, onChange, onDone }: { target: Target; secure: b
     <Form submit="It is running" action={onDone}>
       <div class="pair">
         <Field label="Host name" hint="The name or address under which all nodes reach it.">
-          <input required placeholder="server-two" pattern="[\w.\-]+|([\da-fA-F]*:){2,7}[\da-fA-F]*" title="A host name or an IP address, without a port"
+          <input required placeholder="server-two" pattern={hostPattern} title="A host name or an IP address, without a port"
             value={target.host} onInput={event => onChange({ ...target, host: event.currentTarget.value.trim() })} />
         </Field>
         <Field label="Replication port">

@@ -45,7 +45,7 @@ export function Chart({ title, unit, history, of, leastTop, write }: ChartProps)
   );
 }
 
-function roundUp(value: number) {
+export function roundUp(value: number) {
   const power = 10 ** Math.floor(Math.log10(value));
   return power * [1, 2, 3, 4, 6, 8, 10].find(step => step * power >= value)!;
 }

@@ -1,5 +1,6 @@
 import { Plus } from 'lucide-preact';
 import { bytes, count, duration, percent, plural, rate } from '../format';
+import { useLive } from '../node/live';
 import { Answer, Badge, Notice, Status } from '../parts/basics';
 import { Page } from '../parts/Page';
 import { Table } from '../parts/Table';
@@ -10,11 +11,14 @@ import { Connections } from './Connections';
 import { byGravity, conditionOfNode, worst } from './health';
 import { NodeDetails } from './NodeDetails';
 import { type Cluster, isUp, lagOf, linksOf } from './overview';
+import { type Consensus, Voters } from './Voters';
 
 export function ClusterPage() {
   const { data: cluster, error } = useCluster();
   const { parameters } = useRoute();
   const chosen = cluster?.nodes.find(node => node.name === parameters.node);
+  // A status for one peer stays small however large the cluster is.
+  const consensus = useLive<{ consensus?: Consensus }>(!!cluster && { operation: 'cluster_status', peer: cluster.self.name }, 2000).data?.consensus;
   const gravest = cluster?.problems[0];
   return (
     <Page title="Cluster" about={<span role="status">{error ? 'Its state is not known' : cluster && <Verdict cluster={cluster} />}</span>}
@@ -27,6 +31,7 @@ export function ClusterPage() {
           <Chart title="Lag" unit="on the slowest connection" history={cluster.history} of="lagMs" leastTop={20} write={duration} />
         </div>
         <Nodes cluster={cluster} />
+        {consensus && <Voters consensus={consensus} self={cluster.self.name} />}
         {chosen && <NodeDetails node={chosen} cluster={cluster} />}
       </>}</Answer>
     </Page>

@@ -1,17 +1,15 @@
-import { Database, Plus, Table2 } from 'lucide-preact';
-import { useMemo, useState } from 'preact/hooks';
+import { Database, Table2, Upload } from 'lucide-preact';
+import { useMemo, useRef, useState } from 'preact/hooks';
 import { byName, compact, matches, plural } from '../format';
 import { mayCall, useAccess } from '../node/access';
-import { ask } from '../node/ask';
 import { useLive } from '../node/live';
 import { Answer, Empty, SearchBox } from '../parts/basics';
-import { Command } from '../parts/Dialog';
-import { Field } from '../parts/Form';
 import { Page } from '../parts/Page';
 import { type Branch, prune, Tree } from '../parts/Tree';
 import { go, link, useRoute } from '../shell/route';
-import { Records } from './Records';
+import { NewTable } from './NewTable';
 import type { Databases } from './schema';
+import { TableView } from './TableView';
 
 interface Entry { database: string; table?: string; records?: number }
 
@@ -26,56 +24,47 @@ function branchesOf(databases: Databases): Branch<Entry>[] {
 
 export function DataPage() {
   const access = useAccess();
-  const { database, table } = useRoute().parameters;
+  const { database, table, view, make } = useRoute().parameters;
   const all = useLive<Databases>({ operation: 'describe_all' }, 15_000);
   const roots = useMemo(() => branchesOf(all.data ?? {}), [all.data]);
   const tables = roots.flatMap(root => root.children);
   // The first table stays chosen when another one appears before it, because a record may be open.
-  const first = useMemo(() => tables[0]?.item, [tables.length > 0]);
-  const chosen = database && table ? { database, table } : first;
+  const first = useRef<string | undefined>(undefined);
+  const fallback = tables.find(({ key }) => key === first.current) ?? tables[0];
+  first.current = fallback?.key;
+  const chosen = database && table ? { database, table } : fallback?.item;
   const mayCreate = mayCall(access, 'create_table') && (access.structure_user || access.structure_databases.length > 0);
   return (
     <Page title="Data" about={all.data && `${plural(tables.length, 'table')} in ${plural(roots.length, 'database')}`}
-      actions={mayCreate && <NewTable database={chosen?.database} onDone={all.refresh} />}>
+      actions={<>
+        {mayCall(access, 'import_upload') && <a class="button" href={link('import', { database: chosen?.database })}><Upload />Import</a>}
+        {mayCreate && all.data && <NewTable database={chosen?.database} opened={!!make} onDone={all.refresh} />}
+      </>}>
       <Answer of={all}>{() => chosen?.table ? (
         <div class="panes narrow-first">
-          <Catalogue roots={roots} chosen={chosen} />
-          <Records key={keyOf(chosen)} database={chosen.database} table={chosen.table} onChange={all.refresh} />
+          <Catalogue roots={roots} chosen={chosen} view={view} />
+          <TableView key={keyOf(chosen)} database={chosen.database} table={chosen.table} onChange={all.refresh} />
         </div>
       ) : (
-        <div class="card"><Empty Icon={Database} title="No tables yet">{mayCreate ? 'Make the first one with “New table”.' : 'Your role shows none.'}</Empty></div>
+        <div class="card">
+          <Empty Icon={Database} title="No tables yet">{mayCreate ? 'Drop a file here, or make one with “New table”.' : 'Your role shows none.'}</Empty>
+        </div>
       )}</Answer>
     </Page>
   );
 }
 
-function Catalogue({ roots, chosen }: { roots: Branch<Entry>[]; chosen: Entry }) {
+function Catalogue({ roots, chosen, view }: { roots: Branch<Entry>[]; chosen: Entry; view?: string }) {
   const [wanted, setWanted] = useState('');
   return (
     <div class="card">
       <div class="toolbar"><SearchBox label="Find a table" value={wanted} onInput={setWanted} /></div>
       <Tree key={wanted} label="Databases and tables" roots={prune(roots, entry => matches(`${entry.database}.${entry.table ?? ''}`, wanted))} selected={keyOf(chosen)}
         opens={({ item }) => !!wanted || roots.length <= mostOpenAtFirst || item.database === chosen.database}
-        onSelect={({ database, table }) => table !== undefined && go('data', { database, table })}
+        onSelect={({ database, table }) => table !== undefined && go('data', { database, table, view })}
         draw={({ database, table, records }) => table === undefined
           ? <><Database /><strong class="cut">{database}</strong></>
           : <><Table2 /><span class="cut">{table}</span><small>{compact(records)}</small></>} />
     </div>
-  );
-}
-
-function NewTable({ database = 'data', onDone }: { database?: string; onDone(): void }) {
-  async function create(field: (name: string) => string) {
-    const place = { database: field('database'), table: field('table') };
-    const answer = await ask({ operation: 'create_table', ...place, primary_key: field('key') });
-    go('data', place);
-    return answer;
-  }
-  return (
-    <Command label="New table" Icon={Plus} submit="Create" action={create} onDone={onDone}>
-      <Field label="Database" hint="It is made if it does not exist."><input name="database" required defaultValue={database} /></Field>
-      <Field label="Name"><input name="table" required autofocus /></Field>
-      <Field label="Primary key"><input name="key" required defaultValue="id" /></Field>
-    </Command>
   );
 }

@@ -1,106 +1,94 @@
 import { Plus, Trash2 } from 'lucide-preact';
-import { useId, useState } from 'preact/hooks';
-import { moment } from '../format';
-import { type Access, mayWrite } from '../node/access';
+import { useState } from 'preact/hooks';
+import { plural } from '../format';
+import { type Access, mayCall, mayWrite } from '../node/access';
 import { ask } from '../node/ask';
-import { asText, own, parse, type Row, stringify, type Value } from '../node/json';
+import { asText, own, type Row, type Value } from '../node/json';
+import { Segments } from '../parts/basics';
 import { Command, Dialog } from '../parts/Dialog';
 import { Form } from '../parts/Form';
-import { toast } from '../parts/Toast';
-import { attributeOf, type Description, holdsText, inOrder, isAssigned, placeOf } from './schema';
-
-/** An attribute as it is typed: a text as it stands, any other value as JSON. */
-interface Draft { name: string; text: string; isJson: boolean; edited?: boolean; added?: boolean }
+import { tell } from '../parts/Warnings';
+import { DraftField } from './DraftField';
+import { draftsOf, newDraft, valueOf, withValue } from './drafts';
+import { History } from './History';
+import { attributeOf, type Description, isAssigned, placeOf } from './schema';
 
 interface EditorProps {
   table: Description;
   access: Access;
-  /** Left out for a new record. */
-  record?: Row;
-  /** Other records show what kind of value an empty attribute usually has. */
+  /** None for a new record, and several to give them all the same values. */
+  records: Row[];
   others: Row[];
   onClose(): void;
   onChange(): void;
 }
 
-function draftsOf({ table, record, others }: EditorProps): Draft[] {
-  const declared = table.attributes.filter(attribute => !isAssigned(attribute)).map(({ attribute }) => attribute);
-  return inOrder(table, [...Object.keys(record ?? {}), ...declared]).map(name => {
-    const [value, attribute] = [own(record, name), attributeOf(table, name)];
-    if (isAssigned(attribute) && typeof value === 'number') return { name, isJson: false, text: moment(value) };
-    const example = value ?? others.map(row => own(row, name)).find(other => other != null);
-    const isJson = example == null ? !!attribute.type && attribute.type !== 'Date' && !holdsText(attribute) : typeof example !== 'string';
-    return { name, isJson, text: value == null ? '' : isJson ? stringify(value, 2) : asText(value) };
-  });
-}
-
-function valueOf({ name, text, isJson }: Draft): Value {
-  try {
-    return isJson ? parse(text.trim() || 'null') : text;
-  } catch (failure) {
-    throw new Error(`The value of ${name} is not JSON: ${(failure as Error).message}`);
-  }
-}
-
 /** Sends only the attributes that were edited, so that what others change meanwhile stays, and so do values that JSON cannot show. */
-export function RecordEditor(props: EditorProps) {
-  const { table, access, record, onClose, onChange } = props;
-  const [drafts, setDrafts] = useState(() => draftsOf(props));
-  const [operation, key] = [record ? 'update' as const : 'insert' as const, own(record, table.primary_key)];
+export function RecordEditor({ table, access, records, others, onClose, onChange }: EditorProps) {
+  const [drafts, setDrafts] = useState(() => draftsOf(table, records, others));
+  const [view, setView] = useState<'Values' | 'History'>('Values');
+  const keys = records.map(record => own(record, table.primary_key)!);
+  const [isNew, key] = [keys.length === 0, keys.length === 1 ? keys[0] : undefined];
+  const operation = isNew ? 'insert' : 'update';
   const maySave = mayWrite(access, operation);
-  const mayEdit = (name: string) => (name === table.primary_key ? !record : !isAssigned(attributeOf(table, name)) && mayWrite(access, operation, name));
+  const mayEdit = (name: string) => (name === table.primary_key ? isNew : !isAssigned(attributeOf(table, name)) && mayWrite(access, operation, name));
   const done = () => { onClose(); onChange(); };
 
   async function save() {
-    const twice = drafts.find((draft, index) => draft.added && drafts.findIndex(({ name }) => name === draft.name) < index);
+    const twice = drafts.find((draft, index) => draft.added && draft.edited && drafts.findIndex(({ name }) => name === draft.name) < index);
     if (twice) throw new Error(`The attribute ${twice.name} stands here twice.`);
-    const changes = drafts.filter(draft => draft.edited && (record || draft.text !== '')).map(draft => [draft.name, valueOf(draft)]);
-    if (record && changes.length === 0) return onClose();
-    const records = [{ [table.primary_key]: key, ...Object.fromEntries(changes) }];
-    const answer = await ask<{ skipped_hashes: Value[] }>({ operation, ...placeOf(table), records });
-    if (answer.skipped_hashes.length > 0) throw new Error(`Nothing was saved: ${record ? 'the record has been deleted meanwhile' : 'a record with this key exists already'}.`);
-    toast('The record is saved.');
+    const changes = Object.fromEntries(drafts.filter(draft => draft.edited && (!isNew || draft.text !== '')).map(draft => [draft.name, valueOf(draft)]));
+    if (!isNew && Object.keys(changes).length === 0) return onClose();
+    if (!isNew && Object.hasOwn(changes, table.primary_key)) throw new Error(`The key ${table.primary_key} cannot be changed.`);
+    const written = isNew ? [changes] : keys.map(key => ({ [table.primary_key]: key, ...changes }));
+    const { skipped_hashes: skipped } = await ask<{ skipped_hashes: Value[] }>({ operation, ...placeOf(table), records: written });
+    if (skipped.length === written.length)
+      throw new Error(`Nothing was saved: ${isNew ? 'a record with this key exists already' : 'the record has been deleted meanwhile'}.`);
+    tell({
+      message: written.length === 1 ? 'The record is saved.' : `${plural(written.length, 'record')} are saved.`,
+      incomplete: skipped.length > 0 ? `Saved, except for those that were deleted meanwhile: ${skipped.map(asText).join(', ')}` : undefined,
+    });
     done();
   }
 
-  const remove = key !== undefined && mayWrite(access, 'delete') && (
-    <Command label="Delete" title={`Delete ${asText(key)}?`} Icon={Trash2} submit="Delete the record" danger onDone={done}
-      action={() => ask({ operation: 'delete', ...placeOf(table), ids: [key] })}>
-      <p>The record is deleted on all nodes that replicate this table.</p>
-    </Command>
-  );
+  function take(values: Row) {
+    const missing = Object.keys(values).filter(name => !drafts.some(draft => draft.name === name)).map(name => ({ ...newDraft, name, added: false }));
+    const isTaken = (name: string) => Object.hasOwn(values, name) && mayEdit(name);
+    setDrafts([...drafts, ...missing].map(draft => (isTaken(draft.name) ? { ...withValue(draft, values[draft.name]!), edited: true } : draft)));
+    setView('Values');
+  }
+
+  const title = isNew ? `New record in ${table.name}` : key === undefined ? `${plural(keys.length, 'record')} of ${table.name}`
+    : `${table.name} ${asText(key)}`;
+  const first = drafts.findIndex(({ name }) => mayEdit(name));
   return (
-    <Dialog title={key === undefined ? `New record in ${table.name}` : `${table.name} ${asText(key)}`} side onClose={onClose}>
-      <Form submit={maySave ? 'Save' : undefined} action={save} buttons={remove}>
-        <div class="drafts">
-          {drafts.map((draft, index) => (
-            <DraftField draft={draft} locked={!draft.added && !mayEdit(draft.name)} isKey={draft.name === table.primary_key}
-              onEdit={change => setDrafts(all => all.with(index, { ...all[index]!, ...change, edited: true }))} />
-          ))}
-        </div>
-        {maySave && !table.sealed && !access.attributes && (
-          <div><button type="button" class="quiet" onClick={() => setDrafts([...drafts, { name: '', text: '', isJson: false, added: true }])}><Plus />Add an attribute</button></div>
-        )}
-      </Form>
+    <Dialog title={title} side edited={drafts.some(draft => draft.edited)} onClose={onClose}>
+      {key !== undefined && mayCall(access, 'read_audit_log') && <Segments label="View" value={view} options={['Values', 'History']} onChange={setView} />}
+      {keys.length > 1 && <p class="muted">An attribute that you edit gets that value in all of them. The others stay as they are.</p>}
+      {view === 'History' ? <History table={table} id={key!} onTake={maySave ? take : undefined} /> : (
+        <Form submit={maySave ? 'Save' : undefined} action={save}
+          buttons={key !== undefined && mayWrite(access, 'delete') && <DeleteRecords table={table} keys={keys} onDone={done} />}>
+          <div class="drafts">
+            {drafts.map((draft, index) => (
+              <DraftField draft={draft} locked={!draft.added && !mayEdit(draft.name)} isKey={draft.name === table.primary_key} first={index === first}
+                onEdit={change => setDrafts(all => all.with(index, { ...all[index]!, ...change, edited: true }))} />
+            ))}
+          </div>
+          {maySave && !table.sealed && !access.attributes && (
+            <div><button type="button" class="quiet" onClick={() => setDrafts([...drafts, newDraft])}><Plus />Add an attribute</button></div>
+          )}
+        </Form>
+      )}
     </Dialog>
   );
 }
 
-function DraftField({ draft, locked, isKey, onEdit }: { draft: Draft; locked: boolean; isKey: boolean; onEdit(change: Partial<Draft>): void }) {
-  const id = useId();
-  const name = draft.name || 'the new attribute';
+export function DeleteRecords({ table, keys, onDone }: { table: Description; keys: Value[]; onDone(): void }) {
+  const isOne = keys.length === 1;
   return (
-    <div data-edited={draft.edited}>
-      {draft.added
-        ? <input aria-label="Name of the new attribute" placeholder="name" required={draft.edited} value={draft.name} onInput={event => onEdit({ name: event.currentTarget.value })} />
-        : <label for={id}>{name}</label>}
-      <textarea id={id} aria-label={name} class={draft.isJson ? 'mono' : undefined} rows={Math.min(12, draft.text.split('\n').length)} readOnly={locked} spellcheck={false}
-        placeholder={isKey ? 'made by the node' : draft.isJson ? 'null' : undefined} value={draft.text} onInput={event => onEdit({ text: event.currentTarget.value })} />
-      {!locked && (
-        <button type="button" class="quiet" aria-label={`${draft.isJson ? 'JSON' : 'Text'}: switch the form of ${name}`} onClick={() => onEdit({ isJson: !draft.isJson })}>
-          {draft.isJson ? 'JSON' : 'Text'}
-        </button>
-      )}
-    </div>
+    <Command label="Delete" title={`Delete ${isOne ? asText(keys[0]!) : plural(keys.length, 'record')}?`} Icon={Trash2} danger onDone={onDone}
+      submit={isOne ? 'Delete the record' : 'Delete the records'} action={() => ask({ operation: 'delete', ...placeOf(table), ids: keys })}>
+      <p>{isOne ? 'The record is' : 'The records are'} deleted on all nodes that replicate this table.</p>
+    </Command>
   );
 }

@@ -1,10 +1,43 @@
 // What describe_all and describe_table answer.
-export interface Attribute { attribute: string; type?: string; indexed?: boolean; assigned_created_time?: boolean; assigned_updated_time?: boolean }
-export interface Description { schema: string; name: string; primary_key: string; attributes: Attribute[]; record_count: number; table_size: number; sealed?: boolean }
+import type { Row } from '../node/json';
+
+export interface Attribute {
+  attribute: string;
+  type?: string;
+  elements?: string;
+  indexed?: boolean | object;
+  unique?: boolean;
+  nullable?: boolean;
+  computed?: boolean;
+  expires_at?: boolean;
+  assigned_created_time?: boolean;
+  assigned_updated_time?: boolean;
+}
+
+export interface Description {
+  schema: string;
+  name: string;
+  primary_key: string;
+  attributes: Attribute[];
+  indexes?: { attributes: string[] }[];
+  record_count: number;
+  schema_defined: boolean;
+  sealed?: boolean;
+  replicate?: boolean;
+  expiration?: string;
+  consistency?: string;
+  residency?: Row;
+}
+
 export type Databases = Record<string, Record<string, Description>>;
 
+export const types = ['String', 'ID', 'Int', 'Long', 'Float', 'BigInt', 'Boolean', 'Date', 'Bytes', 'Blob', 'Any'];
+
+export const tablesOf = (databases: Databases = {}) => Object.values(databases).flatMap(tables => Object.values(tables));
 export const placeOf = (table: Description) => ({ database: table.schema, table: table.name });
-export const attributeOf = (table: Description, name: string) => table.attributes.find(({ attribute }) => attribute === name) ?? { attribute: name };
+export const titleOf = (table: Description) => `${table.schema}.${table.name}`;
+export const attributeOf = (table: Description, name: string): Attribute => table.attributes.find(({ attribute }) => attribute === name) ?? { attribute: name };
+export const typeOf = ({ type, elements }: Attribute) => (elements ? `[${elements}]` : type ?? 'Any');
 
 /** A time that the node writes by itself. */
 export const isAssigned = ({ attribute, assigned_created_time, assigned_updated_time }: Attribute) =>

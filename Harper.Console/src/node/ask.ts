@@ -22,7 +22,34 @@ export async function signIn(username: string, password: string) {
   sessionStorage.setItem(tokenKey, answer.operation_token);
 }
 
+/** Tabs of one origin hand the token to each other, so that a second tab needs no password and no token lies on the disk. */
+const otherTabs = new BroadcastChannel(tokenKey);
+export const signedInEvent = 'signedin';
+let wantsToken = false;
+
+otherTabs.onmessage = ({ data }: MessageEvent<{ wanted?: true; given?: string; ended?: string }>) => {
+  const token = sessionStorage.getItem(tokenKey);
+  if (data.wanted && token) otherTabs.postMessage({ given: token });
+  if (data.ended && data.ended === token) signOut('You have signed out in another tab.');
+  if (data.given && wantsToken && !token) {
+    wantsToken = false;
+    sessionStorage.setItem(tokenKey, data.given);
+    dispatchEvent(new Event(signedInEvent));
+  }
+};
+
+export function askOtherTabs() {
+  wantsToken = true;
+  otherTabs.postMessage({ wanted: true });
+}
+
+export function signOutEverywhere() {
+  otherTabs.postMessage({ ended: sessionStorage.getItem(tokenKey) });
+  signOut();
+}
+
 export function signOut(reason?: string) {
+  wantsToken = false;
   sessionStorage.removeItem(tokenKey);
   dispatchEvent(new CustomEvent(signedOutEvent, { detail: reason }));
 }
@@ -39,6 +66,15 @@ export async function ask<T = { message: string }>(question: Question, deadlineM
   } catch (failure) {
     if (late.aborted) throw new Error(`The node did not answer within ${deadlineMs / 1000} s.`);
     throw failure instanceof TypeError ? new Error('The node cannot be reached.') : failure;
+  }
+}
+
+/** An answer of any size, as the node wrote it. The node cuts the connection when it fails half-way, so a part never passes for the whole. */
+export async function askFile(question: Question, accept: string, stop: AbortSignal) {
+  try {
+    return await (await send(question, stop, accept)).blob();
+  } catch (failure) {
+    throw failure instanceof TypeError ? new Error('The node cannot be reached, or broke its answer off. Nothing was saved.') : failure;
   }
 }
 
@@ -61,9 +97,9 @@ async function* partsOf(response: Response) {
   }
 }
 
-async function send(question: Question, signal: AbortSignal) {
+async function send(question: Question, signal: AbortSignal, accept = 'application/json') {
   const token = sessionStorage.getItem(tokenKey);
-  const headers = { accept: 'application/json', 'content-type': 'application/json', ...(token && { authorization: `Bearer ${token}` }) };
+  const headers = { accept, 'content-type': 'application/json', ...(token && { authorization: `Bearer ${token}` }) };
   const response = await (typeof question === 'string'
     ? fetch(question, { headers, signal, cache: 'no-store' })
     : fetch('./', { headers, signal, method: 'POST', body: stringify(question) }));
@@ -76,6 +112,8 @@ async function send(question: Question, signal: AbortSignal) {
 async function reasonOf(response: Response): Promise<string> {
   const body = await response.json().catch(() => null);
   if (typeof body?.error !== 'string') return `The answer was ${response.status} ${response.statusText}.`;
-  const details = [...(body.unauthorized_access ?? []), ...(body.invalid_schema_items ?? [])];
-  return [body.error, ...details.map(detail => (typeof detail === 'string' ? detail : stringify(detail)))].join(' ');
+  const details = [body.unauthorized_access, body.invalid_schema_items, body.main_permissions, ...Object.values(body.schema_permissions ?? {})]
+    .flatMap(list => list ?? []);
+  const sentence = details.length > 0 ? body.error.replace(/\.?$/, '.') : body.error;
+  return [sentence, ...details.map(detail => (typeof detail === 'string' ? detail : stringify(detail)))].join(' ');
 }

@@ -33,7 +33,7 @@ export function Alarms() {
     <Page title="Alarms" about="What needs an operator now">
       {cluster && (
         <Card title="Alarms of all nodes">
-          <Table label="Alarms" rows={cluster.problems}
+          <Table label="Alarms" stacks rows={cluster.problems}
             empty={<Empty Icon={CircleCheck} title="All is well">Connections, lag, clocks, disks and certificates give no cause for an alarm.</Empty>} columns={[
               { title: 'Level', cell: problem => <Badge tone={problem.tone}>{capital(problem.tone)}</Badge> },
               { title: 'Node', cell: ({ node }) => <a class="name" href={link('cluster', { node })}>{node}</a> },
@@ -52,7 +52,8 @@ function Quarantine() {
   return (
     <Card title="Quarantine of this node" about={`${all.data?.length === limit ? `The first ${limit} transactions` : 'Transactions'} that arrived and cannot be applied, or not yet`}>
       <Answer of={all}>{rows => (
-        <Table label="Quarantine" rows={rows} keyOf={held => `${held.database} ${held.node} ${held.timestamp}`} empty={<Empty Icon={Inbox} title="Nothing is set aside" />} columns={[
+        <Table label="Quarantine" stacks rows={rows} keyOf={held => `${held.database} ${held.node} ${held.timestamp}`}
+          empty={<Empty Icon={Inbox} title="Nothing is set aside" />} columns={[
           { title: 'Since', cell: held => moment(held.since) },
           { title: 'From', cell: held => held.node },
           {

@@ -6,13 +6,12 @@ import type { Condition } from '../cluster/health';
 import { dayMs, duration, moment } from '../format';
 import { mayCall, useAccess } from '../node/access';
 import { ask } from '../node/ask';
+import { type Job, shareOf } from '../node/jobs';
 import { useLive } from '../node/live';
 import { Answer, Card, Empty, Progress, Select, Status } from '../parts/basics';
 import { Command } from '../parts/Dialog';
 import { Page } from '../parts/Page';
 import { Table } from '../parts/Table';
-
-interface Job { id: string; type: string; user?: string; status: keyof typeof conditions; message?: string; start_datetime: number; end_datetime?: number }
 
 const conditions = {
   CREATED: { tone: 'neutral', text: 'Waiting' },
@@ -21,11 +20,8 @@ const conditions = {
   ERROR: { tone: 'error', text: 'Failed' },
 } satisfies Record<string, Condition>;
 
-/** A job that knows how much there is to do says so in its message: "loaded 10 of 40 records". */
-function shareOf(job: Job) {
-  const [, done, all] = job.message?.match(/(\d+) of ([1-9]\d*)/) ?? [];
-  return all ? Number(done) / Number(all) : undefined;
-}
+const subjectOf = ({ result: { file, database, table } = {}, user }: Job) =>
+  [file, table && `into ${database}.${table}`, user && `by ${user}`].filter(Boolean).join(' ');
 
 export function Jobs() {
   const access = useAccess();
@@ -47,9 +43,10 @@ export function Jobs() {
       )}
       <Card title="Jobs of this node" actions={<Select label="Started" value={days} options={[['1', 'Last day'], ['7', 'Last week'], ['365', 'Last year']]} onChange={setDays} />}>
         <Answer of={jobs}>{all => (
-          <Table label="Jobs" rows={all.toSorted((a, b) => +!b.end_datetime - +!a.end_datetime || b.start_datetime - a.start_datetime)}
+          <Table label="Jobs" stacks keyOf={job => job.id}
+            rows={all.toSorted((a, b) => +!b.end_datetime - +!a.end_datetime || b.start_datetime - a.start_datetime)}
             empty={<Empty Icon={ListChecks} title="No jobs in this time">Loads, exports and backups run as jobs.</Empty>} columns={[
-              { title: 'Job', cell: job => <><strong title={job.id}>{job.type}</strong><small>{job.user && `by ${job.user}`}</small></> },
+              { title: 'Job', cell: job => <><strong title={job.id}>{job.type}</strong><small class="cut value">{subjectOf(job)}</small></> },
               { title: 'State', cell: job => <Status tone={conditions[job.status].tone}>{conditions[job.status].text}</Status> },
               {
                 title: 'Progress', kind: 'prose',
@@ -57,6 +54,14 @@ export function Jobs() {
               },
               { title: 'Started', kind: 'number', cell: job => moment(job.start_datetime) },
               { title: 'Took', kind: 'number', cell: job => duration(job.end_datetime && job.end_datetime - job.start_datetime) },
+              {
+                title: 'Actions', kind: 'buttons', cell: ({ id, type, end_datetime: end }) => !end && mayCall(access, 'cancel_job') && (
+                  <Command label="Stop" title={`Stop ${type}?`} submit="Stop the job" danger action={() => ask({ operation: 'cancel_job', id })}
+                    onDone={jobs.refresh}>
+                    <p>What the job has done so far stays done.</p>
+                  </Command>
+                ),
+              },
             ]} />
         )}</Answer>
       </Card>

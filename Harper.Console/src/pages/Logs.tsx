@@ -90,7 +90,7 @@ function useEvents() {
 
 function Lines({ lines, empty }: { lines: Line[]; empty: ComponentChildren }) {
   return (
-    <Table label="Entries" rows={lines} empty={empty} columns={[
+    <Table label="Entries" stacks rows={lines} empty={empty} columns={[
       { title: 'Time', cell: line => <span class="muted">{moment(Date.parse(line.timestamp))}</span> },
       { title: 'Kind', cell: line => <Badge tone={tones[line.level]}>{line.level}</Badge> },
       { title: 'Message', kind: 'prose', cell: line => <pre>{line.tags.map(tag => <span class="muted">{tag} </span>)}{line.message}</pre> },

@@ -32,7 +32,7 @@ export function Page({ title, about, actions, children }: Children & { title: st
   );
 }
 
-function curl(question: Question, user: string | null) {
+export function curl(question: Question, user: string | null) {
   const call = (path: string) => `curl ${user ? `-u ${shellWord(user)} ` : ''}${shellWord(new URL(path, location.href).href)}`;
   return typeof question === 'string' ? call(question) : `${call('./')} \\\n  -H 'content-type: application/json' \\\n  -d ${shellWord(stringify(question))}`;
 }

@@ -6,9 +6,11 @@ import { IconButton } from './basics';
 
 export interface Column<T> {
   title: string;
+  /** Stands in the header in place of the title. */
+  head?: ComponentChildren;
   cell(row: T): ComponentChildren;
   /** `prose` wraps and takes the spare width; `buttons` hides its title from the eye. */
-  kind?: 'number' | 'prose' | 'buttons';
+  kind?: 'number' | 'prose' | 'buttons' | 'tick';
   sorted?: 'ascending' | 'descending';
   onSort?(): void;
 }
@@ -20,31 +22,40 @@ interface TableProps<T> {
   /** Needed where a row has buttons, so that an open dialog stays with its row when the list changes. */
   keyOf?(row: T): string;
   empty?: ComponentChildren;
+  /** On a phone each row becomes a block, so that nothing has to be scrolled into sight. */
+  stacks?: boolean;
 }
 
 export const pageSize = 50;
 
 /** Draws one page of rows at a time, however many there are. */
-export function Table<T>({ label, rows, columns, keyOf, empty }: TableProps<T>) {
+export function Table<T>({ label, rows, columns, keyOf, empty, stacks }: TableProps<T>) {
   const [wanted, setFirst] = useState(0);
   const first = wanted < rows.length ? wanted : 0;
   const shown = rows.slice(first, first + pageSize);
   if (rows.length === 0) return <>{empty}</>;
   return (
     <>
-      <div class="table" role="group" aria-label={label} tabIndex={0}>
+      <div class={stacks ? 'table stacks' : 'table'} role="group" aria-label={label} tabIndex={0}>
         <table aria-label={label}>
           <thead>
             <tr>
-              {columns.map(({ title, kind, sorted, onSort }) => (
-                <th key={title} scope="col" class={kind} aria-sort={sorted}>
-                  {onSort ? <button class="plain" onClick={onSort}>{title}{sorted && (sorted === 'ascending' ? <ArrowUp /> : <ArrowDown />)}</button> : <span>{title}</span>}
+              {columns.map(({ title, head, kind, sorted, onSort }) => (
+                <th key={`${kind === 'tick'}${title}`} scope="col" class={kind} aria-sort={sorted}>
+                  {head ?? (onSort
+                    ? <button class="plain" onClick={onSort}>{title}{sorted && (sorted === 'ascending' ? <ArrowUp /> : <ArrowDown />)}</button>
+                    : <span>{title}</span>)}
                 </th>
               ))}
             </tr>
           </thead>
           <tbody>
-            {shown.map((row, index) => <tr key={keyOf?.(row) ?? index}>{columns.map(column => <td key={column.title} class={column.kind}>{column.cell(row)}</td>)}</tr>)}
+            {shown.map((row, index) => (
+              <tr key={keyOf?.(row) ?? index}>
+                {columns.map(({ title, kind, cell }) =>
+                  <td key={`${kind === 'tick'}${title}`} class={kind} data-title={stacks ? title : undefined}>{cell(row)}</td>)}
+              </tr>
+            ))}
           </tbody>
         </table>
       </div>

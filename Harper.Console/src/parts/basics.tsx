@@ -11,7 +11,8 @@ export const Badge = ({ tone = 'neutral', children }: Children & { tone?: Tone }
 export const Status = ({ tone, children }: Children & { tone: Tone }) => <span class={`status ${tone}`}>{children}</span>;
 
 export function Notice({ tone, children }: Children & { tone: Tone }) {
-  return <div class={`notice ${tone}`} role={tone === 'error' ? 'alert' : undefined}>{tone === 'neutral' ? <Info /> : <CircleAlert />}<p>{children}</p></div>;
+  const Icon = tone === 'neutral' ? Info : tone === 'good' ? Check : CircleAlert;
+  return <div class={`notice ${tone}`} role={tone === 'error' ? 'alert' : undefined}><Icon /><p>{children}</p></div>;
 }
 
 export const Failure = ({ error }: { error?: string }) => (error ? <Notice tone="error">{capital(error)}</Notice> : null);
@@ -51,6 +52,16 @@ export function Select({ label, value, options, onChange }: { label: string; val
     <select aria-label={label} value={value} onChange={event => onChange(event.currentTarget.value)}>
       {options.map(option => (typeof option === 'string' ? [option, option] : option)).map(([key, text]) => <option key={key} value={key}>{text}</option>)}
     </select>
+  );
+}
+
+interface SegmentsProps<T> { label: string; value: T; options: readonly NoInfer<T>[]; onChange(value: NoInfer<T>): void }
+
+export function Segments<T extends string>({ label, value, options, onChange }: SegmentsProps<T>) {
+  return (
+    <div class="segments" role="group" aria-label={label}>
+      {options.map(option => <button key={option} type="button" aria-pressed={option === value} onClick={() => onChange(option)}>{option}</button>)}
+    </div>
   );
 }
 

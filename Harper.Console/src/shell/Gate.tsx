@@ -1,6 +1,6 @@
 import { useLayoutEffect, useState } from 'preact/hooks';
 import { type Access, AccessContext } from '../node/access';
-import { ask, Refusal, signedOutEvent, signIn } from '../node/ask';
+import { ask, askOtherTabs, hasToken, Refusal, signedInEvent, signedOutEvent, signIn } from '../node/ask';
 import { Notice } from '../parts/basics';
 import { Field, Form } from '../parts/Form';
 import { Shell } from './Shell';
@@ -12,7 +12,10 @@ export function Gate() {
 
   useLayoutEffect(() => {
     addEventListener(signedOutEvent, event => setState({ reason: (event as CustomEvent).detail }));
-    enter().catch((failure: Error) => setState(last => last ?? (failure instanceof Refusal && failure.status === 401 ? {} : { reason: failure.message })));
+    const fail = (failure: Error) => setState(last => last ?? (failure instanceof Refusal && failure.status === 401 ? {} : { reason: failure.message }));
+    addEventListener(signedInEvent, () => enter().catch(fail));
+    if (!hasToken()) askOtherTabs();
+    enter().catch(fail);
   }, []);
 
   if (!state) return null;

@@ -4,39 +4,54 @@ import { useErrorBoundary, useLayoutEffect, useRef, useState } from 'preact/hook
 import { ClusterWatch, useCluster } from '../cluster/ClusterWatch';
 import { worst } from '../cluster/health';
 import { time } from '../format';
+import { DropAnywhere } from '../loading/DropAnywhere';
 import { useAccess } from '../node/access';
-import { hasToken, signOut } from '../node/ask';
+import { hasToken, signOutEverywhere } from '../node/ask';
 import { Badge, IconButton, Notice } from '../parts/basics';
 import { Page } from '../parts/Page';
 import { Toast } from '../parts/Toast';
+import { Warnings } from '../parts/Warnings';
 import { pagesFor } from './pages';
 import { link, useRoute } from './route';
 import { switchTheme } from './theme';
 
-export function Shell() {
+export const Shell = () => <ClusterWatch><Frame /></ClusterWatch>;
+
+/** A node that runs alone opens on what to do first, and a cluster on its map. The choice is made once, so that no page changes by itself. */
+function useHome(paths: string[]) {
+  const { data, error } = useCluster();
+  const home = useRef<string | undefined>(undefined);
+  if (!paths.includes('cluster')) return paths[0] ?? '';
+  if (data || error) home.current ??= data?.nodes.length === 1 ? 'start' : 'cluster';
+  return home.current;
+}
+
+function Frame() {
   const pages = pagesFor(useAccess());
-  const route = useRoute();
-  const page = route.page ? pages.find(({ path }) => path === route.page) : pages[0];
+  const home = useHome(pages.map(({ path }) => path));
+  const wanted = useRoute().page || home;
+  const page = pages.find(({ path }) => path === wanted);
   const main = useRef<HTMLElement>(null);
 
   // A screen reader notices a new page by its title and by the focus.
   useLayoutEffect(() => {
-    document.title = `${page?.title ?? 'No such page'} · ${location.hostname} · Harper`;
+    document.title = `${page?.title ?? (wanted === undefined ? 'Console' : 'No such page')} · ${location.hostname} · Harper`;
     main.current!.focus({ preventScroll: true });
     scrollTo(0, 0);
   }, [page]);
 
   return (
-    <ClusterWatch>
-      <div class="shell">
-        <Sidebar current={page?.path} onSkip={() => main.current!.focus()} />
-        <main ref={main} tabIndex={-1}>
-          <Silence />
-          {page ? <Guarded key={page.path} View={page.View} /> : <Page title="No such page" about="It does not exist, or your role does not allow it." />}
-          <Toast />
-        </main>
-      </div>
-    </ClusterWatch>
+    <div class="shell">
+      <Sidebar current={page?.under ?? page?.path} onSkip={() => main.current!.focus()} />
+      <main ref={main} tabIndex={-1}>
+        <Silence />
+        <Warnings />
+        {page && <Guarded key={page.path} View={page.View} />}
+        {!page && wanted !== undefined && <Page title="No such page" about="It does not exist, or your role does not allow it." />}
+        {pages.some(({ path }) => path === 'import') && <DropAnywhere />}
+        <Toast />
+      </main>
+    </div>
   );
 }
 
@@ -75,7 +90,7 @@ function Sidebar({ current, onSkip }: { current?: string; onSkip(): void }) {
       <div class="account">
         <div class="two-lines"><strong>{access.username ?? 'This machine'}</strong><small><a href="console/notices.txt">Licences</a></small></div>
         <IconButton Icon={SunMoon} label="Switch between light and dark" onClick={switchTheme} />
-        {hasToken() && <IconButton Icon={LogOut} label="Sign out" onClick={() => { location.hash = ''; signOut(); }} />}
+        {hasToken() && <IconButton Icon={LogOut} label="Sign out" onClick={() => { location.hash = ''; signOutEverywhere(); }} />}
       </div>
     </header>
   );

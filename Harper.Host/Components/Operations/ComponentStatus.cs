@@ -41,7 +41,7 @@ internal sealed class ComponentStatus(Deployments deployments, OtherNodes others
             from name in all.SelectMany(seen => seen.Rows.Keys).Distinct().Order(StringComparer.Ordinal)
             let nodes = all.ConvertAll(seen => seen.Rows.GetValueOrDefault(name) ?? new Row(seen.Node, seen.Failure is null ? "absent" : "unreachable", seen.Failure))
             let inStep = nodes.TrueForAll(row => row.Status is PartStatus.Healthy or PartStatus.Warning) && nodes.Select(row => row.Version).OfType<string>().Distinct().Count() <= 1
-            select new { name, inStep, nodes };
+            select new { name, inStep, nodes, serves = deployments.ServedBy(name) };
         return new { components };
     }
 

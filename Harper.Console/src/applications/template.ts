@@ -1,0 +1,48 @@
+// The files of a new application, which serves a table that exists.
+import { type Attribute, type Description, isAssigned, typeOf } from '../data/schema';
+import type { Source } from './archive';
+import page from './template/index.html.txt';
+import script from './template/live.js.txt';
+
+const quoted = JSON.stringify;
+const isName = (name: string) => /^(?!__)[A-Za-z_]\w*$/.test(name);
+const hasRules = ({ type = 'Any', nullable, unique }: Attribute) => type !== 'Any' || nullable === false || !!unique;
+
+export const classOf = (name: string) =>
+  name.split(/[^A-Za-z0-9]+/).map(word => word.charAt(0).toUpperCase() + word.slice(1)).join('').replace(/^(?![A-Za-z])/, 'Table');
+export const pathOf = (table: Description) => table.name.replace(/[^\w-]+/g, '_');
+
+/** A schema file replaces the rules of its table, so it must repeat all of them. What it cannot say is refused. */
+export function schemaOf(table: Description) {
+  const unwritable = table.attributes.find(each =>
+    (isName(each.attribute) ? typeof each.indexed === 'object' : each.attribute === table.primary_key || hasRules(each)));
+  if (unwritable)
+    throw new Error(isName(unwritable.attribute)
+      ? `${unwritable.attribute} has an index of vectors. Write the schema file of this table by hand, and deploy its folder.`
+      : `A schema file cannot declare the attribute “${unwritable.attribute}”: its names have only letters, digits and _.`);
+
+  const fields = table.attributes.filter(({ attribute }) => isName(attribute)).map(each => [
+    `  ${each.attribute}: ${typeOf(each)}${each.nullable === false ? '!' : ''}`,
+    each.attribute === table.primary_key && '@primaryKey', each.indexed && '@indexed', each.unique && '@unique', each.expires_at && '@expiresAt',
+    isAssigned(each) && (each.assigned_created_time ? '@createdTime' : '@updatedTime'),
+  ].filter(Boolean).join(' '));
+  const options = [
+    `database: ${quoted(table.schema)}`, `table: ${quoted(table.name)}`, table.expiration && `expiration: ${parseFloat(table.expiration)}`,
+    table.replicate !== undefined && `replicate: ${table.replicate}`, table.consistency && `consistency: ${quoted(table.consistency)}`,
+  ].filter(Boolean).join(', ');
+  const head = `type ${classOf(table.name)}Record @table(${options})${table.sealed ? ' @sealed' : ''} @export(name: ${quoted(pathOf(table))})`;
+  return `${head} {\n${fields.join('\n')}\n}\n`;
+}
+
+export function applicationFor(table: Description): Source[] {
+  const changed = table.attributes.find(each => each.indexed && (each.assigned_updated_time || each.attribute === '__updatedtime__'));
+  const query = `/${pathOf(table)}/?${changed ? `sort(-${encodeURIComponent(changed.attribute)})&` : ''}limit(50)`;
+  return Object.entries({
+    'config.yaml': "rest: true\ngraphqlSchema:\n  files: '*.graphql'\njsResource:\n  files: resources.js\nstatic:\n  files: 'web/**'\n  urlPath: .\n",
+    'schema.graphql': schemaOf(table),
+    'resources.js': '// A class that this file exports is served under its name:\n//\n'
+      + "// export class Greeting extends Resource {\n//   get() {\n//     return { greeting: 'Hello' };\n//   }\n// }\n",
+    'web/index.html': page.replaceAll('TABLE', pathOf(table)),
+    'web/live.js': `const query = ${quoted(query)};\n${script}`,
+  }).map(([path, text]) => ({ path, content: new Blob([text]) }));
+}

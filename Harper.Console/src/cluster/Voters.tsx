@@ -1,0 +1,35 @@
+import { Vote } from 'lucide-preact';
+import { capital, count } from '../format';
+import { Badge, Card, Notice, Status } from '../parts/basics';
+
+/** The nodes that decide the writes of agreed tables and locks, as one of them sees it. */
+export interface Consensus {
+  state: string;
+  leader?: string | null;
+  term: number;
+  majority: boolean;
+  committed: number;
+  voters: { name: string; reachable: boolean }[];
+  problem?: string;
+}
+
+export function Voters({ consensus: { leader, term, majority, committed, voters, problem }, self }: { consensus: Consensus; self: string }) {
+  const reached = voters.filter(({ reachable }) => reachable).length;
+  const verdict = !majority ? <Status tone="error">No majority: agreed tables take no writes here</Status>
+    : leader ? <Status tone={reached < voters.length ? 'warning' : 'good'}>{reached} of {voters.length} can vote</Status>
+      : <Status tone="busy">Choosing a leader</Status>;
+  return (
+    <Card title="Voters" about={`They decide for agreed tables and locks · term ${count(term)}, entry ${count(committed)}, as ${self} sees it`}
+      actions={verdict}>
+      {problem && <Notice tone={majority ? 'warning' : 'error'}>{capital(problem)}</Notice>}
+      <ul class="voters" aria-label="Voters">
+        {voters.map(({ name, reachable }) => (
+          <li key={name} data-leads={name === leader}>
+            <Vote /><strong class="cut">{name}</strong>
+            {!reachable ? <Badge tone="error">Not reached</Badge> : name === leader ? <Badge tone="busy">Leader</Badge> : <Badge>Voter</Badge>}
+          </li>
+        ))}
+      </ul>
+    </Card>
+  );
+}

@@ -1,0 +1,16 @@
+export interface Job {
+  id: string;
+  type: string;
+  user?: string;
+  status: 'CREATED' | 'IN_PROGRESS' | 'COMPLETE' | 'ERROR';
+  message?: string;
+  start_datetime: number;
+  end_datetime?: number;
+  result?: { file?: string; database?: string; table?: string; loaded?: number; skipped?: number; refused?: number };
+}
+
+/** A job that knows how much there is to do says so in its message: "loaded 10 of 40 records". */
+export function shareOf(job: Job) {
+  const [, done, all] = job.message?.match(/(\d+) of ([1-9]\d*)/) ?? [];
+  return all ? Number(done) / Number(all) : undefined;
+}
