@@ -1,4 +1,5 @@
 using System.Linq.Expressions;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
@@ -89,7 +90,34 @@ internal sealed class Projection : ExpressionVisitor
         var key = _plan.Table.Key;
         if (_columns.Count == 0)
             _columns.Add(_plan.IsGrouped ? ("c", _plan.Reader.Made($"COUNT(*)", typeof(long))) : (key.Name, SqlReader.Column(key).As(typeof(object))));
-        return Rows(_plan, _columns, PlainJson.Default.JsonElement).Select(row => _columns.Select(column => ValueOf(row, column.Name, column.Value)).ToArray());
+        return NarrowRowsAsync().Select(row => _columns.Select(column => ValueOf(row, column.Name, column.Value)).ToArray());
+    }
+
+    /// <summary>A node refuses to select an attribute that no record has had yet. The same records are then read whole.</summary>
+    private async IAsyncEnumerable<JsonElement> NarrowRowsAsync([EnumeratorCancellation] CancellationToken cancellation = default)
+    {
+        var rows = Rows(_plan, _columns, PlainJson.Default.JsonElement).GetAsyncEnumerator(cancellation);
+        await using (rows.ConfigureAwait(false))
+        {
+            if (await TryBeginAsync().ConfigureAwait(false) is { } hasMore)
+            {
+                for (; hasMore; hasMore = await rows.MoveNextAsync().ConfigureAwait(false)) yield return rows.Current;
+                yield break;
+            }
+        }
+        await foreach (var row in Rows(_plan, null, PlainJson.Default.JsonElement).WithCancellation(cancellation).ConfigureAwait(false)) yield return row;
+
+        async Task<bool?> TryBeginAsync()
+        {
+            try
+            {
+                return await rows.MoveNextAsync().ConfigureAwait(false);
+            }
+            catch (HarperException refusal) when (refusal.Status == 400 && !_plan.IsGrouped)
+            {
+                return null;
+            }
+        }
     }
 
     private object? ValueOf(JsonElement row, string name, NodeValue column)

@@ -12,6 +12,7 @@ internal sealed class Simplifier : ExpressionVisitor
     private static readonly MethodInfo Above = new Func<string?, string?, bool>(IsAbove).Method;
     private static readonly MethodInfo AtLeast = new Func<string?, string?, bool>(IsAtLeast).Method;
     private static readonly MethodInfo Upper = new Func<string?, string?>(ToUpper).Method;
+    private static readonly MethodInfo SameGuid = new Func<Guid, Guid, bool>(IsSame).Method;
     private static readonly ConstantExpression NoText = Constant(null, typeof(string));
 
     public static Expression Apply(Expression expression) => Instance.Visit(expression);
@@ -76,7 +77,8 @@ internal sealed class Simplifier : ExpressionVisitor
             ("IsNullOrEmpty", [var text]) when call.Method.DeclaringType == typeof(string) => OrElse(Equal(text, NoText), Equal(text, Constant(""))),
             ("Equals", [var one, var other, .. var manner]) when call.Method.DeclaringType == typeof(string) && Texts(one, other, manner) is var (left, right)
                 => Equal(left, right),
-            ("Equals", [var one, var other]) when one.Type == other.Type && (one.Type.IsPrimitive || one.Type == typeof(Guid)) => Equal(one, other),
+            ("Equals", [var one, var other]) when one.Type == other.Type && one.Type.IsPrimitive => Equal(one, other),
+            ("Equals", [var one, var other]) when one.Type == other.Type && one.Type == typeof(Guid) => Equal(one, other, liftToNull: false, SameGuid),
             _ => call,
         };
     }
@@ -113,6 +115,8 @@ internal sealed class Simplifier : ExpressionVisitor
     private static bool IsAbove(string? left, string? right) => string.CompareOrdinal(left, right) > 0;
 
     private static bool IsAtLeast(string? left, string? right) => string.CompareOrdinal(left, right) >= 0;
+
+    private static bool IsSame(Guid left, Guid right) => left == right;
 
     private static string? ToUpper(string? text) => text?.ToUpperInvariant();
 

@@ -1,5 +1,6 @@
 using System.Linq.Expressions;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using Harper.Client;
 using Harper.Tests.Support;
 using Xunit;
@@ -83,6 +84,30 @@ public sealed class NodeLinqSpecs(ClientNode node)
             async () => await pets.Where(pet => pet.Id.Length == 3).ToListAsync());
         Assert.Equal("0 Small ", await pets.Select(pet => $"{pet.Tags.Length} {pet.Collar} {pet.Owner.City}").SingleAsync());
         Assert.Equal((0, 1), (await pets.CountAsync(pet => pet.Age == 0), await pets.CountAsync(pet => pet.Age != 1 && !pet.Tags.Any())));
+    }
+
+    [Fact]
+    public async Task A_table_without_a_schema_should_be_queried_by_a_type_that_names_only_some_attributes()
+    {
+        var (client, id) = (node.By(Way.InProcess), Guid.NewGuid());
+        await client.RunAsync(new { operation = "create_table", table = "loose", primary_key = "id" });
+        var rows = client.Table<Loose>("loose");
+        Assert.Equal(0, await rows.CountAsync());
+        await client.RunAsync(new { operation = "insert", table = "loose", records = new[] { new { id, size = 3, other = "kept" } } });
+        Assert.Equal("kept", (await rows.SingleAsync(row => row.Id.Equals(id) && row.Size * 2 == 6)).Rest!["other"].GetString());
+        Assert.Equal([null], await rows.Select(row => row.Never).ToListAsync());
+        Assert.Equal(["3"], await rows.Where(row => row.Size % 2 == 1).Select(row => row.Size + row.Never).ToListAsync());
+        var searched = await Record.ExceptionAsync(async () => await rows.Where(row => row.Never == null).ToListAsync());
+        var counted = await Record.ExceptionAsync(async () => await rows.CountAsync(row => row.Never == null));
+        Assert.Equal((400, 400), ((searched as HarperException)?.Status, (counted as HarperException)?.Status));
+    }
+
+    [Fact]
+    public async Task A_stand_in_for_a_table_should_be_queried_in_the_program()
+    {
+        var numbers = new Listed<int>([3, 1, 2, 3]);
+        Assert.Equal([2, 3], await numbers.Where(number => number > 1).Distinct().Order().ThenBy(number => -number).ToListAsync());
+        Assert.Equal((4, 9, 3), (await numbers.CountAsync(), await numbers.SumAsync(), await numbers.MaxAsync()));
     }
 
     [Fact]
@@ -215,6 +240,18 @@ public sealed class NodeLinqSpecs(ClientNode node)
     }
 
     private sealed record Line(string Id, int Total);
+
+    private sealed record Loose(Guid Id, int Size, string? Never)
+    {
+        [JsonExtensionData]
+        public Dictionary<string, JsonElement>? Rest { get; set; }
+    }
+
+    private sealed class Listed<T>(T[] elements) : INodeQuery<T>
+    {
+        public IAsyncEnumerator<T> GetAsyncEnumerator(CancellationToken cancellationToken = default) =>
+            elements.ToAsyncEnumerable().GetAsyncEnumerator(cancellationToken);
+    }
 
     private sealed class WatchedConnection(IHarperConnection inner) : IHarperConnection
     {
