@@ -113,7 +113,8 @@ internal sealed class Projection : ExpressionVisitor
             {
                 return await rows.MoveNextAsync().ConfigureAwait(false);
             }
-            catch (HarperException refusal) when (refusal.Status == 400 && !_plan.IsGrouped)
+            catch (HarperException refusal)
+                when (_plan.IsSql ? refusal.Status == 400 && !_plan.IsGrouped : refusal.Message.Contains("unknown attribute", StringComparison.Ordinal))
             {
                 return null;
             }
