@@ -18,8 +18,18 @@ internal static class RunCommand
 
     public static string[] FlagsOf(string[] args) => args is ["run", ..] ? args[1..] : args;
 
-    public static async Task<int> RunAsync(string[] flags, TextWriter output, TextWriter errors) =>
-        await ServeAsync(flags, mayAsk: true, output, errors).ConfigureAwait(false) ?? await AskAndServeAsync(flags, output, errors).ConfigureAwait(false);
+    public static async Task<int> RunAsync(string[] flags, TextWriter output, TextWriter errors)
+    {
+        // The original's templates begin with "harper run .".
+        if (flags is [[not '-', ..] folder, ..] && Directory.Exists(folder))
+        {
+            await errors.WriteLineAsync($"harper: run takes no folder. 'harper dev {folder}' runs it here, and 'harper deploy {folder}' on a running node")
+                .ConfigureAwait(false);
+            return HostStartException.BadConfiguration;
+        }
+        return await ServeAsync(flags, mayAsk: true, output, errors).ConfigureAwait(false)
+            ?? await AskAndServeAsync(flags, output, errors).ConfigureAwait(false);
+    }
 
     /// <summary>Whether a word follows the flags and their values, as in <c>harper --target server-one status</c>.</summary>
     private static bool HasCommand(string[] args) => args[0] is "--json" or "--insecure"
