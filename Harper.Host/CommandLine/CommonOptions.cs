@@ -42,10 +42,11 @@ internal sealed record CommonOptions(string[] Rest, IReadOnlyDictionary<string, 
         return -1;
     }
 
-    /// <param name="isOperation">An operation reads <c>username</c> and <c>password</c> itself, because they may be its fields.</param>
+    /// <param name="command">Null: an operation, which reads <c>username</c> and <c>password</c> itself, because they may be its fields.</param>
     /// <exception cref="CommandFailure">An option lacks its value.</exception>
-    public static CommonOptions Take(string[] args, bool isOperation)
+    public static CommonOptions Take(string[] args, Command? command)
     {
+        var isOperation = command is null;
         var (rest, variables, json) = (new List<string>(), new Dictionary<string, string>(), false);
         for (var i = 0; i < args.Length; i++)
         {
@@ -53,6 +54,12 @@ internal sealed record CommonOptions(string[] Rest, IReadOnlyDictionary<string, 
             {
                 rest.AddRange(args[i..]);
                 break;
+            }
+            // The value of another option may look like one of these: --columns target=label.
+            if (i + 1 < args.Length && command?.Options.Any(option => option.ValueType != typeof(bool) && option.Name == args[i]) == true)
+            {
+                rest.AddRange([args[i], args[++i]]);
+                continue;
             }
             var parts = args[i].Split('=', 2);
             // Commands also take target=URL and the like, as operations do.

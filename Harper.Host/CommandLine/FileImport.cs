@@ -47,6 +47,12 @@ internal sealed partial class FileImport(NodeClient node, TextWriter output, Pro
         {
             throw new CommandFailure(WithFlags(failure.Message));
         }
+        catch (OperationCanceledException) when (_job is not null)
+        {
+            progress.Clear();
+            Say($"What was loaded into {into} stays. The same command with --action upsert loads the rest; with generated keys, drop the table first.");
+            throw;
+        }
         finally
         {
             progress.Clear();

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
 using Harper.Host.CommandLine.Completion;
 using Harper.Host.Configuration;
 using Harper.Host.Demo;
@@ -10,7 +11,7 @@ namespace Harper.Host.CommandLine;
 internal static class HarperCommands
 {
     /// <summary>These commands answer <c>--json</c> in a form of their own.</summary>
-    private static readonly string[] WithOwnJson = ["status", "top", "actors", "verify", "import", "export", "sql", "logs", "token", "help"];
+    private static readonly string[] WithOwnJson = ["status", "top", "actors", "verify", "import", "export", "sql", "logs", "token", "help", "version"];
 
     public static Task<int> RunAsync(string[] args) => CommandFailure.GuardAsync(() => RouteAsync(args), Console.Error);
 
@@ -24,14 +25,14 @@ internal static class HarperCommands
         if (OperationIn(args, root) is [var name, .. var fields])
         {
             if (wantsHelp) return Task.FromResult(HelpCommand.Run(root, [name], args.Contains(CommonOptions.JsonFlag), Console.Out));
-            var given = CommonOptions.Take(fields, isOperation: true);
+            var given = CommonOptions.Take(fields, command: null);
             given.Apply();
             var (target, hint) = (given.Variables.GetValueOrDefault(CommandTarget.UrlVariable),
                 HelpCommand.PageOf(name) is null ? HelpCommand.Suggestion(root, name) : null);
             return OperationCommand.RunAsync(name, given.Json ? [.. given.Rest, "json=true"] : given.Rest, target, hint, Console.Out, Console.Error, default);
         }
         if (wantsHelp || args[0] == "complete") return root.Parse(args, Plain).InvokeAsync();
-        var options = CommonOptions.Take(args, isOperation: false);
+        var options = CommonOptions.Take(args, root.Parse(args[..1], Plain).CommandResult.Command);
         if (options.HasTarget && args[0] is "run" or "start" or "stop" or "restore" or "repair" or "config")
             throw new CommandFailure($"harper {args[0]} works on a folder of this machine: give --ROOTPATH and not --target");
         options.Apply();
@@ -63,19 +64,26 @@ internal static class HarperCommands
         // Lines for a pipe or a file must not be wrapped.
         if (Console.IsOutputRedirected) AnsiConsole.Profile.Width = 1000;
         var parsed = root.Parse(own, Plain);
-        if (parsed.Errors.Count > 0) throw new CommandFailure(Usage(parsed, own));
+        if (ProblemOf(parsed, own) is { } problem) throw new CommandFailure($"{problem} {Advice(parsed, own)}");
         // The SQL shell ends a statement on Ctrl-C, and an import needs a moment to end its job.
         return parsed.InvokeAsync(
             new InvocationConfiguration { ProcessTerminationTimeout = own[0] == "sql" ? null : TimeSpan.FromSeconds(own[0] == "import" ? 10 : 2) });
     }
 
-    private static string Usage(ParseResult parsed, string[] args)
+    /// <summary>The parser would take a misspelt option for an argument, such as the name of a table to make.</summary>
+    internal static string? ProblemOf(ParseResult parsed, string[] args) =>
+        parsed.CommandResult.Children.OfType<ArgumentResult>().SelectMany(argument => argument.Tokens).Select(token => token.Value)
+            .Intersect(args.TakeWhile(word => word != "--")).FirstOrDefault(word => word is ['-', _, ..] && !word.Any(char.IsWhiteSpace)) is { } flag
+            ? $"There is no option {flag}."
+            : parsed.Errors is [var error, ..] ? error.Message : null;
+
+    private static string Advice(ParseResult parsed, string[] args)
     {
         var command = parsed.CommandResult.Command;
         var names = command.Options.Concat(CommonOptions.Declared).Select(option => option.Name).Concat(command.Subcommands.Select(one => one.Name)).ToList();
         var near = args.Skip(1).Where(word => word.StartsWith("--", StringComparison.Ordinal) || parsed.UnmatchedTokens.Contains(word)).Except(names)
             .Select(word => NearestName.Find(word, names)).OfType<string>().FirstOrDefault();
-        return $"{parsed.Errors[0].Message} {(near is null ? "" : $"Did you mean {near}? ")}harper help {args[0]} explains the command.";
+        return $"{(near is null ? "" : $"Did you mean {near}? ")}harper help {args[0]} explains the command.";
     }
 
     internal static RootCommand Create()
@@ -238,7 +246,7 @@ internal static class HarperCommands
     private static Command Version()
     {
         var command = new Command("version", "Print the version.");
-        command.SetAction(_ => Console.Out.WriteLine(Host.Version.Text));
+        command.SetAction(parsed => Console.Out.WriteLine(parsed.WantsJson() ? Terminal.Json(new { version = Host.Version.Text }) : Host.Version.Text));
         return command;
     }
 

@@ -15,7 +15,7 @@ internal static class ImportCommand
 
     public static Command Create()
     {
-        var file = new Argument<string>("FILE") { Description = "CSV, JSON, JSON lines or xlsx, also packed with gzip; - is standard input" };
+        var file = new Argument<string>("FILE") { Description = "CSV, JSON, JSON lines or xlsx, the first three also with gzip; - is standard input" };
         var table = new Argument<string?>("TABLE") { Arity = ArgumentArity.ZeroOrOne, Description = "Made if it is missing; without it, named after the file" };
         var database = new Option<string?>("--database") { Description = TableChoice.DatabaseMeaning };
         var key = new Option<string?>("--key") { Description = "The key of a new table; without it, a column id or the first, if its values differ" };

@@ -12,6 +12,8 @@ internal static class LogsCommand
 {
     private const int MostAtOnce = 100_000;
 
+    public delegate Task<List<LogLine>> Reader(ReadLogArguments wanted);
+
     public static Command Create()
     {
         var lines = new Option<int>("--lines", "-n") { Description = "So many of the last entries", DefaultValueFactory = _ => 50 };
@@ -20,52 +22,58 @@ internal static class LogsCommand
         level.AcceptOnlyFromAmong("notify", "fatal", "error", "warn", "info", "debug", "trace");
         var filter = new Option<string?>("--filter") { Description = "Only messages with this text" };
         var command = new Command("logs", "Show the last entries of a node's log.") { lines, follow, level, filter };
-        command.SetAction((parsed, cancellation) => RunAsync(
-            null, new ReadLogArguments(parsed.GetValue(level), null, null, parsed.GetValue(filter), 0, parsed.GetValue(lines), Descending: true),
-            parsed.GetValue(follow), parsed.WantsJson(), Console.Out, Console.Error, cancellation));
+        command.SetAction((parsed, cancellation) => CommandFailure.GuardAsync(
+            async () =>
+            {
+                if (parsed.GetValue(lines) is < 1 or > MostAtOnce) throw new CommandFailure($"--lines must be from 1 to {MostAtOnce}");
+                var wanted = new ReadLogArguments(parsed.GetValue(level), null, null, parsed.GetValue(filter), 0, parsed.GetValue(lines), Descending: true);
+                var target = CommandTarget.Of(null, Environment.GetEnvironmentVariable);
+                using var node = target.Url is null ? null : NodeClient.Connect(target);
+                var read = node is null ? FromFile(PathOfLog()) : FromNode(node, cancellation);
+                var last = await ShowAsync(read, wanted, parsed.WantsJson(), Console.Out).ConfigureAwait(false);
+                if (parsed.GetValue(follow))
+                    await FollowAsync(read, wanted, last, parsed.WantsJson(), Console.Out, Console.Error, cancellation).ConfigureAwait(false);
+                return 0;
+            },
+            Console.Error));
         return command;
     }
 
-    public static Task<int> RunAsync(
-        string? target, ReadLogArguments wanted, bool follows, bool json, TextWriter output, TextWriter errors, CancellationToken cancellation) =>
-        CommandFailure.GuardAsync(
-            async () =>
+    public static Reader FromFile(string path) => wanted => Task.FromResult(ReadFile(path, wanted));
+
+    public static Reader FromNode(NodeClient node, CancellationToken cancellation) => wanted => AskAsync(node, wanted, cancellation);
+
+    /// <returns>The last entry; null: there is none.</returns>
+    public static async Task<LogLine?> ShowAsync(Reader read, ReadLogArguments wanted, bool json, TextWriter output)
+    {
+        var newestFirst = await read(wanted).ConfigureAwait(false);
+        Write(Enumerable.Reverse(newestFirst), json, output);
+        return newestFirst.FirstOrDefault();
+    }
+
+    /// <summary>Shows what follows an entry until it is cancelled, and outlasts a restart of the node.</summary>
+    public static async Task FollowAsync(
+        Reader read, ReadLogArguments wanted, LogLine? shown, bool json, TextWriter output, TextWriter errors, CancellationToken cancellation)
+    {
+        // Entries may share their time, so those of the last time are counted.
+        var (last, seen) = (shown?.Time, shown is null ? 0 : (int?)null);
+        for (var isAway = false; ; await Task.Delay(LiveView.Interval, cancellation).ConfigureAwait(false))
+        {
+            try
             {
-                if (wanted.Limit is < 1 or > MostAtOnce) throw new CommandFailure($"--lines must be from 1 to {MostAtOnce}");
-                var place = CommandTarget.Of(target, Environment.GetEnvironmentVariable);
-                using var node = place.Url is null ? null : NodeClient.Connect(place);
-                var path = node is null ? PathOfLog() : null;
-                var entries = await ReadAsync(wanted).ConfigureAwait(false);
-                entries.Reverse();
-                Write(entries, json, output);
-                if (!follows) return 0;
-
-                // Entries may share their time, so those of the last time are counted.
-                var (last, seen) = (entries.LastOrDefault()?.Time, 0);
-                if (last is not null) seen = (await FromAsync(last).ConfigureAwait(false)).FindLastIndex(entry => IsSame(entry, entries[^1])) + 1;
-                for (var isAway = false; ; await Task.Delay(LiveView.Interval, cancellation).ConfigureAwait(false))
-                {
-                    try
-                    {
-                        entries = await FromAsync(last).ConfigureAwait(false);
-                        isAway = false;
-                    }
-                    catch (CommandFailure failure) when (failure.Status is null or >= 500)
-                    {
-                        if (!isAway) await errors.WriteLineAsync($"harper: {failure.Message} Trying again.").ConfigureAwait(false);
-                        isAway = true;
-                        continue;
-                    }
-                    Write(entries.SkipWhile((entry, index) => index < seen && entry.Time == last), json, output);
-                    if (entries.Count > 0) (last, seen) = (entries[^1].Time, entries.Count(entry => entry.Time == entries[^1].Time));
-                }
-
-                Task<List<LogLine>> FromAsync(DateTimeOffset? from) => ReadAsync(wanted with { From = from, Limit = MostAtOnce, Descending = false });
-
-                Task<List<LogLine>> ReadAsync(ReadLogArguments part) =>
-                    node is null ? Task.FromResult(ReadFile(path!, part)) : AskAsync(node, part, cancellation);
-            },
-            errors);
+                var entries = await read(wanted with { From = last, Limit = MostAtOnce, Descending = false }).ConfigureAwait(false);
+                seen ??= entries.FindLastIndex(entry => IsSame(entry, shown!)) + 1;
+                Write(entries.SkipWhile((entry, index) => index < seen && entry.Time == last), json, output);
+                if (entries.Count > 0) (last, seen) = (entries[^1].Time, entries.Count(entry => entry.Time == entries[^1].Time));
+                isAway = false;
+            }
+            catch (CommandFailure failure) when (failure.Status is null or >= 500)
+            {
+                if (!isAway) await errors.WriteLineAsync($"harper: {Terminal.Printable(failure.Message)} Trying again.").ConfigureAwait(false);
+                isAway = true;
+            }
+        }
+    }
 
     private static bool IsSame(LogLine one, LogLine other) => one.Time == other.Time && one.Message == other.Message;
 

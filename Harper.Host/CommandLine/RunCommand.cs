@@ -33,7 +33,8 @@ internal static class RunCommand
 
     /// <summary>Whether a word follows the flags and their values, as in <c>harper --target server-one status</c>.</summary>
     private static bool HasCommand(string[] args) => args[0] is "--json" or "--insecure"
-        || Enumerable.Range(1, args.Length - 1).Any(i => !args[i].StartsWith('-') && (!args[i - 1].StartsWith('-') || args[i - 1].Contains('=')));
+        || Enumerable.Range(1, args.Length - 1)
+            .Any(i => !args[i].StartsWith('-') && !args[i].Contains('=') && (!args[i - 1].StartsWith('-') || args[i - 1].Contains('=')));
 
     /// <summary>The questions come only after a start has failed for want of their answers, so that no other start pays for them.</summary>
     private static async Task<int> AskAndServeAsync(string[] flags, TextWriter output, TextWriter errors)

@@ -11,22 +11,23 @@ namespace Harper.Host.CommandLine;
 internal sealed class SqlShell(NodeClient node, SqlCommand sql) : PromptCallbacks
 {
     private const string Help = """
-        A statement ends with ; and may have several lines. Tab completes, the arrows bring back earlier statements, and Ctrl-C ends one.
+        A statement ends with ; and may have several lines. Ctrl-C ends one that runs.
+        Tab completes, and the arrows bring back earlier statements.
         \d lists the tables, \d TABLE shows one, and \q or Ctrl-D leaves.
         """;
 
     private static readonly KeyPress NewLine = new(new ConsoleKeyInfo('\n', ConsoleKey.Enter, shift: true, alt: false, control: false));
-    private static readonly KeyPress Complete = new(new ConsoleKeyInfo(' ', ConsoleKey.Spacebar, shift: false, alt: false, control: true));
+    private static readonly ConsoleKeyInfo Paste = new('\0', ConsoleKey.Insert, shift: true, alt: false, control: false);
     private static readonly KeyPress Submit = new(new ConsoleKeyInfo('\r', ConsoleKey.Enter, shift: false, alt: false, control: false));
 
     private SqlWords _words = null!;
-    private bool _isCompleting, _leaves;
+    private bool _leaves;
 
     public async Task<int> RunAsync()
     {
         await LearnAsync(CancellationToken.None).ConfigureAwait(false);
         Console.WriteLine(Help);
-        var keys = new KeyBindings(commitCompletion: new KeyPressPatterns(new KeyPressPattern(ConsoleKey.Tab)));
+        var keys = new KeyBindings(triggerCompletionList: new KeyPressPatterns(new KeyPressPattern(ConsoleKey.Tab)));
         var prompt = new Prompt(HistoryFile(), this, configuration: new PromptConfiguration(keyBindings: keys, prompt: "sql> "));
         await using (prompt.ConfigureAwait(false))
         {
@@ -48,23 +49,25 @@ internal sealed class SqlShell(NodeClient node, SqlCommand sql) : PromptCallback
         {
             _ when _leaves => Submit,
             { Key: ConsoleKey.Enter, Modifiers: 0 } when !IsOwn(text.Trim()) && !SqlScript.Split(text).IsClosed => NewLine,
-            { Key: ConsoleKey.Tab, Modifiers: 0 } when !_isCompleting => Complete,
+            { Key: ConsoleKey.Tab, Modifiers: 0 } when RestOfWord(text, caret) is { } rest => new KeyPress(Paste, rest),
             _ => keyPress,
         });
     }
 
     protected override Task<IReadOnlyList<CompletionItem>> GetCompletionItemsAsync(
-        string text, int caret, TextSpan spanToBeReplaced, CancellationToken cancellationToken)
-    {
-        var begun = text[spanToBeReplaced.Start..caret];
-        return Task.FromResult<IReadOnlyList<CompletionItem>>(
-            [.. _words.At(text, spanToBeReplaced.Start).Where(word => word.TrimStart('`').StartsWith(begun, StringComparison.OrdinalIgnoreCase))
-                .Select(word => new CompletionItem(word, filterText: word.Trim('`')))]);
-    }
+        string text, int caret, TextSpan spanToBeReplaced, CancellationToken cancellationToken) => Task.FromResult<IReadOnlyList<CompletionItem>>(
+        [.. _words.Matching(text, caret).Words.Select(word => new CompletionItem(word, filterText: word.Trim('`')))]);
 
-    protected override Task CompletionWindowOpenedAsync(string text, int caret, CancellationToken cancellationToken) => Task.FromResult(_isCompleting = true);
+    /// <summary>The list opens only on Tab, so that the arrows mean the history otherwise.</summary>
+    protected override Task<bool> ShouldOpenCompletionWindowAsync(string text, int caret, KeyPress keyPress, CancellationToken cancellationToken) =>
+        Task.FromResult(false);
 
-    protected override Task CompletionWindowClosedAsync(string text, int caret, CancellationToken cancellationToken) => Task.FromResult(_isCompleting = false);
+    /// <summary>What the only word that fits still lacks; null: the list must open.</summary>
+    private string? RestOfWord(string text, int caret) =>
+        _words.Matching(text, caret) is (var begun, [var word]) && word.Length > begun.Length && word.StartsWith(begun, StringComparison.OrdinalIgnoreCase)
+            ? SqlWords.Keywords.Contains(word) && begun.Any(char.IsLower) ? word[begun.Length..].ToLowerInvariant()
+            : word.StartsWith(begun, StringComparison.Ordinal) ? word[begun.Length..] : null
+            : null;
 
     private static bool IsOwn(string text) => text.StartsWith('\\') || text.TrimEnd(';') is "help" or "quit" or "exit";
 
@@ -83,7 +86,6 @@ internal sealed class SqlShell(NodeClient node, SqlCommand sql) : PromptCallback
 
     private async Task<int> RunAsync(string text, CancellationToken cancellation)
     {
-        _isCompleting = false;
         if (!IsOwn(text)) await sql.RunAsync(text, null, cancellation).ConfigureAwait(false);
         else if (text.TrimEnd(';').Split(' ', 2, StringSplitOptions.TrimEntries) is [@"\d" or @"\dt", .. var name])
         {

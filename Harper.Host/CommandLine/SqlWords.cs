@@ -26,8 +26,16 @@ internal sealed partial class SqlWords(JsonElement databases)
     public static IEnumerable<JsonElement> AttributesOf(JsonElement table) =>
         table.Member("attributes") is { ValueKind: JsonValueKind.Array } list ? list.EnumerateArray() : [];
 
-    /// <param name="start">Where the word begins that is being typed.</param>
-    public IEnumerable<string> At(string text, int start)
+    /// <summary>The beginning of the word before the caret, and the words that it may become.</summary>
+    public (string Begun, List<string> Words) Matching(string text, int caret)
+    {
+        var start = caret;
+        while (start > 0 && (char.IsLetterOrDigit(text[start - 1]) || text[start - 1] == '_')) start--;
+        var begun = text[start..caret];
+        return (begun, [.. At(text, start).Where(word => word.TrimStart('`').StartsWith(begun, StringComparison.OrdinalIgnoreCase))]);
+    }
+
+    private IEnumerable<string> At(string text, int start)
     {
         if (BeforeTable().Match(text[..start]) is { Success: true } place)
         {

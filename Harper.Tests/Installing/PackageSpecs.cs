@@ -80,13 +80,16 @@ public sealed partial class PackageSpecs(Packages packages) : IClassFixture<Pack
         var page = File.ReadAllText(Path.Combine(Repository.Root, "docs", "getting-started.md")).Replace("127.0.0.", "127.17.3.", StringComparison.Ordinal);
         var steps = Step().Matches(page);
         Assert.True(steps.Count > 8);
-        await Shell.RunAsync(packages.Folder.Below("first"), """
-            PATH=$PWD/../tools:$PATH
+        await Shell.RunAsync(packages.Folder.Below("first"), $"ln -s '{Repository.Root}/Harper.Host' .\n" + """
+            PATH=$PWD/../tools:$PATH HOME=$PWD
+            trap 'for node in ~/hdb*; do harper stop --ROOTPATH $node || true; done; kill $(jobs -p) 2>/dev/null || true; wait' EXIT
+            touch background
             plain() { sed -E "s#$PWD#/home/you#g; s/Harper [0-9][^)]*//; /^(\.\.\.)?$/d"; }
             step() {
               local end=$((SECONDS + 180)) seen=$(mktemp -p .)
+              [[ $1 != *'&' ]] || seen=background
               eval "$1" > "$seen" 2>&1 || true
-              while grep -vxFf <(plain < "$seen") <(plain <<< "$2") > missing; do
+              while grep -vxFf <(cat "$seen" background | plain) <(plain <<< "$2") > missing; do
                 [ $SECONDS -lt $end ] || { echo "$1 printed"; cat "$seen"; echo "without"; cat missing; exit 1; }
                 sleep 0.5
                 [[ $1 == *'&' ]] || eval "$1" > "$seen" 2>&1 || true

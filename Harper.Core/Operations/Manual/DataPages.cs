@@ -21,9 +21,12 @@ internal static class DataPages
           records! list the records, as objects
           expiresAt number when they expire, in milliseconds since 1970
           + confirmed
+        +current:
+          consistency text cluster: first catch up with all writes that the cluster has decided
         +found:
           get_attributes list the attributes to answer with; ["*"] is all
           explain boolean true: say how the search went
+          + current
         +ordered:
           sort object attribute, descending and next; with a target, the nearest vectors
           limit number at most so many records
@@ -126,7 +129,7 @@ internal static class DataPages
           sql! document SELECT, INSERT, UPDATE, DELETE or EXPLAIN
           parameters any the values of the statement's placeholders
           allow_skips boolean true: an INSERT passes over keys that are taken
-          + confirmed
+          + confirmed current
           > {"sql": "SELECT id FROM data.dog WHERE age > ?", "parameters": [1]}
         search_by_id search_by_hash: Reads records by their keys.
           + table

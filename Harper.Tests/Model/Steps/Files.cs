@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Harper.Tests.Model.Expected;
+using Harper.Tests.Model.Real;
 using Harper.Tests.Model.Roads;
 
 namespace Harper.Tests.Model.Steps;
@@ -19,11 +20,26 @@ internal sealed record Load(char Node, Table Table, (string Key, string Name, in
 
     public override async Task RunAsync(World world)
     {
-        await world.Real[Node].JobAsync(new { operation = "csv_data_load", table = Table.Name, action = "upsert", data = Csv });
+        if (Csv.Length % 2 == 0) await world.Real[Node].JobAsync(new { operation = "csv_data_load", table = Table.Name, action = "upsert", data = Csv });
+        else await UploadAsync(world.Real[Node]);
         foreach (var write in Writes) world.Expected.Apply(Node, write);
     }
 
     public override string ToString() => $"{Node}: Load into {Table} {Json.Text(Csv)}";
+
+    private async Task UploadAsync(RealNode node)
+    {
+        var upload = await node.DoAsync(new { operation = "upload_file", data = Convert.ToBase64String(System.Text.Encoding.UTF8.GetBytes(Csv)) });
+        try
+        {
+            await node.JobAsync(new { operation = "import_upload", table = Table.Name, action = "upsert", upload_id = upload.GetProperty("upload_id") });
+        }
+        catch (Refusal)
+        {
+            await node.DoAsync(new { operation = "delete_upload", upload_id = upload.GetProperty("upload_id") });
+            throw;
+        }
+    }
 
     private static string Cell(string text) => text.AsSpan().ContainsAny(",\"\n") ? $"\"{text.Replace("\"", "\"\"", StringComparison.Ordinal)}\"" : text;
 }
