@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.IO.Compression;
 using System.Text;
+using System.Xml;
 using Harper.Actors.Operations.BulkLoad;
 using Harper.Core.Operations;
 using MiniExcelLibs;
@@ -14,6 +15,8 @@ internal sealed class Workbooks : IWorkbooks
     /// <summary>The most bytes of the parts that the library holds in memory, such as the styles.</summary>
     private const long MaxHeldBytes = 64 << 20;
 
+    private static readonly TimeSpan From1900To1904 = TimeSpan.FromDays(1462);
+
     public IReadOnlyList<string>? SaveAsCsv(string path, string? sheet, string csvPath, Action<long> written, CancellationToken cancellation)
     {
         using var file = File.OpenRead(path);
@@ -26,6 +29,7 @@ internal sealed class Workbooks : IWorkbooks
                 TrimColumnNames = false,
                 SharedStringCachePath = Path.GetDirectoryName(csvPath),
             };
+            var epoch = CountsFrom1904(file) ? From1900To1904 : TimeSpan.Zero;
             file.Position = 0;
             var sheets = file.GetSheetNames(settings);
             if (sheet is not null && !sheets.Contains(sheet))
@@ -36,7 +40,7 @@ internal sealed class Workbooks : IWorkbooks
             foreach (var row in file.Query(false, sheet ?? sheets[0], ExcelType.XLSX, "A1", settings).Cast<IDictionary<string, object?>>())
             {
                 cancellation.ThrowIfCancellationRequested();
-                var line = row.Values.All(cell => cell is null) ? "" : string.Join(',', row.Values.Select(CellOf));
+                var line = row.Values.All(cell => cell is null) ? "" : string.Join(',', row.Values.Select(cell => CellOf(cell, epoch)));
                 csv.WriteLine(line);
                 written(size += line.Length + 1);
             }
@@ -66,14 +70,24 @@ internal sealed class Workbooks : IWorkbooks
         }
     }
 
-    private static string CellOf(object? cell)
+    /// <summary>Workbooks of older Macs count their days from 1904, which the library does not notice.</summary>
+    private static bool CountsFrom1904(FileStream file)
+    {
+        using var zip = new ZipArchive(file, ZipArchiveMode.Read, leaveOpen: true);
+        using var workbook = XmlReader.Create(zip.GetEntry("xl/workbook.xml")!.Open(), new XmlReaderSettings { CloseInput = true });
+        while (workbook.Read())
+            if (workbook.LocalName == "workbookPr") return workbook.GetAttribute("date1904") is "1" or "true";
+        return false;
+    }
+
+    private static string CellOf(object? cell, TimeSpan epoch)
     {
         var text = cell switch
         {
             bool flag => flag ? "true" : "false",
             // Excel keeps a time of day as a time on the day before its first.
-            DateTime { Year: < 1900 } time => time.ToString("HH:mm:ss", CultureInfo.InvariantCulture),
-            DateTime time => time.ToString(time.TimeOfDay == default ? "yyyy-MM-dd" : "yyyy-MM-dd'T'HH:mm:ss.FFF", CultureInfo.InvariantCulture),
+            DateTime time when time.Date == DateTime.FromOADate(0) => time.ToString("HH:mm:ss", CultureInfo.InvariantCulture),
+            DateTime time => (time + epoch).ToString(time.TimeOfDay == default ? "yyyy-MM-dd" : "yyyy-MM-dd'T'HH:mm:ss.FFF", CultureInfo.InvariantCulture),
             _ => Convert.ToString(cell, CultureInfo.InvariantCulture) ?? "",
         };
         return text.AsSpan().ContainsAny(",\"\r\n") ? $"\"{text.Replace("\"", "\"\"", StringComparison.Ordinal)}\"" : text;

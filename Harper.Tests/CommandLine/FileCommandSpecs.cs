@@ -1,4 +1,6 @@
+using System.IO.Compression;
 using System.Text.Json;
+using System.Xml.Linq;
 using Harper.Host.CommandLine;
 using Harper.Tests.Support;
 using MiniExcelLibs;
@@ -26,6 +28,7 @@ public sealed class FileCommandSpecs(CommandNode fixture) : IClassFixture<Comman
     [InlineData("c.csv", "id,n\n1,1\n1.0,2\n", "the key row_id, whose values are generated.")]
     [InlineData("d.csv", "price,n\n1.5,1\n2.5,2\n", "the key id, whose values are generated.")]
     [InlineData("e.json", """[{"code": "x", "tags": [1]}, {"tags": [], "code": "y"}]""", "the key code.")]
+    [InlineData("g.json", """[{"id": 1, "half": "\ud800"}, {"id": 2, "twice": 1, "twice": 2}]""", "the key id.")]
     [InlineData("f.jsonl", "{\"code\": \"x\"}\n{\"other\": 1}\n", "the key id, whose values are generated.")]
     public async Task The_key_of_a_new_table_should_lose_no_record(string name, string text, string key)
     {
@@ -79,6 +82,17 @@ public sealed class FileCommandSpecs(CommandNode fixture) : IClassFixture<Comman
         Assert.Equal(
             JsonSerializer.Serialize(new[] { new { chip = "007", name = "Rex, \"the\"\nking", born = "2020-02-29", kilos = 1.234, good = true } }),
             await fixture.SelectAsync("SELECT chip, name, born, kilos, good FROM book"));
+
+        using (var zip = ZipFile.Open(path, ZipArchiveMode.Update))
+        using (var part = zip.GetEntry("xl/workbook.xml")!.Open())
+        {
+            var workbook = XElement.Load(part);
+            workbook.AddFirst(new XElement(workbook.Name.Namespace + "workbookPr", new XAttribute("date1904", 1)));
+            part.SetLength(0);
+            workbook.Save(part);
+        }
+        await ImportAsync(path, options: new() { ["sheet"] = "dogs", ["action"] = "upsert" });
+        Assert.Equal("""[{"born":"2024-03-01"}]""", await fixture.SelectAsync("SELECT born FROM book"));
     }
 
     [Theory]

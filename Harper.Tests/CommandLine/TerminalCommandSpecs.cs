@@ -30,7 +30,8 @@ public sealed class TerminalCommandSpecs(CommandNode fixture) : IClassFixture<Co
             "INSERT INTO cat (id, name) VALUES (1, '猫\e[2J'), (20, NULL); SELECT id, name FROM cat; SELECT nope(); DELETE FROM cat", width: null);
         Assert.Equal(1, code);
         Assert.StartsWith(
-            "inserted 2 of 2 records\nid │ name\n───┼────────────\n 1 │ 猫\\u001b[2J\n20 │ null\n(2 rows)\nharper: statement 3 of 4 failed",
+            "inserted 2 of 2 records\nid │ name\n───┼────────────\n 1 │ 猫\\u001b[2J\n20 │ null\n(2 rows)\n"
+            + "harper: statement 3 of 4 failed",
             said,
             StringComparison.Ordinal);
         Assert.Contains("id   │ 20\nname │ null\n", (await SqlAsync("SELECT id, name FROM cat", width: 10)).Said, StringComparison.Ordinal);

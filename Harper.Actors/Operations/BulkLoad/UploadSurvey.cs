@@ -84,6 +84,21 @@ internal sealed class UploadSurvey(ICsvReader csv, LoadInput input, LoadOptions 
     private static JsonArray Preview(IRecordFile file) =>
     [
         .. file.Batches().Where(batch => batch.Count > 0).Take(1)
-            .SelectMany(batch => JsonElement.Parse(batch.Json.Span, Deep).EnumerateArray().Take(PreviewRecords)).Select(record => JsonObject.Create(record)),
+            .SelectMany(batch => JsonElement.Parse(batch.Json.Span, Deep).EnumerateArray().Take(PreviewRecords))
+            .Where(CanBeShown).Select(record => JsonObject.Create(record)),
     ];
+
+    /// <summary>A record with half a surrogate pair, or one that is nested as deeply as is allowed, does not fit into an answer.</summary>
+    private static bool CanBeShown(JsonElement record)
+    {
+        try
+        {
+            JsonSerializer.SerializeToElement(new { preview = new[] { record } });
+            return true;
+        }
+        catch (JsonException)
+        {
+            return false;
+        }
+    }
 }
