@@ -216,7 +216,7 @@ internal sealed class RaftGroup : RaftCluster<RaftVoter>
 
     private sealed class Timing : IClusterMemberConfiguration
     {
-        public double HeartbeatThreshold => 0.1;
+        public double HeartbeatThreshold => 0.2;
 
         public ElectionTimeout ElectionTimeout => Election;
 
