@@ -38,7 +38,8 @@ internal static class RecordFiles
                 throw new CommandFailure($"a sheet holds {MaxRows} records of {MaxColumns} attributes: export CSV");
         }
         var settings = new OpenXmlConfiguration { TableStyles = TableStyles.None, EnableConvertByteArray = false };
-        await to.SaveAsAsync(Rows(), excelType: ExcelType.XLSX, configuration: settings, cancellationToken: cancellation).ConfigureAwait(false);
+        // The library's asynchronous writer puts an element among the rows, where the format allows none.
+        to.SaveAs(Rows().ToBlockingEnumerable(cancellation), excelType: ExcelType.XLSX, configuration: settings);
 
         async IAsyncEnumerable<Dictionary<string, object?>> Rows()
         {

@@ -109,6 +109,12 @@ public sealed class FileCommandSpecs(CommandNode fixture) : IClassFixture<Comman
             """));
         var path = fixture.Folder.Below($"to_{table}.{format}{packed}");
         Assert.Equal((0, ""), await ExportAsync($"from_{table}", path, format));
+        if (format == "xlsx")
+        {
+            using var zip = ZipFile.OpenRead(path);
+            var sheet = XElement.Load(zip.GetEntry("xl/worksheets/sheet1.xml")!.Open()).Descendants().Single(part => part.Name.LocalName == "sheetData");
+            Assert.Equal(["row", "c", "v"], sheet.Descendants().Select(part => part.Name.LocalName).Distinct());
+        }
         var (code, said) = await ImportAsync(path);
         Assert.True(code == 0, said);
         const string Select = "SELECT id, `sum`, n, tags, ok FROM ";
