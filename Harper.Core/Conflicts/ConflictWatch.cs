@@ -31,9 +31,8 @@ internal sealed class ConflictWatch
         if (stamp.Origin == self || group.State.Name.IsSystem || stamp.Version <= group.Positions.Through.GetValueOrDefault(stamp.Origin)) return false;
         if (before.Has(stamp) || (group.IsBesideOriginals(row) && MergedRows.StampAt(before, stamp.Version) != default)) return false;
         var unknownUpTo = stamp.Version > group.Positions.Seen.GetValueOrDefault(stamp.Origin) ? double.MaxValue : _aheadSince.GetValueOrDefault(stamp.Origin);
-        if (ConflictRule.Of(table, before, change, stamp, own => own.Origin == self && own.Version > _givenBackTo
-            && own.Version <= unknownUpTo) is not { } loss)
-            return WasWonElsewhere(before, stamp, self);
+        var loss = ConflictRule.Of(table, before, change, stamp, own => own.Origin == self && own.Version > _givenBackTo && own.Version <= unknownUpTo);
+        if (loss is null) return WasWonElsewhere(before, stamp, self);
 
         var after = row.Current ?? before;
         var lost = change.Kind == ChangeKind.Delete || !PartialRow.IsWhole(change.Value) ? null : Kept(change.Value, group.Shapes);

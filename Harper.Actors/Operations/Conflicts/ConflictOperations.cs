@@ -109,8 +109,8 @@ internal sealed class ConflictOperations(IDatabaseDirectory databases, DataAcces
     {
         var tables = conflicts.GroupBy(conflict => conflict.Database.Value, conflict => conflict.Table.Value)
             .ToDictionary(one => one.Key, one => one.Distinct().ToArray());
-        return (await lists.AskAllAsync(new ConflictQuestion(tables, null, 0, [.. conflicts.Select(conflict => conflict.Id)]), cancellation).ConfigureAwait(
-            false)).Unreached;
+        var question = new ConflictQuestion(tables, null, 0, [.. conflicts.Select(conflict => conflict.Id)]);
+        return (await lists.AskAllAsync(question, cancellation).ConfigureAwait(false)).Unreached;
     }
 
     /// <summary>Leaves out the conflicts whose values have expired, and those in which only attributes lost that the caller may not read.</summary>
