@@ -33,6 +33,9 @@ public sealed class HarperClientOptions
     /// <summary>How many other nodes must have a write on their disks before it is answered.</summary>
     public int Confirmations { get; set; }
 
+    /// <summary>Each read sees all earlier writes to agreed tables. That costs a round between the nodes, and needs a majority of them.</summary>
+    public bool ReadsCurrent { get; set; }
+
     /// <summary>How records become JSON. By default the names of attributes are in camel case. A trimmed program names its generated context here.</summary>
     public JsonSerializerOptions Json { get; set; } = RecordJson.Web;
 

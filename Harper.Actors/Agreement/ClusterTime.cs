@@ -3,6 +3,7 @@ using Harper.Actors.Cluster;
 using Harper.Actors.Peers;
 using Harper.Core.Agreement;
 using Harper.Core.Identity;
+using Harper.Core.Operations;
 using Harper.Core.Time;
 
 namespace Harper.Actors.Agreement;
@@ -15,32 +16,45 @@ internal sealed class ClusterTime(OtherNodes others, IClock clock)
     /// <summary>The second one applies while no majority has confirmed this node's clock.</summary>
     private static readonly TimeSpan Again = TimeSpan.FromMinutes(5), AgainInDoubt = TimeSpan.FromSeconds(15);
 
-    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(2);
+    /// <summary>The second one is the wait for further answers once a majority has answered.</summary>
+    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(5), ForTheRest = TimeSpan.FromMilliseconds(500);
 
     private volatile Reading? _reading;
 
+    /// <exception cref="OperationError">503: the clock has jumped, and no member says whether it is right now.</exception>
     public async ValueTask<double> NowAsync()
     {
-        var now = clock.NowMs;
-        if (_reading is { } known && Stopwatch.GetElapsedTime(known.Ticks) is var age && age < (known.IsConfirmed ? Again : AgainInDoubt)
-            && ClockVote.IsSmall(now - known.At - age.TotalMilliseconds))
-            return now + known.CorrectionMs;
-        var reading = _reading = await ReadAsync().ConfigureAwait(false);
-        return reading.At + Stopwatch.GetElapsedTime(reading.Ticks).TotalMilliseconds + reading.CorrectionMs;
+        var (now, known) = (clock.NowMs, _reading);
+        var hasJumped = known is not null && !ClockVote.IsSmall(now - known.At - known.Age.TotalMilliseconds);
+        if (known is not null && !hasJumped && known.Age < (known.IsConfirmed ? Again : AgainInDoubt)) return now + known.CorrectionMs;
+        var reading = await ReadAsync().ConfigureAwait(false);
+        if (reading.IsUnheard && known is { IsUnheard: false })
+        {
+            if (hasJumped) throw new OperationError(503, $"Nothing was written, because the clock of {others.Self} has jumped and no member tells it the time");
+            reading = reading with { CorrectionMs = known.CorrectionMs, IsUnheard = false };
+        }
+
+        _reading = reading;
+        return reading.At + reading.Age.TotalMilliseconds + reading.CorrectionMs;
     }
 
     private async Task<Reading> ReadAsync()
     {
         var (at, ticks) = (clock.NowMs, Stopwatch.GetTimestamp());
-        List<Task<double?>> asked = [.. others.All.Where(peer => !others.IsOriginal(peer)).Select(peer => AheadAsync(peer, at, ticks))];
-        List<double> heard = [];
-        await foreach (var answer in Task.WhenEach(asked).ConfigureAwait(false))
+        List<Task<double?>> open = [.. others.All.Where(peer => !others.IsOriginal(peer)).Select(peer => AheadAsync(peer, at, ticks))];
+        var (nodes, heard) = (open.Count + 1, new List<double>());
+        while (open.Count > 0 && !ClockVote.Confirms(heard, nodes))
         {
+            var next = Task.WhenAny(open);
+            if (2 * (heard.Count + 1) > nodes) await ((Task)next).WaitAsync(ForTheRest).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (2 * (heard.Count + 1) > nodes && !next.IsCompleted) break;
+            var answer = await next.ConfigureAwait(false);
+            open.Remove(answer);
             if (await answer.ConfigureAwait(false) is { } ahead) heard.Add(ahead);
-            if (ClockVote.Confirms(heard, asked.Count + 1)) return new Reading(at, ticks, 0, IsConfirmed: true);
         }
 
-        return new Reading(at, ticks, ClockVote.Correction(heard), IsConfirmed: false);
+        var isConfirmed = ClockVote.Confirms(heard, nodes);
+        return new Reading(at, ticks, isConfirmed ? 0 : ClockVote.Correction(heard), isConfirmed, IsUnheard: nodes > 1 && heard.Count == 0);
     }
 
     /// <summary>Null: the peer does not answer in time.</summary>
@@ -59,5 +73,8 @@ internal sealed class ClusterTime(OtherNodes others, IClock clock)
     }
 
     /// <param name="At">This node's clock when the timer stood at <paramref name="Ticks"/>.</param>
-    private sealed record Reading(double At, long Ticks, double CorrectionMs, bool IsConfirmed);
+    private sealed record Reading(double At, long Ticks, double CorrectionMs, bool IsConfirmed, bool IsUnheard)
+    {
+        public TimeSpan Age => Stopwatch.GetElapsedTime(Ticks);
+    }
 }

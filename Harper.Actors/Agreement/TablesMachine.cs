@@ -36,7 +36,9 @@ internal sealed class TablesMachine(AgreementParts parts) : IAgreedMachine
     public async Task<ReadOnlyMemory<byte>> AnswerAsync(ILeadership lead, NodeName asker, ReadOnlyMemory<byte> request, CancellationToken cancellation)
     {
         var proposal = Proposal.Read(request.Span, _shapes);
-        if (proposal.Tables.IsEmpty && parts.Databases.Find(proposal.Database) is null)
+
+        // A read begins no origin, because a group that has decided nothing can join another one without its operator.
+        if (proposal.Tables.IsEmpty && (parts.Databases.Find(proposal.Database) is null || Find(proposal.Database)?.Last is null))
         {
             await lead.ConfirmAsync().ConfigureAwait(false);
             return new Verdict(Find(proposal.Database)?.Last?.Last ?? default, new CommitResult.Written(default, [], [])).Write();

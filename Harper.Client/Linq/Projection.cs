@@ -42,7 +42,7 @@ internal sealed class Projection : ExpressionVisitor
     public static async ValueTask<T> TotalAsync<T>(Plan plan, string name, CancellationToken cancellation)
     {
         var (statement, result) = plan.Total(name, typeof(T));
-        var row = await plan.Table.ReadAsync<JsonElement>(RecordJson.Object(statement.Write), cancellation).SingleAsync(cancellation).ConfigureAwait(false);
+        var row = await plan.Table.ReadAsync<JsonElement>(statement.ToRead(plan.Table.Client), cancellation).SingleAsync(cancellation).ConfigureAwait(false);
         return (T)result.Read(row.GetProperty("v"))!;
     }
 

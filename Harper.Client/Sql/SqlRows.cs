@@ -8,7 +8,7 @@ internal static class SqlRows
 {
     public static IAsyncEnumerable<T> Read<T>(HarperClient client, SqlText select)
     {
-        var (type, operation) = (client.Json.Info<T>(), RecordJson.Object(select.Write));
+        var (type, operation) = (client.Json.Info<T>(), select.ToRead(client));
         if (type.Kind != JsonTypeInfoKind.Object) return Answers.ReadAsync<T>(client, operation, default);
         var neverNull = NeverNull(type);
         return Answers.ReadAsync<JsonElement>(client, operation, default).Select(row => (T)ToObject(row, type, neverNull));

@@ -57,6 +57,12 @@ internal sealed class SqlText
         json.WriteEndArray();
     }
 
+    public ReadOnlyMemory<byte> ToRead(HarperClient client) => RecordJson.Object(json =>
+    {
+        Write(json);
+        if (client.Options.ReadsCurrent) json.WriteString("consistency", "cluster");
+    });
+
     private void Render(StringBuilder statement, List<JsonElement> parameters)
     {
         foreach (var part in _parts)

@@ -26,6 +26,7 @@ internal sealed record TableBinding(HarperClient Client, string Database, string
     public void WriteSearchHead(string operation, Utf8JsonWriter json)
     {
         WriteHead(operation, json);
+        if (Client.Options.ReadsCurrent) json.WriteString("consistency", "cluster");
         json.WriteStartArray("get_attributes");
         json.WriteStringValue("*");
         json.WriteEndArray();

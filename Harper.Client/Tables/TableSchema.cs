@@ -31,6 +31,10 @@ internal static class TableSchema
         if (description.GetProperty("hash_attribute").GetString() is var key && key != table.Key.Name)
             throw new InvalidOperationException($"The key of {table} is '{key}', and that of {table.Type.Type.Name} '{table.Key.Name}': move [PrimaryKey]");
         var known = AttributesOf(description);
+        if (IsAgreed(table) && !description.TryGetProperty("consistency", out _))
+            throw new InvalidOperationException($"{table} is an ordinary table: give it consistency: \"cluster\" in a schema file, or remove [Agreed]");
+        if (table.Type.Stored().FirstOrDefault(IsNotUniqueYet) is { } plain)
+            throw new InvalidOperationException($"'{plain.Name}' of {table} is not unique: give it @unique in a schema file, or remove [Unique]");
         foreach (var property in table.Type.Stored())
         {
             if (!known.TryGetValue(property.Name, out var attribute))
@@ -38,6 +42,9 @@ internal static class TableSchema
             else if (property != table.Key && property.Has<IndexedAttribute>() && !attribute.TryGetProperty("indexed", out _))
                 await IndexAsync(table, property, cancellation).ConfigureAwait(false);
         }
+
+        bool IsNotUniqueYet(JsonPropertyInfo property) => property != table.Key && property.Has<UniqueAttribute>()
+            && !(known.TryGetValue(property.Name, out var attribute) && attribute.TryGetProperty("unique", out _));
     }
 
     /// <summary>The declared type of the table's key, or "Any"; null: the table is missing, or the role may not ask.</summary>
@@ -101,8 +108,11 @@ internal static class TableSchema
         }
     }
 
+    private static bool IsAgreed(TableBinding table) => table.Type.Type.IsDefined(typeof(AgreedAttribute), inherit: true);
+
     private static void WriteTable(TableBinding table, Utf8JsonWriter json)
     {
+        if (IsAgreed(table)) json.WriteString("consistency", "cluster");
         json.WriteString("primary_key", table.Key.Name);
         json.WriteStartArray("attributes");
         foreach (var property in table.Type.Stored())
@@ -110,6 +120,7 @@ internal static class TableSchema
             json.WriteStartObject();
             WriteAttribute("name", property, json);
             json.WriteBoolean("indexed", property.Has<IndexedAttribute>());
+            if (property.Has<UniqueAttribute>()) json.WriteBoolean("unique", true);
             json.WriteEndObject();
         }
         json.WriteEndArray();

@@ -1,8 +1,10 @@
+using Harper.Client;
+using Harper.Core.Agreement;
 using Harper.Tests.Model.Expected;
 using Harper.Tests.Model.Real;
 using Harper.Tests.Support;
-using Xunit;
 using static Harper.Tests.Agreement.BoxOffice;
+using Xunit;
 
 namespace Harper.Tests.Agreement;
 
@@ -23,6 +25,16 @@ public sealed class AgreedFaultSpecs(BoxOffice office) : IClassFixture<BoxOffice
             Assert.Equal(503, (await write).Status);
             Assert.Equal(503, (await read).Status);
             Assert.Contains("majority", (await Take(alone, "Bob")).Text);
+            using var client = new HarperClient(new HarperClientOptions
+            {
+                Urls = [$"http://{alone.Address}:9925"],
+                Username = "admin",
+                Password = SecuredNode.Password,
+                LearnMembers = false,
+                ReadsCurrent = true,
+            });
+            var stale = await Assert.ThrowsAsync<HarperException>(() => client.Table<Seat>().GetAsync("before", TestContext.Current.CancellationToken));
+            Assert.Equal(503, stale.Status);
             Assert.Contains("Ann", await alone.RestAsync("GET", "/Seat/before"));
             Assert.Equal(404, (await alone.TryRestAsync("GET", "/Seat/during", null)).Status);
             await alone.RestAsync("PUT", "/Visit/alone", new { });
@@ -44,15 +56,16 @@ public sealed class AgreedFaultSpecs(BoxOffice office) : IClassFixture<BoxOffice
         var leader = await office.LeaderAsync();
         var other = office.Nodes.First(node => node != leader);
         await PutAsync(other, "/Seat/early", new { });
-        office.ClockOf(leader).Move(TimeSpan.FromSeconds(50));
+        office.ClockOf(leader).Move(TimeSpan.FromHours(1));
         try
         {
             await PutAsync(other, "/Seat/late", new { });
-            Assert.All(other.Data!.Engine.Positions.Through.Values, version => Assert.True(version < other.Data.Now + 25_000));
+            var last = other.Data!.Engine.Positions.Through.Where(origin => AgreedOrigin.Is(origin.Key)).Max(origin => origin.Value);
+            Assert.InRange(last, 1, other.Data.Now + 120_000);
         }
         finally
         {
-            office.ClockOf(leader).Move(TimeSpan.FromSeconds(-50));
+            office.ClockOf(leader).Move(TimeSpan.FromHours(-1));
         }
     }
 
@@ -99,4 +112,6 @@ public sealed class AgreedFaultSpecs(BoxOffice office) : IClassFixture<BoxOffice
             return answer.Member("inserted_hashes").GetArrayLength();
         }
     }
+
+    private sealed record Seat(string Id);
 }

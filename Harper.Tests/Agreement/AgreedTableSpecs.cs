@@ -128,6 +128,19 @@ public sealed class AgreedTableSpecs(BoxOffice office) : IClassFixture<BoxOffice
     }
 
     [Fact]
+    public async Task The_client_should_make_an_agreed_table_of_a_marked_type_and_take_no_ordinary_one_for_it()
+    {
+        var (client, cancellation) = (office.Nodes[0].Client, TestContext.Current.CancellationToken);
+        var guests = await client.EnsureTableAsync<Guest>(cancellation: cancellation);
+        await client.EnsureTableAsync<Guest>(cancellation: cancellation);
+        await AnswerAsync(() => guests.UpsertAsync(new Guest("a", "a@b")), 200);
+        await AnswerAsync(() => guests.UpsertAsync(new Guest("b", "a@b")), 409);
+
+        var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => client.EnsureTableAsync<Guest>("Visit", cancellation: cancellation));
+        Assert.Contains("ordinary table", refusal.Message);
+    }
+
+    [Fact]
     public async Task A_write_that_a_node_has_made_without_asking_should_be_named_in_an_alarm_wherever_it_comes()
     {
         var (database, elder) = (office.Nodes[0].Data!, new NodeName("elder"));
@@ -161,4 +174,7 @@ public sealed class AgreedTableSpecs(BoxOffice office) : IClassFixture<BoxOffice
     }
 
     private sealed record Seat(string Id, string Holder);
+
+    [Agreed]
+    private sealed record Guest(string Id, [Unique] string Email);
 }
