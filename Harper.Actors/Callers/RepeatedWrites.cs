@@ -34,7 +34,7 @@ internal sealed class RepeatedWrites(RequestLedger ledger, OtherNodes others, ID
     public async Task<NamedAnswer> RunAsync(
         RequestId id, bool isRepeat, OperationFields fields, Func<WriteName, Task<OperationAnswer>> run, CancellationToken cancellation)
     {
-        if (!isRepeat && ledger.TryBegin(id) is { } first) return await RunAsync(first, run, null, default).ConfigureAwait(false);
+        if (!isRepeat && ledger.TryBegin(id) is { } first) return await RunAsync(first, From(id.Began), null, default).ConfigureAwait(false);
         var asker = new object();
         if (ledger.Bar(id, asker, out var entry) is { } earlier)
             return await earlier.WaitAsync(cancellation).ConfigureAwait(false) is { } kept
@@ -53,8 +53,11 @@ internal sealed class RepeatedWrites(RequestLedger ledger, OtherNodes others, ID
         var way = doubt is null ? default : Judge(fields);
         if (doubt is not null && way == DoubtfulRepeat.Refused) return Unknown(doubt);
         return ledger.TryRun(entry, asker)
-            ? await RunAsync(entry, run, doubt, way).ConfigureAwait(false)
+            ? await RunAsync(entry, From(RequestLedger.Now), doubt, way).ConfigureAwait(false)
             : Untouched("Another repeat of this write is under way");
+
+        Func<WriteName, Task<OperationAnswer>> From(long began) =>
+            name => run(name with { NotAfter = RequestLedger.NotAfter(began, fields.All.Values.Sum(field => field.Length)) });
     }
 
     private static string Forgetful => "has restarted since, has forgotten the write, or never learned its outcome";

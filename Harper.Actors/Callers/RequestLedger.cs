@@ -39,6 +39,12 @@ internal sealed class RequestLedger(long mostBytes, long completeFrom)
 
     public static long Now => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
 
+    /// <summary>
+    /// Until when an attempt may get its version. A client leaves a silent node later than that, and an older attempt would overwrite its repeat and all
+    /// that it has written since. A long body has a further second for each megabyte.
+    /// </summary>
+    public static long NotAfter(long began, int bodyBytes) => began + 5000 + (bodyBytes / 1000);
+
     public static bool IsFresh(in RequestId id) => Math.Abs(Now - id.Began) <= FreshMs;
 
     /// <summary>Begins a first attempt; null: the write is known already.</summary>

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Akka.Event;
+using Harper.Actors.Callers;
 using Harper.Actors.Databases;
 using Harper.Actors.Node;
 using Harper.Actors.TransactionLog;
@@ -19,6 +20,9 @@ internal readonly record struct GroupCounts(long Groups, long Transactions, long
 internal sealed class GroupWriter(IDatabaseEngine engine, CommitQueue queue, LogTail tail, DatabaseHandle handle, NodeServices services, ILoggingAdapter log)
 {
     public static readonly CommitResult.Rejected Stopping = new(CommitRejection.Stopping, "The database is stopping.");
+
+    private static readonly CommitResult.Rejected Late =
+        new(CommitRejection.Late, "The write has waited so long that it may have been repeated elsewhere, so nothing was written: send it again");
 
     private readonly Lock _turn = new();
     private readonly List<PendingCommit> _group = [];
@@ -45,14 +49,19 @@ internal sealed class GroupWriter(IDatabaseEngine engine, CommitQueue queue, Log
     {
         using var turn = _turn.EnterScope();
         queue.Take(_group);
-        if (handle.Refusal.Reason is { } reason) Refuse(pending => handle.Refusal.Refuses(pending.Request), reason);
+        if (handle.Refusal.Reason is { } reason)
+            Refuse(pending => handle.Refusal.Refuses(pending.Request), new(CommitRejection.NoRoom, $"Database '{engine.Name}' takes no writes: {reason}"));
+
+        // The time is read first, so that a pause after the look for late writes cannot give one of them a later version.
+        var now = services.Clock.NowMs;
+        if (_group.Exists(IsLate)) Refuse(IsLate, Late);
         if (_group.Count == 0) return null;
         foreach (var pending in _group) _requests.Add(pending.Request);
         var started = Stopwatch.GetTimestamp();
         var missed = PeerMarks.MissesOwn(engine.Positions, services.Self);
         try
         {
-            var outcome = engine.Commit(_requests, services.Clock.NowMs);
+            var outcome = engine.Commit(_requests, now);
             System.Diagnostics.Debug.Assert(outcome.Results.Length == _group.Count, "One result per request.");
             if (!missed && PeerMarks.MissesOwn(engine.Positions, services.Self)) handle.LocalWrites?.Hold(services.Clock.NowMs, "own writes that a peer has are fetched back");
             queue.Synced(_group, started);
@@ -83,13 +92,14 @@ internal sealed class GroupWriter(IDatabaseEngine engine, CommitQueue queue, Log
         }
     }
 
-    private void Refuse(Predicate<PendingCommit> which, string reason)
+    private static bool IsLate(PendingCommit pending) => pending.Request is CommitRequest.Local { Name: { } name } && RequestLedger.Now > name.NotAfter;
+
+    private void Refuse(Predicate<PendingCommit> which, CommitResult.Rejected rejected)
     {
         var refused = _group.FindAll(which);
         if (refused.Count == 0) return;
-        _group.RemoveAll(which);
+        _group.RemoveAll(refused.ToHashSet().Contains);
         queue.Release(refused);
-        var rejected = new CommitResult.Rejected(CommitRejection.NoRoom, $"Database '{engine.Name}' takes no writes: {reason}");
         foreach (var pending in refused) WritersTurn.Answer(pending, rejected);
     }
 

@@ -40,6 +40,7 @@ internal static class DatabaseLookup
     {
         CommitRejection.Overloaded or CommitRejection.KeyTaken => new OperationError(503, rejected.Message) { RetryAfterSeconds = 1 },
         CommitRejection.Stopping => new OperationError(503, rejected.Message) { RetryAfterSeconds = 5 },
+        CommitRejection.Late => new OperationError(408, rejected.Message),
         CommitRejection.TooLarge => new OperationError(413, rejected.Message),
         CommitRejection.NoRoom => new OperationError(507, rejected.Message) { RetryAfterSeconds = 10 },
         CommitRejection.ConditionFailed => new OperationError(412, rejected.Message),

@@ -81,13 +81,12 @@ internal sealed class HttpCall(HttpClient http, NodeList nodes, ClientSession se
         {
             if (await AttemptAsync(node).ConfigureAwait(false) is { } answer) return answer;
             var outcome = _failed![^1].Outcome;
-            if (outcome == Outcome.Late)
+            if (outcome == Outcome.Late && attempts <= MostLateAttempts)
             {
-                // A node so busy that no attempt arrives in time still takes a write without a name.
+                // A node so busy that no attempt is in time still takes a write without a name.
                 _failed.RemoveAt(_failed.Count - 1);
-                if (attempts == MostLateAttempts) _repetition = Repetition.Never;
-                if (attempts <= MostLateAttempts) continue;
-                throw new HarperException(408, $"{node.Url} keeps answering that the request is late");
+                if (attempts == MostLateAttempts && !_mayHaveRun) _repetition = Repetition.Never;
+                continue;
             }
 
             // The node that lost an answer knows best what became of the write.

@@ -9,6 +9,9 @@ namespace Harper.Core.Agreement;
 /// <param name="IsInDoubt">It is a repeat, and no node could say what became of an earlier attempt.</param>
 internal sealed record WriteName(string Text, long Began, bool IsInDoubt)
 {
+    /// <summary>The writer of an ordinary table refuses the write after this time, by the system's clock. The leader is not told.</summary>
+    public long NotAfter { get; init; } = long.MaxValue;
+
     public static WriteName Of(in RequestId id, bool isInDoubt) => new($"{id.Name}/{id.Body}/{id.User}", id.Began, isInDoubt);
 
     public static ByteBuilder Write(ByteBuilder to, WriteName? name) =>

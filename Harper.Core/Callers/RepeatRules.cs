@@ -18,6 +18,9 @@ internal enum WriteOutcomeKind
     /// <summary>This attempt has changed nothing, and another node may take it.</summary>
     Untouched,
 
+    /// <summary>This attempt has come or waited too long, and has changed nothing.</summary>
+    Late,
+
     /// <summary>The node cannot tell what became of this attempt, and a repeat may find out.</summary>
     Undecided,
 
@@ -74,7 +77,8 @@ internal static class RepeatRules
 
     /// <summary>What an answer says of its attempt. Only its words tell whether a node that could not take the write has kept something of it.</summary>
     public static WriteOutcomeKind OutcomeOf(int status, ReadOnlySpan<byte> answer) =>
-        status is not (503 or 507) ? WriteOutcomeKind.Ran
+        status == 408 ? WriteOutcomeKind.Late
+        : status is not (503 or 507) ? WriteOutcomeKind.Ran
         : answer.IndexOf("may or may not"u8) >= 0 || answer.IndexOf("is not known"u8) >= 0 ? WriteOutcomeKind.Undecided
         : WriteOutcomeKind.Untouched;
 

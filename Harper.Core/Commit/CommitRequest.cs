@@ -32,7 +32,7 @@ public abstract record CommitRequest
         /// <summary>Null: every write may be skipped.</summary>
         internal WriteSteps? Steps { get; init; }
 
-        /// <summary>Null: the client cannot repeat the writes. Only agreed tables heed it.</summary>
+        /// <summary>Null: the client cannot repeat the writes.</summary>
         internal Agreement.WriteName? Name { get; init; }
     }
 

@@ -73,4 +73,7 @@ public enum CommitRejection
 
     /// <summary>A generated key has been taken since it was generated: 503, unless the write gets another one.</summary>
     KeyTaken,
+
+    /// <summary>A write has waited so long that its client may have repeated it on another node: 408.</summary>
+    Late,
 }

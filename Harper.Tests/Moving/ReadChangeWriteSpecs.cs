@@ -1,4 +1,10 @@
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Harper.Actors.Callers;
+using Harper.Actors.Operations;
 using Harper.Client;
+using Harper.Core.Agreement;
 using Harper.Host.Embedding;
 using Harper.Tests.Components;
 using Harper.Tests.Support;
@@ -137,8 +143,18 @@ public sealed class ReadChangeWriteSpecs(ReadChangeWriteSpecs.Shop shop) : IClas
         Assert.Equal(403, (await Assert.ThrowsAsync<HarperException>(() => RunAsOperationAsync(blind))).Status);
     }
 
-    private Task<System.Text.Json.JsonElement> RunAsOperationAsync(string operation) =>
-        shop.Client.RunAsync(System.Text.Json.Nodes.JsonNode.Parse(operation)!.AsObject());
+    [Fact]
+    public async Task A_named_write_that_reaches_the_writer_after_a_pause_should_not_overwrite_what_its_client_has_written_since()
+    {
+        await Tallies.InsertAsync(new Tally(_key, 2));
+        var paused = OperationNode.Admin with { WriteName = new WriteName("1-a", 1, IsInDoubt: false) { NotAfter = RequestLedger.Now - 1 } };
+        var old = Encoding.UTF8.GetBytes(JsonSerializer.Serialize(ThreeNodes.Upsert(_key, 1)));
+        Assert.Equal(408, (await shop.Node.Host.Operations!.RunAsync(old, paused, CallOrigin.Http, default)).Status);
+        Assert.Equal(2, (await Tallies.GetAsync(_key))!.Count);
+    }
+
+    private Task<JsonElement> RunAsOperationAsync(string operation) =>
+        shop.Client.RunAsync(JsonNode.Parse(operation)!.AsObject());
 
     private Task<string> RunAsync(string name) => shop.Node.AskAsync($"/Case/{_key}", "POST", $"\"{name}\"");
 

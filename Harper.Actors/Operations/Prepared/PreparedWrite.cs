@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Harper.Actors.Callers;
 using Harper.Actors.Data;
 using Harper.Actors.Operations.Data;
 using Harper.Core.Agreement;
@@ -27,7 +28,7 @@ internal sealed class PreparedWrite(BoundTable table, TableWrites writing, Write
         if (!table.IsCurrent) return false;
         var writes = writing.NewList();
         writes.Derived = Derived;
-        if (table.Definition.IsAgreed && Named is { } id) writes.Name = WriteName.Of(id, isInDoubt: false);
+        if (Named is { } id) writes.Name = WriteName.Of(id, isInDoubt: false) with { NotAfter = RequestLedger.NotAfter(id.Began, list.Length) };
         try
         {
             TableWrites.Add(arguments, list, table.Database, _encoder, _keys, writes);

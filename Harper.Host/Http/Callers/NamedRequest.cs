@@ -27,6 +27,10 @@ internal sealed record NamedRequest(RequestId? Id, bool IsRepeat, bool IsLate)
         return new NamedRequest(id, isRepeat, !isRepeat && id is { } first && !RequestLedger.IsFresh(first));
     }
 
+    /// <summary>A client that is late learns the node's time, since its clock may be the reason.</summary>
+    public static string TextOf(WriteOutcomeKind outcome) =>
+        outcome == WriteOutcomeKind.Late ? string.Create(CultureInfo.InvariantCulture, $"late {RequestLedger.Now}") : outcome.ToString().ToLowerInvariant();
+
     /// <exception cref="OperationError">400: the name or the operation does not fit. 408: the request is late, or the client's clock differs.</exception>
     public void Check(HttpResponse response, OperationFields fields)
     {
@@ -34,11 +38,10 @@ internal sealed record NamedRequest(RequestId? Id, bool IsRepeat, bool IsLate)
             throw OperationError.Bad($"{Header} must hold the time of the first attempt in milliseconds since 1970, a hyphen, and up to 64 letters or digits");
         if (!RepeatRules.Serves(fields.Text("operation"))) throw OperationError.Bad($"Only {RepeatRules.Operations} can be repeated: leave {Header} out");
         if (!IsLate) return;
-        var now = RequestLedger.Now.ToString(CultureInfo.InvariantCulture);
-        response.Headers[RequestSession.OutcomeHeader] = $"late {now}";
+        response.Headers[RequestSession.OutcomeHeader] = TextOf(WriteOutcomeKind.Late);
         throw new OperationError(
             408,
-            $"The time in {Header} is more than {RequestLedger.FreshMs / 1000} s from this node's, {now}, so nothing was done: send the write with a new name");
+            $"The time in {Header} is more than {RequestLedger.FreshMs / 1000} s from this node's, so nothing was done: send the write with a new name");
     }
 
     public async Task<OperationAnswer> RunAsync(
@@ -46,7 +49,7 @@ internal sealed record NamedRequest(RequestId? Id, bool IsRepeat, bool IsLate)
     {
         var named = await writes.RunAsync(id, IsRepeat, fields, run, context.RequestAborted).ConfigureAwait(false);
         session.Elsewhere = named.Elsewhere;
-        if (named.Kind != WriteOutcomeKind.Ran) context.Response.Headers[RequestSession.OutcomeHeader] = named.Kind.ToString().ToLowerInvariant();
+        if (named.Kind != WriteOutcomeKind.Ran) context.Response.Headers[RequestSession.OutcomeHeader] = TextOf(named.Kind);
         return named.Answer;
     }
 }

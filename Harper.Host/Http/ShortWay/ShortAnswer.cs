@@ -5,6 +5,7 @@ using System.Text;
 using System.Text.Json;
 using Harper.Actors.Operations;
 using Harper.Core.Callers;
+using Harper.Host.Http.Callers;
 using Microsoft.AspNetCore.WebUtilities;
 
 namespace Harper.Host.Http.ShortWay;
@@ -13,7 +14,7 @@ namespace Harper.Host.Http.ShortWay;
 internal sealed class ShortAnswer : IDisposable
 {
     /// <summary>The head is written last, because it holds the length. It is written backwards into this room before the body.</summary>
-    private const int HeadBytes = 416 + SessionToken.MostLetters;
+    private const int HeadBytes = 432 + SessionToken.MostLetters;
 
     private static DatedHeaders _dated = new(-1, []);
 
@@ -55,7 +56,7 @@ internal sealed class ShortAnswer : IDisposable
         Prepend(ref room, Headers());
         Prepend(ref room, session);
         Prepend(ref room, "\r\nX-Harper-Session: "u8);
-        if (outcome != WriteOutcomeKind.Ran) Prepend(ref room, Encoding.ASCII.GetBytes($"\r\nX-Harper-Outcome: {outcome.ToString().ToLowerInvariant()}"));
+        if (outcome != WriteOutcomeKind.Ran) Prepend(ref room, Encoding.ASCII.GetBytes($"\r\nX-Harper-Outcome: {NamedRequest.TextOf(outcome)}"));
         Prepend(ref room, keepAlive);
         Prepend(ref room, all.Length - HeadBytes);
         Prepend(ref room, refusal is null ? "HTTP/1.1 200 OK\r\nContent-Length: "u8 : BeginningOf(refusal));
