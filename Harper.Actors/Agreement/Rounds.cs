@@ -97,7 +97,7 @@ internal sealed partial class Rounds(ILeadership lead, DecidedChanges decided, C
         var decision = new Decision(decided.Name, basis, last, _group, drafted.Since) { Names = NamesOf(round, drafted, last) };
         try
         {
-            if (drafted.Transactions.IsEmpty && decision.Names.IsEmpty) await lead.ConfirmAsync().ConfigureAwait(false);
+            if (drafted.Transactions.IsEmpty && decision.Names.IsEmpty) await ConfirmAsync(last).ConfigureAwait(false);
             else await AppendAsync(decision.With(drafted.Transactions)).ConfigureAwait(false);
         }
         catch (UndecidedException)
@@ -108,8 +108,14 @@ internal sealed partial class Rounds(ILeadership lead, DecidedChanges decided, C
             throw;
         }
 
-        if (decided.Last?.Last != last) throw new NotLeadingException();
+        // An appended entry counts whatever has come after it, and the next leader would carry out its writes a second time.
         for (var i = 0; i < round.Count; i++) round[i].TrySetResult(new Verdict(last, drafted.Results[i]));
+    }
+
+    private async Task ConfirmAsync(Stamp last)
+    {
+        await lead.ConfirmAsync().ConfigureAwait(false);
+        if (decided.Last?.Last != last) throw new NotLeadingException();
     }
 
     /// <summary>Answers the named writes that were decided before. The second of two attempts waits for the next round.</summary>
