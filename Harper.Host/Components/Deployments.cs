@@ -28,6 +28,11 @@ internal sealed class Deployments(
     private readonly ConcurrentDictionary<string, string> _problems = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, bool> _edited = new(StringComparer.Ordinal);
 
+    /// <summary>The components whose last load has found no majority for the records of an agreed table.</summary>
+    private readonly ConcurrentDictionary<string, bool> _undecided = new(StringComparer.Ordinal);
+
+    public bool HasUndecided => !_undecided.IsEmpty;
+
     /// <summary>Operations have changed files that were not loaded since.</summary>
     public bool HasEdits => !_edited.IsEmpty;
 
@@ -64,6 +69,19 @@ internal sealed class Deployments(
             if (running.Find(name) is null) await ProblemOfAsync(name, () => FallBackAsync(name, cancellation)).ConfigureAwait(false);
         }
         return failures;
+    }, cancellation);
+
+    /// <summary>Loads the components again that have found no majority, unless something else has mended them.</summary>
+    public Task ReloadUndecidedAsync(CancellationToken cancellation) => InTurnAsync("loading", null, async () =>
+    {
+        foreach (var name in _undecided.Keys)
+        {
+            _undecided.TryRemove(name, out _);
+            if (!_problems.ContainsKey(name)) continue;
+            if (await ProblemOfAsync(name, () => ReloadAsync(name, cancellation)).ConfigureAwait(false) is { } problem) _problems[name] = problem;
+            else _problems.TryRemove(name, out _);
+        }
+        return true;
     }, cancellation);
 
     /// <returns>Null: this node has a later change already.</returns>
@@ -215,6 +233,7 @@ internal sealed class Deployments(
         }
         catch (Exception failure) when (failure is not OperationCanceledException)
         {
+            if (failure is OperationError { LacksAgreement: true }) _undecided[name] = true;
             log.LogWarning(failure is OperationError or IOException or UnauthorizedAccessException ? null : failure, "Component {Component}: {Problem}", name, failure.Message);
             return failure.Message;
         }

@@ -27,7 +27,7 @@ namespace Harper.Host.Composition;
 /// <summary>Builds what loads, deploys and restarts the components of a node.</summary>
 internal sealed class ComponentsComposition : IAsyncDisposable
 {
-    private static readonly TimeSpan StopDeadline = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan StopDeadline = TimeSpan.FromSeconds(5), MajorityPause = TimeSpan.FromSeconds(1);
 
     private readonly CancellationTokenSource _stopping = new();
     private readonly Dictionary<string, Lazy<IApplicationRuntime>> _runtimes;
@@ -35,6 +35,7 @@ internal sealed class ComponentsComposition : IAsyncDisposable
     private readonly Deployments _deployments;
     private readonly RollingRestart _rolls;
     private readonly RunningNode _node;
+    private readonly DataAccess _data;
     private readonly Props _componentsProps, _restartsProps;
     private readonly ILogger _log;
     private IActorRef? _components, _restarts;
@@ -69,7 +70,7 @@ internal sealed class ComponentsComposition : IAsyncDisposable
         {
             Developed = configLoader.Embedding?.Developed,
         };
-        _node = node.Running;
+        (_node, _data) = (node.Running, data);
         var offers = new ComponentOffers(_store, others, node.Cluster.Missed, _log);
         _componentsProps = ComponentsActor.Props(_deployments.Report, CatchUpActor.Props(offers, others, node.Running.Services.Clock));
         parts.Add(() => _deployments.Report().Select(ComponentStatus.Of).OfType<PartStatus>());
@@ -121,6 +122,7 @@ internal sealed class ComponentsComposition : IAsyncDisposable
         if (_store.Names().Count == 0) return told;
         told.AddRange((await _deployments.ReloadAsync(cancellation).ConfigureAwait(false)).Select(_store.FolderOf));
         told.AddRange(_deployments.Report().SelectMany(report => report.Warnings ?? [], (report, warning) => Path.Join(_store.FolderOf(report.Name), warning)));
+        if (_deployments.HasUndecided) _ = LoadUndecidedAsync(_stopping.Token);
         return told;
     }
 
@@ -135,5 +137,23 @@ internal sealed class ComponentsComposition : IAsyncDisposable
             await runtime.DisposeAsync().ConfigureAwait(false);
         Resources.Dispose();
         _stopping.Dispose();
+    }
+
+    /// <summary>A node meets the others only after its components have loaded, so one that brings records for an agreed table must load again.</summary>
+    private async Task LoadUndecidedAsync(CancellationToken stopping)
+    {
+        while (_deployments.HasUndecided && !stopping.IsCancellationRequested)
+        {
+            try
+            {
+                await Task.Delay(MajorityPause, stopping).ConfigureAwait(false);
+                await _data.CatchUpAsync(stopping).ConfigureAwait(false);
+                await _deployments.ReloadUndecidedAsync(stopping).ConfigureAwait(false);
+            }
+            catch (Exception failure) when (failure is OperationError or OperationCanceledException)
+            {
+                // The alarms name both the component and the missing majority.
+            }
+        }
     }
 }
