@@ -46,6 +46,9 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
         Data.DatabaseLookup.OrThrow<CommitResult.Written>(await AskAsync(database, proposal, cancellation).ConfigureAwait(false));
     }
 
+    /// <summary>Whether other nodes may judge writes too.</summary>
+    public bool IsShared => others.All.Any(peer => !others.IsOriginal(peer));
+
     public IEnumerable<string> Alarms(double now) =>
         from database in databases.All
         from write in database.Engine.Counts.Undecided.OrderBy(write => write.Value.At)

@@ -51,6 +51,9 @@ public sealed class DataAccess(
     /// <inheritdoc cref="Agreement.AgreedTables.CatchUpAsync(CancellationToken)"/>
     internal Task CatchUpAsync(CancellationToken cancellation) => writes?.Agreed?.CatchUpAsync(cancellation) ?? Task.CompletedTask;
 
+    /// <inheritdoc cref="Agreement.AgreedTables.IsShared"/>
+    internal bool SharesAgreedTables() => writes?.Agreed?.IsShared == true;
+
     /// <summary>Comes before a search whose result is written, so that in an agreed table it misses no record that was decided before.</summary>
     internal Task CatchUpAsync(DatabaseName name, TableName table, CancellationToken cancellation) =>
         databases.Find(name) is { } database && database.Engine.Catalog.Find(table) is { IsAgreed: true } && writes?.Agreed is { } agreed

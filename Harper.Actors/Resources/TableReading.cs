@@ -10,6 +10,7 @@ using Harper.Core.Reading;
 using Harper.Core.Queries;
 using Harper.Core.Rest;
 using Harper.Core.Search;
+using Harper.Core.Transactions;
 using Harper.Core.Values;
 
 namespace Harper.Actors.Resources;
@@ -93,7 +94,9 @@ internal static class TableReading
         {
             for (var count = 1L; await records.MoveNextAsync().ConfigureAwait(false); count++)
             {
-                request.Data.Delete(access, new RecordKey(records.Current.Key.Bytes.ToArray()));
+                var key = new RecordKey(records.Current.Key.Bytes.ToArray());
+                var condition = access.Definition.IsAgreed && query.Condition is not null ? await AsFoundAsync(key).ConfigureAwait(false) : null;
+                request.Data.Delete(access, key, condition);
                 if (count % DeletedAtOnce != 0) continue;
                 await request.Data.CommitAsync(default, cancellation).ConfigureAwait(false);
                 committed = count;
@@ -104,6 +107,11 @@ internal static class TableReading
         {
             throw new OperationError(error.Status, $"{committed} records are deleted; send the request again for the others. {error.Message}");
         }
+
+        // A write that is decided between the search and the delete may take the record out of the query.
+        async ValueTask<WriteCondition?> AsFoundAsync(RecordKey key) => WriteCondition.AsRead(
+            await reading.FindAsync(access, key, cancellation).ConfigureAwait(false) is { } found ? RecordTag.Of(found.Record, access.Readable) : null,
+            access.Readable);
     }
 
     /// <summary>A URL with a part of a key and a slash at its end means all records whose keys begin with that part.</summary>

@@ -73,9 +73,24 @@ public sealed class AgreedFaultSpecs(BoxOffice office) : IClassFixture<BoxOffice
     public async Task A_leader_that_lacks_the_table_should_leave_the_lead_to_a_node_that_has_it()
     {
         var leader = await office.LeaderAsync();
-        await leader.DoAsync(new { operation = "drop_table", table = "Ticket" });
+        await leader.DoAsync(new { operation = "drop_table", table = "Ticket", replicated = false });
 
         await PutAsync(office.Nodes.First(node => node != leader), "/Ticket/1", new { });
+    }
+
+    [Fact]
+    public async Task A_node_that_starts_with_new_records_for_an_agreed_table_should_load_them_once_it_has_a_majority()
+    {
+        var (leader, node) = (await office.LeaderAsync(), office.Nodes[2]);
+        if (node == leader) node = office.Nodes[1];
+        await node.StopAsync();
+        var folder = Directory.CreateDirectory(Path.Combine(node.Folder.Below("hdb"), "components", "stock")).FullName;
+        File.WriteAllText(Path.Combine(folder, "config.yaml"), "dataLoader:\n  files: '*.json'\n");
+        File.WriteAllText(Path.Combine(folder, "seats.json"), """{"table": "Seat", "records": [{"id": "brought"}]}""");
+        await node.StartAsync();
+
+        await Wait.UntilAsync(async () => (await leader.TryRestAsync("GET", "/Seat/brought", null)).Status == 200, "the record is loaded");
+        await Wait.UntilAsync(async () => !(await StatusAsync(node)).Member("alarms").ToString().Contains("'stock'", StringComparison.Ordinal), "it runs");
     }
 
     [Fact]

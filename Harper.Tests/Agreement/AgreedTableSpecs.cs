@@ -81,6 +81,37 @@ public sealed class AgreedTableSpecs(BoxOffice office) : IClassFixture<BoxOffice
     }
 
     [Fact]
+    public async Task A_delete_with_a_query_should_spare_a_record_that_another_write_has_taken_out_of_it()
+    {
+        for (var race = 1; race <= 5; race++)
+        {
+            var path = $"/Seat/swept{race}";
+            await PutAsync(office.Nodes[0], path, new { sold = -race });
+            var sweep = SendAsync(office.Nodes[race % 3], "DELETE", $"/Seat/?sold=-{race}", null);
+            await Task.Delay(race);
+            var taken = await SendAsync(office.Nodes[1], "PUT", path, new { sold = 1 }, ("If-Match", "*"));
+
+            Assert.Contains(await sweep, (int[])[200, 412, 503]);
+            if (taken != 503) Assert.Equal(taken == 412, (await ReadCurrentAsync(office.Nodes[0], path)).Record.IsNull());
+        }
+
+        await PutAsync(office.Nodes[0], "/Seat/swept", new { sold = -9 });
+        await AnswerAsync(() => office.Nodes[2].RestAsync("DELETE", "/Seat/?sold=-9"), 200);
+        Assert.True((await ReadCurrentAsync(office.Nodes[0], "/Seat/swept")).Record.IsNull());
+    }
+
+    [Theory]
+    [InlineData("drop_table")]
+    [InlineData("drop_attribute")]
+    public async Task A_drop_on_one_node_should_be_refused_unless_it_is_asked_for_by_name(string operation)
+    {
+        var refusal = await Assert.ThrowsAsync<Refusal>(() => office.Nodes[0].DoAsync(new { operation, table = "Seat", attribute = "holder" }));
+
+        Assert.Equal(400, refusal.Status);
+        Assert.Contains("The cluster agrees on this table", refusal.Answer);
+    }
+
+    [Fact]
     public async Task A_node_should_not_give_a_key_again_after_its_record_was_deleted()
     {
         var keys = new List<string>();

@@ -121,6 +121,20 @@ public sealed class DraftSpecs : IDisposable
     }
 
     [Fact]
+    public void A_leader_whose_clock_is_ahead_should_not_give_away_a_key_that_has_yet_to_expire()
+    {
+        var time = _leader.Now;
+        Decide(Insert("a", ("chip", 1)) with { ExpiresAt = time + 10_000 });
+        _leader.Now += 50_000;
+        _leader.Commit<CommitResult.Maintained>(new CommitRequest.Evict(TestDatabase.Dogs, 10));
+
+        var again = new CommitRequest.Draft([new([Insert("a") with { Condition = WriteCondition.New }], null)], _last, time + 5);
+        Assert.Equal("RecordExists", Outcome(_leader.Commit<CommitResult.Drafted>(again).Results.Single()));
+        _leader.Now += 120_000;
+        Assert.Equal(new CommitResult.Maintained(1), _leader.Commit(new CommitRequest.Evict(TestDatabase.Dogs, 10)));
+    }
+
+    [Fact]
     public void A_decision_should_wait_for_its_table_and_never_enter_a_younger_one_of_that_name()
     {
         var decision = DecisionOf(Draft([Insert("a")]));

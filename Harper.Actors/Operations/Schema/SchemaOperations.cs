@@ -12,16 +12,18 @@ namespace Harper.Actors.Operations.Schema;
 /// <summary>Creates, drops and describes databases, tables and attributes (R-SCH-01 to 09).</summary>
 public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationFamily
 {
+    internal Func<bool> SharesAgreedTables { get; init; } = () => false;
+
     public IEnumerable<OperationEntry> Entries =>
     [
         Entry("create_database", DatabaseArguments.Parse, arguments => Whole(arguments.Database), CreateDatabaseAsync) with { Aliases = ["create_schema"] },
         Entry("drop_database", DatabaseArguments.ParseRequired, arguments => Whole(arguments.Database), DropDatabaseAsync) with { Aliases = ["drop_schema"], Forwardable = true },
         Entry("create_table", CreateTableArguments.Parse, arguments => Within(arguments.Database), CreateTableAsync),
-        Entry("drop_table", TableArguments.Parse, arguments => Within(arguments.Database), DropTableAsync) with { Forwardable = true },
+        Drop(Entry("drop_table", TableArguments.Parse, arguments => Within(arguments.Database), DropTableAsync)),
         Entry(
             "create_attribute", AttributeArguments.Parse, arguments => AccessDemand.Of(arguments.Database, arguments.Table, Grants.Insert, [arguments.Attribute]),
             CreateAttributeAsync),
-        Entry("drop_attribute", AttributeArguments.Parse, arguments => Within(arguments.Database), DropAttributeAsync) with { Forwardable = true },
+        Drop(Entry("drop_attribute", AttributeArguments.Parse, arguments => Within(arguments.Database), DropAttributeAsync)),
         Entry("create_index", IndexArguments.Parse, arguments => Within(arguments.Database), arguments => EditIndexAsync(arguments, arguments.Creation, "created"))
             with { Forwardable = true },
         Entry("drop_index", IndexArguments.Parse, arguments => Within(arguments.Database), arguments => EditIndexAsync(arguments, arguments.Removal, "dropped"))
@@ -36,6 +38,19 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
     private static AccessDemand Within(DatabaseName database) => new() { Structure = database };
 
     private static AccessDemand Described(DatabaseName database, TableName? table) => new() { Description = (database, table) };
+
+    /// <summary>A node that has dropped records of an agreed table alone would give their keys and unique values away again when it leads.</summary>
+    private OperationEntry Drop(OperationEntry entry) => entry with
+    {
+        Forwardable = true,
+        Run = (call, cancellation) => call.Origin != CallOrigin.Socket && !call.Fields.Has(ReplicatedFlag.Name) && IsShared(call.Fields)
+            ? throw OperationError.Bad($"The cluster agrees on this table, so all its nodes must have the same records: send {entry.Name} with "
+                + "'replicated': true. Only for a node that has missed such a drop, say 'replicated': false")
+            : entry.Run(call, cancellation),
+    };
+
+    private bool IsShared(OperationFields fields) => SharesAgreedTables() && fields.Text("table") is { } table
+        && databases.Find(new DatabaseName(fields.Text("database") ?? "data"))?.Engine.Catalog.Find(new TableName(table)) is { IsAgreed: true };
 
     private async ValueTask<OperationAnswer> CreateDatabaseAsync(DatabaseArguments arguments)
     {

@@ -22,6 +22,9 @@ internal static class Eviction
     public static Row Evict(CommitGroup group, TableState table, Row row) =>
         table.Definition.Replicate == false || LocalTables.IsLocal(group.State.Name, table.Name) ? Tombstone(row, group.Now) : row with { IsEvicted = true };
 
+    /// <summary>How long an expired row stays. One of an agreed table must outlast a clock that is ahead, or its node would give its key away early.</summary>
+    public static double GraceMs(TableState table) => Math.Max((table.Definition.EvictionSeconds ?? 0) * 1000, table.Definition.IsAgreed ? RenewalMs : 0);
+
     /// <summary>The time up to which everything must be settled before an evicted row takes its next step.</summary>
     public static double NextStepAt(Row row) => Math.Max(row.Latest.Version, row.ExpiresAt ?? 0) + (row.HasValues ? RenewalMs : TombstoneMs);
 
@@ -35,7 +38,7 @@ internal static class Eviction
         var prefix = StoreKeys.Attribute(table.Id, StoreKeys.ExpiryAttribute);
         using var cursor = store.Cursor(Family.Index);
         cursor.Seek(prefix);
-        if (cursor.Valid && cursor.Key.StartsWith(prefix)) return StoreKeys.TimeOf(cursor.Key) + ((table.Definition.EvictionSeconds ?? 0) * 1000) <= now;
+        if (cursor.Valid && cursor.Key.StartsWith(prefix)) return StoreKeys.TimeOf(cursor.Key) + GraceMs(table) <= now;
         table.HadNoTimes = true;
         return false;
     }

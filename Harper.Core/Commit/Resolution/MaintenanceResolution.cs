@@ -25,7 +25,7 @@ internal static class MaintenanceResolution
     public static CommitResult Evict(CommitGroup group, CommitRequest.Evict request)
     {
         if (!group.State.Tables.TryGetValue(request.Table, out var table)) return new CommitResult.Maintained(0);
-        var grace = (table.Definition.EvictionSeconds ?? 0) * 1000;
+        var grace = Eviction.GraceMs(table);
         var evicted = 0L;
         foreach (var key in Due(group, table, StoreKeys.ExpiryAttribute, group.Now - grace, request.MaxRows))
         {
