@@ -26,12 +26,13 @@ public sealed class ConflictClusterSpecs : IAsyncLifetime
     public async Task Writes_that_lost_should_be_listed_on_every_node_within_the_rights_of_the_caller_and_be_brought_back()
     {
         _nodes.CutOff(_c);
-        await WriteAsync(_c, "insert", """[{"id":"put","name":"Rex","age":2}]""");
-        await WriteAsync(_c, "update", """[{"id":"patched","name":"Bo","secret":"s1","age":4},{"id":"hidden","secret":"s1"}]""");
+        await WriteAsync(_c, "insert", """[{"id":"put","name":"Rex","age":9007199254740993}]""");
+        await WriteAsync(_c, "update", """[{"id":"patched","name":"Bo","secret":"s1","age":{"__op__":"add","value":4}},{"id":"hidden","secret":"s1"}]""");
         await _c.CallAsync(new { operation = "delete", table = "dog", ids = (string[])["deleted"] });
         await WriteAsync(_c, "insert", """[{"id":1,"secret":"s1"}]""", "closed");
         await WriteAsync(_a, "upsert", """
-            [{"id":"put","name":"Max"},{"id":"patched","name":"Kim","secret":"s2"},{"id":"hidden","secret":"s2"},{"id":"deleted","name":"New"}]
+            [{"id":"put","name":"Max"},{"id":"patched","name":"Kim","secret":"s2","age":10},
+            {"id":"hidden","secret":"s2"},{"id":"deleted","name":"New"}]
             """);
         await WriteAsync(_a, "insert", """[{"id":1,"secret":"s2"}]""", "closed");
         await UntilAsync(_b, "put", "Max");
@@ -82,6 +83,7 @@ public sealed class ConflictClusterSpecs : IAsyncLifetime
             await _b.CallAsync(new { operation = "restore_conflict", id = conflicts[key].GetProperty("id") });
         await UntilAsync(_a, "patched", "Bo");
         Assert.Equal(("Rex", null), (Name(await ReadAsync(_a, "put")), Name(await ReadAsync(_a, "deleted"))));
+        Assert.Equal("9007199254740993 14", $"{(await ReadAsync(_a, "put")).GetProperty("age")} {(await ReadAsync(_a, "patched")).GetProperty("age")}");
         Assert.Equal(404, (await _b.RunAsync(new { operation = "restore_conflict", id = conflicts["put"].GetProperty("id") })).Status);
         Assert.Equal(400, (await _b.RunAsync(new { operation = "clear_conflicts" })).Status);
         Assert.Equal(1, (await _c.CallAsync(new { operation = "clear_conflicts", table = "dog" })).GetProperty("cleared").GetInt32());
