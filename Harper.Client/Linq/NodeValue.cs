@@ -31,7 +31,8 @@ internal sealed class NodeValue(SqlText sql, Type type, JsonSerializerOptions js
     public JsonTypeInfo Info => json.GetTypeInfo(PlainType);
 
     /// <summary>No converter of the program gives it a form of its own, so the node's order and functions mean what those of C# mean.</summary>
-    public bool IsPlain => PlainType.IsEnum ? Write(0).ValueKind == JsonValueKind.Number
+    public bool IsPlain =>
+        PlainType.IsEnum ? Write(Enum.GetValuesAsUnderlyingType(PlainType).Cast<object>().FirstOrDefault(0)).ValueKind == JsonValueKind.Number
         : Info.Converter is RecordJson.IKeepsForm || Info.Converter.GetType().Assembly == typeof(JsonSerializer).Assembly;
 
     public NodeValue As(Type other) => new(sql, other, json) { IsInner = IsInner, NeedsElements = NeedsElements };

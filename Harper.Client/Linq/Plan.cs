@@ -25,7 +25,10 @@ internal sealed record Plan(TableBinding Table, ParameterExpression Record, Expr
 
     public bool IsEmpty => Search.Limit <= 0 || Search.Condition == Condition.Never;
 
-    public SqlReader Reader => new(Record, Table.Client.Json);
+    public SqlReader Reader => new(Record, Table.Client.Json) { FillsAbsent = IsGrouped };
+
+    /// <summary>For keys and aggregates, where null beside 0 would make two groups of one value.</summary>
+    private SqlReader FillingReader => new(Record, Table.Client.Json) { FillsAbsent = true };
 
     /// <summary>Why the query cannot be SQL; null: it can.</summary>
     private string? NoSql => NoSqlFilter ?? NoSqlOrder;
@@ -108,7 +111,7 @@ internal sealed record Plan(TableBinding Table, ParameterExpression Record, Expr
     /// <param name="name">The name of its method in LINQ.</param>
     public (SqlText Statement, NodeValue Result) Total(string name, Type type)
     {
-        var (plan, reader) = ((Unordered() with { NoSearch = name }).Checked(), Reader);
+        var (plan, reader) = ((Unordered() with { NoSearch = name }).Checked(), FillingReader);
         var value = name == "Count" ? Expression.Constant(1) : Simplifier.Apply(Shape);
         if (!IsGrouped && !Search.IsPaged)
         {
@@ -178,7 +181,7 @@ internal sealed record Plan(TableBinding Table, ParameterExpression Record, Expr
         {
             if (part is ConstantExpression) return part;
             if (part is NewExpression made && Inliner.HoldsArguments(made)) return made.Update([.. made.Arguments.Select(Part)]);
-            var reader = Reader;
+            var reader = FillingReader;
             var value = reader.Comparable(part);
             // SQL does not know a sub-select again where it is selected, so such a key becomes a column first.
             if (reader.Sequences.HasSubSelects)

@@ -1,4 +1,5 @@
 using System.Linq.Expressions;
+using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -64,8 +65,8 @@ internal sealed class Projection : ExpressionVisitor
         NodeGroup => throw new NotSupportedException(
             "A node gives the keys and aggregates of groups, as in Select(group => new { group.Key, Count = group.Count() }). "
             + "To fetch their records, call AsAsyncEnumerable() before GroupBy"),
-        MemberExpression member when member.Expression == _plan.Record && _plan.Table.Type.Find(member.Member.Name) is { } property =>
-            Column(property.Name, SqlReader.Column(property)),
+        MemberExpression member when member.Expression == _plan.Record && _plan.Table.Type.Find(member.Member.Name) is { } property
+            && IsReadAlone(member.Member, property) => Column(property.Name, SqlReader.Column(property)),
         _ => base.Visit(node),
     };
 
@@ -74,6 +75,11 @@ internal sealed class Projection : ExpressionVisitor
         _needsRecord |= node == _plan.Record;
         return node;
     }
+
+    /// <summary>A getter with code gives what it computes from the record, and not what was stored when the record was last written whole.</summary>
+    private static bool IsReadAlone(MemberInfo member, JsonPropertyInfo property) =>
+        (property.Set is not null || property.AssociatedParameter is not null) && property.NumberHandling is null
+        && (member is not PropertyInfo { GetMethod: { } getter } || getter.IsDefined(typeof(CompilerGeneratedAttribute)));
 
     /// <param name="columns">Null: whole records.</param>
     private static IAsyncEnumerable<T> Rows<T>(Plan plan, List<(string Name, NodeValue Value)>? columns, JsonTypeInfo<T> type)
@@ -93,7 +99,7 @@ internal sealed class Projection : ExpressionVisitor
         return NarrowRowsAsync().Select(row => _columns.Select(column => ValueOf(row, column.Name, column.Value)).ToArray());
     }
 
-    /// <summary>A node refuses to select an attribute that no record has had yet. The same records are then read whole.</summary>
+    /// <summary>A node refuses to select an attribute that no record has had yet, or that the role may not read. The records are then read whole.</summary>
     private async IAsyncEnumerable<JsonElement> NarrowRowsAsync([EnumeratorCancellation] CancellationToken cancellation = default)
     {
         var rows = Rows(_plan, _columns, PlainJson.Default.JsonElement).GetAsyncEnumerator(cancellation);
@@ -113,8 +119,8 @@ internal sealed class Projection : ExpressionVisitor
             {
                 return await rows.MoveNextAsync().ConfigureAwait(false);
             }
-            catch (HarperException refusal)
-                when (_plan.IsSql ? refusal.Status == 400 && !_plan.IsGrouped : refusal.Message.Contains("unknown attribute", StringComparison.Ordinal))
+            catch (HarperException refusal) when (!_plan.IsGrouped && (refusal.Status == 403
+                || (_plan.IsSql ? refusal.Status == 400 : refusal.Message.Contains("unknown attribute", StringComparison.Ordinal))))
             {
                 return null;
             }
@@ -123,7 +129,9 @@ internal sealed class Projection : ExpressionVisitor
 
     private object? ValueOf(JsonElement row, string name, NodeValue column)
     {
-        if (row.TryGetProperty(name, out var value) && value.ValueKind != JsonValueKind.Null) return column.Read(value);
+        if (!row.TryGetProperty(name, out var value) && column.Json.PropertyNameCaseInsensitive)
+            value = row.EnumerateObject().Where(one => one.Name.Equals(name, StringComparison.OrdinalIgnoreCase)).Select(one => one.Value).LastOrDefault();
+        if (value.ValueKind is not (JsonValueKind.Null or JsonValueKind.Undefined)) return column.Read(value);
         var property = _plan.IsGrouped ? null : _plan.Table.Type.Stored().FirstOrDefault(stored => stored.Name == name && !stored.IsSetNullable);
         return (property is null ? null : SqlRows.InitialValue(_plan.Table.Type, property)) ?? column.Read(value);
     }

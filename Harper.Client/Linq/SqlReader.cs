@@ -32,6 +32,9 @@ internal sealed class SqlReader(ParameterExpression record, JsonSerializerOption
 
     public JsonSerializerOptions Json => json;
 
+    /// <summary>An attribute that a record lacks has the value that the program reads for it. Otherwise it is null, as in a search.</summary>
+    public bool FillsAbsent { get; init; }
+
     public SqlSequences Sequences => field ??= new SqlSequences(this);
 
     /// <summary>A time within an object or a list was compared. A search would compare its text, which has another order.</summary>
@@ -142,7 +145,8 @@ internal sealed class SqlReader(ParameterExpression record, JsonSerializerOption
         if (name == "Value" && Nullable.GetUnderlyingType(owner.Type) is not null) return Value(owner).As(member.Type);
         var isRecord = owner == record || (owner is UnaryExpression { NodeType: ExpressionType.Convert or TypeAs } cast && cast.Operand == record);
         if (isRecord)
-            return json.GetTypeInfo(owner.Type).Find(name) is { } column ? Column(column) : throw Refused(member, "it is no stored property of the record");
+            return json.GetTypeInfo(owner.Type).Find(name) is { } column ? Filled(column, json.GetTypeInfo(owner.Type))
+                : throw Refused(member, "it is no stored property of the record");
         if (owner is NewExpression or MemberInitExpression) throw Refused(member, "only the program knows what the constructor or the property does");
         var whole = Value(owner);
         return whole.Info.Find(name) is { } property ? Within(whole, property.Name, member.Type, property.OwnOptions())
@@ -151,6 +155,15 @@ internal sealed class SqlReader(ParameterExpression record, JsonSerializerOption
     }
 
     public static NodeValue Column(JsonPropertyInfo property) => new($"t.{SqlText.Name(property.Name)}", property.PropertyType, property.OwnOptions());
+
+    private NodeValue Filled(JsonPropertyInfo property, JsonTypeInfo type)
+    {
+        var column = Column(property);
+        var isSimple = column.IsNumber || column.Type == typeof(bool) || column.Type == typeof(string);
+        if (!FillsAbsent || !isSimple || property.IsSetNullable || property.Set is null || property == type.Key()) return column;
+        return (SqlRows.InitialValue(type, property) ?? RecordJson.DefaultOf(column.Type)) is { } initial
+            ? new NodeValue($"COALESCE({column.Sql}, {column.Write(initial)})", column.Type, column.Json) : column;
+    }
 
     /// <summary>A plain name that begins with a dollar would be read as a path.</summary>
     private static NodeValue Within(NodeValue whole, string name, Type type, JsonSerializerOptions options) => new(

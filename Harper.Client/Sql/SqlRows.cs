@@ -36,7 +36,7 @@ internal static class SqlRows
         {
             return property.Get!(JsonSerializer.Deserialize("{}"u8, type)!);
         }
-        catch (Exception failure) when (failure is JsonException or NotSupportedException or ArgumentException)
+        catch (Exception failure) when (failure is not OutOfMemoryException)
         {
             return null;
         }

@@ -26,4 +26,8 @@ public readonly record struct SchemaProblem(int Line, string Text)
     public override string ToString() => Text.StartsWith("line ", StringComparison.Ordinal) ? Text : $"line {Line}: {Text}";
 }
 
-public sealed record DeclaredTable(DatabaseName Database, TableSpec Spec);
+public sealed record DeclaredTable(DatabaseName Database, TableSpec Spec)
+{
+    /// <summary>The type names no key, so <c>id</c> was added.</summary>
+    internal bool HasAddedKey { get; init; }
+}

@@ -35,7 +35,7 @@ internal sealed class ComponentLoader(
     public async Task<LoadedComponent> LoadAsync(ComponentLoad load, Action commit, CancellationToken cancellation)
     {
         var manifest = new ComponentManifest(load.Folder);
-        var loaded = new LoadedComponent(manifest, ComponentTables.Read(manifest), new StaticSite(load.Name, manifest), directory);
+        var loaded = new LoadedComponent(manifest, tables.Read(manifest), new StaticSite(load.Name, manifest), directory);
         if (!load.MayBeEmpty && !manifest.NamesFiles && loaded.Tables.Count == 0)
             throw OperationError.Bad(string.Join(" ", [$"{load.Name} did not load any modules, resources, or files, is this a valid component?", .. manifest.Warnings]));
         if (load.IsConfined && manifest.Files(ComponentManifest.DotNet).Length > 0) throw PeerTrust.Refusal("Code for .NET, which runs with all rights of the node,");
@@ -67,6 +67,9 @@ internal sealed class ComponentLoader(
             throw;
         }
     }
+
+    /// <exception cref="OperationError">400: a file cannot be read.</exception>
+    public List<Core.Schema.DeclaredTable> TablesIn(string folder) => tables.Read(new ComponentManifest(folder));
 
     private async Task LoadCodeAsync(string name, LoadedComponent loaded, CancellationToken cancellation)
     {

@@ -215,7 +215,7 @@ internal sealed class Deployments(
     {
         try
         {
-            return running.Find(name)?.Tables ?? ComponentTables.Read(new ComponentManifest(store.CopyOf(name) ?? store.FolderOf(name)));
+            return running.Find(name)?.Tables ?? loader.TablesIn(store.CopyOf(name) ?? store.FolderOf(name));
         }
         catch (Exception failure) when (failure is OperationError or IOException)
         {

@@ -28,6 +28,7 @@ internal static class GraphQlTable
             if (Attribute(field) is { } attribute) attributes.Add(attribute);
         var derived = GraphQlDerived.Read(type, database, attributes, document, problems);
         var key = attributes.Find(attribute => attribute.IsPrimaryKey) ?? attributes.Find(attribute => attribute.Name == "id");
+        var hasAddedKey = key is null;
         if (key is null)
         {
             var isFree = derived.Find("id") is null;
@@ -64,7 +65,7 @@ internal static class GraphQlTable
             EvictionSeconds = GraphQlDirectives.Number(directive, "eviction"),
             ScanIntervalSeconds = GraphQlDirectives.Number(directive, "scanInterval"),
         };
-        return new DeclaredTable(new DatabaseName(database), GraphQlIndexes.AddTo(spec, type, problems));
+        return new DeclaredTable(new DatabaseName(database), GraphQlIndexes.AddTo(spec, type, problems)) { HasAddedKey = hasAddedKey };
     }
 
     /// <summary>Database and table of a type marked <c>@table</c>.</summary>

@@ -103,6 +103,62 @@ public sealed class NodeLinqSpecs(ClientNode node)
     }
 
     [Fact]
+    public async Task Groups_and_totals_should_take_a_lacking_attribute_as_the_program_reads_it()
+    {
+        var jars = await node.NewTableAsync<Jar>(Way.InProcess);
+        await jars.InsertAsync([new Jar("a", 0), new Jar("b", 6) { Lids = 3 }]);
+        await node.By(Way.InProcess).Table<Line>(jars.Name).InsertAsync(new Line("old", 1));
+        Assert.Equal([0, 6], await jars.Select(jar => jar.Grams).Distinct().ToListAsync());
+        Assert.Equal([(0, 2), (6, 3)], await jars.GroupBy(jar => jar.Grams).OrderBy(same => same.Key)
+            .Select(same => ValueTuple.Create(same.Key, same.Sum(jar => jar.Lids))).ToListAsync());
+        Assert.Equal((2.0, 5), (await jars.AverageAsync(jar => jar.Grams), await jars.SumAsync(jar => jar.Lids)));
+        Assert.Equal(["0 g", "6 g", "0 g"], await jars.OrderBy(jar => jar.Id).Select(jar => jar.Label).ToListAsync());
+        Assert.Equal(3, await jars.OrderBy(jar => jar.Seal).AsAsyncEnumerable().CountAsync());
+    }
+
+    [Fact]
+    public async Task A_selected_property_should_find_an_attribute_whose_name_has_other_capitals()
+    {
+        var client = node.By(Way.InProcess);
+        await client.RunAsync(new { operation = "create_table", table = "capitals", primary_key = "id" });
+        await client.RunAsync(JsonElement.Parse("""{"operation": "insert", "table": "capitals", "records": [{"id": "a", "Total": 7}]}"""));
+        Assert.Equal([7], await client.Table<Line>("capitals").Select(line => line.Total).ToListAsync());
+        Assert.Equal([7], await client.Table<Line>("capitals").Where(line => line.Id.Length == 1).Select(line => line.Total).ToListAsync());
+    }
+
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task A_role_should_select_what_it_sees_in_whole_records(bool mayInsert)
+    {
+        var lines = await node.NewTableAsync<Line>(Way.InProcess);
+        await lines.InsertAsync(new Line("a", 7));
+        var rights = JsonElement.Parse($$"""
+            {"data": {"tables": {"{{lines.Name}}": {"read": true, "insert": true, "update": false, "delete": false, "attribute_permissions": [
+                {"attribute_name": "id", "read": true, "insert": true, "update": false},
+                {"attribute_name": "total", "read": false, "insert": {{(mayInsert ? "true" : "false")}}, "update": false}] } } } }
+            """);
+        await node.Remote.RunAsync(new { operation = "add_role", role = lines.Name, permission = rights });
+        await node.Remote.RunAsync(new { operation = "add_user", role = lines.Name, username = lines.Name, password = SecuredNode.Password, active = true });
+        using var client = new HarperClient(ClientNode.Url, lines.Name, SecuredNode.Password);
+        var seen = client.Table<Line>(lines.Name);
+        Assert.Equal([new Line("a", 0)], await seen.ToListAsync());
+        Assert.Equal((1, true), (await seen.CountAsync(), await seen.AnyAsync()));
+        Assert.Equal(["a0"], await seen.Select(line => line.Id + line.Total).ToListAsync());
+        Assert.Equal(["a0"], await seen.Where(line => line.Id.Length == 1).Select(line => line.Id + line.Total).ToListAsync());
+        await Assert.ThrowsAsync<HarperException>(async () => await seen.SumAsync(line => line.Total));
+        await Assert.ThrowsAsync<HarperException>(async () => await seen.Take(5).CountAsync(line => line.Total == 7));
+    }
+
+    [Fact]
+    public async Task Attributes_with_odd_names_should_be_selected_and_summed()
+    {
+        var odd = await node.NewTableAsync<Odd>(Way.InProcess);
+        await odd.InsertAsync(new Odd("a", 1, 2, 3, 4));
+        Assert.Equal(["1 2 3 4"], await odd.Select(one => $"{one.Dotted} {one.Dollar} {one.Word} {one.Braced}").ToListAsync());
+        Assert.Equal(["1 2 3 4"], await odd.Where(one => one.Id.Length == 1).Select(one => $"{one.Dotted} {one.Dollar} {one.Word} {one.Braced}").ToListAsync());
+        Assert.Equal(10, await odd.SumAsync(one => one.Dotted + one.Dollar + one.Word + one.Braced));
+    }
+
+    [Fact]
     public async Task A_stand_in_for_a_table_should_be_queried_in_the_program()
     {
         var numbers = new Listed<int>([3, 1, 2, 3]);
@@ -240,6 +296,24 @@ public sealed class NodeLinqSpecs(ClientNode node)
     }
 
     private sealed record Line(string Id, int Total);
+
+    private sealed record Odd(
+        string Id, [property: JsonPropertyName("a.b")] int Dotted, [property: JsonPropertyName("$1")] int Dollar,
+        [property: JsonPropertyName("select")] int Word, [property: JsonPropertyName("a{b}, c")] int Braced);
+
+    private enum Seal { Wax = 1, Cork }
+
+    private sealed class SealNames() : JsonStringEnumConverter<Seal>(allowIntegerValues: false);
+
+    private sealed record Jar(string Id, int Grams)
+    {
+        public int Lids { get; init; } = 1;
+
+        [JsonConverter(typeof(SealNames))]
+        public Seal Seal { get; init; } = Seal.Wax;
+
+        public string Label => $"{Grams} g";
+    }
 
     private sealed record Loose(Guid Id, int Size, string? Never)
     {

@@ -65,6 +65,29 @@ public sealed class ScriptDeclarationSpecs(OneScriptNode fixture) : IClassFixtur
     }
 
     [Fact]
+    public async Task A_class_with_a_path_of_its_own_should_still_guard_the_table_of_its_name()
+    {
+        await DeployAsync("safes", "export class Safe extends tables.Safe { static path = 'safes'; get() { return 'locked'; } }",
+            "type Safe @table @export { id: ID @primaryKey }");
+        Assert.Equal(("200 \"locked\"", "200 \"locked\""), (await _node.AskAsync("/safes/a"), await _node.AskAsync("/Safe/a")));
+    }
+
+    [Fact]
+    public async Task A_type_without_a_key_should_be_left_out_if_its_table_has_a_key_of_its_own()
+    {
+        await _node.DoAsync(new { operation = "create_table", table = "Coded", primary_key = "code" });
+        await _node.DoAsync(new { operation = "create_table", table = "Numbered", primary_key = "id" });
+        const string Types = "type Coded @table @export { code: ID } type Numbered @table @export { size: Int } type Fresh @table @export { size: Int }";
+        foreach (var round in (int[])[1, 2])
+        {
+            var warnings = await DeployAsync("keyless", $"export class Round extends Resource {{ get() {{ return {round}; }} }}", Types);
+            Assert.All(["Coded", "Numbered"], table => Assert.Contains($"the table {table} exists with a key of its own", warnings));
+            Assert.Equal(($"200 {round}", "200 []"), (await _node.AskAsync("/Round"), await _node.AskAsync("/Fresh/")));
+            Assert.StartsWith("404", await _node.AskAsync("/Numbered/"));
+        }
+    }
+
+    [Fact]
     public async Task A_content_type_of_the_application_should_be_read_and_written_at_its_tables()
     {
         await DeployAsync("lines", """

@@ -15,7 +15,7 @@ namespace Harper.Host.Components.Parts;
 internal sealed class ComponentTables(IDatabaseDirectory databases, ComponentSchemas schemas)
 {
     /// <exception cref="OperationError">400: a file cannot be read.</exception>
-    public static List<DeclaredTable> Read(ComponentManifest manifest)
+    public List<DeclaredTable> Read(ComponentManifest manifest)
     {
         var files = manifest.Options(ComponentManifest.Schemas).ValueKind == JsonValueKind.Undefined
             ? SchemaFiles.OfComponent(manifest.Folder)
@@ -29,8 +29,17 @@ internal sealed class ComponentTables(IDatabaseDirectory databases, ComponentSch
             manifest.Warnings.AddRange(problems);
             tables.AddRange(manifest.ServesRest ? schema.Tables : schema.Tables.Select(table => WithPathOf(null, table)));
         }
+        foreach (var table in tables.FindAll(HasOtherKey))
+        {
+            manifest.Warnings.Add($"the table {table.Spec.Name} exists with a key of its own, so its type is left out until it marks that with @primaryKey");
+            tables.Remove(table);
+        }
         return tables;
     }
+
+    /// <summary>A key that no author wrote must not fail the application, nor give a type to the keys of stored records.</summary>
+    private bool HasOtherKey(DeclaredTable table) =>
+        table.HasAddedKey && Find(table) is { } now && (now.PrimaryKey != table.Spec.PrimaryKey || now.Find(now.PrimaryKey)?.Type != "ID");
 
     /// <summary>Returns the tables that did not exist.</summary>
     public async Task<List<DeclaredTable>> CreateAsync(IEnumerable<DeclaredTable> tables)

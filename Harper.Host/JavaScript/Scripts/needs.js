@@ -30,15 +30,15 @@ function lacks(hasLoaded) {
 	const found = new Map();
 	for (const from of files) {
 		const isOwn = !from.includes('/node_modules/');
-		let text;
+		let needs;
 		try {
-			text = sourceOf(from);
+			const text = sourceOf(from);
+			needs = hasLoaded && !TAKES_LATER.test(text) ? [] : JSON.parse(host.needs(text));
 		} catch {
 			continue;
 		}
-		if (hasLoaded && !TAKES_LATER.test(text)) continue;
 		// A package often holds ways that it never takes here.
-		for (const need of JSON.parse(host.needs(text)).filter(({ isAlways }) => isOwn || isAlways)) {
+		for (const need of needs.filter(({ isAlways }) => isOwn || isAlways)) {
 			const { lack, file } = judge(need, from);
 			if (lack && !found.has(lack)) found.set(lack, `${from.slice('/app/'.length)}:${need.line}: ${lack}`);
 			const isWanted = file?.startsWith('/app/') && !file.endsWith('.json') && !(hasLoaded && file.includes('/node_modules/'));

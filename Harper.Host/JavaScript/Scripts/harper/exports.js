@@ -46,8 +46,12 @@ function hiddenPaths() {
 function collect(exported, above) {
 	for (const [name, value] of Object.entries(exported)) {
 		const path = name === 'default' ? above : [...above, name];
-		if (value?.prototype instanceof Resource) paths.set(pathOf(value, name, above), value);
-		else if (value && [Object.prototype, null].includes(Object.getPrototypeOf(value)) && above.length < MAX_NESTING && value !== exported) collect(value, path);
+		if (value?.prototype instanceof Resource) {
+			const own = pathOf(value, name, above);
+			// The name stays a path, or a class that guards a table of that name would leave it open.
+			if (name !== 'default' && !hasParameters(own) && !classes.has(path.join('/'))) paths.set(path.join('/'), value);
+			paths.set(own, value);
+		} else if (value && [Object.prototype, null].includes(Object.getPrototypeOf(value)) && above.length < MAX_NESTING && value !== exported) collect(value, path);
 	}
 }
 
