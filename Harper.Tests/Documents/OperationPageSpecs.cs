@@ -21,6 +21,10 @@ public sealed partial class OperationPageSpecs
 
         var examples = Example().Matches(Page).Select(match => match.Groups[1].Value).ToList();
         Assert.NotEmpty(examples);
+
+        // The first lock founds the group of voters, which can take a busy machine longer than a request waits.
+        const string First = """{"operation": "acquire_lock", "name": "first"}""";
+        await Wait.UntilAsync(async () => (await node.CallAsync(First, SecuredNode.Basic("admin"))).Status != 503, "the node decides");
         foreach (var example in examples) await node.DoAsync(example);
     }
 
