@@ -24,8 +24,15 @@ internal static class GraphQlTable
             return null;
         }
         var attributes = new List<AttributeDefinition>();
+        var mayBeUnique = Consistency.IsCluster(ConsistencyOf(directive)) != false;
         foreach (var field in type.Fields?.Items ?? [])
-            if (Attribute(field) is { } attribute) attributes.Add(attribute);
+        {
+            var isUnique = GraphQlDirectives.Has(field, "unique");
+            if (Attribute(field, isUnique && mayBeUnique) is not { } attribute) continue;
+            attributes.Add(attribute);
+            if (isUnique && !mayBeUnique)
+                problems.Add($"type {typeName}: @unique has no effect on {attribute.Name}, because the table lacks consistency: \"{Consistency.Cluster}\"");
+        }
         var derived = GraphQlDerived.Read(type, database, attributes, document, problems);
         var key = attributes.Find(attribute => attribute.IsPrimaryKey) ?? attributes.Find(attribute => attribute.Name == "id");
         var hasAddedKey = key is null;
@@ -94,7 +101,7 @@ internal static class GraphQlTable
             : attribute with { IsPrimaryKey = false })];
 
     /// <summary>The attribute that a field declares; null if records do not store the field.</summary>
-    private static AttributeDefinition? Attribute(GraphQLFieldDefinition field)
+    private static AttributeDefinition? Attribute(GraphQLFieldDefinition field, bool isUnique = false)
     {
         var name = field.Name.StringValue;
         if (GraphQlDerived.Is(field)) return null;
@@ -103,7 +110,6 @@ internal static class GraphQlTable
             : GraphQlDirectives.Has(field, "updatedTime") ? AssignedTime.Updated
             : GraphQlDirectives.Has(field, "expiresAt") ? AssignedTime.ExpiresAt
             : AssignedTime.None;
-        var isUnique = GraphQlDirectives.Has(field, "unique");
         return new AttributeDefinition(
             0, name, typeName, (isUnique || GraphQlDirectives.Has(field, "indexed")) && IndexType(field) is null,
             GraphQlDirectives.Has(field, "primaryKey"), nullable, assigned, elements)
