@@ -76,8 +76,11 @@ internal sealed class TablesMachine(AgreementParts parts) : IAgreedMachine
         {
             foreach (var decision in decided.Save()) snapshot.Number(decision.Bytes.Length).Bytes(decision.Bytes.Span);
 
-            // What the snapshot leaves out must be on the disk, also where commits are not synced.
-            if (parts.Databases.Find(decided.Name) is { } database) await database.CommitAsync(new CommitRequest.Sync()).ConfigureAwait(false);
+            // Decided changes are written without a sync, and what the snapshot leaves out must be on the disk.
+            if (parts.Databases.Find(decided.Name) is not { } database) continue;
+            if (await database.CommitAsync(new CommitRequest.Sync()).ConfigureAwait(false) is CommitResult.Rejected refusal
+                && parts.Databases.Find(decided.Name) == database)
+                throw new IOException($"database '{decided.Name}' cannot be synced: {refusal.Message}");
         }
 
         return snapshot.WrittenMemory;

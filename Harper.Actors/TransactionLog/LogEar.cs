@@ -16,12 +16,18 @@ public sealed class LogEar(Func<NodeName, bool> wants, TimeSpan patience)
     /// <summary>The reader is woken earlier when it skipped more bytes than this. They are few enough to be still in the tail.</summary>
     internal const long MaxPassedBytes = 128 << 10;
 
+    private static readonly TimeSpan Soon = TimeSpan.FromMilliseconds(10);
+
     private Timer? _timer;
+    private bool _isDueSoon, _isTimedSoon;
     private TaskCompletionSource? _bell;
     private long _passed;
 
     /// <summary>True when the last wait ended because its time was up: all new transactions were ones that the reader skips.</summary>
     public bool EndedByTime { get; private set; }
+
+    /// <summary>Of the origins that the reader wants, those whose changes may gather for a moment before they wake it; null: none.</summary>
+    internal Func<NodeName, bool>? Gathers { get; init; }
 
     /// <summary>The position after which the reader has last waited.</summary>
     internal double After { get; private set; }
@@ -36,7 +42,16 @@ public sealed class LogEar(Func<NodeName, bool> wants, TimeSpan patience)
     }
 
     /// <summary>True when this transaction wakes the reader now.</summary>
-    internal bool Hears(LoggedTransaction entry) => wants(entry.Stamp.Origin) || (_passed += entry.Bytes) > MaxPassedBytes;
+    internal bool Hears(LoggedTransaction entry)
+    {
+        if (wants(entry.Stamp.Origin))
+        {
+            if (Gathers?.Invoke(entry.Stamp.Origin) != true) return true;
+            _isDueSoon = true;
+        }
+
+        return (_passed += entry.Bytes) > MaxPassedBytes;
+    }
 
     internal bool Hears(ImmutableArray<LoggedTransaction> logged)
     {
@@ -46,15 +61,18 @@ public sealed class LogEar(Func<NodeName, bool> wants, TimeSpan patience)
     }
 
     /// <summary>Called when the reader skips a transaction: starts the time after which it is woken all the same.</summary>
-    internal void Passed(Action<LogEar> timeIsUp) =>
+    internal void Passed(Action<LogEar> timeIsUp)
+    {
         _timer ??= new Timer(_ => timeIsUp(this), null, patience, Timeout.InfiniteTimeSpan);
+        if (_isDueSoon && !_isTimedSoon) _isTimedSoon = _timer.Change(Soon, Timeout.InfiniteTimeSpan);
+    }
 
     /// <summary>Ends the wait. The caller completes the returned source outside the gate.</summary>
     internal TaskCompletionSource? Take(bool byTime)
     {
         EndedByTime = byTime;
         _timer?.Dispose();
-        _timer = null;
+        (_timer, _isDueSoon, _isTimedSoon) = (null, false, false);
         (var bell, _bell) = (_bell, null);
         return bell;
     }

@@ -139,6 +139,18 @@ public sealed class LogTailSpecs
     }
 
     [Fact]
+    public async Task Changes_that_may_gather_should_wake_their_reader_by_time_however_patient_it_is()
+    {
+        var tail = new LogTail(_budget, 5);
+        var ear = new LogEar(origin => origin == new NodeName("b"), Timeout.InfiniteTimeSpan) { Gathers = _ => true };
+        var waiting = tail.WaitAsync(5, ear, TestContext.Current.CancellationToken);
+        tail.Append(Entries(6));
+        tail.Append([Entry(7, version: 7, "b")]);
+        await waiting.WaitAsync(Wait.Deadline, TestContext.Current.CancellationToken);
+        Assert.True(ear.EndedByTime);
+    }
+
+    [Fact]
     public void What_nobody_waits_for_should_be_told_before_the_tail_loses_it()
     {
         var tail = new LogTail(new TailBudget(1 << 20), 5);

@@ -11,6 +11,8 @@ internal abstract record WriteAmongAll(char Node, Write Write) : StepAt(Node)
 {
     private static readonly string[] Everything = ["*"];
 
+    public override bool NeedsMajority => Write.Table == Shop.Seat;
+
     public override bool Applies(World world) => base.Applies(world) && world.Expected.IsWhole && !world.IsStalled;
 
     protected static Write Draw(Dice dice) =>
