@@ -25,10 +25,10 @@ const statement = role('textbox', 'Statement');
 /** Dialogs that are built like one that was audited are audited in the long run only. */
 const auditInLong = () => isLong && audit();
 
-/** Goes to a field with the keyboard, and replaces its text. A list takes the option that begins so. */
+/** Goes to a field with the keyboard, and replaces its text. A list gets only the first letter, because it forgets letters that come slowly. */
 async function enter(label, text, kind = 'textbox') {
   await reach(role(kind, label), kind === 'textbox' && 'Control+a');
-  await (kind === 'textbox' ? page.keyboard.insertText(text) : type(text));
+  await (kind === 'textbox' ? page.keyboard.insertText(text) : type(text[0]));
 }
 
 async function write(text) {

@@ -23,8 +23,12 @@ step('a node should join with a token that one console gives and the other takes
   await other.signIn();
   await other.press('Join with a token');
   await other.fill(/^Token/, command);
-  await other.press('Join');
-  await other.page.waitForURL(/#\/cluster/);
+  // A busy node asks its caller to try again.
+  await eventually(async () => {
+    if (!other.page.url().includes('#/cluster')) await other.press('Join');
+    await other.page.locator('[aria-busy=true]').waitFor({ state: 'detached' });
+    assert.match(other.page.url(), /#\/cluster/);
+  });
   await other.page.close();
   await see('It has the data and follows all changes');
   await page.goto(one.url);

@@ -7,10 +7,11 @@ import { airports, eventually, folder, startNode } from './nodes.js';
 const names = ['frankfurt', 'oregon', 'singapore', 'sydney', 'virginia'];
 const addressOf = name => `127.16.4.${names.indexOf(name) + 1}`;
 
-export async function startShowcase() {
+export async function startShowcase(alone) {
   // Debian's libnss-wrapper gives these processes alone a list of host names.
   writeFileSync(`${folder}/hosts`, names.map(name => `${addressOf(name)} ${name}\n`).join(''));
-  const nodes = await Promise.all(names.map(name => startNode(addressOf(name), name, { LD_PRELOAD: 'libnss_wrapper.so', NSS_WRAPPER_HOSTS: `${folder}/hosts` })));
+  const environment = alone ? {} : { LD_PRELOAD: 'libnss_wrapper.so', NSS_WRAPPER_HOSTS: `${folder}/hosts` };
+  const nodes = await Promise.all(names.slice(0, alone ? 1 : undefined).map(name => startNode(addressOf(name), name, environment)));
   const [first, ...others] = nodes;
   const airport = { database: 'aviation', table: 'airport' };
   await first.call('create_table', { ...airport, primary_key: 'ident' });

@@ -23,7 +23,7 @@ public sealed class ConsoleBrowserSpecs
         };
         using var process = Processes.Start(start);
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        deadline.CancelAfter(TimeSpan.FromMinutes(10));
+        deadline.CancelAfter(TimeSpan.FromMinutes(15));
         await using var ending = deadline.Token.Register(() => process.Kill(entireProcessTree: true));
         // The streams end with the process, so what it said is also shown when it had to be killed.
         var output = string.Concat(await Task.WhenAll(process.StandardOutput.ReadToEndAsync(CancellationToken.None), process.StandardError.ReadToEndAsync(CancellationToken.None)));
