@@ -53,7 +53,10 @@ internal sealed class NodeList(KnownNode[] given, Func<Uri, KnownNode> nodeAt, F
             Volatile.Write(ref _current, node);
     }
 
-    /// <summary>A client that uses TLS learns of no plain port. The first member is the node that was asked, which is known already.</summary>
+    /// <summary>
+    /// A client that uses TLS learns of no plain port. A loopback address that another machine names would lead to a stranger on this one. The first member
+    /// is the node that was asked, which is known already.
+    /// </summary>
     private async Task LearnAsync(KnownNode from)
     {
         try
@@ -61,7 +64,7 @@ internal sealed class NodeList(KnownNode[] given, Func<Uri, KnownNode> nodeAt, F
             var members = (await askMembers!(from).ConfigureAwait(false)).GetProperty("members").EnumerateArray().Skip(1).Take(MostMembers).ToList();
             var urls = members.SelectMany(member => member.GetProperty("urls").EnumerateArray())
                 .Select(text => Uri.TryCreate(text.GetString(), UriKind.Absolute, out var url) ? url : null).OfType<Uri>()
-                .Where(url => url.Scheme == from.Url.Scheme);
+                .Where(url => url.Scheme == from.Url.Scheme && (from.Url.IsLoopback || !url.IsLoopback));
             var (before, names) = (_all, members.Select(member => member.GetProperty("name").GetString()).ToHashSet(StringComparer.OrdinalIgnoreCase));
             var silent = before.Where(node => names.Contains(node.Url.DnsSafeHost) && !urls.Any(url => url.Host == node.Url.Host));
             var learned = urls.Select(url => Array.Find(before, node => node.Url == url) ?? nodeAt(url));
