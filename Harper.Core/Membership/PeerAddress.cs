@@ -74,5 +74,11 @@ public static class PeerAddress
 
     public static string Unbracketed(string host) => host.StartsWith('[') && host.EndsWith(']') ? host[1..^1] : host;
 
+    /// <summary>Whether two names are spellings of one host.</summary>
+    internal static bool IsSameHost(Identity.NodeName one, Identity.NodeName other) =>
+        IPAddress.TryParse(one.Value, out var first) && IPAddress.TryParse(other.Value, out var second)
+            ? first.MapToIPv6().Equals(second.MapToIPv6())
+            : one.Value.Equals(other.Value, StringComparison.OrdinalIgnoreCase);
+
     private static bool IsDottedQuad(string host) => host.Count(c => c == '.') == 3;
 }

@@ -57,6 +57,12 @@ public sealed class JoinTokenSpecs
         await CallAsync(first, joins);
         await CallAsync(first, joins);
         Assert.Contains("is a member already", (await Assert.ThrowsAsync<PeerCallException>(() => CallAsync(second, joins))).Message, StringComparison.Ordinal);
+        foreach (var taken in (string[])[$"{_prefix}.5", $"{_prefix}.6"])
+        {
+            var refusal = await Assert.ThrowsAsync<PeerCallException>(() => CallAsync(second, joins with { hostname = "::ffff:" + taken }));
+            Assert.Contains("is a member already", refusal.Message, StringComparison.Ordinal);
+        }
+        Assert.True(PeerAddress.IsSameHost(new NodeName("Server-One"), new NodeName("server-one")));
 
         Task<JsonElement> CallAsync(JoinToken token, object call) =>
             calls.CallAsync(token.Url, token.Authorization, JsonSerializer.SerializeToUtf8Bytes(call), Wait.Deadline, default);

@@ -102,7 +102,7 @@ internal sealed partial class NodeIntroduction(
         var records = membership.View.Current.Records;
         if (caller.Joins is not null && FlagOf(body, "removed") == true)
             throw new OperationError(403, $"{change.Target.Name} has removed {Settings.Self} from its cluster, and cannot join it with a token");
-        caller.Joins?.Use(change.Target.Name, TextOf(body, "csr"), isMember: records.Find(change.Target.Name) is { IsUsable: true });
+        caller.Joins?.Use(change.Target.Name, TextOf(body, "csr"), isMember: IsTaken(change.Target.Name, records));
         if (records.IsRemoved(change.Target.Name) && FlagOf(body, "emptied") == false) return Rejoins();
         var emptied = FlagOf(body, "removed") == true && !records.IsRemoved(Settings.Self);
         if (emptied) await membership.SetAsideAsync(cancellation).ConfigureAwait(false);
@@ -133,6 +133,10 @@ internal sealed partial class NodeIntroduction(
             writer.WriteEndObject();
         });
     }
+
+    /// <summary>A certificate for another spelling of a member's name or address would pass for that member's.</summary>
+    private bool IsTaken(NodeName name, NodeRecords records) =>
+        records.All.Where(record => record.IsUsable).Select(record => record.Name).Append(Settings.Self).Any(member => PeerAddress.IsSameHost(member, name));
 
     /// <summary>
     /// Stores nothing. The caller was removed from the cluster and may not know it, so it sets its databases aside and calls again (rule 25).
