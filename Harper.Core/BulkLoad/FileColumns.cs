@@ -107,7 +107,9 @@ internal sealed class FileColumns(string? key)
             if (type == "Float" && json.TryGetDouble(out var number))
             {
                 HasFractions |= !double.IsInteger(number);
-                hash = BitConverter.DoubleToInt64Bits(number);
+
+                // Keys beyond 2^53 keep all their digits.
+                if (Math.Abs(number) <= CellCoercion.MaxExact) hash = BitConverter.DoubleToInt64Bits(number);
             }
             if (Seen.Count < MaxRemembered ? !Seen.Add(hash) : Seen.Contains(hash)) Repeated++;
         }

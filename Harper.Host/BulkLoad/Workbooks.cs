@@ -3,6 +3,7 @@ using System.IO.Compression;
 using System.Text;
 using System.Xml;
 using Harper.Actors.Operations.BulkLoad;
+using Harper.Core.BulkLoad;
 using Harper.Core.Operations;
 using MiniExcelLibs;
 using MiniExcelLibs.OpenXml;
@@ -80,6 +81,7 @@ internal sealed class Workbooks : IWorkbooks
         return false;
     }
 
+    /// <summary>Quotes mark the texts, so that the version 1.10 or the part (12) does not become a number.</summary>
     private static string CellOf(object? cell, TimeSpan epoch)
     {
         var text = cell switch
@@ -90,6 +92,11 @@ internal sealed class Workbooks : IWorkbooks
             DateTime time => (time + epoch).ToString(time.TimeOfDay == default ? "yyyy-MM-dd" : "yyyy-MM-dd'T'HH:mm:ss.FFF", CultureInfo.InvariantCulture),
             _ => Convert.ToString(cell, CultureInfo.InvariantCulture) ?? "",
         };
-        return text.AsSpan().ContainsAny(",\"\r\n") ? $"\"{text.Replace("\"", "\"\"", StringComparison.Ordinal)}\"" : text;
+        var isText = cell is not (bool or double) && text.Length > 0 && !CellCoercion.IsMissing(text) && !IsLongNumber(text);
+        return isText || text.AsSpan().ContainsAny("\r\n") ? $"\"{text.Replace("\"", "\"\"", StringComparison.Ordinal)}\"" : text;
     }
+
+    /// <summary>Excel keeps 15 digits, so an export writes a number of 16, such as a generated key, as a text.</summary>
+    private static bool IsLongNumber(string text) =>
+        text is { Length: 16 } and [not '0', ..] && long.TryParse(text, NumberStyles.None, null, out var number) && number <= CellCoercion.MaxExact;
 }

@@ -60,7 +60,7 @@ internal static partial class ExportCommand
         {
             if (Directory.Exists(path)) throw new CommandFailure($"{path} is a folder: name the file");
             string[] notes;
-            using (var file = path == "-" ? Console.OpenStandardOutput() : File.Create(beside))
+            using (var file = path == "-" ? Console.OpenStandardOutput() : CreateFor(path, beside))
             using (var to = path.EndsWith(".gz", StringComparison.OrdinalIgnoreCase) ? new GZipStream(file, CompressionLevel.Fastest) : file)
             {
                 using var list = format is "csv" or "json" ? null : Scratch(beside + ".json");
@@ -79,6 +79,14 @@ internal static partial class ExportCommand
         {
             if (File.Exists(beside)) File.Delete(beside);
         }
+    }
+
+    /// <summary>The file that takes the place of a private one is private too.</summary>
+    private static FileStream CreateFor(string path, string beside)
+    {
+        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.ReadWrite };
+        if (!OperatingSystem.IsWindows() && File.Exists(path)) options.UnixCreateMode = File.GetUnixFileMode(path);
+        return new FileStream(beside, options);
     }
 
     private static FileStream Scratch(string path)

@@ -38,6 +38,8 @@ internal sealed partial class FileImport(NodeClient node, TextWriter output, Pro
             if (Count(found, "refused") > 0 && !IsSet(options, "skip_refused"))
                 throw new CommandFailure($"nothing was loaded, because of {Refusals(found)}. Mend the file, or load the others with --skip-refused");
             if (Count(found, "records") == 0) throw new CommandFailure("the file has no records, so nothing was loaded");
+            if (options.GetValueOrDefault("action")?.ToString() == "update" && found.Member("table_exists").ValueKind != JsonValueKind.True)
+                throw new CommandFailure($"there is no table {into} to update, or the user may not write all its attributes");
             await PrepareAsync(into, found, cancellation).ConfigureAwait(false);
             if (IsDry) return 0;
             (call["operation"], call["generate_keys"]) = ("import_upload", found.Member("generate_keys"));

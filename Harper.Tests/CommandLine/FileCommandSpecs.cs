@@ -1,5 +1,6 @@
 using System.IO.Compression;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using System.Xml.Linq;
 using Harper.Host.CommandLine;
 using Harper.Tests.Support;
@@ -29,6 +30,7 @@ public sealed class FileCommandSpecs(CommandNode fixture) : IClassFixture<Comman
     [InlineData("d.csv", "price,n\n1.5,1\n2.5,2\n", "the key id, whose values are generated.")]
     [InlineData("e.json", """[{"code": "x", "tags": [1]}, {"tags": [], "code": "y"}]""", "the key code.")]
     [InlineData("g.json", """[{"id": 1, "half": "\ud800"}, {"id": 2, "twice": 1, "twice": 2}]""", "the key id.")]
+    [InlineData("h.json", """[{"id": 9007199254740993}, {"id": 9007199254740992}]""", "the key id.")]
     [InlineData("f.jsonl", "{\"code\": \"x\"}\n{\"other\": 1}\n", "the key id, whose values are generated.")]
     public async Task The_key_of_a_new_table_should_lose_no_record(string name, string text, string key)
     {
@@ -93,6 +95,41 @@ public sealed class FileCommandSpecs(CommandNode fixture) : IClassFixture<Comman
         }
         await ImportAsync(path, options: new() { ["sheet"] = "dogs", ["action"] = "upsert" });
         Assert.Equal("""[{"born":"2024-03-01"}]""", await fixture.SelectAsync("SELECT born FROM book"));
+    }
+
+    [Fact]
+    public async Task The_texts_of_a_workbook_should_stay_texts_even_if_they_look_like_numbers()
+    {
+        const string Records = """[{"id":2652958349066240,"version":"1.10","part":"(12)","word":"true","land":"NA","n":1.5},"""
+            + """{"id":2652958349066241,"version":"1.1","part":"12-","word":null,"land":"'=1","n":null}]""";
+        await ImportAsync(fixture.Write("parts.json", Records));
+        var path = fixture.Folder.Below("parts_again.xlsx");
+        await ExportAsync("parts", path, "xlsx");
+        await ImportAsync(path);
+        var again = await fixture.SelectAsync("SELECT id, version, part, word, land, n FROM parts_again");
+        Assert.Equal(Records, Regex.Unescape(again));
+        await ImportAsync(path, options: new() { ["action"] = "upsert", ["quotes"] = "any" });
+        Assert.Equal("""[{"part":-12},{"part":-12}]""", await fixture.SelectAsync("SELECT part FROM parts_again"));
+    }
+
+    [Fact]
+    public async Task An_update_of_a_missing_table_should_fail_and_make_none()
+    {
+        var (code, said) = await ImportAsync(fixture.Write("misspelt.csv", "id,n\n1,1\n"), options: new() { ["action"] = "update" });
+        Assert.Equal(1, code);
+        Assert.Contains("there is no table data.misspelt", said, StringComparison.Ordinal);
+        Assert.Null((await fixture.Node.DoAsync("""{"operation": "describe_all"}"""))["data"]?["misspelt"]);
+    }
+
+    [Fact]
+    public async Task An_export_should_keep_a_private_file_private()
+    {
+        if (OperatingSystem.IsWindows()) return;
+        var path = fixture.Write("private.csv", "id\n1\n");
+        await ImportAsync(path);
+        File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserWrite);
+        Assert.Equal((0, ""), await ExportAsync("private", path, "csv"));
+        Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(path));
     }
 
     [Theory]

@@ -66,7 +66,7 @@ internal sealed class Upload
         },
         cancellation);
 
-    /// <summary>Opens the file as text, within <see cref="UseAsync"/>. A sheet of a workbook is read as the CSV that it would be saved as.</summary>
+    /// <summary>Opens the file as text, within <see cref="UseAsync"/>. A sheet of a workbook is read as CSV whose texts stand in quotes.</summary>
     /// <returns>The text, and the options with which it is read.</returns>
     public (LoadInput Input, LoadOptions Options) Open(string? sheet, LoadOptions options, IWorkbooks workbooks, ICsvReader csv, CancellationToken stopping)
     {
@@ -77,7 +77,11 @@ internal sealed class Upload
             _sheet = (sheet, workbooks.SaveAsCsv(FilePath, sheet, saved, new SpoolRoom(_folder).Watch, stopping));
         }
         if (Sheets is null && sheet is not null) throw OperationError.Bad("'sheet' is for Excel workbooks, and the file is none: leave it out");
-        if (Sheets is not null) options = options with { Encoding = "utf-8", Separator = ',', Decimal = options.Decimal ?? '.' };
+        if (Sheets is not null)
+        {
+            options = options with { Encoding = "utf-8", Separator = ',', Decimal = options.Decimal ?? '.' };
+            options = options with { QuotedIsText = options.QuotedIsText ?? true, IsGuarded = options.IsGuarded ?? false };
+        }
         var path = Sheets is null ? FilePath : saved;
         return (LoadInput.Of(LoadedFile.Recognise(() => new StoppableStream(File.OpenRead(path), stopping), options, csv)), options);
     }
