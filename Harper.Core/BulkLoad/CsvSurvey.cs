@@ -75,7 +75,7 @@ public sealed class CsvSurvey
     private void Weigh(in CsvRow row)
     {
         for (var i = 0; i < row.Cells.Length && i < _evidence.Length; i++)
-            if (_options.QuotedIsText != true || row.Quoted?[i] != true) _evidence[i].Add(row.Cells[i], row);
+            if (_options.QuotedIsText != true || row.Quoted?[i] != true || _evidence[i].Column.Type == "Date") _evidence[i].Add(row.Cells[i], row);
     }
 
     /// <summary>A program that writes a word for null does so throughout its file, whereas a single NULL may be a name.</summary>

@@ -113,6 +113,16 @@ public sealed class FileCommandSpecs(CommandNode fixture) : IClassFixture<Comman
     }
 
     [Fact]
+    public async Task Texts_that_are_to_be_dates_should_be_read_in_the_order_of_their_column_and_shown_as_dates()
+    {
+        var path = fixture.Folder.Below("days.xlsx");
+        await MiniExcel.SaveAsAsync(path, new[] { new { id = 1, born = "01/02/2024" }, new { id = 2, born = "31/12/2024" } });
+        var (code, said) = await ImportAsync(path, options: new() { ["types"] = new { born = "Date" } });
+        Assert.True(code == 0, said);
+        Assert.Matches("born +│ Date +│ 2024-02-01T00:00:00", said);
+    }
+
+    [Fact]
     public async Task An_update_of_a_missing_table_should_fail_and_make_none()
     {
         var (code, said) = await ImportAsync(fixture.Write("misspelt.csv", "id,n\n1,1\n"), options: new() { ["action"] = "update" });

@@ -1,8 +1,11 @@
+using System.Buffers;
+using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Harper.Core.BulkLoad;
 using Harper.Core.Identity;
+using Harper.Core.Json;
 using Harper.Core.Operations;
 using Harper.Core.Schema;
 
@@ -85,8 +88,28 @@ internal sealed class UploadSurvey(ICsvReader csv, LoadInput input, LoadOptions 
     [
         .. file.Batches().Where(batch => batch.Count > 0).Take(1)
             .SelectMany(batch => JsonElement.Parse(batch.Json.Span, Deep).EnumerateArray().Take(PreviewRecords))
-            .Where(CanBeShown).Select(record => JsonObject.Create(record)),
+            .Select(Plain).Where(CanBeShown).Select(record => JsonObject.Create(record)),
     ];
+
+    /// <summary>The option <c>types</c> makes dates and bytes, which are shown as a search would show them.</summary>
+    private static JsonElement Plain(JsonElement record)
+    {
+        if (!JsonMarshal.GetRawUtf8Value(record).Contains((byte)0xFF)) return record;
+        var plain = new ArrayBufferWriter<byte>();
+        using (var json = new Utf8JsonWriter(plain))
+        {
+            json.WriteStartObject();
+            foreach (var field in record.EnumerateObject())
+            {
+                json.WritePropertyName(field.Name);
+                var value = JsonMarshal.GetRawUtf8Value(field.Value);
+                if (value is [(byte)'"', .. var text, _] && ExactValue.Is(text)) JsonRecordWriter.WriteValue(ExactValue.Read(text), json);
+                else json.WriteRawValue(value, skipInputValidation: true);
+            }
+            json.WriteEndObject();
+        }
+        return JsonElement.Parse(plain.WrittenSpan, Deep);
+    }
 
     /// <summary>A record with half a surrogate pair, or one that is nested as deeply as is allowed, does not fit into an answer.</summary>
     private static bool CanBeShown(JsonElement record)
