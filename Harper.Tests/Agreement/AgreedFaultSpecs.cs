@@ -3,8 +3,8 @@ using Harper.Core.Agreement;
 using Harper.Tests.Model.Expected;
 using Harper.Tests.Model.Real;
 using Harper.Tests.Support;
-using static Harper.Tests.Agreement.BoxOffice;
 using Xunit;
+using static Harper.Tests.Agreement.BoxOffice;
 
 namespace Harper.Tests.Agreement;
 

@@ -11,8 +11,8 @@ using Harper.Core.Sessions;
 using Harper.Core.Transactions;
 using Harper.Core.Values;
 using Harper.Tests.Support;
-using static Harper.Tests.Support.Records;
 using Xunit;
+using static Harper.Tests.Support.Records;
 
 namespace Harper.Tests.Agreement;
 

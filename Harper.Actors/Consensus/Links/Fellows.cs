@@ -142,7 +142,8 @@ internal sealed class Fellows(ConsensusParts parts, Func<Standing> own, Func<Nod
             throw new VoterLinkException(fault);
         if (!(parts.CanVote(peer) ?? isVoter(peer))) throw new VoterLinkException("it has not been connected since this node started");
         var dial = new PeerDial(
-            new UriBuilder(plan.Url) { Path = Path }.Uri, PeerDial.LocalAddressOf(parts.Self.Value), [], DialDeadline, parts.Sockets) { Peer = peer };
+            new UriBuilder(plan.Url) { Path = Path }.Uri, PeerDial.LocalAddressOf(parts.Self.Value), [], DialDeadline, parts.Sockets)
+        { Peer = peer };
         var socket = await parts.Transport.DialAsync(dial, CancellationToken.None).ConfigureAwait(false);
         Opened(new OwnedSocket("dialled", peer.Value, socket));
         return socket;
