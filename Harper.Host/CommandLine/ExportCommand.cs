@@ -54,13 +54,16 @@ internal static partial class ExportCommand
     public static async Task<string[]> SaveAsync(NodeClient node, object search, string path, string format, bool isGuarded, CancellationToken cancellation)
     {
         if (path == "-" && format == "xlsx") throw new CommandFailure("a workbook cannot go to standard output: name a file");
-        var folder = path == "-" ? Path.GetTempPath() : Path.GetDirectoryName(Path.GetFullPath(path))!;
+
+        // A link, a pipe or a device must not be replaced. The last two look like empty files.
+        var staysInPlace = new FileInfo(path) is { LinkTarget: not null } or { Exists: true, Length: 0 };
+        var folder = path == "-" || staysInPlace ? Path.GetTempPath() : Path.GetDirectoryName(Path.GetFullPath(path))!;
         var beside = Path.Combine(folder, $".{Guid.NewGuid():N}.part");
         try
         {
             if (Directory.Exists(path)) throw new CommandFailure($"{path} is a folder: name the file");
             string[] notes;
-            using (var file = path == "-" ? Console.OpenStandardOutput() : CreateFor(path, beside))
+            using (var file = path == "-" ? Console.OpenStandardOutput() : CreateFor(staysInPlace ? null : path, beside))
             using (var to = path.EndsWith(".gz", StringComparison.OrdinalIgnoreCase) ? new GZipStream(file, CompressionLevel.Fastest) : file)
             {
                 using var list = format is "csv" or "json" ? null : Scratch(beside + ".json");
@@ -68,7 +71,9 @@ internal static partial class ExportCommand
                 if (format == "jsonl") await RecordFiles.WriteLinesAsync(list!, to, cancellation).ConfigureAwait(false);
                 if (format == "xlsx") await RecordFiles.WriteWorkbookAsync(list!, to, cancellation).ConfigureAwait(false);
             }
-            if (path != "-") File.Move(beside, path, overwrite: true);
+            if (path == "-") return notes;
+            if (staysInPlace) await PourAsync(beside, path, cancellation).ConfigureAwait(false);
+            else File.Move(beside, path, overwrite: true);
             return notes;
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
@@ -81,11 +86,19 @@ internal static partial class ExportCommand
         }
     }
 
-    /// <summary>The file that takes the place of a private one is private too.</summary>
-    private static FileStream CreateFor(string path, string beside)
+    private static async Task PourAsync(string whole, string path, CancellationToken cancellation)
+    {
+        using var from = File.OpenRead(whole);
+        using var to = new FileStream(path, FileMode.Create, FileAccess.Write, FileShare.ReadWrite);
+        await from.CopyToAsync(to, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>The file that takes the place of a private one is private too, and so is one that takes no file's place.</summary>
+    private static FileStream CreateFor(string? path, string beside)
     {
         var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.ReadWrite };
-        if (!OperatingSystem.IsWindows() && File.Exists(path)) options.UnixCreateMode = File.GetUnixFileMode(path);
+        if (!OperatingSystem.IsWindows() && (path is null || File.Exists(path)))
+            options.UnixCreateMode = path is null ? UnixFileMode.UserRead | UnixFileMode.UserWrite : File.GetUnixFileMode(path);
         return new FileStream(beside, options);
     }
 

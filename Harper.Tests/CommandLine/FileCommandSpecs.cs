@@ -140,6 +140,12 @@ public sealed class FileCommandSpecs(CommandNode fixture) : IClassFixture<Comman
         File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserWrite);
         Assert.Equal((0, ""), await ExportAsync("private", path, "csv"));
         Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(path));
+
+        var exported = File.ReadAllText(path);
+        File.WriteAllText(path, "older and longer than the export");
+        var link = File.CreateSymbolicLink(path + ".link.csv", path).FullName;
+        Assert.Equal((0, ""), await ExportAsync("private", link, "csv"));
+        Assert.Equal((path, exported), (new FileInfo(link).LinkTarget, File.ReadAllText(path)));
     }
 
     [Theory]
