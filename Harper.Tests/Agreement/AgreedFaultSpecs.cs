@@ -24,7 +24,14 @@ public sealed class AgreedFaultSpecs(BoxOffice office) : IClassFixture<BoxOffice
             await PutAsync(others[0], "/Seat/during", new { holder = "Cy" });
             Assert.Equal(503, (await write).Status);
             Assert.Equal(503, (await read).Status);
-            Assert.Contains("majority", (await Take(alone, "Bob")).Text);
+            await Wait.UntilAsync(
+                async () =>
+                {
+                    var (status, text, _) = await Take(alone, "Bob");
+                    Assert.Equal(503, status);
+                    return text.Contains("majority", StringComparison.Ordinal);
+                },
+                "the node says that it has no majority");
             using var client = new HarperClient(new HarperClientOptions
             {
                 Urls = [$"http://{alone.Address}:9925"],

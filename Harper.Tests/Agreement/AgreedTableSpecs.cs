@@ -96,6 +96,9 @@ public sealed class AgreedTableSpecs(BoxOffice office) : IClassFixture<BoxOffice
         }
 
         await PutAsync(office.Nodes[0], "/Seat/swept", new { sold = -9 });
+
+        // A query finds what its node has, and a write reaches the other nodes after its answer.
+        await ReadCurrentAsync(office.Nodes[2], "/Seat/swept");
         await AnswerAsync(() => office.Nodes[2].RestAsync("DELETE", "/Seat/?sold=-9"), 200);
         Assert.True((await ReadCurrentAsync(office.Nodes[0], "/Seat/swept")).Record.IsNull());
     }
@@ -198,7 +201,7 @@ public sealed class AgreedTableSpecs(BoxOffice office) : IClassFixture<BoxOffice
             {
                 var failure = await Record.ExceptionAsync(request);
                 (status, text) = (failure switch { null => 200, Refusal one => one.Status, HarperException one => one.Status, _ => 0 }, $"{failure}");
-                return status != 503;
+                return status != 503 && failure is not HarperException { Status: HarperException.NoAnswer };
             },
             "the request has an outcome", seen: () => text);
         Assert.True(status == expected, $"{status} {text}");

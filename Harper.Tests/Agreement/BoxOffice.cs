@@ -54,7 +54,7 @@ public sealed class BoxOffice : IAsyncLifetime
         foreach (var node in Nodes)
             await Wait.UntilAsync(async () => (await StatusAsync(node)).Member("connections").GetArrayLength() == 2, $"{node.Name} knows all");
         foreach (var node in Nodes) await node.DoAsync(Application.Deployment("office", replicated: false));
-        await UntilAllVoteAsync();
+        foreach (var node in Nodes) await node.UntilAllVoteAsync(Nodes.Count);
     }
 
     public async ValueTask DisposeAsync()
@@ -98,14 +98,5 @@ public sealed class BoxOffice : IAsyncLifetime
                 && (leader = Nodes.Find(node => node.Address == name)) is not null,
             "a node leads");
         return leader!;
-    }
-
-    private async Task UntilAllVoteAsync()
-    {
-        foreach (var node in Nodes)
-        {
-            await node.UntilCurrentAsync();
-            await Wait.UntilAsync(async () => (await StatusAsync(node)).Member("consensus").Member("voters").GetArrayLength() == 3, "all nodes vote");
-        }
     }
 }

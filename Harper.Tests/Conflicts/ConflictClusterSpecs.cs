@@ -40,7 +40,7 @@ public sealed class ConflictClusterSpecs : IAsyncLifetime
         // The winner gets the lost writes only by way of the third node.
         _nodes.Links.Mend(_b.Address, _c.Address);
         await Wait.UntilAsync(async () => (await ConflictsAsync(_b)).Count == 5, "five conflicts are listed");
-        var partly = await _c.CallAsync(new { operation = "get_conflicts" });
+        var partly = await ListAsync(_c, unreached: 1);
         Assert.Equal(_a.Address, Assert.Single(partly.GetProperty("unreached").EnumerateArray()).GetProperty("node").GetString());
         _nodes.MendAll();
         await _nodes.UntilInStepAsync();
@@ -91,8 +91,18 @@ public sealed class ConflictClusterSpecs : IAsyncLifetime
     }
 
     private static async Task<Dictionary<string, JsonElement>> ConflictsAsync(TestNode node) =>
-        (await node.CallAsync(new { operation = "get_conflicts" })).GetProperty("conflicts").EnumerateArray()
-            .ToDictionary(one => one.GetProperty("key").ToString());
+        (await ListAsync(node, unreached: 0)).GetProperty("conflicts").EnumerateArray().ToDictionary(one => one.GetProperty("key").ToString());
+
+    /// <summary>A list leaves out a member that takes some seconds to answer, as any may on a busy machine.</summary>
+    private static async Task<JsonElement> ListAsync(TestNode node, int unreached)
+    {
+        JsonElement list = default;
+        await Wait.UntilAsync(
+            async () => unreached == ((list = await node.CallAsync(new { operation = "get_conflicts" })).TryGetProperty("unreached", out var members)
+                ? members.GetArrayLength() : 0),
+            $"{node.Address} reaches all members but {unreached}", seen: () => $"{list}");
+        return list;
+    }
 
     private static Task<JsonElement> WriteAsync(TestNode node, string operation, string records, string table = "dog") =>
         node.CallAsync(new { operation, table, records = JsonElement.Parse(records) });

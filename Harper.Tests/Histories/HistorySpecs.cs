@@ -90,7 +90,10 @@ public sealed class HistorySpecs(RecordedCluster cluster) : IClassFixture<Record
             {
                 var seat = $"seat{number}";
                 var (answer, wasOpen) = await PutAsync(node, seat, $"buyer{buyer}", ("If-None-Match", "*"));
-                if (answer.IsDone || (wasOpen && ValueIn(await ReadAsync(node, seat)) == $"buyer{buyer}")) mine.Add((seat, $"buyer{buyer}"));
+
+                // A buyer may draw a seat that it has already, and must not take that ticket for the outcome of a try without an answer.
+                var ticket = (seat, $"buyer{buyer}");
+                if (answer.IsDone || (wasOpen && !mine.Contains(ticket) && ValueIn(await ReadAsync(node, seat)) == $"buyer{buyer}")) mine.Add(ticket);
             }
 
             return mine;

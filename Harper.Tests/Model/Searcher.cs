@@ -69,7 +69,9 @@ public sealed class Searcher : IAsyncDisposable
         catch (Exception failure)
         {
             cluster.IsSpent = true;
-            throw new InvalidOperationException($"This history could not be run:\n  {string.Join("\n  ", steps)}", failure);
+            var history = $"This history could not be run:\n  {string.Join("\n  ", steps)}";
+            if (failure is MissedDeadlineException) throw new MissedDeadlineException($"{history}\n{failure}");
+            throw new InvalidOperationException(history, failure);
         }
     }
 }

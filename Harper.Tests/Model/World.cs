@@ -128,10 +128,15 @@ internal sealed class World(RealCluster real, int patience)
             await write();
             return true;
         }
-        catch (Refusal)
+        catch (Refusal refusal)
         {
             await real[node].UntilCurrentAsync();
-            if (await TermAsync() == term) throw;
+            if (await TermAsync() == term)
+            {
+                MissedDeadlineException.ThrowIfConsensusWasLate(refusal.Answer);
+                throw;
+            }
+
             foreach (var subscriber in Subscribers) await subscriber.DisposeAsync();
             real.IsSpent = true;
             return false;

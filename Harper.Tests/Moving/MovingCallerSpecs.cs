@@ -185,22 +185,33 @@ public sealed class MovingCallerSpecs(ThreeNodes nodes) : IClassFixture<ThreeNod
             _wires, [nodes.A], options => (options.SilenceTimeout, options.Timeout) = (TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(20)));
         var tallies = client.Table<Tally>();
         await tallies.InsertAsync(new Tally(_key));
-        _wires.Dead[nodes.A.Address] = true;
-        await UntilServedAsync(byFirst: false);
+
+        // The client learns the members in the background of an answer, so the first node must be there until it has done so.
+        await Wait.UntilAsync(
+            async () =>
+            {
+                _wires.Dead[nodes.A.Address] = true;
+                if (await IsServedAsync(byFirst: false)) return true;
+                _wires.Dead.Clear();
+                await IsServedAsync(byFirst: true);
+                return false;
+            },
+            "a node that the client has learned of serves it");
         _wires.Dead.Clear();
         await UntilServedAsync(byFirst: true);
 
         _wires.Silent[nodes.A.Address] = true;
         await UntilServedAsync(byFirst: false);
 
-        Task UntilServedAsync(bool byFirst) => Wait.UntilAsync(
-            async () =>
-            {
-                var reading = tallies.GetAsync(_key);
-                await ((Task)reading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                return reading.IsCompletedSuccessfully && _wires.Asked.Last() == nodes.A.Address == byFirst;
-            },
-            byFirst ? "the client comes back" : "another node serves the client");
+        Task UntilServedAsync(bool byFirst) =>
+            Wait.UntilAsync(() => IsServedAsync(byFirst), byFirst ? "the client comes back" : "another node serves the client");
+
+        async Task<bool> IsServedAsync(bool byFirst)
+        {
+            var reading = tallies.GetAsync(_key);
+            await ((Task)reading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return reading.IsCompletedSuccessfully && _wires.Asked.Last() == nodes.A.Address == byFirst;
+        }
     }
 
     [Fact]
@@ -213,6 +224,7 @@ public sealed class MovingCallerSpecs(ThreeNodes nodes) : IClassFixture<ThreeNod
         var add = new { operation = "upsert", database = "box", table = "Tally", records = new[] { new { id = _key, count = One } } };
         var count = new { operation = "search_by_id", database = "box", table = "Tally", ids = new[] { _key }, select = Count, consistency = "cluster" };
         foreach (var node in nodes.All) await Wait.UntilAsync(async () => (await AskAsync(node, count)).Status == 200, "the cluster decides");
+        await Consensus.VoterCluster.UntilVotersAsync(nodes.All);
         await Wait.UntilAsync(async () => (first = await AskAsync(nodes.A, add, name: name = NewName())).Outcome is null or "undecided", "the write is taken");
         nodes.Isolate(nodes.A);
         try

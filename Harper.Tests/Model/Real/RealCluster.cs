@@ -31,6 +31,7 @@ internal sealed class RealCluster : IAsyncDisposable
         try
         {
             foreach (var name in FirstNodes) await cluster.AddAsync(name);
+            foreach (var name in FirstNodes) await cluster[name].UntilAllVoteAsync(FirstNodes.Length);
             return cluster;
         }
         catch

@@ -97,6 +97,14 @@ internal sealed class RealNode(char name, string address, MovedClock clock) : IA
         }
     }
 
+    /// <summary>Waits until the node knows of so many voters. Before that, the loss of one node may cost the others their majority.</summary>
+    public async Task UntilAllVoteAsync(int nodes)
+    {
+        await UntilCurrentAsync();
+        await Wait.UntilAsync(
+            async () => (await DoAsync(new { operation = "cluster_status" })).Member("consensus").Member("voters").GetArrayLength() == nodes, "all nodes vote");
+    }
+
     /// <summary>Sends an operation with a header, and gives any answer.</summary>
     public async Task<(int Status, string Body, string? Session, string? Outcome)> ExchangeAsync(string path, object operation, (string, string?) header)
     {
