@@ -136,8 +136,9 @@ public sealed class EngineEquivalenceSpecs : IDisposable
             while (rows.MoveNext()) expected += !rows.Row.Exists || !rows.Row.Adds.IsEmpty ? 1 : 0;
         var entries = 0;
         using var cursor = database.Store.Cursor(Family.Index);
-        // What comes before the first table are copies of definitions.
-        for (cursor.Seek([0, 0, 0, 1]); cursor.Valid; cursor.Next()) entries++;
+        // What comes before the first table are copies of definitions, and the conflicts lie behind the last.
+        for (cursor.Seek([0, 0, 0, 1]); cursor.Valid; cursor.Next())
+            if (!cursor.Key.StartsWith(Harper.Core.Conflicts.KeptConflicts.PrefixOf(table.Id))) entries++;
         Assert.True(expected == entries, $"seed {seed}: {entries} index entries, {expected} expected");
     }
 
