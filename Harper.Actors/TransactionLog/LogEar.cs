@@ -16,12 +16,13 @@ public sealed class LogEar(Func<NodeName, bool> wants, TimeSpan patience)
     /// <summary>The reader is woken earlier when it skipped more bytes than this. They are few enough to be still in the tail.</summary>
     internal const long MaxPassedBytes = 128 << 10;
 
-    private static readonly TimeSpan Soon = TimeSpan.FromMilliseconds(10);
+    /// <summary>How long changes gather: briefly after a pause, and longer while they keep coming.</summary>
+    private const long SoonMs = 10, BusyMs = 60;
 
     private Timer? _timer;
     private bool _isDueSoon, _isTimedSoon;
     private TaskCompletionSource? _bell;
-    private long _passed;
+    private long _passed, _wokenAt;
 
     /// <summary>True when the last wait ended because its time was up: all new transactions were ones that the reader skips.</summary>
     public bool EndedByTime { get; private set; }
@@ -64,13 +65,14 @@ public sealed class LogEar(Func<NodeName, bool> wants, TimeSpan patience)
     internal void Passed(Action<LogEar> timeIsUp)
     {
         _timer ??= new Timer(_ => timeIsUp(this), null, patience, Timeout.InfiniteTimeSpan);
-        if (_isDueSoon && !_isTimedSoon) _isTimedSoon = _timer.Change(Soon, Timeout.InfiniteTimeSpan);
+        if (_isDueSoon && !_isTimedSoon) _isTimedSoon = _timer.Change(Environment.TickCount64 - _wokenAt < 2 * SoonMs ? BusyMs : SoonMs, Timeout.Infinite);
     }
 
     /// <summary>Ends the wait. The caller completes the returned source outside the gate.</summary>
     internal TaskCompletionSource? Take(bool byTime)
     {
         EndedByTime = byTime;
+        if (_isDueSoon) _wokenAt = Environment.TickCount64;
         _timer?.Dispose();
         (_timer, _isDueSoon, _isTimedSoon) = (null, false, false);
         (var bell, _bell) = (_bell, null);
