@@ -61,6 +61,7 @@ public sealed class HolderMap(ImmutableArray<HolderNode> nodes)
     {
         if (placement.IsEverywhere) return new HolderChoice(Counted);
         var named = placement.Shard is { } shard ? Nodes.Count(node => node.Shard == shard) : placement.Nodes.Length;
+        if (placement is { IsStrict: true, NamesNodes: true }) return ChooseInside(placement, seed, placement.Copies ?? Math.Max(named, 1));
         if (placement.Shard is not null && named == 0)
             return new HolderChoice(Counted, $"Shard {placement.Shard} is not defined, so its records stay on every node: give a node that 'replication.shard'");
 
@@ -70,6 +71,12 @@ public sealed class HolderMap(ImmutableArray<HolderNode> nodes)
             return new HolderChoice(ranked, $"{wanted} copies are asked for, but only {ranked.Length} can be held: add a node, or ask for fewer");
         var stranger = placement.Nodes.FirstOrDefault(name => StateOf(name) is null);
         return new HolderChoice(ranked[..wanted], stranger == default ? null : $"{stranger} is named as a holder but cannot be one, so another node stands in");
+    }
+
+    private HolderChoice ChooseInside(Placement placement, ulong seed, int wanted)
+    {
+        var inside = Rank(placement, seed).RemoveAll(node => node.State == HolderState.Lost || !placement.Admits(node.Name, node.Shard));
+        return inside.Length >= wanted ? new HolderChoice(inside[..wanted]) : new HolderChoice(inside, Border.TooFew(placement, wanted, inside.Length));
     }
 
     private static (bool IsNamed, ulong Lot) Lot(HolderNode node, Placement placement, ulong seed) =>

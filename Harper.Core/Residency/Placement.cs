@@ -19,6 +19,9 @@ public sealed class Placement
 
     public static readonly Placement Everywhere = new();
 
+    /// <summary>No node has this shard.</summary>
+    internal static readonly Placement Nowhere = new() { Shard = -1, IsStrict = true };
+
     public int? Copies { get; init; }
 
     public ImmutableArray<NodeName> Nodes { get; init; } = [];
@@ -26,6 +29,17 @@ public sealed class Placement
     public int? Shard { get; init; }
 
     public bool IsEverywhere => Copies is null && Nodes.IsEmpty && Shard is null;
+
+    /// <summary>No other node stands in for those that are named.</summary>
+    internal bool IsStrict { get; init; }
+
+    internal bool NamesNodes => Shard is not null || !Nodes.IsEmpty;
+
+    /// <summary>Whether the node may have a record of this placement in its files.</summary>
+    internal bool Admits(NodeName node, int? shard) => !IsStrict || !NamesNodes || (Shard is null ? Nodes.Contains(node) : Shard == shard);
+
+    /// <summary>The nodes, in words.</summary>
+    internal string Where => Shard is { } shard ? $"shard {shard}" : Nodes.IsEmpty ? "any node" : string.Join(", ", Nodes);
 
     /// <summary><c>replicateTo</c> counts the copies beside the first. As in the original, 0 sets no limit.</summary>
     public static Placement ReplicatedTo(int others) => others == 0 ? Everywhere : new Placement { Copies = Math.Min(others, MaxCopies) + 1 };

@@ -25,15 +25,25 @@ public sealed class ResidencyRule
 
     private ResidencyRule(JsonElement rule) : this(JsonSerializer.Serialize(rule))
     {
-        CheckMembers(rule, "A residency", "by", "places", "application");
+        CheckMembers(rule, "A residency", "by", "places", "application", "strict");
+        if (rule.TryGetProperty("strict", out var strict))
+            IsStrict = strict.ValueKind is JsonValueKind.True or JsonValueKind.False ? strict.GetBoolean() : throw OperationError.Bad("'strict' must be true or false");
         Otherwise = PlacementOf(rule);
         IsOfApplication = rule.TryGetProperty("application", out var application) && application.ValueKind == JsonValueKind.True;
         if (rule.TryGetProperty("by", out var by))
             By = by.ValueKind == JsonValueKind.String && by.GetString() is { Length: > 0 } name ? name : throw OperationError.Bad("'by' must name an attribute");
-        if (!rule.TryGetProperty("places", out var places)) return;
-        if (places.ValueKind != JsonValueKind.Array || places.GetArrayLength() > MaxPlaces)
-            throw OperationError.Bad($"'places' must be a list of at most {MaxPlaces} objects");
-        _places = [.. places.EnumerateArray().Select(PlaceOf)];
+        if (rule.TryGetProperty("places", out var places))
+        {
+            if (places.ValueKind != JsonValueKind.Array || places.GetArrayLength() > MaxPlaces)
+                throw OperationError.Bad($"'places' must be a list of at most {MaxPlaces} objects");
+            _places = [.. places.EnumerateArray().Select(PlaceOf)];
+        }
+
+        if (!IsStrict) return;
+        if (IsOfApplication || !Placements.Any(placement => placement.NamesNodes))
+            throw OperationError.Bad("'strict' needs a border: give the rule, or one of its places, 'nodes' or a 'shard'");
+        RefusesUnplaced = Otherwise is null;
+        Otherwise ??= _places[0].Placement;
     }
 
     public string Json { get; }
@@ -47,6 +57,15 @@ public sealed class ResidencyRule
     /// <summary>For records that no place takes; null: the configuration decides.</summary>
     public Placement? Otherwise { get; private init; }
 
+    /// <summary>The nodes that a placement names are a <see cref="Border"/>.</summary>
+    internal bool IsStrict { get; private init; }
+
+    /// <summary>The strict rule names no nodes for records that no place takes. Writes of such records are refused, and stored ones belong to the first place.</summary>
+    internal bool RefusesUnplaced { get; }
+
+    /// <summary>Every placement that a record can have by this rule.</summary>
+    internal IEnumerable<Placement> Placements => _places.Select(place => place.Placement).Append(Otherwise).OfType<Placement>().Distinct();
+
     /// <exception cref="OperationError">400: the rule cannot be understood.</exception>
     public static ResidencyRule Read(JsonElement rule) => new(rule);
 
@@ -59,7 +78,10 @@ public sealed class ResidencyRule
         _ => null,
     };
 
-    /// <summary>Reads a stored or announced rule. Under a rule that it cannot understand, such as that of a later version, a node holds every record.</summary>
+    /// <summary>
+    /// Reads a stored or announced rule. Under a rule that it cannot understand, such as that of a later version, a node holds every record, and under such a
+    /// strict one it takes none.
+    /// </summary>
     public static ResidencyRule Parse(string json)
     {
         try
@@ -68,14 +90,18 @@ public sealed class ResidencyRule
         }
         catch (Exception unknown) when (unknown is JsonException or OperationError or InvalidOperationException)
         {
-            return new ResidencyRule(json) { Otherwise = Placement.Everywhere };
+            var isStrict = json.Contains("\"strict\":true", StringComparison.Ordinal);
+            return new ResidencyRule(json) { IsStrict = isStrict, Otherwise = isStrict ? Placement.Nowhere : Placement.Everywhere };
         }
     }
 
     /// <summary>The placement of a record, and the seed by which its holders are drawn. False: the deciding value is not on this node.</summary>
-    public bool TryPlace(RecordKey key, in EncodedRecord record, out Placement? placement, out ulong seed)
+    public bool TryPlace(RecordKey key, in EncodedRecord record, out Placement? placement, out ulong seed) => TryPlace(key, record, out placement, out seed, out _);
+
+    /// <param name="isTaken">One of the places has taken the record.</param>
+    internal bool TryPlace(RecordKey key, in EncodedRecord record, out Placement? placement, out ulong seed, out bool isTaken)
     {
-        (placement, seed) = (Otherwise, StableHash.Of(key.Span));
+        (placement, seed, isTaken) = (Otherwise, StableHash.Of(key.Span), false);
         var deciding = key.Span;
         if (By is not null)
         {
@@ -90,7 +116,7 @@ public sealed class ResidencyRule
         foreach (var place in _places)
         {
             if (place.IsPrefix ? !deciding.StartsWith(place.Value.Span) : !deciding.SequenceEqual(place.Value.Span)) continue;
-            (placement, seed) = (place.Placement, StableHash.Of(key.Span));
+            (placement, seed, isTaken) = (place.Placement, StableHash.Of(key.Span), true);
             break;
         }
 
@@ -99,7 +125,7 @@ public sealed class ResidencyRule
 
     private static JsonElement? Given(OperationFields fields, string name) => fields.IsNull(name) ? null : fields.Element(name);
 
-    private static Place PlaceOf(JsonElement place)
+    private Place PlaceOf(JsonElement place)
     {
         CheckMembers(place, "A place", "value", "prefix");
         var placement = PlacementOf(place) ?? throw OperationError.Bad("A place needs 'nodes', 'shard' or 'copies'");
@@ -116,7 +142,7 @@ public sealed class ResidencyRule
         }
     }
 
-    private static Placement? PlacementOf(JsonElement rule)
+    private Placement? PlacementOf(JsonElement rule)
     {
         var (others, copies) = (Number("replicateTo", 0, Placement.MaxCopies), Number("copies", 1, Placement.MaxCopies));
         var shard = Number("shard", 0, Placement.MaxShard);
@@ -125,7 +151,7 @@ public sealed class ResidencyRule
         if (others is not null && copies is not null) throw OperationError.Bad("Give 'replicateTo' or 'copies', not both");
         if (hasNodes && (shard is not null || nodes.IsEmpty)) throw OperationError.Bad("'nodes' must name at least one node, and cannot stand beside 'shard'");
         if ((others ?? copies ?? shard) is null && !hasNodes) return null;
-        return new Placement { Copies = others is { } further ? Placement.ReplicatedTo(further).Copies : copies, Nodes = nodes, Shard = shard };
+        return new Placement { Copies = others is { } further ? Placement.ReplicatedTo(further).Copies : copies, Nodes = nodes, Shard = shard, IsStrict = IsStrict };
 
         int? Number(string name, int least, int most) => rule.TryGetProperty(name, out var value) ? Placement.ReadNumber(value, name, least, most) : null;
     }

@@ -12,6 +12,8 @@ public sealed record DatabaseCatalog(DatabaseName Database, FrozenDictionary<Tab
     /// <summary>Some table is spread, so that rows may be partial (rule 29).</summary>
     public bool HasSpreadTables { get; } = Tables.Values.Any(table => table.Residency is not null);
 
+    internal bool HasStrictTables { get; } = Tables.Values.Any(table => table.IsStrict);
+
     /// <summary>The cluster decides the writes to some table (rule 39).</summary>
     internal bool HasAgreedTables { get; } = Tables.Values.Any(table => table.IsAgreed);
 

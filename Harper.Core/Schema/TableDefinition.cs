@@ -94,6 +94,9 @@ public sealed record TableDefinition
     /// <summary>Where the records lie; null: every row is whole on every node.</summary>
     public TableResidency? Residency { get; init; }
 
+    /// <summary>Its records must stay inside their <see cref="Border"/>.</summary>
+    internal bool IsStrict => Residency is { Rule.IsStrict: true };
+
     /// <summary>Assigned when the table was created here. A table that is dropped and created again gets another one.</summary>
     public required Guid Incarnation { get; init; }
 
