@@ -24,7 +24,14 @@ internal sealed record RestRow(string Name, string Title, string Method, int Con
         .. new[] { 1, 4, 64 }.Select(connections => new RestRow($"get-{connections}", $"read by key, {Count(connections)}", "GET", connections, 40_000, Read)),
         new("query-4", "query of 100 rows by an index, 4 connections", "GET", 4, 4_000, n => ($"/{Table}/?city=city-{n % 97}", null)),
         .. new[] { 1, 4, 64 }.Select(connections => new RestRow($"put-{connections}", $"PUT of one record, {Count(connections)}", "PUT", connections, connections == 1 ? 10_000 : 40_000, Write)),
+        .. new[] { 1, 4 }.Select(connections =>
+            new RestRow($"search-{connections}", $"`search_by_id` on the operations port, {Count(connections)}", "POST", connections, 40_000, Search) { IsOperation = true }),
+        .. new[] { 1, 4 }.Select(connections =>
+            new RestRow($"upsert-{connections}", $"`upsert` on the operations port, {Count(connections)}", "POST", connections, connections * 10_000, Upsert) { IsOperation = true }),
     ];
+
+    /// <summary>The row shows what the same work costs on the operations port.</summary>
+    public bool IsOperation { get; init; }
 
     public byte[] Request(int number)
     {
@@ -33,6 +40,11 @@ internal sealed record RestRow(string Name, string Title, string Method, int Con
     }
 
     private static (string, string?) Read(int n) => ($"/{Table}/{BenchRecords.SequentialKey(n * 7919L % Rows)}", null);
+
+    private static (string, string?) Search(int n) =>
+        ("/", $$"""{"operation":"search_by_id","database":"bench","table":"{{Table}}","get_attributes":["*"],"ids":["{{BenchRecords.SequentialKey(n * 7919L % Rows)}}"]}""");
+
+    private static (string, string?) Upsert(int n) => ("/", $$"""{"operation":"upsert","database":"bench","table":"{{Table}}","records":[{{Write(n).Item2}}]}""");
 
     private static (string, string?) Write(int n)
     {

@@ -21,17 +21,17 @@ internal static class RestRun
         pair.WaitForAll(table, RestRow.Rows, BenchRecords.SequentialKey, sent);
 
         // The compilers of both systems see each kind of request before it counts. Ours compiles a method again after 4,096 calls.
-        foreach (var row in rows.Where(row => row.Connections == 4)) LoadRun.Run(pair.A.Rest, Requests(row, pair.System.IsOriginal ? 2000 : 6000), 4);
+        foreach (var row in rows.Where(row => row.Connections == 4)) LoadRun.Run(PortOf(pair, row), Requests(row, pair.System.IsOriginal ? 2000 : 6000), 4);
     }
 
     public static RestFigures Run(BenchPair pair, RestRow row, double scale)
     {
         var requests = Requests(row, Math.Max(200, (int)(row.Requests * scale / (pair.System.IsOriginal ? ShareOfOriginal : 1))));
         var before = Cpu(pair);
-        var load = LoadRun.Run(pair.A.Rest, requests, row.Connections);
+        var load = LoadRun.Run(PortOf(pair, row), requests, row.Connections);
         var cpu = (Cpu(pair) - before) / requests.Length * 1e6;
         var perSecond = requests.Length / load.Elapsed.TotalSeconds;
-        var half = PacedRun.Run(pair.A.Rest, [.. requests.Take((int)Math.Min(requests.Length, perSecond * 2))], row.Connections, perSecond / 2);
+        var half = PacedRun.Run(PortOf(pair, row), [.. requests.Take((int)Math.Min(requests.Length, perSecond * 2))], row.Connections, perSecond / 2);
         return new RestFigures(perSecond, cpu, load.Answers, Percentiles.Of(half), pair.A.Usage.ResidentBytes);
     }
 
@@ -40,6 +40,8 @@ internal static class RestRun
 
     public static string Describe(RestFigures figures) => string.Create(CultureInfo.InvariantCulture,
         $"{figures.PerSecond:n0} per second, {figures.CpuMicroseconds:n1} us of CPU each, p99 {figures.Answers.P99:n2} ms, at half load {figures.HalfLoad?.P99:n2} ms, {figures.ResidentBytes / 1e6:n0} MB");
+
+    private static System.Net.IPEndPoint PortOf(BenchPair pair, RestRow row) => row.IsOperation ? pair.A.Operations : pair.A.Rest;
 
     private static double Cpu(BenchPair pair) => pair.A.Usage.CpuSeconds + pair.B.Usage.CpuSeconds;
 

@@ -268,7 +268,7 @@ internal sealed partial class HarperHost : IAsyncDisposable
         HttpListenerOptions Rest(string key, ListenAddress address) => new(key, address)
         {
             HeadersTimeout = Config.Http.HeadersTimeout, KeepAliveTimeout = Config.Http.KeepAliveTimeout, MaxHeaderBytes = Config.Http.MaxHeaderBytes,
-            Packing = packing,
+            Packing = packing, HasShortWay = true,
         };
 
         HttpListenerOptions Operations(string key, ListenAddress? address) => new(key, address)
@@ -299,11 +299,13 @@ internal sealed partial class HarperHost : IAsyncDisposable
             GraphQl = new GraphQl.GraphQlEndpoint(front, _components!.Running, Resources!, Data!, RootFolder.SpoolOf(Config)),
         };
         _mqtt.Start(node, Data!, Resources!, authentication, users, security.MqttClients, front, loggers);
-        _rest.Use(_mqtt.WithWebSockets(
-            node.Monitoring.Measure(RequestApi.Rest, new StaticEndpoint(front, _components!.Running, Resources!, rest.HandleAsync).HandleAsync)));
+        var meters = node.Monitoring.Meters;
+        var data = _mqtt.WithWebSockets(
+            node.Monitoring.Measure(RequestApi.Rest, new StaticEndpoint(front, _components!.Running, Resources!, rest.HandleAsync).HandleAsync));
+        _rest.Use(meters.Traces is not null ? data
+            : new RecordPreparation(front, Resources!, _components.Running, Data!, new RequestCounts(RequestApi.Rest, meters), rest.ErrorOf, data).HandleAsync);
         var admin = new AdminEndpoint(node.Running.Admin, _stopping.Token);
         var operationsFront = new RequestFront(Config.OperationsApi.Cors, authentication, security.OperationsClients) { Sessions = _sessions.Tokens };
-        var meters = node.Monitoring.Meters;
         _operations.Use(node.Monitoring.Measure(RequestApi.Operations, new OperationsEndpoint(
             operationsFront, Config.Authentication, operations, admin, RootFolder.SpoolOf(Config), node.Running.Databases,
             request => OpenApi.Describe(Resources!.All, Config.Http.UrlFor(request.Host.Host)), loggers.CreateLogger<OperationsEndpoint>())

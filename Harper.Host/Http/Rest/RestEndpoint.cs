@@ -53,12 +53,22 @@ internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory
         }
         catch (Exception failure)
         {
-            LogFailed(failure, context.Request.Method, context.Request.Path.Value ?? "");
+            var error = ErrorOf(failure, context.Request.Method, context.Request.Path.Value ?? "");
             if (context.Response.HasStarted) context.Abort();
-            else if (failure is OutOfMemoryException) await writer.WriteAsync(MemoryBudget.Short()).ConfigureAwait(false);
-            else if (failure is OperationCanceledException) await writer.WriteAsync(new OperationError(504, "The request did not finish in time")).ConfigureAwait(false);
-            else await writer.WriteAsync(new OperationError(500, "There was an error processing your request. Check logs and try again.") { Kind = "ServerError" }).ConfigureAwait(false);
+            else await writer.WriteAsync(error).ConfigureAwait(false);
         }
+    }
+
+    /// <summary>Logs a failure, and says what the caller is told.</summary>
+    public OperationError ErrorOf(Exception failure, string method, string path)
+    {
+        LogFailed(failure, method, path);
+        return failure switch
+        {
+            OutOfMemoryException => MemoryBudget.Short(),
+            OperationCanceledException => new OperationError(504, "The request did not finish in time"),
+            _ => new OperationError(500, "There was an error processing your request. Check logs and try again.") { Kind = "ServerError" },
+        };
     }
 
     private async ValueTask AnswerAsync(HttpContext context, RestWriter writer, long started)

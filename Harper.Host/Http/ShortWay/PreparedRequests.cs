@@ -7,9 +7,18 @@ using Harper.Host.Security;
 
 namespace Harper.Host.Http.ShortWay;
 
-/// <param name="Name">The operation as the body names it.</param>
-internal sealed record PreparedRequest(OperationTemplate Body, string Name, PreparedOperation Operation, OperationDispatcher Dispatcher, RequestCounts Counts)
+/// <param name="Name">The operation as the body names it, or the path of the table.</param>
+/// <param name="AnswerTo">Logs a failure, and turns it into an answer.</param>
+internal sealed record PreparedRequest(string Name, PreparedOperation Operation, Func<Exception, OperationAnswer> AnswerTo, RequestCounts Counts)
 {
+    public string Method { get; init; } = "POST";
+
+    /// <summary>Null: the request is for the record that its URL names.</summary>
+    public OperationTemplate? Body { get; init; }
+
+    /// <summary>Whether the URL that ends with this key still names a record of the table.</summary>
+    public Func<string, bool>? TakesKey { get; init; }
+
     public required SessionTokens Sessions { get; init; }
 
     public required SessionScope Scope { get; init; }
@@ -33,12 +42,13 @@ internal sealed class PreparedRequests(RecentLogIn logIn)
 
     public void Add(PreparedRequest request) => _requests.Add(request);
 
-    public PreparedRequest? Find(ReadOnlyMemory<byte> body, out ReadOnlyMemory<byte> list)
+    /// <param name="key">The end of the URL; empty for an operation.</param>
+    public PreparedRequest? Find(string key, ReadOnlyMemory<byte> body, out ReadOnlyMemory<byte> list)
     {
-        list = default;
+        list = body;
         if (!logIn.Holds) return null;
         foreach (var request in _requests)
-            if (request.Body.Fits(body, out list)) return request;
+            if (request.Body?.Fits(body, out list) ?? request.TakesKey!(key)) return request;
         return null;
     }
 }

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Diagnostics;
 using System.IO.Pipelines;
+using System.Text;
 using Harper.Actors.Callers;
 using Harper.Actors.Commit;
 using Harper.Actors.Operations;
@@ -18,6 +19,9 @@ namespace Harper.Host.Http.ShortWay;
 /// </summary>
 internal sealed class RepeatedRequests : PipeReader, IDisposable
 {
+    /// <summary>A client of the data port reads and writes several tables over one connection, each with a head of its own.</summary>
+    private const int MostHeads = 8;
+
     private readonly ConnectionContext _connection;
     private readonly PipeReader _input;
     private readonly PipeWriter _output;
@@ -26,12 +30,14 @@ internal sealed class RepeatedRequests : PipeReader, IDisposable
     /// <summary>Null: answers need <see cref="_output"/>, for example to be encrypted.</summary>
     private readonly ThreadConnection? _plain;
 
+    /// <summary>The oldest first.</summary>
+    private readonly List<RequestHead> _heads = [];
+
     private RequestHead? _head;
-    private PreparedRequests? _prepared;
     private ShortAnswer? _answer;
     private bool _isBetweenRequests;
 
-    /// <summary>Whether Kestrel's present request has <see cref="_head"/>, as the one before it had.</summary>
+    /// <summary>Whether Kestrel's present request has <see cref="_head"/>, as an earlier one had.</summary>
     private bool _isRepeated;
 
     private RepeatedRequests(ConnectionContext connection, byte[] keepAlive)
@@ -57,7 +63,7 @@ internal sealed class RepeatedRequests : PipeReader, IDisposable
         }
     }
 
-    /// <summary>Called first in each operation that Kestrel has read. True: it has the same head as the one before it, and may be prepared.</summary>
+    /// <summary>Called first in each request that Kestrel has read. True: it has the same head as an earlier one, and may be prepared.</summary>
     public bool BeginOperation()
     {
         (var isRepeated, _isRepeated) = (_isRepeated, false);
@@ -68,7 +74,8 @@ internal sealed class RepeatedRequests : PipeReader, IDisposable
     public void EndOperation() => _isBetweenRequests = true;
 
     /// <summary>The operations that are prepared for the repeated head.</summary>
-    public PreparedRequests PreparedFor(RecentLogIn logIn) => _prepared?.LogIn == logIn ? _prepared : _prepared = new PreparedRequests(logIn);
+    public PreparedRequests PreparedFor(RecentLogIn logIn) =>
+        _head!.Prepared?.LogIn == logIn ? _head.Prepared : _head.Prepared = new PreparedRequests(logIn);
 
     public override ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
     {
@@ -110,7 +117,7 @@ internal sealed class RepeatedRequests : PipeReader, IDisposable
                 var read = await _input.ReadAsync(cancellation).ConfigureAwait(false);
                 if (read.IsCanceled || read.IsCompleted) return read;
                 var bytes = read.Buffer.First;
-                if (!HasKnownHead(read.Buffer, out var parts) || _prepared is null) return read;
+                if (!HasKnownHead(read.Buffer, out var parts) || _head!.Prepared is not { } prepared) return read;
                 var body = parts.Body;
                 if (read.Buffer.Length < body.End.Value)
                 {
@@ -119,7 +126,8 @@ internal sealed class RepeatedRequests : PipeReader, IDisposable
                 }
 
                 if (bytes.Length < body.End.Value) bytes = read.Buffer.Slice(0, body.End.Value).ToArray();
-                if (_prepared.Find(bytes[body], out var list) is not { } request) return read;
+                var key = Encoding.ASCII.GetString(bytes.Span[parts.Key]);
+                if (prepared.Find(key, bytes[body], out var list) is not { } request) return read;
 
                 // If this request needs Kestrel after all, preparing it again would not help.
                 _isRepeated = false;
@@ -128,6 +136,8 @@ internal sealed class RepeatedRequests : PipeReader, IDisposable
                 if (WritersTurn.IsCurrent && !ReferenceEquals(request, waitedFor)) await Task.Yield();
                 if (!TryEnter(request, bytes.Span, parts, out var brought, out var named)) return read;
                 (request.Operation as PreparedWrite)?.Named = named?.Id;
+                var record = request.Operation as PreparedRecord;
+                record?.Key = key;
                 var started = Stopwatch.GetTimestamp();
                 OperationAnswer? refusal = null;
                 try
@@ -143,14 +153,14 @@ internal sealed class RepeatedRequests : PipeReader, IDisposable
                 }
                 catch (Exception failure)
                 {
-                    refusal = request.Dispatcher.AnswerTo(failure, request.Name);
+                    refusal = request.AnswerTo(failure);
                 }
 
                 var outcome = EndBody(request, named, refusal);
                 _input.AdvanceTo(read.Buffer.GetPosition(body.End.Value));
-                request.Counts.Add(request.Name, "POST", refusal?.Status ?? 200, started);
+                request.Counts.Add(request.Name, request.Method, refusal?.Status ?? record?.Answered.Status ?? 200, started);
                 var session = request.Sessions.Issue(brought, request.Scope).Utf8;
-                await SendAsync(_answer!.End(started, refusal, _keepAlive, session, outcome)).ConfigureAwait(false);
+                await SendAsync(_answer!.End(started, refusal, record, _keepAlive, session, outcome)).ConfigureAwait(false);
                 LetLargeAnswerGo();
             }
         }
@@ -168,7 +178,7 @@ internal sealed class RepeatedRequests : PipeReader, IDisposable
         if (bytes[parts.Session] is { IsEmpty: false } token && ((brought = SessionToken.Parse(token)) is null || !request.Sessions.IsMet(brought)))
             return false;
         return bytes[parts.Name].IsEmpty || (RequestId.Parse(bytes[parts.Name]) is { } id && RequestLedger.IsFresh(id)
-            && (named = request.Ledger?.TryBegin(id.For(_prepared!.LogIn.Caller.User, bytes[parts.Body]))) is not null);
+            && (named = request.Ledger?.TryBegin(id.For(_head!.Prepared!.LogIn.Caller.User, bytes[parts.Body]))) is not null);
     }
 
     /// <summary>Keeps the answer of a named write for its repeats.</summary>
@@ -181,14 +191,22 @@ internal sealed class RepeatedRequests : PipeReader, IDisposable
         return outcome;
     }
 
-    /// <summary>A head that is not known takes the place of the known one.</summary>
+    /// <summary>A head that is not known takes the place of the oldest one.</summary>
     private bool HasKnownHead(in ReadOnlySequence<byte> buffer, out RequestParts parts)
     {
         parts = default;
         var request = buffer.IsSingleSegment ? buffer.FirstSpan : buffer.Slice(0, Math.Min(buffer.Length, RequestHead.MostBytes)).ToArray();
-        _isRepeated = _head is not null && _head.Fits(request, out parts);
-        if (!_isRepeated) (_head, _prepared) = (RequestHead.Of(request), null);
-        return _isRepeated;
+        if (_head?.Fits(request, out parts) == true) return _isRepeated = true;
+        foreach (var head in _heads)
+        {
+            if (head == _head || !head.Fits(request, out parts)) continue;
+            _head = head;
+            return _isRepeated = true;
+        }
+
+        if ((_head = RequestHead.Of(request)) is not null) _heads.Add(_head);
+        if (_heads.Count > MostHeads) _heads.RemoveAt(0);
+        return _isRepeated = false;
     }
 
     private Task SendAsync(ReadOnlySpan<byte> answer)

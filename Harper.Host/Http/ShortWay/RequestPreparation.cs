@@ -15,11 +15,12 @@ internal sealed class RequestPreparation(RequestFront front, OperationDispatcher
     public void Offer(RepeatedRequests connection, HttpContext context, ReadOnlyMemory<byte> body, OperationFields fields)
     {
         if (context.Response.StatusCode != 200 || !NeedsPlainAnswer(context.Request.Headers) || front.LogInOf(context) is not { } logIn) return;
-        var prepared = connection.PreparedFor(logIn);
+        var (prepared, name) = (connection.PreparedFor(logIn), fields.Text("operation")!);
         if (prepared.MayTryAnother() && dispatcher.Prepare(fields, logIn.Caller) is { } operation
             && OperationTemplate.Of(body.Span, fields.Raw(operation.ListField)!.Value.Span) is { } template)
-            prepared.Add(new PreparedRequest(template, fields.Text("operation")!, operation, dispatcher, counts)
+            prepared.Add(new PreparedRequest(name, operation, failure => dispatcher.AnswerTo(failure, name), counts)
             {
+                Body = template,
                 Sessions = front.Sessions,
                 Scope = front.Sessions.ScopeOf(fields),
                 Ledger = operation is PreparedWrite ? ledger : null,

@@ -3,7 +3,9 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
+using System.Text.Unicode;
 using Harper.Actors.Operations;
+using Harper.Actors.Operations.Prepared;
 using Harper.Core.Callers;
 using Harper.Host.Http.Callers;
 using Microsoft.AspNetCore.WebUtilities;
@@ -14,7 +16,7 @@ namespace Harper.Host.Http.ShortWay;
 internal sealed class ShortAnswer : IDisposable
 {
     /// <summary>The head is written last, because it holds the length. It is written backwards into this room before the body.</summary>
-    private const int HeadBytes = 432 + SessionToken.MostLetters;
+    private const int HeadBytes = 576 + SessionToken.MostLetters;
 
     private static DatedHeaders _dated = new(-1, []);
 
@@ -44,7 +46,9 @@ internal sealed class ShortAnswer : IDisposable
     }
 
     /// <summary>Puts the head before the body that has ended.</summary>
-    public ReadOnlySpan<byte> End(long started, OperationAnswer? refusal, ReadOnlySpan<byte> keepAlive, ReadOnlySpan<byte> session, WriteOutcomeKind outcome)
+    /// <param name="record">Has the status and the headers; null: the request was an operation.</param>
+    public ReadOnlySpan<byte> End(
+        long started, OperationAnswer? refusal, PreparedRecord? record, ReadOnlySpan<byte> keepAlive, ReadOnlySpan<byte> session, WriteOutcomeKind outcome)
     {
         var all = System.Runtime.InteropServices.MemoryMarshal.AsMemory(_bytes.WrittenMemory).Span;
         var room = all[..HeadBytes];
@@ -58,8 +62,16 @@ internal sealed class ShortAnswer : IDisposable
         Prepend(ref room, "\r\nX-Harper-Session: "u8);
         if (outcome != WriteOutcomeKind.Ran) Prepend(ref room, Encoding.ASCII.GetBytes($"\r\nX-Harper-Outcome: {NamedRequest.TextOf(outcome)}"));
         Prepend(ref room, keepAlive);
-        Prepend(ref room, all.Length - HeadBytes);
-        Prepend(ref room, refusal is null ? "HTTP/1.1 200 OK\r\nContent-Length: "u8 : BeginningOf(refusal));
+        var status = refusal?.Status ?? record?.Answered.Status ?? 200;
+        if (refusal is null && record is not null && status != 204) PrependOfRead(ref room, record);
+        if (all.Length > HeadBytes) Prepend(ref room, "\r\nContent-Type: application/json"u8);
+        if (status != 204) Prepend(ref room, all.Length - HeadBytes);
+        Prepend(ref room, refusal is not null ? BeginningOf(refusal) : status switch
+        {
+            200 => "HTTP/1.1 200 OK\r\nContent-Length: "u8,
+            204 => "HTTP/1.1 204 No Content"u8,
+            _ => "HTTP/1.1 404 Not Found\r\nContent-Length: "u8,
+        });
         return all[room.Length..];
     }
 
@@ -68,15 +80,25 @@ internal sealed class ShortAnswer : IDisposable
     private static byte[] BeginningOf(OperationAnswer refusal) => Encoding.ASCII.GetBytes(
         $"HTTP/1.1 {refusal.Status} {ReasonPhrases.GetReasonPhrase(refusal.Status)}\r\n{(refusal.RetryAfterSeconds is { } seconds ? $"Retry-After: {seconds}\r\n" : "")}Content-Length: ");
 
+    private static void PrependOfRead(ref Span<byte> room, PreparedRecord record)
+    {
+        Prepend(ref room, "\r\nVary: Accept\r\nCache-Control: private, no-cache"u8);
+        if (record.Answered is not (_, { } tag, { } modified)) return;
+        var time = DateTime.UnixEpoch.AddSeconds(Math.Floor(modified / 1000));
+        Span<byte> lines = stackalloc byte[96];
+        Utf8.TryWrite(lines, $"\r\nETag: \"{tag}\"\r\nLast-Modified: {(time < DateTime.UtcNow ? time : DateTime.UtcNow):r}", out var length);
+        Prepend(ref room, lines[..length]);
+    }
+
     private static byte[] Headers()
     {
         var (dated, second) = (_dated, Environment.TickCount64 / 1000);
         if (dated.Second == second) return dated.Bytes;
-        var text = string.Create(CultureInfo.InvariantCulture, $"\r\nContent-Type: application/json\r\nDate: {DateTime.UtcNow:r}\r\nServer: Harper\r\nVary: Origin\r\nx-harper-prepared: 1\r\nserver-timing: db;dur=");
+        var text = string.Create(CultureInfo.InvariantCulture, $"\r\nDate: {DateTime.UtcNow:r}\r\nServer: Harper\r\nVary: Origin\r\nx-harper-prepared: 1\r\nserver-timing: db;dur=");
         return (_dated = new DatedHeaders(second, Encoding.ASCII.GetBytes(text))).Bytes;
     }
 
-    private static void Prepend(ref Span<byte> room, ReadOnlySpan<byte> text)
+    private static void Prepend(ref Span<byte> room, scoped ReadOnlySpan<byte> text)
     {
         text.CopyTo(room[^text.Length..]);
         room = room[..^text.Length];

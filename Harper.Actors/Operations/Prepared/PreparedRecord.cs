@@ -1,0 +1,93 @@
+using System.Text.Json;
+using Harper.Actors.Data;
+using Harper.Actors.Operations.Data;
+using Harper.Actors.Resources;
+using Harper.Core.Commit;
+using Harper.Core.Json;
+using Harper.Core.Keys;
+using Harper.Core.Messages;
+using Harper.Core.Operations;
+using Harper.Core.Permissions;
+using Harper.Core.Reading;
+using Harper.Core.Rest;
+using Harper.Core.Transactions;
+using Harper.Core.Values;
+
+namespace Harper.Actors.Operations.Prepared;
+
+/// <summary>
+/// A GET, PUT or PATCH of one record of an exported table, for one key after the other. It serves the plainest case only, and leaves every other one and every
+/// mistake in a request to <see cref="TableResource"/>.
+/// </summary>
+/// <param name="mode">Null: the record is read.</param>
+internal sealed class PreparedRecord(BoundTable table, TableAccess access, WriteMode? mode, TableWrites writing, string? user) : PreparedOperation
+{
+    private const int MostRecordBytes = 32 << 10;
+
+    public override string ListField => "";
+
+    /// <summary>The key of the next call, as its URL has it.</summary>
+    public string Key { get; set; } = "";
+
+    /// <summary>The status and the headers of the last answer.</summary>
+    public (int Status, string? Tag, double? Modified) Answered { get; private set; }
+
+    /// <summary>Null: the role names attributes or lacks a right, or the table has attributes that are not stored or writes that the cluster decides.</summary>
+    public static PreparedRecord? Of(DataAccess data, TableResource resource, string method, Caller caller)
+    {
+        WriteMode? mode = method switch { "PUT" => WriteMode.Put, "PATCH" => WriteMode.Upsert, _ => null };
+        if (data.Bind(resource.Database, resource.Table.Name) is not { Definition.Derived.Items.IsEmpty: true } table) return null;
+        var access = new TableAccess(table.Database, table.Definition, caller.On(resource.Database, resource.Table.Name));
+        var isAllowed = mode is null
+            ? access.Permission.Granted.HasFlag(Grants.Read)
+            : access.Permission.Granted.HasFlag(Grants.Insert | Grants.Update) && !table.Definition.IsAgreed;
+        return isAllowed && access.Readable is null ? new PreparedRecord(table, access, mode, data.Writes, caller.User) : null;
+    }
+
+    public override ValueTask<bool> TryRunAsync(ReadOnlyMemory<byte> list, Utf8JsonWriter answer) =>
+        !table.IsCurrent || PathKey.TryParse(Key, table.Definition) is not { } key ? new(false)
+        : mode is { } write ? TryWriteAsync(write, key, list)
+        : new(TryRead(key, answer));
+
+    private bool TryRead(KeyName key, Utf8JsonWriter answer)
+    {
+        if (table.Database.TryReadLatest(table.Catalog, table.Definition, key.Key, out var record)) return TryShow(record, answer);
+        using var view = table.Database.OpenView();
+        if (view.HasBlobs || !ReferenceEquals(view.Catalog, table.Catalog)) return false;
+        Answered = (404, null, null);
+        return !view.TryRead(table.Definition, key, out record) || TryShow(record, answer);
+    }
+
+    private bool TryShow(in VisibleRecord record, Utf8JsonWriter answer)
+    {
+        if (record.Record.Values.Length > MostRecordBytes || Message.TryReadBytes(record.Record, out _, out _)) return false;
+        access.Counts?.Read(record.Record);
+        JsonRecordWriter.Write(record.Record, answer);
+        Answered = (200, RecordTag.Of(record.Record), record.Version);
+        return true;
+    }
+
+    private async ValueTask<bool> TryWriteAsync(WriteMode write, KeyName key, ReadOnlyMemory<byte> body)
+    {
+        var writes = writing.NewList();
+        try
+        {
+            try
+            {
+                writing.Add(access, write, key, JsonBody.Check(body), condition: null, isText: false, writes, cleared: null);
+            }
+            catch (OperationError)
+            {
+                return false;
+            }
+
+            DatabaseLookup.OrThrow<CommitResult.Written>(await table.Database.CommitForWritersTurnAsync(writes.ToRequest(user)).ConfigureAwait(false));
+            Answered = (204, null, null);
+            return true;
+        }
+        finally
+        {
+            writes.Release();
+        }
+    }
+}
