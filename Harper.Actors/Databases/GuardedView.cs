@@ -28,6 +28,8 @@ internal sealed class GuardedView(IReadView view, EngineGuard guard) : IReadView
     public IRecordCursor ScanIndex(TableDefinition table, AttributeDefinition attribute, IndexRange range, bool descending = false) =>
         view.ScanIndex(table, attribute, range, descending);
 
+    public IEnumerable<RecordKey> PassingKeys(TableDefinition table) => view.PassingKeys(table);
+
     public TableStore? StoreOf(TableDefinition table) => view.StoreOf(table);
 
     public long Count(TableDefinition table, bool exact) => view.Count(table, exact);

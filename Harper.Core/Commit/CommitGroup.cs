@@ -138,7 +138,7 @@ internal sealed class CommitGroup(DatabaseState state, CommitScratch scratch, do
         // A new row uses the bytes of its request; a merged row has bytes of its own, which count.
         if (next is not null && row.Stored is not null) Hold(next.Value.Values.Length);
         if (next?.ExpiresAt is not null) row.Table.GotTimes = true;
-        row.Current = next;
+        row.Current = next is { IsPassing: true } ? next with { IsPassing = false } : next;
         row.Changed = true;
     }
 

@@ -89,7 +89,7 @@ internal sealed class GroupSealing
             if (row.Current is { } current)
             {
                 if (current.IsEvicted) RaiseFormat(group, MetaKeys.EvictedFormat);
-                RowCodec.WriteHead(current, _value.Clear(), row.Table.Shapes);
+                RowCodec.WriteHead(current, current.IsPassing ? _value.Clear().Byte(RowCodec.PassingMark) : _value.Clear(), row.Table.Shapes);
                 var values = current.Value.Values.Span;
                 if (values.Length > LongValueBytes) group.Batch.Put(Family.Rows, _key.Written, _value.Written, values);
                 else group.Batch.Put(Family.Rows, _key.Written, _value.Bytes(values).Written);
@@ -98,7 +98,7 @@ internal sealed class GroupSealing
 
             if (mayHaveBlobs) group.State.Blobs.Count(row.Table.Id, row.Stored?.Value ?? EncodedRecord.Empty, row.Current?.Value ?? EncodedRecord.Empty);
             Count(row);
-            row.Table.VectorIndexes?.Note(group.State.Commits + 1, row.Key, row.Stored, row.Current, row.Table.Rows);
+            row.Table.VectorIndexes?.Note(group.State.Commits + 1, row.Key, Kept(row.Stored), Kept(row.Current), row.Table.Rows);
             row.Table.Touches(row.Key);
             row.Table.Columns.Note(row.Key, group.State.Commits + 1);
             row.Table.Surveys.Note(row, group.State.Commits + 1);
@@ -110,6 +110,8 @@ internal sealed class GroupSealing
 
         _rows.Clear();
     }
+
+    private static Row? Kept(Row? row) => row is { IsPassing: true } ? null : row;
 
     private static int Compare(PendingRow left, PendingRow right) => left.Table.Id != right.Table.Id ? left.Table.Id.CompareTo(right.Table.Id) : left.Key.CompareTo(right.Key);
 
@@ -123,7 +125,7 @@ internal sealed class GroupSealing
 
     private void Count(PendingRow row)
     {
-        var difference = (row.Current is { Exists: true } ? 1 : 0) - (row.Stored is { Exists: true } ? 1 : 0);
+        var difference = (row.Current is { IsListed: true } ? 1 : 0) - (row.Stored is { IsListed: true } ? 1 : 0);
         if (difference == 0 && !row.Table.KeyMarks.HaveMoved) return;
         row.Table.Rows += difference;
         if (row.Table.RowsMoved) return;

@@ -16,7 +16,7 @@ internal static class RowRecount
             using (var rows = state.Store.Cursor(Family.Rows))
             {
                 for (rows.Seek(prefix); rows.Valid && rows.Key.StartsWith(prefix); rows.Next())
-                    if (RowCodec.Read(rows.Value.ToArray(), table.Shapes).Exists) table.Rows++;
+                    if (RowCodec.Read(rows.Value.ToArray(), table.Shapes).IsListed) table.Rows++;
             }
 
             var (key, count) = (new ByteBuilder(16), new ByteBuilder(16).Number(table.Rows));

@@ -73,7 +73,7 @@ public static class DatabaseMending
                 continue;
             }
 
-            if (row.Exists) table.Rows++;
+            if (row.IsListed) table.Rows++;
             var pending = new PendingRow().Become(table, key, null);
             pending.Current = row;
             index.Add(pending);

@@ -43,6 +43,8 @@ internal sealed class ExpiryWatch
 
         public TableStore? StoreOf(TableDefinition table) => view.StoreOf(table) is { } store && !store.HasExpiringRecords() ? store : null;
 
+        public IEnumerable<RecordKey> PassingKeys(TableDefinition table) => view.PassingKeys(table);
+
         public long Count(TableDefinition table, bool exact) => view.Count(table, exact);
 
         public HeldStretch ReadHeld(ReadOnlyMemory<byte> after, long maxBytes) => view.ReadHeld(after, maxBytes);

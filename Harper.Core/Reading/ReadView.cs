@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Harper.Core.Commit;
 using Harper.Core.Keys;
 using Harper.Core.Records;
+using Harper.Core.Routing;
 using Harper.Core.Schema;
 using Harper.Core.Storage;
 using Harper.Core.Storage.Layout;
@@ -58,10 +59,13 @@ internal sealed class ReadView(DatabaseState state, DatabaseCatalog catalog, ISt
         var count = 0L;
         using var rows = ScanRows(table);
         while (rows.MoveNext())
-            if (rows.Row.IsSeen(now))
+            if (rows.Row.IsSeen(now) && !rows.Row.IsPassing)
                 count++;
         return count;
     }
+
+    public IEnumerable<RecordKey> PassingKeys(TableDefinition table) =>
+        PassingIndex.Read(() => snapshot.Cursor(Family.Index), table.Id, after: 0).Select(entry => entry.Key);
 
     public HeldStretch ReadHeld(ReadOnlyMemory<byte> after, long maxBytes)
     {

@@ -21,7 +21,7 @@ internal sealed class RecordScan(RowScan rows, TableDefinition table, VisibleRec
                 _current = new VisibleRecord(rows.Key, new EncodedRecord(shape, stored[head.Length..]), head.Version, head.ExpiresAt);
                 if (!(head.ExpiresAt <= visible.Now)) return true;
             }
-            else if (visible.TrySee(table, rows.Key, RowCodec.Read(stored, rows.Names), out _current)) return true;
+            else if (RowCodec.Read(stored, rows.Names) is { IsPassing: false } row && visible.TrySee(table, rows.Key, row, out _current)) return true;
             watch?.Tick();
         }
 

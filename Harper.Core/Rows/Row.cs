@@ -40,13 +40,19 @@ public sealed record Row(
     /// <summary>The row has expired and has left the count and the indexes of this node. It keeps its values while a renewal may come (rule 10).</summary>
     internal bool IsEvicted { get; init; }
 
+    /// <summary>This node has written the row for its holders, and keeps it only until they have it. Any other change makes it an ordinary row.</summary>
+    internal bool IsPassing { get; init; }
+
+    /// <summary>Whether the row is counted, indexed and found by scans of this node.</summary>
+    internal bool IsListed => Exists && !IsPassing;
+
     /// <summary>Whether the row has a living base, or attributes that are newer than a delete (rule 2).</summary>
     internal bool HasValues => Alive || !Patched.IsEmpty || !Adds.IsEmpty;
 
     /// <summary>The row is the tombstone of a record that this node has removed for itself alone, which is no delete.</summary>
     internal bool IsGoneHere => !HasValues && ExpiresAt is not null;
 
-    /// <summary>Whether the row is a record that is counted and indexed. It may have expired since the last eviction.</summary>
+    /// <summary>Whether the row is a record. It may have expired since the last eviction.</summary>
     public bool Exists => HasValues && !IsEvicted;
 
     /// <summary>Whether readers see the row: a record is absent from the moment at which it expires (rule 10).</summary>

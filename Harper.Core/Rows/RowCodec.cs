@@ -19,6 +19,9 @@ public static class RowCodec
 {
     private const byte Alive = 1, HasBase = 2, HasExpiry = 4, HasPatched = 8, HasAdds = 16, IsEvicted = 32;
 
+    /// <summary>Stands before a passing row in the store. No row has these flags, because only a row with a stamp is evicted.</summary>
+    internal const byte PassingMark = IsEvicted;
+
     /// <summary>The two highest bits of the flags are the <see cref="ExpirySource"/>.</summary>
     private const int SourceShift = 6;
 
@@ -49,6 +52,8 @@ public static class RowCodec
     {
         var reader = new StoredReader(stored);
         var flags = reader.Byte();
+        var isPassing = flags == PassingMark;
+        if (isPassing) flags = reader.Byte();
         var stamp = (flags & HasBase) != 0 ? ReadStamp(ref reader, dictionary) : default;
         double? expires = (flags & HasExpiry) != 0 ? reader.Double() : null;
         var patchedAt = reader;
@@ -59,6 +64,7 @@ public static class RowCodec
         return new Row(stamp, (flags & Alive) != 0, new EncodedRecord(shape, reader.Rest()), patched, adds, expires)
         {
             IsEvicted = (flags & IsEvicted) != 0,
+            IsPassing = isPassing,
             ExpirySource = (ExpirySource)(flags >> SourceShift),
         };
     }

@@ -13,7 +13,7 @@ namespace Harper.Core.TransactionLog;
 /// The stored form of a transaction in the log. Origins, tables and shapes are written as the numbers that the store gave them, values as they came.
 /// <code>
 /// format, origin, version, previous, user, count, then per change:
-/// kind and flags, table, key length, key, [why it is held], [expires at], [operation], and unless it is a delete or a bare stub: shape, value length, values
+/// kind and flags, table, key length, key, [why it is held, [recipients]], [expires at], [operation], and unless it is a delete or a bare stub: shape, value length, values
 /// at the end the marks of expiry: one for all changes, or one for each; version 0.1.0 wrote none
 /// </code>
 /// </summary>
@@ -21,6 +21,9 @@ internal static class LogEntryCodec
 {
     private const byte Format = 1;
     private const byte KindMask = 0x07, Stub = 0x08, Expires = 0x10, HasOperation = 0x20, HasValue = 0x40, IsHeld = 0x80;
+
+    /// <summary>A bit of the byte that says why a change is held. Only a database with routed tables has it.</summary>
+    private const byte HasRecipients = 0x80;
 
     public static void Write(LogEntryWriter entry, LoggedTransaction transaction, Func<TableName, LogTable> table, OriginTable origins)
     {
@@ -33,7 +36,7 @@ internal static class LogEntryCodec
         foreach (ref readonly var logged in transaction.Changes.AsSpan())
         {
             if (!ReferenceEquals(logged.Change.Table.Value, lastName.Value)) (lastName, last) = (logged.Change.Table, table(logged.Change.Table));
-            Write(entry, in logged, in last);
+            Write(entry, in logged, in last, origins);
             areAlike &= ExpiryMark.Of(logged.Change) == mark;
         }
 
@@ -57,7 +60,7 @@ internal static class LogEntryCodec
         var changes = ImmutableArray.CreateBuilder<LoggedChange>(count);
         var lastId = -1;
         LogTable last = default;
-        for (var i = 0; i < count; i++) changes.Add(ReadChange(entry, ref parser, table, ref lastId, ref last));
+        for (var i = 0; i < count; i++) changes.Add(ReadChange(entry, ref parser, table, origins, ref lastId, ref last));
         var marks = parser.Bytes(parser.Left);
         for (var i = 0; i < count && !marks.IsEmpty; i++)
             changes[i] = changes[i] with { Change = ExpiryMark.On(changes[i].Change, marks[Math.Min(i, marks.Length - 1)]) };
@@ -73,15 +76,22 @@ internal static class LogEntryCodec
         return new Stamp(parser.Double(), origin);
     }
 
-    private static void Write(LogEntryWriter entry, in LoggedChange logged, in LogTable table)
+    private static void Write(LogEntryWriter entry, in LoggedChange logged, in LogTable table, OriginTable origins)
     {
         var to = entry.Open;
         var change = logged.Change;
         var hasValue = logged.IsPassedOn || (!logged.IsStub && change.Kind != ChangeKind.Delete);
+        var isHeld = logged.Held != HeldKind.None || logged.StoresRecipients;
         to.Byte((byte)((byte)change.Kind | (logged.IsStub ? Stub : 0) | (change.ExpiresAt is null ? 0 : Expires)
-            | (change.Operation == OriginatingOperation.None ? 0 : HasOperation) | (hasValue ? HasValue : 0) | (logged.Held == HeldKind.None ? 0 : IsHeld)));
+            | (change.Operation == OriginatingOperation.None ? 0 : HasOperation) | (hasValue ? HasValue : 0) | (isHeld ? IsHeld : 0)));
         to.Number(table.Id).Number(change.Key.Length).Bytes(change.Key.Span);
-        if (logged.Held != HeldKind.None) to.Byte((byte)logged.Held);
+        if (isHeld) to.Byte((byte)((byte)logged.Held | (logged.StoresRecipients ? HasRecipients : 0)));
+        if (logged.StoresRecipients)
+        {
+            to.Number(logged.Recipients.Length);
+            foreach (var node in logged.Recipients) to.Number(origins.Id(node));
+        }
+
         if (change.ExpiresAt is { } expires) to.Double(expires);
         if (change.Operation != OriginatingOperation.None) to.Byte((byte)change.Operation);
         if (hasValue)
@@ -94,13 +104,14 @@ internal static class LogEntryCodec
     }
 
     private static LoggedChange ReadChange(
-        ReadOnlyMemory<byte> entry, ref ByteParser parser, Func<int, LogTable> tables, ref int lastId, ref LogTable last)
+        ReadOnlyMemory<byte> entry, ref ByteParser parser, Func<int, LogTable> tables, OriginTable origins, ref int lastId, ref LogTable last)
     {
         var flags = parser.Byte();
         var id = (int)parser.Number();
         if (id != lastId) (lastId, last) = (id, tables(id));
         var key = new RecordKey(Memory(entry, ref parser));
-        var held = (flags & IsHeld) != 0 ? (HeldKind)parser.Byte() : HeldKind.None;
+        var held = (flags & IsHeld) != 0 ? parser.Byte() : 0;
+        var recipients = (held & HasRecipients) != 0 ? ReadNodes(ref parser, origins) : default;
         double? expires = (flags & Expires) != 0 ? parser.Double() : null;
         var operation = (flags & HasOperation) != 0 ? (OriginatingOperation)parser.Byte() : OriginatingOperation.None;
         var value = EncodedRecord.Empty;
@@ -110,10 +121,20 @@ internal static class LogEntryCodec
             value = new EncodedRecord(shape, Memory(entry, ref parser));
         }
 
-        return new LoggedChange(new Change(last.Name, key, (ChangeKind)(flags & KindMask), value, expires, operation), (flags & Stub) != 0, held)
+        var kind = (HeldKind)(held & ~HasRecipients);
+        return new LoggedChange(new Change(last.Name, key, (ChangeKind)(flags & KindMask), value, expires, operation), (flags & Stub) != 0, kind)
         {
+            Recipients = recipients,
+            StoresRecipients = !recipients.IsDefault,
             IsPassedOn = (flags & (Stub | HasValue)) == (Stub | HasValue),
         };
+    }
+
+    private static ImmutableArray<NodeName> ReadNodes(ref ByteParser parser, OriginTable origins)
+    {
+        var nodes = ImmutableArray.CreateBuilder<NodeName>(parser.Count());
+        while (nodes.Count < nodes.Capacity) nodes.Add(origins.Name((int)parser.Number()));
+        return nodes.MoveToImmutable();
     }
 
     private static ReadOnlyMemory<byte> Memory(ReadOnlyMemory<byte> entry, ref ByteParser parser)

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Harper.Core.Identity;
 using Harper.Core.Records;
 using Harper.Core.Transactions;
 
@@ -27,6 +28,12 @@ public readonly record struct LoggedChange(Change Change, bool IsStub, HeldKind 
     /// The stub has kept its value and goes to our nodes as a whole change, because one of them may have won a conflict against it (rule 38).
     /// </summary>
     internal bool IsPassedOn { get; init; }
+
+    /// <summary>The holders of the row in a routed table, as the writer saw them; default: not noted.</summary>
+    internal ImmutableArray<NodeName> Recipients { get; init; }
+
+    /// <summary>The key does not tell the recipients, so the log stores them.</summary>
+    internal bool StoresRecipients { get; init; }
 
     /// <summary>The change was applied to a row of this node.</summary>
     public bool IsApplied => IsTaken && Change.Kind != ChangeKind.Message;

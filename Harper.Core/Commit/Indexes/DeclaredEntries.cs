@@ -31,7 +31,7 @@ internal sealed class DeclaredEntries(IComputedValues? computed)
     private void Write(ByteBuilder entry, TableDefinition table, DeclaredIndex index, RecordKey key, Row? row)
     {
         entry.Clear();
-        if (row is null || !_visible.TrySee(table, key, row, out var record)) return;
+        if (row is null or { IsPassing: true } || !_visible.TrySee(table, key, row, out var record)) return;
         StoreKeys.IndexStart(entry, DeclaredIndex.SpaceOf(table.Id), index.Id);
         if (!TryWriteValues(entry, table, index, record.Record))
         {

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Harper.Core.Records;
+using Harper.Core.Routing;
 using Harper.Core.Storage;
 using Harper.Core.Storage.Layout;
 using Harper.Core.Values;
@@ -94,7 +95,7 @@ internal sealed class IndexWriting
     private int CompareKeys(Entry left, Entry right) => _keys.Slice(left.Start, left.Length).SequenceCompareTo(_keys.Slice(right.Start, right.Length));
 
     /// <summary>The record that searches see; expired rows keep their entries until they are evicted.</summary>
-    public static EncodedRecord? Visible(Row row) => row.Exists ? Counter.Visible(row) : null;
+    public static EncodedRecord? Visible(Row row) => row.IsListed ? Counter.Visible(row) : null;
 
     private void Add(PendingRow row, EncodedRecord? record, bool isDelete)
     {
@@ -142,6 +143,10 @@ internal sealed class IndexWriting
     {
         Move(row, StoreKeys.SettleAttribute, row.Stored is { } s ? SettleTime(s) : null, row.Current is { } c ? SettleTime(c) : null);
         Move(row, StoreKeys.ExpiryAttribute, ExpiryTime(row.Stored), ExpiryTime(row.Current));
+        var (before, after) = (PassingIndex.VersionOf(row.Stored), PassingIndex.VersionOf(row.Current));
+        if (before == after) return;
+        if (before is { } gone) AddTimed(row, PassingIndex.Attribute, gone, true, PassingIndex.SpaceOf(row.Table.Id));
+        if (after is { } next) AddTimed(row, PassingIndex.Attribute, next, false, PassingIndex.SpaceOf(row.Table.Id));
     }
 
     private void Move(PendingRow row, ushort attribute, double? before, double? after)
@@ -151,10 +156,10 @@ internal sealed class IndexWriting
         if (after is { } next) AddTimed(row, attribute, next, false);
     }
 
-    private void AddTimed(PendingRow row, ushort attribute, double time, bool isDelete)
+    private void AddTimed(PendingRow row, ushort attribute, double time, bool isDelete, int? space = null)
     {
         var from = _keys.Length;
-        StoreKeys.Timed(_keys, row.Table.Id, attribute, time, row.Key.Span);
+        StoreKeys.Timed(_keys, space ?? row.Table.Id, attribute, time, row.Key.Span);
         _entries.Add(Entry.Of(_keys, from, isDelete));
     }
 
@@ -164,6 +169,7 @@ internal sealed class IndexWriting
     /// </summary>
     public static double? SettleTime(Row row)
     {
+        if (row.IsPassing) return null;
         if (row.IsEvicted) return Eviction.NextStepAt(row);
         if (!row.Exists) return row.Latest.Version;
         if (row.Adds.IsEmpty) return null;
@@ -173,7 +179,7 @@ internal sealed class IndexWriting
         return double.IsFinite(oldest) ? oldest : null;
     }
 
-    private static double? ExpiryTime(Row? row) => row is { Exists: true } ? row.ExpiresAt : null;
+    private static double? ExpiryTime(Row? row) => row is { IsListed: true } ? row.ExpiresAt : null;
 
     private ReadOnlyMemory<byte> Key(in Entry entry) => _keys.WrittenMemory.Slice(entry.Start, entry.Length);
 

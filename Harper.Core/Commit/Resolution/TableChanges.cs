@@ -156,6 +156,7 @@ internal static class TableChanges
         group.Removes = true;
         group.RemoveRange(Family.Rows, StoreKeys.Table(table.Id));
         group.RemoveRange(Family.Index, StoreKeys.Table(table.Id));
+        group.RemoveRange(Family.Index, Routing.PassingIndex.PrefixOf(table.Id));
         group.RemoveRange(Family.Index, KeptConflicts.PrefixOf(table.Id));
         if (state.Format >= MetaKeys.MessageFormat) group.RemoveRange(Family.Index, KeptProperties.PrefixOf(table.Id));
         group.OnUndo(() =>

@@ -30,7 +30,7 @@ internal sealed class BlockWriter(TableStore store, string[] attributes)
             return;
         }
         var row = RowCodec.Read(stored.ToArray(), store.Names);
-        if (IsSeen(row.ExpiresAt) && _visible.TrySee(store.Table, new RecordKey(key.ToArray()), row, out var seen))
+        if (!row.IsPassing && IsSeen(row.ExpiresAt) && _visible.TrySee(store.Table, new RecordKey(key.ToArray()), row, out var seen))
             Add(key, seen.Record.Shape, seen.Record.Values.Span);
     }
 

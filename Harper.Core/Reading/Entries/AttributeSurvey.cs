@@ -109,7 +109,7 @@ internal sealed class AttributeSurvey(AttributeDefinition attribute)
 
     public void Note(ReadOnlySpan<byte> key, Row? row, ByteBuilder scratch)
     {
-        if (row is not { Exists: true }) return;
+        if (row is not { IsListed: true }) return;
         var kinds = row.ExpiresAt is null ? ValueKinds.None : ValueKinds.Expiring;
         try
         {

@@ -86,7 +86,12 @@ internal sealed class EntriesCursor(AccessPath.Entries path, bool descending, bo
 
     private bool IsSeen()
     {
-        if (IsOfRows) return RowCodec.IsPlainlySeen(_cursor.Value) || RowCodec.Read(_cursor.Value.ToArray(), path.Store.Names).IsSeen(path.Store.Now);
+        if (IsOfRows)
+        {
+            return RowCodec.IsPlainlySeen(_cursor.Value)
+                || (RowCodec.Read(_cursor.Value.ToArray(), path.Store.Names) is { IsPassing: false } row && row.IsSeen(path.Store.Now));
+        }
+
         if (!path.MayExpire) return true;
         return Expired() is { } expired
             ? expired.Count == 0 || expired.IndexOf(_walk!.Key) < 0
