@@ -14,6 +14,12 @@ public readonly record struct CounterAdd(string Name, Stamp Stamp, double Amount
 
     /// <summary>Only the stamp is left of this add, for copies to v5. It is no part of the row's stamp, its digest or its changes.</summary>
     internal bool IsTrace => Amount == 0 && double.IsNegative(Amount);
+
+    /// <summary>The amount stands for all adds of its origin up to its stamp. Only routed tables make such entries.</summary>
+    internal bool IsSum { get; init; }
+
+    /// <summary>Whether an add with this stamp is counted by this entry.</summary>
+    internal bool Counts(Stamp add) => IsSum ? add.Origin == Stamp.Origin && add.Version <= Stamp.Version : add == Stamp;
 }
 
 /// <summary>

@@ -10,7 +10,7 @@ namespace Harper.Core.Records;
 /// <code>
 /// flags, [base version f64, base origin], [expires f64],
 /// [count, { attribute index, version f64, origin }]          patched attributes
-/// [count, { name, version f64, origin, amount f64 }]         adds
+/// [count, { name, version f64, origin, amount f64 }]         adds; the version of a sum is negated
 /// shape id (0: count, names), values to the end
 /// </code>
 /// Numbers are LEB128, times big-endian. Nearly all rows were never patched, and take a dozen bytes besides their values.
@@ -184,7 +184,7 @@ public static class RowCodec
         foreach (var add in row.Adds)
         {
             writer.Text(add.Name);
-            WriteStamp(ref writer, add.Stamp, dictionary);
+            WriteStamp(ref writer, add.IsSum ? add.Stamp with { Version = -add.Stamp.Version } : add.Stamp, dictionary);
             writer.Double(add.Amount);
         }
     }
@@ -197,7 +197,7 @@ public static class RowCodec
         {
             var name = reader.Text();
             var stamp = ReadStamp(ref reader, dictionary);
-            adds.Add(new CounterAdd(name, stamp, reader.Double()));
+            adds.Add(new CounterAdd(name, stamp with { Version = Math.Abs(stamp.Version) }, reader.Double()) { IsSum = stamp.Version < 0 });
         }
 
         return adds.MoveToImmutable();

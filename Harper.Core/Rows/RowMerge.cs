@@ -19,15 +19,17 @@ public static class RowMerge
     public static MergeResult Apply(Row? row, in Change change, Stamp stamp, double? expirationMs) =>
         Apply(row, change, stamp, new ExpiryRule(expirationMs, null));
 
-    internal static MergeResult Apply(Row? row, in Change change, Stamp stamp, ExpiryRule expiry)
+    /// <param name="keepsAdds">No add goes into its value early, because the row will be united with others.</param>
+    internal static MergeResult Apply(Row? row, in Change change, Stamp stamp, ExpiryRule expiry, bool keepsAdds = false)
     {
-        if (!change.IsExpiryFixed) return Apply(row, expiry.Assume(change, stamp.Version), stamp, expiry);
+        if (!change.IsExpiryFixed) return Apply(row, expiry.Assume(change, stamp.Version), stamp, expiry, keepsAdds);
         if (row is not null && stamp <= row.Base) return new MergeResult(row, false);
 
         // The tombstone of an eviction must not become the base of later patches, or it would pass for a delete.
         var current = row is null || row.IsGoneHere ? Nothing : row;
         if ((change.Kind == ChangeKind.Patch ? Patch(current, change, stamp) : Rebase(current, change, stamp)) is not { } merged)
             return new MergeResult(row ?? Nothing, false);
+        if (change.Kind == ChangeKind.Patch && !keepsAdds) merged = Counter.Bound(merged);
 
         // The change with the greatest stamp decides when the row expires, no matter when it arrives.
         var isLatest = ReferenceEquals(current, Nothing) || stamp > current.Latest;
@@ -74,7 +76,7 @@ public static class RowMerge
         List<CounterAdd>? added = null;
         HashSet<string>? counted = null;
         foreach (var add in row.Adds)
-            if (add.Stamp == stamp) (counted ??= new HashSet<string>(StringComparer.Ordinal)).Add(add.Name);
+            if (add.Counts(stamp)) (counted ??= new HashSet<string>(StringComparer.Ordinal)).Add(add.Name);
         var offset = 0;
         foreach (var name in change.Value.Shape.Names)
         {
@@ -91,7 +93,7 @@ public static class RowMerge
         if (!patched.HasChanged && added is null) return null;
         var adds = patched.HasChanged && !row.Adds.IsEmpty ? NotReplaced(row.Adds, change.Value.Shape, stamp, ref patched) : row.Adds;
         if (added is not null) adds = adds.AddRange(added);
-        return Counter.Bound(row with { Value = overlay.Build(), Patched = patched.Build(), Adds = adds, IsEvicted = false });
+        return row with { Value = overlay.Build(), Patched = patched.Build(), Adds = adds, IsEvicted = false };
     }
 
     /// <summary>The adds without those to values that a patch with this stamp has set since.</summary>

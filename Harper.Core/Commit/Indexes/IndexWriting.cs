@@ -175,7 +175,7 @@ internal sealed class IndexWriting
         if (row.Adds.IsEmpty) return null;
         var oldest = double.PositiveInfinity;
         foreach (var add in row.Adds)
-            if (!add.IsTrace) oldest = Math.Min(oldest, add.Stamp.Version);
+            if (!add.IsTrace && !add.IsSum) oldest = Math.Min(oldest, add.Stamp.Version);
         return double.IsFinite(oldest) ? oldest : null;
     }
 

@@ -1,0 +1,45 @@
+using System.Collections.Immutable;
+using Harper.Core.Identity;
+using Harper.Core.Records;
+using Harper.Core.Residency;
+
+namespace Harper.Core.Routing;
+
+/// <summary>
+/// Keeps the counters of routed tables short. An add never goes into its value, since no other node could tell that it has. The adds of one origin become
+/// one sum instead, which counts every add of that origin up to its stamp.
+/// </summary>
+internal static class CounterSums
+{
+    /// <summary>2^53: from here on not every whole number is a float64.</summary>
+    private const double FirstInexact = 1L << 53;
+
+    /// <summary>Sums the adds up to a version, none of which the row may lack. Returns the same instance when there are none.</summary>
+    /// <param name="origin">Null: of every origin.</param>
+    public static Row Fold(Row row, double upTo, NodeName? origin = null)
+    {
+        if (!row.Adds.Any(add => !add.IsSum && IsDue(add))) return row;
+        var adds = ImmutableArray.CreateBuilder<CounterAdd>();
+        foreach (var run in row.Adds.Where(IsDue).OrderBy(add => add.Stamp).GroupBy(add => (add.Name, add.Stamp.Origin)))
+        {
+            // Whole numbers are added without rounding, so a sum ends before it would need that.
+            var (sum, count) = (default(CounterAdd), 0);
+            foreach (var add in run.TakeWhile(add => count == 0 || !double.IsInteger(sum.Amount) || Math.Abs(sum.Amount + add.Amount) < FirstInexact))
+                (sum, count) = (add with { Amount = sum.Amount + add.Amount, IsSum = true }, count + 1);
+            adds.Add(sum);
+            adds.AddRange(run.Skip(count));
+        }
+
+        adds.AddRange(row.Adds.Where(add => !IsDue(add)));
+        var isSame = adds.Count == row.Adds.Length && adds.Count(add => add.IsSum) == row.Adds.Count(add => add.IsSum);
+        return isSame ? row : row with { Adds = adds.DrainToImmutable() };
+
+        bool IsDue(CounterAdd add) => !add.IsTrace && add.Stamp.Version <= upTo && (origin is null || add.Stamp.Origin == origin);
+    }
+
+    /// <summary>A partial row without the adds to values that it lacks. Their holders may have added them up before the table was routed.</summary>
+    public static Row WithoutAddsToMarks(Row row) =>
+        row.Adds.RemoveAll(add => PartialRow.IsElsewhere(RowOverlay.Find(row.Value, add.Name).Span)) is var adds && adds.Length < row.Adds.Length
+            ? row with { Adds = adds }
+            : row;
+}
