@@ -72,6 +72,16 @@ public sealed partial class RecordShortWaySpecs(RecordShortWaySpecs.Running runn
     }
 
     [Fact]
+    public async Task A_long_record_should_still_be_compressed()
+    {
+        using var client = await ConnectAsync();
+        await client.AskAsync(Request("PUT", "/Other/long", $$"""{"secret":"{{new string('x', 9000)}}"}"""));
+        await client.PrepareAsync(Request("GET", "/Other/none", headers: "Accept-Encoding: gzip\r\n"));
+        var answer = await client.AskAsync(Request("GET", "/Other/long", headers: "Accept-Encoding: gzip\r\n"));
+        Assert.Contains("Content-Encoding: gzip", answer.Head, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_resource_below_the_path_of_a_table_should_not_be_taken_for_a_record()
     {
         using var client = await ConnectAsync();

@@ -29,6 +29,9 @@ internal sealed class PreparedRecord(BoundTable table, TableAccess access, Write
     /// <summary>The key of the next call, as its URL has it.</summary>
     public string Key { get; set; } = "";
 
+    /// <summary>From this length on an answer is compressed, which only the long way does.</summary>
+    public long PackedFrom { get; set; } = long.MaxValue;
+
     /// <summary>The status and the headers of the last answer.</summary>
     public (int Status, string? Tag, double? Modified) Answered { get; private set; }
 
@@ -61,8 +64,9 @@ internal sealed class PreparedRecord(BoundTable table, TableAccess access, Write
     private bool TryShow(in VisibleRecord record, Utf8JsonWriter answer)
     {
         if (record.Record.Values.Length > MostRecordBytes || Message.TryReadBytes(record.Record, out _, out _)) return false;
-        access.Counts?.Read(record.Record);
         JsonRecordWriter.Write(record.Record, answer);
+        if (answer.BytesCommitted + answer.BytesPending >= PackedFrom) return false;
+        access.Counts?.Read(record.Record);
         Answered = (200, RecordTag.Of(record.Record), record.Version);
         return true;
     }

@@ -54,6 +54,7 @@ internal sealed class RecordPreparation(
         if (front.LogInOf(context) is not { } logIn) return;
         var (prepared, method, route) = (connection.PreparedFor(logIn), context.Request.Method, "/" + table.Path);
         if (!prepared.MayTryAnother() || AsksForMore(context.Request) || PreparedRecord.Of(data, table, method, logIn.Caller) is not { } record) return;
+        if (context.Request.Headers.AcceptEncoding.Count > 0 && context.Features.Get<Packing>() is { } packing) record.PackedFrom = packing.FromBytes;
         prepared.Add(new PreparedRequest(route, record, failure => Refusal(failure as OperationError ?? errorOf(failure, method, route)), counts)
         {
             Method = method,
