@@ -1,12 +1,14 @@
 using System.Collections.Immutable;
 using Harper.Actors.Data;
 using Harper.Actors.Databases;
+using Harper.Actors.Routing;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Operations;
 using Harper.Core.Reading;
 using Harper.Core.Residency;
+using Harper.Core.Routing;
 using Harper.Core.Schema;
 
 namespace Harper.Actors.Residency;
@@ -23,6 +25,8 @@ internal static class HolderAnswers
         HolderTopic.Index => HolderAnswer.Of(Walk(table, question)),
         HolderTopic.IndexAndCoverage => HolderAnswer.WithCoverage(Walk(table, question)),
         HolderTopic.Misfits => HolderAnswer.Of(Sift(table, question)),
+        HolderTopic.Routed when RoutedQuestion.Read(question.Body) is var routed =>
+            (await RoutedAnswers.AnswerAsync(table.Routed, routed, cancellation).ConfigureAwait(false)).Write(routed.LayoutId),
         _ => throw OperationError.Bad(UnknownTopic),
     };
 

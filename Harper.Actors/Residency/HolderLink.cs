@@ -28,6 +28,9 @@ internal sealed class HolderLink<T>(NodeName peer, Func<Task<IPeerSocket>> dial,
     /// <summary>Why the last question got no answer; null: it got one.</summary>
     public string? Failure => _failure;
 
+    /// <summary>The socket is open, and the last question got an answer.</summary>
+    public bool IsSound => _failure is null && _line is { IsCompletedSuccessfully: true, Result.Socket.Ended.IsCompleted: false };
+
     /// <param name="question">Makes the frame for an id.</param>
     public async Task<T?> AskAsync(Func<long, ControlFrame> question, TimeSpan patience, CancellationToken cancellation)
     {

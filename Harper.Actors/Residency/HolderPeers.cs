@@ -8,6 +8,7 @@ using Harper.Core.Identity;
 using Harper.Core.Membership;
 using Harper.Core.Operations;
 using Harper.Core.Residency;
+using Harper.Core.Routing;
 using Harper.Core.Sessions;
 using Harper.Core.Wire;
 using Harper.Core.Wire.Control;
@@ -21,30 +22,60 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
     /// <summary>For how many intervals two nodes may know different members, as they do while a third joins or leaves.</summary>
     private const int DisagreeingIntervals = 30;
 
+    /// <summary>A peer is asked at every tick until so many answers in a row brought nothing new, and then once in so many intervals.</summary>
+    private const int CalmAnswers = 3, IdleIntervals = 5;
+
     private static readonly TimeSpan PollPatience = TimeSpan.FromSeconds(5), StartPatience = TimeSpan.FromSeconds(10), Look = TimeSpan.FromMilliseconds(20);
 
     private readonly long _started = Stopwatch.GetTimestamp();
-    private readonly ConcurrentDictionary<NodeName, bool> _capable = new(), _original = new();
+    private readonly ConcurrentDictionary<NodeName, bool> _capable = new(), _original = new(), _routing = new();
     private readonly ConcurrentDictionary<NodeName, HolderLink<ReadOnlyMemory<byte>>> _links = new();
     private readonly ConcurrentDictionary<(NodeName Peer, SpreadTable Table), Heard> _heard = new();
-    private readonly ConcurrentDictionary<(NodeName Peer, DatabaseName Database), Task> _polls = new();
+    private readonly ConcurrentDictionary<(NodeName Peer, DatabaseName Database), Polling> _polls = new();
 
     public NodeName Self => view.Settings.Self;
 
     /// <summary>Set by the actor below which the sockets to holders live.</summary>
     public Action<OwnedSocket> Opened { get; set; } = static _ => { };
 
+    /// <summary>Set by the same actor.</summary>
+    public Action Woken { get; set; } = static () => { };
+
     /// <summary>Notes what a peer has announced. Only those that know partial rows are asked, and counted as holders.</summary>
     public void Met(NodeName peer, ControlFrame.PeerName name)
     {
         if (view.Current.Plan.Find(peer) is null) return;
         _original[peer] = name.Announcement is null;
+        _routing[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.Routed) == true;
         _capable[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.Holders) == true;
     }
 
     public bool IsPeer(NodeName node) => view.Current.Plan.Find(node) is not null;
 
     public bool IsCapable(NodeName peer) => _capable.GetValueOrDefault(peer);
+
+    public bool IsRouting(NodeName peer) => _routing.GetValueOrDefault(peer);
+
+    public bool MayRoute(NodeName peer) => _routing.GetValueOrDefault(peer, true);
+
+    public void Wake() => Woken();
+
+    public string? OutsiderOf(SpreadTable table)
+    {
+        var (known, catalog) = (view.Current, table.Database.Engine.Catalog);
+        var local = LocalDatabase.Of(catalog);
+        foreach (var peer in known.Plan.Peers.Keys.Order())
+        {
+            var link = known.LinkWith(peer, local);
+            var (sends, receives) = (LocalTables.MayPass(catalog, table.Name, link.Sends), link.Receives.Allows(table.Name));
+            if (!sends && !receives) continue;
+            if (IsOriginal(peer, table)) return $"{peer} is an original";
+            if (!MayRoute(peer)) return $"{peer} runs an earlier version";
+            if (sends != receives) return $"the table flows only one way between {Self} and {peer}";
+        }
+
+        return null;
+    }
 
     /// <summary>Until a peer is met, a cursor into its log tells.</summary>
     public bool IsOriginal(NodeName peer, SpreadTable table) =>
@@ -102,32 +133,115 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
         static PeerReply<ReadOnlyMemory<byte>>? ReplyIn(ControlFrame frame) => frame is ControlFrame.HolderResponse reply ? new(reply.RequestId, reply.Answer, reply.Error) : null;
     }
 
-    /// <summary>Asks every peer that is not being asked already, and forgets peers and tables that are gone.</summary>
-    public void Poll(IEnumerable<SpreadTable> tables, CancellationToken stopping)
+    /// <summary>A peer has asked this node, and has said by the way whether it has news of its own.</summary>
+    public void Told(NodeName peer, DatabaseName database, ulong news)
     {
-        var shared = tables.SelectMany(table => PeersOf(table).Select(peer => (peer.Peer, Table: table))).ToHashSet();
-        foreach (var gone in _heard.Keys.Except(shared)) _heard.TryRemove(gone, out _);
-        foreach (var gone in _links.Keys.Except(shared.Select(each => each.Peer)))
-            if (_links.TryRemove(gone, out var link)) link.Close();
-        foreach (var ended in _polls.Where(poll => poll.Value.IsCompleted)) _polls.TryRemove(ended);
-        foreach (var group in shared.GroupBy(each => (each.Peer, each.Table.Database.Name), each => each.Table))
-            if (!_polls.ContainsKey(group.Key)) _polls[group.Key] = PollAsync(group.Key.Peer, [.. group], stopping);
+        if (!_polls.TryGetValue((peer, database), out var polling) || Interlocked.Exchange(ref polling.TheirNews, news) == news) return;
+        polling.IsUrgent = true;
+        Wake();
     }
 
-    private async Task PollAsync(NodeName peer, List<SpreadTable> tables, CancellationToken stopping)
+    /// <summary>Asks the peers whose turn it is, and forgets peers and tables that are gone.</summary>
+    /// <param name="isTick">False: only peers are asked that have news, or have not heard those of this node.</param>
+    public void Poll(IEnumerable<SpreadTable> tables, bool isTick, CancellationToken stopping)
     {
-        var (theirs, failure) = await tables[0].AskAsync(peer, tables[0].Question(HolderTopic.Tables), HolderAnswer.ReadTables, PollPatience, stopping).ConfigureAwait(false);
-        foreach (var table in tables)
+        var shared = tables.SelectMany(table => PeersOf(table).Select(peer => (peer.Peer, Table: table))).ToHashSet();
+        foreach (var gone in _heard.Keys.Except(shared))
+            if (_heard.TryRemove(gone, out _)) gone.Table.Routed.Hear(gone.Peer, null);
+        foreach (var gone in _links.Keys.Except(shared.Select(each => each.Peer)))
+            if (_links.TryRemove(gone, out var link)) link.Close();
+        foreach (var gone in _polls.Keys.Except(shared.Select(each => (each.Peer, each.Table.Database.Name)))) _polls.TryRemove(gone, out _);
+
+        var newsOf = shared.Select(each => each.Table).Distinct()
+            .ToDictionary(table => table, table => table.Routed.Steering.Report().News ^ StableHash.Of(MembersOf(table)));
+        foreach (var group in shared.GroupBy(each => (each.Peer, each.Table.Database.Name), each => each.Table))
         {
-            var (before, now) = (HeardOf(peer, table), Stopwatch.GetTimestamp());
-            _heard[(peer, table)] = theirs?.Find(each => each.Table == table.Name) is { } shared
-                ? new Heard(shared, null, now, now, shared.Members == MembersOf(table) ? now : before.AgreedAt)
-                : before with { Trouble = failure ?? "it does not share the table", AskedAt = now, AgreedAt = now };
+            var (peer, polling) = (group.Key.Peer, _polls.GetOrAdd(group.Key, _ => new Polling()));
+            var (news, head) = (group.Aggregate(1UL, (sum, table) => sum + newsOf[table]), group.First().Database.Engine.Positions.Head);
+            if (head != polling.Head) (polling.Head, polling.Calm) = (head, 0);
+            var isDue = polling.IsUrgent || polling.OwnNews != news
+                || (isTick && (polling.Calm < CalmAnswers || ++polling.Rested >= IdleIntervals || _links.GetValueOrDefault(peer) is not { IsSound: true }));
+            if (!isDue) continue;
+            polling.IsUrgent = polling.IsAsking;
+            if (polling.IsAsking) continue;
+            (polling.IsAsking, polling.OwnNews, polling.Rested) = (true, news, 0);
+            _ = PollAsync(peer, [.. group], polling, stopping);
         }
+    }
+
+    private async Task PollAsync(NodeName peer, List<SpreadTable> tables, Polling polling, CancellationToken stopping)
+    {
+        var hasNews = false;
+        try
+        {
+            var failure = await AskAsync(peer, tables[0], polling, stopping).ConfigureAwait(false);
+            foreach (var table in tables)
+            {
+                var (before, now) = (HeardOf(peer, table), Stopwatch.GetTimestamp());
+                if (failure is null)
+                {
+                    var report = polling.Reports.Find(each => each.Table == table.Name);
+                    hasNews |= table.Routed.Reports.GetValueOrDefault(peer) is var last && !ReferenceEquals(last, report) && last?.News != report?.News;
+                    table.Routed.Hear(peer, report);
+                }
+
+                var after = _heard[(peer, table)] = failure is null && polling.Tables.Find(each => each.Table == table.Name) is { } shared
+                    ? new Heard(shared, null, now, now, shared.Members == MembersOf(table) ? now : before.AgreedAt)
+                    : before with { Trouble = failure ?? "it does not share the table", AskedAt = now, AgreedAt = now };
+                hasNews |= (after.Trouble is null, after.AgreedAt == after.At) != (before.Trouble is null, before.AgreedAt == before.At);
+            }
+        }
+        catch (OperationCanceledException)
+        {
+            // The node is stopping.
+        }
+        finally
+        {
+            polling.IsAsking = false;
+            if (hasNews || polling.IsUrgent) Wake();
+        }
+    }
+
+    /// <returns>Why there is no answer; null: the polling has it.</returns>
+    private async Task<string?> AskAsync(NodeName peer, SpreadTable any, Polling polling, CancellationToken stopping)
+    {
+        var question = any.Question(HolderTopic.Reports) with { Body = new RoutingPoll(polling.Known, polling.OwnNews).Write() };
+        var (_, failure) = MayRoute(peer) ? await any.AskAsync(peer, question, polling.Take, PollPatience, stopping).ConfigureAwait(false) : default;
+        if (!MayRoute(peer))
+            (_, failure) = await any.AskAsync(peer, any.Question(HolderTopic.Tables), polling.TakeTables, PollPatience, stopping).ConfigureAwait(false);
+        if (failure is not null) polling.Calm = 0;
+        return failure;
     }
 
     private Heard HeardOf(NodeName peer, SpreadTable table) =>
         _heard.GetOrAdd((peer, table), static (_, now) => new Heard(null, "it has not answered yet", now, now, now), Stopwatch.GetTimestamp());
+
+    /// <summary>What this node and one peer have told each other about the spread tables of a database.</summary>
+    private sealed class Polling
+    {
+        public volatile bool IsAsking, IsUrgent;
+        public ulong OwnNews, TheirNews, Known;
+        public double Head;
+        public int Calm, Rested;
+
+        public List<SharedTable> Tables { get; private set; } = [];
+
+        public List<RoutingReport> Reports { get; private set; } = [];
+
+        public Polling Take(ReadOnlyMemory<byte> answer)
+        {
+            Calm = answer.IsEmpty ? Calm + 1 : 0;
+            if (!answer.IsEmpty) ((Tables, Reports), Known) = (RoutingPoll.ReadAnswer(answer), RoutingPoll.HashOf(answer));
+            return this;
+        }
+
+        /// <summary>A node of an earlier version does not say when it has news, so it is asked at every tick.</summary>
+        public Polling TakeTables(ReadOnlyMemory<byte> answer)
+        {
+            (Tables, Reports, Known, Calm) = (HolderAnswer.ReadTables(answer), [], 0, 0);
+            return this;
+        }
+    }
 
     /// <param name="At">When the peer last said that it shares the table.</param>
     /// <param name="AgreedAt">When it last did not name other members than this node knows.</param>

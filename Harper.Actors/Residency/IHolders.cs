@@ -17,6 +17,17 @@ internal interface IHolders
 
     Sharing SharingOf(SpreadTable table);
 
+    /// <summary>False: the peer is known to be of a version that cannot route tables.</summary>
+    bool MayRoute(NodeName peer) => true;
+
+    /// <summary>Names a peer that exchanges the table with this node and cannot take part in routing it, with the reason; null: there is none.</summary>
+    string? OutsiderOf(SpreadTable table) => null;
+
+    /// <summary>Something has changed that should not wait for the next tick.</summary>
+    void Wake()
+    {
+    }
+
     /// <exception cref="Core.Operations.OperationError">The node did not answer in time, or refused.</exception>
     Task<ReadOnlyMemory<byte>> AskAsync(NodeName node, HolderQuestion question, TimeSpan patience, CancellationToken cancellation);
 }

@@ -37,6 +37,14 @@ internal sealed record KeeperStatus
 
     public long Released { get; init; }
 
+    /// <summary>Rows of a routed table that this node has sent to their holders.</summary>
+    public long Handed { get; init; }
+
+    /// <summary>The fewest copies that a wish in a row asks for; 0: none was seen.</summary>
+    public int Wished { get; init; }
+
+    public bool HasReferrals { get; init; }
+
     public double ReleasedAt { get; init; }
 
     /// <summary>Records that wait for another node.</summary>

@@ -22,13 +22,16 @@ internal sealed class ResidencyActor : DescribedActor, IWithTimers
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly CancellationTokenSource _stopping = new();
     private Dictionary<string, int> _alarms = [];
-    private bool _isBusy, _hadTables;
+    private bool _isBusy, _hadTables, _isSteering, _steersAgain, _worksAgain;
+    private int _isWoken;
     private long _sockets;
 
     public ResidencyActor(SpreadTables tables)
     {
         _tables = tables;
         Receive<Tick>(_ => OnTick());
+        Receive<Woken>(_ => OnWoken());
+        Receive<Steered>(OnSteered);
         Receive<Rested>(_ => Work());
         Receive<Worked>(OnWorked);
         Receive<OwnedSocket>(socket => Context.ActorOf(SocketActor.Props(socket), socket.NameOf(++_sockets)));
@@ -48,13 +51,17 @@ internal sealed class ResidencyActor : DescribedActor, IWithTimers
     {
         var self = Self;
         _tables.Peers.Opened = socket => self.Tell(socket, ActorRefs.NoSender);
+        _tables.Peers.Woken = () =>
+        {
+            if (Interlocked.Exchange(ref _isWoken, 1) == 0) self.Tell(new Woken(), ActorRefs.NoSender);
+        };
         Timers.StartPeriodicTimer(nameof(Tick), new Tick(), _tables.Settings.Interval);
     }
 
     protected override void PostStop()
     {
         _stopping.Cancel();
-        _tables.Peers.Poll([], _stopping.Token);
+        _tables.Peers.Poll([], isTick: false, _stopping.Token);
         _tables.Referred.Keep([]);
     }
 
@@ -64,17 +71,44 @@ internal sealed class ResidencyActor : DescribedActor, IWithTimers
         var tables = _tables.All.ToList();
         if (tables.Count == 0 && !_hadTables && !_tables.Databases!.All.Any(database => _tables.Settings.ReplicateTo(database.Name) > 0)) return;
         _hadTables = tables.Count > 0;
-        _tables.Peers.Poll(tables, _stopping.Token);
+        _tables.Peers.Poll(tables, isTick: true, _stopping.Token);
         _tables.Referred.Keep(tables);
         var alarms = tables.SelectMany(ResidencyReport.AlarmsOf).Distinct().ToDictionary(alarm => alarm, alarm => _alarms.GetValueOrDefault(alarm) + 1);
         foreach (var (alarm, _) in alarms.Where(each => each.Value == TicksUntilLogged)) _log.Warning("{Alarm}", alarm);
         _alarms = alarms;
+        Steer();
         if (!_isBusy) Work();
+    }
+
+    private void OnWoken()
+    {
+        Volatile.Write(ref _isWoken, 0);
+        if (!_tables.IsReady) return;
+        _hadTables = true;
+        Steer();
+        if (_isBusy) _worksAgain = true;
+        else Work();
+    }
+
+    /// <summary>Layouts are decided beside the keepers, whose steps may wait long for a silent node.</summary>
+    private void Steer()
+    {
+        _steersAgain = _isSteering;
+        if (_isSteering) return;
+        _isSteering = true;
+        Task.WhenAll(_tables.All.Select(table => table.Routed.Steering.StepAsync())).PipeTo(Self, success: () => new Steered(), failure: _ => new Steered());
+    }
+
+    private void OnSteered(Steered steered)
+    {
+        _isSteering = false;
+        _tables.Peers.Poll(_tables.All, isTick: false, _stopping.Token);
+        if (_steersAgain) Steer();
     }
 
     private void Work()
     {
-        _isBusy = true;
+        (_isBusy, _worksAgain) = (true, false);
         Task.Run(RoundAsync, _stopping.Token).PipeTo(Self, success: rest => new Worked(rest, null), failure: error => new Worked(null, error));
     }
 
@@ -82,6 +116,7 @@ internal sealed class ResidencyActor : DescribedActor, IWithTimers
     {
         if (worked.Failure is { } failure) _log.Warning(failure, "Spread tables could not be looked after; trying again");
         if (worked.Rest is { } rest) Timers.StartSingleTimer(nameof(Rested), new Rested(), rest);
+        else if (_worksAgain) Work();
         else _isBusy = false;
     }
 
@@ -92,9 +127,10 @@ internal sealed class ResidencyActor : DescribedActor, IWithTimers
         var (hasMore, fetched) = (false, 0L);
         foreach (var table in _tables.All)
         {
-            var before = table.Status.Fetched;
-            hasMore |= await table.Keeper.StepAsync(_stopping.Token).ConfigureAwait(false);
-            fetched += table.Status.Fetched - before;
+            var before = table.Status;
+            hasMore |= await table.StepAsync(_stopping.Token).ConfigureAwait(false);
+            fetched += Math.Max(0, table.Definition is { IsRouted: true } ? table.Status.Handed - before.Handed : table.Status.Fetched - before.Fetched);
+            if (table.Routes && before.IsChecking && !table.Status.IsChecking) table.Routed.Changed();
         }
 
         return hasMore || fetched > 0 ? TimeSpan.FromSeconds((double)fetched / _tables.Settings.RepairRate) : null;
@@ -103,6 +139,10 @@ internal sealed class ResidencyActor : DescribedActor, IWithTimers
     private sealed record Tick : INotInfluenceReceiveTimeout;
 
     private sealed record Rested;
+
+    private sealed record Woken;
+
+    private sealed record Steered;
 
     private sealed record Worked(TimeSpan? Rest, Exception? Failure) : INoSerializationVerificationNeeded;
 }

@@ -14,6 +14,9 @@ public sealed record ResidencySettings
     /// <summary>The most records that this node fetches in a second to keep them.</summary>
     public long RepairRate { get; init; } = 10_000;
 
-    /// <summary>How often this node asks its peers what they share, and looks for new changes.</summary>
+    /// <summary>Whether spread tables become routed once all members can route them.</summary>
+    internal bool RouteToHolders { get; init; }
+
+    /// <summary>How often this node looks for new changes, and asks its peers what they share while something moves.</summary>
     public TimeSpan Interval { get; init; } = TimeSpan.FromSeconds(1);
 }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Harper.Actors.Databases;
+using Harper.Actors.Routing;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Operations;
@@ -27,7 +28,20 @@ internal sealed class SpreadTable(
 
     public volatile KeeperStatus Status = new();
 
-    public TableKeeper Keeper => LazyInitializer.EnsureInitialized(ref field, () => new TableKeeper(this));
+    private TableKeeper? _keeper;
+    private bool _wasRouted = first.IsRouted;
+
+    public TableKeeper Keeper => LazyInitializer.EnsureInitialized(ref _keeper, () => new TableKeeper(this));
+
+    /// <summary>It is there whether or not the table is routed now, which its definition says.</summary>
+    public RoutedTable Routed => field ?? LazyInitializer.EnsureInitialized(ref field, () => new RoutedTable(this));
+
+    /// <inheritdoc cref="ResidencySettings.RouteToHolders"/>
+    public bool Routes { get; init; }
+
+    public IHolders Holders => holders;
+
+    public Placement Configured => configured;
 
     public IDatabaseHandle Database => database;
 
@@ -51,6 +65,16 @@ internal sealed class SpreadTable(
     public TableDefinition? In(DatabaseCatalog catalog) => catalog.Find(Name) is { } table && table.Incarnation == first.Incarnation ? table : null;
 
     public bool IsPeer(NodeName node) => holders.IsPeer(node);
+
+    /// <summary>
+    /// Gives a turn to the keeper of routed rows or to that of partial ones. Neither relies on what the other has found. True: more is waiting.
+    /// </summary>
+    public Task<bool> StepAsync(CancellationToken cancellation)
+    {
+        var isRouted = Definition is { IsRouted: true };
+        if (isRouted != _wasRouted) (_wasRouted, _keeper, Status) = (isRouted, null, new KeeperStatus { Fetched = Status.Fetched, Released = Status.Released });
+        return isRouted ? Routed.StepAsync(cancellation) : Keeper.StepAsync(cancellation);
+    }
 
     public Sharing Share() => holders.SharingOf(this);
 

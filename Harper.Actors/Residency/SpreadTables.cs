@@ -11,6 +11,7 @@ using Harper.Core.Identity;
 using Harper.Core.Membership;
 using Harper.Core.Operations;
 using Harper.Core.Residency;
+using Harper.Core.Routing;
 using Harper.Core.Schema;
 using Harper.Core.Sessions;
 using Harper.Core.Time;
@@ -54,12 +55,18 @@ public sealed class SpreadTables
     internal SpreadTables Over(IDatabaseDirectory databases)
     {
         Databases = databases;
+        databases.Changed += (_, database) => Watch(database);
+        foreach (var database in databases.All) Watch(database);
         return this;
+
+        void Watch(IDatabaseHandle? database) => database?.SchemaChanged += changed =>
+        {
+            if (changed.Engine.Catalog.HasSpreadTables) Peers.Wake();
+        };
     }
 
-    internal SpreadTable Of(IDatabaseHandle database, TableDefinition table) => _tables.GetOrAdd((database, table.Incarnation), _ => new SpreadTable(
-        database, table, Peers, _clock, Placement.ReplicatedTo(Settings.ReplicateTo(database.Name)),
-        () => _functions.GetValueOrDefault((database.Name, table.Name)) is [.., var newest] ? newest : null));
+    internal SpreadTable Of(IDatabaseHandle database, TableDefinition table) =>
+        _tables.TryGetValue((database, table.Incarnation), out var known) ? known : _tables.GetOrAdd((database, table.Incarnation), New(database, table));
 
     internal void NoteBlockedRead() => Interlocked.Increment(ref _blockedReads);
 
@@ -125,8 +132,13 @@ public sealed class SpreadTables
             var (known, catalog, peer) = (_view.Current, database.Engine.Catalog, new NodeName(caller.Node ?? ""));
             if (caller.Node is not null && known.Plan.Find(peer) is null) throw new OperationError(403, "it does not know this node as a member");
             var sends = known.LinkWith(peer, LocalDatabase.Of(catalog)).Sends;
-            if (question.Topic == HolderTopic.Tables)
-                return new ControlFrame.HolderResponse(request.RequestId, HolderAnswer.Of(Of(database).Where(table => LocalTables.MayPass(catalog, table.Name, sends)).Select(Describe)));
+            if (question.Topic is HolderTopic.Tables or HolderTopic.Reports)
+            {
+                var shared = Of(database).Where(table => LocalTables.MayPass(catalog, table.Name, sends)).ToList();
+                return new ControlFrame.HolderResponse(
+                    request.RequestId, question.Topic == HolderTopic.Tables ? HolderAnswer.Of(shared.Select(Describe)) : Report(peer, question, shared));
+            }
+
             if (catalog.Find(question.Table) is not { Residency: not null } asked || !LocalTables.MayPass(catalog, asked.Name, sends))
                 throw OperationError.NotFound("it does not share the table");
             return new ControlFrame.HolderResponse(request.RequestId, await HolderAnswers.AnswerAsync(Of(database, asked), question, cancellation).ConfigureAwait(false));
@@ -138,10 +150,27 @@ public sealed class SpreadTables
         }
     }
 
+    private SpreadTable New(IDatabaseHandle database, TableDefinition table) => new(
+        database, table, Peers, _clock, Placement.ReplicatedTo(Settings.ReplicateTo(database.Name)),
+        () => _functions.GetValueOrDefault((database.Name, table.Name)) is [.., var newest] ? newest : null)
+    {
+        Routes = Settings.RouteToHolders,
+    };
+
+    private ReadOnlyMemory<byte> Report(NodeName peer, HolderQuestion question, List<SpreadTable> tables)
+    {
+        if (!IsReady) throw new OperationError(503, "it is starting");
+        var poll = RoutingPoll.Read(question.Body);
+        Peers.Told(peer, question.Database, poll.News);
+        return poll.Answer(tables.Select(Describe), tables.Select(table => table.Routed.Steering.Report()));
+    }
+
     private SharedTable Describe(SpreadTable table)
     {
         HolderAnswers.RefuseWhileCopying(table);
-        return new(table.Name, Peers.MembersOf(table), table.Life, table.Status is { Missing: > 0 } or { Halted: not null } || table.Status.IsRepairing(table.Share().Map));
+        var lacks = table.Status is { Missing: > 0 } or { Halted: not null }
+            || (table.Definition is { IsRouted: false } && table.Status.IsRepairing(table.Share().Map));
+        return new(table.Name, Peers.MembersOf(table), table.Life, lacks);
     }
 
     private IEnumerable<SpreadTable> Of(IDatabaseHandle database) =>

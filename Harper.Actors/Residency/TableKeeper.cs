@@ -3,6 +3,7 @@ using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Records;
 using Harper.Core.Residency;
+using Harper.Core.Routing;
 using Harper.Core.Schema;
 using Harper.Core.TransactionLog;
 using Harper.Core.Transactions;
@@ -158,6 +159,7 @@ internal sealed class TableKeeper(SpreadTable table)
     private void Note(Walk walk, RowPlacing.Item item, bool isOfWalk)
     {
         if (isOfWalk) walk.Checked++;
+        if (Placement.WishedBy(item.Loan.Own.Value) is { } wish) walk.Wished = TableRouting.Fewest(walk.Wished, wish.Fewest);
         if (item.Choice?.Problem is { } problem && walk.Problems.Count < MostProblems) walk.Problems = walk.Problems.Add(problem);
         if (item.Vouching is { } vouching) walk.Coverage = walk.Coverage.With(vouching);
         else walk.HasFetched |= isOfWalk && !item.WasWhole && item.Outcome == RowOutcome.InPlace;
@@ -170,7 +172,8 @@ internal sealed class TableKeeper(SpreadTable table)
     {
         foreach (var (names, _) in walk.Referred.Where(holders => !holders.Value.Any(table.IsPeer)).Take(MostProblems))
             walk.Problems = walk.Problems.Add($"An original has placed some records on {names}, and none of these is a peer: add that node again, or put or delete the records");
-        var status = _waiting.Describe(table.Status, table.Now) with { Halted = null, Checked = walk.Checked };
+        var status = _waiting.Describe(table.Status,
+            table.Now) with { Halted = null, Checked = walk.Checked, Wished = walk.Wished, HasReferrals = walk.Referred.Count > 0 };
         if (walk.EndedAt is not null || walk.Problems.Count > status.Problems.Count) status = status with { Problems = walk.Problems };
         if (walk.HasOverflowed || walk.IsVoid) status = status with { IsChecking = true };
         else if (status.IsChecking && walk.EndedAt is not null && !_waiting.HoldsUpWalk) status = status with { IsChecking = false, Coverage = walk.Coverage, Proven = walk.Map };
@@ -197,6 +200,8 @@ internal sealed class TableKeeper(SpreadTable table)
 
         /// <summary>Holders that were away when a row needed them.</summary>
         public HashSet<NodeName> Awaited { get; } = [];
+
+        public int Wished { get; set; }
 
         public bool HasFetched { get; set; }
 

@@ -69,8 +69,9 @@ internal static class DatabaseLoading
         {
             case MetaKind.Format:
                 var format = state.Format = parser.Byte();
-                if (format is >= MetaKeys.Format and <= MetaKeys.AgreedFormat) break;
-                throw new StoreException(StoreFault.UnknownFormat, $"database '{state.Name}' was written in format {format}; this program reads format {MetaKeys.Format} to {MetaKeys.AgreedFormat}");
+                if (format is >= MetaKeys.Format and <= MetaKeys.RoutedFormat) break;
+                throw new StoreException(StoreFault.UnknownFormat,
+                    $"database '{state.Name}' was written in format {format}; this program reads format {MetaKeys.Format} to {MetaKeys.RoutedFormat}");
             case MetaKind.Table:
                 state.ById[first] = new TableState(TableCodec.Read(first, value), state.Origins);
                 state.LastTableId = Math.Max(state.LastTableId, first);

@@ -23,6 +23,12 @@ public enum HolderTopic : byte
 
     /// <summary>As <see cref="Index"/>, with the nodes on which the node relies for the records that it does not hold.</summary>
     IndexAndCoverage,
+
+    /// <summary>As <see cref="Tables"/>, with how the node routes them.</summary>
+    Reports,
+
+    /// <summary>A question about a routed table, which has a topic of its own.</summary>
+    Routed,
 }
 
 /// <summary>What one node asks another about spread tables. docs/wire-protocol.md has the bytes; <see cref="HolderAnswer"/> has those of the answers.</summary>
@@ -39,11 +45,15 @@ public sealed record HolderQuestion(HolderTopic Topic, DatabaseName Database, Ta
 
     public int Limit { get; init; }
 
+    /// <summary>A <see cref="Routing.RoutingPoll"/> or a <see cref="Routing.RoutedQuestion"/>.</summary>
+    internal ReadOnlyMemory<byte> Body { get; init; }
+
     /// <exception cref="InvalidDataException">The bytes are no question.</exception>
     public static HolderQuestion Read(ReadOnlyMemory<byte> bytes)
     {
         var from = new StoredReader(bytes);
         var question = new HolderQuestion((HolderTopic)from.Byte(), new DatabaseName(from.Text()), new TableName(from.Text()));
+        if (question.Topic is HolderTopic.Reports or HolderTopic.Routed) return question with { Body = from.Rest() };
         var keys = new RecordKey[Bounded(from.Count())];
         for (var i = 0; i < keys.Length; i++) keys[i] = new RecordKey(from.Counted());
         if (question.Topic is not (HolderTopic.Index or HolderTopic.IndexAndCoverage)) return question with { Keys = keys, Sieve = question.Topic == HolderTopic.Misfits ? Sieve.Read(from.Rest()) : null };
@@ -61,6 +71,12 @@ public sealed record HolderQuestion(HolderTopic Topic, DatabaseName Database, Ta
         to.Byte((byte)Topic);
         to.Text(Database.Value);
         to.Text(Table.Value);
+        if (Topic is HolderTopic.Reports or HolderTopic.Routed)
+        {
+            to.Bytes(Body.Span);
+            return bytes.WrittenMemory;
+        }
+
         to.Number(Keys.Count);
         foreach (var key in Keys) to.Counted(key.Span);
         if (Sieve is not null) to.Bytes(Sieve.Bytes.Span);

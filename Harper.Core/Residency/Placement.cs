@@ -41,6 +41,9 @@ public sealed class Placement
     /// <summary>The nodes, in words.</summary>
     internal string Where => Shard is { } shard ? $"shard {shard}" : Nodes.IsEmpty ? "any node" : string.Join(", ", Nodes);
 
+    /// <summary>The fewest copies that a record so placed may have.</summary>
+    internal int Fewest => IsEverywhere ? MaxCopies : Copies ?? Math.Max(1, Nodes.Length);
+
     /// <summary><c>replicateTo</c> counts the copies beside the first. As in the original, 0 sets no limit.</summary>
     public static Placement ReplicatedTo(int others) => others == 0 ? Everywhere : new Placement { Copies = Math.Min(others, MaxCopies) + 1 };
 

@@ -54,6 +54,8 @@ public sealed class ResidencyRule
     /// <summary>A function of an application decides.</summary>
     public bool IsOfApplication { get; }
 
+    internal IEnumerable<Placement> Places => _places.Select(place => place.Placement);
+
     /// <summary>For records that no place takes; null: the configuration decides.</summary>
     public Placement? Otherwise { get; private init; }
 

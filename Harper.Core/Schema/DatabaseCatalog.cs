@@ -14,6 +14,8 @@ public sealed record DatabaseCatalog(DatabaseName Database, FrozenDictionary<Tab
 
     internal bool HasStrictTables { get; } = Tables.Values.Any(table => table.IsStrict);
 
+    internal bool HasRoutedTables { get; } = Tables.Values.Any(table => table.IsRouted);
+
     /// <summary>The cluster decides the writes to some table (rule 39).</summary>
     internal bool HasAgreedTables { get; } = Tables.Values.Any(table => table.IsAgreed);
 

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Harper.Core.Identity;
 using Harper.Core.Residency;
+using Harper.Core.Routing;
 
 namespace Harper.Core.Schema;
 
@@ -20,6 +21,9 @@ public sealed record TableSpec(TableName Name, string PrimaryKey, ImmutableArray
     public DerivedAttributes Derived { get; init; } = DerivedAttributes.None;
 
     public TableResidency? Residency { get; init; }
+
+    /// <summary>In a peer's announcement: it sends the changes of the table to their holders only.</summary>
+    internal bool IsRouted { get; init; }
 
     /// <inheritdoc cref="TableDefinition.NestedTypes"/>
     internal string? NestedTypes { get; init; }
@@ -85,4 +89,13 @@ public abstract record SchemaEdit
     /// <summary>Makes the table a spread one.</summary>
     /// <param name="Rule">Its new rule; null: it keeps the one that it has, if any.</param>
     public sealed record Spread(TableName Table, ResidencyRule? Rule) : SchemaEdit;
+
+    /// <summary>Stores how this node routes a spread table; null: it does not.</summary>
+    internal sealed record Route(TableName Table, TableRouting? Routing) : SchemaEdit
+    {
+        /// <summary>The edit does nothing unless the table still has the routing <see cref="Of"/>.</summary>
+        public bool IsConditional { get; init; }
+
+        public TableRouting? Of { get; init; }
+    }
 }

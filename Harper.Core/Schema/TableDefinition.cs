@@ -97,6 +97,12 @@ public sealed record TableDefinition
     /// <summary>Its records must stay inside their <see cref="Border"/>.</summary>
     internal bool IsStrict => Residency is { Rule.IsStrict: true };
 
+    /// <summary>How this node routes the spread table; null: it has a row for every record.</summary>
+    internal Routing.TableRouting? Routing { get; init; }
+
+    /// <summary>This node need not have a row for a record that it does not hold.</summary>
+    internal bool IsRouted => Routing is { IsRouted: true };
+
     /// <summary>Assigned when the table was created here. A table that is dropped and created again gets another one.</summary>
     public required Guid Incarnation { get; init; }
 

@@ -36,7 +36,10 @@ public static class WireCapabilities
     /// <summary>The node can be a voter, and takes sockets to <c>/consensus</c>.</summary>
     internal const string Consensus = "consensus-1";
 
+    /// <summary>The node knows routed tables, and answers questions about them.</summary>
+    internal const string Routed = "routed-1";
+
     /// <summary>Everything that this version announces.</summary>
     public static readonly System.Collections.Immutable.ImmutableArray<string> All =
-        [Batches, Parts, Credit, Vectors, Held, Traces, Holders, Patience, Messages, Consensus];
+        [Batches, Parts, Credit, Vectors, Held, Traces, Holders, Patience, Messages, Consensus, Routed];
 }

@@ -88,6 +88,7 @@ internal sealed class NodeComposition
                         : config.Replication.Databases?.FirstOrDefault(each => each.Name == database.Value)?.ReplicateTo ?? config.Replication.ReplicateTo ?? 0,
                     RepairAfter = config.Get<TimeSpan>(ConfigCatalogue.RepairAfter),
                     RepairRate = config.Get<long>(ConfigCatalogue.RepairRate),
+                    RouteToHolders = config.Get<bool>(ConfigCatalogue.RouteToHolders),
                 },
                 CompareInterval = config.Replication.CompareInterval,
                 Connections = ConnectionsOf(ConnectionSettings.Create(system.Settings.Config), config.Replication, memory),

@@ -80,6 +80,8 @@ public sealed class ClusterNode : IAsyncDisposable
 
     public DataAccess Data { get; private set; } = null!;
 
+    public SpreadTables Spread => _cluster.Spread;
+
     public PeerBoard Board => _cluster.Board;
 
     public CapturedLog Log { get; } = new();

@@ -84,6 +84,7 @@ internal static class LocalResolution
         if (TooLargeRow(group, changes) is { } grown) return grown;
         if (CounterRange.Refuse(request.Writes, changes) is { } left) return left;
         if (draft is not null) return (CommitResult?)draft.Take(request, changes, stamp) ?? new CommitResult.Written(stamp, done.MoveToImmutable(), added);
+        if (request.Holders is { } wished) RoutingResolution.NoteWish(group, request.Writes, wished);
         changes.KeepMessages(stamp);
         group.Log(stamp, group.Positions.Through.GetValueOrDefault(stamp.Origin), request.User, logged);
         group.Positions = group.Positions with { Through = group.Positions.Through.SetItem(stamp.Origin, stamp.Version), HasHistory = true };

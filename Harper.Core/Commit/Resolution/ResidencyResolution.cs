@@ -54,6 +54,7 @@ internal static class ResidencyResolution
 
         // A peer that still has a dropped table of this name does not pass that table's rule on.
         else if (spec.Born >= table.Definition.Began) Adopt(group, table, spec.Residency);
+        if (spec.IsRouted && spec.Born >= table.Definition.Began) RoutingResolution.Join(group, table);
     }
 
     public static void Spread(CommitGroup group, TableState table, ResidencyRule? rule = null)

@@ -53,6 +53,9 @@ internal static class MetaKeys
     /// <summary>The format of a database that has had an agreed table. Earlier versions would write to it without asking the cluster.</summary>
     public const byte AgreedFormat = 5;
 
+    /// <summary>The format of a database that has had a routed table. Earlier versions would take its share of the rows for all of them.</summary>
+    public const byte RoutedFormat = 6;
+
     public static void Write(ByteBuilder to, MetaKind kind, int first = 0, int second = 0)
     {
         to.Byte((byte)kind);

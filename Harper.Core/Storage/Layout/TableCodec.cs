@@ -55,7 +55,7 @@ internal static class TableCodec
         if (definition.Residency is { } residency) to.Text(residency.Rule.Json).Double(residency.Changed).Byte(residency.IsFromSchema ? (byte)1 : (byte)0);
         else to.Text(null);
         to.Text(definition.NestedTypes).Double(definition.Ruled);
-        if (definition.Indexes.IsEmpty && !definition.IsAgreed) return;
+        if (definition.Indexes.IsEmpty && !definition.IsAgreed && definition.Routing is null) return;
         to.Number(definition.Indexes.Length);
         foreach (var index in definition.Indexes)
         {
@@ -63,7 +63,8 @@ internal static class TableCodec
             foreach (var name in index.Attributes) to.Text(name);
         }
 
-        if (definition.IsAgreed) to.Double(definition.AgreedSince);
+        if (definition.IsAgreed || definition.Routing is not null) to.Double(definition.AgreedSince);
+        if (definition.Routing?.Write() is { } routing) to.Number(routing.Length).Bytes(routing.Span);
     }
 
     public static StoredTable Read(int id, ReadOnlySpan<byte> stored)
@@ -108,6 +109,7 @@ internal static class TableCodec
             Ruled = ruled,
             Indexes = parser.Left > 0 ? ReadIndexes(ref parser) : [],
             AgreedSince = parser.Left > 0 ? parser.Double() : 0,
+            Routing = parser.Left > 0 ? Routing.TableRouting.Read(parser.Bytes(parser.Count()).ToArray()) : null,
             ExpirationSeconds = expiration,
             EvictionSeconds = eviction,
             ScanIntervalSeconds = scanInterval,

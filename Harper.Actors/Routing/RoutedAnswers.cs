@@ -1,0 +1,56 @@
+using Harper.Actors.Residency;
+using Harper.Core.Operations;
+using Harper.Core.Routing;
+
+namespace Harper.Actors.Routing;
+
+/// <summary>Answers the questions of other nodes about a routed table, each with this node's header.</summary>
+internal static class RoutedAnswers
+{
+    /// <summary>Asks for the header alone.</summary>
+    public const byte Header = 10;
+
+    private const int LongestWaitMs = 1000;
+
+    public static async Task<RoutedAnswer> AnswerAsync(RoutedTable table, RoutedQuestion question, CancellationToken cancellation)
+    {
+        if (table.Routing is null) throw new OperationError(503, "it does not route the table");
+        for (int waited = 0, pause = 1; !HasReached(table, question) && waited < LongestWaitMs; waited += pause, pause = Math.Min(pause * 2, 50))
+            await Task.Delay(pause, cancellation).ConfigureAwait(false);
+
+        var before = table.Header() with { HasReached = HasReached(table, question) };
+        var body = await BodyAsync(table, question, cancellation).ConfigureAwait(false);
+        var after = table.Header();
+
+        // Rows may come and go while the body is made, so the header must hold both before and after that.
+        var isSame = before.LayoutId == after.LayoutId && before.Relied == after.Relied;
+        var header = after with
+        {
+            HasReached = before.HasReached,
+            IsProven = before.IsProven && after.IsProven && before.LayoutId == after.LayoutId,
+            IsBehind = before.IsBehind || after.IsBehind,
+            Relied = isSame ? after.Relied : before.Relied.IsEmpty || after.Relied.IsEmpty ? [] : [.. before.Relied.Except(after.Relied), .. after.Relied],
+        };
+        return new RoutedAnswer(header, body);
+    }
+
+    private static Task<ReadOnlyMemory<byte>> BodyAsync(RoutedTable table, RoutedQuestion question, CancellationToken cancellation) => question.Topic switch
+    {
+        Header when table.Routing is not null && !cancellation.IsCancellationRequested => Task.FromResult(ReadOnlyMemory<byte>.Empty),
+
+        // 20 to 29: the keeper.
+
+        // 30 to 39: writes.
+
+        // 40 to 49: reads.
+
+        // 50 to 59: subscribers.
+
+        // 60 to 69: strict tables.
+
+        _ => throw OperationError.Bad(HolderAnswers.UnknownTopic),
+    };
+
+    private static bool HasReached(RoutedTable table, RoutedQuestion question) => question.AtLeast.IsEmpty
+        || (table.Table.Database.Engine.Positions.Through is var through && question.AtLeast.All(each => through.GetValueOrDefault(each.Key) >= each.Value));
+}

@@ -1,0 +1,121 @@
+using System.Collections.Frozen;
+using System.Collections.Immutable;
+using Harper.Actors.Data;
+using Harper.Actors.Residency;
+using Harper.Core.Commit;
+using Harper.Core.Identity;
+using Harper.Core.Operations;
+using Harper.Core.Residency;
+using Harper.Core.Routing;
+using Harper.Core.Schema;
+
+namespace Harper.Actors.Routing;
+
+/// <summary>Tells <see cref="RoutingSteps"/> what this node knows about one spread table, and stores what they decide. One step runs at a time.</summary>
+internal sealed class RoutedSteering(RoutedTable routed)
+{
+    private volatile Sight? _seen;
+    private int _isStepping;
+
+    /// <summary>What the last step saw.</summary>
+    public Sight Seen => _seen ?? Look();
+
+    /// <summary>Why the last decision could not be stored; null: it could.</summary>
+    public string? Halted { get; private set; }
+
+    private SpreadTable Table => routed.Table;
+
+    public bool Proves(TableRouting? routing) =>
+        routing is not null && _seen is { Proven: { } proven } && (proven.Layout.Id, proven.Since) == (routing.Layout.Id, routing.Since)
+            && routed.HasWalked(routing);
+
+    /// <summary>What this node tells its peers.</summary>
+    public RoutingReport Report() => Report(Seen.Situation.Own);
+
+    public async Task StepAsync()
+    {
+        if (Interlocked.Exchange(ref _isStepping, 1) == 1) return;
+        try
+        {
+            var (before, sight) = (_seen, _seen = Look());
+            var next = RoutingSteps.Next(sight.Situation);
+            if (next != sight.Situation.Own.Routing && Table.Definition is not null)
+            {
+                var edit = new SchemaEdit.Route(Table.Name, next) { Of = sight.Situation.Own.Routing, IsConditional = true };
+                await Table.Database.CommitOrThrowAsync<CommitResult.SchemaChanged>(new CommitRequest.Schema([edit])).ConfigureAwait(false);
+                _seen = Look();
+                routed.Changed();
+            }
+            else if (before?.Situation.Own.Offer != sight.Situation.Own.Offer || before.Situation.Own.Refusal != sight.Situation.Own.Refusal)
+            {
+                routed.Changed();
+            }
+
+            Halted = null;
+        }
+        catch (OperationError refused)
+        {
+            // The next step tries again, and an alarm names the cause until one succeeds.
+            Halted = refused.Message;
+        }
+        finally
+        {
+            Volatile.Write(ref _isStepping, 0);
+        }
+    }
+
+    private RoutingReport Report(RoutingReport seen)
+    {
+        var routing = routed.Routing;
+        return seen with
+        {
+            Life = Table.Life,
+            Routing = routing,
+
+            // A node that has returned holds every row, and the others need its word to return too.
+            Walked = routing is { Mode: RoutingMode.Prepared, Layout.IsEverywhere: true }
+                || (routing is { Mode: RoutingMode.Filtering or RoutingMode.Returning } && routed.HasWalked(routing)),
+            IsBehind = routing is { IsRouted: true } && routed.IsBehind,
+            PlacedTo = routed.PlacedTo,
+            Delivered = routed.Delivered,
+            Records = Table.Database.Engine.Statistics.Rows.GetValueOrDefault(Table.Name),
+        };
+    }
+
+    private Sight Look()
+    {
+        var (sharing, status, definition) = (Table.Share(), Table.Status, Table.Definition);
+        var (rule, reports) = (definition?.Residency?.Rule ?? ResidencyRule.Unset, routed.Reports);
+        var members = sharing.Map.Nodes.RemoveAll(node => node.Name != Table.Self && !Table.Holders.MayRoute(node.Name));
+        var own = Report(new RoutingReport(Table.Name, "")
+        {
+            Refusal = RefusalOf(rule, sharing, status),
+            Away = [.. members.Where(node => node.State != HolderState.Present).Select(node => node.Name).Order()],
+        });
+
+        // A wish that was written before the table was prepared shows only once the keeper has come to it.
+        var isInPlace = status is { IsChecking: false, Missing: 0, Halted: null } && status.Rule == rule.Json
+            && !(status.Followed < own.Since && status.IsBehind);
+        var situation = new RoutingSituation(Table.Self, own, rule, Table.Configured.Copies ?? 0, members, reports)
+        {
+            Wished = status.Wished,
+            InPlace = isInPlace ? status.Proven : null,
+        };
+        situation = situation with { Own = own with { Offer = RoutingSteps.Offer(situation) } };
+        var present = members.Where(node => situation.ReportOfPresent(node) is not null).Select(node => node.Name);
+        return new Sight(situation, [.. members.Select(node => node.Name)], present.ToFrozenSet(), RoutingSteps.IsProven(situation) ? own.Routing : null);
+    }
+
+    private string? RefusalOf(ResidencyRule rule, Sharing sharing, KeeperStatus status) =>
+        rule.IsStrict ? null
+        : rule.IsOfApplication ? "an application places its records"
+        : rule.Places.Prepend(rule.Otherwise ?? Table.Configured).All(placement => placement.IsEverywhere)
+            ? $"its rule on {Table.Self} keeps records on every node"
+        : !Table.Routes ? $"'replication.routeToHolders' is false on {Table.Self}"
+        : status.HasReferrals ? "an original has placed some of its records"
+        : sharing.Obstacle is { } obstacle ? $"as {Table.Self} sees it, {obstacle}"
+        : Table.Holders.OutsiderOf(Table);
+
+    /// <param name="Proven">The routing that was found proven; null: none.</param>
+    internal sealed record Sight(RoutingSituation Situation, ImmutableArray<NodeName> Members, FrozenSet<NodeName> Present, TableRouting? Proven);
+}

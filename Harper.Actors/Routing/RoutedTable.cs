@@ -1,0 +1,149 @@
+using System.Collections.Immutable;
+using Harper.Actors.Residency;
+using Harper.Core.Identity;
+using Harper.Core.Operations;
+using Harper.Core.Residency;
+using Harper.Core.Routing;
+using Harper.Core.Values;
+
+namespace Harper.Actors.Routing;
+
+/// <summary>What the writers, the readers and the keeper of a routed table have in common on one node. Safe for any thread.</summary>
+internal sealed class RoutedTable
+{
+    private static readonly ImmutableDictionary<NodeName, double> Nothing = ImmutableDictionary<NodeName, double>.Empty;
+
+    private ImmutableDictionary<NodeName, RoutingReport> _reports = ImmutableDictionary<NodeName, RoutingReport>.Empty;
+    private volatile TableRouting? _walked;
+    private volatile Layout? _last;
+    private volatile bool _isBehind;
+    private long _drops;
+    private int _dropping;
+    private double _droppedAt = double.NegativeInfinity;
+
+    public RoutedTable(SpreadTable table) => (Table, Steering) = (table, new RoutedSteering(this));
+
+    public SpreadTable Table { get; }
+
+    public RoutedSteering Steering { get; }
+
+    public NodeName Self => Table.Self;
+
+    /// <summary>Null: the table is not routed, or was dropped.</summary>
+    public TableRouting? Routing => Table.Definition?.Routing;
+
+    /// <summary>The stored layout. Work that is under way when the table stops being routed goes on under the last one.</summary>
+    public Layout Layout =>
+        Routing is { } routing ? _last = routing.Layout : _last ?? new Layout(ResidencyRule.Unset, 0, [new LayoutNode(Self, null, Table.Life)]);
+
+    /// <inheritdoc cref="TableRouting.Relied"/>
+    public ImmutableArray<Layout> Relied => Routing?.Relied ?? [];
+
+    /// <summary>Each holder has its whole share under the stored layout.</summary>
+    public bool IsProven => Steering.Proves(Routing);
+
+    /// <summary>The last word of each peer, also of those that are away.</summary>
+    public ImmutableDictionary<NodeName, RoutingReport> Reports => Volatile.Read(ref _reports);
+
+    /// <summary>All nodes that may have rows, with this one and those that are lost.</summary>
+    public ImmutableArray<NodeName> Members => Steering.Seen.Members;
+
+    /// <summary>The id of the layout under which the keeper has handed over all that belongs elsewhere; 0 again after each change of layout or mode.</summary>
+    public ulong Walked
+    {
+        get => Routing is { } routing && HasWalked(routing) ? routing.Layout.Id : 0;
+        set => NoteWalked(Routing is { } routing && routing.Layout.Id == value ? routing : null);
+    }
+
+    /// <inheritdoc cref="RoutingReport.PlacedTo"/>
+    public double PlacedTo { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    /// <inheritdoc cref="RoutingReport.Delivered"/>
+    public ImmutableDictionary<NodeName, double> Delivered { get => DeliveredSource?.Invoke() ?? field; set; } = Nothing;
+
+    public Func<ImmutableDictionary<NodeName, double>>? DeliveredSource { get; set; }
+
+    /// <inheritdoc cref="RoutingReport.IsBehind"/>
+    public bool IsBehind { get => _isBehind; set => _isBehind = value; }
+
+    /// <inheritdoc cref="RoutedHeader.Drops"/>
+    public long Drops => Interlocked.Read(ref _drops);
+
+    public bool IsPresent(NodeName node) => node == Self || Steering.Seen.Present.Contains(node);
+
+    public bool HasWalked(TableRouting routing) => _walked is { } walked && (walked.Layout.Id, walked.Since) == (routing.Layout.Id, routing.Since);
+
+    /// <param name="under">The routing with which the walk began; null: the table must be walked again.</param>
+    public void NoteWalked(TableRouting? under)
+    {
+        if (Interlocked.Exchange(ref _walked, under) != under) Changed();
+    }
+
+    /// <summary>Lets the peers hear of this node's state at once, and gives the keeper a turn.</summary>
+    public void Changed() => Table.Holders.Wake();
+
+    /// <param name="report">Null: the peer no longer shares the table.</param>
+    public void Hear(NodeName peer, RoutingReport? report) =>
+        ImmutableInterlocked.Update(ref _reports, reports => report is null ? reports.Remove(peer) : reports.SetItem(peer, report));
+
+    /// <summary>Stands around each commit that drops rows, so that a reader who may have missed them on their way asks again.</summary>
+    public IDisposable Dropping()
+    {
+        Interlocked.Increment(ref _dropping);
+        Interlocked.Increment(ref _drops);
+        return new Drop(this);
+    }
+
+    public RoutedHeader Header()
+    {
+        var routing = Routing;
+        return new RoutedHeader(Self, Table.Life, routing?.Layout.Id ?? 0, Steering.Proves(routing), IsBehind, routing?.Relied ?? [])
+        {
+            Drops = Drops,
+            QuietMs = Volatile.Read(ref _dropping) > 0 ? 0 : Table.Now - Volatile.Read(ref _droppedAt),
+        };
+    }
+
+    /// <summary>Asks a node, which may be this one. Without an answer, it says why there is none.</summary>
+    /// <param name="under">The layout that the question names; null: the stored one.</param>
+    public async Task<(RoutedAnswer? Answer, string? Failure)> AskAsync(
+        NodeName node, byte topic, ReadOnlyMemory<byte> body, TimeSpan patience, CancellationToken cancellation,
+        ImmutableDictionary<NodeName, double>? atLeast = null, Layout? under = null)
+    {
+        var layout = under ?? Layout;
+        var question = new RoutedQuestion(topic, Self, layout.Id, atLeast ?? Nothing, body);
+        try
+        {
+            if (node == Self) return (await RoutedAnswers.AnswerAsync(this, question, cancellation).ConfigureAwait(false), null);
+            var asking = Table.Holders.AskAsync(node, Table.Question(HolderTopic.Routed) with { Body = question.Write() }, patience, cancellation);
+            return (RoutedAnswer.Read(await asking.ConfigureAwait(false), node, layout), null);
+        }
+        catch (Exception failure) when (failure is OperationError or InvalidDataException or ValueFormatException)
+        {
+            return (null, failure.Message);
+        }
+    }
+
+    /// <summary>Does a bounded piece of the keeper's work. True: more is waiting.</summary>
+    public Task<bool> StepAsync(CancellationToken cancellation)
+    {
+        cancellation.ThrowIfCancellationRequested();
+        if (Routing is { } routing && !HasWalked(routing) && Table.Database.Engine.Statistics.Rows.GetValueOrDefault(Table.Name) == 0)
+        {
+            Table.Status = Table.Status with { IsChecking = false };
+            NoteWalked(routing);
+        }
+
+        return Task.FromResult(false);
+    }
+
+    private sealed class Drop(RoutedTable table) : IDisposable
+    {
+        public void Dispose()
+        {
+            Volatile.Write(ref table._droppedAt, table.Table.Now);
+            Interlocked.Increment(ref table._drops);
+            Interlocked.Decrement(ref table._dropping);
+        }
+    }
+}

@@ -1,0 +1,47 @@
+using Harper.Core.Residency;
+using Harper.Core.Routing;
+using Harper.Core.Transactions;
+
+namespace Harper.Core.Commit;
+
+/// <summary>Stores how this node routes a table. Nothing of this is logged, since each node has its own.</summary>
+internal static class RoutingResolution
+{
+    public static void Route(CommitGroup group, TableState table, TableRouting? next)
+    {
+        var before = table.Definition.Routing;
+        if (next is not null)
+        {
+            var isSame = next.Mode == before?.Mode && next.Layout.Equals(before.Layout);
+            next = next with
+            {
+                Since = isSame ? before!.Since : Math.Max(group.Head, Math.BitIncrement(before?.Since ?? 0)),
+                Wished = TableRouting.Fewest(next.Wished, before?.Wished ?? 0),
+            };
+        }
+
+        if (next != before && table.Definition.Residency is not null)
+            TableChanges.Become(group, table, table.Stored with { Definition = table.Definition with { Routing = next } });
+    }
+
+    /// <summary>
+    /// A peer routes the table, so its copies and streams leave rows out. This node must not take its own rows for all, even before it has asked anybody.
+    /// </summary>
+    public static void Join(CommitGroup group, TableState table)
+    {
+        if (table.Definition is not { IsRouted: false, Residency.Rule: var rule }) return;
+        var alone = new Layout(rule, 0, [new LayoutNode(group.State.Self, null, "")]);
+        Route(group, table, table.Definition.Routing is { } prepared
+            ? prepared with { Mode = RoutingMode.Routed } : new TableRouting(RoutingMode.Routed, alone, [], 0));
+    }
+
+    /// <summary>The write is placed under the layout of now. The next layout knows of its wish, and the walk then moves its records.</summary>
+    public static void NoteWish(CommitGroup group, IEnumerable<LocalWrite> writes, Placement wish)
+    {
+        foreach (var write in writes)
+        {
+            if (group.State.Tables.GetValueOrDefault(write.Table) is { Definition.Routing: { } routing } table
+                && TableRouting.Fewest(routing.Wished, wish.Fewest) != routing.Wished) Route(group, table, routing with { Wished = wish.Fewest });
+        }
+    }
+}

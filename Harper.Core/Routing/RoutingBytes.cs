@@ -1,0 +1,44 @@
+using System.Collections.Immutable;
+using Harper.Core.Identity;
+using Harper.Core.Records;
+
+namespace Harper.Core.Routing;
+
+/// <summary>The parts that messages about routed tables have in common. For malformed bytes, readers throw <see cref="InvalidDataException"/>.</summary>
+internal static class RoutingBytes
+{
+    public static void WriteId(StoredWriter to, ulong id) => to.Double(BitConverter.UInt64BitsToDouble(id));
+
+    public static ulong ReadId(ref StoredReader from) => BitConverter.DoubleToUInt64Bits(from.Double());
+
+    public static void Write(StoredWriter to, ImmutableDictionary<NodeName, double> vector)
+    {
+        to.Number(vector.Count);
+        foreach (var (node, version) in vector)
+        {
+            to.Text(node.Value);
+            to.Double(version);
+        }
+    }
+
+    public static ImmutableDictionary<NodeName, double> ReadVector(ref StoredReader from)
+    {
+        var vector = ImmutableDictionary<NodeName, double>.Empty;
+        for (var left = from.Count(); left > 0; left--) vector = vector.SetItem(new NodeName(from.Text()), from.Double());
+        return vector;
+    }
+
+    /// <param name="known">The id of a layout that the reader has, which takes one byte.</param>
+    public static void Write(StoredWriter to, ImmutableArray<Layout> layouts, ulong known)
+    {
+        to.Number(layouts.Length);
+        foreach (var layout in layouts) to.Counted(layout.Id == known ? [] : layout.Bytes.Span);
+    }
+
+    public static ImmutableArray<Layout> ReadLayouts(ref StoredReader from, Layout known)
+    {
+        var layouts = ImmutableArray.CreateBuilder<Layout>(from.Count());
+        while (layouts.Count < layouts.Capacity) layouts.Add(from.Counted() is { IsEmpty: false } bytes ? Layout.Read(bytes) : known);
+        return layouts.MoveToImmutable();
+    }
+}

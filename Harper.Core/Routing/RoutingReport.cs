@@ -1,0 +1,85 @@
+using System.Buffers;
+using System.Collections.Immutable;
+using Harper.Core.Identity;
+using Harper.Core.Records;
+using Harper.Core.Residency;
+
+namespace Harper.Core.Routing;
+
+/// <summary>What a node tells its peers about a spread table, routed or not.</summary>
+internal sealed record RoutingReport(TableName Table, string Life)
+{
+    /// <summary>Null: the node keeps partial rows, and answers no routed question.</summary>
+    public TableRouting? Routing { get; init; }
+
+    /// <summary>0: none.</summary>
+    public ulong LayoutId => Routing?.Layout.Id ?? 0;
+
+    public double Since => Routing?.Since ?? 0;
+
+    /// <summary>The id of the layout that a node without one would enter, since its records are in place under it; 0: none.</summary>
+    public ulong Offer { get; init; }
+
+    /// <summary>Why the table must not be routed; null: this node knows no reason.</summary>
+    public string? Refusal { get; init; }
+
+    /// <summary>The members that do not answer the node.</summary>
+    public ImmutableArray<NodeName> Away { get; init; } = [];
+
+    /// <summary>The node has handed over all that its layout places elsewhere.</summary>
+    public bool Walked { get; init; }
+
+    /// <summary>The node may lack changes to its share.</summary>
+    public bool IsBehind { get; init; }
+
+    /// <summary>The version up to which all changes that the node has are on their holders.</summary>
+    public double PlacedTo { get; init; }
+
+    /// <summary>For each peer: the version up to which it durably has its share of the node's own changes.</summary>
+    public ImmutableDictionary<NodeName, double> Delivered { get; init; } = ImmutableDictionary<NodeName, double>.Empty;
+
+    /// <summary>The records that the node stores.</summary>
+    public long Records { get; init; }
+
+    /// <summary>Changes with all that peers must hear at once, and not with the figures that every write moves.</summary>
+    public ulong News => StableHash.Of((this with { PlacedTo = 0, Delivered = Delivered.Clear(), Records = 0 }).Write().Span);
+
+    /// <exception cref="InvalidDataException">The bytes are no report.</exception>
+    public static RoutingReport Read(ReadOnlyMemory<byte> bytes)
+    {
+        var from = new StoredReader(bytes);
+        var (table, life, routing, flags) = (new TableName(from.Text()), from.Text(), from.Counted(), from.Number());
+        var away = new NodeName[from.Count()];
+        for (var i = 0; i < away.Length; i++) away[i] = new NodeName(from.Text());
+        return new RoutingReport(table, life)
+        {
+            Routing = routing.IsEmpty ? null : TableRouting.Read(routing),
+            Walked = (flags & 1) != 0,
+            IsBehind = (flags & 2) != 0,
+            Away = [.. away],
+            Offer = RoutingBytes.ReadId(ref from),
+            Refusal = from.Text() is { Length: > 0 } refusal ? refusal : null,
+            PlacedTo = from.Double(),
+            Records = (long)from.Double(),
+            Delivered = RoutingBytes.ReadVector(ref from),
+        };
+    }
+
+    public ReadOnlyMemory<byte> Write()
+    {
+        var bytes = new ArrayBufferWriter<byte>();
+        var to = new StoredWriter(bytes);
+        to.Text(Table.Value);
+        to.Text(Life);
+        to.Counted(Routing is null ? [] : Routing.Write().Span);
+        to.Number((Walked ? 1 : 0) | (IsBehind ? 2 : 0));
+        to.Number(Away.Length);
+        foreach (var node in Away) to.Text(node.Value);
+        RoutingBytes.WriteId(to, Offer);
+        to.Text(Refusal ?? "");
+        to.Double(PlacedTo);
+        to.Double(Records);
+        RoutingBytes.Write(to, Delivered);
+        return bytes.WrittenMemory;
+    }
+}

@@ -1,0 +1,103 @@
+using System.Collections.Immutable;
+using Harper.Core.Residency;
+
+namespace Harper.Core.Routing;
+
+/// <summary>Decides when a node begins and ends to route a table, when it changes its layout, and when that layout is proven.</summary>
+internal static class RoutingSteps
+{
+    /// <summary>A node that has been through more layouts without a proof no longer knows where rows lie, and needs the answers of all.</summary>
+    private const int MostRelied = 32;
+
+    /// <summary>What the node should store now; null: the table is not routed.</summary>
+    public static TableRouting? Next(RoutingSituation now)
+    {
+        var before = now.Own.Routing;
+        if (NextMode(now) is not { } mode) return null;
+        var isEverywhere = mode == RoutingMode.Returning || (mode == RoutingMode.Prepared && before is { Layout.IsEverywhere: true });
+        var layout = LayoutChoice.Of(now, isEverywhere);
+        var next = new TableRouting(mode, layout, Relied(now, mode, layout), before?.Since ?? 0) { Wished = LayoutChoice.Wished(now), Loss = before?.Loss };
+        return layout.Equals(before?.Layout) && mode == before.Mode && IsProven(now) ? next with { Relied = [layout], Loss = LossOf(now) ?? next.Loss } : next;
+    }
+
+    /// <summary>See <see cref="RoutingReport.Offer"/>.</summary>
+    public static ulong Offer(RoutingSituation now) =>
+        now.Own.Routing is null && now.Own.Refusal is null && IsInPlace(now) ? LayoutChoice.Of(now, isEverywhere: false).Id : 0;
+
+    /// <summary>
+    /// Whether each holder has its whole share: all nodes that answer have walked under this layout, and no row can lie only on nodes that have not. A member
+    /// that was removed or has a new life will never walk, so it is not waited for.
+    /// </summary>
+    public static bool IsProven(RoutingSituation now)
+    {
+        if (now.Own.Routing is not { Layout: var layout } own) return false;
+        var reports = now.Members.Select(member => (member.Name, Report: now.ReportOfPresent(member))).ToList();
+        if (reports.Exists(each => each.Report is { } report && !(report.Walked && report.LayoutId == layout.Id))) return false;
+        if (layout.Nodes.Any(node => IsGone(now, node))) return false;
+
+        var silent = reports.Where(each => each.Report is null).Select(each => each.Name).ToHashSet();
+        if (own.Relied.IsEmpty) return silent.Count == 0 && (reports.Count > 1 || layout.IsStrict);
+        var needed = now.Heard.SelectMany(report => report.Routing!.Relied).Concat(own.Relied).Distinct();
+        if (silent.All(now.Reports.ContainsKey)) needed = needed.Where(each => !each.Equals(layout));
+        return needed.All(each => !each.Nodes.Any(node => silent.Contains(node.Name) && !IsGone(now, node))
+            || each.IsCoveredBy(node => !silent.Contains(node.Name) && !IsGone(now, node)));
+    }
+
+    /// <summary>Why records may be gone: all holders of some were removed, or have begun anew. Null: nothing says so.</summary>
+    public static string? LossOf(RoutingSituation now)
+    {
+        var uncovered = now.Own.Routing?.Relied.FirstOrDefault(layout => !layout.IsCoveredBy(node => !IsGone(now, node)));
+        return uncovered is null ? null : string.Join(", ", uncovered.Nodes.Where(node => IsGone(now, node))
+            .Select(node => $"{node.Name} {(now.Members.Any(member => member.Name == node.Name) ? "has lost its data or was restored" : "has left")}"));
+    }
+
+    private static bool IsGone(RoutingSituation now, LayoutNode node) =>
+        now.Members.FirstOrDefault(member => member.Name == node.Name) is not { } member
+            || (now.ReportOfPresent(member) is { } report && report.Life != node.Life);
+
+    private static bool IsInPlace(RoutingSituation now) =>
+        now.Members.All(member => now.ReportOfPresent(member) is not null) && now.InPlace is { } map && map.CountsAllOf(new HolderMap(now.Members));
+
+    private static RoutingMode? NextMode(RoutingSituation now)
+    {
+        if (now.Rule.IsStrict) return RoutingMode.Filtering;
+        var (own, isWanted) = (now.Own.Routing, now.Refusal is null);
+        var routed = now.Heard.Select(report => report.Routing).OfType<TableRouting>().Where(routing => routing.IsRouted).ToList();
+        if (own is not { IsRouted: true })
+        {
+            // A node that has returned waits for the others, who need its word for their own proof.
+            if (own is { Layout.IsEverywhere: true } && routed.TrueForAll(routing => routing.Layout.Equals(own.Layout)))
+                return routed.Count > 0 || !All(_ => true) ? RoutingMode.Prepared : null;
+            if (routed.Count > 0) return isWanted ? RoutingMode.Routed : RoutingMode.Returning;
+            if (!isWanted || !now.Peers.Any()) return null;
+            if (own is null) return now.Own.Offer != 0 && All(report => report.Offer != 0 || report.LayoutId != 0) ? RoutingMode.Prepared : null;
+            return now.InPlace is not null && All(report => report.LayoutId == own.Layout.Id) ? RoutingMode.Routed : RoutingMode.Prepared;
+        }
+
+        if (!isWanted)
+        {
+            var hasReturned = own.Mode == RoutingMode.Returning && IsProven(now) && own.Layout.Equals(LayoutChoice.Of(now, isEverywhere: true))
+                && now.Members.All(member => now.ReportOfPresent(member) is { IsBehind: false } || own.Layout.Lost.Any(node => node.Name == member.Name));
+            return hasReturned ? RoutingMode.Prepared : RoutingMode.Returning;
+        }
+
+        var areAllRouted = own.Filters || routed.Exists(routing => routing.Filters) || All(report => report.Routing?.Mode is RoutingMode.Routed);
+        return areAllRouted && own.Mode != RoutingMode.Returning ? RoutingMode.Filtering : RoutingMode.Routed;
+
+        bool All(Func<RoutingReport, bool> holds) => now.Peers.All(peer =>
+            now.ReportOfPresent(peer) is { } report ? holds(report) : own?.Layout.Lost.Any(node => node.Name == peer.Name) == true);
+    }
+
+    /// <summary>The layout of now is the last. A node that does not know where rows lie takes the word of its peers.</summary>
+    private static ImmutableArray<Layout> Relied(RoutingSituation now, RoutingMode mode, Layout layout)
+    {
+        var known = now.Own.Routing?.Relied ?? [];
+        if (known.IsEmpty)
+        {
+            known = [.. now.Heard.SelectMany(report => report.Routing?.Relied ?? []).Distinct()];
+            if (known.IsEmpty) return now.Own.Routing is null && (mode == RoutingMode.Prepared || !now.Peers.Any()) ? [layout] : [];
+        }
+
+        return known.Length < MostRelied ? known.Remove(layout).Add(layout) : [];
+    }
+}
