@@ -27,6 +27,9 @@ public sealed record Caller(string? User, bool SuperUser, string? Node = null)
     /// <summary>The name of the call's one transaction; null: it has none.</summary>
     internal Core.Agreement.WriteName? WriteName { get; init; }
 
+    /// <summary>The session of the request, for reads of routed tables; null: it has none, or the node has no such table.</summary>
+    internal Callers.SessionReads? Seen { get; init; }
+
     public bool IsNobody => User is null && !SuperUser && Node is null;
 
     /// <summary>What the caller may do with a table, and which attributes of its records it sees.</summary>

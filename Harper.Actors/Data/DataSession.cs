@@ -1,7 +1,9 @@
+using Harper.Actors.Callers;
 using Harper.Actors.Databases;
 using Harper.Actors.Operations;
 using Harper.Actors.Operations.Data;
 using Harper.Actors.Residency;
+using Harper.Actors.Routing;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
@@ -12,6 +14,7 @@ using Harper.Core.Queries;
 using Harper.Core.Reading;
 using Harper.Core.Schema;
 using Harper.Core.Search;
+using Harper.Core.Sql.Sharing;
 using Harper.Core.Transactions;
 using Harper.Core.Values;
 
@@ -40,7 +43,7 @@ public sealed class DataSession : IDisposable, IQueryScope
         _access = access;
         _roles = roles;
         _computed = computed;
-        Caller = caller;
+        (Caller, Seen) = (caller, caller.Seen);
     }
 
     public Caller Caller { get; }
@@ -77,7 +80,7 @@ public sealed class DataSession : IDisposable, IQueryScope
     }
 
     /// <summary>The records of a spread table under these keys, fetched in batches; null: the table is not spread.</summary>
-    internal SpreadCursor? FindSpread(TableAccess table, List<KeyName> keys) =>
+    internal IFetchingCursor? FindSpread(TableAccess table, List<KeyName> keys) =>
         ViewOf(table) is SpreadView view && DefinitionOf(table) is { Residency: not null } definition ? view.Over(definition, keys) : null;
 
     /// <summary>The records that match a query, in its order, read as the caller asks for them.</summary>
@@ -85,20 +88,14 @@ public sealed class DataSession : IDisposable, IQueryScope
     public RecordStream Search(TableAccess table, SearchQuery query, CancellationToken cancellation = default)
     {
         if (query.Explain) throw OperationError.Bad("Only a search can be explained: leave 'explain' out of a delete or a subscription");
-        if (!Caller.SuperUser || table.DatabaseName.IsSystem)
-        {
-            var attributes = (query.Condition?.Attributes ?? []).Concat(query.Sort.Select(term => term.Path[0])).ToList();
-            if (attributes.Exists(attribute => !table.MayRead(attribute))) throw Hidden(table.DatabaseName, table.Definition.Name, attributes);
-            if (table.Permission.Attributes is not null) query = query with { MayRead = table.MayRead };
-        }
-
+        query = Allowed(table, query);
         _ticks = Slices(cancellation);
         var (view, relations) = (ViewOf(table), SpreadRelations.Of(this, table, query, null));
         var plan = CostPlanner.Plan(view, DefinitionOf(table), query, readsOthers: relations is not null, maySurvey: query.Near is null) with
         {
             Watch = new ScanWatch(((IQueryScope)this).Tick),
         };
-        var spread = SpreadWalk.Of(this, table, view, plan, relations, cancellation);
+        var spread = SpreadWalk.Of(this, table, view, plan, query, relations, cancellation);
         return LastSearch = new RecordStream(spread?.View ?? view, spread, plan, query, _settings, cancellation, _access.Scans)
         {
             Counts = table.Counts,
@@ -112,9 +109,24 @@ public sealed class DataSession : IDisposable, IQueryScope
     /// <summary>How many records match the condition of a query.</summary>
     internal async ValueTask<long> CountAsync(TableAccess table, SearchQuery query, CancellationToken cancellation = default)
     {
+        if (await TallyAsync(table, query, null, cancellation).ConfigureAwait(false) is { } counted) return counted;
         using var records = Search(table, SearchQuery.Counting(query.Condition), cancellation);
         await records.MoveNextAsync().ConfigureAwait(false);
         return records.Counted;
+    }
+
+    /// <summary>How many records a table has, without reading them. Where the holders of a routed table cannot tell, their last word counts.</summary>
+    internal async ValueTask<long> EstimateAsync(TableAccess table, CancellationToken cancellation) =>
+        (RoutedOf(table) is { } routed ? await RoutedTally.SizeAsync(routed.Reader, cancellation).ConfigureAwait(false) : null)
+        ?? ViewOf(table).Count(DefinitionOf(table), exact: false);
+
+    /// <inheritdoc cref="RoutedTally.RunAsync"/>
+    internal Task<long?> TallyAsync(TableAccess table, SearchQuery query, PartialGroups? groups, CancellationToken cancellation)
+    {
+        if (RoutedOf(table) is not { } routed) return Task.FromResult<long?>(null);
+        var counting = Allowed(table, SearchQuery.Counting(query.Condition));
+        var plan = CostPlanner.Plan(ViewOf(table), DefinitionOf(table), counting, readsOthers: true, maySurvey: false);
+        return RoutedTally.RunAsync(routed.Reader, plan, groups, Slices(cancellation).CheckDeadline, cancellation);
     }
 
     /// <summary>Runs a search, and tells how it went in place of its records.</summary>
@@ -213,7 +225,7 @@ public sealed class DataSession : IDisposable, IQueryScope
     public void Dispose() => CloseViews();
 
     /// <summary>Another session of the same caller. It keeps its own view of the data while this session commits.</summary>
-    public DataSession Beside() => new(_access, _databases, _settings, _roles, _computed, Caller) { ReadsOnlyHere = ReadsOnlyHere };
+    public DataSession Beside() => new(_access, _databases, _settings, _roles, _computed, Caller) { ReadsOnlyHere = ReadsOnlyHere, Seen = Seen };
 
     /// <inheritdoc cref="DataAccess.CatchUpAsync(DatabaseName, TableName, CancellationToken)"/>
     internal Task CatchUpAsync(TableAccess table, CancellationToken cancellation) =>
@@ -225,6 +237,9 @@ public sealed class DataSession : IDisposable, IQueryScope
 
     /// <summary>Learns when the records expire that the session reads. Set before the first read.</summary>
     internal ExpiryWatch? Watch { get; set; }
+
+    /// <inheritdoc cref="Caller.Seen"/>
+    internal SessionReads? Seen { get; set; }
 
     internal LentRecords Lent => field ??= new();
 
@@ -296,6 +311,16 @@ public sealed class DataSession : IDisposable, IQueryScope
         return _computed is null ? default : _computed.Compute(table, attribute, record);
     }
 
+    private RoutedView? RoutedOf(TableAccess table) => (ViewOf(table) as SpreadView)?.Routed(DefinitionOf(table));
+
+    private SearchQuery Allowed(TableAccess table, SearchQuery query)
+    {
+        if (Caller.SuperUser && !table.DatabaseName.IsSystem) return query;
+        var attributes = (query.Condition?.Attributes ?? []).Concat(query.Sort.Select(term => term.Path[0])).ToList();
+        if (attributes.Exists(attribute => !table.MayRead(attribute))) throw Hidden(table.DatabaseName, table.Definition.Name, attributes);
+        return table.Permission.Attributes is null ? query : query with { MayRead = table.MayRead };
+    }
+
     private OperationError Hidden(DatabaseName database, TableName table, IEnumerable<string> attributes) =>
         _roles.Check(Caller, AccessDemand.Of(database, table, Grants.Read, attributes)) ?? OperationError.Forbidden("The query looks at attributes that are never shown");
 
@@ -305,7 +330,8 @@ public sealed class DataSession : IDisposable, IQueryScope
     {
         if (_views.TryGetValue(database.Name, out var view)) return view;
         _views[database.Name] = view = Watch?.Over(database.OpenView()) ?? database.OpenView();
-        return view.Catalog.HasSpreadTables ? _views[database.Name] = new SpreadView(view, database, ReadsOnlyHere ? null : _access.Spread, Lent) : view;
+        return !view.Catalog.HasSpreadTables ? view
+            : _views[database.Name] = new SpreadView(view, database, ReadsOnlyHere ? null : _access.Spread, Lent) { Session = Seen, Expiries = Watch };
     }
 
     private void CloseViews()

@@ -25,7 +25,7 @@ internal sealed class LentRecords
     private int _overflows;
 
     /// <summary>A cursor that has to fetch before its next move. Fetching ahead spares the step that would be broken off.</summary>
-    public SpreadCursor? Dry { get; set; }
+    public IFetchingCursor? Dry { get; set; }
 
     /// <summary>While this is set, reads by key fetch nothing and add their keys to it.</summary>
     public HashSet<RecordKey>? Noted { get; set; }
@@ -88,7 +88,7 @@ internal sealed class LentRecords
     }
 
     /// <summary>A cursor over a scan that may have been read before.</summary>
-    public IRecordCursor Scan(TableDefinition table, LentScan.Name name, Func<SpreadCursor> open)
+    public IRecordCursor Scan(TableDefinition table, LentScan.Name name, Func<IFetchingCursor> open)
     {
         if (!_scans.TryGetValue(name, out var scan))
         {

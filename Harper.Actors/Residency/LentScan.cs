@@ -5,7 +5,7 @@ using Harper.Core.Schema;
 namespace Harper.Actors.Residency;
 
 /// <summary>A scan of a spread table with the records that it has given, so that a step which is repeated gets further than before.</summary>
-internal sealed class LentScan(SpreadCursor source, TableDefinition table, LentRecords lent)
+internal sealed class LentScan(IFetchingCursor source, TableDefinition table, LentRecords lent)
 {
     private readonly List<VisibleRecord> _given = [];
     private int _dropped, _readers;

@@ -11,7 +11,7 @@ namespace Harper.Actors.Residency;
 /// Walks through whole records of a spread table. It fetches in batches that grow, so that a short page costs little and a long scan few round trips. A record
 /// that cannot be fetched fails the reader only when its turn comes.
 /// </summary>
-internal sealed class SpreadCursor : IRecordCursor, IRowCursor
+internal sealed class SpreadCursor : IFetchingCursor, IRowCursor
 {
     private const int FirstBatch = 32;
 

@@ -1,4 +1,6 @@
+using Harper.Actors.Callers;
 using Harper.Actors.Databases;
+using Harper.Actors.Routing;
 using Harper.Core.Commit;
 using Harper.Core.Keys;
 using Harper.Core.Operations;
@@ -12,15 +14,23 @@ namespace Harper.Actors.Residency;
 
 /// <summary>
 /// A view in which the records of spread tables are whole. This node's snapshot says which records exist, and other nodes lend the values that it lacks. The
-/// members of <see cref="IReadView"/> wait for them on the caller's thread, unless they run in a step of <see cref="LentRecords"/>.
+/// members of <see cref="IReadView"/> wait for them on the caller's thread, unless they run in a step of <see cref="LentRecords"/>. Of a routed table the
+/// snapshot has only a share, so <see cref="RoutedView"/> reads its records.
 /// </summary>
 /// <param name="tables">Null: partial records are left out (R-SHD-07).</param>
 /// <param name="shared">What the views of one session have fetched; null: this view keeps its own.</param>
 internal sealed class SpreadView(IReadView local, IDatabaseHandle database, SpreadTables? tables, LentRecords? shared = null) : IReadView
 {
     private readonly Dictionary<int, VisibleRecords> _visible = [];
+    private Dictionary<int, RoutedView>? _routed;
 
     public IReadView Local => local;
+
+    /// <summary>Null: the request has no session.</summary>
+    public SessionReads? Session { get; init; }
+
+    /// <summary>Learns when the records expire that come from other nodes.</summary>
+    public ExpiryWatch? Expiries { get; init; }
 
     public LentRecords Lent { get; } = shared ?? new();
 
@@ -36,16 +46,32 @@ internal sealed class SpreadView(IReadView local, IDatabaseHandle database, Spre
     /// <summary>Wraps the scans of a search's own cursor, which outlive a step that is broken off. Null: scans begin anew with their step.</summary>
     private Func<IRecordCursor, IRecordCursor>? OwnScans { get; init; }
 
+    private (SearchPlan Plan, SearchQuery? Query)? Search { get; init; }
+
     /// <summary>The view for the cursor of one search, whose condition the holders test if they can. It shares this view's snapshot, and is not disposed.</summary>
-    public SpreadView For(SearchPlan plan, Func<IRecordCursor, IRecordCursor>? scans = null) => new(local, database, tables, Lent)
+    public SpreadView For(SearchPlan plan, SearchQuery? query = null, Func<IRecordCursor, IRecordCursor>? scans = null) => new(local, database, tables, Lent)
     {
+        Session = Session,
+        Expiries = Expiries,
+        Search = (plan, query),
         OwnScans = scans ?? (static records => records),
-        Sieve = tables is not null && plan is { Table.Residency: not null, Path: AccessPath.KeyScan or AccessPath.IndexScan, Filter: { } filter } ? Sieve.Of(filter) : null,
+        Sieve = tables is not null && plan is { Table: { Residency: not null, IsRouted: false }, Path: AccessPath.KeyScan or AccessPath.IndexScan,
+        Filter: { } filter } ? Sieve.Of(filter) : null,
     };
 
     /// <summary>For a read that cannot be broken off, as that of a copy: it waits for holders on a thread that is not the pool's.</summary>
     public static Task<T> OnOwnThreadAsync<T>(Func<T> read, CancellationToken cancellation) =>
         Task.Factory.StartNew(read, cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+    /// <summary>Null: the table is not routed, or only the records that are here are read.</summary>
+    public RoutedView? Routed(TableDefinition table)
+    {
+        if (tables is null || !IsRouted(table)) return null;
+        if ((_routed ??= []).TryGetValue(table.Id, out var routed)) return routed;
+        var reader = new RoutedReader(tables.Of(database, table).Routed, Stored(table), Now) { Session = Session, Watch = Expiries };
+        var search = Search?.Plan.Table.Id == table.Id ? Search : null;
+        return _routed[table.Id] = new RoutedView(this, reader, search?.Plan, search?.Query);
+    }
 
     /// <inheritdoc cref="LentRecords.Wait"/>
     public void Wait(Func<CancellationToken, Task> fetch)
@@ -56,13 +82,15 @@ internal sealed class SpreadView(IReadView local, IDatabaseHandle database, Spre
     /// <exception cref="OperationError">502: no node that answers has the record whole.</exception>
     public async ValueTask<VisibleRecord?> FindAsync(TableDefinition table, KeyName name, CancellationToken cancellation)
     {
-        if (!local.TryRead(table, name, out var record)) return null;
+        if (Routed(table) is { } routed) return await routed.FindAsync(name, cancellation).ConfigureAwait(false);
+        if (!local.TryRead(table, name, out var record) || IsPassing(table, record.Key)) return null;
         return IsWhole(table, record) ? record : await FetchAsync(table, record.Key, cancellation).ConfigureAwait(false);
     }
 
     public bool TryRead(TableDefinition table, RecordKey key, out VisibleRecord record)
     {
-        if (!local.TryRead(table, key, out record)) return false;
+        if (Routed(table) is { } routed) return routed.TryRead(key, out record);
+        if (!local.TryRead(table, key, out record) || IsPassing(table, key)) return false;
         if (IsWhole(table, record)) return true;
         if (!Lent.TryFind(table, key, out var fetched))
         {
@@ -78,13 +106,14 @@ internal sealed class SpreadView(IReadView local, IDatabaseHandle database, Spre
     /// <summary>The row as this node has it, for its stamps.</summary>
     public Row? ReadRow(TableDefinition table, RecordKey key) => local.ReadRow(table, key);
 
-    public IRecordCursor Scan(TableDefinition table, RecordKey? after = null, bool descending = false) => table.Residency is null
+    public IRecordCursor Scan(TableDefinition table, RecordKey? after = null, bool descending = false) => Stored(table).Residency is null
         ? Own(local.Scan(table, after, descending))
-        : Scan(table, new(table.Incarnation, null, Copy(after?.Bytes), null, default, descending), () => Over(table, local.Scan(table, after, descending), Sieve));
+        : Scan(table, new(table.Incarnation, null, Copy(after?.Bytes), null, default, descending),
+            () => Routed(table)?.Scan(after, descending) ?? Over(table, local.Scan(table, after, descending), Sieve));
 
     /// <summary>Other readers may share the scan of a spread table, so the deadline of one must not end it.</summary>
     public IRecordCursor Scan(TableDefinition table, RecordKey? after, bool descending, ScanWatch? watch) =>
-        table.Residency is null ? Own(local.Scan(table, after, descending, watch)) : Scan(table, after, descending);
+        Stored(table).Residency is null ? Own(local.Scan(table, after, descending, watch)) : Scan(table, after, descending);
 
     public IRowCursor ScanRows(TableDefinition table, RecordKey? after = null)
     {
@@ -94,12 +123,12 @@ internal sealed class SpreadView(IReadView local, IDatabaseHandle database, Spre
 
     public IRecordCursor ScanIndex(TableDefinition table, AttributeDefinition attribute, IndexRange range, bool descending = false)
     {
-        if (table.Residency is null) return Own(local.ScanIndex(table, attribute, range, descending));
+        if (Stored(table).Residency is null) return Own(local.ScanIndex(table, attribute, range, descending));
         var name = new LentScan.Name(table.Incarnation, attribute.Name, Copy(range.From), Copy(range.To), (range.FromInclusive, range.ToInclusive), descending);
 
         // Other readers may share the scan, so it leaves out nothing that only this one knows.
         var walk = new IndexWalk(attribute.Name, new IndexRange(name.From?.Bytes, range.FromInclusive, name.To?.Bytes, range.ToInclusive), descending);
-        return Scan(table, name, () => tables is null
+        return Scan(table, name, () => Routed(table) is { } routed ? routed.Scan(walk) : tables is null
             ? Over(table, local.ScanIndex(table, attribute, walk.Range, descending))
             : new SpreadCursor(this, table, new SpreadIndex(this, tables.Of(database, table), table, walk).NextAsync, null, walk) { Sieve = Sieve });
     }
@@ -107,7 +136,7 @@ internal sealed class SpreadView(IReadView local, IDatabaseHandle database, Spre
     /// <summary>The entries of a spread table are those of this node's records alone, so they serve only for estimates.</summary>
     public TableStore? StoreOf(TableDefinition table) => local.StoreOf(table);
 
-    public long Count(TableDefinition table, bool exact) => local.Count(table, exact);
+    public long Count(TableDefinition table, bool exact) => Routed(table)?.Count(exact) ?? local.Count(table, exact);
 
     public HeldStretch ReadHeld(ReadOnlyMemory<byte> after, long maxBytes) => local.ReadHeld(after, maxBytes);
 
@@ -130,15 +159,18 @@ internal sealed class SpreadView(IReadView local, IDatabaseHandle database, Spre
         new(this, table, Keys(() => records.MoveNext() ? records.Current.Key : null), records) { Sieve = sieve };
 
     /// <summary>The named records that exist, in the order of their names.</summary>
-    public SpreadCursor Over(TableDefinition table, List<KeyName> names)
+    public IFetchingCursor Over(TableDefinition table, List<KeyName> names)
     {
-        var keys = names.Select(RecordKey? (name) => local.TryRead(table, name, out var record) ? record.Key : null).Where(key => key is not null).GetEnumerator();
+        if (Routed(table) is { } routed) return routed.Over(names);
+        var keys = names.Select(RecordKey? (name) => local.TryRead(table, name, out var record) && !IsPassing(table, record.Key) ? record.Key : null)
+            .Where(key => key is not null).GetEnumerator();
         return new SpreadCursor(this, table, Keys(() => keys.MoveNext() ? keys.Current : null), keys);
     }
 
     /// <summary>The records under these keys, of which all are needed.</summary>
-    public SpreadCursor Over(TableDefinition table, IEnumerable<RecordKey> wanted)
+    public IFetchingCursor Over(TableDefinition table, IEnumerable<RecordKey> wanted)
     {
+        if (Routed(table) is { } routed) return routed.Over([.. wanted]);
         var keys = wanted.GetEnumerator();
         return new SpreadCursor(this, table, Keys(() => keys.MoveNext() ? keys.Current : null), keys) { Batch = HolderQuestion.MaxKeys };
     }
@@ -164,9 +196,17 @@ internal sealed class SpreadView(IReadView local, IDatabaseHandle database, Spre
 
     private static RecordKey? Copy(ReadOnlyMemory<byte>? bytes) => bytes is { } given ? new RecordKey(given.ToArray()) : null;
 
+    /// <summary>A caller may have an older definition than the snapshot, whose rows may have gone since.</summary>
+    private TableDefinition Stored(TableDefinition table) => Catalog.Find(table.Name) is { } stored && stored.Id == table.Id ? stored : table;
+
+    private bool IsRouted(TableDefinition table) => Catalog.HasRoutedTables && Stored(table).IsRouted;
+
+    private bool IsPassing(TableDefinition table, RecordKey key) => IsRouted(table) && local.ReadRow(table, key) is { IsPassing: true };
+
     private IRecordCursor Own(IRecordCursor records) => OwnScans?.Invoke(records) ?? records;
 
-    private IRecordCursor Scan(TableDefinition table, LentScan.Name name, Func<SpreadCursor> open) => OwnScans is null ? Lent.Scan(table, name, open) : Own(open());
+    private IRecordCursor Scan(TableDefinition table, LentScan.Name name, Func<IFetchingCursor> open) =>
+        OwnScans is null ? Lent.Scan(table, name, open) : Own(open());
 
     private static SpreadCursor.Places Keys(Func<RecordKey?> next) => (most, _) =>
     {

@@ -17,10 +17,10 @@ internal sealed class SpreadWalk
     private bool _isOnRecord;
     private Outcome _outcome;
 
-    private SpreadWalk(DataSession session, SpreadView view, SearchPlan plan, SpreadRelations? relations, CancellationToken cancellation)
+    private SpreadWalk(DataSession session, SpreadView view, SearchPlan plan, SearchQuery query, SpreadRelations? relations, CancellationToken cancellation)
     {
         (_lent, _plan, _relations, _cancellation, _step) = (session.Lent, plan, relations, cancellation, Step);
-        View = view.For(plan, relations is null ? null : records => new PagedCursor(records, this));
+        View = view.For(plan, query, relations is null ? null : records => new PagedCursor(records, this));
     }
 
     public enum Outcome { Found, Passed, End, NeedsRows }
@@ -30,10 +30,11 @@ internal sealed class SpreadWalk
 
     /// <summary>Null: the search reads no spread table.</summary>
     public static SpreadWalk? Of(
-        DataSession session, TableAccess table, IReadView view, SearchPlan plan, SpreadRelations? relations, CancellationToken cancellation) =>
+        DataSession session, TableAccess table, IReadView view, SearchPlan plan, SearchQuery query, SpreadRelations? relations,
+        CancellationToken cancellation) =>
         plan.Table.Residency is null && relations is null
             ? null
-            : new SpreadWalk(session, view as SpreadView ?? new SpreadView(view, table.Database, null, session.Lent), plan, relations, cancellation);
+            : new SpreadWalk(session, view as SpreadView ?? new SpreadView(view, table.Database, null, session.Lent), plan, query, relations, cancellation);
 
     /// <summary>After <see cref="Outcome.NeedsRows"/> the caller awaits <see cref="FetchAsync"/> and moves again.</summary>
     public Outcome Move(IRecordCursor cursor)

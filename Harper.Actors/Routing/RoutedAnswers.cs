@@ -43,6 +43,7 @@ internal static class RoutedAnswers
         // 30 to 39: writes.
 
         // 40 to 49: reads.
+        >= ReadAnswers.Rows and <= ReadAnswers.Size => Task.FromResult(ReadAnswers.Answer(table, question)),
 
         // 50 to 59: subscribers.
 

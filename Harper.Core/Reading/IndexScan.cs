@@ -125,7 +125,7 @@ internal sealed class IndexScan : IRecordCursor
         ? _range.From is { } from && value.SequenceCompareTo(IndexKeys.Cut(from.Span)) < 0
         : _range.To is { } to && value.SequenceCompareTo(to.Span) > 0;
 
-    private static bool IsIn(in IndexRange range, ReadOnlySpan<byte> value)
+    internal static bool IsIn(in IndexRange range, ReadOnlySpan<byte> value)
     {
         if (range.From is { } from)
         {

@@ -158,7 +158,7 @@ public static class HolderAnswer
     internal static IndexPlace ReadPlace(ref StoredReader from) => new(new RecordKey(from.Counted()), new RecordKey(from.Counted()));
 
     /// <summary>The origins and shapes of one answer, numbered from 1. Each stands as a list of names before the first row that uses it.</summary>
-    private sealed class RowNames : IRowDictionary
+    internal sealed class RowNames : IRowDictionary
     {
         private readonly List<Shape> _lists = [];
         private readonly Dictionary<Shape, int> _ids = [];

@@ -93,13 +93,13 @@ public sealed record HolderQuestion(HolderTopic Topic, DatabaseName Database, Ta
 
     private static int Bounded(int count) => count <= MaxKeys ? count : throw new InvalidDataException($"A question is about at most {MaxKeys} rows.");
 
-    private static void WriteBound(StoredWriter to, ReadOnlyMemory<byte>? bound, bool inclusive)
+    internal static void WriteBound(StoredWriter to, ReadOnlyMemory<byte>? bound, bool inclusive)
     {
         to.Number(bound is null ? 0 : inclusive ? 1 : 2);
         if (bound is { } value) to.Counted(value.Span);
     }
 
-    private static (ReadOnlyMemory<byte>? Value, bool Inclusive) ReadBound(ref StoredReader from)
+    internal static (ReadOnlyMemory<byte>? Value, bool Inclusive) ReadBound(ref StoredReader from)
     {
         var kind = from.Number();
         if (kind == 0) return (null, true);

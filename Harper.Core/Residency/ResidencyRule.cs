@@ -125,6 +125,26 @@ public sealed class ResidencyRule
         return true;
     }
 
+    /// <summary>
+    /// The place of all records with a deciding value, or with any that begins so; null: none takes them. False: they lie in different places.
+    /// </summary>
+    internal bool TryFindPlace(ReadOnlySpan<byte> deciding, bool isPrefix, out Placement? placement)
+    {
+        placement = null;
+        foreach (var place in _places)
+        {
+            if (place.IsPrefix ? deciding.StartsWith(place.Value.Span) : !isPrefix && deciding.SequenceEqual(place.Value.Span))
+            {
+                placement = place.Placement;
+                return true;
+            }
+
+            if (isPrefix && place.Value.Span.StartsWith(deciding)) return false;
+        }
+
+        return true;
+    }
+
     private static JsonElement? Given(OperationFields fields, string name) => fields.IsNull(name) ? null : fields.Element(name);
 
     private Place PlaceOf(JsonElement place)

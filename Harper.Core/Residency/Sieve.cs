@@ -25,13 +25,19 @@ public sealed class Sieve
 
     internal ReadOnlyMemory<byte> Bytes { get; }
 
+    /// <summary>Only the records that the search finds pass.</summary>
+    internal bool IsExact { get; private init; }
+
     /// <summary>Null: a holder can test nothing of it.</summary>
-    public static Sieve? Of(SearchCondition condition)
+    public static Sieve? Of(SearchCondition condition) => Of(condition, isRouted: false);
+
+    /// <param name="isRouted">The holders are of a version that tests every comparison exactly.</param>
+    internal static Sieve? Of(SearchCondition condition, bool isRouted)
     {
-        if (Testable(condition, 0) is not { } testable) return null;
+        if (Testable(condition, 0, isRouted) is not { } testable) return null;
         var bytes = new ArrayBufferWriter<byte>();
         Write(new StoredWriter(bytes), testable);
-        return bytes.WrittenCount <= MaxBytes ? new Sieve(testable, bytes.WrittenMemory) : null;
+        return bytes.WrittenCount <= MaxBytes ? new Sieve(testable, bytes.WrittenMemory) { IsExact = isRouted && IsAllTested(condition, 0) } : null;
     }
 
     public bool Passes(in EncodedRecord record) => _condition.Matches(record);
@@ -43,19 +49,29 @@ public sealed class Sieve
         return bytes.Length <= MaxBytes ? new Sieve(Read(ref from, 0), bytes) : throw Malformed();
     }
 
-    private static SearchCondition? Testable(SearchCondition condition, int depth)
+    private static bool IsAllTested(SearchCondition condition, int depth) => depth <= MaxDepth && condition switch
+    {
+        And all => all.Parts.All(part => IsAllTested(part, depth + 1)),
+        Or any => any.Parts.All(part => IsAllTested(part, depth + 1)),
+        _ => condition is Comparison,
+    };
+
+    private static SearchCondition? Testable(SearchCondition condition, int depth, bool isRouted)
     {
         return depth > MaxDepth ? null : condition switch
         {
+            Comparison when isRouted => condition,
+
             // Holders of an older version would take this comparator for another.
             Comparison { Comparator: Comparator.ContainsAnyCase } => null,
-            Comparison => condition,
+            Comparison test => test with { IsWhole = false },
             And all when Among(all.Parts) is { IsEmpty: false } parts => new And(parts),
             Or any when Among(any.Parts) is var parts && parts.Length == any.Parts.Length => new Or(parts),
             _ => null,
         };
 
-        ImmutableArray<SearchCondition> Among(ImmutableArray<SearchCondition> parts) => [.. parts.Select(part => Testable(part, depth + 1)).OfType<SearchCondition>()];
+        ImmutableArray<SearchCondition> Among(ImmutableArray<SearchCondition> parts) =>
+            [.. parts.Select(part => Testable(part, depth + 1, isRouted)).OfType<SearchCondition>()];
     }
 
     private static void Write(StoredWriter to, SearchCondition condition)
@@ -73,7 +89,7 @@ public sealed class Sieve
         to.Number(test.Path.Length);
         foreach (var name in test.Path) to.Text(name);
         to.Byte((byte)test.Comparator);
-        to.Number((test.IsOpenBelow ? 1 : 0) | (test.IsOpenAbove ? 2 : 0) | (test.IsKey ? 4 : 0) | (test.IsStored ? 8 : 0));
+        to.Number((test.IsOpenBelow ? 1 : 0) | (test.IsOpenAbove ? 2 : 0) | (test.IsKey ? 4 : 0) | (test.IsStored ? 8 : 0) | (test.IsWhole ? 16 : 0));
         test.Operand.Write(to);
         if (test.Comparator == Comparator.Between) test.High!.Write(to);
     }
@@ -92,10 +108,11 @@ public sealed class Sieve
         var path = new string[count];
         for (var i = 0; i < count; i++) path[i] = from.Text();
         var (comparator, flags) = ((Comparator)from.Byte(), from.Number());
-        if (count == 0 || !Enum.IsDefined(comparator) || flags > 15) throw Malformed();
+        if (count == 0 || !Enum.IsDefined(comparator) || flags > 31) throw Malformed();
         return new Comparison([.. path], comparator, SearchOperand.Read(ref from), comparator == Comparator.Between ? SearchOperand.Read(ref from) : null)
         {
             IsOpenBelow = (flags & 1) != 0, IsOpenAbove = (flags & 2) != 0, IsKey = (flags & 4) != 0, IsStored = (flags & 8) != 0,
+            IsWhole = (flags & 16) != 0,
         };
     }
 

@@ -58,5 +58,8 @@ public sealed record SearchQuery(SearchCondition? Condition)
     /// <summary>The attributes that the caller may read; null: all. A plan takes no index with another one, because its report would tell of it.</summary>
     internal Func<string, bool>? MayRead { get; init; }
 
+    /// <summary>The reader throws away the records that this leaves out, so the holders of a routed table need not send them.</summary>
+    internal Sql.Sharing.StatementPart? Statement { get; init; }
+
     internal static SearchQuery Counting(SearchCondition? condition) => new(condition) { IsCounted = true, AnyOrder = true, Needs = [] };
 }

@@ -29,6 +29,9 @@ public interface ISqlHost
     /// <summary>How many records a search would give.</summary>
     internal ValueTask<long> CountAsync(DatabaseName database, TableName table, SearchQuery query) => SearchAsync(database, table, query).LongCountAsync();
 
+    /// <summary>Lets the holders of a routed table fill the groups. Null: they cannot. Otherwise how many records they have taken in.</summary>
+    internal Task<long?> TallyAsync(DatabaseName database, TableName table, SearchQuery query, Sharing.PartialGroups groups) => Task.FromResult<long?>(null);
+
     /// <summary>Is told how the statement reads, in case it turns out slow.</summary>
     internal void Planned(Planning.SelectPlan? plan)
     {

@@ -35,9 +35,11 @@ internal sealed class SqlRun(ISqlHost host, SqlText text, long heldBytes)
         host.Memory.Need(_held + _made);
     }
 
+    public void BeginRow() => _made = 0;
+
     public ValueTask NextRowAsync()
     {
-        _made = 0;
+        BeginRow();
         return host.PauseIfDueAsync();
     }
 

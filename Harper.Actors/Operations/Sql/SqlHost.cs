@@ -49,6 +49,9 @@ internal sealed class SqlHost(DataSession session, SqlSettings settings, Watched
     ValueTask<long> ISqlHost.CountAsync(DatabaseName database, TableName table, SearchQuery query) =>
         session.CountAsync(Open(database, table), query, _cancellation);
 
+    Task<long?> ISqlHost.TallyAsync(DatabaseName database, TableName table, SearchQuery query, Core.Sql.Sharing.PartialGroups groups) =>
+        session.TallyAsync(Open(database, table), query, groups, _cancellation);
+
     public VisibleRecord WithTexts(DatabaseName database, TableName table, in VisibleRecord record) => session.TextsOf(Open(database, table))?.WithTexts(record) ?? record;
 
     public void CheckDeadline() => _slices.CheckDeadline();

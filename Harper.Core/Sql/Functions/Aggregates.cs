@@ -15,6 +15,16 @@ internal abstract class Aggregate
     public abstract object? Result();
 }
 
+/// <summary>An aggregate that several nodes can work on, each with its own rows.</summary>
+internal abstract class MergingAggregate : Aggregate
+{
+    public abstract (object? Value, long Count) Partial { get; }
+
+    /// <summary>Takes in the <see cref="Partial"/> of another.</summary>
+    /// <returns>The bytes by which the state has grown.</returns>
+    public abstract long Merge(object? value, long count);
+}
+
 /// <summary>The aggregate functions. All but ARRAY leave out nulls, and those of numbers leave out what is no number.</summary>
 internal static class Aggregates
 {
@@ -32,6 +42,15 @@ internal static class Aggregates
         var begin = Find(call.Name)!;
         return () => call.Distinct ? new EachOnce(begin(call, run)) : begin(call, run);
     }
+
+    /// <summary>Null: the aggregate needs all its rows in one place.</summary>
+    public static MergingAggregate? Merging(Call call) => call.Name switch
+    {
+        "COUNT" => new Count(),
+        "SUM" or "AVG" or "MEAN" => new Total(isMean: call.Name != "SUM"),
+        "MIN" or "MAX" => new Extreme(call.Name == "MIN" ? -1 : 1),
+        _ => null,
+    };
 
     private static Func<Call, SqlRun, Aggregate>? Find(string name) => name switch
     {
@@ -65,9 +84,17 @@ internal static class Aggregates
     private static object?[]? Modes(List<object?> values) => values.OfType<object>().CountBy<object, object>(value => value, SqlOrder.Equality)
         .GroupBy(counted => counted.Value, counted => counted.Key).MaxBy(same => same.Key)?.ToArray();
 
-    private sealed class Count : Aggregate
+    private sealed class Count : MergingAggregate
     {
         private double _count;
+
+        public override (object? Value, long Count) Partial => (null, (long)_count);
+
+        public override long Merge(object? value, long count)
+        {
+            _count += count;
+            return 0;
+        }
 
         public override long Add(object? value) => Add(Cell.Unbox(value));
 

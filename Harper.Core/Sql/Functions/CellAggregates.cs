@@ -3,10 +3,19 @@ using Harper.Core.Sql.Cells;
 namespace Harper.Core.Sql.Functions;
 
 /// <summary>SUM, and AVG. The total is boxed only while it is a big integer.</summary>
-internal sealed class Total(bool isMean) : Aggregate
+internal sealed class Total(bool isMean) : MergingAggregate
 {
     private Cell _total = Cell.Of(0d);
     private long _count;
+
+    public override (object? Value, long Count) Partial => (_total.Box(), _count);
+
+    public override long Merge(object? value, long count)
+    {
+        // A total that has overflowed is null, and stays so.
+        (_total, _count) = (value is null ? default : Cell.Unbox(NumberFunctions.Add(_total.Box(), value)), _count + count);
+        return 0;
+    }
 
     public override long Add(object? value)
     {
@@ -26,9 +35,13 @@ internal sealed class Total(bool isMean) : Aggregate
 }
 
 /// <summary>MIN with the sign -1, and MAX with 1. Of equal values the first is kept.</summary>
-internal sealed class Extreme(int sign) : Aggregate
+internal sealed class Extreme(int sign) : MergingAggregate
 {
     private Cell _chosen;
+
+    public override (object? Value, long Count) Partial => (_chosen.Box(), 0);
+
+    public override long Merge(object? value, long count) => Add(value);
 
     public override long Add(object? value) => Add(Cell.Unbox(value));
 

@@ -100,4 +100,7 @@ internal sealed record GroupPlan(RowFormula[] Key, AggregatePlan[] Aggregates, R
     public bool AnyOrder { get; init; }
 }
 
-internal sealed record AggregatePlan(int Slot, RowFormula Value, Func<Aggregate> Begin);
+internal sealed record AggregatePlan(int Slot, RowFormula Value, Func<Aggregate> Begin)
+{
+    public Call? Call { get; init; }
+}

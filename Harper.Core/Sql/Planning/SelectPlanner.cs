@@ -58,7 +58,8 @@ internal sealed class SelectPlanner(BoundSelect select, SqlRun run)
     private int AddAggregate(Call call)
     {
         _aggregateCalls.Add(call);
-        _aggregates.Add(new AggregatePlan(_binder.SlotOfAggregate(_aggregates.Count), RowFormula.Of(call.Arguments[0], _ofRows), Aggregates.Of(call, run)));
+        var slot = _binder.SlotOfAggregate(_aggregates.Count);
+        _aggregates.Add(new AggregatePlan(slot, RowFormula.Of(call.Arguments[0], _ofRows), Aggregates.Of(call, run)) { Call = call });
         return _aggregates[^1].Slot;
     }
 

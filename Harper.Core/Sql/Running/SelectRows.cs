@@ -2,6 +2,7 @@ using Harper.Core.Reading;
 using Harper.Core.Search;
 using Harper.Core.Sql.Cells;
 using Harper.Core.Sql.Planning;
+using Harper.Core.Sql.Sharing;
 using Harper.Core.Sql.Syntax;
 
 namespace Harper.Core.Sql.Running;
@@ -31,7 +32,8 @@ internal sealed class SelectRows(SelectPlan plan, SqlRun run)
 
     public IEnumerable<Task?> Rows()
     {
-        var rows = plan is { Tables: [{ IsCounted: true } table], Groups: { } counts } && !IsScanned(table)
+        var rows = plan.Tables is [{ IsCounted: false }] && StatementPart.OfGroups(plan) is { } part ? OnHolders(part)
+            : plan is { Tables: [{ IsCounted: true } table], Groups: { } counts } && !IsScanned(table)
             ? Noted(Counted(table, counts, _row).Where(counts.Having, _row), "group") : Grouped();
         if (plan.AfterGroups is { } afterGroups) rows = Through(afterGroups, rows);
         rows = Projected(rows);
@@ -56,6 +58,34 @@ internal sealed class SelectRows(SelectPlan plan, SqlRun run)
             || SearchEstimates.Of(view, definition, condition) >= records / 5d;
     }
 
+    /// <summary>The groups of a routed table as its holders add them up, or else as this node does from their records.</summary>
+    private IEnumerable<Task?> OnHolders(StatementPart part)
+    {
+        var (table, groups, row) = (plan.Tables[0], new PartialGroups(part), _row);
+        return Rows();
+
+        IEnumerable<Task?> Rows()
+        {
+            var tallying = run.Host.TallyAsync(table.Table.Source.Database, table.Table.Source.Table, table.Query, groups);
+            yield return tallying;
+            if (tallying.Result is { } records) run.Notes?.Of(table).Rows = records;
+            run.Hold(groups.Bytes);
+            foreach (var wait in tallying.Result is null ? Grouped(row) : Noted(Merged().Where(plan.Groups!.Having, row), "group")) yield return wait;
+        }
+
+        IEnumerable<Task?> Merged()
+        {
+            foreach (var _ in groups.Rows(row, [.. plan.Groups!.Aggregates.Select(aggregate => aggregate.Slot)]))
+            {
+                if (run.NextRow() is { } pause) yield return pause;
+                yield return null;
+            }
+        }
+    }
+
+    /// <summary>The same steps, when those that follow them have been put together already and have moved on to a row of their own.</summary>
+    private IEnumerable<Task?> Grouped(Cell[] row) => new SelectRows(plan, run) { _row = row }.Grouped();
+
     private IEnumerable<Task?> Grouped()
     {
         var rows = Joined();
@@ -74,7 +104,7 @@ internal sealed class SelectRows(SelectPlan plan, SqlRun run)
     private IEnumerable<Task?> Joined()
     {
         if (plan.Tables is not [var first, ..]) return [null];
-        var rows = Noted(new TableRows(first, _row, run).Rows(), "", first);
+        var rows = Noted(new TableRows(first, _row, run) { Page = StatementPart.OfPage(plan) }.Rows(), "", first);
         for (var number = 1; number < plan.Tables.Length; number++)
         {
             var table = plan.Tables[number];

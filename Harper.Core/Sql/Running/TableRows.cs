@@ -5,6 +5,7 @@ using Harper.Core.Schema;
 using Harper.Core.Search;
 using Harper.Core.Sql.Cells;
 using Harper.Core.Sql.Planning;
+using Harper.Core.Sql.Sharing;
 using Harper.Core.Values;
 
 namespace Harper.Core.Sql.Running;
@@ -33,13 +34,17 @@ internal sealed class TableRows(TablePlan plan, Cell[] row, SqlRun run)
     /// <summary>How many records its searches gave, whether they passed the filter or not.</summary>
     public long Read { get; private set; }
 
+    /// <summary>Null: all rows that pass the filter are needed.</summary>
+    public StatementPart? Page { get; init; }
+
     /// <summary>The rows that pass the filter.</summary>
     public IEnumerable<Task?> Rows()
     {
         if (plan.Table.Rows is { } source) return RowFlow.Unboxed(source.ReadAsync(plan, row.Length - 1, run), row, _slots);
         // A filter that the search does not know may pass over any number of records.
         var expected = plan is { Filter: not null, Query.Condition: null, Query.Sort.IsEmpty: true } ? null : plan.Query.Expected;
-        return _computed.Length == 0 ? Search(plan.Query with { Needs = _names, Expected = expected }) : Search(plan.Query);
+        var statement = plan.Table.Definition.IsRouted ? Page ?? StatementPart.OfFilter(plan) : null;
+        return _computed.Length == 0 ? Search(plan.Query with { Needs = _names, Expected = expected, Statement = statement }) : Search(plan.Query);
     }
 
     /// <summary>A query that names the attributes it needs is read in blocks of columns, if it would pass much of the table.</summary>

@@ -243,10 +243,12 @@ internal sealed class RecordCalls : IHostCalls, IDisposable
     private static async Task<object?> CommitCheckedAsync(ScriptTransaction? transaction) =>
         transaction?.Reads is { } reads ? await reads.CommitAsync(transaction.Writes, () => CommitAsync(transaction, null)).ConfigureAwait(false) : null;
 
-    private Task<object?> CountAsync(DatabaseName database, TableName table) => Task.Run<object?>(() =>
+    private Task<object?> CountAsync(DatabaseName database, TableName table) => Task.Run<object?>(async () =>
     {
         using var session = _services.Data.Open(ScriptServices.Code);
-        return ((IQueryScope)session).View(database).Count(session.Table(database, table, Grants.Read).Definition, exact: true);
+        var (access, view) = (session.Table(database, table, Grants.Read), ((IQueryScope)session).View(database));
+        return view.Catalog.HasRoutedTables && session.DefinitionOf(access).IsRouted
+            ? await session.CountAsync(access, new SearchQuery(null)).ConfigureAwait(false) : view.Count(access.Definition, exact: true);
     });
 
     /// <summary>The content of a blob that is stored beside its record. Its name is its digest, so any database that has the name has the content.</summary>

@@ -1,0 +1,28 @@
+using Harper.Core.Operations;
+using Harper.Core.Routing;
+
+namespace Harper.Actors.Routing;
+
+/// <summary>Answers the readers of other nodes from what this node has itself.</summary>
+internal static class ReadAnswers
+{
+    public const byte Rows = 40, Stretch = 41, Tally = 42, Size = 43;
+
+    /// <summary>Empty: the question counts on a calm that the table does not have here.</summary>
+    public static ReadOnlyMemory<byte> Answer(RoutedTable routed, RoutedQuestion question)
+    {
+        using var view = routed.Table.Database.OpenView();
+        var table = routed.Table.In(view.Catalog) ?? throw OperationError.NotFound("it has dropped the table");
+        if (question.Topic == Rows) return RowsByKey.Answer(view, table, question.Body);
+        var (asked, layout) = (StretchQuestion.Read(question.Body), table.Routing?.Layout ?? routed.Layout);
+        if (!asked.Among.IsEmpty && layout.Id != question.LayoutId) return default;
+        using var walk = new StretchWalk(view, table, layout, routed.Self, asked);
+        return question.Topic switch
+        {
+            Stretch => walk.Scan().Write(),
+            Tally => walk.Tally()?.Write() ?? default,
+            Size => walk.Size(view.Count(table, exact: false)).Write(),
+            _ => throw OperationError.Bad(Residency.HolderAnswers.UnknownTopic),
+        };
+    }
+}

@@ -1,0 +1,254 @@
+using System.Collections.Immutable;
+using System.Runtime.InteropServices;
+using Harper.Actors.Residency;
+using Harper.Core.Identity;
+using Harper.Core.Keys;
+using Harper.Core.Operations;
+using Harper.Core.Reading;
+using Harper.Core.Records;
+using Harper.Core.Residency;
+using Harper.Core.Routing;
+using Harper.Core.Schema;
+using Harper.Core.Values;
+
+namespace Harper.Actors.Routing;
+
+/// <summary>The default is an ordinary read.</summary>
+internal readonly record struct LookupOptions
+{
+    /// <summary>This node's own rows are not read, because the caller unites them itself. The node still counts as having answered.</summary>
+    public bool OthersOnly { get; init; }
+
+    /// <summary>Every node that may have a row is asked, even where one would do.</summary>
+    public bool AsksAll { get; init; }
+
+    /// <summary>How long a node may be silent. If it is given, nodes that are away are not asked, and none is asked twice.</summary>
+    public TimeSpan? Patience { get; init; }
+
+    /// <summary>This node's own rows are taken from this view, as long as no row can have come since it was opened.</summary>
+    public IReadView? Own { get; init; }
+
+    /// <summary>The versions that the caller's session has written or seen.</summary>
+    public ImmutableDictionary<NodeName, double>? AtLeast { get; init; }
+}
+
+/// <summary>The rows of some keys of a routed table, in the order of the keys.</summary>
+internal sealed class FoundRows(int count)
+{
+    private readonly Row?[] _rows = new Row?[count];
+
+    /// <summary>Why some key is not known; null: all are.</summary>
+    public OperationError? Failure { get; set; }
+
+    public bool[] Known { get; } = new bool[count];
+
+    public Dictionary<NodeName, RoutedHeader> Headers { get; } = [];
+
+    /// <summary>What the nodes that answered have, united; null: none has a row. It may be deleted or expired.</summary>
+    public Row? this[int index]
+    {
+        get => _rows[index];
+        set => _rows[index] = value;
+    }
+
+    /// <summary>False: a node that has not answered may have more of the row.</summary>
+    public bool IsKnown(int index) => Known[index];
+
+    public bool Answered(NodeName node) => Headers.ContainsKey(node);
+}
+
+/// <summary>
+/// Reads rows of a routed table by key. One holder that is up to date answers for a key. Without one, the rows of all that may have it are united.
+/// </summary>
+internal sealed class RoutedLookup
+{
+    private readonly RoutedTable _routed;
+    private readonly TableDefinition _table;
+    private readonly IReadOnlyList<RecordKey> _keys;
+    private readonly LookupOptions _options;
+    private readonly CancellationToken _cancellation;
+    private readonly FoundRows _found;
+    private readonly RoutedHeader _own;
+    private readonly Layout _layout;
+    private readonly Dictionary<NodeName, string> _failures = [];
+
+    /// <summary>Each key has its holders by the key alone, and they have their shares.</summary>
+    private readonly bool _isSteady;
+
+    /// <summary>Some key was not known only because its nodes lack what the session has seen.</summary>
+    private bool _isLate;
+
+    private RoutedLookup(RoutedTable routed, TableDefinition table, IReadOnlyList<RecordKey> keys, LookupOptions options, CancellationToken cancellation)
+    {
+        (_routed, _table, _keys, _options, _cancellation, _found) = (routed, table, keys, options, cancellation, new FoundRows(keys.Count));
+        (_layout, _own) = (routed.Layout, RoutedReads.OwnHeader(routed, options.AtLeast));
+        _found.Headers[routed.Self] = _own;
+        _isSteady = _own.IsProven && _own.LayoutId == _layout.Id && !_layout.IsScattered;
+    }
+
+    /// <summary>Silent nodes are no exception here: <see cref="FoundRows.Failure"/> names them.</summary>
+    /// <exception cref="OperationError">404: the table was dropped.</exception>
+    public static async ValueTask<FoundRows> FindAsync(SpreadTable table, IReadOnlyList<RecordKey> keys, LookupOptions options, CancellationToken cancellation)
+    {
+        var lookup = new RoutedLookup(table.Routed, table.Definition ?? throw RoutedReads.Dropped(table), keys, options, cancellation);
+        await lookup.RunAsync().ConfigureAwait(false);
+        return lookup._found;
+    }
+
+    /// <summary>Whether this node's row of a key, or its having none, is the answer.</summary>
+    /// <param name="table">As the view has it from which the row was read.</param>
+    public static bool IsHere(RoutedTable routed, TableDefinition table, RecordKey key, Row? row, ImmutableDictionary<NodeName, double>? atLeast) =>
+        table.Routing is { Relied: [var layout] } && RoutedReads.IsCalm(RoutedReads.OwnHeader(routed, atLeast), layout)
+        && IsHeld(layout, routed.Self, key, row, atLeast);
+
+    /// <summary>The old holder of a strict record is not told at once that it has moved, so for a session it cannot answer alone.</summary>
+    private static bool IsHeld(Layout layout, NodeName node, RecordKey key, Row? row, ImmutableDictionary<NodeName, double>? atLeast) =>
+        IsWhole(row) && (!layout.IsScattered || (row is { Alive: true, IsPassing: false } && !(layout.IsStrict && atLeast is { Count: > 0 })))
+        && layout.Holds(node, key, row);
+
+    private static bool IsWhole(Row? row) => row is not { Exists: true } || PartialRow.IsWhole(row.Value);
+
+    private async ValueTask RunAsync()
+    {
+        var started = _routed.Table.Now;
+        var open = new List<int>(_keys.Count);
+        for (var i = 0; i < _keys.Count; i++) open.Add(i);
+        ReadOwn(open);
+        if (!_options.AsksAll && RoutedReads.IsCalm(_own, _layout))
+            open.RemoveAll(i => _found.Known[i] = IsHeld(_layout, _routed.Self, _keys[i], _found[i], _options.AtLeast));
+        var patience = _options.Patience ?? RowBorrowing.Patience;
+        if (open.Count > 0 && _isSteady && !_options.AsksAll) await AskFirstHoldersAsync(open, patience).ConfigureAwait(false);
+        if (open.Count > 0) await AskAllAsync(open, started, patience, isPatient: false).ConfigureAwait(false);
+        if (open.Count > 0 && _options.Patience is null) await AskAllAsync(open, started, RoutedReads.LongPatience, isPatient: true).ConfigureAwait(false);
+        if (open.Count > 0) _found.Failure = _isLate ? RoutedReads.Late() : RoutedReads.Incomplete(_routed, _failures);
+    }
+
+    private void ReadOwn(List<int> indexes)
+    {
+        if (_options.OthersOnly) return;
+        var given = _isSteady && _options.Own is { } own && _routed.Table.In(own.Catalog)?.Routing is { Relied: [var relied] } && relied.Id == _layout.Id;
+        using var opened = given ? null : _routed.Table.Database.OpenView();
+        var view = opened ?? _options.Own!;
+        if (_routed.Table.In(view.Catalog) is not { } table) throw RoutedReads.Dropped(_routed.Table);
+        foreach (var i in indexes)
+            if (view.ReadRow(table, _keys[i]) is { IsGoneHere: false } row) Unite(i, row);
+    }
+
+    private async Task AskFirstHoldersAsync(List<int> open, TimeSpan patience)
+    {
+        var nodes = _layout.Nodes;
+        var (holders, shares) = (new int[nodes.Length], new List<int>?[nodes.Length]);
+        var mayAsk = nodes.Select(node => node.Name != _routed.Self && _routed.IsPresent(node.Name)).ToArray();
+        foreach (var i in open)
+        {
+            foreach (var holder in holders.AsSpan(0, _layout.HoldersOf(_keys[i], null, holders)))
+            {
+                if (!mayAsk[holder]) continue;
+                (shares[holder] ??= []).Add(i);
+                break;
+            }
+        }
+
+        var asked = new List<(NodeName Node, List<int> Share)>();
+        for (var node = 0; node < shares.Length; node++)
+            if (shares[node] is { } share) asked.Add((nodes[node].Name, share));
+        foreach (var (header, share) in await AskAsync(asked, patience).ConfigureAwait(false))
+        {
+            if (!RoutedReads.IsCalm(header, _layout)) continue;
+            foreach (var i in share) _found.Known[i] = IsWhole(_found[i]);
+        }
+
+        open.RemoveAll(i => _found.Known[i]);
+    }
+
+    /// <param name="isPatient">Nodes that seem to be away are asked too, and those that hold nothing of the key as this node sees it.</param>
+    private async Task AskAllAsync(List<int> open, double started, TimeSpan patience, bool isPatient)
+    {
+        var (members, isNarrow) = (_routed.Members, _isSteady && !isPatient);
+        var asked = members.Where(node => node != _routed.Self && (isPatient || (_routed.IsPresent(node) && !_failures.ContainsKey(node))))
+            .Select(node => (Node: node, Share: isNarrow ? open.FindAll(i => _layout.Holds(node, _keys[i], null)) : [.. open]))
+            .Where(each => each.Share.Count > 0).ToList();
+        var answers = await AskAsync(asked, patience).ConfigureAwait(false);
+
+        // A row that moves while the nodes are asked may be in no answer. Its new holder has it by the second round.
+        if (answers.Exists(answer => answer.Header.QuietMs <= _routed.Table.Now - started))
+        {
+            ReadOwn(open);
+            answers = await AskAsync(answers.ConvertAll(answer => (answer.Header.Node, answer.Share)), patience).ConfigureAwait(false);
+        }
+
+        List<RoutedHeader> all = [_own, .. answers.Select(answer => answer.Header)];
+        var ofTable = _layout.IsScattered ? Judge(all, headers => Completeness.OfTable(headers, headers.Count == members.Length), members.Length) : default;
+        _isLate = false;
+        foreach (var i in open)
+        {
+            var headers = isNarrow ? all.FindAll(header => header.Node == _routed.Self || _layout.Holds(header.Node, _keys[i], null)) : all;
+            var (isComplete, isFresh) = _layout.IsScattered ? ofTable
+                : Judge(headers, some => Completeness.OfKey(_keys[i], some, some.Count == members.Length), members.Length);
+            _found.Known[i] = IsWhole(_found[i]) && (isFresh || IsVouched(i, headers));
+            _isLate |= isComplete && !isFresh && !_found.Known[i];
+        }
+
+        open.RemoveAll(i => _found.Known[i]);
+    }
+
+    /// <summary>A version that a session has seen is on the nodes that have reached it, and else on its origin.</summary>
+    private (bool IsComplete, bool IsFresh) Judge(List<RoutedHeader> headers, Func<List<RoutedHeader>, bool> isComplete, int members) =>
+        !isComplete(headers) ? default
+        : (true, _options.AtLeast is not { Count: > 0 } || headers.Count == members || RoutedReads.AreFresh(headers, isComplete));
+
+    /// <summary>A record that was found with its holder is an answer, though other places are silent.</summary>
+    private bool IsVouched(int index, List<RoutedHeader> headers) => _layout.IsScattered && _found[index] is { Alive: true } row
+        && headers.Exists(header => RoutedReads.IsCalm(header, _layout) && _layout.Holds(header.Node, _keys[index], row));
+
+    private async Task<List<(RoutedHeader Header, List<int> Share)>> AskAsync(List<(NodeName Node, List<int> Share)> asked, TimeSpan patience)
+    {
+        var asking = asked.ConvertAll(each => AskAsync(each.Node, each.Share, patience));
+        var (results, answers) = (await Task.WhenAll(asking).ConfigureAwait(false), new List<(RoutedHeader, List<int>)>(asked.Count));
+        for (var i = 0; i < results.Length; i++)
+        {
+            var ((node, share), (header, rows, failure)) = (asked[i], results[i]);
+            foreach (var (index, row) in rows) Unite(index, row);
+            if (header is null)
+            {
+                _failures[node] = failure!;
+                _found.Headers.Remove(node);
+                continue;
+            }
+
+            _failures.Remove(node);
+            answers.Add((_found.Headers[node] = header, share));
+        }
+
+        return answers;
+    }
+
+    private async Task<(RoutedHeader? Header, List<(int Index, Row Row)> Rows, string? Failure)> AskAsync(NodeName node, List<int> share, TimeSpan patience)
+    {
+        var (rows, header) = (new List<(int, Row)>(), default(RoutedHeader));
+        for (var done = 0; done < share.Count;)
+        {
+            var count = Math.Min(share.Count - done, RowsByKey.MostKeys);
+            var question = RowsByKey.Question(_keys, CollectionsMarshal.AsSpan(share).Slice(done, count));
+            var (answer, failure) = await _routed.AskAsync(node, ReadAnswers.Rows, question, patience, _cancellation, _options.AtLeast, _layout)
+                .ConfigureAwait(false);
+            if (answer is null) return (null, rows, failure);
+            try
+            {
+                done += RowsByKey.Read(answer.Body, CollectionsMarshal.AsSpan(share).Slice(done, count), rows);
+            }
+            catch (Exception malformed) when (malformed is InvalidDataException or ValueFormatException)
+            {
+                return (null, rows, malformed.Message);
+            }
+
+            // The node answers for all its keys only as surely as in its worst answer.
+            if (header is null || RoutedReads.IsCalm(header, _layout)) header = answer.Header;
+            header = header with { QuietMs = Math.Min(header.QuietMs, answer.Header.QuietMs) };
+        }
+
+        return (header, rows, null);
+    }
+
+    private void Unite(int index, Row row) => _found[index] = _found[index] is { } known ? RowUnion.Of(known, row, ExpiryRule.Of(_table)) : row;
+}

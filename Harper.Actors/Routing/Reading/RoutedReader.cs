@@ -1,0 +1,97 @@
+using System.Collections.Immutable;
+using Harper.Actors.Callers;
+using Harper.Core.Identity;
+using Harper.Core.Keys;
+using Harper.Core.Reading;
+using Harper.Core.Records;
+using Harper.Core.Residency;
+using Harper.Core.Routing;
+using Harper.Core.Schema;
+using Harper.Core.Values;
+
+namespace Harper.Actors.Routing;
+
+/// <summary>One routed table as one request reads it. Used by one thread at a time.</summary>
+/// <param name="now">The time by which records have expired.</param>
+internal sealed class RoutedReader(RoutedTable routed, TableDefinition table, double now)
+{
+    private readonly VisibleRecords _visible = new(now);
+
+    public RoutedTable Routed => routed;
+
+    public TableDefinition Table => table;
+
+    /// <summary>Null: the request has no session.</summary>
+    public SessionReads? Session { get; init; }
+
+    public ExpiryWatch? Watch { get; init; }
+
+    /// <summary>What the session has written or seen of other origins. This node's own writes are here until their holders have them.</summary>
+    public ImmutableDictionary<NodeName, double>? AtLeast =>
+        Session is null ? null : field ??= Session.AtLeast(routed.Table.Database.Name, routed.Members, routed.Self);
+
+    /// <inheritdoc cref="StretchQuestion.Among"/>
+    public static ImmutableArray<int> Among(Layout layout, List<NodeName> asked) => [.. asked.Select(layout.IndexOf).Where(index => index >= 0)];
+
+    /// <summary>This node, and then the others that may have records of a search.</summary>
+    public List<NodeName> NodesToAsk(SoughtPlace? place, Func<NodeName, bool> mayAsk)
+    {
+        // A record that this node has just moved into the place may still lie outside it.
+        var isNarrow = place is { IsCertain: true } && !HasPassingRows();
+        return [routed.Self, .. routed.Members.Where(node => node != routed.Self && mayAsk(node) && (!isNarrow || place!.Nodes.Contains(node)))];
+    }
+
+    /// <exception cref="Core.Operations.OperationError">502: some key is not known.</exception>
+    public async ValueTask<FoundRows> FindAsync(IReadOnlyList<RecordKey> keys, IReadView? own, CancellationToken cancellation)
+    {
+        var found = await RoutedLookup.FindAsync(routed.Table, keys, new() { Own = own, AtLeast = AtLeast }, cancellation).ConfigureAwait(false);
+        return found.Failure is { } failure ? throw failure : found;
+    }
+
+    /// <summary>Null: readers do not see the row.</summary>
+    public VisibleRecord? See(RecordKey key, Row? row)
+    {
+        if (row is null) return null;
+        Session?.Saw(routed.Table.Database.Name, row);
+        if (!_visible.TrySee(table, key, row, out var record)) return null;
+        if (Watch is not null && record.ExpiresAt is { } expiry && !(Watch.First <= expiry)) Watch.First = expiry;
+        return record;
+    }
+
+    /// <summary>Where this node's passing rows stand in a scan. No index has them, and their holders may not have them yet.</summary>
+    public Queue<ScannedRow> PassingPlaces(StretchQuestion question)
+    {
+        using var view = routed.Table.Database.OpenView();
+        var places = new List<IndexPlace>();
+        foreach (var key in view.PassingKeys(routed.Table.In(view.Catalog) ?? throw RoutedReads.Dropped(routed.Table)))
+            if (view.TryRead(table, key, out var record) && question.PlaceOf(record) is { } place && question.IsAhead(place)) places.Add(place);
+        return new(places.Order(question.Walk).Select(place => new ScannedRow(place, null)));
+    }
+
+    /// <summary>Without a header the node has not answered. Without an answer it is not as calm as the question needs.</summary>
+    public async Task<(RoutedHeader? Header, T? Answer, string? Failure)> AskAsync<T>(
+        NodeName node, byte topic, StretchQuestion question, Layout layout, Func<ReadOnlyMemory<byte>, T> read, TimeSpan patience,
+        CancellationToken cancellation)
+        where T : class
+    {
+        // Where holders answer for themselves, they must have this node's writes. Otherwise its passing rows stand in.
+        var atLeast = AtLeast;
+        if (!question.Among.IsEmpty && node != routed.Self && routed.Table.Database.Engine.Positions.Through.GetValueOrDefault(routed.Self) is > 0 and var owed)
+            atLeast = (atLeast ?? ImmutableDictionary<NodeName, double>.Empty).SetItem(routed.Self, owed);
+        var (answer, failure) = await routed.AskAsync(node, topic, question.Write(), patience, cancellation, atLeast, layout).ConfigureAwait(false);
+        try
+        {
+            return answer is null ? (null, null, failure) : (answer.Header, answer.Body.IsEmpty ? null : read(answer.Body), null);
+        }
+        catch (Exception malformed) when (malformed is InvalidDataException or ValueFormatException)
+        {
+            return (null, null, malformed.Message);
+        }
+    }
+
+    private bool HasPassingRows()
+    {
+        using var view = routed.Table.Database.OpenView();
+        return routed.Table.In(view.Catalog) is { } present && view.PassingKeys(present).Any();
+    }
+}

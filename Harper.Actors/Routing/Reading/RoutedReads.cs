@@ -1,0 +1,46 @@
+using System.Collections.Immutable;
+using Harper.Actors.Residency;
+using Harper.Core.Identity;
+using Harper.Core.Operations;
+using Harper.Core.Routing;
+
+namespace Harper.Actors.Routing;
+
+/// <summary>What all readers of routed tables judge alike.</summary>
+internal static class RoutedReads
+{
+    /// <summary>How long a reader waits for nodes without which it has no answer. They may only be busy.</summary>
+    public static readonly TimeSpan LongPatience = TimeSpan.FromSeconds(6);
+
+    /// <summary>The node has its whole share under this layout, with all that the asker needs.</summary>
+    public static bool IsCalm(RoutedHeader header, Layout layout) =>
+        header is { IsProven: true, IsBehind: false, HasReached: true } && header.LayoutId == layout.Id;
+
+    public static RoutedHeader OwnHeader(RoutedTable routed, ImmutableDictionary<NodeName, double>? atLeast)
+    {
+        var vector = atLeast is { Count: > 0 } ? routed.Table.Database.Engine.Positions.Through : null;
+        return routed.Header() with { HasReached = vector is null || atLeast!.All(mark => vector.GetValueOrDefault(mark.Key) >= mark.Value) };
+    }
+
+    /// <summary>Whether those of the nodes that have all that a session has seen are complete by themselves.</summary>
+    public static bool AreFresh(List<RoutedHeader> headers, Func<List<RoutedHeader>, bool> isComplete) =>
+        headers.FindAll(header => header is { HasReached: true, IsBehind: false }) is { Count: > 0 } fresh && isComplete(fresh);
+
+    /// <summary>Begins with the original's words (R-SHD-12).</summary>
+    public static OperationError Incomplete(RoutedTable routed, Dictionary<NodeName, string> failures)
+    {
+        var silent = routed.Members.Where(node => failures.ContainsKey(node) || !routed.IsPresent(node)).Order()
+            .Select(node => $"{node} ({failures.GetValueOrDefault(node, "it is away")})").ToList();
+        return new(502, silent.Count == 0
+            ? $"The nodes that answer are not known to have every record of {routed.Table}: 'residency_status' says more"
+            : $"No connection to any other nodes are available: {string.Join(", ", silent)}");
+    }
+
+    public static OperationError Late() => new(503, "The holders that answer lack changes that the session has written or seen: try again, "
+        + "or send the request without X-Harper-Session to use what they have")
+    {
+        RetryAfterSeconds = 1,
+    };
+
+    public static OperationError Dropped(SpreadTable table) => OperationError.NotFound($"Table '{table}' does not exist");
+}

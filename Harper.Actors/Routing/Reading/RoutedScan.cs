@@ -1,0 +1,177 @@
+using System.Collections.Immutable;
+using Harper.Actors.Residency;
+using Harper.Core.Identity;
+using Harper.Core.Keys;
+using Harper.Core.Reading;
+using Harper.Core.Residency;
+using Harper.Core.Routing;
+using Harper.Core.Search;
+
+namespace Harper.Actors.Routing;
+
+/// <summary>
+/// One scan of the keys or of an index of a routed table: it merges the stretches of the nodes. While the table is calm, each record comes once, from one of
+/// its holders. Otherwise every node names all that it has, and the records are read by their keys. A scan is complete, or it fails.
+/// </summary>
+/// <param name="condition">All that the reader keeps match it.</param>
+internal sealed class RoutedScan(RoutedReader reader, StretchQuestion question, SearchCondition? condition)
+{
+    private const int FewestAsked = 16;
+
+    private readonly RoutedTable _routed = reader.Routed;
+    private readonly Dictionary<NodeName, string> _failures = [];
+    private readonly List<Source> _sources = [];
+    private Layout _layout = reader.Routed.Layout;
+    private SoughtPlace? _place;
+    private ImmutableArray<int> _among = [];
+    private Queue<ScannedRow> _passing = [];
+
+    /// <summary>Up to here the scan has given its records.</summary>
+    private IndexPlace? _after;
+
+    private bool _mayBeCalm = true, _mayBeNarrow = true, _isPatient;
+
+    /// <summary>Asks once. It may find nothing though records follow.</summary>
+    public async Task<(List<VisibleRecord> Records, bool AreLast)> NextAsync(int wanted, CancellationToken cancellation)
+    {
+        do
+        {
+            if (_sources.Count == 0) Begin();
+        }
+        while (!await FillAsync(wanted, cancellation).ConfigureAwait(false));
+
+        var taken = Take(wanted, out var areLast);
+        List<RecordKey> doubtful = [.. taken.Where(each => each.Row is null).Select(each => each.Place.Key)];
+        var (united, next) = (doubtful.Count == 0 ? null : await reader.FindAsync(doubtful, own: null, cancellation).ConfigureAwait(false), 0);
+        var records = new List<VisibleRecord>(taken.Count);
+        foreach (var (place, row) in taken)
+        {
+            // The united record may stand at another place of the index than a node's own row.
+            if (reader.See(place.Key, row ?? united![next++]) is { } record && (row is not null || question.PlaceOf(record) == place)) records.Add(record);
+        }
+
+        return (records, areLast);
+    }
+
+    private void Begin()
+    {
+        (_layout, _among, _passing) = (_routed.Layout, [], []);
+        _place = _mayBeNarrow && _routed.IsProven ? SoughtPlace.Of(_layout, reader.Table, condition) : null;
+        var asked = reader.NodesToAsk(_place, node => !_failures.ContainsKey(node) && (_isPatient || _routed.IsPresent(node)));
+        _sources.AddRange(asked.Select(node => new Source(node)));
+        if (_mayBeCalm && RoutedReads.IsCalm(RoutedReads.OwnHeader(_routed, reader.AtLeast), _layout)) _among = RoutedReader.Among(_layout, asked);
+        if (_among.IsEmpty) _passing = reader.PassingPlaces(question.After(_after));
+    }
+
+    /// <summary>False: the scan must go on in another way.</summary>
+    private async Task<bool> FillAsync(int wanted, CancellationToken cancellation)
+    {
+        var limit = Math.Min(Math.Max(FewestAsked, 2 * wanted / _sources.Count), wanted);
+        var asked = _sources.FindAll(source => !source.HasEnded && source.Rows.Count <= limit / 2);
+        if (asked.Count == 0) return true;
+        var oldest = _sources.Min(source => source.AskedAt ?? _routed.Table.Now);
+        if (!await AskAsync(asked, limit, isAgain: false, cancellation).ConfigureAwait(false)) return Restart();
+
+        // A row that moves between the answers of two nodes may be in neither. Its new holder has it by the second round.
+        var mayMove = _among.IsEmpty || _layout.IsScattered;
+        if (mayMove && asked.Exists(source => source.Header!.QuietMs <= _routed.Table.Now - oldest)
+            && !await AskAsync(_sources, limit, isAgain: true, cancellation).ConfigureAwait(false)) return Restart();
+
+        var headers = _sources.ConvertAll(source => source.Header!);
+        var isComplete = IsComplete(headers);
+        if (isComplete && (reader.AtLeast is not { Count: > 0 } || RoutedReads.AreFresh(headers, IsComplete))) return true;
+        if (_place is not null && !headers.TrueForAll(IsProven)) _mayBeNarrow = false;
+        else if (_isPatient) throw isComplete ? RoutedReads.Late() : RoutedReads.Incomplete(_routed, _failures);
+        else
+        {
+            _isPatient = true;
+            _failures.Clear();
+        }
+
+        return Restart();
+    }
+
+    private bool IsProven(RoutedHeader header) => header.IsProven && header.LayoutId == _layout.Id;
+
+    private bool IsComplete(List<RoutedHeader> headers) => (_place is not null && _place.IsCoveredBy(headers.Where(IsProven).Select(header => header.Node)))
+        || Completeness.OfTable(headers, _routed.Members.All(node => headers.Exists(header => header.Node == node)));
+
+    private bool Restart()
+    {
+        _sources.Clear();
+        return false;
+    }
+
+    /// <param name="isAgain">The nodes are asked from where the scan stands, and what they have said before is kept too.</param>
+    private async Task<bool> AskAsync(List<Source> sources, int limit, bool isAgain, CancellationToken cancellation)
+    {
+        var (now, patience) = (_routed.Table.Now, _isPatient ? RoutedReads.LongPatience : RowBorrowing.Patience);
+        var answers = await Task.WhenAll(sources.Select(source => reader.AskAsync(
+            source.Node, ReadAnswers.Stretch, question.After(isAgain ? _after : source.Horizon ?? _after) with { Limit = limit, Among = _among }, _layout,
+            ScannedStretch.Read, patience, cancellation))).ConfigureAwait(false);
+        var goesOn = true;
+        foreach (var (source, (header, stretch, failure)) in sources.Zip(answers))
+        {
+            if (header is null) _failures[source.Node] = source.Node == _routed.Self ? throw new Core.Operations.OperationError(502, failure!) : failure!;
+            else if (stretch is null || (!_among.IsEmpty && !RoutedReads.IsCalm(header, _layout))) _mayBeCalm = false;
+            else
+            {
+                source.Take(stretch, isAgain, question.Walk);
+                (source.Header, source.AskedAt) = (header, now);
+                continue;
+            }
+
+            goesOn = false;
+        }
+
+        return goesOn;
+    }
+
+    /// <summary>The next places up to which every node has looked.</summary>
+    private List<ScannedRow> Take(int wanted, out bool areLast)
+    {
+        var (walk, taken) = (question.Walk, new List<ScannedRow>());
+        var open = _sources.Where(source => !source.HasEnded).Select(source => source.Horizon!.Value).ToList();
+        IndexPlace? horizon = open.Count == 0 ? null : open.Min(walk);
+        List<Queue<ScannedRow>> queues = [_passing, .. _sources.Select(source => source.Rows)];
+        while (queues.Where(queue => queue.Count > 0).MinBy(queue => queue.Peek().Place, walk) is { } first && first.Peek().Place is var place
+            && (horizon is null || walk.Compare(place, horizon.Value) <= 0))
+        {
+            if (taken.Count > 0 && taken[^1].Place == place) taken[^1] = first.Dequeue() with { Row = null };
+            else if (taken.Count < wanted) taken.Add(first.Dequeue());
+            else
+            {
+                (_after, areLast) = (taken[^1].Place, false);
+                return taken;
+            }
+        }
+
+        (_after, areLast) = (horizon, horizon is null);
+        return taken;
+    }
+
+    /// <summary>What one node has said, and the reader has not taken yet.</summary>
+    private sealed class Source(NodeName node)
+    {
+        public NodeName Node => node;
+
+        public Queue<ScannedRow> Rows { get; private set; } = [];
+
+        public IndexPlace? Horizon { get; private set; }
+
+        public bool HasEnded { get; private set; }
+
+        public RoutedHeader? Header { get; set; }
+
+        public double? AskedAt { get; set; }
+
+        public void Take(ScannedStretch stretch, bool isAgain, IndexWalk walk)
+        {
+            var isNearer = stretch.Horizon is { } place && (HasEnded || walk.Compare(place, Horizon ?? place) <= 0);
+            if (!isAgain || isNearer) (Horizon, HasEnded) = (stretch.Horizon, stretch.Horizon is null);
+            if (!isAgain && (Rows.Count == 0 || stretch.Rows.Count == 0 || walk.Compare(Rows.Last().Place, stretch.Rows[0].Place) < 0))
+                stretch.Rows.ForEach(Rows.Enqueue);
+            else Rows = new(stretch.Rows.Concat(Rows).DistinctBy(row => row.Place).OrderBy(row => row.Place, walk));
+        }
+    }
+}

@@ -1,0 +1,75 @@
+using Harper.Actors.Residency;
+using Harper.Core.Identity;
+using Harper.Core.Residency;
+using Harper.Core.Routing;
+using Harper.Core.Search;
+using Harper.Core.Sql.Sharing;
+
+namespace Harper.Actors.Routing;
+
+/// <summary>Lets the holders of a routed table count and add up their records, each record on one of them. That works only while the table is calm.</summary>
+internal static class RoutedTally
+{
+    /// <summary>More groups are made from the records, because that may go on in a file.</summary>
+    private const long MostGroupBytes = 32 << 20;
+
+    /// <summary>How many records a search finds. Null: the holders cannot tell, and the groups are of no use.</summary>
+    /// <param name="groups">Null: the records are only counted.</param>
+    /// <param name="tick">Throws at the deadline.</param>
+    public static Task<long?> RunAsync(RoutedReader reader, SearchPlan plan, PartialGroups? groups, Action tick, CancellationToken cancellation)
+    {
+        var sieve = plan.Filter is { } filter ? Sieve.Of(filter, isRouted: true) : null;
+        var question = groups is null && plan.Filter is not null && sieve is not { IsExact: true } ? null : plan.Path switch
+        {
+            AccessPath.KeyScan scan => StretchQuestion.OfKeys(scan.Range, descending: false),
+            AccessPath.IndexScan scan => new StretchQuestion(new IndexWalk(scan.Attribute.Name, scan.Range, Descending: false)),
+            _ => null,
+        };
+        return question is null ? Task.FromResult<long?>(null)
+            : AskAsync(reader, ReadAnswers.Tally, question with { Sieve = sieve, Statement = groups?.Part }, plan.Filter, groups, tick, cancellation);
+    }
+
+    /// <summary>How many records the table has: exactly if it is small, otherwise by the running counts of its nodes. Null: the holders cannot tell.</summary>
+    public static Task<long?> SizeAsync(RoutedReader reader, CancellationToken cancellation) =>
+        AskAsync(reader, ReadAnswers.Size, StretchQuestion.OfKeys(default, descending: false), null, null, static () => { }, cancellation);
+
+    /// <summary>How many records the table has by the last word of its nodes, for a planner.</summary>
+    /// <param name="own">The rows of this node.</param>
+    public static long Estimate(RoutedTable routed, long own) =>
+        (long)Math.Round((own + routed.Reports.Values.Sum(report => report.Records)) / SoughtPlace.UsualCopies(routed.Layout));
+
+    private static async Task<long?> AskAsync(
+        RoutedReader reader, byte topic, StretchQuestion question, SearchCondition? condition, PartialGroups? groups, Action tick,
+        CancellationToken cancellation)
+    {
+        var (routed, layout, started) = (reader.Routed, reader.Routed.Layout, reader.Routed.Table.Now);
+        if (!RoutedReads.IsCalm(RoutedReads.OwnHeader(routed, reader.AtLeast), layout)) return null;
+        var place = SoughtPlace.Of(layout, reader.Table, condition);
+        var nodes = reader.NodesToAsk(place, routed.IsPresent);
+        if (place?.IsCoveredBy(nodes) != true && !layout.IsCoveredBy(node => nodes.Contains(node.Name))) return null;
+        question = question with { Among = RoutedReader.Among(layout, nodes) };
+        var (open, count) = (nodes.ConvertAll(node => (Node: node, After: default(IndexPlace?))), 0d);
+        while (open.Count > 0)
+        {
+            tick();
+            var answers = await Task.WhenAll(open.Select(each => reader.AskAsync(
+                each.Node, topic, question.After(each.After), layout, TalliedStretch.Read, RowBorrowing.Patience, cancellation))).ConfigureAwait(false);
+            var further = new List<(NodeName, IndexPlace?)>();
+            foreach (var ((node, _), (header, tally, _)) in open.Zip(answers))
+            {
+                if (header is null || tally is null || !RoutedReads.IsCalm(header, layout)) return null;
+
+                // A record that has moved meanwhile may have been counted on neither of its nodes.
+                if (layout.IsScattered && topic == ReadAnswers.Tally && header.QuietMs <= routed.Table.Now - started) return null;
+                count += tally.Records;
+                groups?.Merge(tally.Groups);
+                if (tally.Horizon is { } horizon) further.Add((node, horizon));
+            }
+
+            if (groups?.Bytes > MostGroupBytes) return null;
+            open = further;
+        }
+
+        return (long)Math.Round(count);
+    }
+}

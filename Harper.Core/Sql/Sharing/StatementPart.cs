@@ -1,0 +1,167 @@
+using System.Buffers;
+using Harper.Core.Records;
+using Harper.Core.Routing;
+using Harper.Core.Sql.Planning;
+using Harper.Core.Sql.Syntax;
+using Harper.Core.Values;
+
+namespace Harper.Core.Sql.Sharing;
+
+/// <summary>
+/// The part of a statement that the holders of a routed table run on their records: its filter, and either its groups or the order of its page. It travels as
+/// bound expressions, so a holder parses nothing and reads only the attributes that the asker has allowed.
+/// </summary>
+/// <param name="Fields">The attributes that are read, with their slots.</param>
+/// <param name="Now">When the statement began, in milliseconds since 1970.</param>
+internal sealed record StatementPart((string Name, int Slot)[] Fields, Expression? Filter, long Now)
+{
+    private const int MostBytes = 64 << 10, MostDepth = 64, MostSlots = 10_000;
+    private const byte OfNothing = 0, OfLiteral = 1, OfField = 2, OfCall = 3;
+
+    public Expression[] Keys { get; init; } = [];
+
+    public Call[] Aggregates { get; init; } = [];
+
+    public OrderTerm[] Order { get; init; } = [];
+
+    /// <summary>How many rows of <see cref="Order"/> are needed.</summary>
+    public int Keep { get; init; }
+
+    public ReadOnlyMemory<byte> Bytes { get; private init; }
+
+    /// <summary>Null: the table is not routed, or has no filter that its holders can test better than its search does.</summary>
+    public static StatementPart? OfFilter(TablePlan table) => TableReads.IsExact(table) ? null : Of(table)?.Written();
+
+    /// <summary>Null: the holders cannot sort for the statement.</summary>
+    public static StatementPart? OfPage(SelectPlan plan) =>
+        plan is { Tables: [{ Query.Sort.IsEmpty: true } table], Filter: null, Groups: null, Distinct: false, AfterJoins: null, AfterGroups: null }
+        && plan is { Sort.Length: > 0, Limit: > 0 and <= BestRecords.MostKept, Offset: <= BestRecords.MostKept } && Of(table) is { } part
+            ? (part with
+            {
+                Order = [.. plan.Values[^plan.Sort.Length..].Zip(plan.Sort, (value, direction) => new OrderTerm(value.Source, direction))],
+                Keep = (int)(plan.Offset + plan.Limit.Value),
+            }).Written()
+            : null;
+
+    /// <summary>Null: the holders cannot add up the groups.</summary>
+    public static StatementPart? OfGroups(SelectPlan plan) =>
+        plan is { Tables: [var table], Filter: null, AfterJoins: null, Groups: { } groups } && Of(table) is { } part
+        && Array.TrueForAll(groups.Aggregates, aggregate => aggregate.Call is { } call && PartialGroups.CanMerge(call))
+            ? (part with { Keys = [.. groups.Key.Select(key => key.Source)], Aggregates = [.. groups.Aggregates.Select(each => each.Call!)] }).Written()
+            : null;
+
+    /// <exception cref="InvalidDataException">The bytes are no part of a statement.</exception>
+    public static StatementPart Read(ReadOnlyMemory<byte> bytes)
+    {
+        var from = new StoredReader(bytes);
+        var (now, keep, fields) = ((long)from.Double(), from.Number(), new (string Name, int Slot)[from.Count()]);
+        for (var i = 0; i < fields.Length; i++) fields[i] = (from.Text(), Slot(from.Number()));
+        var filter = Read(ref from, 0);
+        var (keys, aggregates, values) = (ReadAll(ref from, 0), ReadAll(ref from, 0), ReadAll(ref from, 0));
+        var order = new OrderTerm[values.Length];
+        for (var i = 0; i < order.Length; i++) order[i] = new OrderTerm(values[i], new Direction(from.Byte() != 0, from.Byte() != 0));
+        return new StatementPart(fields, filter, now)
+        {
+            Keys = keys,
+            Aggregates = Array.ConvertAll(aggregates, each => each is Call call && PartialGroups.CanMerge(call) ? call : throw Malformed()),
+            Order = order,
+            Keep = Math.Min(keep, 2 * BestRecords.MostKept),
+            Bytes = bytes,
+        };
+    }
+
+    /// <summary>Null: nothing is left to do.</summary>
+    public StatementPart? WithoutPage() => Filter is null ? null : (this with { Order = [], Keep = 0 }).Written();
+
+    private static StatementPart? Of(TablePlan table) =>
+        table.Table is { Rows: null, Definition: { IsRouted: true } definition } && table.Table.Slots.Keys.All(name => definition.Derived.Find(name) is null)
+            ? new([.. table.Table.Slots.Select(slot => (slot.Key, slot.Value))], table.Filter?.Source, table.Run.Host.Now.ToUnixTimeMilliseconds())
+            : null;
+
+    /// <summary>Sub-selects, chance and shapes need what only the asker has.</summary>
+    private bool Travels(Expression expression) => expression.Depth <= MostDepth && expression.Parts().All(part => part switch
+    {
+        Call call => call.Detail is null && !Formulas.IsRandom(call) && !call.Name.StartsWith("GEO", StringComparison.Ordinal),
+        Field field => field.Slot < MostSlots && Array.IndexOf(Fields, (field.Name, field.Slot)) >= 0,
+        _ => part is Literal { Value: null or double or bool or string or SqlDate } literal
+            && Equals(SqlCodec.Decode(SqlCodec.Encode(literal.Value)), literal.Value),
+    });
+
+    private StatementPart? Written()
+    {
+        var values = Array.ConvertAll(Order, term => term.Value);
+        if (!Keys.Concat(Aggregates).Concat(values).Append(Filter).All(each => each is null || Travels(each))) return null;
+        if (Array.Exists(Fields, field => field.Slot >= MostSlots)) return null;
+        var bytes = new ArrayBufferWriter<byte>();
+        var to = new StoredWriter(bytes);
+        to.Double(Now);
+        to.Number(Keep);
+        to.Number(Fields.Length);
+        foreach (var (name, slot) in Fields)
+        {
+            to.Text(name);
+            to.Number(slot);
+        }
+
+        Write(to, Filter);
+        WriteAll(to, Keys);
+        WriteAll(to, Aggregates);
+        WriteAll(to, values);
+        foreach (var (_, direction) in Order) to.Bytes([direction.Descending ? (byte)1 : (byte)0, direction.NullsLast ? (byte)1 : (byte)0]);
+        return bytes.WrittenCount <= MostBytes ? this with { Bytes = bytes.WrittenMemory } : null;
+    }
+
+    private static void WriteAll(StoredWriter to, IReadOnlyList<Expression> expressions)
+    {
+        to.Number(expressions.Count);
+        foreach (var expression in expressions) Write(to, expression);
+    }
+
+    private static void Write(StoredWriter to, Expression? expression)
+    {
+        to.Byte(expression switch { null => OfNothing, Literal => OfLiteral, Field => OfField, _ => OfCall });
+        switch (expression)
+        {
+            case Literal literal:
+                to.Counted(SqlCodec.Encode(literal.Value));
+                break;
+            case Field field:
+                to.Number(field.Slot);
+                to.Text(field.Name);
+                to.Text(field.Type ?? "");
+                to.Byte((byte)field.Time);
+                break;
+            case Call call:
+                to.Text(call.Name);
+                WriteAll(to, call.Arguments);
+                break;
+        }
+    }
+
+    private static Expression[] ReadAll(ref StoredReader from, int depth)
+    {
+        var expressions = new Expression[from.Count()];
+        for (var i = 0; i < expressions.Length; i++) expressions[i] = Read(ref from, depth) ?? throw Malformed();
+        return expressions;
+    }
+
+    private static Expression? Read(ref StoredReader from, int depth)
+    {
+        switch (depth > MostDepth ? throw Malformed() : from.Byte())
+        {
+            case OfNothing: return null;
+            case OfLiteral:
+                var value = from.Counted().Span;
+                ValueLength.Check(value, 1);
+                return new Literal(0, SqlCodec.Decode(value));
+            case OfField:
+                return new Field(0, 0, Slot(from.Number()), from.Text(), from.Text() is { Length: > 0 } type ? type : null) { Time = (TimeKind)from.Byte() };
+            case OfCall: return new Call(0, from.Text(), ReadAll(ref from, depth + 1));
+            default: throw Malformed();
+        }
+    }
+
+    private static int Slot(int slot) => slot is >= 0 and < MostSlots ? slot : throw Malformed();
+
+    private static InvalidDataException Malformed() => new("The statement is none that this node can run.");
+}

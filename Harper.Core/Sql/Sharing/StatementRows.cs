@@ -1,0 +1,141 @@
+using Harper.Core.Identity;
+using Harper.Core.Keys;
+using Harper.Core.Memory;
+using Harper.Core.Operations;
+using Harper.Core.Reading;
+using Harper.Core.Routing;
+using Harper.Core.Search;
+using Harper.Core.Sql.Cells;
+using Harper.Core.Sql.Planning;
+using Harper.Core.Sql.Syntax;
+using Harper.Core.Values;
+
+namespace Harper.Core.Sql.Sharing;
+
+/// <summary>
+/// Runs a <see cref="StatementPart"/> on the records of a holder. A record with a long text that is stored beside it, or for which a formula fails, is left to
+/// the asker, who can read the text and knows the statement to blame.
+/// </summary>
+internal sealed class StatementRows
+{
+    private readonly StatementPart _part;
+    private readonly SqlRun _run;
+    private readonly object?[] _row;
+    private readonly Formula? _filter;
+    private readonly Formula[] _keys, _values, _order;
+
+    /// <summary>The row holds the record that was last tested.</summary>
+    private bool _isRead;
+
+    public StatementRows(StatementPart part)
+    {
+        _part = part;
+        _run = new SqlRun(new Host(DateTimeOffset.FromUnixTimeMilliseconds(part.Now)), new SqlText(""), 0);
+        _row = new object?[part.Fields.Select(field => field.Slot + 1).DefaultIfEmpty().Max()];
+        var formulas = new Formulas(_run);
+        _filter = part.Filter is { } filter ? formulas.Of(filter) : null;
+        (_keys, _values) = (formulas.Of(part.Keys), formulas.Of(part.Aggregates.Select(call => call.Arguments[0])));
+        _order = formulas.Of(part.Order.Select(term => term.Value));
+    }
+
+    /// <summary>Comes before the other members for each record. Null: that cannot be told here.</summary>
+    public bool? Passes(in VisibleRecord record)
+    {
+        _isRead = false;
+        _run.BeginRow();
+        foreach (var (name, slot) in _part.Fields)
+            if (SqlCodec.HasBlob(_row[slot] = RecordReader.TryFind(record.Record, name, out var value) ? SqlCodec.Decode(value) : null)) return null;
+        try
+        {
+            return _isRead = Formulas.Holds(_filter, _row);
+        }
+        catch (OperationError)
+        {
+            return null;
+        }
+    }
+
+    public bool TryAdd(in VisibleRecord record, PartialGroups groups)
+    {
+        if (Evaluated(_keys) is not { } key || Evaluated(_values) is not { } values) return false;
+        groups.Add(key, record.Key, _row, values);
+        return true;
+    }
+
+    /// <summary>Null: the statement has no page to be sorted for.</summary>
+    public IRecordChoice? Choice() => _order.Length == 0 ? null : new Page(this);
+
+    private Cell[]? Evaluated(Formula[] formulas)
+    {
+        try
+        {
+            return _isRead ? Array.ConvertAll(formulas, formula => Cell.Unbox(formula(_row)).AsStored()) : null;
+        }
+        catch (OperationError)
+        {
+            return null;
+        }
+    }
+
+    private int Compare(Cell[] left, Cell[] right)
+    {
+        for (var term = 0; term < left.Length; term++)
+            if (CellOrder.Compare(left[term], right[term], _part.Order[term].Direction) is var order and not 0) return order;
+        return 0;
+    }
+
+    /// <summary>The last of the rows that it keeps is the first to go.</summary>
+    private sealed class Page(StatementRows rows) : IRecordChoice
+    {
+        private const int MostTermBytes = 8 << 10;
+
+        private readonly PriorityQueue<RecordKey, Cell[]> _kept = new(Comparer<Cell[]>.Create((left, right) => rows.Compare(right, left)));
+
+        public IEnumerable<RecordKey> Chosen => _kept.UnorderedItems.Select(item => item.Element);
+
+        public bool TryAdd(in VisibleRecord record)
+        {
+            if (rows.Evaluated(rows._order) is not { } terms || terms.Sum(term => term.Size()) > MostTermBytes) return false;
+            _kept.Enqueue(new RecordKey(record.Key.Span.ToArray()), terms);
+            if (_kept.Count > rows._part.Keep) _kept.Dequeue();
+            return true;
+        }
+    }
+
+    /// <summary>A holder has no deadline of its own, so it bounds the work of its formulas by their steps.</summary>
+    private sealed class Host(DateTimeOffset now) : ISqlHost
+    {
+        private const long MostSteps = 100L * StretchWalk.MostLooked, MostBytes = 16 << 20;
+
+        private long _steps;
+
+        public IQueryScope Scope => throw Refusal();
+
+        public IShapes Shapes => throw Refusal();
+
+        public DateTimeOffset Now => now;
+
+        public long StepBytes => MostBytes;
+
+        public MemoryLease Memory { get; } = new(new MemoryBudget(MostBytes));
+
+        public double NextRandom() => throw Refusal();
+
+        public IAsyncEnumerable<VisibleRecord> SearchAsync(DatabaseName database, TableName table, SearchQuery query) => throw Refusal();
+
+        public VisibleRecord WithTexts(DatabaseName database, TableName table, in VisibleRecord record) => throw Refusal();
+
+        public void CheckDeadline()
+        {
+            if (++_steps > MostSteps) throw Refusal();
+        }
+
+        public ValueTask PauseIfDueAsync() => ValueTask.CompletedTask;
+
+        public long WriteScratch(ReadOnlySpan<byte> bytes) => throw Refusal();
+
+        public void ReadScratch(long offset, Span<byte> into) => throw Refusal();
+
+        private static OperationError Refusal() => OperationError.Bad("only the node that runs the statement can do this");
+    }
+}
