@@ -38,7 +38,8 @@ internal static class DatabaseLookup
 
     private static OperationError Refusal(CommitResult.Rejected rejected) => rejected.Reason switch
     {
-        CommitRejection.Overloaded or CommitRejection.KeyTaken => new OperationError(503, rejected.Message) { RetryAfterSeconds = 1 },
+        CommitRejection.Overloaded or CommitRejection.KeyTaken or CommitRejection.StaleLoan =>
+            new OperationError(503, rejected.Message) { RetryAfterSeconds = 1 },
         CommitRejection.Stopping => new OperationError(503, rejected.Message) { RetryAfterSeconds = 5 },
         CommitRejection.Late => new OperationError(408, rejected.Message),
         CommitRejection.TooLarge => new OperationError(413, rejected.Message),

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text;
 using Harper.Actors.Databases;
+using Harper.Actors.Routing;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Operations;
@@ -29,13 +30,51 @@ public sealed class GeneratedKeys(IDatabaseDirectory databases, NodeName self)
         return counter;
     }
 
+    /// <summary>Whether the counter of a routed table has heard from a holder of every record since the start.</summary>
+    internal bool KnowsGreatest(TableDefinition table) => Find(table) is { } counter && counter.Asked == Range(counter.IsNarrow);
+
+    /// <summary>Moves the counter of a routed table beyond the keys that other nodes hold. Returns the first key that is beyond them.</summary>
+    internal async Task<double> AskForGreatestAsync(RoutedTable routed, TableDefinition table, CancellationToken cancellation)
+    {
+        if (Find(table) is not { } counter) return 0;
+        var range = Range(counter.IsNarrow);
+        var (next, isComplete) = await GreatestKeys.AskAsync(routed, range, cancellation).ConfigureAwait(false);
+        counter.Pass(range, next, isComplete);
+        return next;
+    }
+
+    /// <summary>
+    /// The rows show the keys of which no mark is stored: those of an earlier version, and those that came back from peers. The top sixteenth of the range
+    /// does not count, so that a record that was put there by hand leaves keys to generate.
+    /// </summary>
+    internal static double AfterGreatest(IReadView view, TableDefinition table, KeyRange range)
+    {
+        var ceiling = range.Last - Math.Floor((range.Last - range.First) / 16);
+        var next = range.First;
+        using (var living = view.Scan(table, KeyCodec.FromNumber(ceiling), descending: true))
+            if (living.MoveNext() && NumberOf(living.Current.Key) is var greatest && greatest < ceiling) next = Math.Max(next, Math.Floor(greatest) + 1);
+        using var gone = view.ScanRows(table, KeyCodec.FromNumber(next - 1));
+        while (gone.MoveNext() && NumberOf(gone.Key) is var key && key < ceiling) next = Math.Max(next, Math.Floor(key) + 1);
+        return next;
+    }
+
+    /// <summary>The number that a key is, or begins with; infinity for a text, which comes after all numbers.</summary>
+    internal static double NumberOf(RecordKey key)
+    {
+        var reader = new OrderedKeyReader(key.Span);
+        return !reader.MoveNext() || reader.Kind is KeyElementKind.Null or KeyElementKind.Boolean ? 0
+            : reader.Kind == KeyElementKind.Number ? reader.Number : double.PositiveInfinity;
+    }
+
+    private Counter? Find(TableDefinition table) => _counters.GetValueOrDefault((table.Incarnation, table.Find(table.PrimaryKey)?.Type == "Int"));
+
     private KeyRange Range(bool narrow)
     {
         var known = _names.Read();
         return narrow ? KeyRange.ForInt(self, known) : KeyRange.ForLong(self, known);
     }
 
-    private sealed class GuidKeys : IKeySource
+    private sealed class GuidKeys : IRandomKeys
     {
         public static readonly GuidKeys Instance = new();
 
@@ -45,7 +84,7 @@ public sealed class GeneratedKeys(IDatabaseDirectory databases, NodeName self)
     private sealed class Counter(GeneratedKeys owner, TableName table, bool narrow) : ICountedKeys
     {
         private readonly Lock _lock = new();
-        private KeyRange _range;
+        private KeyRange _range, _asked;
         private double _next;
 
         /// <summary>The keys from the next one up to this one were free at the last look.</summary>
@@ -53,6 +92,14 @@ public sealed class GeneratedKeys(IDatabaseDirectory databases, NodeName self)
 
         /// <summary>Set with each use, because a database that was closed comes back under another handle.</summary>
         public IDatabaseHandle Database { get; set; } = null!;
+
+        public bool IsNarrow => narrow;
+
+        /// <summary>The range for which the other nodes have told their greatest keys.</summary>
+        public KeyRange Asked
+        {
+            get { lock (_lock) return _asked; }
+        }
 
         public RecordKey Next()
         {
@@ -71,12 +118,14 @@ public sealed class GeneratedKeys(IDatabaseDirectory databases, NodeName self)
             lock (_lock) _freeBelow = 0;
         }
 
-        /// <summary>The number that a key is, or begins with; infinity for a text, which comes after all numbers.</summary>
-        private static double NumberOf(RecordKey key)
+        public void Pass(KeyRange range, double next, bool isComplete)
         {
-            var reader = new OrderedKeyReader(key.Span);
-            return !reader.MoveNext() || reader.Kind is KeyElementKind.Null or KeyElementKind.Boolean ? 0
-                : reader.Kind == KeyElementKind.Number ? reader.Number : double.PositiveInfinity;
+            lock (_lock)
+            {
+                if (range != _range) return;
+                _next = Math.Max(_next, next);
+                if (isComplete) _asked = range;
+            }
         }
 
         /// <summary>Passes over the keys that have rows, also deleted ones.</summary>
@@ -95,21 +144,6 @@ public sealed class GeneratedKeys(IDatabaseDirectory databases, NodeName self)
                 _freeBelow = taken;
                 return;
             }
-        }
-
-        /// <summary>
-        /// The rows show the keys of which no mark is stored: those of an earlier version, and those that came back from peers. The top sixteenth of the range
-        /// does not count, so that a record that was put there by hand leaves keys to generate.
-        /// </summary>
-        private static double AfterGreatest(IReadView view, TableDefinition table, KeyRange range)
-        {
-            var ceiling = range.Last - Math.Floor((range.Last - range.First) / 16);
-            var next = range.First;
-            using (var living = view.Scan(table, KeyCodec.FromNumber(ceiling), descending: true))
-                if (living.MoveNext() && NumberOf(living.Current.Key) is var greatest && greatest < ceiling) next = Math.Max(next, Math.Floor(greatest) + 1);
-            using var gone = view.ScanRows(table, KeyCodec.FromNumber(next - 1));
-            while (gone.MoveNext() && NumberOf(gone.Key) is var key && key < ceiling) next = Math.Max(next, Math.Floor(key) + 1);
-            return next;
         }
     }
 

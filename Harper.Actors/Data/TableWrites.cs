@@ -1,6 +1,9 @@
 using Harper.Actors.Agreement;
 using Harper.Actors.Data;
 using Harper.Actors.Databases;
+using Harper.Actors.Peers;
+using Harper.Actors.Residency;
+using Harper.Actors.Routing;
 using Harper.Core.Agreement;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
@@ -26,6 +29,11 @@ public sealed class TableWrites(IDatabaseDirectory databases, NodeName self, Ope
 
     /// <summary>Null: the node is part of no cluster, and the writer refuses writes to agreed tables.</summary>
     internal AgreedTables? Agreed { get; init; }
+
+    /// <summary>Null: the node is part of no cluster, and the writer refuses writes to routed tables.</summary>
+    internal SpreadTables? Spread { get; init; }
+
+    private RoutedWrites Routed => field ??= new RoutedWrites(Spread!.Of) { KnowsGreatestKey = _keys.KnowsGreatest };
 
     /// <summary>Writes the records of a JSON array, or deletes the records whose keys it lists, as one transaction.</summary>
     public async Task<WriteOutcome> WriteAsync(WriteArguments arguments, string? user, CancellationToken cancellation = default)
@@ -107,22 +115,75 @@ public sealed class TableWrites(IDatabaseDirectory databases, NodeName self, Ope
         try
         {
             if (writes.MixesKeys) MoveTakenKeys(database, writes);
-            var result = await SendAsync(database, writes.ToRequest(user), cancellation).ConfigureAwait(false);
-            for (var moves = 0; result is CommitResult.Rejected { Reason: CommitRejection.KeyTaken } && moves < MaxKeyMoves && MoveTakenKeys(database, writes); moves++)
-                result = await SendAsync(database, writes.ToRequest(user), cancellation).ConfigureAwait(false);
+            if (writes.HasCountedKeys && database.Engine.Catalog.HasRoutedTables)
+                await MoveKeysOfHoldersAsync(database, writes, isTaken: false, cancellation).ConfigureAwait(false);
+            var result = await SendAsync(database, writes.ToRequest(user), wish, cancellation).ConfigureAwait(false);
+
+            // The table has become routed while the write waited.
+            if (result is CommitResult.Rejected { Reason: CommitRejection.StaleLoan })
+                result = await SendAsync(database, writes.ToRequest(user), wish, cancellation).ConfigureAwait(false);
+            for (var moves = 0; result is CommitResult.Rejected { Reason: CommitRejection.KeyTaken } && moves < MaxKeyMoves; moves++)
+            {
+                var hasMoved = await MoveKeysOfHoldersAsync(database, writes, isTaken: true, cancellation).ConfigureAwait(false);
+                if (!MoveTakenKeys(database, writes) && !hasMoved) break;
+                result = await SendAsync(database, writes.ToRequest(user), wish, cancellation).ConfigureAwait(false);
+            }
+
             written = DatabaseLookup.OrThrow<CommitResult.Written>(result);
         }
         finally
         {
             writes.Release();
         }
-        // A local write's version is its position in the log, and positions are what peers confirm. A decided write lies anywhere before the head.
-        var position = wish.Nodes > 0 && AgreedOrigin.Is(written.Stamp.Origin) ? database.Engine.Positions.Head : written.Stamp.Version;
-        await _confirmation.WaitAsync(database.Name, position, wish, cancellation).ConfigureAwait(false);
+        await ConfirmAsync(database, written, wish, cancellation).ConfigureAwait(false);
         return written;
     }
 
-    private Task<CommitResult> SendAsync(IDatabaseHandle database, CommitRequest.Local request, CancellationToken cancellation) =>
+    /// <summary>Waits for as many other nodes as the caller wishes.</summary>
+    internal Task ConfirmAsync(IDatabaseHandle database, CommitResult.Written written, ConfirmationWish wish, CancellationToken cancellation)
+    {
+        if (!written.Holders.IsDefault && _confirmation is PeerConfirmations peers) return peers.WaitForHoldersAsync(database, written, wish, cancellation);
+
+        // A local write's version is its position in the log, and positions are what peers confirm. A decided write lies anywhere before the head.
+        var position = wish.Nodes > 0 && AgreedOrigin.Is(written.Stamp.Origin) ? database.Engine.Positions.Head : written.Stamp.Version;
+        return _confirmation.WaitAsync(database.Name, position, wish, cancellation);
+    }
+
+    /// <summary>The one gate for the writes of clients.</summary>
+    internal Task<CommitResult> SendAsync(IDatabaseHandle database, CommitRequest.Local request, ConfirmationWish wish, CancellationToken cancellation) =>
+        Spread is not null && database.Engine.Catalog.HasRoutedTables
+            ? BorrowAndJudgeAsync(database, request, wish, cancellation)
+            : JudgeAsync(database, request, cancellation);
+
+    private Task<CommitResult> BorrowAndJudgeAsync(IDatabaseHandle database, CommitRequest.Local request, ConfirmationWish wish, CancellationToken token) =>
+        Routed.CommitAsync(database, request, wish.Nodes > 0, lent => JudgeAsync(database, lent, token), token);
+
+    /// <summary>
+    /// Replaces the counted keys of routed tables that other nodes may hold. Those are asked before the first write, and after a key was taken. False: no key
+    /// was replaced.
+    /// </summary>
+    private async Task<bool> MoveKeysOfHoldersAsync(IDatabaseHandle database, WriteList writes, bool isTaken, CancellationToken cancellation)
+    {
+        var hasMoved = false;
+        foreach (var table in database.Engine.Catalog.Tables.Values)
+        {
+            if (Spread is null || !table.IsRouted || (!isTaken && _keys.KnowsGreatest(table))) continue;
+            var counted = Enumerable.Range(0, writes.Count)
+                .Where(index => writes[index].KeyOrigin != KeyOrigin.Given && writes[index].Table == table.Name).ToList();
+            if (counted.Count == 0) continue;
+            var free = await _keys.AskForGreatestAsync(Spread.Of(database, table).Routed, table, cancellation).ConfigureAwait(false);
+            if (!isTaken && GeneratedKeys.NumberOf(writes[counted[0]].Key) >= free) continue;
+            foreach (var index in counted.Where(index => writes[index].KeyOrigin == KeyOrigin.Counted))
+            {
+                writes.Replace(index, TableEncoder.Of(table).WithKey(writes[index], KeysOf(database, table).Next()));
+                hasMoved = true;
+            }
+        }
+
+        return hasMoved;
+    }
+
+    private Task<CommitResult> JudgeAsync(IDatabaseHandle database, CommitRequest.Local request, CancellationToken cancellation) =>
         database.Engine.Catalog.HasAgreedTables && Agreed is { } agreed ? agreed.CommitAsync(database, request, cancellation) : database.CommitAsync(request);
 
     /// <summary>Replaces the counted keys that a stored row has, or that another write of the list names. False: there were none.</summary>

@@ -28,6 +28,8 @@ internal sealed class DatabaseHandle(EngineGuard engine, CommitQueue queue, LogT
 
     public bool IsOpen => !queue.IsClosed;
 
+    public Core.Routing.DirectStreams Streams { get; } = new();
+
     public UnloggedBell Unlogged { get; } = new();
 
     public Task NextUnloggedChange => Unlogged.Next;

@@ -67,6 +67,9 @@ public interface IDatabaseHandle
     /// </summary>
     string? RefusesWrites => null;
 
+    /// <summary>What the peers have confirmed in streams from this database; null: it has no streams.</summary>
+    internal Core.Routing.DirectStreams? Streams => null;
+
     /// <summary>Null: nothing is counted.</summary>
     Metrics.DatabaseMeter? Meter => null;
 

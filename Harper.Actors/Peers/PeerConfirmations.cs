@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
+using Harper.Actors.Databases;
 using Harper.Actors.Node;
 using Harper.Actors.Operations.Data;
+using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
 using Harper.Core.Operations.Writes;
@@ -27,7 +29,7 @@ public sealed class PeerConfirmations(IClusterMembers members, TimeSpan deadline
         _confirmed.AddOrUpdate((database, peer), position, (_, before) => Math.Max(before, position));
         if (_waiting.IsEmpty) return;
         foreach (var (waiter, waitsFor) in _waiting)
-            if (waitsFor == database) Look(database, waiter);
+            if (waitsFor == database) waiter.Look();
     }
 
     public void Check(DatabaseName database, ConfirmationWish wish)
@@ -42,19 +44,42 @@ public sealed class PeerConfirmations(IClusterMembers members, TimeSpan deadline
     public async Task WaitAsync(DatabaseName database, double position, ConfirmationWish wish, CancellationToken cancellation)
     {
         if (wish.Nodes == 0 || position <= 0) return;
+        await WaitAsync(database, new Waiter(wish.Nodes, () => Count(database, position)), wish, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>Waits until each changed row of a routed table is on the wished number of its other holders, or on all of them if they are fewer.</summary>
+    internal Task WaitForHoldersAsync(IDatabaseHandle database, CommitResult.Written written, ConfirmationWish wish, CancellationToken cancellation)
+    {
+        var version = written.Stamp.Version;
+        return WaitAsync(database.Name, new Waiter(wish.Nodes, Fewest), wish, cancellation);
+
+        int Fewest()
+        {
+            var fewest = written.GoesToHoldersOnly ? wish.Nodes : Count(database.Name, version);
+            foreach (var holders in written.Holders)
+            {
+                var have = holders.Count(holder => database.Streams?.Brought(holder, version) == true);
+                if (have < holders.Length) fewest = Math.Min(fewest, have);
+            }
+
+            return fewest;
+        }
+    }
+
+    private async Task WaitAsync(DatabaseName database, Waiter waiter, ConfirmationWish wish, CancellationToken cancellation)
+    {
         var limit = wish.Timeout is { } asked && asked < deadline ? asked : deadline;
-        var waiter = new Waiter(position, wish.Nodes);
         _waiting[waiter] = database;
         try
         {
             // Looks only now that the waiter is listed. So a confirmation that comes meanwhile is seen here or in Report.
-            Look(database, waiter);
+            waiter.Look();
             await waiter.Done.Task.WaitAsync(limit, cancellation).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {
             throw new OperationError(
-                504, $"Timed out after {limit.TotalMilliseconds:0}ms waiting for replication confirmation from {wish.Nodes} node(s): {Count(database, position)} confirmed. "
+                504, $"Timed out after {limit.TotalMilliseconds:0}ms waiting for replication confirmation from {wish.Nodes} node(s): {waiter.Count} confirmed. "
                     + "The write is stored on this node and goes on replicating");
         }
         finally
@@ -63,21 +88,19 @@ public sealed class PeerConfirmations(IClusterMembers members, TimeSpan deadline
         }
     }
 
-    private void Look(DatabaseName database, Waiter waiter)
-    {
-        if (Count(database, waiter.Position) >= waiter.Nodes) waiter.Done.TrySetResult();
-    }
-
     /// <summary>Counts members only. What a removed node confirmed no longer counts.</summary>
     private int Count(DatabaseName database, double position) =>
         members.Of(database)?.Count(member => _confirmed.TryGetValue((database, member.Name), out var confirmed) && confirmed >= position) ?? 0;
 
-    private sealed class Waiter(double position, int nodes)
+    private sealed class Waiter(int nodes, Func<int> count)
     {
-        public double Position => position;
-
-        public int Nodes => nodes;
+        public int Count => count();
 
         public TaskCompletionSource Done { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public void Look()
+        {
+            if (Count >= nodes) Done.TrySetResult();
+        }
     }
 }

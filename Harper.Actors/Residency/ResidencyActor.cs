@@ -96,7 +96,8 @@ internal sealed class ResidencyActor : DescribedActor, IWithTimers
         _steersAgain = _isSteering;
         if (_isSteering) return;
         _isSteering = true;
-        Task.WhenAll(_tables.All.Select(table => table.Routed.Steering.StepAsync())).PipeTo(Self, success: () => new Steered(), failure: _ => new Steered());
+        Task.WhenAll(_tables.All.Select(table => Task.WhenAll(table.Routed.Steering.StepAsync(), table.Routed.Deliveries.TendAsync())))
+            .PipeTo(Self, success: () => new Steered(), failure: _ => new Steered());
     }
 
     private void OnSteered(Steered steered)

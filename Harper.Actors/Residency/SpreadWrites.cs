@@ -3,11 +3,9 @@ using Harper.Actors.Databases;
 using Harper.Core.Commit;
 using Harper.Core.Operations.Writes;
 using Harper.Core.Reading;
-using Harper.Core.Records;
 using Harper.Core.Residency;
 using Harper.Core.Schema;
 using Harper.Core.Transactions;
-using Harper.Core.Values;
 
 namespace Harper.Actors.Residency;
 
@@ -22,6 +20,7 @@ internal static class SpreadWrites
     public static async Task<CommitRequest.FillValues?> BorrowAsync(SpreadTables tables, IDatabaseHandle database, WriteList writes, CancellationToken cancellation)
     {
         var catalog = database.Engine.Catalog;
+        if (catalog.Tables.Values.All(table => table.Residency is null || table.IsRouted)) return null;
         var needy = Enumerable.Range(0, writes.Count).Where(index => NeedsValues(writes[index], catalog)).ToList();
         if (needy.Count == 0) return null;
 
@@ -42,20 +41,8 @@ internal static class SpreadWrites
         return new CommitRequest.FillValues(lent.DrainToImmutable(), partialSums);
     }
 
-    private static bool NeedsValues(LocalWrite write, DatabaseCatalog catalog)
-    {
-        if (write.Mode == WriteMode.Publish || catalog.Find(write.Table) is not { Residency: not null } table) return false;
-        if (write.Condition is { ComparesTags: true } || write.MayDescribeBlobs || (write.Mode != WriteMode.Insert && HasTextForBlob(write, table))) return true;
-        if (!write.HasAdds) return false;
-        for (var reader = new RecordReader(write.Value); reader.MoveNext();)
-            if (Counter.TryReadAdd(reader.Value, out _) && table.Find(reader.Name)?.Type is not (null or "Any" or "Float")) return true;
-        return false;
-    }
-
-    private static bool HasTextForBlob(in LocalWrite write, TableDefinition table)
-    {
-        for (var reader = new RecordReader(write.Value); reader.MoveNext();)
-            if (table.Find(reader.Name)?.Type == "Blob" && new ValueReader(reader.Value).Kind == ValueKind.Text) return true;
-        return false;
-    }
+    /// <summary>A routed table borrows whole rows for all its writes, on its own way.</summary>
+    private static bool NeedsValues(LocalWrite write, DatabaseCatalog catalog) =>
+        write.Mode != WriteMode.Publish && catalog.Find(write.Table) is { Residency: not null, IsRouted: false } table
+        && WriteNeeds.HasNeedOfValues(write, table);
 }

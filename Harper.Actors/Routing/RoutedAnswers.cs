@@ -41,6 +41,7 @@ internal static class RoutedAnswers
         // 20 to 29: the keeper.
 
         // 30 to 39: writes.
+        GreatestKeys.Topic => GreatestKeys.AnswerAsync(table, question),
 
         // 40 to 49: reads.
         >= ReadAnswers.Rows and <= ReadAnswers.Size => Task.FromResult(ReadAnswers.Answer(table, question)),

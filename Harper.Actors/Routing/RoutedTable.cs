@@ -21,11 +21,13 @@ internal sealed class RoutedTable
     private int _dropping;
     private double _droppedAt = double.NegativeInfinity;
 
-    public RoutedTable(SpreadTable table) => (Table, Steering) = (table, new RoutedSteering(this));
+    public RoutedTable(SpreadTable table) => (Table, Steering, Deliveries) = (table, new RoutedSteering(this), new Deliveries(this));
 
     public SpreadTable Table { get; }
 
     public RoutedSteering Steering { get; }
+
+    public Deliveries Deliveries { get; }
 
     public NodeName Self => Table.Self;
 
@@ -59,12 +61,10 @@ internal sealed class RoutedTable
     public double PlacedTo { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
     /// <inheritdoc cref="RoutingReport.Delivered"/>
-    public ImmutableDictionary<NodeName, double> Delivered { get => DeliveredSource?.Invoke() ?? field; set; } = Nothing;
-
-    public Func<ImmutableDictionary<NodeName, double>>? DeliveredSource { get; set; }
+    public ImmutableDictionary<NodeName, double> Delivered => Deliveries.ToAll();
 
     /// <inheritdoc cref="RoutingReport.IsBehind"/>
-    public bool IsBehind { get => _isBehind; set => _isBehind = value; }
+    public bool IsBehind { get => _isBehind || Deliveries.IsBehind; set => _isBehind = value; }
 
     /// <inheritdoc cref="RoutedHeader.Drops"/>
     public long Drops => Interlocked.Read(ref _drops);

@@ -2,6 +2,7 @@ using Harper.Actors.Databases;
 using Harper.Actors.Dispatch;
 using Harper.Actors.TransactionLog;
 using Harper.Core.Agreement;
+using Harper.Core.Routing;
 using Harper.Core.Sessions;
 using Harper.Core.TransactionLog;
 
@@ -22,10 +23,15 @@ internal sealed class LogReader(SubscriptionSource source, SendPlan plan, Stream
 
     private readonly IDatabaseHandle _database = source.Database;
     private readonly SubscriptionOutput _output = dialect.Output;
-    private readonly LogSelection _selection = new(plan, source.Self) { Withheld = dialect.Output.Withheld };
+    private readonly LogSelection _selection = new(plan, source.Self) { Withheld = dialect.Output.Withheld, Peer = dialect.Holder };
 
     /// <summary>A voter mostly has a decided change already, from the log of the consensus, so those go to our nodes many at a time.</summary>
-    private readonly LogEar _ear = new(plan.Wants, StatePosition) { Gathers = plan.ByVersion ? AgreedOrigin.Is : null };
+    private readonly LogEar _ear = new(plan.Wants, StatePosition)
+    {
+        Gathers = plan.ByVersion ? AgreedOrigin.Is : null,
+        Concerns = dialect.Holder is { } peer ? entry => RoutedShare.MayConcern(entry, peer) : null,
+    };
+
     private Next _next;
 
     /// <summary>The stretch whose rest is due. Counts unless <see cref="_next"/> is <see cref="Next.Stretch"/>.</summary>

@@ -30,6 +30,9 @@ public sealed class LogEar(Func<NodeName, bool> wants, TimeSpan patience)
     /// <summary>Of the origins that the reader wants, those whose changes may gather for a moment before they wake it; null: none.</summary>
     internal Func<NodeName, bool>? Gathers { get; init; }
 
+    /// <summary>Of the transactions of wanted origins, those that have something for the reader; null: all.</summary>
+    internal Func<LoggedTransaction, bool>? Concerns { get; init; }
+
     /// <summary>The position after which the reader has last waited.</summary>
     internal double After { get; private set; }
 
@@ -45,7 +48,7 @@ public sealed class LogEar(Func<NodeName, bool> wants, TimeSpan patience)
     /// <summary>True when this transaction wakes the reader now.</summary>
     internal bool Hears(LoggedTransaction entry)
     {
-        if (wants(entry.Stamp.Origin))
+        if (wants(entry.Stamp.Origin) && Concerns?.Invoke(entry) != false)
         {
             if (Gathers?.Invoke(entry.Stamp.Origin) != true) return true;
             _isDueSoon = true;

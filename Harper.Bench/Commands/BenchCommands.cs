@@ -40,6 +40,7 @@ internal static class BenchCommands
         root.Subcommands.Add(Gate());
         root.Subcommands.Add(Latency());
         root.Subcommands.Add(Growth());
+        root.Subcommands.Add(Shards());
         root.Subcommands.Add(Rest());
         root.Subcommands.Add(Tls());
         root.SetAction(parse => Guard(() => RunCommand.Execute(new RunOptions(Settings(parse), [], false, 3, false))));
@@ -83,6 +84,13 @@ internal static class BenchCommands
     {
         var command = MqttCommand.Create();
         command.SetAction(parse => Guard(() => MqttCommand.Execute(Settings(parse), parse)));
+        return command;
+    }
+
+    private static Command Shards()
+    {
+        var command = ShardingCommand.Create();
+        command.SetAction(parse => Guard(() => ShardingCommand.Execute(Settings(parse), parse)));
         return command;
     }
 

@@ -49,7 +49,8 @@ internal sealed record WriteSplit(CommitRequest.Local? Here, CommitRequest.Local
         // A check without a condition keeps the place of each one that was judged here, because answers go by places.
         var blank = new LocalWrite(first.Table, first.Key, WriteMode.Check, Values.EncodedRecord.Empty);
         var rest = ImmutableArray.CreateRange(request.Writes, write => write.Mode == WriteMode.Check && !IsAgreed(catalog, write) ? blank : write);
-        return new WriteSplit(here with { Lent = request.Lent }, request with { Writes = rest }, WritesHere: false);
+        here = here with { Lent = request.Lent, Loans = request.Loans };
+        return new WriteSplit(here, request with { Writes = rest, Loans = default }, WritesHere: false);
     }
 
     private static bool IsAgreed(DatabaseCatalog catalog, in LocalWrite write) => catalog.Find(write.Table) is { IsAgreed: true };

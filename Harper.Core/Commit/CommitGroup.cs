@@ -89,6 +89,8 @@ internal sealed class CommitGroup(DatabaseState state, CommitScratch scratch, do
     /// <summary>The group stores a message, or the properties of one.</summary>
     public bool HasMessages { get; set; }
 
+    public bool HasRoutedChanges { get; set; }
+
     public long BeginTransaction() => ++_transaction;
 
     /// <summary>The memory for the changes of the transaction that is being resolved. Only one transaction may use it at a time.</summary>
@@ -137,6 +139,7 @@ internal sealed class CommitGroup(DatabaseState state, CommitScratch scratch, do
         _undoRows.Add((row, row.Current, row.Changed));
         // A new row uses the bytes of its request; a merged row has bytes of its own, which count.
         if (next is not null && row.Stored is not null) Hold(next.Value.Values.Length);
+        if (next is null && row.Table.Definition.IsRouted) State.DroppedKeys.Note(row.Table.Id, row.Key, State.Commits + 1, Now);
         if (next?.ExpiresAt is not null) row.Table.GotTimes = true;
         row.Current = next is { IsPassing: true } ? next with { IsPassing = false } : next;
         row.Changed = true;

@@ -29,6 +29,9 @@ public abstract record CommitRequest
         /// <summary>Values from other nodes that are needed to judge the writes. They are filled in first.</summary>
         public FillValues? Lent { get; init; }
 
+        /// <summary>One for each routed table that is written; default: none is.</summary>
+        internal ImmutableArray<Routing.TableLoan> Loans { get; init; }
+
         /// <summary>Null: every write may be skipped.</summary>
         internal WriteSteps? Steps { get; init; }
 
@@ -197,6 +200,15 @@ public abstract record CommitRequest
     /// <summary>Gives partial rows the values that other nodes have lent (rule 29).</summary>
     /// <param name="PartialSums"><see cref="EngineStatistics.PartialSums"/> from before the rows were asked for.</param>
     public sealed record FillValues(ImmutableArray<LentRow> Rows, long PartialSums) : CommitRequest;
+
+    /// <summary>Ends the passing rows whose versions lie in a range, as far as they may end. The answer is <see cref="CommitResult.Swept"/>.</summary>
+    internal sealed record SweepPassing(TableName Table, double After, double UpTo) : CommitRequest
+    {
+        /// <summary>The routing for which <see cref="Delivered"/> holds; null: only the rows of earlier layouts are ended.</summary>
+        public Routing.TableRouting? Under { get; init; }
+
+        public ImmutableDictionary<NodeName, double> Delivered { get; init; } = [];
+    }
 
     /// <summary>Puts everything that was committed before on the disk, also where commits are not synced.</summary>
     public sealed record Sync : CommitRequest;

@@ -9,7 +9,17 @@ public abstract record CommitResult
     /// <param name="Done">Per write of the request, in order: false = skipped (insert of a key that exists, update or delete of one that does not).</param>
     /// <param name="Stamp">The transaction's stamp; its version is also its log position (rule 11). Default when every write was skipped.</param>
     /// <param name="NewAttributes">Attributes that the writes added to their tables, as <c>table.attribute</c>.</param>
-    public sealed record Written(Stamp Stamp, ImmutableArray<bool> Done, ImmutableArray<string> NewAttributes) : CommitResult;
+    public sealed record Written(Stamp Stamp, ImmutableArray<bool> Done, ImmutableArray<string> NewAttributes) : CommitResult
+    {
+        /// <summary>The different sets of other nodes that hold a changed row of a routed table; default: there is no such row, or nobody asked.</summary>
+        internal ImmutableArray<ImmutableArray<Identity.NodeName>> Holders { get; init; }
+
+        /// <summary>No part of the transaction goes to nodes beside <see cref="Holders"/>.</summary>
+        internal bool GoesToHoldersOnly { get; init; }
+    }
+
+    /// <param name="Next">The version after which more rows wait; null: none do.</param>
+    internal sealed record Swept(double? Next) : CommitResult;
 
     /// <param name="Results">Of the requests of the draft, in order. Those for which the round had no room have none.</param>
     /// <param name="Since">See <see cref="Agreement.Decision.Since"/>.</param>
@@ -76,4 +86,7 @@ public enum CommitRejection
 
     /// <summary>A write has waited so long that its client may have repeated it on another node: 408.</summary>
     Late,
+
+    /// <summary>A write to a routed table has come without the rows of its holders, or these are too old: 503, unless it borrows them again.</summary>
+    StaleLoan,
 }

@@ -37,6 +37,7 @@ public sealed class DatabaseEngine : IDatabaseEngine
         _log = new LogScan(state);
         _catalog = state.Catalog();
         _positions = state.Positions;
+        state.Shares = Routing.Shares.AtStart(state.Positions, state.Self);
         _statistics = Measure(allTables: true);
         _sealing.Copy(Mending.DefinitionCopies.Missing(state.Store));
     }
@@ -148,9 +149,10 @@ public sealed class DatabaseEngine : IDatabaseEngine
         var state = new DatabaseState(_state.Name, _state.Self, _state.Store, _state.Settings, _state.NewGuid)
         {
             Commits = _state.Commits, Records = _state.Records, MergedChanges = _state.MergedChanges, PartialSums = _state.PartialSums,
-            Unlogged = _state.Unlogged, Conflicts = _state.Conflicts, Undecided = _state.Undecided,
+            Unlogged = _state.Unlogged, Conflicts = _state.Conflicts, Undecided = _state.Undecided, DroppedKeys = new(_state.Commits),
         };
         DatabaseLoading.Load(state);
+        state.Shares = Routing.Shares.AtStart(state.Positions, state.Self);
         DeclaredIndexing.IsBehind(state);
         lock (_changing)
         {
@@ -263,6 +265,7 @@ public sealed class DatabaseEngine : IDatabaseEngine
         step.IsDurable = true;
         _state.Positions = positions;
         _state.Commits++;
+        if (group.HasRoutedChanges) _state.Shares = _state.Shares.After(group.Logged, _state.Self);
         if (group.SchemaChanged) _catalog = _state.Catalog();
         _positions = positions;
         _statistics = Measure(group.SchemaChanged);
@@ -270,6 +273,7 @@ public sealed class DatabaseEngine : IDatabaseEngine
 
     private EngineStatistics Measure(bool allTables)
     {
+        _state.HasRoutedTables = _catalog.HasRoutedTables;
         var rows = allTables ? _state.Tables.ToImmutableDictionary(pair => pair.Key, pair => pair.Value.Rows) : _statistics.Rows;
         for (var i = 0; i < _sealing.Moved.Count; i++)
             if (_sealing.Moved[i] is { IsDropped: false } table) rows = rows.SetItem(table.Name, table.Rows);
@@ -282,6 +286,8 @@ public sealed class DatabaseEngine : IDatabaseEngine
             Undecided = _state.Undecided,
             PartialSums = _state.PartialSums,
             Conflicts = _state.Conflicts,
+            Shares = _state.Shares,
+            OwnVersion = _state.HasRoutedTables ? _state.Positions.Through.GetValueOrDefault(_state.Self) : 0,
         };
     }
 }

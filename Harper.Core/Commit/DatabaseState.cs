@@ -105,6 +105,13 @@ internal sealed class DatabaseState(DatabaseName name, NodeName self, IOrderedSt
     /// <inheritdoc cref="EngineStatistics.PartialSums"/>
     public long PartialSums { get; set; }
 
+    public Routing.DroppedKeys DroppedKeys { get; init; } = new(0);
+
+    public Routing.Shares Shares { get; set; } = Routing.Shares.None;
+
+    /// <summary>As of the last commit.</summary>
+    public bool HasRoutedTables { get; set; }
+
     public DatabaseCatalog Catalog() => new(Name, Tables.ToFrozenDictionary(pair => pair.Key, pair => pair.Value.Definition))
     {
         Dropped = Dropped.ToFrozenDictionary(pair => pair.Key, pair => pair.Value.Definition),

@@ -120,6 +120,11 @@ public sealed record EngineStatistics(
     /// <summary>Who has written to which agreed table without asking the cluster, since the start.</summary>
     internal ImmutableDictionary<(TableName Table, NodeName Origin), UndecidedWrite> Undecided { get; init; } = [];
 
+    internal Routing.Shares Shares { get; init; } = Routing.Shares.None;
+
+    /// <summary>The version of this node at the moment of <see cref="Shares"/>; 0 without routed tables.</summary>
+    internal double OwnVersion { get; init; }
+
     /// <summary>How often counters of partial rows were settled since the start.</summary>
     public long PartialSums { get; init; }
 }

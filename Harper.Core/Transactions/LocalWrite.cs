@@ -91,6 +91,9 @@ public readonly record struct LocalWrite(
 
     internal KeyOrigin KeyOrigin { get; init; }
 
+    /// <summary>The key is a GUID that was made for this write, so no node has a row under it.</summary>
+    internal bool HasRandomKey { get; init; }
+
     /// <summary>The upsert lacks required attributes, so it may change a record but not create one.</summary>
     internal bool IsPartial { get; init; }
 

@@ -46,7 +46,7 @@ internal static class OperationsComposition
         };
         var configuration = new ConfigurationStore(loader, config, TimeProvider.System);
         var agreement = AgreementComposition.Create(node, loggers);
-        var writes = new TableWrites(databases, self, settings, node.Cluster.Confirmations) { Agreed = agreement.Tables };
+        var writes = new TableWrites(databases, self, settings, node.Cluster.Confirmations) { Agreed = agreement.Tables, Spread = node.Cluster.Spread };
         var data = new DataAccess(databases, settings, writes, new ComputedExpressions(), node.Cluster.Spread)
         {
             Subscribers = new(settings.Memory)

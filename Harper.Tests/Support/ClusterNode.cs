@@ -249,7 +249,8 @@ public sealed class ClusterNode : IAsyncDisposable
         var children = _cluster.Children with { Control = _control is null ? null : _control.Props };
         Running = await RunningNode.StartAsync(_system, services, children, default);
         var settings = new OperationSettings();
-        Data = new DataAccess(Databases, settings, new TableWrites(Databases, services.Self, settings, _cluster.Confirmations), spread: _cluster.Spread);
+        var writes = new TableWrites(Databases, services.Self, settings, _cluster.Confirmations) { Spread = _cluster.Spread };
+        Data = new DataAccess(Databases, settings, writes, spread: _cluster.Spread);
         var catalog = new OperationCatalog(
         [
             .. DataFamilies.Create(Databases, Data), _cluster.CreateOperations(Databases, _options.Configuration),

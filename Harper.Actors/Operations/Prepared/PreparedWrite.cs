@@ -36,7 +36,7 @@ internal sealed class PreparedWrite(BoundTable table, TableWrites writing, Write
             var result = await (table.Definition.IsAgreed && writing.Agreed is { } agreed
                 ? agreed.CommitAsync(table.Database, writes.ToRequest(user), default)
                 : table.Database.CommitForWritersTurnAsync(writes.ToRequest(user))).ConfigureAwait(false);
-            if (result is CommitResult.Rejected { Reason: CommitRejection.KeyTaken }) return false;
+            if (result is CommitResult.Rejected { Reason: CommitRejection.KeyTaken or CommitRejection.StaleLoan }) return false;
             WriteAnswer.Write(answer, arguments.Mode, writes, DatabaseLookup.OrThrow<CommitResult.Written>(result));
             return true;
         }

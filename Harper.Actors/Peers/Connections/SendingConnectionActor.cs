@@ -45,6 +45,7 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
     private SendingState _state;
     private IActorRef? _subscription;
     private RecordServing? _records;
+    private Core.Routing.DirectStream? _direct;
     private ImmutableHashSet<string> _toldRenamed = [];
     private bool _stopping;
     private int _subscriptions;
@@ -152,6 +153,7 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
         if (next.Confirmed != _state.Confirmed && next.Confirmed is { } confirmed)
         {
             _progress.Confirmed(confirmed);
+            _direct?.To = confirmed;
             _services.Confirmations?.Report(_connection.First.Database, _connection.Peer, confirmed);
         }
 
@@ -212,6 +214,7 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
     private void Start(SubscriptionWork work)
     {
         _changes.BeginStream();
+        _direct = _database!.Streams?.Begin(_connection.Peer, work.Plan, _services.Self);
         var source = new SubscriptionSource(_services.Self, _database!, _changes, _services.Settings, static () => Environment.TickCount64)
         {
             IsSettled = () => _progress.IsSettled,

@@ -31,6 +31,9 @@ internal abstract class StreamDialect(SubscriptionSource source, SubscriptionWor
     /// <summary>How long the stream may wait for the log; null: as long as it takes.</summary>
     public virtual TimeSpan? Patience => null;
 
+    /// <summary>The peer, if it is one that can get just its share of a routed table.</summary>
+    public virtual NodeName? Holder => null;
+
     protected SubscriptionSource Source => source;
 
     protected SubscriptionWork Work => work;

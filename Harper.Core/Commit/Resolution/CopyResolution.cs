@@ -213,6 +213,7 @@ internal static class CopyResolution
 
         if (cursor.IsPartial) return OfAddedTables(group, request);
         CopySweep.End(group, cursor);
+        foreach (var (origin, version) in cursor.Vector) group.State.Shares = group.State.Shares.Relayed(origin, version);
 
         // True when a peer reported lost changes of this node during the copy. Only a copy that begins after the report is sure to bring them.
         var isBehind = group.Positions.Copy is { IsBehindClaim: true };

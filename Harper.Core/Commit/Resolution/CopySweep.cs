@@ -80,6 +80,8 @@ internal static class CopySweep
     private static void Remove(
         CommitGroup group, IStoreCursor rows, TableState table, ReadOnlySpan<byte> before, ImmutableDictionary<NodeName, double> vector, double setBackAt)
     {
+        // The source of a copy has only its own share of a routed table.
+        if (table.Definition.IsRouted) return;
         for (; rows.Valid && rows.Key.SequenceCompareTo(before) < 0; rows.Next())
         {
             var row = group.Find(table, new RecordKey(rows.Key[StoreKeys.TablePrefix..].ToArray()));

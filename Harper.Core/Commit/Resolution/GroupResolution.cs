@@ -71,6 +71,7 @@ internal static class GroupResolution
         CommitRequest.Evict evict => MaintenanceResolution.Evict(group, evict),
         CommitRequest.DeleteHere delete => MaintenanceResolution.DeleteHere(group, delete),
         CommitRequest.ReleaseValues release => ResidencyResolution.Release(group, release),
+        CommitRequest.SweepPassing sweep => PassingResolution.Sweep(group, sweep),
         CommitRequest.Sync => ResidencyResolution.Sync(group),
         CommitRequest.FillValues fill => ResidencyResolution.Fill(group, fill),
         CommitRequest.ReleaseQuarantine => new CommitResult.Maintained(group.Released),

@@ -25,9 +25,11 @@ internal static class LocalResolution
     {
         if (Refuse(group, request, draft is not null) is { } refusal) return refusal;
         if (request.Lent is { } lent) ResidencyResolution.Fill(group, lent);
+        var routed = request.Loans.IsDefaultOrEmpty ? null : new RoutedResolution(group, request);
+        if (routed?.Begin() is { } stale) return stale;
         var holders = request.Holders?.ToRecord(group.Shapes);
         var transaction = group.BeginTransaction();
-        var stamp = draft?.StampFor(request) ?? new Stamp(Version(group, request), group.State.Self);
+        var stamp = draft?.StampFor(request) ?? new Stamp(Version(group, request, routed?.Latest ?? 0), group.State.Self);
         var done = ImmutableArray.CreateBuilder<bool>(request.Writes.Length);
         var changes = new TransactionChanges(group, transaction);
         CommitResult.Rejected? skipped = null;
@@ -50,7 +52,7 @@ internal static class LocalResolution
             }
 
             if (write.Condition is { } condition && Unmet(group, table.Definition, row, condition) is { } unmet) return unmet;
-            var kind = Kind(write.Mode, exists);
+            var kind = Kind(write.Mode, exists || (routed?.IsBlind(write) == true && changes.Exists(row) is null));
             if (kind is null && write.Condition is { Refusal: UnmetCondition.Exists }) return new CommitResult.Rejected(CommitRejection.RecordExists, "Record already exists");
             if (kind is null && skipped is null && request.Steps is { } steps && !steps.MaySkip(done.Count))
             {
@@ -76,10 +78,16 @@ internal static class LocalResolution
             changes.Add(row, new Change(write.Table, row.Key, chosen, value, write.ExpiresAt, Operation(write.Mode)));
         }
 
-        if (changes.Count == 0) return new CommitResult.Written(default, done.MoveToImmutable(), []);
+        if (changes.Count == 0)
+        {
+            routed?.GiveBack(changes);
+            return new CommitResult.Written(default, done.MoveToImmutable(), []);
+        }
+
         if (skipped is not null) return skipped;
         var added = DynamicAttributes.Add(group, changes);
         changes.FixExpiry(stamp.Version);
+        routed?.NoteOwnRows(changes);
         var logged = changes.ApplyAll(stamp, out _);
         if (TooLargeRow(group, changes) is { } grown) return grown;
         if (CounterRange.Refuse(request.Writes, changes) is { } left) return left;
@@ -88,16 +96,18 @@ internal static class LocalResolution
         changes.KeepMessages(stamp);
         group.Log(stamp, group.Positions.Through.GetValueOrDefault(stamp.Origin), request.User, logged);
         group.Positions = group.Positions with { Through = group.Positions.Through.SetItem(stamp.Origin, stamp.Version), HasHistory = true };
-        return new CommitResult.Written(stamp, done.MoveToImmutable(), added);
+        var written = new CommitResult.Written(stamp, done.MoveToImmutable(), added);
+        return routed?.Finish(written, changes, logged) ?? written;
     }
 
     /// <summary>
     /// Returns the version for the transaction: the next one, but later than the creation of each table that it writes to, even if the clock of the creating
     /// node is ahead. By this, other nodes tell changes to the table from changes to a dropped one of the same name.
     /// </summary>
-    private static double Version(CommitGroup group, CommitRequest.Local request)
+    /// <param name="lent">The latest version in the borrowed rows.</param>
+    private static double Version(CommitGroup group, CommitRequest.Local request, double lent)
     {
-        var (version, latest) = (group.NextVersion, group.Now + group.State.Settings.MaxClockAheadMs);
+        var (version, latest) = (Math.Max(group.NextVersion, Math.BitIncrement(lent)), group.Now + group.State.Settings.MaxClockAheadMs);
         if (group.State.NewestTable < version) return version;
         foreach (ref readonly var write in request.Writes.AsSpan())
             if (group.State.Tables[write.Table].Definition.Born is var born && born >= version && born <= latest) version = Math.BitIncrement(born);
@@ -116,6 +126,7 @@ internal static class LocalResolution
                 return new(CommitRejection.Overloaded, $"The cluster now decides the writes to '{write.Table}', so nothing was written: try again");
             if (write.Value.Shape is { NamesHolders: true } or { IsReferral: true })
                 return new(CommitRejection.InvalidValue, $"The names '{Placement.Attribute}' and '{Referral.Attribute}' are reserved: say with 'replicateTo' where a record shall lie");
+            if (RoutedResolution.Refuse(group, request, table, write) is { } stale) return stale;
             bytes += write.Key.Length + write.Value.Values.Length;
         }
 

@@ -27,7 +27,9 @@ internal static class RemoteResolution
             return SetAside(group, request, "the version is not a time", null);
         var through = group.Positions.Through.GetValueOrDefault(origin);
         var complete = IsComplete(group, request);
-        if (version <= through && complete && !request.FromOriginal && !MayBeLost(group, transaction.Stamp) && !MayBeLacking(group, transaction)) return Known(group, request);
+        if (version <= through && complete && !request.FromOriginal && !MayBeLost(group, transaction.Stamp) && !MayBeLacking(group, transaction)
+            && !MayLackShare(group, transaction)) return Known(group, request);
+        if (group.State.HasRoutedTables && request.Via != origin && complete) group.State.Shares = group.State.Shares.Relayed(origin, version);
 
         // A decided version has the time of the majority, and the next decision builds on it, also on a node whose clock is behind.
         if (version > group.Now + group.State.Settings.MaxClockAheadMs && !Agreement.AgreedOrigin.Is(origin))
@@ -161,6 +163,12 @@ internal static class RemoteResolution
     /// <summary>Whether the version came before through a narrower filter, which may have kept some of its changes out.</summary>
     private static bool MayBeLacking(CommitGroup group, Transaction transaction) =>
         group.Positions.Covers.TryGetValue(transaction.Stamp.Origin, out var covered) && transaction.Changes.Any(change => !covered.Allows(change.Table));
+
+    /// <summary>Whether a relay or a copy may have brought the version without this node's whole share of a routed table.</summary>
+    private static bool MayLackShare(CommitGroup group, Transaction transaction) =>
+        group.State.HasRoutedTables && transaction.Stamp.Version <= group.State.Shares.Indirect.GetValueOrDefault(transaction.Stamp.Origin)
+        && transaction.Changes.Any(change => change.Kind != ChangeKind.Message
+            && group.State.Tables.GetValueOrDefault(change.Table) is { Definition.IsRouted: true });
 
     private static CommitResult.Applied Known(CommitGroup group, CommitRequest.Remote request)
     {

@@ -105,13 +105,17 @@ internal sealed class TransactionChanges
             ref readonly var change = ref this[i];
             var row = _rows[i];
             if (row is not null && !change.IsExpiryFixed) _changes[i] = row.Table.Expiry.Assume(change, stamp.Version);
-            var before = Received is null ? null : row?.Current;
+            var was = row?.Current;
+            var before = Received is null ? null : was;
             var changed = row is not null && _group.Apply(row, change, stamp);
             var isWanted = before is not null && before.Latest > stamp
                 && _group.State.ConflictWatch.OnLate(_group, row!, before, change, stamp, Received!.User);
             anyChanged |= changed;
             logged.Add(changed || row is null || row.Current?.Has(stamp) == true ? new LoggedChange(change, false, HeldOf(_group, change))
                 : isWanted && HeldOf(_group, change) == HeldKind.None ? new LoggedChange(change, true) { IsPassedOn = true } : Stub(change));
+            if (row is not { Table.Definition: { IsRouted: true, Routing.Layout: var layout } }) continue;
+            logged[i] = Routing.RoutedShare.Noted(logged[i], layout, was, row.Current, stamp.Origin == _group.State.Self);
+            _group.HasRoutedChanges = true;
         }
 
         return logged.MoveToImmutable();

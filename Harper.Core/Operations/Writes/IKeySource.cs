@@ -8,6 +8,9 @@ public interface IKeySource
     RecordKey Next();
 }
 
+/// <summary>Draws keys that no record can have yet.</summary>
+internal interface IRandomKeys : IKeySource;
+
 /// <summary>Counts through this node's range of numbers, and passes over the keys that it knows to be taken.</summary>
 internal interface ICountedKeys : IKeySource
 {

@@ -125,8 +125,8 @@ public sealed class TableEncoder
             if (write.Mode == WriteMode.Update && write.Key == EmptyKey) throw OperationError.Bad(NoKey);
             if (write.Mode != WriteMode.Upsert) continue;
             if (writes.HasOddKeys && RecordReader.TryFind(write.Value, _table.PrimaryKey, out var key) && RecordKeys.Problem(key) is { } problem) throw problem;
-            // The leader may have a record that has not come here yet, and refuses the write itself if it has none.
-            if (!_table.IsAgreed) _policy.CheckRequired(write.Value.Shape);
+            // The leader or a holder may have a record that is not here, and the writer refuses the write if there is none.
+            if (!_table.IsAgreed && !_table.IsRouted) _policy.CheckRequired(write.Value.Shape);
         }
         TablePolicy.ThrowProblems();
     }
@@ -156,7 +156,7 @@ public sealed class TableEncoder
             throw OperationError.Bad(error.Message);
         }
         var (record, slots) = (read.Record, read.Slots);
-        var origin = KeyOrigin.Given;
+        var (origin, isRandom) = (KeyOrigin.Given, false);
         RecordKey key;
         if (known is { } given) (key, record) = WithKey(record, given);
         else if (!read.Key.IsEmpty && read.Key.Span[0] != 0xC0)
@@ -173,6 +173,7 @@ public sealed class TableEncoder
                 if (writes.TellsKey) counted.LookAgain();
             }
             (key, record) = WithKey(record, keys.Next());
+            isRandom = keys is IRandomKeys;
         }
         if (!_table.Derived.Items.IsEmpty) record = WithoutDerived(record, key, writes.Derived);
         if (mode is WriteMode.Insert or WriteMode.Put && _policy.HasRequired) _policy.CheckRequired(record.Shape);
@@ -180,6 +181,7 @@ public sealed class TableEncoder
         {
             HasAdds = read.HasAdds,
             KeyOrigin = origin,
+            HasRandomKey = isRandom,
             IsPartial = mode == WriteMode.Upsert && _policy.HasRequired && _policy.IsPartial(record.Shape),
             MayDescribeBlobs = JsonBlob.MayBeDescribedIn(record.Values.Span) && !_table.IsUnchecked,
         };

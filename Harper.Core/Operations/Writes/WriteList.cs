@@ -70,6 +70,8 @@ public sealed class WriteList(int maxRecords, long maxBytes, MemoryBudget? memor
 
     internal bool HasConditions { get; private set; }
 
+    internal bool HasCountedKeys => (_keyOrigins & ~(1 << (int)KeyOrigin.Given)) != 0;
+
     /// <summary>A key that was counted may be one that another write of the list names.</summary>
     internal bool MixesKeys => (_keyOrigins & (1 << (int)KeyOrigin.Given)) != 0 && (_keyOrigins & (1 << (int)KeyOrigin.Counted)) != 0;
 

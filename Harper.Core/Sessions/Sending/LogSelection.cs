@@ -38,6 +38,9 @@ public sealed class LogSelection(SendPlan plan, NodeName self)
     /// <summary>Says which changes stay on this node although their table passes; null: none.</summary>
     public Predicate<Change>? Withheld { get; init; }
 
+    /// <summary>The node of ours that gets the stream, which has only its share of routed tables; null: the stream brings whole tables.</summary>
+    internal NodeName? Peer { get; init; }
+
     /// <param name="floor">The floor of this log as it is now.</param>
     /// <param name="drained">The log holds nothing after the stretch, so the peer now hears of what was left out.</param>
     public SelectedStretch Select(LogStretch stretch, DatabaseCatalog catalog, ImmutableDictionary<NodeName, double> floor, bool drained)
@@ -67,6 +70,7 @@ public sealed class LogSelection(SendPlan plan, NodeName self)
             }
 
             var kept = Filter(entry, catalog);
+            if (Peer is { } peer && catalog.HasRoutedTables) kept = Routing.RoutedShare.Of(kept, entry.Position, catalog, peer);
             if (Withheld is not null) kept = kept.RemoveAll(each => Withheld(each.Change));
             if (Plan.HeardTo?.GetValueOrDefault(origin) is > 0 and var heardTo) kept = SentMessages.Without(kept, entry, heardTo);
             if (kept.IsEmpty && !entry.Changes.IsEmpty)

@@ -3,6 +3,7 @@ using Harper.Actors.Databases;
 using Harper.Core.Identity;
 using Harper.Core.Positions;
 using Harper.Core.Reading;
+using Harper.Core.Routing;
 using Harper.Core.Sessions;
 using Harper.Core.TransactionLog;
 using Harper.Core.Transactions;
@@ -26,10 +27,13 @@ internal sealed class StreamToOurs(SubscriptionSource source, SubscriptionWork w
 
     public override bool Gathers => true;
 
+    public override NodeName? Holder => Source.Spread?.Peer;
+
     public override CopySource SourceOf(CopyPlan plan)
     {
         var (positions, catalog) = (_database.Engine.Positions, _database.Engine.Catalog);
-        var rows = _database.Engine.Statistics.Rows.Where(table => LocalTables.MayPass(catalog, table.Key, plan.Filter)).Sum(table => table.Value);
+        var copied = RoutedShare.Copied(plan.Filter, catalog);
+        var rows = _database.Engine.Statistics.Rows.Where(table => LocalTables.MayPass(catalog, table.Key, copied)).Sum(table => table.Value);
         return new CopySource(plan.Vector, positions.Floor, positions.Incarnation, rows) { Only = plan.Only, Answers = plan.Answers };
     }
 
@@ -39,11 +43,12 @@ internal sealed class StreamToOurs(SubscriptionSource source, SubscriptionWork w
         if (_held is not { } after || !_changes.CarriesHeld) return false;
         var stretch = view.ReadHeld(after, Source.Settings.CopyChunkBytes);
         _held = stretch.Next;
+        var copied = RoutedShare.Copied(plan.Filter, view.Catalog);
         foreach (var held in stretch.Transactions)
         {
             var transaction = held.Entry.Transaction;
             var passing = transaction.Changes.RemoveAll(change =>
-                change.Kind == ChangeKind.Message || !LocalTables.MayPass(view.Catalog, change.Table, plan.Filter));
+                change.Kind == ChangeKind.Message || !LocalTables.MayPass(view.Catalog, change.Table, copied));
             if ((passing.IsEmpty && !transaction.Changes.IsEmpty) || transaction.Stamp.Version <= plan.Since) continue;
             foreach (var piece in view.ReadBlobs(transaction.Stamp).Concat(view.ReadContents(transaction))) _changes.AppendBlob(piece, Output.Messages);
             _changes.AppendHeld(held with { Entry = held.Entry with { Transaction = transaction with { Changes = passing } } }, Output.Messages);
@@ -55,7 +60,9 @@ internal sealed class StreamToOurs(SubscriptionSource source, SubscriptionWork w
     }
 
     public override CopyChunkRead ChunkOf(IReadView view, CopyPlace place, CopyPlan plan) =>
-        CopyWalk.Next(view, place, plan.Filter, new RowsForOurs(view), Source.Settings.CopyChunkRows, Source.Settings.CopyChunkBytes, plan.Since);
+        CopyWalk.Next(
+            view, place, RoutedShare.Copied(plan.Filter, view.Catalog), new RowsForOurs(view), Source.Settings.CopyChunkRows, Source.Settings.CopyChunkBytes,
+            plan.Since);
 
     /// <summary>The end says how far the log has come meanwhile, which the receiver must reach before it holds whole transactions only (rule 23).</summary>
     public override void EndCopy(CopyPlan plan)

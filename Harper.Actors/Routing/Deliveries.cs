@@ -1,0 +1,123 @@
+using System.Collections.Immutable;
+using Harper.Actors.Databases;
+using Harper.Core.Commit;
+using Harper.Core.Identity;
+using Harper.Core.Routing;
+
+namespace Harper.Actors.Routing;
+
+/// <summary>
+/// How far each peer durably has its share of what this node wrote to a routed table, and what follows from that: passing rows go. Safe for any thread.
+/// </summary>
+internal sealed class Deliveries(RoutedTable routed)
+{
+    private readonly Lock _lock = new();
+    private readonly Dictionary<NodeName, double> _reached = [];
+    private (ulong Layout, double Since) _under;
+    private volatile Sweep? _swept;
+
+    /// <summary>Origin → the version up to which the other nodes have made up for it, because it is away.</summary>
+    private volatile ImmutableDictionary<NodeName, double> _served = [];
+
+    /// <summary>
+    /// A relay or a copy has moved this node's vector over changes of which their origin does not yet know this node to have its share. After a start that
+    /// is assumed of all.
+    /// </summary>
+    public bool IsBehind
+    {
+        get
+        {
+            if (routed.Routing is not { } routing) return false;
+            var (indirect, reports) = (Database.Engine.Counts.Shares.Indirect, routed.Reports);
+            foreach (var node in routing.Layout.Nodes)
+            {
+                if (node.Name == routed.Self || !indirect.TryGetValue(node.Name, out var version) || version <= _served.GetValueOrDefault(node.Name)) continue;
+                if (version > (reports.GetValueOrDefault(node.Name)?.Delivered.GetValueOrDefault(routed.Self) ?? 0)) return true;
+            }
+
+            return false;
+        }
+    }
+
+    private IDatabaseHandle Database => routed.Table.Database;
+
+    /// <summary>The version of this node's last write of which the peer has a share. Of later versions the peer hears only after a moment.</summary>
+    public double OwedTo(NodeName peer) => Database.Engine.Counts.Shares.OwedTo(peer);
+
+    /// <summary>The version up to which the peer has its share under the present layout. What came before that layout is the matter of the walk.</summary>
+    public double To(NodeName peer) => routed.Routing is { } routing ? To(peer, routing) : 0;
+
+    public ImmutableDictionary<NodeName, double> ToAll() => routed.Routing is { } routing ? ToAll(routing) : [];
+
+    /// <summary>Closes gaps: the slow path has brought the peer all rows of this node's log up to a position.</summary>
+    public void Placed(NodeName peer, ulong layoutId, double position)
+    {
+        if (routed.Routing is not { } routing || routing.Layout.Id != layoutId) return;
+        lock (_lock) _reached[peer] = Math.Max(Reached(peer, routing), position);
+    }
+
+    /// <summary>Comes before a walk, which knows only ordinary rows.</summary>
+    public async Task ListOldPassingRowsAsync()
+    {
+        if (routed.Routing is { } routing && !await SweepAsync(new CommitRequest.SweepPassing(routed.Table.Name, 0, routing.Since)).ConfigureAwait(false))
+            throw new Core.Operations.OperationError(503, Database.RefusesWrites ?? "the database is stopping");
+    }
+
+    /// <summary>Drops the passing rows that have reached their holders since the last call. One call at a time.</summary>
+    public async Task TendAsync()
+    {
+        if (routed.Routing is not { } routing) return;
+        var delivered = ToAll(routing);
+        var before = _swept is { } last && last.Under.Since == routing.Since && last.Under.Layout.Id == routing.Layout.Id ? last : null;
+
+        // A row can go only when one of its holders has just passed it, so rows that wait for a node that is away are not looked at again and again.
+        var (after, upTo) = (double.PositiveInfinity, 0d);
+        foreach (var (peer, version) in delivered)
+        {
+            var from = before?.Delivered.GetValueOrDefault(peer) ?? 0;
+            if (version > from && OwedTo(peer) > from) (after, upTo) = (Math.Min(after, from), Math.Max(upTo, version));
+        }
+
+        var request = new CommitRequest.SweepPassing(routed.Table.Name, after, upTo) { Under = routing, Delivered = delivered };
+        if (after >= upTo || await SweepAsync(request).ConfigureAwait(false)) _swept = new Sweep(routing, delivered);
+    }
+
+    private ImmutableDictionary<NodeName, double> ToAll(TableRouting routing) =>
+        routing.Layout.Nodes.Where(node => node.Name != routed.Self).ToImmutableDictionary(node => node.Name, node => To(node.Name, routing));
+
+    private double To(NodeName peer, TableRouting routing)
+    {
+        var counts = Database.Engine.Counts;
+        lock (_lock)
+        {
+            var reached = Reached(peer, routing);
+            reached = Database.Streams?.Reach(peer, routed.Table.Name, reached) ?? reached;
+            if (counts.Shares.OwedTo(peer) <= reached) reached = Math.Max(reached, counts.OwnVersion);
+            _reached[peer] = reached;
+
+            // Positions also move with the changes of other nodes, and the peers need not hear of that.
+            return Math.Min(reached, Math.Max(routing.Since, counts.OwnVersion));
+        }
+    }
+
+    private double Reached(NodeName peer, TableRouting routing)
+    {
+        if (_under != (routing.Layout.Id, routing.Since)) _reached.Clear();
+        _under = (routing.Layout.Id, routing.Since);
+        return Math.Max(_reached.GetValueOrDefault(peer), routing.Since);
+    }
+
+    /// <summary>False: the writer has refused.</summary>
+    private async Task<bool> SweepAsync(CommitRequest.SweepPassing request)
+    {
+        while (await Database.CommitAsync(request).ConfigureAwait(false) is CommitResult.Swept swept)
+        {
+            if (swept.Next is not { } next) return true;
+            request = request with { After = next };
+        }
+
+        return false;
+    }
+
+    private sealed record Sweep(TableRouting Under, ImmutableDictionary<NodeName, double> Delivered);
+}

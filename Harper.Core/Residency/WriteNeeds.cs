@@ -1,0 +1,28 @@
+using Harper.Core.Records;
+using Harper.Core.Schema;
+using Harper.Core.Transactions;
+using Harper.Core.Values;
+
+namespace Harper.Core.Residency;
+
+/// <summary>Knows the writes that cannot be judged by the stamps of their row alone.</summary>
+internal static class WriteNeeds
+{
+    /// <summary>True for a condition on the record's tag, a blob that is written back, and an addition to a counter whose type has a range.</summary>
+    public static bool HasNeedOfValues(in LocalWrite write, TableDefinition table)
+    {
+        if (write.Condition is { ComparesTags: true } || write.MayDescribeBlobs) return true;
+        if (write.Mode != WriteMode.Insert && HasTextForBlob(write, table)) return true;
+        if (!write.HasAdds) return false;
+        for (var reader = new RecordReader(write.Value); reader.MoveNext();)
+            if (Counter.TryReadAdd(reader.Value, out _) && table.Find(reader.Name)?.Type is not (null or "Any" or "Float")) return true;
+        return false;
+    }
+
+    private static bool HasTextForBlob(in LocalWrite write, TableDefinition table)
+    {
+        for (var reader = new RecordReader(write.Value); reader.MoveNext();)
+            if (table.Find(reader.Name)?.Type == "Blob" && new ValueReader(reader.Value).Kind == ValueKind.Text) return true;
+        return false;
+    }
+}

@@ -1,0 +1,84 @@
+using System.Collections.Immutable;
+using Harper.Core.Identity;
+using Harper.Core.Membership;
+using Harper.Core.Messages;
+using Harper.Core.Records;
+using Harper.Core.Schema;
+using Harper.Core.TransactionLog;
+using Harper.Core.Transactions;
+
+namespace Harper.Core.Routing;
+
+/// <summary>Says which nodes get a change of a routed table: the holders of its row before and after it. A strict table has only the latter.</summary>
+internal static class RoutedShare
+{
+    /// <summary>Notes the recipients once, so that no stream has to work them out. A relay does so only where it needs the row for that.</summary>
+    public static LoggedChange Noted(in LoggedChange logged, Layout layout, Row? before, Row? after, bool isOwn)
+    {
+        if (!layout.IsScattered) return isOwn ? logged with { Recipients = layout.HoldersOf(logged.Change.Key) } : logged;
+        return logged with { Recipients = OfScattered(logged.Change, layout, before, after), StoresRecipients = true };
+    }
+
+    /// <summary>Whether the peer gets a change of a routed table.</summary>
+    /// <param name="isOld">The change was logged under an earlier layout.</param>
+    public static bool Includes(TableDefinition table, in LoggedChange logged, NodeName peer, bool isOld = false)
+    {
+        var layout = table.Routing!.Layout;
+        if (layout.IndexOf(peer) is not (>= 0 and var index)) return false;
+        if (!isOld && !logged.Recipients.IsDefault) return logged.Recipients.Contains(peer);
+        var change = logged.Change;
+        if (change.Kind == ChangeKind.Message && !layout.IsStrict) return true;
+        if (!layout.IsScattered) return layout.Holds(peer, change.Key, null);
+        if (!layout.IsStrict && !logged.Recipients.IsDefault) return logged.Recipients.Contains(peer);
+
+        // Without its row nothing tells where a patch or a delete belongs. A stray row is handed on, and what is left out comes by the slow path.
+        if (change.Kind != ChangeKind.Put || logged is { IsStub: true, IsPassedOn: false }) return !layout.IsStrict;
+        var holders = new int[layout.Nodes.Length];
+        return holders.AsSpan(0, layout.HoldersOf(change.Key, change.Value, holders)).Contains(index);
+    }
+
+    /// <summary>What the peer gets of the changes of a log entry. Returns the same array when that is all of them.</summary>
+    public static ImmutableArray<LoggedChange> Of(ImmutableArray<LoggedChange> changes, double position, DatabaseCatalog catalog, NodeName peer)
+    {
+        ImmutableArray<LoggedChange>.Builder? kept = null;
+        var all = changes.AsSpan();
+        var (name, table) = (default(TableName), default(TableDefinition));
+        for (var i = 0; i < all.Length; i++)
+        {
+            if (!ReferenceEquals(all[i].Change.Table.Value, name.Value)) table = catalog.Find(name = all[i].Change.Table);
+            if (table?.Routing is not { Filters: true } routing || Includes(table, all[Deciding(all, i)], peer, position <= routing.Since)) kept?.Add(all[i]);
+            else if (kept is null) (kept = ImmutableArray.CreateBuilder<LoggedChange>()).AddRange(all[..i]);
+        }
+
+        return kept?.DrainToImmutable() ?? changes;
+    }
+
+    /// <summary>False: the entry surely has nothing for the peer, so its stream need not wake. The writer's thread asks this.</summary>
+    public static bool MayConcern(LoggedTransaction entry, NodeName peer)
+    {
+        foreach (ref readonly var change in entry.Changes.AsSpan())
+            if (change.Recipients.IsDefault || change.Recipients.Contains(peer)) return true;
+        return entry.Changes.IsEmpty;
+    }
+
+    /// <summary>The tables that a copy brings. The rows of routed ones come from all their holders, by the slow path.</summary>
+    public static TableFilter Copied(TableFilter filter, DatabaseCatalog catalog) =>
+        catalog.HasRoutedTables ? filter.Without(TableFilter.Only(catalog.Tables.Values.Where(table => table.IsRouted).Select(table => table.Name))) : filter;
+
+    private static ImmutableArray<NodeName> OfScattered(in Change change, Layout layout, Row? before, Row? after)
+    {
+        var (earlier, later) = (layout.HoldersOf(change.Key, before), layout.HoldersOf(change.Key, after));
+        if (layout.IsStrict) return change.Kind == ChangeKind.Delete ? earlier.Union(later).ToImmutableArray() : later;
+        if (change.Kind == ChangeKind.Delete && before is null) return layout.HoldersOf(change.Key);
+        return earlier.IsEmpty ? later : [.. later.Union(earlier)];
+    }
+
+    /// <summary>The properties of a retained publish go where the write before them goes.</summary>
+    private static int Deciding(ReadOnlySpan<LoggedChange> changes, int at)
+    {
+        if (changes[at].Change is not { Kind: ChangeKind.Message } note || changes[at].IsStub || !new Message(note.Value).IsNote) return at;
+        for (var i = at - 1; i >= 0; i--)
+            if (changes[i].Change is { Kind: not ChangeKind.Message } write && write.Table == note.Table && write.Key == note.Key) return i;
+        return at;
+    }
+}

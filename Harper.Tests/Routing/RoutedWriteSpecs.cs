@@ -1,0 +1,98 @@
+using System.Text.Json;
+using Harper.Core.Identity;
+using Harper.Core.Keys;
+using Harper.Core.Records;
+using Harper.Tests.Support;
+using Xunit;
+using static Harper.Tests.Routing.RoutedCluster;
+
+namespace Harper.Tests.Routing;
+
+/// <summary>Writes to a routed table through nodes that do not hold its records.</summary>
+public sealed class RoutedWriteSpecs
+{
+    private static readonly object OnTheFirstTwo = new { nodes = new[] { "127.0.0.1", "127.0.0.2" } };
+
+    [Fact]
+    public async Task Any_node_should_judge_writes_as_a_holder_does_and_only_holders_should_hear_of_them()
+    {
+        await using var cluster = await StartAsync(4, new { replicateTo = 1 });
+        var ids = Enumerable.Range(0, 40).ToArray();
+        await cluster[0].CallAsync(new { operation = "insert", table = "dog", records = ids.Select(id => new { id, age = 1 }), replicatedConfirmation = 3 });
+        Assert.All(ids, id => Assert.All(HoldersOf(cluster, id), holder => Assert.NotNull(Stored(holder, id))));
+        foreach (var node in cluster.Nodes.Skip(1))
+        {
+            var logged = node.Databases.Find(DatabaseName.Data)!.Engine.ReadLog(0, int.MaxValue).Transactions.SelectMany(entry => entry.Changes);
+            Assert.Equal(ids.Count(id => HoldersOf(cluster, id).Contains(node)), logged.Count());
+        }
+
+        var again = await cluster[1].CallAsync(new { operation = "insert", table = "dog", records = ids.Append(40).Select(id => new { id, age = 9 }) });
+        Assert.Equal([40], Ids(again, "inserted_hashes"));
+        var records = ids.Append(41).Select(id => new { id, name = "Rex" });
+        var updated = await cluster[2].CallAsync(new { operation = "update", table = "dog", records, replicatedConfirmation = 2 });
+        Assert.Equal([41], Ids(updated, "skipped_hashes"));
+        Assert.Equal([0, 1], Ids(await cluster[3].CallAsync(new { operation = "delete", table = "dog", ids = new[] { 0, 1, 41 } }), "deleted_hashes"));
+
+        await Wait.UntilAsync(
+            () => ids.All(id => cluster.Nodes.TrueForAll(node => HoldersOf(cluster, id).Contains(node)
+                ? Text(Stored(node, id)) == (id < 2 ? null : $"age=1 id={id} name=Rex")
+                : Stored(node, id) is null)),
+            "each record lies on its holders and nowhere else");
+    }
+
+    [Fact]
+    public async Task Without_a_holder_only_writes_that_need_no_record_should_be_taken_and_reach_it_later()
+    {
+        await using var cluster = await StartAsync(3, OnTheFirstTwo);
+        var (first, second, writer) = (cluster[0], cluster[1], cluster[2]);
+        var records = new[] { new { id = 1, age = 1 }, new { id = 2, age = 1 } };
+        await first.CallAsync(new { operation = "insert", table = "dog", records, replicatedConfirmation = 1 });
+        await cluster.StopAsync(first);
+        await cluster.StopAsync(second);
+
+        var (status, refusal) = await writer.TryCallAsync(new { operation = "insert", table = "dog", records = new[] { new { id = 1, age = 2 } } });
+        Assert.Equal(502, status);
+        Assert.Contains("'upsert'", refusal.GetProperty("error").GetString(), StringComparison.Ordinal);
+        await writer.CallAsync(new { operation = "upsert", table = "dog", records = new[] { new { id = 1, name = "Rex" } } });
+        await writer.CallAsync(new { operation = "delete", table = "dog", ids = new[] { 2 } });
+
+        writer = await cluster.StartAgainAsync(writer);
+        (first, second) = (await cluster.StartAgainAsync(first), await cluster.StartAgainAsync(second));
+        await Wait.UntilAsync(
+            () => new[] { first, second }.All(node => Text(Stored(node, 1)) == "age=1 id=1 name=Rex" && Text(Stored(node, 2)) is null)
+                && Stored(writer, 1) is null && Stored(writer, 2) is null,
+            "the holders have both writes, and the writer has nothing");
+    }
+
+    [Fact]
+    public async Task A_confirmation_should_not_come_from_a_node_that_holds_nothing_of_the_write()
+    {
+        await using var cluster = await StartAsync(3, OnTheFirstTwo);
+        await cluster.StopAsync(cluster[1]);
+        var records = new[] { new { id = 1 } };
+        var write = new { operation = "upsert", table = "dog", records, replicatedConfirmation = 1, replicatedConfirmationTimeout = 900 };
+        Assert.Equal(504, (await cluster[0].TryCallAsync(write)).Status);
+    }
+
+    [Fact]
+    public async Task A_counted_key_should_pass_over_those_that_only_other_nodes_hold()
+    {
+        await using var cluster = await StartAsync(3, OnTheFirstTwo);
+        var first = Keys(await cluster[2].CallAsync(new { operation = "insert", table = "dog", records = new[] { new { age = 1 } } })).Single();
+        var taken = Enumerable.Range(1, 50).Select(step => new { id = first + step, age = 2 });
+        await cluster[0].CallAsync(new { operation = "insert", table = "dog", records = taken, replicatedConfirmation = 1 });
+        var next = await cluster[2].CallAsync(new { operation = "insert", table = "dog", records = new[] { new { age = 3 }, new { age = 3 } } });
+        Assert.Equal([first + 51, first + 52], Keys(next));
+    }
+
+    private static List<ClusterNode> HoldersOf(RoutedCluster cluster, int id) =>
+        cluster.Nodes.FindAll(node => Routed(node).Layout.Holds(new NodeName(node.Name), KeyCodec.FromNumber(id), null));
+
+    private static IEnumerable<int> Ids(JsonElement answer, string name) => answer.GetProperty(name).EnumerateArray().Select(id => id.GetInt32());
+
+    private static IEnumerable<long> Keys(JsonElement answer) => answer.GetProperty("inserted_hashes").EnumerateArray().Select(id => id.GetInt64());
+
+    private static string? Text(Row? row) => row is { Exists: true }
+        ? string.Join(' ', Records.Text(row.Value).Split(' ').Where(part => !part.StartsWith("__", StringComparison.Ordinal)))
+        : null;
+}
