@@ -70,6 +70,10 @@ internal sealed class EngineGuard(IDatabaseEngine engine) : IDatabaseEngine
 
     List<byte[]> IDatabaseEngine.ReadConflicts(IReadOnlySet<int> tables, Guid? id, int limit) => Reading(() => engine.ReadConflicts(tables, id, limit));
 
+    Core.Routing.KeeperNotes? IDatabaseEngine.NotesOf(TableDefinition table) => engine.NotesOf(table);
+
+    Core.Routing.KeeperCursor? IDatabaseEngine.CursorOf(TableDefinition table) => Reading(() => engine.CursorOf(table));
+
     bool IDatabaseEngine.HasRowsToEvict(TableDefinition table, double now)
     {
         if (!TryEnter()) return false;

@@ -39,6 +39,7 @@ internal static class RoutedAnswers
         Header when table.Routing is not null && !cancellation.IsCancellationRequested => Task.FromResult(ReadOnlyMemory<byte>.Empty),
 
         // 20 to 29: the keeper.
+        >= 20 and < 30 => Keeping.KeeperAnswers.AnswerAsync(table, question, cancellation),
 
         // 30 to 39: writes.
         GreatestKeys.Topic => GreatestKeys.AnswerAsync(table, question),

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Harper.Actors.Residency;
+using Harper.Actors.Routing.Keeping;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
 using Harper.Core.Residency;
@@ -28,6 +29,8 @@ internal sealed class RoutedTable
     public RoutedSteering Steering { get; }
 
     public Deliveries Deliveries { get; }
+
+    public RoutedKeeper Keeper => LazyInitializer.EnsureInitialized(ref field, () => new RoutedKeeper(this));
 
     public NodeName Self => Table.Self;
 
@@ -125,17 +128,7 @@ internal sealed class RoutedTable
     }
 
     /// <summary>Does a bounded piece of the keeper's work. True: more is waiting.</summary>
-    public Task<bool> StepAsync(CancellationToken cancellation)
-    {
-        cancellation.ThrowIfCancellationRequested();
-        if (Routing is { } routing && !HasWalked(routing) && Table.Database.Engine.Statistics.Rows.GetValueOrDefault(Table.Name) == 0)
-        {
-            Table.Status = Table.Status with { IsChecking = false };
-            NoteWalked(routing);
-        }
-
-        return Task.FromResult(false);
-    }
+    public Task<bool> StepAsync(CancellationToken cancellation) => Keeper.StepAsync(cancellation);
 
     private sealed class Drop(RoutedTable table) : IDisposable
     {

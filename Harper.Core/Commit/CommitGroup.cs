@@ -125,11 +125,13 @@ internal sealed class CommitGroup(DatabaseState state, CommitScratch scratch, do
             if (change.Kind == ChangeKind.Put) stamp = MergedRows.StampOfPut(current, stamp);
         }
 
-        var result = row.Table.Definition.Residency is null
-            ? RowMerge.Apply(row.Current, change, stamp, row.Table.Expiry)
+        var isRouted = row.Table.Definition.IsRouted;
+        var result = row.Table.Definition.Residency is null || isRouted
+            ? RowMerge.Apply(row.Current, change, stamp, row.Table.Expiry, keepsAdds: isRouted)
             : Referral.Merge(row.Current, change, stamp, row.Table.Expiry, State.Self);
         if (!result.Changed) return false;
-        if (result.Row.Adds.Length >= Counter.MaxAdds) RepeatedChanges.OnFullCounter(this, row, result.Row, stamp);
+        if (isRouted) HandOverResolution.OnApplied(this, row, result.Row, stamp);
+        else if (result.Row.Adds.Length >= Counter.MaxAdds) RepeatedChanges.OnFullCounter(this, row, result.Row, stamp);
         Replace(row, result.Row);
         return true;
     }

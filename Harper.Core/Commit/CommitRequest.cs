@@ -210,6 +210,18 @@ public abstract record CommitRequest
         public ImmutableDictionary<NodeName, double> Delivered { get; init; } = [];
     }
 
+    /// <summary>Unites rows of a routed table with those here, if this node holds them under that layout, and puts them on the disk (rule 42).</summary>
+    internal sealed record TakeRows(TableName Table, Routing.Layout Under, ImmutableArray<(RecordKey Key, Row Row)> Rows) : CommitRequest;
+
+    /// <summary>Removes rows that their holders have, each only if it still has that fingerprint, and leaves no tombstone (rule 42).</summary>
+    internal sealed record DropRows(TableName Table, Routing.TableRouting Under, ImmutableArray<(RecordKey Key, ulong Fingerprint)> Rows) : CommitRequest
+    {
+        /// <summary>The head of the log before the rows were read; null: another node has read them.</summary>
+        public double? ReadAt { get; init; }
+    }
+
+    internal sealed record StoreCursor(TableName Table, Routing.KeeperCursor Cursor) : CommitRequest;
+
     /// <summary>Puts everything that was committed before on the disk, also where commits are not synced.</summary>
     public sealed record Sync : CommitRequest;
 }

@@ -34,6 +34,9 @@ public abstract record CommitResult
     /// <param name="Count">Rows, entries or transactions touched.</param>
     public sealed record Maintained(long Count) : CommitResult;
 
+    /// <param name="Done">For each row of the request: whether it is now as the request wants it.</param>
+    internal sealed record Kept(ImmutableArray<bool> Done, int Changed) : CommitResult;
+
     public sealed record Rejected(CommitRejection Reason, string Message) : CommitResult;
 }
 

@@ -136,6 +136,10 @@ public sealed class DatabaseEngine : IDatabaseEngine
 
     List<byte[]> IDatabaseEngine.ReadConflicts(IReadOnlySet<int> tables, Guid? id, int limit) => KeptConflicts.Read(_state.Store, tables, id, limit);
 
+    Routing.KeeperNotes? IDatabaseEngine.NotesOf(TableDefinition table) => _state.ById.GetValueOrDefault(table.Id)?.Keeping;
+
+    Routing.KeeperCursor? IDatabaseEngine.CursorOf(TableDefinition table) => Routing.KeeperCursor.Read(_state.Store, table.Id);
+
     bool IDatabaseEngine.HasRowsToEvict(TableDefinition table, double now) =>
         _state is var state && state.ById.TryGetValue(table.Id, out var found) && Eviction.IsDue(state.Store, found, now);
 

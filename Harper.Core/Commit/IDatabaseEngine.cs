@@ -79,6 +79,12 @@ public interface IDatabaseEngine : IDisposable
     /// <inheritdoc cref="Conflicts.KeptConflicts.Read"/>
     internal List<byte[]> ReadConflicts(IReadOnlySet<int> tables, Guid? id, int limit) => [];
 
+    /// <summary>Null: there is no such table.</summary>
+    internal Routing.KeeperNotes? NotesOf(TableDefinition table) => null;
+
+    /// <summary>Null: none is stored.</summary>
+    internal Routing.KeeperCursor? CursorOf(TableDefinition table) => null;
+
     /// <summary>Whether <see cref="CommitRequest.Evict"/> would find a row.</summary>
     internal bool HasRowsToEvict(TableDefinition table, double now) => false;
 }

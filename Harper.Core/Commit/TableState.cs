@@ -54,6 +54,8 @@ internal sealed class TableState(StoredTable stored, OriginTable origins)
 
     public Reading.TableSurveys Surveys { get; } = new();
 
+    public Routing.KeeperNotes Keeping => LazyInitializer.EnsureInitialized(ref field, static () => new Routing.KeeperNotes());
+
     /// <summary>Any thread may use these.</summary>
     public Reading.KeptColumns Columns { get; } = new();
 

@@ -32,7 +32,12 @@ internal static class RowUnion
     }
 
     /// <summary>Equal for rows of which neither adds anything to the other; 0: there is no row.</summary>
-    public static ulong Fingerprint(Row? row)
+    public static ulong Fingerprint(Row? row) => Fingerprint(row, asWhole: false);
+
+    /// <summary>The fingerprint that a partial row would have with its values.</summary>
+    public static ulong WholeFingerprint(Row row) => Fingerprint(row, asWhole: true);
+
+    private static ulong Fingerprint(Row? row, bool asWhole)
     {
         if (row is null || row.IsGoneHere) return 0;
         var sum = StableHash.Mix(PartialRow.Fingerprint(row) + (row.Alive ? 1UL : 0));
@@ -45,7 +50,7 @@ internal static class RowUnion
             sum += add.IsSum ? StableHash.Mix(entry ^ BitConverter.DoubleToUInt64Bits(add.Amount)) : entry;
         }
 
-        for (var reader = new RecordReader(row.Value); reader.MoveNext();)
+        for (var reader = new RecordReader(row.Value); !asWhole && reader.MoveNext();)
             if (PartialRow.IsElsewhere(reader.Value)) sum += StableHash.Of(reader.Name);
         return sum | 1;
     }

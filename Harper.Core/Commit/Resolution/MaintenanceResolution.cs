@@ -82,6 +82,12 @@ internal static class MaintenanceResolution
         {
             // Tombstones of node records stay, because a node that was away learns from them that it was removed.
             if (group.State.Name.IsSystem && table.Definition.Name == SystemTables.Nodes) continue;
+            if (table.Definition.IsRouted)
+            {
+                settled += SettleRouted(group, table, request.UpTo, quietTo, (int)(MaxSettledRows - settled));
+                continue;
+            }
+
             var isTraced = !group.Positions.CopiedTo.IsEmpty && table.Definition.Residency is null;
             foreach (var key in Due(group, table, StoreKeys.SettleAttribute, quietTo, (int)(MaxSettledRows - settled)))
             {
@@ -97,6 +103,24 @@ internal static class MaintenanceResolution
         }
 
         return new CommitResult.Maintained(settled);
+    }
+
+    /// <summary>A confirmation does not say that a node has the rows of a routed table, so its keeper sets a further limit (rule 45).</summary>
+    private static long SettleRouted(CommitGroup group, TableState table, double upTo, double quietTo, int most)
+    {
+        (upTo, quietTo) = (Math.Min(upTo, table.Keeping.SettleLimit), Math.Min(quietTo, table.Keeping.SettleLimit));
+        var settled = 0L;
+        foreach (var key in Due(group, table, StoreKeys.SettleAttribute, quietTo, most))
+        {
+            var row = group.Find(table, key);
+            if (row.Current is not { } current || !(IndexWriting.SettleTime(current) <= (current.IsEvicted ? quietTo : upTo))) continue;
+            var next = current.Exists ? Routing.CounterSums.Fold(current, upTo) : current.IsEvicted ? Eviction.NextStep(current, group.Now) : null;
+            if (ReferenceEquals(next, current)) continue;
+            group.Replace(row, next);
+            settled++;
+        }
+
+        return settled;
     }
 
     /// <summary>Removes the old end of the log, and raises the floor to cover what is no longer there (rule 13).</summary>
@@ -128,7 +152,7 @@ internal static class MaintenanceResolution
         return new CommitResult.Maintained(trimmed);
     }
 
-    private static List<RecordKey> Due(CommitGroup group, TableState table, ushort attribute, double upTo, int max)
+    public static List<RecordKey> Due(CommitGroup group, TableState table, ushort attribute, double upTo, int max)
     {
         var due = new List<RecordKey>();
         var prefix = StoreKeys.Attribute(table.Id, attribute);

@@ -20,6 +20,7 @@ internal static class RoutingResolution
             };
         }
 
+        if (next is { IsRouted: true } && before is not { IsRouted: true }) HandOverResolution.Begin(group, table);
         if (next != before && table.Definition.Residency is not null)
             TableChanges.Become(group, table, table.Stored with { Definition = table.Definition with { Routing = next } });
     }

@@ -1,0 +1,70 @@
+using System.Collections.Immutable;
+using Harper.Actors.Data;
+using Harper.Actors.Residency;
+using Harper.Core.Commit;
+using Harper.Core.Keys;
+using Harper.Core.Operations;
+using Harper.Core.Records;
+using Harper.Core.Residency;
+using Harper.Core.Routing;
+
+namespace Harper.Actors.Routing.Keeping;
+
+/// <summary>Answers the slow path of other nodes, and only under their own layout: under another, this node may be about to drop what it vouches for.</summary>
+internal static class KeeperAnswers
+{
+    public static async Task<ReadOnlyMemory<byte>> AnswerAsync(RoutedTable routed, RoutedQuestion question, CancellationToken cancellation)
+    {
+        var (routing, (keys, details)) = (RoutingOf(routed, question), HandOver.Read(question.Body));
+        var answer = question.Topic switch
+        {
+            HandOver.Prints => await VouchAsync(routed.Table, keys).ConfigureAwait(false),
+            HandOver.Rows => HandOver.Write(RowsOf(routed.Table, keys)),
+            HandOver.Take => HandOver.Write(await TakeAsync(routed, routing.Layout, HandOver.ReadRows(details, keys), cancellation).ConfigureAwait(false)),
+            HandOver.Drop => HandOver.Write(
+                await DropAsync(routed, routing, [.. keys.Zip(HolderAnswer.ReadFingerprints(details, keys.Length))], null).ConfigureAwait(false)),
+            _ => throw OperationError.Bad(HolderAnswers.UnknownTopic),
+        };
+        RoutingOf(routed, question);
+        return answer;
+    }
+
+    public static async Task<ImmutableArray<bool>> TakeAsync(
+        RoutedTable routed, Layout layout, ImmutableArray<(RecordKey Key, Row Row)> rows, CancellationToken cancellation)
+    {
+        cancellation.ThrowIfCancellationRequested();
+        var request = new CommitRequest.TakeRows(routed.Table.Name, layout, rows) { Bytes = rows.Sum(each => (long)each.Row.Value.Values.Length) };
+        var taken = await routed.Table.Database.CommitOrThrowAsync<CommitResult.Kept>(request).ConfigureAwait(false);
+        routed.Keeper.Count(taken: taken.Changed);
+        return taken.Done;
+    }
+
+    /// <param name="readAt">The head of the log before the rows were read; null: another node has read them.</param>
+    public static async Task<ImmutableArray<bool>> DropAsync(
+        RoutedTable routed, TableRouting routing, ImmutableArray<(RecordKey Key, ulong Fingerprint)> rows, double? readAt)
+    {
+        using var dropping = routed.Dropping();
+        var request = new CommitRequest.DropRows(routed.Table.Name, routing, rows) { ReadAt = readAt };
+        var dropped = await routed.Table.Database.CommitOrThrowAsync<CommitResult.Kept>(request).ConfigureAwait(false);
+        routed.Keeper.Count(dropped: dropped.Changed);
+        return dropped.Done;
+    }
+
+    private static async Task<ReadOnlyMemory<byte>> VouchAsync(SpreadTable table, RecordKey[] keys)
+    {
+        ulong[] prints = [.. RowsOf(table, keys).Select(RowUnion.Fingerprint)];
+        if (Array.Exists(prints, print => print != 0))
+            await table.Database.CommitOrThrowAsync<CommitResult.Maintained>(new CommitRequest.Sync()).ConfigureAwait(false);
+        return HolderAnswer.Of(prints);
+    }
+
+    private static IEnumerable<Row?> RowsOf(SpreadTable table, RecordKey[] keys)
+    {
+        using var view = table.Database.OpenView();
+        var definition = table.In(view.Catalog) ?? throw OperationError.NotFound("it has dropped the table");
+        foreach (var key in keys) yield return view.ReadRow(definition, key) is { IsPassing: false } row ? row : null;
+    }
+
+    private static TableRouting RoutingOf(RoutedTable routed, RoutedQuestion question) =>
+        routed.Routing is { } routing && routing.Layout.Id == question.LayoutId ? routing : throw new OperationError(503, "it places the records otherwise");
+}

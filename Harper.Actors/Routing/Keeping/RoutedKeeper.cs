@@ -1,0 +1,95 @@
+using Harper.Core.Identity;
+using Harper.Core.Routing;
+
+namespace Harper.Actors.Routing.Keeping;
+
+/// <summary>
+/// Makes a routed table right whatever the streams did, and says how far it may be settled. It reaches other nodes only by the table's questions, and knows
+/// only the table's clock. One step runs at a time.
+/// </summary>
+internal sealed class RoutedKeeper(RoutedTable routed)
+{
+    /// <summary>A row that was read before a change may be stored this much later, by a write that has borrowed it or by the slow path.</summary>
+    public const double SettleMarginMs = 120_000;
+
+    /// <summary>The word on what is placed moves in such steps, so that an idle node seldom has something new to say.</summary>
+    private const double PlacedStepMs = 30_000;
+
+    /// <summary>Nodes disagree about the layout for a moment whenever it changes.</summary>
+    private const double DisagreeingMs = 60_000;
+
+    private KeeperShift? _shift;
+    private double? _disagreeingSince;
+    private long _taken, _dropped;
+    private int _isStepping;
+
+    /// <summary>Safe for any thread.</summary>
+    public void Count(int taken = 0, int dropped = 0)
+    {
+        Interlocked.Add(ref _taken, taken);
+        Interlocked.Add(ref _dropped, dropped);
+    }
+
+    /// <summary>Does a bounded piece of work. True: more is waiting.</summary>
+    public async Task<bool> StepAsync(CancellationToken cancellation)
+    {
+        if (Interlocked.Exchange(ref _isStepping, 1) == 1) return false;
+        try
+        {
+            return await WorkAsync(cancellation).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (!cancellation.IsCancellationRequested)
+        {
+            // The next step begins at the same place, and an alarm names the cause until one succeeds.
+            routed.Table.Status = routed.Table.Status with { Halted = failure.Message };
+            return false;
+        }
+        finally
+        {
+            Volatile.Write(ref _isStepping, 0);
+        }
+    }
+
+    private async Task<bool> WorkAsync(CancellationToken cancellation)
+    {
+        var (table, now) = (routed.Table, routed.Table.Now);
+        if (table.Definition is not { IsRouted: true, Routing: { } routing } definition || table.Database.Engine.NotesOf(definition) is not { } notes)
+            return false;
+        if (_shift is not { } shift || (shift.Routing.Layout.Id, shift.Routing.Since) != (routing.Layout.Id, routing.Since))
+            _shift = shift = new KeeperShift(routed, routing, table.Database.Engine.CursorOf(definition));
+
+        var present = routing.Layout.Nodes.Select(node => node.Name).Where(node => node != routed.Self && routed.IsPresent(node)).ToHashSet();
+        var path = new SlowPath(routed, routing, present, cancellation);
+        if (notes.TakeCrowded() is { Count: > 0 } crowded) await HotCounters.SumAsync(routed, routing, crowded, path, cancellation).ConfigureAwait(false);
+        shift.Meet(present);
+
+        // Until all nodes are routed no row may go, and every change still reaches every node.
+        var others = present.Where(node => routed.Reports.GetValueOrDefault(node)?.LayoutId != routing.Layout.Id).Order().ToList();
+        _disagreeingSince = others.Count == 0 ? null : _disagreeingSince ?? now;
+        var hasMore = others.Count == 0 && routing.Mode != RoutingMode.Routed && await shift.StepAsync(path, notes).ConfigureAwait(false);
+        Settle(shift, notes, now);
+        var status = table.Status;
+        table.Status = shift.Describe(status) with
+        {
+            Rule = routing.Layout.Rule.Json,
+            Fetched = status.Fetched + Interlocked.Exchange(ref _taken, 0),
+            Released = status.Released + Interlocked.Exchange(ref _dropped, 0),
+            Handed = status.Handed + path.Handed,
+            Halted = now - _disagreeingSince > DisagreeingMs ? Disagreement(others) : null,
+        };
+        return hasMore;
+    }
+
+    private static string Disagreement(List<NodeName> others) =>
+        $"it places records otherwise than {string.Join(", ", others)}: see whether all nodes reach each other, and have the same 'replicateTo'";
+
+    /// <param name="now">A time before the step. Every later write of this node has a version above it.</param>
+    private void Settle(KeeperShift shift, KeeperNotes notes, double now)
+    {
+        var placed = shift.PlacedTo >= routed.Table.Database.Engine.Positions.Head ? now : Math.Min(now, shift.PlacedTo);
+        routed.PlacedTo = Math.Max(routed.PlacedTo, Math.Floor(placed / PlacedStepMs) * PlacedStepMs);
+        if (!routed.IsProven) return;
+        var least = routed.Members.Min(node => node == routed.Self ? routed.PlacedTo : routed.Reports.GetValueOrDefault(node)?.PlacedTo ?? 0);
+        notes.SettleLimit = Math.Max(0, least - SettleMarginMs);
+    }
+}

@@ -1,0 +1,110 @@
+using System.Collections.Immutable;
+using Harper.Core.Records;
+using Harper.Core.Residency;
+using Harper.Core.Routing;
+using Harper.Core.Storage;
+using Harper.Core.Storage.Layout;
+using Harper.Core.Transactions;
+
+namespace Harper.Core.Commit;
+
+/// <summary>Takes and drops whole rows of routed tables, and notes what their keepers must look at. None of this is logged, since no change is new.</summary>
+internal static class HandOverResolution
+{
+    /// <summary>With more adds of its own, a node sums them. With more adds in all, it fetches the sums of the others.</summary>
+    private const int OwnAdds = 32, AllAdds = Counter.MaxAdds;
+
+    public static CommitResult Take(CommitGroup group, CommitRequest.TakeRows request)
+    {
+        var (done, changed) = (new bool[request.Rows.Length], 0);
+        if (!group.State.Tables.TryGetValue(request.Table, out var table) || !request.Under.Equals(table.Definition.Routing?.Layout)) return Kept(done, 0);
+        for (var i = 0; i < done.Length; i++)
+        {
+            var (key, given) = request.Rows[i];
+
+            // A row from the future must not carry the clock along (rule 8). Its node offers it again.
+            if (given.IsGoneHere || given.Latest.Version > group.Now + group.State.Settings.MaxClockAheadMs) continue;
+            var row = group.Find(table, key);
+            var (before, united) = (row.Current, RowUnion.Of(row.Current, given, table.Expiry));
+            done[i] = RowPlace.Includes(request.Under, group.State.Self, key, united, hasKey: before is not null);
+            if (!done[i] && before is { IsPassing: true } && united.Latest == before.Latest && !request.Under.IsStrict)
+            {
+                // A passing row takes the sums of its counters, and stays a passing row.
+                group.Replace(row, united);
+                row.Current = united with { IsPassing = true };
+            }
+
+            if (!done[i] || (ReferenceEquals(united, before) && !before.IsPassing)) continue;
+            ImmutableArray<string>.Builder? added = null;
+            DynamicAttributes.Add(group, table, new Change(table.Name, key, ChangeKind.Put, united.Value), ref added);
+            group.Replace(row, united);
+            group.Head = Math.Max(group.Head, united.Latest.Version);
+            changed++;
+        }
+
+        ResidencyResolution.Sync(group);
+        return Kept(done, changed);
+    }
+
+    public static CommitResult Drop(CommitGroup group, CommitRequest.DropRows request)
+    {
+        var (done, dropped) = (new bool[request.Rows.Length], 0);
+        if (!group.State.Tables.TryGetValue(request.Table, out var table) || table.Definition.Routing is not { Filters: true, Layout: var layout } routing
+            || (layout.Id, routing.Since) != (request.Under.Layout.Id, request.Under.Since)) return Kept(done, 0);
+        for (var i = 0; i < done.Length; i++)
+        {
+            var (key, fingerprint) = request.Rows[i];
+            var row = group.Find(table, key);
+            if (row.Current is not { } current) done[i] = true;
+            else if (!layout.IsScattered && layout.Holds(group.State.Self, key, current)) continue;
+            else if (RowUnion.Fingerprint(current) == fingerprint)
+            {
+                group.Replace(row, null);
+                (done[i], dropped) = (true, dropped + 1);
+            }
+            else if (current.IsPassing) done[i] = true;
+            else if (table.Keeping.StrayAt <= request.ReadAt && IsOwnWrite(current) && !RowPlace.Includes(layout, group.State.Self, key, current, true))
+            {
+                // A row that this node keeps writing is never unchanged. Only those writes are new in it, so it may go with them.
+                group.Replace(row, current);
+                row.Current = current with { IsPassing = true };
+            }
+        }
+
+        return Kept(done, dropped);
+
+        bool IsOwnWrite(Row row) => row.Latest.Origin == group.State.Self && row.Latest.Version > request.ReadAt && row.Latest.Version > routing.Since;
+    }
+
+    public static CommitResult Store(CommitGroup group, CommitRequest.StoreCursor request)
+    {
+        if (group.State.Tables.TryGetValue(request.Table, out var table) && table.Definition.Routing is { } routing && request.Cursor.IsOf(routing))
+            group.Batch.Put(Family.Index, KeeperCursor.KeyOf(table.Id), request.Cursor.Write().Span);
+        return new CommitResult.Maintained(0);
+    }
+
+    /// <summary>Called with each change that a row of a routed table has taken.</summary>
+    public static void OnApplied(CommitGroup group, PendingRow row, Row next, Stamp stamp)
+    {
+        var (self, notes, own) = (group.State.Self, row.Table.Keeping, 0);
+        if (stamp.Origin != self && !row.Table.Definition.Routing!.Layout.Holds(self, row.Key, next))
+            notes.StrayAt = Math.Max(group.NextVersion, stamp.Version);
+        if (next.Adds.Length <= OwnAdds) return;
+        for (var i = 0; i < next.Adds.Length && own <= OwnAdds && stamp.Origin == self; i++)
+            if (next.Adds[i] is { IsSum: false } add && add.Stamp.Origin == self) own++;
+        if (own > OwnAdds || next.Adds.Length > AllAdds) notes.NoteCrowded(row.Key);
+    }
+
+    /// <summary>Called when a table becomes routed. Only rows with open adds are looked at.</summary>
+    public static void Begin(CommitGroup group, TableState table)
+    {
+        var stored = MaintenanceResolution.Due(group, table, StoreKeys.SettleAttribute, double.PositiveInfinity, int.MaxValue);
+        foreach (var key in stored.Concat(group.Touched.Where(row => row.Table == table).Select(row => row.Key)).ToList())
+        {
+            var row = group.Find(table, key);
+            if (row.Current is { } current && CounterSums.WithoutAddsToMarks(current) is var next && !ReferenceEquals(next, current)) group.Replace(row, next);
+        }
+    }
+
+    private static CommitResult.Kept Kept(bool[] done, int changed) => new([.. done], changed);
+}

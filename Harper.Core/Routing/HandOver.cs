@@ -1,0 +1,57 @@
+using System.Buffers;
+using System.Collections.Immutable;
+using Harper.Core.Keys;
+using Harper.Core.Records;
+using Harper.Core.Residency;
+
+namespace Harper.Core.Routing;
+
+/// <summary>
+/// The questions of the slow path and their bytes: each names keys, and may go on with something for each key. For malformed bytes, readers throw
+/// <see cref="InvalidDataException"/>.
+/// </summary>
+internal static class HandOver
+{
+    /// <summary>The fingerprints of the rows that are on the node's disk. A passing row counts as none.</summary>
+    public const byte Prints = 20;
+
+    /// <summary>Those rows themselves.</summary>
+    public const byte Rows = 21;
+
+    /// <summary>Brings rows. The answer says which of them are on the node's disk now.</summary>
+    public const byte Take = 22;
+
+    /// <summary>Brings the fingerprints of rows that the node shall drop, because their holders have them. The answer says which are gone.</summary>
+    public const byte Drop = 23;
+
+    public static ReadOnlyMemory<byte> Write(IReadOnlyCollection<RecordKey> keys, ReadOnlyMemory<byte> rest = default)
+    {
+        var bytes = new ArrayBufferWriter<byte>();
+        var to = new StoredWriter(bytes);
+        to.Number(keys.Count);
+        foreach (var key in keys) to.Counted(key.Span);
+        to.Bytes(rest.Span);
+        return bytes.WrittenMemory;
+    }
+
+    public static (RecordKey[] Keys, ReadOnlyMemory<byte> Details) Read(ReadOnlyMemory<byte> bytes)
+    {
+        var from = new StoredReader(bytes);
+        var keys = new RecordKey[from.Count()];
+        if (keys.Length > HolderQuestion.MaxKeys) throw new InvalidDataException($"A question is about at most {HolderQuestion.MaxKeys} rows.");
+        for (var i = 0; i < keys.Length; i++)
+            keys[i] = from.Counted() is { IsEmpty: false } key ? new RecordKey(key) : throw new InvalidDataException("A key is empty.");
+        return (keys, from.Rest());
+    }
+
+    /// <param name="rows">One for each key; null: there is none. Those beyond 16 MiB are left out.</param>
+    public static ReadOnlyMemory<byte> Write(IEnumerable<Row?> rows) => HolderAnswer.Of([], rows);
+
+    public static ImmutableArray<(RecordKey Key, Row Row)> ReadRows(ReadOnlyMemory<byte> bytes, IReadOnlyList<RecordKey> keys) =>
+        [.. HolderAnswer.ReadRows(bytes, new HolderQuestion(HolderTopic.Rows, default, default) { Keys = keys }).Select(lent => (lent.Key, lent.Row))];
+
+    public static ReadOnlyMemory<byte> Write(IEnumerable<bool> done) => done.Select(each => each ? (byte)1 : (byte)0).ToArray();
+
+    public static bool[] ReadDone(ReadOnlyMemory<byte> bytes, int count) =>
+        bytes.Length == count ? [.. bytes.ToArray().Select(each => each == 1)] : throw new InvalidDataException("The answer is about other rows.");
+}

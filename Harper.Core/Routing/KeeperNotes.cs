@@ -1,0 +1,34 @@
+using Harper.Core.Keys;
+
+namespace Harper.Core.Routing;
+
+/// <summary>What the writer and the keeper of a routed table tell each other, so that neither has to search for it. Not stored. Safe for any thread.</summary>
+internal sealed class KeeperNotes
+{
+    private const int MostCrowded = 1000;
+
+    private readonly HashSet<RecordKey> _crowded = [];
+
+    /// <summary>The position of the last change that another node sent for a row which this node does not hold.</summary>
+    public double StrayAt { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    /// <summary>No node can still bring a row that lacks a change up to this version, so the table may be settled that far.</summary>
+    public double SettleLimit { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    /// <summary>Notes a row with many adds. One that finds no room is noted by its next add.</summary>
+    public void NoteCrowded(RecordKey key)
+    {
+        lock (_crowded)
+            if (_crowded.Count < MostCrowded && !_crowded.Contains(key)) _crowded.Add(new RecordKey(key.Span.ToArray()));
+    }
+
+    public List<RecordKey> TakeCrowded()
+    {
+        lock (_crowded)
+        {
+            List<RecordKey> keys = [.. _crowded];
+            _crowded.Clear();
+            return keys;
+        }
+    }
+}
