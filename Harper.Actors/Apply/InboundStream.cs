@@ -3,6 +3,7 @@ using Akka.Streams;
 using Akka.Streams.Dsl;
 using Harper.Actors.Databases;
 using Harper.Actors.Peers;
+using Harper.Actors.Peers.Links;
 using Harper.Actors.Transport;
 using Harper.Core.Wire;
 using Harper.Core.Wire.Dictionaries;
@@ -24,10 +25,11 @@ internal static class InboundStream
     /// <param name="cancellation">Ends the reading, which goes on after the stream until the socket has ended.</param>
     public static Task Run(
         IActorContext owner, IMaterializer materializer, IPeerSocket socket, IDatabaseHandle database, ConnectionServices services,
-        CancellationToken cancellation)
+        IncomingLink link, CancellationToken cancellation)
     {
         var (session, settings) = (owner.Self, services.Settings);
-        var reader = new ConnectionReader(socket, new IncomingChanges(FrameLimits.Default) { WholeBytes = settings.WholeBytes }, services.Budget);
+        var changes = new IncomingChanges(FrameLimits.Default) { WholeBytes = settings.WholeBytes };
+        var reader = new ConnectionReader(socket, changes, services.Budget) { Link = link };
         var graph = GraphDsl.Create(Sink.ForEach<object>(message => session.Tell(message, ActorRefs.NoSender)), (builder, toSession) =>
         {
             var window = builder.Add(new InboundWindow(settings.InboundBytes, services.Budget));

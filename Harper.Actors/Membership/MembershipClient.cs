@@ -35,6 +35,27 @@ public sealed class MembershipClient(MembershipView view)
         }
     }
 
+    /// <summary>Writes an attribute of this node's own record that is made from the record as it is, one change at a time.</summary>
+    internal async Task ChangeOwnAsync(Func<NodeRecord?, NodeField> change, CancellationToken cancellation)
+    {
+        await _introducing.WaitAsync(cancellation).ConfigureAwait(false);
+        try
+        {
+            var self = View.Settings.Self;
+            var field = change(View.Current.Records.Find(self));
+            await WriteAsync(self, [field], cancellation).ConfigureAwait(false);
+
+            // A reading of the records that began before the write may have given the answer.
+            for (var looks = 0; looks < 500 && !IsRead(field); looks++) await Task.Delay(10, cancellation).ConfigureAwait(false);
+        }
+        finally
+        {
+            _introducing.Release();
+        }
+
+        bool IsRead(NodeField field) => View.Current.Records.Find(View.Settings.Self)?.Find(field.Name) is { } read && JsonElement.DeepEquals(read, field.Value);
+    }
+
     /// <summary>Gives this node empty databases and keeps the old files (rule 25).</summary>
     public Task<bool> SetAsideAsync(CancellationToken cancellation) => AskAsync(MembershipProtocol.SetAside.Instance, cancellation);
 

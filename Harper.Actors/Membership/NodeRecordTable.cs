@@ -6,6 +6,7 @@ using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Json;
 using Harper.Core.Keys;
+using Harper.Core.Links;
 using Harper.Core.Membership;
 using Harper.Core.Reading;
 using Harper.Core.Records;
@@ -65,13 +66,14 @@ internal sealed class NodeRecordTable(IDatabaseHandle system, NodeName self)
     public Task<CommitResult> WriteAsync(NodeName first, ImmutableArray<NodeField> changesOfFirst, NodeName second, ImmutableArray<NodeField> changesOfSecond) =>
         CommitAsync(Patch(first, changesOfFirst), Patch(second, changesOfSecond));
 
-    /// <param name="own">This node's record. A bridge ends with the removal of its far end.</param>
+    /// <param name="own">This node's record. A bridge and the options of a link end with the removal of their far end.</param>
     public Task<CommitResult> DeleteAsync(NodeName name, NodeRecord? own = null)
     {
         var delete = new LocalWrite(SystemTables.Nodes, KeyCodec.FromText(name.Value), WriteMode.Delete, EncodedRecord.Empty, TimeSlots.None);
-        return own?.TermsWith(name) is { IsBridge: true } terms
-            ? CommitAsync(delete, Patch(self, [PeerTerms.ToField(PeerTerms.Replace(own.Terms, terms with { IsBridge = false }))]))
-            : CommitAsync(delete);
+        ImmutableArray<NodeField> ended =
+            own?.TermsWith(name) is { IsBridge: true } terms ? [PeerTerms.ToField(PeerTerms.Replace(own.Terms, terms with { IsBridge = false }))] : [];
+        if (StoredLinks.All(own) is var options && options.ContainsKey(name)) ended = ended.Add(StoredLinks.ToField(options.Remove(name)));
+        return ended.IsEmpty ? CommitAsync(delete) : CommitAsync(delete, Patch(self, ended));
     }
 
     private LocalWrite Patch(NodeName name, ImmutableArray<NodeField> changes) =>

@@ -173,7 +173,10 @@ public sealed class ClusterFeature
                 View, Board, new OwnReport(View, Board, databases, ReportOf(databases), _parts.Certificates?.View, _parts.Clock), Others),
             new ResyncOperation(_acceptor),
             new ResidencyOperations(databases, Spread),
-            _parts.Clock);
+            _parts.Clock)
+        {
+            Links = new LinkOperations(membership, Board),
+        };
     }
 
     /// <summary>Writes the answer of <c>cluster_status</c> from what is known now.</summary>

@@ -20,7 +20,14 @@ public sealed record MemberPresence(NodeName Name, double? AwaySinceMs, bool InS
     /// <summary>The databases in which a record of the member waits for its blobs. A tombstone that beats the record must stay until it is applied.</summary>
     internal ImmutableArray<DatabaseName> AwaitingBlobs { get; init; } = [];
 
-    internal MemberPresence For(DatabaseName database) => AwaitingBlobs.Contains(database) ? this with { InStep = false } : this;
+    internal bool IsPaused { get; init; }
+
+    internal double? PausedSinceMs { get; init; }
+
+    /// <summary>Over a paused link the member is there for <c>system</c>, and away for all other databases.</summary>
+    internal MemberPresence For(DatabaseName database) =>
+        IsPaused && !database.IsSystem ? this with { InStep = false, AwaySinceMs = PausedSinceMs ?? AwaySinceMs }
+        : AwaitingBlobs.Contains(database) ? this with { InStep = false } : this;
 }
 
 /// <summary>The members of a node without a cluster: none.</summary>

@@ -84,7 +84,7 @@ internal sealed class OwnWritesActor : DescribedActor, IWithTimers
         if (_services.Board.Find(peer.Peer)?.Databases.GetValueOrDefault(database.Value) is not { } status) return OwnWritesAnswer.Awaited;
         if (status.Receiving is { OwnWritesAsked: true } && !PeerMarks.HasLostOf(positions, peer.Peer)) return OwnWritesAnswer.Given;
         if (status.LastError is not { } error || status.Connected) return OwnWritesAnswer.Awaited;
-        return error.Code == nameof(PeerTransportFailure.Unreachable) ? OwnWritesAnswer.Down : OwnWritesAnswer.Unreachable;
+        return error.Code == nameof(PeerTransportFailure.Unreachable) || Links.LinkPause.Is(error) ? OwnWritesAnswer.Down : OwnWritesAnswer.Unreachable;
     }
 
     private sealed record Look : INotInfluenceReceiveTimeout, IDeadLetterSuppression

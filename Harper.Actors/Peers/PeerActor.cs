@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Event;
 using Harper.Actors.Describe;
 using Harper.Actors.Node;
+using Harper.Actors.Peers.Links;
 using Harper.Actors.Transport;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
@@ -22,6 +23,7 @@ public sealed class PeerActor : DescribedActor, IWithTimers
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly SortedDictionary<string, PeerDatabase> _databases = new(StringComparer.Ordinal);
     private readonly CancellationTokenSource _stopping = new();
+    private readonly PeerLink _link = new();
     private PeerPlan _plan;
     private int _number;
     private string? _leaving;
@@ -106,7 +108,9 @@ public sealed class PeerActor : DescribedActor, IWithTimers
         if (_leaving is not null) return;
         var recordChanged = plan.Url != _plan.Url || !Text(plan).Equals(Text(_plan), StringComparison.Ordinal) || !plan.SameLinks(_plan);
         var opened = plan.OpenedSince(_plan).ToList();
-        _plan = plan;
+        var optionsChanged = plan.Options != _link.Options;
+        (_plan, _link.Options) = (plan, plan.Options);
+        if (optionsChanged) foreach (var database in _databases.Values) database.Receiving?.Tell(ConnectionProtocol.LinkChanged.Instance);
         foreach (var link in plan.Dialled) Of(link.Database);
         foreach (var database in _databases.Values.ToList()) Follow(database, recordChanged);
         _databases.GetValueOrDefault(DatabaseName.System.Value)?.AnnounceOpened(opened);
@@ -116,6 +120,13 @@ public sealed class PeerActor : DescribedActor, IWithTimers
     /// <summary>Brings the connections of a database in line with the plan.</summary>
     private void Follow(PeerDatabase database, bool recordChanged)
     {
+        if (_plan.Pauses(database.Name))
+        {
+            Pause(database);
+            return;
+        }
+
+        database.Resume();
         var link = _plan.Dialled.FirstOrDefault(candidate => candidate.Database == database.Name);
         if (link is null)
         {
@@ -136,10 +147,18 @@ public sealed class PeerActor : DescribedActor, IWithTimers
         foreach (var sending in database.Sockets) sending.Tell(new ConnectionProtocol.FilterChanged(sends));
     }
 
+    private void Pause(PeerDatabase database)
+    {
+        var close = LinkPause.Close(_services.Self);
+        foreach (var connection in database.Sockets.Append(database.Receiving)) connection?.Tell(new ConnectionProtocol.Close(close.Code, close.Reason));
+        database.Pause(LinkPause.Error(_services.Self, _services.Clock.NowMs));
+        Timers.Cancel(database.Name);
+    }
+
     private void Dial(PeerDatabase database, bool now = false)
     {
         if (now) database.Dial = database.Dial.Encouraged();
-        if (_leaving is not null || database.Receiving is not null || !database.Dial.MayDial) return;
+        if (_leaving is not null || database.Receiving is not null || !database.Dial.MayDial || _plan.Pauses(database.Name)) return;
         if (!_plan.Dialled.Any(link => link.Database == database.Name) || _services.Databases.Find(database.Name) is null) return;
         Timers.Cancel(database.Name);
         database.Dial = database.Dial.Dialling(_services.Clock.NowMs);
@@ -163,9 +182,15 @@ public sealed class PeerActor : DescribedActor, IWithTimers
             _ = dialled.Socket.CloseAsync(new PeerClose(PeerClose.Normal, "No longer subscribed"));
             return;
         }
+        if (_plan.Pauses(database.Name))
+        {
+            database.Dial = database.Dial.Paused(_services.Clock.NowMs);
+            _ = dialled.Socket.CloseAsync(LinkPause.Close(_services.Self));
+            return;
+        }
         database.Dial = database.Dial.Opened(_services.Clock.NowMs);
         var number = ++_number;
-        var connection = ReceivingConnection.Of(_plan, link, handle, number, dialled.Socket) with { Before = database.Handover };
+        var connection = ReceivingConnection.Of(_plan, link, handle, number, dialled.Socket) with { Before = database.Handover, Link = _link };
         database.ReceivingFilter = link.Receives;
         database.Receiving = Context.Watch(Context.ActorOf(_connections.Receiving(connection), ReceivingConnectionActor.NameOf(database.Name, number)));
         if (database.TakesUpResync()) database.Receiving.Tell(ConnectionProtocol.Resync.Instance);
@@ -186,9 +211,14 @@ public sealed class PeerActor : DescribedActor, IWithTimers
             _ = accepted.Socket.CloseAsync(new PeerClose(PeerClose.Policy, reason));
             return;
         }
+        if (_plan.Pauses(accepted.First.Database))
+        {
+            _ = accepted.Socket.CloseAsync(LinkPause.Close(_services.Self));
+            return;
+        }
         var database = Of(accepted.First.Database);
         var number = ++_number;
-        var connection = new SendingConnection(_plan.Peer, accepted.First, accepted.Sends, number, accepted.Socket);
+        var connection = new SendingConnection(_plan.Peer, accepted.First, accepted.Sends, number, accepted.Socket) { Link = _link };
         database.SendingFilter = accepted.Sends;
         var serving = Context.Watch(Context.ActorOf(_connections.Sending(connection), SendingConnectionActor.NameOf(database.Name, number)));
         Replace(database.Accept(serving, replaces: accepted.First.Announcement is not null));
@@ -234,6 +264,12 @@ public sealed class PeerActor : DescribedActor, IWithTimers
         if (_leaving is not null || !_plan.Dialled.Any(link => link.Database == database.Name))
         {
             database.Dial = database.Dial.Stopped();
+            Show();
+            return;
+        }
+        if (_plan.Pauses(database.Name))
+        {
+            database.Dial = database.Dial.Paused(_services.Clock.NowMs);
             Show();
             return;
         }
@@ -292,7 +328,10 @@ public sealed class PeerActor : DescribedActor, IWithTimers
 
     private void Show()
     {
-        var status = new PeerStatus(_plan.Peer, _plan, _databases.ToImmutableSortedDictionary(pair => pair.Key, pair => pair.Value.Status, StringComparer.Ordinal));
+        var status = new PeerStatus(_plan.Peer, _plan, _databases.ToImmutableSortedDictionary(pair => pair.Key, pair => pair.Value.Status, StringComparer.Ordinal))
+        {
+            Throttled = _link.Out.Waited + _link.In.Waited,
+        };
         _services.Board.Show(status);
         _services.View.Report(status.Presence);
     }

@@ -39,6 +39,9 @@ public sealed class PeerConfirmations(IClusterMembers members, TimeSpan deadline
         var there = members.Of(database)?.Length ?? 0;
         if (wish.Nodes > there)
             throw OperationError.Bad($"Cannot confirm replication to more nodes ({wish.Nodes}) than replicate database '{database}' ({there})");
+        if (!database.IsSystem && members.Of(database)?.Count(member => member.IsPaused) is > 0 and var paused && wish.Nodes > there - paused)
+            throw new OperationError(503, $"Cannot confirm replication to {wish.Nodes} node(s): links to {paused} of {there} are paused. Nothing was written; "
+                + "ask for fewer confirmations, or run resume_link");
     }
 
     public async Task WaitAsync(DatabaseName database, double position, ConfirmationWish wish, CancellationToken cancellation)

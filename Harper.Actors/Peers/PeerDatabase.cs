@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Harper.Actors.Peers.Links;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
 using Harper.Core.Sessions;
@@ -21,6 +22,7 @@ internal sealed class PeerDatabase(DatabaseName name)
 
     /// <summary>The last known kind of the peer. It is kept because a connection that is refused does not tell the kind.</summary>
     private PeerKind _kind;
+    private bool _isPaused;
 
     public IActorRef? Receiving { get; set; }
 
@@ -70,6 +72,17 @@ internal sealed class PeerDatabase(DatabaseName name)
         if (Dial.Phase != DialPhase.GivenUp) return false;
         Dial = Dial.Encouraged();
         return true;
+    }
+
+    public void Pause(PeerConnectionError reason)
+    {
+        if (!_isPaused) (_isPaused, LastError) = (true, reason);
+        if (Receiving is null && Dial.Phase != DialPhase.Dialling) Dial = Dial.Paused(reason.TimeMs);
+    }
+
+    public void Resume()
+    {
+        if (_isPaused) (_isPaused, LastError) = (false, null);
     }
 
     public void Withdraw() => _withdrawn = (Receiving, false);
@@ -192,6 +205,7 @@ internal sealed class PeerDatabase(DatabaseName name)
             ReceivingStatus = status;
             if (status.CopiesCompleted > Resyncing) Resyncing = null;
             if (status.Connected) Dial = Dial.Answering();
+            if (status.Connected && !_isPaused && LinkPause.Is(LastError)) LastError = null;
             return true;
         }
         if (!connection.Equals(Sending)) return false;

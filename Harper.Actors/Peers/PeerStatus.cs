@@ -1,7 +1,9 @@
 using System.Collections.Immutable;
 using Harper.Actors.Node;
+using Harper.Actors.Peers.Links;
 using Harper.Actors.Transport;
 using Harper.Core.Identity;
+using Harper.Core.Links;
 using Harper.Core.Membership;
 
 namespace Harper.Actors.Peers;
@@ -19,8 +21,22 @@ public sealed record PeerStatus(NodeName Peer, PeerPlan Plan, ImmutableSortedDic
     /// <summary>Since when no socket has been open, in milliseconds since 1970; null while one is open.</summary>
     public double? AwaySinceMs => IsReachable ? null : Databases.Values.Max(database => database.DisconnectedSinceMs);
 
+    /// <summary>How long messages have waited for the rate limit.</summary>
+    internal TimeSpan Throttled { get; init; }
+
+    /// <summary>The peer has refused a database for this reason, and none has been connected since.</summary>
+    internal bool IsPausedByPeer => !Plan.Options.IsPaused && Data.Any(database => LinkPause.Is(database.LastError)) && !Data.Any(database => database.Connected);
+
+    private IEnumerable<DatabaseConnectionStatus> Data => Databases.Values.Where(database => !database.Database.IsSystem);
+
+    /// <summary>The peer's actor has these options, and has closed what they pause.</summary>
+    internal bool Obeys(LinkOptions options) =>
+        Plan.Options == options && !(options.IsPaused && Data.Any(database => database.Connected || database.AwaitsAnswer || database.Sending is { Connected: true }));
+
     internal MemberPresence Presence => new(Peer, AwaySinceMs, IsInStep)
     {
+        IsPaused = Plan.Options.IsPaused || IsPausedByPeer,
+        PausedSinceMs = Plan.Options.IsPaused || IsPausedByPeer ? Data.Min(database => database.DisconnectedSinceMs) : null,
         AwaitingBlobs = [.. Databases.Values.Where(link => link is { Connected: true, Receiving.AwaitsBlobs: true }).Select(link => link.Database)],
     };
 }

@@ -2,13 +2,17 @@ using Akka.Actor;
 using Akka.Streams;
 using Harper.Actors.Describe;
 using Harper.Actors.Node;
+using Harper.Actors.Peers.Links;
 using Harper.Actors.Transport;
 
 namespace Harper.Actors.Subscriptions;
 
 /// <summary>What a <see cref="SubscriptionActor"/> works with.</summary>
 internal sealed record SubscriptionParts(
-    SubscriptionSource Source, IPeerSocket Socket, CreditGate Credit, OriginalListening Listening, SubscriptionProgress Progress);
+    SubscriptionSource Source, IPeerSocket Socket, CreditGate Credit, OriginalListening Listening, SubscriptionProgress Progress)
+{
+    public OutgoingLink? Link { get; init; }
+}
 
 /// <summary>
 /// ⑤ Answers one subscription request: runs the stream from the log, or from a copy first, to the socket. While a copy is sent it keeps the log from being
@@ -66,8 +70,8 @@ internal sealed class SubscriptionActor : DescribedActor, IWithTimers
         _stop = pump.Stop;
         Func<ValueTask>? listens = !_work.MayNotListen ? null
             : () => _parts.Listening.ReachAsync(_parts.Socket, _work.Copy is null && _work.Plan.Starts.ContainsKey(_parts.Source.Self) ? _work.Plan.After : 0, _parts.Source.Settings.ProgressDeadlineOfOriginals, _cancelled.Token);
-        var stream = SubscriptionStream.Create(
-            pump, new SubscriptionSending(_parts.Socket, _parts.Credit, listens, _parts.Progress, () => self.Tell(SubscriptionProtocol.CopySent.Instance)), _cancelled.Token);
+        var sending = new SubscriptionSending(_parts.Socket, _parts.Credit, listens, _parts.Progress, () => self.Tell(SubscriptionProtocol.CopySent.Instance));
+        var stream = SubscriptionStream.Create(pump, sending with { Link = _parts.Link }, _cancelled.Token);
         (_switch, var done) = stream.Run(_materializer);
         done.PipeTo(self, success: () => new Ended(null), failure: error => new Ended(error.GetBaseException().Message, error.GetBaseException() as LogGapException));
     }

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Akka;
 using Akka.Streams;
 using Akka.Streams.Dsl;
+using Harper.Actors.Peers.Links;
 using Harper.Actors.Transport;
 using Harper.Core.Wire.Control;
 
@@ -9,7 +10,10 @@ namespace Harper.Actors.Subscriptions;
 
 /// <summary>Where the messages of a subscription go, and what hears of its progress.</summary>
 /// <param name="Listens">Returns when the peer takes what is sent to it; null: there is no need to wait.</param>
-internal sealed record SubscriptionSending(IPeerSocket Socket, CreditGate Credit, Func<ValueTask>? Listens, SubscriptionProgress Progress, Action CopySent);
+internal sealed record SubscriptionSending(IPeerSocket Socket, CreditGate Credit, Func<ValueTask>? Listens, SubscriptionProgress Progress, Action CopySent)
+{
+    public OutgoingLink? Link { get; init; }
+}
 
 /// <summary>
 /// ⑤ The stream of one subscription, from the log to the socket. The socket pulls it piece by piece, so that no more than two pieces are in memory however slow
@@ -61,15 +65,17 @@ internal static class SubscriptionStream
     {
         var (socket, credit, progress) = (sending.Socket, sending.Credit, sending.Progress);
         var bytes = 0L;
-        for (var i = 0; i < batch.Messages.Length; i++)
+        var messages = sending.Link?.Cut(batch.Messages) ?? batch.Messages;
+        for (var i = 0; i < messages.Length; i++)
         {
-            var message = batch.Messages[i];
+            var message = messages[i];
             var started = Stopwatch.GetTimestamp();
             var cost = ControlFrameCodec.IsControl(message) ? 0 : message.Length;
             if (cost > 0) await credit.UseAsync(cost, cancellation).ConfigureAwait(false);
             try
             {
-                await socket.SendAsync(message, cancellation, more: i < batch.Messages.Length - 1).ConfigureAwait(false);
+                var sent = sending.Link is { } link ? await link.PassAsync(message, isData: cost > 0, cancellation).ConfigureAwait(false) : message;
+                await socket.SendAsync(sent, cancellation, more: i < messages.Length - 1).ConfigureAwait(false);
             }
             catch (OperationCanceledException)
             {

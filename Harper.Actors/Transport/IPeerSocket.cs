@@ -40,5 +40,8 @@ public interface IPeerSocket : IAsyncDisposable
     /// <summary>Round trip of the last answered ping; null before the first, and on accepted sockets.</summary>
     TimeSpan? Latency { get; }
 
+    /// <summary>The shortest round trip of all pings so far.</summary>
+    internal TimeSpan? ShortestLatency => Latency;
+
     PeerTraffic Traffic { get; }
 }

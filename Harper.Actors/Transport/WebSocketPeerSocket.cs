@@ -16,6 +16,9 @@ internal sealed class WebSocketPeerSocket : IPeerSocket
     private const int MaxFrameBytes = 256 * 1024;
     private const int MaxReasonBytes = 123;
 
+    /// <summary>A node that has just started answers late. So a peer that seems far is pinged again at once, this many times.</summary>
+    private const int FirstPings = 8;
+
     private readonly WebSocket _socket;
     private readonly PeerStream _stream;
     private readonly ThreadStream? _below;
@@ -30,7 +33,8 @@ internal sealed class WebSocketPeerSocket : IPeerSocket
     private readonly Task _writing;
     private readonly long _opened = Environment.TickCount64;
     private long _nextPing;
-    private long _latency = -1;
+    private long _latency = -1, _shortest = long.MaxValue;
+    private int _pingsAgain;
     private long _bytesReceived, _bytesSent, _messagesReceived, _messagesSent;
     private volatile bool _identified;
     private volatile bool _receiving;
@@ -62,6 +66,8 @@ internal sealed class WebSocketPeerSocket : IPeerSocket
     public Task<PeerClose> Ended => _ended.Task;
 
     public TimeSpan? Latency => Volatile.Read(ref _latency) is >= 0 and var ticks ? TimeSpan.FromTicks(ticks) : null;
+
+    TimeSpan? IPeerSocket.ShortestLatency => Volatile.Read(ref _shortest) is < long.MaxValue and var ticks ? TimeSpan.FromTicks(ticks) : null;
 
     public PeerTraffic Traffic => new(
         Volatile.Read(ref _bytesReceived), Volatile.Read(ref _bytesSent), Volatile.Read(ref _messagesReceived), Volatile.Read(ref _messagesSent),
@@ -273,7 +279,12 @@ internal sealed class WebSocketPeerSocket : IPeerSocket
     private void OnPong(ulong mark)
     {
         var elapsed = Stopwatch.GetElapsedTime((long)mark);
-        if (elapsed >= TimeSpan.Zero && elapsed < TimeSpan.FromHours(1)) Volatile.Write(ref _latency, elapsed.Ticks);
+        if (elapsed < TimeSpan.Zero || elapsed >= TimeSpan.FromHours(1)) return;
+        Volatile.Write(ref _latency, elapsed.Ticks);
+        if (elapsed.Ticks < _shortest) Volatile.Write(ref _shortest, elapsed.Ticks);
+        if (!_dialled || _pingsAgain >= FirstPings || TimeSpan.FromTicks(_shortest).TotalMilliseconds < Core.Links.LinkWindow.FarMs) return;
+        _pingsAgain++;
+        _ = Task.Run(PingAsync);
     }
 
     /// <summary>Ends the socket because the connection is gone. If one side had said before why it closes, that stays the reason.</summary>

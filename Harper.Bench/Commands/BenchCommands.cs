@@ -37,6 +37,7 @@ internal static class BenchCommands
         root.Subcommands.Add(AgreedWrites());
         root.Subcommands.Add(NearVectors());
         root.Subcommands.Add(Micro());
+        root.Subcommands.Add(FarLink());
         root.Subcommands.Add(Gate());
         root.Subcommands.Add(Latency());
         root.Subcommands.Add(Growth());
@@ -113,6 +114,13 @@ internal static class BenchCommands
         var quick = new Option<bool>("--quick") { Description = "A short run: a minute instead of several" };
         var command = new Command("micro", "BenchmarkDotNet over codecs, keys, conflict resolution and the commit path") { quick };
         command.SetAction(parse => Guard(() => MicroCommand.Execute(parse.GetValue(quick))));
+        return command;
+    }
+
+    private static Command FarLink()
+    {
+        var command = LinkCommand.Create();
+        command.SetAction(parse => Guard(() => LinkCommand.Execute(Settings(parse), parse)));
         return command;
     }
 

@@ -19,6 +19,9 @@ internal sealed class BenchNode(SystemUnderTest system, string name, string addr
 
     public string Address => address;
 
+    /// <summary>Where peers reach the node; null: at its own port.</summary>
+    public string? AdvertisedUrl { get; init; }
+
     public IPEndPoint Operations { get; } = new(IPAddress.Parse(address), 9925);
 
     public IPEndPoint Rest { get; } = new(IPAddress.Parse(address), 9926);
@@ -113,7 +116,7 @@ internal sealed class BenchNode(SystemUnderTest system, string name, string addr
             ["LOGGING_STDSTREAMS"] = "true",
             ["REPLICATION_PORT"] = $"{address}:9933",
             ["REPLICATION_SECUREPORT"] = "null",
-            ["REPLICATION_URL"] = $"ws://{address}:9933",
+            ["REPLICATION_URL"] = AdvertisedUrl ?? $"ws://{address}:9933",
         };
         var scheme = certificates is null ? "ws" : "wss";
         if (certificates is not null)

@@ -57,6 +57,13 @@ public static class ConfigCatalogue
         Says = "This node takes users and roles that are changed on another with `replicated: true`. A super_user of any member can then become one here. "
             + "Not in the original",
     });
+    internal static readonly ConfigKey LinkCompression = Add(new("replication.compression", Choice)
+    {
+        Default = "auto",
+        Choices = ["auto", "always", "never"],
+        SetByNodes = true,
+        Says = "Whether changes are compressed between nodes of this system. `auto`: on [links](links.md) that are far or limited. Not in the original",
+    });
     public static readonly ConfigKey MaxPayload = Add(new("replication.maxPayload", Size) { Default = "100000000", Min = 65_536, Max = 10_000_000_000, Says = "The longest message that is taken from another node" });
     public static readonly ConfigKey RecordConcurrency = Add(new("replication.recordConcurrency", Whole) { Min = 1, Max = 1_000_000, SetByNodes = true, Says = "Transactions of a peer that may wait for the writer at once, at most 1,000; what is in flight is bounded in bytes too" });
     public static readonly ConfigKey EnableRootCas = Add(new("replication.enableRootCAs", Flag) { Default = "true", Says = "Nodes are believed whose certificates end at a public authority: [security.md](security.md)" });

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Harper.Core.Identity;
+using Harper.Core.Links;
 
 namespace Harper.Core.Membership;
 
@@ -25,6 +26,11 @@ public sealed record PeerPlan(
     /// </summary>
     public double? FirstStartTime { get; init; }
 
+    internal LinkOptions Options { get; init; } = LinkOptions.None;
+
+    /// <summary>A pause never stops <c>system</c>, so that removals and revocations still reach the peer.</summary>
+    internal bool Pauses(DatabaseName database) => Options.IsPaused && !database.IsSystem;
+
     /// <summary>The tables that this node serves of a database. None when the database is not replicated or the direction is closed.</summary>
     public TableFilter SendsFor(DatabaseName database) => Links.TryGetValue(database, out var link) ? link.Sends : TableFilter.None;
 
@@ -40,6 +46,7 @@ public sealed record PeerPlan(
 
     /// <summary>Both plans ask for the same connections with the same permissions.</summary>
     public bool SameLinks(PeerPlan other) =>
+        Options == other.Options &&
         Url == other.Url && NotDialled == other.NotDialled && StartTime == other.StartTime && FirstStartTime == other.FirstStartTime && Links.Count == other.Links.Count
         && Links.All(link => other.Links.TryGetValue(link.Key, out var there) && there == link.Value);
 }

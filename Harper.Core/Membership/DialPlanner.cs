@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Harper.Core.Identity;
+using Harper.Core.Links;
 
 namespace Harper.Core.Membership;
 
@@ -23,6 +24,7 @@ public static class DialPlanner
 
         var given = members.OwnStartTimes.Values.Concat(routes.Routes.Where(route => route.StartTime is not null).Select(route => route.StartTime!.Value));
         double? first = given.Any() ? given.Min() : null;
+        var options = StoredLinks.All(own);
         var peers = ImmutableSortedDictionary.CreateBuilder<NodeName, PeerPlan>();
         var others = members.All.Length - (own is null ? 0 : 1);
         foreach (var record in others <= MaxPeers ? members.All : Preferred(settings.Self, members, routes, before))
@@ -40,7 +42,11 @@ public static class DialPlanner
             var (url, notDialled) = Address(peer, record, route, enabled);
             if (url?.StartsWith("ws:", StringComparison.Ordinal) == true) notDialled ??= Admission.AddressFault(record, route);
             if (notDialled is null && !links.Values.Any(link => link.IsDialled)) notDialled = "nothing is received from it";
-            return new PeerPlan(peer, url, links, notDialled, record, route, StartTimeOf(route, members, peer)) { FirstStartTime = first };
+            return new PeerPlan(peer, url, links, notDialled, record, route, StartTimeOf(route, members, peer))
+            {
+                FirstStartTime = first,
+                Options = options.GetValueOrDefault(peer, LinkOptions.None).Over(route?.Options ?? LinkOptions.None),
+            };
         }
     }
 

@@ -53,6 +53,9 @@ public sealed record DialState(DialPhase Phase, int Failures, double? ConnectedA
     /// <summary>There is nothing left to dial the peer for.</summary>
     public DialState Stopped() => New;
 
+    /// <summary>The link is paused, and nothing is open. The peer counts as away, so that the log is not kept for it for ever.</summary>
+    internal DialState Paused(double nowMs) => New with { DisconnectedSinceMs = DisconnectedSinceMs ?? nowMs };
+
     /// <summary>The peer's record changed, or the peer dialled this node. So an attempt that waits or was given up may be made at once.</summary>
     public DialState Encouraged() => Phase is DialPhase.Waiting or DialPhase.GivenUp ? this with { Phase = DialPhase.Idle } : this;
 }

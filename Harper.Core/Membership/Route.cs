@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Text.Json;
 using Harper.Core.Identity;
+using Harper.Core.Links;
 
 namespace Harper.Core.Membership;
 
@@ -21,6 +22,8 @@ public sealed record Route(NodeName Peer, Uri Url, JsonElement AsWritten)
     public ImmutableArray<string> RevokedCertificates { get; init; } = [];
 
     public int? Shard { get; init; }
+
+    internal LinkOptions Options { get; init; } = LinkOptions.None;
 
     /// <summary>Epoch milliseconds. The first copy from this peer takes only data that changed after this time.</summary>
     public double? StartTime { get; init; }

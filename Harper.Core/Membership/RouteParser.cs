@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Globalization;
 using System.Text.Json;
 using Harper.Core.Identity;
+using Harper.Core.Links;
 using static Harper.Core.Json.JsonMembers;
 
 namespace Harper.Core.Membership;
@@ -77,8 +78,10 @@ public sealed class RouteParser(NodeName self, string defaultScheme, int default
         var subscriptions = ExplicitSubscription.ParseList(Find(entry, "subscriptions"));
         if (subscriptions is null && Find(entry, "subscriptions") is { } listed) return Refuse($"subscriptions {Shown(listed)} is not a list of objects with a table", out problem);
         if (Find(entry, "replicates") is { } flow && FlowRule.Parse(flow) is null) return Refuse($"replicates {Shown(flow)} is not true, false or an object with sends and receives", out problem);
+        if (LinkOptions.TryParse(entry, out var options) is { } wrong) return Refuse(wrong, out problem);
         route = new Route(name, url, entry)
         {
+            Options = options,
             ExplicitAddress = explicitAddress,
             Replicates = FlowRule.ParseLists(Find(entry, "sendsTo"), Find(entry, "receivesFrom"))
                 ?? FlowRule.Parse(Find(entry, "replicates")) ?? (subscriptions is null ? FlowRule.Full : FlowRule.Nothing),

@@ -54,6 +54,10 @@ public static class MetricCatalogue
     public static readonly Metric BacklogSize = Gauge("harper.replication.backlog", Bytes, "Size of the unconfirmed transactions", ByLink);
     public static readonly Metric BytesReceived = Counter("harper.replication.received", Bytes, "Taken from the peer over the present connection", ByLink);
     public static readonly Metric BytesSent = Counter("harper.replication.sent", Bytes, "Given to the peer over the present connection", ByLink);
+    internal static readonly Metric BytesSaved = Counter("harper.replication.saved", Bytes, "Saved by compression on the present connections", ByLink);
+    internal static readonly Metric LinkPaused = Gauge("harper.link.paused", None, "1 while the link is paused, here or on the peer", ["peer"], Max);
+    internal static readonly Metric LinkRateLimit = Gauge("harper.link.rate_limit", Bytes, "What may cross the link in a second, if it is limited", ["peer"], Max);
+    internal static readonly Metric LinkThrottled = Counter("harper.link.throttled", Seconds, "How long messages waited here for the rate limit", ["peer"]);
     public static readonly Metric ReplicationDelay = Histogram("harper.replication.delay", "Age of another node's transaction when it is durable here", ["origin"]);
     public static readonly Metric RoundTrip = Gauge("harper.peer.round_trip", Seconds, "The slowest of the last pings of the peer's connections", ["peer"], Max);
     public static readonly Metric ClockAhead = Gauge("harper.peer.clock_ahead", Seconds, "How far the peer's clock is surely ahead; negative: behind", ["peer"], Max);

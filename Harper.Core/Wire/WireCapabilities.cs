@@ -39,7 +39,10 @@ public static class WireCapabilities
     /// <summary>The node knows routed tables, and answers questions about them.</summary>
     internal const string Routed = "routed-1";
 
+    /// <summary>The node takes packed messages, and obeys LINK_WISH.</summary>
+    internal const string Links = "links-1";
+
     /// <summary>Everything that this version announces.</summary>
     public static readonly System.Collections.Immutable.ImmutableArray<string> All =
-        [Batches, Parts, Credit, Vectors, Held, Traces, Holders, Patience, Messages, Consensus, Routed];
+        [Batches, Parts, Credit, Vectors, Held, Traces, Holders, Patience, Messages, Consensus, Routed, Links];
 }

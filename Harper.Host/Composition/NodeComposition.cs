@@ -91,7 +91,10 @@ internal sealed class NodeComposition
                     RouteToHolders = config.Get<bool>(ConfigCatalogue.RouteToHolders),
                 },
                 CompareInterval = config.Replication.CompareInterval,
-                Connections = ConnectionsOf(ConnectionSettings.Create(system.Settings.Config), config.Replication, memory),
+                Connections = ConnectionsOf(ConnectionSettings.Create(system.Settings.Config), config.Replication, memory) with
+                {
+                    Compression = Core.Links.LinkOptions.CompressionOf(config.Get<string>(ConfigCatalogue.LinkCompression)) ?? default,
+                },
             });
             var control = ControlFeature.Create(system.Settings.Config, cluster.View, cluster.Board, transport, SocketsOf(config.Replication),
                 security.Certificates.Tls.Live);

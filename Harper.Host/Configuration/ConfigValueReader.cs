@@ -118,7 +118,7 @@ internal sealed class ConfigValueReader(ConfigPaths paths)
     private static bool TryReadWhole(ConfigKey key, string text, out object? value)
     {
         value = null;
-        if (!TryReadNumber(text, 1, out var number)) return false;
+        if (!ByteSizes.TryReadNumber(text, 1, out var number)) return false;
         value = number;
         return number >= key.Min && number <= key.Max;
     }
@@ -149,31 +149,9 @@ internal sealed class ConfigValueReader(ConfigPaths paths)
     private static bool TryReadSize(ConfigKey key, string text, out object? value)
     {
         value = null;
-        var digits = text.AsSpan().TrimEnd("kKmMgGtTiBb ");
-        var name = text[digits.Length..].Trim().ToUpperInvariant();
-        long thousand = name.Contains('I') ? 1024 : key.Thousand;
-        long? unit = name switch
-        {
-            "" or "B" => 1,
-            "K" or "KB" or "KI" or "KIB" => thousand,
-            "M" or "MB" or "MI" or "MIB" => thousand * thousand,
-            "G" or "GB" or "GI" or "GIB" => thousand * thousand * thousand,
-            "T" or "TB" or "TI" or "TIB" => thousand * thousand * thousand * thousand,
-            _ => null,
-        };
-        if (unit is not { } times || !TryReadNumber(digits, times, out var number)) return false;
+        if (!ByteSizes.TryRead(text, key.Thousand, out var number)) return false;
         value = number;
         return number >= key.Min && number <= key.Max;
-    }
-
-    /// <summary>Reads a number as YAML writes it (<c>1e8</c>, <c>1.5</c>) and multiplies it by a unit. Returns false if the result is not whole.</summary>
-    private static bool TryReadNumber(ReadOnlySpan<char> text, long times, out long number)
-    {
-        number = 0;
-        if (!decimal.TryParse(text, NumberStyles.AllowLeadingSign | NumberStyles.AllowDecimalPoint | NumberStyles.AllowExponent, CultureInfo.InvariantCulture, out var read)) return false;
-        if (Math.Abs(read) > long.MaxValue / times) return false;
-        number = (long)(read * times);
-        return number == read * times;
     }
 
     private static bool TryReadTexts(ConfigNode node, out object? value)

@@ -12,7 +12,7 @@ internal static class FlatReplicationSection
 {
     public static readonly string[] RouteKeys =
         ["hostname", "host", "port", "url", "startTime", "start_time", "revokedCertificates", "revoked_certificates", "replicates", "sendsTo",
-            "receivesFrom", "subscriptions", "shard", "routes"];
+            "receivesFrom", "subscriptions", "shard", "routes", "paused", "rateLimit", "rate_limit", "compression"];
 
     private static readonly string[] DirectionKeys = ["sends", "receives", "sendsTo", "receivesFrom"];
 

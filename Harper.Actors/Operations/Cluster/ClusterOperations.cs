@@ -16,6 +16,8 @@ internal sealed class ClusterOperations(
     /// <summary>An introduction or a removal waits for the other node's answer.</summary>
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60);
 
+    public required Operations.Cluster.LinkOperations Links { get; init; }
+
     public IEnumerable<OperationEntry> Entries =>
     [
         new("add_node", OperationAccess.SuperUser, async (call, stop) => (await introduction.AddAsync(call.Body, stop).ConfigureAwait(false)).Answer)
@@ -41,6 +43,7 @@ internal sealed class ClusterOperations(
         new("cluster_overview", OperationAccess.Node, overview.RunAsync),
         new("cluster_network", OperationAccess.Node, network.RunAsync) { Deadline = TimeSpan.FromSeconds(70) },
         new("resync_database", OperationAccess.SuperUser, (call, stop) => new(resync.RunAsync(call.Body, stop))),
+        .. Links.Entries,
         .. residency.Entries,
     ];
 

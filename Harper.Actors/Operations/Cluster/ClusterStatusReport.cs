@@ -3,6 +3,7 @@ using Harper.Actors.Databases;
 using Harper.Actors.Membership;
 using Harper.Actors.Metrics;
 using Harper.Actors.Operations;
+using Harper.Actors.Operations.Cluster;
 using Harper.Actors.Operations.Status;
 using Harper.Actors.Operations.Verification;
 using Harper.Actors.Peers;
@@ -69,6 +70,7 @@ internal sealed class ClusterStatusReport(MembershipView view, PeerBoard board, 
         foreach (var peer in snapshot.Plan.Peers.Values)
         {
             ReplicationMetrics.AddPeer(reading, peer, board.Find(peer.Peer), databases, sockets);
+            LinkReport.AddTo(reading, peer, board.Find(peer.Peer));
             // A slow answer must not look like a wrong clock.
             if (Clocks.Find(peer.Peer) is { } clock) reading.Add(MetricCatalogue.ClockAhead, Math.Sign(clock.AheadMs * clock.SurelyMs) * clock.SurelyMs / 1000, peer.Peer.Value);
         }
@@ -101,6 +103,7 @@ internal sealed class ClusterStatusReport(MembershipView view, PeerBoard board, 
             (peer.Route?.Replicates ?? FlowRule.Full).WriteTo(writer);
         }
         WriteRouteMarks(writer, peer);
+        LinkReport.Write(writer, peer, status);
         if (ReasonOf(peer, status) is { } reason) writer.WriteString("reason", reason);
         if (Clocks.Find(peer.Peer) is { } clock) writer.WriteNumber("clockAheadMs", Math.Round(clock.AheadMs));
         writer.WriteStartArray("database_sockets");
@@ -119,7 +122,7 @@ internal sealed class ClusterStatusReport(MembershipView view, PeerBoard board, 
         return clocks.Concat(held);
     }
 
-    private List<string> Alarms(MembershipSnapshot snapshot) => [.. ClockAlarms(snapshot), .. OtherAlarms()];
+    private List<string> Alarms(MembershipSnapshot snapshot) => [.. ClockAlarms(snapshot), .. LinkReport.Alarms(snapshot.Plan, board), .. OtherAlarms()];
 
     private void WriteAlarms(Utf8JsonWriter writer, MembershipSnapshot snapshot)
     {

@@ -34,6 +34,7 @@ internal sealed record NodeChange(
     public static NodeChange Parse(JsonElement body, string operation, MembershipSettings settings)
     {
         var target = NodeValidation.Target(body, operation, settings);
+        Operations.Cluster.LinkOperations.RefuseOptions(body);
         return new NodeChange(
             target,
             TemporaryCredentials.ToHeader(Find(body, "authorization")),

@@ -51,6 +51,7 @@ internal sealed class SocketStatusWriter(NodeName self, OutgoingBacklog backlog,
         WriteBacklog(writer, peer.Peer, handle, status);
         writer.WriteNumber("bytesReceived", receiving?.BytesIn ?? 0);
         writer.WriteNumber("bytesSent", sending?.BytesOut ?? 0);
+        Operations.Cluster.LinkReport.Write(writer, status);
         if (status?.Copied is { Received: > 0 } received) writer.WriteNumber("copiedBytesReceived", received.Received);
         if (status?.Copied is { Sent: > 0 } sent) writer.WriteNumber("copiedBytesSent", sent.Sent);
         WriteNotApplied(writer, receiving, handle?.Engine.Statistics.QuarantinedTransactions ?? 0);

@@ -114,6 +114,7 @@ internal sealed class OwnReport(MembershipView view, PeerBoard board, IDatabaseD
     private IEnumerable<Alarm> AlarmsOfNode(MembershipSnapshot snapshot, NodeCertificate? certificate, double now)
     {
         foreach (var text in status.ClockAlarms(snapshot)) yield return new Alarm(PartStatus.Warning, "clock", text);
+        foreach (var text in Cluster.LinkReport.Alarms(snapshot.Plan, board)) yield return new Alarm(PartStatus.Warning, "link", text);
         foreach (var text in status.OtherAlarms()) yield return new Alarm(PartStatus.Error, "node", text);
         foreach (var route in snapshot.Routes.Problems) yield return new Alarm(PartStatus.Warning, "route", $"A route is skipped: {route.Problem}");
         if (certificate?.ValidTo < now) yield return new Alarm(PartStatus.Error, "certificate", "The certificate that this node shows to its peers has expired");

@@ -10,6 +10,10 @@ internal sealed class ByteCreditMeter(long window)
     private long _consumed;
     private long _granted;
 
+    public long Granted => _granted;
+
+    public long Window => _window;
+
     /// <summary>Counts bytes that have become durable. True when enough credit is free again to be worth a message.</summary>
     public bool Consumed(long bytes)
     {

@@ -63,6 +63,12 @@ public static class ConnectionProtocol
     /// are copied (rule 20).
     /// </summary>
     public sealed record FilterChanged(TableFilter Filter) : ICommand;
+
+    /// <summary>Parent → receiving connection: the link has other options, which the peer must hear.</summary>
+    internal sealed record LinkChanged : ICommand
+    {
+        public static readonly LinkChanged Instance = new();
+    }
 }
 
 /// <param name="Code">WebSocket close code; 0 when the connection broke without one.</param>

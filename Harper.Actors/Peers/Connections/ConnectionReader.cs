@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Akka.Actor;
+using Harper.Actors.Peers.Links;
 using Harper.Actors.Transport;
 using Harper.Core.Wire;
 using Harper.Core.Wire.Control;
@@ -34,6 +35,9 @@ internal sealed class ConnectionReader(IPeerSocket socket, IncomingChanges? chan
     private readonly List<ReceivedTransaction> _read = [];
     private bool _hasTurn;
 
+    /// <summary>Null where no data is expected.</summary>
+    public IncomingLink? Link { get; init; }
+
     /// <summary>The socket has ended, or no later message could be understood. The last message has said so.</summary>
     public bool HasEnded { get; private set; }
 
@@ -53,6 +57,12 @@ internal sealed class ConnectionReader(IPeerSocket socket, IncomingChanges? chan
             while (await socket.ReceiveAsync(cancellation).ConfigureAwait(false) is { } message)
             {
                 if (message.IsEmpty) continue;
+                if (Link is not null)
+                {
+                    await Link.PassAsync(message.Length, cancellation).ConfigureAwait(false);
+                    message = Link.Unpack(message);
+                }
+
                 if (process is not null && !_hasTurn && process.IsLong(MessageParts.LengthOf(message.Span, FrameLimits.Default)))
                 {
                     await process.LongMessage.WaitAsync(cancellation).ConfigureAwait(false);
@@ -63,6 +73,11 @@ internal sealed class ConnectionReader(IPeerSocket socket, IncomingChanges? chan
             }
 
             return End(await socket.Ended.WaitAsync(cancellation).ConfigureAwait(false));
+        }
+        catch (FrameError error)
+        {
+            HasEnded = true;
+            return new Inbound(new ReaderProtocol.NotDecoded(error.Code, error.Message, 0));
         }
         catch (OutOfMemoryException)
         {

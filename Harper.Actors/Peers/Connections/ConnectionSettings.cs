@@ -1,5 +1,6 @@
 using Akka.Configuration;
 using Harper.Actors.Node;
+using Harper.Core.Links;
 
 namespace Harper.Actors.Peers;
 
@@ -35,7 +36,13 @@ public sealed record ConnectionSettings
     /// <summary>The same while the connection receives a copy. It is less, because what is not durable when a node dies is sent again.</summary>
     public long CopyWindowBytes { get; init; } = 512 * 1024;
 
-    /// <summary>The same for all connections of the process.</summary>
+    /// <summary>How many bytes a far peer may have under way at most.</summary>
+    internal long FarWindowBytes { get; init; } = 64 * 1024 * 1024;
+
+    /// <summary>For links that do not say it themselves (<c>replication.compression</c>).</summary>
+    internal LinkCompression Compression { get; init; }
+
+    /// <summary>How many bytes all connections of the process may have received that are not durable yet.</summary>
     public long InboundBytesOfProcess { get; init; } = 128 * 1024 * 1024;
 
     /// <summary>
@@ -72,6 +79,7 @@ public sealed record ConnectionSettings
             TickInterval = section.Time("tick-interval"),
             InboundBytes = section.Bytes("inbound-bytes"),
             CopyWindowBytes = section.Bytes("copy-window-bytes"),
+            FarWindowBytes = section.Bytes("far-window-bytes"),
             InboundBytesOfProcess = section.Bytes("inbound-bytes-of-process"),
             InFlightTransactions = section.Int("in-flight-transactions"),
             StretchBytes = (int)section.Bytes("stretch-bytes"),

@@ -6,9 +6,11 @@ using Harper.Actors.Node;
 using Harper.Actors.Apply;
 using Harper.Actors.Databases;
 using Harper.Actors.Describe;
+using Harper.Actors.Peers.Links;
 using Harper.Actors.Subscriptions;
 using Harper.Actors.Transport;
 using Harper.Core.Identity;
+using Harper.Core.Links;
 using Harper.Core.Membership;
 using Harper.Core.Sessions;
 using Harper.Core.Wire;
@@ -27,6 +29,8 @@ public sealed record ReceivingConnection(
     public double? FirstStartTime { get; init; }
 
     internal V5Handover Before { get; init; } = V5Handover.None;
+
+    internal PeerLink? Link { get; init; }
 
     /// <summary>Makes the connection that the plan wants. There is never a start time for <c>system</c> (R-SYN-07).</summary>
     public static ReceivingConnection Of(PeerPlan plan, DatabaseLink link, IDatabaseHandle database, int number, IPeerSocket socket)
@@ -54,6 +58,9 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
     private readonly IMaterializer _materializer = Context.Materializer();
     private readonly ByteCreditMeter _credit;
     private readonly List<ReceivingEffect.Apply> _toApply = [];
+    private readonly IncomingLink _link;
+    private readonly LinkWindow _window;
+    private LinkWish _wished;
     private ReceivingState _state;
     private Action<ImmutableArray<ReceivingEffect.Apply>>? _apply;
     private string? _lastError;
@@ -69,6 +76,8 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
         _shell = new ConnectionShell(services, connection.Peer, connection.Socket);
         _announced = new AnnouncedDatabases(services, connection.Peer, Self, Context.Parent, _log);
         _credit = new ByteCreditMeter(settings.InboundBytes);
+        _link = new IncomingLink(connection.Link ?? new PeerLink(), connection.Database.Name, settings.Compression);
+        _window = new LinkWindow(settings.FarWindowBytes);
         _state = ReceivingState.Start(new ReceivingContext(
             services.Self, services.NodeId, connection.Peer, connection.Database.Name, connection.Receives, connection.StartTime,
             new SessionDeadlines(
@@ -77,7 +86,13 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
         {
             FirstStartTime = connection.FirstStartTime, Before = connection.Before,
         });
-        Receive<ReaderProtocol.DataArrived>(data => On(new ReceivingEvent.DataReceived(data.Transactions, data.Bytes)));
+        Receive<ReaderProtocol.DataArrived>(data =>
+        {
+            _window.Arrived(data.Bytes, PeerLink.NowMs);
+            if (_window.IsFar || _wished.IsFar) Wish();
+            On(new ReceivingEvent.DataReceived(data.Transactions, data.Bytes));
+        });
+        Receive<ConnectionProtocol.LinkChanged>(_ => Wish());
         Receive<ReaderProtocol.FrameArrived>(frame =>
         {
             if (frame.Frame is ControlFrame.PeerName name) services.Spread?.Peers.Met(connection.Peer, name);
@@ -119,7 +134,7 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
     {
         _shell.Start(_connection.Database.Name, receives: true, Timers);
         WriterBarrier.PassAsync(_connection.Database).PipeTo(Self, success: () => ReceivingEvent.Opened.Instance);
-        InboundStream.Run(Context, _materializer, _connection.Socket, _connection.Database, _services, _shell.Ended)
+        InboundStream.Run(Context, _materializer, _connection.Socket, _connection.Database, _services, _link, _shell.Ended)
             .PipeTo(Self, failure: error => new ApplyProtocol.Failed(error.GetBaseException()));
     }
 
@@ -176,12 +191,14 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
     private void OnApplied(ApplyProtocol.Applied applied)
     {
         On(new ReceivingEvent.Applied(applied.Batch));
+        _window.BecameDurable(applied.Batch.Bytes, PeerLink.NowMs);
         if (_credit.Consumed(applied.Batch.Bytes)) Grant();
     }
 
     /// <summary>Nothing of a message that cannot be decoded is kept, and it is asked for again. So its bytes go back to the sender's credit.</summary>
     private void OnNotDecoded(ReaderProtocol.NotDecoded error)
     {
+        _window.Arrived(error.Bytes, PeerLink.NowMs);
         On(new ReceivingEvent.Undecodable(error.Code, error.Message));
         if (_credit.Consumed(error.Bytes)) Grant();
     }
@@ -190,8 +207,21 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
     private void Grant()
     {
         if (_state.Theirs?.Capabilities.Contains(WireCapabilities.Credit) != true) return;
-        _credit.Resize(_state.Copying.HasTurn ? _services.Settings.CopyWindowBytes : _services.Settings.InboundBytes);
-        Send(new ControlFrame.ByteCredit(_credit.Grant()));
+        Wish();
+        _credit.Resize(_window.Size(_state.Copying.HasTurn ? _services.Settings.CopyWindowBytes : _services.Settings.InboundBytes));
+        var before = _credit.Granted;
+        if (_credit.Grant() > before) _window.Granted(before, PeerLink.NowMs);
+        Send(new ControlFrame.ByteCredit(_credit.Granted));
+    }
+
+    /// <summary>Tells the peer when it should send in another way. A near peer without options is never told anything.</summary>
+    private void Wish()
+    {
+        if (_connection.Socket.ShortestLatency is { } latency) _window.Saw(latency.TotalMilliseconds);
+        if (_state.Theirs?.Capabilities.Contains(WireCapabilities.Links) != true) return;
+        _link.PeerKeepsRate = true;
+        var wish = _link.Wish with { IsFar = _window.IsFar };
+        if (wish != _wished) Send(new ControlFrame.LinkWished(_wished = wish));
     }
 
     private void Send(ControlFrame frame)
@@ -232,7 +262,10 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
         return new SessionMoment(_services.Clock.NowMs, engine.Positions, engine.Catalog);
     }
 
-    private ConnectionStatus Status() => ReceivingStatus.Of(_state, _connection, _services.Clock.NowMs, _lastError);
+    private ConnectionStatus Status() => ReceivingStatus.Of(_state, _connection, _services.Clock.NowMs, _lastError) with
+    {
+        Link = new LinkFigures(_link.SavedBytes, _window.IsFar && _credit.Granted > 0 ? _credit.Window : 0),
+    };
 
     private void Tell() => Context.Parent.Tell(new ConnectionProtocol.StatusChanged(Status()));
 }

@@ -4,6 +4,7 @@ using Akka.Event;
 using Harper.Actors.Node;
 using Harper.Actors.Databases;
 using Harper.Actors.Describe;
+using Harper.Actors.Peers.Links;
 using Harper.Actors.Subscriptions;
 using Harper.Actors.Transport;
 using Harper.Core.Commit;
@@ -20,7 +21,10 @@ namespace Harper.Actors.Peers;
 /// <param name="Peer">The name of the peer: the one that its admission confirmed, or the one that a super_user claims.</param>
 /// <param name="First">The peer's NODE_NAME, which names the database. The acceptor has answered operations that came before it.</param>
 /// <param name="Sends">The tables of that database that may be sent. If there are none, requests are refused.</param>
-public sealed record SendingConnection(NodeName Peer, ControlFrame.PeerName First, TableFilter Sends, int Number, IPeerSocket Socket);
+public sealed record SendingConnection(NodeName Peer, ControlFrame.PeerName First, TableFilter Sends, int Number, IPeerSocket Socket)
+{
+    internal PeerLink? Link { get; init; }
+}
 
 /// <summary>
 /// A socket that a peer dialled, from its NODE_NAME to its close: runs what <see cref="SendingState"/> decides. Parent: PeerActor, which is told
@@ -38,6 +42,7 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
     private readonly BackPressureMeter _pressure = new();
     private readonly OutgoingChanges _changes;
     private readonly CreditGate _credit;
+    private readonly OutgoingLink _link;
     private readonly OriginalListening _listening = new();
 
     /// <summary>Effects that wait until the stream that was stopped before them can no longer write to the socket.</summary>
@@ -79,6 +84,7 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
             SkipsMessages = capabilities.Contains(WireCapabilities.Batches) && !capabilities.Contains(WireCapabilities.Messages),
         };
         _credit = new CreditGate(capabilities.Contains(WireCapabilities.Credit));
+        _link = new OutgoingLink(connection.Link ?? new PeerLink(), name, services.Settings.Compression, capabilities);
         var isReplicated = services.Replicated().Includes(name) || !connection.Sends.IsNone;
         _state = SendingState.Start(new SendingContext(
             services.Self, services.NodeId, connection.Peer, name, _database is not null, isReplicated, connection.Sends));
@@ -91,6 +97,7 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
                 _progress.Heard(committed.Position, services.Clock.NowMs);
             }
 
+            if (frame.Frame is ControlFrame.LinkWished wished) _link.Hear(wished.Wish);
             On(new SendingEvent.FrameReceived(frame.Frame));
         });
         Receive<ReaderProtocol.NotDecoded>(error => End(ConnectionEndKind.Resume, PeerClose.Transient, error.Message));
@@ -223,7 +230,7 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
             Spread = _services.Spread is { } spread ? (spread, _connection.Peer) : null,
             AwayUntil = () => Volatile.Read(ref _state).Supply.AwayUntil,
         };
-        var parts = new SubscriptionParts(source, _connection.Socket, _credit, _listening, _progress);
+        var parts = new SubscriptionParts(source, _connection.Socket, _credit, _listening, _progress) { Link = _link };
         _subscription = Context.ActorOf(SubscriptionActor.Props(parts, work), $"subscription-{++_subscriptions}");
         Context.WatchWith(_subscription, new SubscriptionStopped(_subscription));
     }
@@ -294,7 +301,11 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
         var (head, now) = (_database?.LogEnd, _services.Clock.NowMs);
         if (SendingStatus.IsInStep(figures, head)) _inStepAt = now;
         var lag = SendingStatus.Lag(_state, figures, head, _inStepAt, now);
-        return SendingStatus.Of(_state, _connection, figures, lag, _pressure.Percent(figures.BlockedTicks), _lastError) with { Renamed = _changes.Renamed };
+        return SendingStatus.Of(_state, _connection, figures, lag, _pressure.Percent(figures.BlockedTicks), _lastError) with
+        {
+            Renamed = _changes.Renamed,
+            Link = new LinkFigures(_link.SavedBytes, Packs: _link.Packs, Rate: _link.Wish.Rate),
+        };
     }
 
     private void TellRenamed()

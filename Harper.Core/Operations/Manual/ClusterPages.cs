@@ -53,6 +53,18 @@ internal static class ClusterPages
         cluster_delete_routes: Removes routes.
           routes! list as they were set
           > {"routes": ["server-two"]}
+        set_link: Limits, compresses or pauses the link with a peer.
+          hostname! text the peer's name, or * for all
+          rate_limit any bytes a second in each direction, such as 2MB; 0: no limit
+          compression text auto, always or never
+          paused boolean as pause_link and resume_link
+          > {"hostname": "server-two", "rate_limit": "2MB"}
+        pause_link: Stops the changes between this node and a peer, also over restarts.
+          hostname! text the peer's name, or * for all
+          > {"hostname": "server-two"}
+        resume_link: Lets the changes of a paused link flow again.
+          hostname! text the peer's name, or * for all
+          > {"hostname": "server-two"}
         resync_database: Copies a database again, and merges the rows.
           database! text the database
           from text the node to copy from

@@ -27,4 +27,5 @@ public enum ControlCommand : byte
     HolderRequest = 194,
     HolderResponse = 195,
     Patience = 196,
+    LinkWish = 197,
 }

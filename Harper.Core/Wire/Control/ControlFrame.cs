@@ -134,6 +134,9 @@ public abstract record ControlFrame
     /// <summary>196, A to D, only between ours: nothing waits for confirmations, so one in this time is enough. 0: confirm at once again.</summary>
     public sealed record Patience(int Milliseconds) : ControlFrame;
 
+    /// <summary>197, D to A, ours: how the dialler wants data to be sent from now on.</summary>
+    internal sealed record LinkWished(Links.LinkWish Wish) : ControlFrame;
+
     /// <summary>193, A to D, ours: the transaction of this stamp, which follows, belongs to a trace.</summary>
     /// <param name="Parent">A W3C <c>traceparent</c>.</param>
     public sealed record TraceParent(Stamp Stamp, string Parent) : ControlFrame;

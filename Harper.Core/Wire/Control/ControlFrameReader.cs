@@ -41,6 +41,10 @@ internal static class ControlFrameReader
             ControlCommand.CopyComplete => SubscriptionFrames.CopyComplete(ref reader, ref left),
             ControlCommand.ByteCredit => new ByteCredit(Integer(ref reader, ref left, "the credit", 0)),
             ControlCommand.Patience => new Patience((int)Math.Min(Integer(ref reader, ref left, "the patience", 0), int.MaxValue)),
+            ControlCommand.LinkWish => new LinkWished(new Links.LinkWish(
+                (Links.LinkCompression)Integer(ref reader, ref left, "the compression", 0, 2),
+                Integer(ref reader, ref left, "the rate", 0) is > 0 and var rate ? Math.Max(rate, Links.LinkOptions.LeastRate) : 0,
+                Integer(ref reader, ref left, "the distance", 0) > 0)),
             ControlCommand.TraceParent => Trace(ref reader, ref left),
             ControlCommand.HolderRequest => new HolderRequest(Integer(ref reader, ref left, "the request id"), Bytes(ref reader, ref left, "the question")),
             ControlCommand.HolderResponse => new HolderResponse(

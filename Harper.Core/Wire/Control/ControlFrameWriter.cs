@@ -58,6 +58,12 @@ internal static class ControlFrameWriter
                 to.Message(ControlCommand.Patience, 1);
                 to.Integer(patience.Milliseconds);
                 break;
+            case LinkWished { Wish: var wish }:
+                to.Message(ControlCommand.LinkWish, 3);
+                to.Integer((int)wish.Compression);
+                to.Integer(wish.Rate);
+                to.Integer(wish.IsFar ? 1 : 0);
+                break;
             case TraceParent trace:
                 to.Message(ControlCommand.TraceParent, 3);
                 to.Number(trace.Stamp.Version);

@@ -52,6 +52,23 @@ public sealed class MessageParts(FrameLimits limits)
         }
     }
 
+    /// <summary>Cuts a batch or a part into parts that hold at most so many bytes. Any other message stays as it is.</summary>
+    internal static IEnumerable<byte[]> Finer(byte[] message, int each)
+    {
+        if (message.Length <= each + HeadLength || message[0] is not ((byte)MessageForm.Batch or (byte)MessageForm.Part))
+        {
+            yield return message;
+            yield break;
+        }
+
+        var (start, flags) = message[0] == (byte)MessageForm.Part ? (HeadLength, message[1]) : (0, First | Last);
+        for (var at = start; at < message.Length; at += each)
+        {
+            var end = Math.Min(at + each, message.Length);
+            yield return [(byte)MessageForm.Part, (byte)(flags & ((at == start ? First : 0) | (end == message.Length ? Last : 0))), .. message.AsSpan(at..end)];
+        }
+    }
+
     /// <summary>Takes a part. Returns the whole message with its last part, and null before that. The next message overwrites the returned memory.</summary>
     public ReadOnlyMemory<byte>? Add(ReadOnlySpan<byte> part)
     {
