@@ -46,9 +46,8 @@ internal sealed class LinkRun : IDisposable
         _relay.RoundTripMs = roundTripMs;
         var (copied, bytes, cpu) = (_records, _relay.BytesFromNode, Cpu());
         var watch = Stopwatch.StartNew();
-        client.Run($$$"""
-            {"operation":"add_node","url":"{{{UrlOf(_source.Address)}}}","authorization":{"username":"{{{BenchNode.User}}}","password":"{{{BenchNode.Password}}}"}}
-            """);
+        var credentials = $$"""{"username":"{{BenchNode.User}}","password":"{{BenchNode.Password}}"}""";
+        client.Run($$"""{"operation":"add_node","url":"{{UrlOf(_source.Address)}}","authorization":{{credentials}} }""");
         var first = Arrival(0);
         var last = Arrival(copied - 1);
         (cpu, bytes) = (Cpu() - cpu, _relay.BytesFromNode - bytes);

@@ -26,7 +26,8 @@ internal static class OrderRecords
                 .Append(invariant, $"\"number_of_items\":{random.Next(1, 12)},\"total_amount_in_cents\":{random.Next(100, 90_000)},")
                 .Append(invariant, $"\"shipping_amount_in_cents\":{random.Next(4) * 295},\"currency_code\":\"EUR\",")
                 .Append(invariant, $"\"payment_reference\":\"{random.NextInt64():x16}\",\"is_gift_wrapped\":{(random.Next(9) == 0 ? "true" : "false")},")
-                .Append(invariant, $"\"warehouse_number\":{random.Next(40)},\"requested_delivery_date\":\"2026-{random.Next(1, 13):00}-{random.Next(1, 29):00}\",")
+                .Append(invariant, $"\"warehouse_number\":{random.Next(40)},")
+                .Append(invariant, $"\"requested_delivery_date\":\"2026-{random.Next(1, 13):00}-{random.Next(1, 29):00}\",")
                 .Append(invariant, $"\"loyalty_points\":{random.Next(5000)}}},");
         }
 

@@ -17,7 +17,7 @@ public sealed class LinkClusterSpecs : ClusterSpecBase
         await a.WriteAsync("data", "dog", 2);
         await b.WriteAsync("data", "dog", 3);
         await Wait.UntilAsync(async () => Text(await LinkAsync(b, a), "pausedBy") == "the peer", "the other node knows why nothing comes");
-        var (status, refusal) = await a.TryCallAsync(new { operation = "insert", table = "dog", records = new[] { new { id = 9 } }, replicatedConfirmation = 1 });
+        var (status, refusal) = await a.TryCallAsync("""{"operation":"insert","table":"dog","records":[{"id":9}],"replicatedConfirmation":1}""");
         Assert.Equal((503, false), (status, a.Has("dog", 9)));
         Assert.Contains("resume_link", refusal.GetRawText());
 
