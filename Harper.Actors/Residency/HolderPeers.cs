@@ -60,22 +60,29 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
 
     public void Wake() => Woken();
 
-    public string? OutsiderOf(SpreadTable table)
-    {
-        var (known, catalog) = (view.Current, table.Database.Engine.Catalog);
-        var local = LocalDatabase.Of(catalog);
-        foreach (var peer in known.Plan.Peers.Keys.Order())
-        {
-            var link = known.LinkWith(peer, local);
-            var (sends, receives) = (LocalTables.MayPass(catalog, table.Name, link.Sends), link.Receives.Allows(table.Name));
-            if (!sends && !receives) continue;
-            if (IsOriginal(peer, table)) return $"{peer} is an original";
-            if (!MayRoute(peer)) return $"{peer} runs an earlier version";
-            if (sends != receives) return $"the table flows only one way between {Self} and {peer}";
-        }
+    public string? OutsiderOf(SpreadTable table) =>
+        view.Current.Plan.Peers.Keys.Order().Select(peer => WhyOutside(table, peer)).FirstOrDefault(why => why is not null);
 
-        return null;
+    /// <summary>Why a peer with which the table flows cannot take part in routing it; null: it can, or the table does not flow.</summary>
+    public string? WhyOutside(SpreadTable table, NodeName peer) => FlowOf(table, peer) switch
+    {
+        (false, false) => null,
+        _ when IsOriginal(peer, table) => $"{peer} is an original",
+        _ when !MayRoute(peer) => $"{peer} runs an earlier version",
+        (true, true) => null,
+        _ => $"the table flows only one way between {Self} and {peer}",
+    };
+
+    public (bool Sends, bool Receives) FlowOf(SpreadTable table, NodeName peer)
+    {
+        var catalog = table.Database.Engine.Catalog;
+        var link = view.Current.LinkWith(peer, LocalDatabase.Of(catalog));
+        return (LocalTables.MayPass(catalog, table.Name, link.Sends), link.Receives.Allows(table.Name));
     }
+
+    /// <summary>Whether the peer exchanges the table with the same nodes as this one; null: it has not said.</summary>
+    public bool? Agrees(NodeName peer, SpreadTable table) =>
+        _heard.GetValueOrDefault((peer, table)) is { Trouble: null } heard ? heard.AgreedAt == heard.At : null;
 
     /// <summary>Until a peer is met, a cursor into its log tells.</summary>
     public bool IsOriginal(NodeName peer, SpreadTable table) =>
@@ -100,6 +107,7 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
             var state = trouble is null ? HolderState.Present : Stopwatch.GetElapsedTime(heard.At, heard.AskedAt) > settings.RepairAfter ? HolderState.Lost : HolderState.Away;
             nodes.Add(new HolderNode(peer.Peer, peer.Record?.Shard ?? peer.Route?.Shard, state, heard.Table?.Life ?? "")
             {
+                Disagrees = heard.Trouble is null && heard.AgreedAt != heard.At,
                 Trouble = trouble ?? (heard.Table!.Lacks ? "it may lack records of its share" : null),
             });
         }

@@ -54,7 +54,8 @@ internal sealed class SpreadTable(
     /// <summary>Null: the table was dropped.</summary>
     public TableDefinition? Definition => In(database.Engine.Catalog);
 
-    public string Life => $"{database.Engine.Positions.Incarnation:N}{first.Incarnation:N}";
+    public string Life => $"{database.Engine.Positions.Incarnation:N}{first.Incarnation:N}"
+        + (Definition?.Routing is { Joined: > 0 and var joined } ? $"{BitConverter.DoubleToUInt64Bits(joined):x}" : "");
 
     public ResidencyFunction? Function => function();
 

@@ -116,7 +116,12 @@ public sealed class SpreadTables
     /// <summary>The tables of which some record may have no other copy that can be reached than those on these peers.</summary>
     internal IEnumerable<SpreadTable> DependingOn(IReadOnlyCollection<NodeName> peers) => All.Where(table =>
         table.Share().Map.Nodes is var nodes && nodes.Any(node => peers.Contains(node.Name))
-        && table.Coverage?.IsMetBy(nodes.Where(node => node.State == HolderState.Present && !peers.Contains(node.Name)).Select(node => (node.Name, node.Life))) != true);
+        && (table.Definition is { IsRouted: true }
+            ? !RoutingSteps.CanDoWithout(table.Routed.Steering.Look().Situation, peers) : IsNeeded(table, nodes, peers)));
+
+    private static bool IsNeeded(SpreadTable table, ImmutableArray<HolderNode> nodes, IReadOnlyCollection<NodeName> peers) =>
+        table.Coverage?.IsMetBy(nodes.Where(node => node.State == HolderState.Present && !peers.Contains(node.Name))
+            .Select(node => (node.Name, node.Life))) != true;
 
     /// <summary>Whether a copy to the peer must bring whole rows, because the peer could not fetch the values of some table itself.</summary>
     internal bool NeedsWholeRows(IDatabaseHandle database, NodeName peer, TableFilter copied) => database.Engine.Catalog.HasSpreadTables

@@ -172,8 +172,8 @@ internal sealed class TableKeeper(SpreadTable table)
     {
         foreach (var (names, _) in walk.Referred.Where(holders => !holders.Value.Any(table.IsPeer)).Take(MostProblems))
             walk.Problems = walk.Problems.Add($"An original has placed some records on {names}, and none of these is a peer: add that node again, or put or delete the records");
-        var status = _waiting.Describe(table.Status,
-            table.Now) with { Halted = null, Checked = walk.Checked, Wished = walk.Wished, HasReferrals = walk.Referred.Count > 0 };
+        var status = _waiting.Describe(table.Status, table.Now) with { Halted = null, Checked = walk.Checked };
+        status = status with { Wished = walk.Wished, HasReferrals = walk.Referred.Count > 0 };
         if (walk.EndedAt is not null || walk.Problems.Count > status.Problems.Count) status = status with { Problems = walk.Problems };
         if (walk.HasOverflowed || walk.IsVoid) status = status with { IsChecking = true };
         else if (status.IsChecking && walk.EndedAt is not null && !_waiting.HoldsUpWalk) status = status with { IsChecking = false, Coverage = walk.Coverage, Proven = walk.Map };

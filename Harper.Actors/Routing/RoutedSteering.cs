@@ -14,7 +14,10 @@ namespace Harper.Actors.Routing;
 /// <summary>Tells <see cref="RoutingSteps"/> what this node knows about one spread table, and stores what they decide. One step runs at a time.</summary>
 internal sealed class RoutedSteering(RoutedTable routed)
 {
+    private const double StalledMs = 60_000;
+
     private volatile Sight? _seen;
+    private (int Progress, double Since) _standstill;
     private int _isStepping;
 
     /// <summary>What the last step saw.</summary>
@@ -22,6 +25,9 @@ internal sealed class RoutedSteering(RoutedTable routed)
 
     /// <summary>Why the last decision could not be stored; null: it could.</summary>
     public string? Halted { get; private set; }
+
+    /// <summary>This node owes the proof of its layout, and nothing has moved for a long time.</summary>
+    public bool IsStalled { get; private set; }
 
     private SpreadTable Table => routed.Table;
 
@@ -38,10 +44,9 @@ internal sealed class RoutedSteering(RoutedTable routed)
         try
         {
             var (before, sight) = (_seen, _seen = Look());
-            var next = RoutingSteps.Next(sight.Situation);
-            if (next != sight.Situation.Own.Routing && Table.Definition is not null)
+            WatchProgress(sight);
+            if (EditFor(sight.Situation) is { } edit && Table.Definition is not null)
             {
-                var edit = new SchemaEdit.Route(Table.Name, next) { Of = sight.Situation.Own.Routing, IsConditional = true };
                 await Table.Database.CommitOrThrowAsync<CommitResult.SchemaChanged>(new CommitRequest.Schema([edit])).ConfigureAwait(false);
                 _seen = Look();
                 routed.Changed();
@@ -64,6 +69,29 @@ internal sealed class RoutedSteering(RoutedTable routed)
         }
     }
 
+    private SchemaEdit? EditFor(RoutingSituation now) =>
+        RoutingSteps.MustJoin(now) ? new SchemaEdit.JoinRouting(Table.Name)
+        : RoutingSteps.Next(now) is var next && next != now.Own.Routing ? new SchemaEdit.Route(Table.Name, next) { Of = now.Own.Routing, IsConditional = true }
+        : null;
+
+    /// <summary>A peer that is slow with its own walk says so itself, and the keeper names peers with other layouts.</summary>
+    private void WatchProgress(Sight sight)
+    {
+        var (own, status) = (sight.Situation.Own, Table.Status);
+        var differs = sight.Situation.Heard.Any(report => report.LayoutId != own.LayoutId);
+        var isOwed = own.Routing is { IsRouted: true } routing && !differs && (!own.Walked || own.IsBehind || routing.Relied.IsEmpty);
+        var progress = HashCode.Combine(own.Since, status.Checked, own.IsBehind ? status.Fetched : 0);
+        if (!isOwed || progress != _standstill.Progress || _standstill.Since == 0) _standstill = (progress, Table.Now);
+        IsStalled = Table.Now - _standstill.Since > StalledMs;
+    }
+
+    /// <summary>A peer that knows other members is let in once it agrees. One that is in the layout has its share meanwhile, and still answers.</summary>
+    private ImmutableArray<HolderNode> MembersOf(Sharing sharing, Layout? layout) =>
+    [
+        .. sharing.Map.Nodes.Where(node => node.Name == Table.Self || Table.Holders.MayRoute(node.Name)).Select(node => !node.Disagrees ? node
+            : node with { State = layout?.Names(node.Name) == true ? HolderState.Present : HolderState.Away }),
+    ];
+
     private RoutingReport Report(RoutingReport seen)
     {
         var routing = routed.Routing;
@@ -71,10 +99,7 @@ internal sealed class RoutedSteering(RoutedTable routed)
         {
             Life = Table.Life,
             Routing = routing,
-
-            // A node that has returned holds every row, and the others need its word to return too.
-            Walked = routing is { Mode: RoutingMode.Prepared, Layout.IsEverywhere: true }
-                || (routing is { Mode: RoutingMode.Filtering or RoutingMode.Returning } && routed.HasWalked(routing)),
+            Walked = routing is not null && RoutingSteps.CountsAsWalked(routing, routed.HasWalked(routing)),
             IsBehind = routing is { IsRouted: true } && routed.IsBehind,
             PlacedTo = routed.PlacedTo,
             Delivered = routed.Delivered,
@@ -82,11 +107,12 @@ internal sealed class RoutedSteering(RoutedTable routed)
         };
     }
 
-    private Sight Look()
+    /// <summary>What there is to see now.</summary>
+    public Sight Look()
     {
         var (sharing, status, definition) = (Table.Share(), Table.Status, Table.Definition);
         var (rule, reports) = (definition?.Residency?.Rule ?? ResidencyRule.Unset, routed.Reports);
-        var members = sharing.Map.Nodes.RemoveAll(node => node.Name != Table.Self && !Table.Holders.MayRoute(node.Name));
+        var members = MembersOf(sharing, definition?.Routing?.Layout);
         var own = Report(new RoutingReport(Table.Name, "")
         {
             Refusal = RefusalOf(rule, sharing, status),

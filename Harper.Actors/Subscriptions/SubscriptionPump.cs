@@ -1,3 +1,5 @@
+using Harper.Actors.Routing;
+
 namespace Harper.Actors.Subscriptions;
 
 /// <summary>
@@ -9,6 +11,7 @@ internal sealed class SubscriptionPump
     private readonly SubscriptionOutput _output;
     private readonly CopyReader? _copy;
     private readonly LogReader _log;
+    private readonly StreamGate? _gate;
 
     public SubscriptionPump(SubscriptionSource source, SubscriptionWork work)
     {
@@ -16,6 +19,7 @@ internal sealed class SubscriptionPump
         _output = Dialect.Output;
         _copy = work.Copy is { } plan ? new CopyReader(source, plan, Dialect) : null;
         _log = new LogReader(source, work.Plan, Dialect);
+        _gate = source.Spread is var (tables, peer) ? new StreamGate(tables, source.Database, peer) : null;
     }
 
     public StreamDialect Dialect { get; }
@@ -32,6 +36,7 @@ internal sealed class SubscriptionPump
     {
         // A cancelled stream may have sent only a part of the last read, so nothing may follow it.
         if (cancellation.IsCancellationRequested) return Task.FromCanceled(cancellation);
+        if (_gate is { IsOpen: false }) return PassGateAsync(cancellation);
         return IsAtLog && !Dialect.Prepares ? _log.ReadyAsync(cancellation) : PrepareAsync(cancellation);
     }
 
@@ -41,6 +46,12 @@ internal sealed class SubscriptionPump
         if (_output.HasContents) return _output.ReadContents();
         if (Dialect.HasRest) return Dialect.ReadRest();
         return _copy is { IsDone: false } ? _copy.Read() : _log.Read();
+    }
+
+    private async Task PassGateAsync(CancellationToken cancellation)
+    {
+        await _gate!.OpenedAsync(cancellation).ConfigureAwait(false);
+        await ReadyAsync(cancellation).ConfigureAwait(false);
     }
 
     private async Task PrepareAsync(CancellationToken cancellation)

@@ -21,6 +21,9 @@ public sealed record HolderNode(NodeName Name, int? Shard, HolderState State, st
     /// <summary>Why the node is not present, or what it says that it lacks.</summary>
     public string? Trouble { get; init; }
 
+    /// <summary>The node answers, and exchanges the table with other nodes than this one does.</summary>
+    internal bool Disagrees { get; init; }
+
     internal ulong Hash { get; } = StableHash.Of(Name.Value);
 }
 

@@ -25,8 +25,8 @@ internal sealed class Layout : IEquatable<Layout>
 
     /// <param name="configuredCopies">For records about which the rule says nothing; 0: one on every node.</param>
     public Layout(
-        ResidencyRule rule, int configuredCopies, IEnumerable<LayoutNode> nodes, IEnumerable<LayoutNode>? lost = null, int wished = 0, bool isEverywhere =
-            false)
+        ResidencyRule rule, int configuredCopies, IEnumerable<LayoutNode> nodes, IEnumerable<LayoutNode>? lost = null, int wished = 0,
+        bool isEverywhere = false)
     {
         (Rule, IsEverywhere) = (isEverywhere ? ResidencyRule.Unset : rule, isEverywhere);
         ConfiguredCopies = isEverywhere || rule.Otherwise is not null ? 0 : configuredCopies;
@@ -65,9 +65,6 @@ internal sealed class Layout : IEquatable<Layout>
 
     public bool IsStrict => Rule.IsStrict;
 
-    /// <summary>Whether the rule keeps some record from some node.</summary>
-    public bool Spreads => IsStrict || Placements.Any(placement => !placement.IsEverywhere);
-
     /// <summary>The form in which the layout is stored and sent.</summary>
     public ReadOnlyMemory<byte> Bytes { get; }
 
@@ -87,6 +84,9 @@ internal sealed class Layout : IEquatable<Layout>
     /// <summary>-1: the node has no share.</summary>
     public int IndexOf(NodeName node) => _indexes.GetValueOrDefault(node, -1);
 
+    /// <summary>Whether the node has a share, or is lost.</summary>
+    public bool Names(NodeName node) => IndexOf(node) >= 0 || Lost.Any(lost => lost.Name == node);
+
     public bool Has(NodeName node, string life) => IndexOf(node) is >= 0 and var index && Nodes[index].Life == life;
 
     /// <summary>Whether every node holds the row, because the contents of blobs are not handed over with it.</summary>
@@ -96,14 +96,14 @@ internal sealed class Layout : IEquatable<Layout>
     public ImmutableArray<NodeName> HoldersOf(RecordKey key)
     {
         var indexes = Nodes.Length <= MostOnStack ? stackalloc int[Nodes.Length] : new int[Nodes.Length];
-        return Names(indexes[..(IsScattered ? Draw(Placement.Everywhere, StableHash.Of(key.Span), indexes) : HoldersOf(key, null, indexes))]);
+        return NamesOf(indexes[..(IsScattered ? Draw(Placement.Everywhere, StableHash.Of(key.Span), indexes) : HoldersOf(key, null, indexes))]);
     }
 
     /// <summary>The holders of a row, the first by lot in front. In a scattered table a row without values has none.</summary>
     public ImmutableArray<NodeName> HoldersOf(RecordKey key, Row? row)
     {
         var indexes = Nodes.Length <= MostOnStack ? stackalloc int[Nodes.Length] : new int[Nodes.Length];
-        return Names(indexes[..HoldersOf(key, row, indexes)]);
+        return NamesOf(indexes[..HoldersOf(key, row, indexes)]);
     }
 
     /// <param name="into">Takes the indexes of the holders in <see cref="Nodes"/>, and has room for all.</param>
@@ -164,7 +164,7 @@ internal sealed class Layout : IEquatable<Layout>
 
     private bool IsPinned(in EncodedRecord value) => !IsStrict && BlobValue.Files(value) is not null;
 
-    private ImmutableArray<NodeName> Names(ReadOnlySpan<int> indexes)
+    private ImmutableArray<NodeName> NamesOf(ReadOnlySpan<int> indexes)
     {
         var names = ImmutableArray.CreateBuilder<NodeName>(indexes.Length);
         foreach (var index in indexes) names.Add(Nodes[index].Name);
@@ -198,7 +198,7 @@ internal sealed class Layout : IEquatable<Layout>
         if (asked == 0 && placement.Shard is { } shard)
             return $"Shard {shard} is not defined, so its records {(IsStrict ? "have no holder" : "stay on every node")}: give a node that 'replication.shard'";
         if (held < asked) return $"{asked} copies are asked for, but only {held} can be held: add a node{(IsStrict ? " in that place" : "")}, or ask for fewer";
-        var stranger = placement.Nodes.FirstOrDefault(name => IndexOf(name) < 0 && !Lost.Any(node => node.Name == name));
+        var stranger = placement.Nodes.FirstOrDefault(name => !Names(name));
         return stranger == default ? null : $"{stranger} is named as a holder but cannot be one{(IsStrict ? "" : ", so another node stands in")}";
     }
 

@@ -16,13 +16,15 @@ internal static class LayoutChoice
         List<LayoutNode> nodes = [], lost = [], leaving = [];
         foreach (var member in now.Members)
         {
-            if (now.ReportOfPresent(member) is { } report)
+            // A peer that has yet to enter a routed table gets a new life when it does.
+            var report = now.ReportOfPresent(member);
+            if (report is not null && (report.Routing is not null || member.Name == now.Self || !routings.Exists(routing => routing.IsRouted)))
             {
                 nodes.Add(new LayoutNode(member.Name, member.Shard, report.Life));
                 continue;
             }
 
-            var isUnseen = heard.TrueForAll(each => each.Away.Contains(member.Name));
+            var isUnseen = report is null && heard.TrueForAll(each => each.Away.Contains(member.Name));
             var isLost = isUnseen && (member.State == HolderState.Lost || layouts.Exists(layout => layout.Lost.Any(node => node.Name == member.Name)));
             var known = layouts.SelectMany(layout => layout.Nodes).Where(node => node.Name == member.Name).MaxBy(node => node.Life, StringComparer.Ordinal);
             if (known is not null) (isLost ? leaving : nodes).Add(known);

@@ -9,8 +9,8 @@ namespace Harper.Core.Routing;
 /// <param name="Members">The nodes that can route the table and exchange it with this one, itself included.</param>
 /// <param name="Reports">The last word of each peer since this node started.</param>
 internal sealed record RoutingSituation(
-    NodeName Self, RoutingReport Own, ResidencyRule Rule, int ConfiguredCopies, ImmutableArray<HolderNode> Members, ImmutableDictionary<NodeName,
-        RoutingReport> Reports)
+    NodeName Self, RoutingReport Own, ResidencyRule Rule, int ConfiguredCopies, ImmutableArray<HolderNode> Members,
+    ImmutableDictionary<NodeName, RoutingReport> Reports)
 {
     /// <summary>The fewest copies that a wish in the rows of this node asks for; 0: none was seen.</summary>
     public int Wished { get; init; }
@@ -23,9 +23,9 @@ internal sealed record RoutingSituation(
     /// <summary>The reports of the peers that answer.</summary>
     public IEnumerable<RoutingReport> Heard => Peers.Select(ReportOfPresent).OfType<RoutingReport>();
 
-    /// <summary>Why the table must not be routed, as this node or a peer sees it.</summary>
+    /// <summary>Why the table must not be routed, as this node or a peer that answers sees it.</summary>
     public string? Refusal =>
-        Rule.IsStrict ? null : Own.Refusal ?? Peers.Select(node => Reports.GetValueOrDefault(node.Name)?.Refusal).FirstOrDefault(why => why is not null);
+        Rule.IsStrict ? null : Own.Refusal ?? Heard.Select(report => report.Refusal).FirstOrDefault(why => why is not null);
 
     /// <summary>Null: the node does not answer now.</summary>
     public RoutingReport? ReportOfPresent(HolderNode node) =>

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Harper.Core.Identity;
 using Harper.Core.Residency;
 
 namespace Harper.Core.Routing;
@@ -9,14 +10,23 @@ internal static class RoutingSteps
     /// <summary>A node that has been through more layouts without a proof no longer knows where rows lie, and needs the answers of all.</summary>
     private const int MostRelied = 32;
 
+    /// <summary>Whether peers route a table that this node still takes for one of which it has every row.</summary>
+    public static bool MustJoin(RoutingSituation now) => now.Own.Routing is null && now.Heard.Any(report => report.Routing is { IsRouted: true });
+
     /// <summary>What the node should store now; null: the table is not routed.</summary>
     public static TableRouting? Next(RoutingSituation now)
     {
         var before = now.Own.Routing;
         if (NextMode(now) is not { } mode) return null;
-        var isEverywhere = mode == RoutingMode.Returning || (mode == RoutingMode.Prepared && before is { Layout.IsEverywhere: true });
+        var isEverywhere = mode == RoutingMode.Returning || (mode == RoutingMode.Prepared && before is { Layout.IsEverywhere: true }
+            && (now.Refusal is not null || now.Heard.Any(report => report.Routing is { IsRouted: true })));
         var layout = LayoutChoice.Of(now, isEverywhere);
-        var next = new TableRouting(mode, layout, Relied(now, mode, layout), before?.Since ?? 0) { Wished = LayoutChoice.Wished(now), Loss = before?.Loss };
+        var next = new TableRouting(mode, layout, Relied(now, mode, layout), before?.Since ?? 0)
+        {
+            Wished = LayoutChoice.Wished(now),
+            Loss = before?.Loss,
+            Joined = before?.Joined ?? 0,
+        };
         return layout.Equals(before?.Layout) && mode == before.Mode && IsProven(now) ? next with { Relied = [layout], Loss = LossOf(now) ?? next.Loss } : next;
     }
 
@@ -43,12 +53,25 @@ internal static class RoutingSteps
             || each.IsCoveredBy(node => !silent.Contains(node.Name) && !IsGone(now, node)));
     }
 
+    /// <summary>A walk that could drop nothing proves nothing. A node that has returned holds every row, and the others need its word to return too.</summary>
+    public static bool CountsAsWalked(TableRouting routing, bool hasWalked) =>
+        routing.IsRouted ? hasWalked && routing.Mode != RoutingMode.Routed : routing.Layout.IsEverywhere;
+
     /// <summary>Why records may be gone: all holders of some were removed, or have begun anew. Null: nothing says so.</summary>
     public static string? LossOf(RoutingSituation now)
     {
         var uncovered = now.Own.Routing?.Relied.FirstOrDefault(layout => !layout.IsCoveredBy(node => !IsGone(now, node)));
         return uncovered is null ? null : string.Join(", ", uncovered.Nodes.Where(node => IsGone(now, node))
             .Select(node => $"{node.Name} {(now.Members.Any(member => member.Name == node.Name) ? "has lost its data or was restored" : "has left")}"));
+    }
+
+    /// <summary>Whether every record has a holder that answers, is up to date, and is none of these.</summary>
+    public static bool CanDoWithout(RoutingSituation now, IReadOnlyCollection<NodeName> leaving)
+    {
+        var staying = now.Members.Where(member => !leaving.Contains(member.Name)).Select(member => (member.Name, Report: now.ReportOfPresent(member)))
+            .Where(each => each.Report is { IsBehind: false }).Select(each => (each.Name, each.Report!.Life)).ToHashSet();
+        return now.Own.Routing is { Relied.IsEmpty: false } && now.Heard.Prepend(now.Own).SelectMany(report => report.Routing?.Relied ?? []).Distinct()
+            .All(layout => !layout.Nodes.Any(node => leaving.Contains(node.Name)) || layout.IsCoveredBy(node => staying.Contains((node.Name, node.Life))));
     }
 
     private static bool IsGone(RoutingSituation now, LayoutNode node) =>
@@ -67,7 +90,7 @@ internal static class RoutingSteps
         {
             // A node that has returned waits for the others, who need its word for their own proof.
             if (own is { Layout.IsEverywhere: true } && routed.TrueForAll(routing => routing.Layout.Equals(own.Layout)))
-                return routed.Count > 0 || !All(_ => true) ? RoutingMode.Prepared : null;
+                return routed.Count > 0 || own.Loss is not null || !All(_ => true) ? RoutingMode.Prepared : null;
             if (routed.Count > 0) return isWanted ? RoutingMode.Routed : RoutingMode.Returning;
             if (!isWanted || !now.Peers.Any()) return null;
             if (own is null) return now.Own.Offer != 0 && All(report => report.Offer != 0 || report.LayoutId != 0) ? RoutingMode.Prepared : null;
@@ -76,8 +99,10 @@ internal static class RoutingSteps
 
         if (!isWanted)
         {
+            // A node that was never let into the layout gets its rows by a copy, once the others have returned.
+            if (own.Relied.IsEmpty && !now.Reports.IsEmpty && now.Reports.Values.All(report => report.Routing is not { IsRouted: true })) return null;
             var hasReturned = own.Mode == RoutingMode.Returning && IsProven(now) && own.Layout.Equals(LayoutChoice.Of(now, isEverywhere: true))
-                && now.Members.All(member => now.ReportOfPresent(member) is { IsBehind: false } || own.Layout.Lost.Any(node => node.Name == member.Name));
+                && now.Members.All(member => now.ReportOfPresent(member) is { IsBehind: false } || own.Layout.IndexOf(member.Name) < 0);
             return hasReturned ? RoutingMode.Prepared : RoutingMode.Returning;
         }
 

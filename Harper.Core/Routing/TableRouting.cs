@@ -35,6 +35,11 @@ internal sealed record TableRouting(RoutingMode Mode, Layout Layout, ImmutableAr
     /// <summary>Why records may be gone for good; null: nothing says so, or an operator has accepted it.</summary>
     public string? Loss { get; init; }
 
+    /// <summary>
+    /// When the node came into a table that was routed already, or was restored; 0: never. It is part of the node's life, since it may lack its share.
+    /// </summary>
+    public double Joined { get; init; }
+
     /// <summary>The lesser of two numbers of wished copies, of which 0 means none.</summary>
     public static int Fewest(int one, int other) => one == 0 || other == 0 ? one + other : Math.Min(one, other);
 
@@ -48,6 +53,7 @@ internal sealed record TableRouting(RoutingMode Mode, Layout Layout, ImmutableAr
         {
             Wished = from.Number(),
             Loss = from.Text() is { Length: > 0 } loss ? loss : null,
+            Joined = from.Double(),
         };
     }
 
@@ -61,11 +67,13 @@ internal sealed record TableRouting(RoutingMode Mode, Layout Layout, ImmutableAr
         to.Double(Since);
         to.Number(Wished);
         to.Text(Loss ?? "");
+        to.Double(Joined);
         return bytes.WrittenMemory;
     }
 
     public bool Equals(TableRouting? other) => other is not null
-        && (Mode, Layout.Id, Since, Wished, Loss) == (other.Mode, other.Layout.Id, other.Since, other.Wished, other.Loss) && Relied.SequenceEqual(other.Relied);
+        && (Mode, Layout.Id, Since, Wished, Loss, Joined) == (other.Mode, other.Layout.Id, other.Since, other.Wished, other.Loss, other.Joined)
+        && Relied.SequenceEqual(other.Relied);
 
     public override int GetHashCode() => HashCode.Combine(Mode, Layout, Since);
 }

@@ -90,6 +90,9 @@ public abstract record SchemaEdit
     /// <param name="Rule">Its new rule; null: it keeps the one that it has, if any.</param>
     public sealed record Spread(TableName Table, ResidencyRule? Rule) : SchemaEdit;
 
+    /// <summary>Enters a table that other nodes route already.</summary>
+    internal sealed record JoinRouting(TableName Table) : SchemaEdit;
+
     /// <summary>Stores how this node routes a spread table; null: it does not.</summary>
     internal sealed record Route(TableName Table, TableRouting? Routing) : SchemaEdit
     {

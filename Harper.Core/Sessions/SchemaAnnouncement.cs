@@ -29,7 +29,7 @@ public static class SchemaAnnouncement
         {
             if (LocalTables.IsLocal(database, table.Table)) continue;
             if (catalog?.Find(table.Table) is { } known && (known.SchemaDefined || HasAll(known, table)) && !(table.Options?.Born > known.Born)
-                && !(table.Options?.Ruled > known.Ruled) && !TellsOfAgreement(known, table) && !(table.Options is { IsRouted: true } && !known.IsRouted)
+                && !(table.Options?.Ruled > known.Ruled) && !TellsOfAgreement(known, table) && !(table.Options is { IsRouted: true } && known.Routing is null)
                 && !(table.Options is { Began: > 0 and var began } && began < known.Began) && ResidencyOf(table.Options)?.Supersedes(known.Residency) != true) continue;
             edits.Add(new SchemaEdit.EnsureTable(Spec(table), Declared: false));
         }
@@ -60,7 +60,7 @@ public static class SchemaAnnouncement
                 Born = table.Born, Began = table.Began, ExportPath = table.ExportPath, Derived = table.Derived.ToText(),
                 Residency = table.Residency?.Rule.Json,
                 ResidencyChanged = table.Residency?.Changed ?? 0,
-                IsRouted = table.Routing is { Filters: true },
+                IsRouted = table.IsRouted,
                 NestedTypes = table.NestedTypes,
                 Ruled = table.Ruled,
                 HasNoTopics = table.HasNoTopics,

@@ -75,10 +75,10 @@ internal sealed class RoutedCluster(ResidencySettings settings, Func<ClusterNode
     }
 
     /// <summary>The same node over the same stores, whether it runs or was stopped.</summary>
-    public async Task<ClusterNode> StartAgainAsync(ClusterNode node)
+    public async Task<ClusterNode> StartAgainAsync(ClusterNode node, Func<ClusterNodeOptions, ClusterNodeOptions>? changed = null)
     {
         await StopAsync(node);
-        var again = await node.StartAgainAsync();
+        var again = await (changed is null ? node.StartAgainAsync() : node.StartAgainAsync(changed));
         Nodes.Add(again);
         Nodes.Sort((left, right) => (left.Name.Length, left.Name).CompareTo((right.Name.Length, right.Name)));
         return again;

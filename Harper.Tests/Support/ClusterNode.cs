@@ -99,6 +99,8 @@ public sealed class ClusterNode : IAsyncDisposable
     /// <summary>The same node again over the same stores, after it was stopped or killed.</summary>
     public Task<ClusterNode> StartAgainAsync() => StartAsync(_options);
 
+    public Task<ClusterNode> StartAgainAsync(Func<ClusterNodeOptions, ClusterNodeOptions> changed) => StartAsync(changed(_options));
+
     /// <summary>Calls an operation as a super_user; throws when the answer is not 200.</summary>
     public async Task<JsonElement> CallAsync(object operation)
     {

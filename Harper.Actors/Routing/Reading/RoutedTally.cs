@@ -36,7 +36,8 @@ internal static class RoutedTally
     /// <summary>How many records the table has by the last word of its nodes, for a planner.</summary>
     /// <param name="own">The rows of this node.</param>
     public static long Estimate(RoutedTable routed, long own) =>
-        (long)Math.Round((own + routed.Reports.Values.Sum(report => report.Records)) / SoughtPlace.UsualCopies(routed.Layout));
+        (long)Math.Round((own + routed.Layout.Nodes.Sum(node => routed.Reports.GetValueOrDefault(node.Name)?.Records ?? 0))
+            / SoughtPlace.UsualCopies(routed.Layout));
 
     private static async Task<long?> AskAsync(
         RoutedReader reader, byte topic, StretchQuestion question, SearchCondition? condition, PartialGroups? groups, Action tick,

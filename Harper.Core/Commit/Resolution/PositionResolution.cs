@@ -15,6 +15,7 @@ internal static class PositionResolution
     public static CommitResult Resolve(CommitGroup group, CommitRequest.Positions request)
     {
         foreach (var update in request.Updates) Apply(group, update);
+        if (request.Updates is [PositionUpdate.Restored]) RoutingResolution.Restored(group);
         return new CommitResult.Applied(request.Updates.Length > 0);
     }
 

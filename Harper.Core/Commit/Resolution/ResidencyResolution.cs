@@ -67,7 +67,7 @@ internal static class ResidencyResolution
     private static void Set(CommitGroup group, TableState table, ResidencyRule rule, bool isFromSchema = false)
     {
         var before = table.Definition.Residency;
-        if (before?.Rule.Json != rule.Json)
+        if (before?.Rule.Json != rule.Json || (!isFromSchema && table.Definition.Routing?.Loss is not null))
             Become(group, table, new TableResidency(rule, Math.Max(group.NextVersion, Math.BitIncrement(before?.Changed ?? 0)), isFromSchema));
         else if (before.IsFromSchema != isFromSchema)
             Become(group, table, before with { IsFromSchema = isFromSchema });
@@ -89,7 +89,11 @@ internal static class ResidencyResolution
 
     private static void Become(CommitGroup group, TableState table, TableResidency residency)
     {
-        if (!group.State.Name.IsSystem) TableChanges.Become(group, table, table.Stored with { Definition = table.Definition with { Residency = residency } });
+        // An operator who sets the rule has accepted a loss, and the rule takes that word to the other nodes.
+        var routing = table.Definition.Routing;
+        if (routing?.Loss is not null && residency.Changed != table.Definition.Residency?.Changed) routing = routing with { Loss = null };
+        var definition = table.Definition with { Residency = residency, Routing = routing };
+        if (!group.State.Name.IsSystem) TableChanges.Become(group, table, table.Stored with { Definition = definition });
     }
 
     private static bool Replace(CommitGroup group, PendingRow row, Row next)

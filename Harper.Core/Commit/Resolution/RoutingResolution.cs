@@ -21,8 +21,14 @@ internal static class RoutingResolution
         }
 
         if (next is { IsRouted: true } && before is not { IsRouted: true }) HandOverResolution.Begin(group, table);
-        if (next != before && table.Definition.Residency is not null)
-            TableChanges.Become(group, table, table.Stored with { Definition = table.Definition with { Routing = next } });
+        if (next == before || table.Definition.Residency is null) return;
+        TableChanges.Become(group, table, table.Stored with { Definition = table.Definition with { Routing = next } });
+        if (before is not { IsRouted: true } || next is { IsRouted: true }) return;
+
+        // The log lacks the changes of other origins that did not concern this node, so a peer that needs all of them must copy.
+        var positions = group.Positions;
+        var raised = positions.Through.Where(origin => origin.Key != group.State.Self && origin.Value > positions.Floor.GetValueOrDefault(origin.Key));
+        group.Positions = positions with { Floor = positions.Floor.SetItems(raised) };
     }
 
     /// <summary>
@@ -30,10 +36,16 @@ internal static class RoutingResolution
     /// </summary>
     public static void Join(CommitGroup group, TableState table)
     {
-        if (table.Definition is not { IsRouted: false, Residency.Rule: var rule }) return;
+        if (table.Definition is not { Routing: null, Residency.Rule: var rule }) return;
         var alone = new Layout(rule, 0, [new LayoutNode(group.State.Self, null, "")]);
-        Route(group, table, table.Definition.Routing is { } prepared
-            ? prepared with { Mode = RoutingMode.Routed } : new TableRouting(RoutingMode.Routed, alone, [], 0));
+        Route(group, table, new TableRouting(RoutingMode.Routed, alone, [], 0) { Joined = group.Now });
+    }
+
+    /// <summary>The files are older than what the other nodes take this one to have.</summary>
+    public static void Restored(CommitGroup group)
+    {
+        foreach (var table in group.State.Tables.Values)
+            if (table.Definition.Routing is { } routing) Route(group, table, routing with { Joined = Math.Max(group.Now, Math.BitIncrement(routing.Joined)) });
     }
 
     /// <summary>The write is placed under the layout of now. The next layout knows of its wish, and the walk then moves its records.</summary>

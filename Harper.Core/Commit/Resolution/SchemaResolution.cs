@@ -34,6 +34,7 @@ internal static class SchemaResolution
         SchemaEdit.WantIndex index => WithTable(group, index.Table, table => DeclaredIndexing.Ask(group, table, index.Attributes, index.IsWanted)),
         SchemaEdit.DropAttribute drop => DropAttribute(group, drop),
         SchemaEdit.Spread spread => WithTable(group, spread.Table, table => ResidencyResolution.Spread(group, table, spread.Rule)),
+        SchemaEdit.JoinRouting join => WithTable(group, join.Table, table => RoutingResolution.Join(group, table)),
         SchemaEdit.Route route => WithTable(group, route.Table, table =>
         {
             if (!route.IsConditional || table.Definition.Routing == route.Of) RoutingResolution.Route(group, table, route.Routing);

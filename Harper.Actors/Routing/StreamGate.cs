@@ -1,0 +1,52 @@
+using Harper.Actors.Databases;
+using Harper.Actors.Residency;
+using Harper.Core.Identity;
+
+namespace Harper.Actors.Routing;
+
+/// <summary>
+/// Holds a stream back while its peer would get a part of a routed table and take it for the whole. It opens when the peer can take part in the routing,
+/// or when the table has returned to every node. One stream uses it.
+/// </summary>
+internal sealed class StreamGate(SpreadTables tables, IDatabaseHandle database, NodeName peer)
+{
+    /// <summary>How long a peer that can route has to say with whom it exchanges the table. One that has dropped the table never does.</summary>
+    private const long AnswerMs = 3000;
+
+    private const int LongestPauseMs = 250;
+
+    private readonly long _began = Environment.TickCount64;
+
+    /// <summary>The tables about whose members the peer has agreed.</summary>
+    private readonly HashSet<Guid> _agreed = [];
+
+    private Core.Schema.DatabaseCatalog? _openFor;
+
+    public bool IsOpen
+    {
+        get
+        {
+            var catalog = database.Engine.Catalog;
+            if (!catalog.HasRoutedTables || ReferenceEquals(catalog, _openFor)) return true;
+            foreach (var definition in catalog.Tables.Values)
+            {
+                if (definition is not { IsStrict: false, Routing: { IsRouted: true } routing }) continue;
+                var table = tables.Of(database, definition);
+                if (!tables.Peers.FlowOf(table, peer).Sends) continue;
+                if (tables.Peers.WhyOutside(table, peer) is not null) return false;
+                if (routing.Relied.IsEmpty || routing.Layout.Names(peer) || _agreed.Contains(definition.Incarnation)) continue;
+                if (!(tables.Peers.Agrees(peer, table) ?? Environment.TickCount64 - _began > AnswerMs)) return false;
+                _agreed.Add(definition.Incarnation);
+            }
+
+            _openFor = catalog;
+            return true;
+        }
+    }
+
+    public async Task OpenedAsync(CancellationToken cancellation)
+    {
+        tables.Peers.Wake();
+        for (var pause = 5; !IsOpen; pause = Math.Min(pause * 2, LongestPauseMs)) await Task.Delay(pause, cancellation).ConfigureAwait(false);
+    }
+}
