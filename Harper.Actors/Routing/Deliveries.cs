@@ -39,6 +39,10 @@ internal sealed class Deliveries(RoutedTable routed)
         }
     }
 
+    /// <summary>The origins for whose sake this node is behind, each with its last version that came by a relay or a copy.</summary>
+    public IEnumerable<KeyValuePair<NodeName, double>> Unserved => !IsBehind ? [] : Database.Engine.Counts.Shares.Indirect.Where(origin =>
+        origin.Key != routed.Self && routed.Layout.IndexOf(origin.Key) >= 0 && origin.Value > _served.GetValueOrDefault(origin.Key));
+
     private IDatabaseHandle Database => routed.Table.Database;
 
     /// <summary>The version of this node's last write of which the peer has a share. Of later versions the peer hears only after a moment.</summary>
@@ -55,6 +59,9 @@ internal sealed class Deliveries(RoutedTable routed)
         if (routed.Routing is not { } routing || routing.Layout.Id != layoutId) return;
         lock (_lock) _reached[peer] = Math.Max(Reached(peer, routing), position);
     }
+
+    /// <summary>The other nodes have brought all that they have of these origins up to these versions. One call at a time.</summary>
+    public void Served(ImmutableDictionary<NodeName, double> versions) => _served = _served.SetItems(versions);
 
     /// <summary>Comes before a walk, which knows only ordinary rows.</summary>
     public async Task ListOldPassingRowsAsync()

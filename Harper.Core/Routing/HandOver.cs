@@ -24,6 +24,9 @@ internal static class HandOver
     /// <summary>Brings the fingerprints of rows that the node shall drop, because their holders have them. The answer says which are gone.</summary>
     public const byte Drop = 23;
 
+    /// <summary>The head of the node's log, and the position up to which the asker has its share of that log.</summary>
+    public const byte Placed = 24;
+
     public static ReadOnlyMemory<byte> Write(IReadOnlyCollection<RecordKey> keys, ReadOnlyMemory<byte> rest = default)
     {
         var bytes = new ArrayBufferWriter<byte>();

@@ -23,6 +23,7 @@ internal static class KeeperAnswers
             HandOver.Take => HandOver.Write(await TakeAsync(routed, routing.Layout, HandOver.ReadRows(details, keys), cancellation).ConfigureAwait(false)),
             HandOver.Drop => HandOver.Write(
                 await DropAsync(routed, routing, [.. keys.Zip(HolderAnswer.ReadFingerprints(details, keys.Length))], null).ConfigureAwait(false)),
+            HandOver.Placed => AwayOrigins.Answer(routed.Table.Database.Engine.Positions.Head, routed.Keeper.PlacedOn(question.Asker, routing)),
             _ => throw OperationError.Bad(HolderAnswers.UnknownTopic),
         };
         RoutingOf(routed, question);

@@ -44,6 +44,9 @@ internal sealed class KeeperShift
 
     public bool HasWalked { get; private set; }
 
+    /// <summary>For each peer: the position up to which it has its share of this node's rows. Any thread may read this.</summary>
+    public ImmutableDictionary<NodeName, double> Told { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); } = [];
+
     /// <summary>The position up to which every row is on all its holders; negative: none is known.</summary>
     public double PlacedTo => _owed.Values.Append(Placed).Min();
 
@@ -52,7 +55,7 @@ internal sealed class KeeperShift
 
     private IDatabaseHandle Database => _routed.Table.Database;
 
-    public double PlacedOn(NodeName peer) => Math.Min(Placed, _owed.GetValueOrDefault(peer, double.PositiveInfinity));
+    public bool IsUnder(TableRouting routing) => (Routing.Layout.Id, Routing.Since) == (routing.Layout.Id, routing.Since);
 
     /// <summary>Comes before each step, also while nodes disagree: one that is back must not count on a walk that it has missed.</summary>
     public void Meet(IReadOnlySet<NodeName> present)
@@ -141,10 +144,16 @@ internal sealed class KeeperShift
 
     private void NoteProgress()
     {
-        HasWalked = Placed >= 0;
+        var placed = Placed;
+        HasWalked = placed >= 0;
         if (HasWalked != _routed.HasWalked(Routing)) _routed.NoteWalked(HasWalked ? Routing : null);
-        foreach (var node in Routing.Layout.Nodes)
-            if (node.Name != _routed.Self && PlacedOn(node.Name) is > 0 and var position) _log!.Tell(node.Name, position);
+        foreach (var node in Routing.Layout.Nodes.Select(node => node.Name).Where(node => node != _routed.Self))
+        {
+            var position = Math.Min(placed, _owed.GetValueOrDefault(node, placed));
+            if (position <= Told.GetValueOrDefault(node, KeeperCursor.WholeTable)) continue;
+            Told = Told.SetItem(node, position);
+            _log!.Tell(node, position);
+        }
     }
 
     /// <summary>Whether entries after the position may have left the log.</summary>

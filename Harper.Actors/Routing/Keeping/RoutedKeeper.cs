@@ -18,7 +18,8 @@ internal sealed class RoutedKeeper(RoutedTable routed)
     /// <summary>Nodes disagree about the layout for a moment whenever it changes.</summary>
     private const double DisagreeingMs = 60_000;
 
-    private KeeperShift? _shift;
+    private readonly AwayOrigins _away = new(routed);
+    private volatile KeeperShift? _shift;
     private double? _disagreeingSince;
     private long _taken, _dropped;
     private int _isStepping;
@@ -29,6 +30,10 @@ internal sealed class RoutedKeeper(RoutedTable routed)
         Interlocked.Add(ref _taken, taken);
         Interlocked.Add(ref _dropped, dropped);
     }
+
+    /// <summary>The position of this log up to which the peer has its share; negative: none is known. Safe for any thread.</summary>
+    public double PlacedOn(NodeName peer, TableRouting under) =>
+        _shift is { } shift && shift.IsUnder(under) ? shift.Told.GetValueOrDefault(peer, KeeperCursor.WholeTable) : KeeperCursor.WholeTable;
 
     /// <summary>Does a bounded piece of work. True: more is waiting.</summary>
     public async Task<bool> StepAsync(CancellationToken cancellation)
@@ -55,7 +60,7 @@ internal sealed class RoutedKeeper(RoutedTable routed)
         var (table, now) = (routed.Table, routed.Table.Now);
         if (table.Definition is not { IsRouted: true, Routing: { } routing } definition || table.Database.Engine.NotesOf(definition) is not { } notes)
             return false;
-        if (_shift is not { } shift || (shift.Routing.Layout.Id, shift.Routing.Since) != (routing.Layout.Id, routing.Since))
+        if (_shift is not { } shift || !shift.IsUnder(routing))
             _shift = shift = new KeeperShift(routed, routing, table.Database.Engine.CursorOf(definition));
 
         var present = routing.Layout.Nodes.Select(node => node.Name).Where(node => node != routed.Self && routed.IsPresent(node)).ToHashSet();
@@ -67,6 +72,7 @@ internal sealed class RoutedKeeper(RoutedTable routed)
         var others = present.Where(node => routed.Reports.GetValueOrDefault(node)?.LayoutId != routing.Layout.Id).Order().ToList();
         _disagreeingSince = others.Count == 0 ? null : _disagreeingSince ?? now;
         var hasMore = others.Count == 0 && routing.Mode != RoutingMode.Routed && await shift.StepAsync(path, notes).ConfigureAwait(false);
+        if (others.Count == 0) await _away.StepAsync(routing.Layout, present, cancellation).ConfigureAwait(false);
         Settle(shift, notes, now);
         var status = table.Status;
         table.Status = shift.Describe(status) with

@@ -1,0 +1,135 @@
+using Harper.Actors.Routing.Keeping;
+using Harper.Core.Commit;
+using Harper.Core.Identity;
+using Harper.Core.Keys;
+using Harper.Core.Records;
+using Harper.Core.Residency;
+using Harper.Tests.Support;
+using Xunit;
+using static Harper.Tests.Routing.RoutedCluster;
+
+namespace Harper.Tests.Routing;
+
+/// <summary>Rows of a routed table come to lie on their holders and nowhere else, also where no stream brings them.</summary>
+public sealed class KeepingSpecs
+{
+    private static readonly object OnTheFirstTwo = new { nodes = new[] { "127.0.0.1", "127.0.0.2" } };
+
+    [Fact]
+    public async Task A_filled_table_should_lose_its_partial_rows_and_a_new_node_should_get_its_share_and_nothing_else_should_move()
+    {
+        await using var cluster = await StartAsync(3, null);
+        var ids = Enumerable.Range(0, 300).ToArray();
+        await cluster[0].CallAsync(new { operation = "create_table", table = "dog", primary_key = "id" });
+        await WriteAsync(cluster[0], "insert", [.. ids.Select(id => new { id, name = $"dog {id}" })], confirmations: 2);
+        await cluster[0].CallAsync(new { operation = "set_residency", table = "dog", replicateTo = 1 });
+        await Wait.UntilAsync(() => cluster.Nodes.TrueForAll(node => node.Spread.All.Any()), "all know the rule");
+        await cluster.UntilProvenAsync();
+        Assert.All(ids, id => Assert.Equal(HoldersOf(cluster, id), Having(cluster, id)));
+        await cluster[0].CallAsync(new { operation = "delete", table = "dog", ids = ids[..30], replicatedConfirmation = 2 });
+        await Wait.UntilAsync(() => ids.All(id => HoldersOf(cluster, id).SequenceEqual(Having(cluster, id))), "the tombstones are in place");
+
+        var before = cluster.Nodes.ConvertAll(node => Routed(node).Table.Status.Fetched);
+        var added = await cluster.AddAsync();
+        await cluster.UntilProvenAsync();
+
+        Assert.All(ids, id => Assert.Equal(HoldersOf(cluster, id), Having(cluster, id)));
+        Assert.All(ids, id => Assert.All(Having(cluster, id), node => Assert.Equal(id < 30 ? "" : $"id={id} name=dog {id}", Text(node, id))));
+        Assert.InRange(ids.Count(id => Stored(added, id) is not null), 100, 200);
+        Assert.Equal(before, cluster.Nodes.Take(3).Select(node => Routed(node).Table.Status.Fetched));
+    }
+
+    [Fact]
+    public async Task A_holder_that_was_away_should_get_from_the_other_what_a_node_wrote_that_is_gone_and_the_tombstone_should_wait_for_all()
+    {
+        await using var cluster = await StartAsync(3, OnTheFirstTwo, options: given => given with { FailOver = false, IsBrisk = true });
+        var (first, second, writer) = (cluster[0], cluster[1], cluster[2]);
+        await WriteAsync(writer, "insert", [new { id = 1 }, new { id = 2 }], confirmations: 2);
+        await cluster.StopAsync(second);
+        await writer.CallAsync(new { operation = "delete", table = "dog", ids = new[] { 1 }, replicatedConfirmation = 1 });
+        await WriteAsync(writer, "upsert", [new { id = 2, name = "Rex" }, new { id = 3, name = "Bo" }], confirmations: 1);
+        await cluster.StopAsync(writer);
+        first = await cluster.StartAgainAsync(first);
+        second = await cluster.StartAgainAsync(second);
+
+        await Wait.UntilAsync(() => (Text(second, 1), Text(second, 2), Text(second, 3)) == ("", "id=2 name=Rex", "id=3 name=Bo"), "the holder has all");
+        await Wait.UntilAsync(() => !Routed(first).IsBehind && !Routed(second).IsBehind, "both know that they lack nothing");
+        Assert.Equal(0, Routed(first).Table.Status.Checked);
+
+        cluster.Nodes.ForEach(node => node.MoveClock((long)(2 * RoutedKeeper.SettleMarginMs)));
+        Assert.NotNull(await SettledAsync(first, 1));
+        (await cluster.StartAgainAsync(writer)).MoveClock((long)(2 * RoutedKeeper.SettleMarginMs));
+        await Wait.UntilAsync(async () => await SettledAsync(first, 1) is null, "the tombstone goes");
+    }
+
+    [Fact]
+    public async Task A_record_should_follow_its_deciding_value_and_two_puts_in_two_places_should_become_one_record()
+    {
+        string[] names = ["127.0.0.1", "127.0.0.2", "127.0.0.3"];
+        var places = names.Select((name, i) => new { value = i, nodes = new[] { name } });
+        await using var cluster = await StartAsync(3, new { by = "home", copies = 1, places }, options: given => given with { IsBrisk = true });
+        await WriteAsync(cluster[0], "insert", [new { id = 1, home = 1, name = "Rex" }], confirmations: 1);
+        await WriteAsync(cluster[0], "update", [new { id = 1, home = 2 }]);
+        await UntilOnlyAsync(cluster, 1, 2, "home=2 id=1 name=Rex");
+
+        var (first, second) = (cluster[0], cluster[1]);
+        await WriteAsync(second, "insert", [new { id = 2, home = 1, name = "old" }, new { id = 3, home = 1 }]);
+        await cluster.StopAsync(second);
+        await WriteAsync(first, "insert", [new { id = 2, home = 2, name = "new" }], confirmations: 1);
+        await first.CallAsync(new { operation = "delete", table = "dog", ids = new[] { 3 } });
+        second = await cluster.StartAgainAsync(second);
+
+        await UntilOnlyAsync(cluster, 2, 2, "home=2 id=2 name=new");
+        await Wait.UntilAsync(() => Text(second, 3) == "", "the delete has reached the record");
+    }
+
+    [Fact]
+    public async Task A_hot_counter_should_stay_exact_and_short_while_a_holder_is_away()
+    {
+        await using var cluster = await StartAsync(3, OnTheFirstTwo, options: given => given with { IsBrisk = true });
+        var (first, second, writer) = (cluster[0], cluster[1], cluster[2]);
+        await WriteAsync(first, "insert", [new { id = 1, visits = 1000 }], confirmations: 1);
+        await cluster.StopAsync(second);
+        var (add, added) = (new { id = 1, visits = new { __op__ = "add", value = 1 } }, 0);
+
+        await Wait.UntilAsync(
+            async () =>
+            {
+                for (var i = 0; i < 20; i++, added++) await WriteAsync(i % 2 == 0 ? first : writer, "update", [add]);
+                return new[] { first, writer }.All(node => Stored(node, 1)!.Adds.Count(each => each.IsSum) == 2);
+            },
+            "each writer has summed its adds, and has the sum of the other");
+        Assert.InRange(Stored(first, 1)!.Adds.Length, 2, added - 1);
+        second = await cluster.StartAgainAsync(second);
+
+        await Wait.UntilAsync(
+            () => Stored(writer, 1) is null && new[] { first, second }.All(node => Text(node, 1) == $"id=1 visits={1000 + added}"),
+            "both holders have every add once",
+            seen: () => $"{Text(first, 1)}, {Text(second, 1)}, {added} added");
+    }
+
+    private static Task WriteAsync(ClusterNode node, string operation, object[] records, int confirmations = 0) =>
+        node.CallAsync(new { operation, table = "dog", records, replicatedConfirmation = confirmations });
+
+    private static async Task<Row?> SettledAsync(ClusterNode node, int id)
+    {
+        var database = Routed(node).Table.Database;
+        await database.CommitAsync(new CommitRequest.Settle(database.LogEnd));
+        return Stored(node, id);
+    }
+
+    private static Task UntilOnlyAsync(RoutedCluster cluster, int id, int holder, string text) => Wait.UntilAsync(
+        () => Having(cluster, id).SequenceEqual([cluster[holder]]) && Text(cluster[holder], id) == text,
+        $"only node {holder} has {text}",
+        seen: () => string.Join("; ", cluster.Nodes.Select(node => Text(node, id))));
+
+    private static List<ClusterNode> HoldersOf(RoutedCluster cluster, int id) =>
+        cluster.Nodes.FindAll(node => Routed(node).Layout.Holds(new NodeName(node.Name), KeyCodec.FromNumber(id), null));
+
+    private static List<ClusterNode> Having(RoutedCluster cluster, int id) => cluster.Nodes.FindAll(node => Stored(node, id) is not null);
+
+    /// <summary>Empty for a tombstone; null: there is no row.</summary>
+    private static string? Text(ClusterNode node, int id) => Stored(node, id) is not { } row ? null
+        : !PartialRow.IsWhole(row.Value) ? "partial"
+        : string.Join(' ', Records.Text(Counter.Visible(row)).Split(' ').Where(part => !part.StartsWith("__", StringComparison.Ordinal)));
+}
