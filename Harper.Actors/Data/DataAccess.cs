@@ -37,6 +37,9 @@ public sealed class DataAccess(
 
     internal TableWrites Writes => writes ?? throw new InvalidOperationException("This session only reads.");
 
+    /// <summary>Null: the table is not routed now.</summary>
+    internal Routing.RoutedTable? RoutedOf(IDatabaseHandle database, TableName name) => spread?.RoutedOf(database, name);
+
     internal SpreadTables Spread => spread ?? throw OperationError.Bad("This node is part of no cluster, so records cannot lie on other nodes");
 
     public DataSession Open(Caller caller) => new(this, databases, settings, _roles, computed, caller);

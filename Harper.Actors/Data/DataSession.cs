@@ -233,6 +233,9 @@ public sealed class DataSession : IDisposable, IQueryScope
 
     private TableWrites Writer => _access.Writes;
 
+    /// <summary>The table with its holders; null: it is not routed now.</summary>
+    internal Routing.RoutedTable? RoutedNow(TableAccess table) => _access.RoutedOf(table.Database, table.Definition.Name);
+
     internal Subscribers.SubscriberRoom Subscribers => _access.Subscribers;
 
     /// <summary>Learns when the records expire that the session reads. Set before the first read.</summary>

@@ -12,6 +12,7 @@ using Harper.Actors.Node;
 using Harper.Actors.Operations;
 using Harper.Actors.Peers;
 using Harper.Actors.Resources;
+using Harper.Actors.Routing;
 using Harper.Core.Identity;
 using Harper.Core.Mqtt;
 using Harper.Core.Operations;
@@ -28,7 +29,7 @@ internal sealed partial class MqttBroker : IAsyncDisposable
     private readonly MqttParts _parts;
     private readonly Lock _gate = new();
     private readonly ConcurrentDictionary<string, Presence> _present = new(StringComparer.Ordinal);
-    private readonly Dictionary<IDatabaseHandle, TopicFeed> _feeds = [];
+    private readonly Dictionary<object, TopicFeed> _feeds = [];
     private readonly CancellationTokenSource _stopping = new();
     private readonly RefusalLog _told = new(TimeProvider.System);
     private readonly Lazy<Task<IActorRef>> _actor;
@@ -144,23 +145,29 @@ internal sealed partial class MqttBroker : IAsyncDisposable
     public async ValueTask WatchTablesAsync() => Watch(await Tables.EnsureAsync().ConfigureAwait(false));
 
     /// <summary>The feed of a database, until it is released; null: there is no such database.</summary>
-    public TopicFeed? Feed(DatabaseName name)
+    /// <param name="routed">The feed of this table instead.</param>
+    public TopicFeed? Feed(DatabaseName name, RoutedTable? routed = null)
     {
         if (Databases.Find(name) is not { } database) return null;
         lock (_gate)
         {
-            if (!_feeds.TryGetValue(database, out var feed) || feed.Fault is not null) _feeds[database] = feed = new TopicFeed(this, database);
+            var source = (object?)routed ?? database;
+            if (!_feeds.TryGetValue(source, out var feed) || feed.Fault is not null) _feeds[source] = feed = new TopicFeed(this, database, routed);
             feed.Users++;
             return feed;
         }
     }
+
+    /// <summary>Null: the table is not routed now.</summary>
+    public RoutedTable? RoutedOf(TopicTable table) => Databases.Find(table.Database) is { } database ? Data.RoutedOf(database, table.Name) : null;
 
     public void Release(TopicFeed feed)
     {
         lock (_gate)
         {
             if (--feed.Users > 0) return;
-            if (_feeds.GetValueOrDefault(feed.Database) == feed) _feeds.Remove(feed.Database);
+            var source = (object?)feed.Routed?.Routed ?? feed.Database;
+            if (_feeds.GetValueOrDefault(source) == feed) _feeds.Remove(source);
         }
         feed.End();
     }
@@ -172,7 +179,7 @@ internal sealed partial class MqttBroker : IAsyncDisposable
         var (now, hasOtherTopics) = (Environment.TickCount64, _lookedAt != (_lookedAt = Space));
         lock (_gate)
         {
-            foreach (var feed in _feeds.Values) hasOtherTopics |= feed.LookForUnlogged();
+            foreach (var feed in _feeds.Values) hasOtherTopics |= feed.LookForUnlogged() | feed.LookForRouted();
         }
         foreach (var (_, presence) in _present)
         {

@@ -57,7 +57,7 @@ public static class NodeFamilies
         new UserOperations(users.Users, users.Changes),
         new RoleOperations(users.Users, users.Changes, databases, users.IsOperation),
         new TokenOperations(users.Users, users.Changes, users.Tokens, users.Sessions),
-        new LogOperations(databases, jobs),
+        new LogOperations(databases, jobs) { Spread = writes.Spread },
         new ReadLogOperation(logPath) { Databases = databases },
         new QuarantineOperations(databases),
         new ConfigurationOperations(configuration, parts),

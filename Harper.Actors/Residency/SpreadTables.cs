@@ -5,6 +5,7 @@ using Harper.Actors.Databases;
 using Harper.Actors.Describe;
 using Harper.Actors.Membership;
 using Harper.Actors.Operations;
+using Harper.Actors.Routing;
 using Harper.Actors.Transport;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
@@ -67,6 +68,10 @@ public sealed class SpreadTables
 
     internal SpreadTable Of(IDatabaseHandle database, TableDefinition table) =>
         _tables.TryGetValue((database, table.Incarnation), out var known) ? known : _tables.GetOrAdd((database, table.Incarnation), New(database, table));
+
+    /// <summary>Null: the table is not routed now.</summary>
+    internal RoutedTable? RoutedOf(IDatabaseHandle database, TableName name) =>
+        database.Engine.Catalog is { HasRoutedTables: true } catalog && catalog.Find(name) is { IsRouted: true } table ? Of(database, table).Routed : null;
 
     internal void NoteBlockedRead() => Interlocked.Increment(ref _blockedReads);
 

@@ -10,7 +10,7 @@ using Harper.Core.Transactions;
 namespace Harper.Actors.Resources;
 
 /// <summary>Reads the changes that one subscriber has not seen from the transaction log, and knows its place there.</summary>
-internal sealed class ChangeFeed : IDisposable
+internal sealed class ChangeFeed : IChangeFeed
 {
     private const int StretchBytes = 256 << 10, SmallBytes = 4 << 10;
 
@@ -45,18 +45,14 @@ internal sealed class ChangeFeed : IDisposable
     /// <summary>The last read has stopped before a change that is too large for it.</summary>
     public bool IsHeldUp { get; private set; }
 
-    /// <summary>For an id; null: no message has come out of order, and none is to be expected.</summary>
     public LooseMarks? Loose => _loose.Last.IsEmpty && _checked.Cursors.IsEmpty ? null : _loose;
 
-    /// <summary>How far the reader has got among the messages.</summary>
     public LogPlace Place => new(Seen, _loose, EventMarks.LogOf(_checked), Position);
 
     public EventId Seen { get; private set; }
 
-    /// <summary>Every entry after it is new to the reader, also one that was logged out of its origin's order.</summary>
     public double Position { get; private set; }
 
-    /// <summary>The bytes of the log that are held for their changes.</summary>
     public long Bytes { get; private set; }
 
     public bool HasWaiting => _waiting.Count > 0;
@@ -70,7 +66,6 @@ internal sealed class ChangeFeed : IDisposable
     /// <summary>Takes over the reading whose records the reader was sent.</summary>
     public void BeginsWith(SubscribedQuery.Reading first) => (_first, _firstView) = (first, first.View);
 
-    /// <summary>False: a trim or a copy has left the log without changes that the reader lacks.</summary>
     public bool IsWhole()
     {
         var (before, now) = (_checked, _database.Engine.Positions);
@@ -104,7 +99,6 @@ internal sealed class ChangeFeed : IDisposable
         return true;
     }
 
-    /// <summary>The next change of the stretch that concerns the reader. From now on it counts as seen.</summary>
     public FedChange? Next()
     {
         while (_waiting.TryPeek(out var transaction))
@@ -160,6 +154,9 @@ internal sealed class ChangeFeed : IDisposable
 /// <param name="IsStub">The change had no effect when it was logged, perhaps because a comparison had brought it before.</param>
 internal readonly record struct FedChange(Change Change, Stamp Stamp, double Position, bool IsStub)
 {
+    /// <summary>See <see cref="LoggedTransaction.Found"/>.</summary>
+    public Row? Found { get; init; }
+
     public static bool IsIn(Row row, Stamp stamp) =>
         row.Base == stamp || row.Patched.Any(patch => patch.Stamp == stamp) || row.Adds.Any(add => add.Stamp == stamp);
 }

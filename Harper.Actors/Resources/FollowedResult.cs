@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json;
+using Harper.Actors.Routing.Following;
 using Harper.Actors.Subscribers;
 using Harper.Core.Commit;
 using Harper.Core.Messages;
@@ -21,6 +22,8 @@ internal sealed class FollowedResult : IDisposable
     private const string LogIsShort = "The log of this node does not reach back to the last event that was seen";
     private const string NotLogged = "Records have changed without the log, as by a comparison or 'delete_records_before'";
 
+    private const string NotFed = "Records may have changed unseen, as while a node was out of reach";
+
     /// <summary>Nothing wakes a subscription when the clock or another database moves, so one that depends on them looks by itself.</summary>
     private const long LookMs = 250;
 
@@ -33,8 +36,11 @@ internal sealed class FollowedResult : IDisposable
     private readonly ResultWatch? _watch;
     private readonly RecordEvents _events;
     private readonly double _basis;
+
+    /// <summary>Null: the table is not routed, so the log has its changes.</summary>
+    private readonly FeedUse? _routed;
     private TableDefinition _definition;
-    private ChangeFeed? _feed;
+    private IChangeFeed? _feed;
     private long _unlogged, _toldAt = Environment.TickCount64, _unloggedAt;
 
     public FollowedResult(SubscribedQuery query, Subscriber subscriber)
@@ -42,21 +48,27 @@ internal sealed class FollowedResult : IDisposable
         (_query, _subscriber, _cancellation, _definition) = (query, subscriber, subscriber.Ended, query.Definition);
         using var reading = query.Open();
         var watched = query.IsWindow ? reading.Related().Add(query.Table) : reading.Related();
-        _watch = watched.IsEmpty ? null : new ResultWatch(watched);
+        _watch = watched.IsEmpty ? null : new ResultWatch(query.Reader, watched);
         _events = new RecordEvents(subscriber, compares: _watch is not null, query.HasCondition);
-        _basis = query.BasisOf(_definition);
+        _routed = query.Reader.RoutedNow(query.Table) is { } routed ? new FeedUse(routed) : null;
+
+        // A place in the feed does not hold in a log, which lacks some of the changes after it.
+        _basis = query.BasisOf(_definition) + (_routed is null ? 0 : 1);
     }
 
     /// <summary>Why the reader must begin anew; null: it need not.</summary>
     public string? WhyAnew { get; private set; }
 
+    /// <summary>The id after which the reader goes on without beginning anew; null: it cannot.</summary>
+    public string? GoesOnAfter { get; private set; }
+
     private IDatabaseEngine Engine => _query.Table.Database.Engine;
 
-    private long Unlogged => Engine.Counts.Unlogged.GetValueOrDefault(_definition.Name);
+    private long Unlogged => _routed?.Feed.Gaps ?? Engine.Counts.Unlogged.GetValueOrDefault(_definition.Name);
 
     private HeldRecords Held => _events.Held;
 
-    private bool MustLook => _watch is not null || Held.Next is not null || _feed!.HoldsView || _unloggedAt != 0;
+    private bool MustLook => _watch is not null || Held.Next is not null || _feed is ChangeFeed { HoldsView: true } || _unloggedAt != 0;
 
     /// <summary>How far the reader has got among the messages; null: it has not followed the log.</summary>
     public LogPlace? Heard => _feed?.Place;
@@ -65,9 +77,12 @@ internal sealed class FollowedResult : IDisposable
     /// <param name="heard">The reader is owed the messages after this place; null: none before its records.</param>
     public async IAsyncEnumerable<ResourceEvent> BeginAsync(LogPlace? heard)
     {
+        if (_routed is not null) await _routed.Feed.SettleAsync(_cancellation).ConfigureAwait(false);
         await _subscriber.RoomAsync().ConfigureAwait(false);
-        var (reading, isEmpty) = (Start(null), true);
-        _feed!.BeginsWith(reading);
+        var (reading, isEmpty) = (await StartAsync(null).ConfigureAwait(false), true);
+        using var own = _feed is ChangeFeed ? null : reading;
+        (_feed as ChangeFeed)?.BeginsWith(reading);
+        _routed?.Feed.BeginsWithRecords();
         await foreach (var missed in MessagesSinceAsync(heard).ConfigureAwait(false)) yield return missed;
         await foreach (var (record, isLast) in RunAsync(reading).ConfigureAwait(false))
         {
@@ -79,6 +94,11 @@ internal sealed class FollowedResult : IDisposable
         if (isEmpty) yield return Tell(null);
     }
 
+    /// <summary>The place before so many of the last events.</summary>
+    public Task<LogPlace> EarlierAsync(int count) => _routed is null
+        ? EarlierEvents.PlaceAsync(_query, count, withChanges: true, _cancellation)
+        : LatestEvents.PlaceAsync(_routed.Feed, _query.Keys.Bytes, _query.Keys.IsExact, count, _cancellation);
+
     /// <summary>The id of a place in this log, for a reader that holds no records.</summary>
     public EventId IdOf(LogPlace place) => place.Seen with { Marks = new(place.Log, place.Position, Unlogged, 0, 0, _basis), Loose = place.Loose };
 
@@ -86,6 +106,12 @@ internal sealed class FollowedResult : IDisposable
     public async IAsyncEnumerable<ResourceEvent> MessagesSinceAsync(LogPlace? heard)
     {
         if (heard is null || !_query.TakesMessages || !heard.IsWithin(Engine.Positions)) yield break;
+        if (_routed is not null)
+        {
+            await foreach (var write in FedMessagesAsync(heard).ConfigureAwait(false)) yield return new(null, write);
+            yield break;
+        }
+
         for (var missed = new MessageFeed(_query, heard); !missed.IsDrained; await _subscriber.RoomAsync().ConfigureAwait(false))
         {
             await foreach (var write in missed.ReadAsync(_feed!.Position, _subscriber, _cancellation).ConfigureAwait(false)) yield return new(null, write);
@@ -98,15 +124,17 @@ internal sealed class FollowedResult : IDisposable
     {
         var marks = place.Marks;
         var isCompared = _watch is not null && marks is not null;
-        WhyAnew = marks is not null && marks.Basis != _basis ? "The rights, the schema or the table are not those of the last event that was seen"
+        WhyAnew = marks is not null && marks.Basis != _basis && (_routed is null || marks.Basis != _basis - 1)
+            ? "The rights, the schema or the table are not those of the last event that was seen"
             : isCompared ? null
+            : _routed is not null ? WhyFeedFails(_routed.Feed, marks)
             : await WhyLogFailsAsync(place).ConfigureAwait(false);
         if (WhyAnew is not null) return false;
 
         await _subscriber.RoomAsync().ConfigureAwait(false);
-        using var reading = Start(isCompared ? null : place);
+        using var reading = await StartAsync(isCompared ? null : place).ConfigureAwait(false);
         var expires = ExpiryRule.Of(_definition) is { LifeMs: not null } or { Field: not null };
-        if (!isCompared && !place.IsWithin(Engine.Positions)) WhyAnew = LogIsShort;
+        if (!isCompared && _routed is null && !place.IsWithin(Engine.Positions)) WhyAnew = LogIsShort;
         else if (marks is { Due: > 0 } && marks.Due <= reading.View.Now) WhyAnew = "Records have expired since the last event that was seen";
         else if (_watch is not null || (marks is null ? expires : marks.Due > 0))
         {
@@ -125,6 +153,7 @@ internal sealed class FollowedResult : IDisposable
         while (WhyAnew is null)
         {
             wait.Listen();
+            var fed = _routed?.Feed.Next;
             var hasRead = await ReadAsync().ConfigureAwait(false);
             if ((WhyAnew = WhyChangesFail()) is not null) break;
             if (Held.Next?.Due is { } due && due <= Now())
@@ -144,14 +173,17 @@ internal sealed class FollowedResult : IDisposable
 
             if (Environment.TickCount64 - _toldAt >= MarkEveryMs) yield return Tell(null);
             _subscriber.EndTurn();
+            var mostMs = MustLook ? LookMs : _toldAt + MarkEveryMs - Environment.TickCount64;
             if (hasRead) _cancellation.ThrowIfCancellationRequested();
-            else await wait.UntilAsync(_feed!.ReadThrough, MustLook ? LookMs : _toldAt + MarkEveryMs - Environment.TickCount64).ConfigureAwait(false);
+            else await (_feed is ChangeFeed logged ? wait.UntilAsync(logged.ReadThrough, mostMs) : wait.UntilAsync(fed!, mostMs)).ConfigureAwait(false);
         }
     }
 
     public void Dispose()
     {
         _feed?.Dispose();
+        _watch?.Dispose();
+        _routed?.Dispose();
         _subscriber.Reads(0);
         _subscriber.TryKeep(0);
     }
@@ -164,23 +196,53 @@ internal sealed class FollowedResult : IDisposable
         RecordBuilder.Only(patch, name => RecordReader.TryFind(patch, name, out var value) && !Counter.TryReadAdd(value, out _), new ShapeCache());
 
     /// <summary>All that tells of later changes is read before the records, so that nothing falls between the two.</summary>
-    private SubscribedQuery.Reading Start(EventId? place)
+    private async ValueTask<SubscribedQuery.Reading> StartAsync(EventId? place)
     {
-        _watch?.BeginRun();
-        (_unlogged, _feed) = (Unlogged, new ChangeFeed(_query, Engine.Positions, place));
+        if (_routed is not null) await _routed.Feed.Ready.WaitAsync(_cancellation).ConfigureAwait(false);
+        if (_watch is not null) await _watch.BeginRunAsync(_cancellation).ConfigureAwait(false);
+        _unlogged = Unlogged;
+        _feed = _routed is { Feed: var feed }
+            ? new RoutedChanges(_query, feed, place is null ? feed.End : new(place, feed.End.Loose, place.Marks?.Log ?? 0, place.Marks?.Position ?? 0))
+            : new ChangeFeed(_query, Engine.Positions, place);
         return _query.Open(_watch?.Expiry);
+    }
+
+    private async IAsyncEnumerable<Action<Utf8JsonWriter>> FedMessagesAsync(LogPlace heard)
+    {
+        using var missed = new RoutedChanges(_query, _routed!.Feed, heard) { SkipsRecords = true };
+        using var reading = _query.Open();
+        while (!missed.Seen.Covers(_feed!.Seen) && await missed.ReadAsync(_cancellation).ConfigureAwait(false))
+        {
+            while (missed.Next() is { } next)
+            {
+                reading.Session.RenewDeadline();
+                if (_feed.Seen.Has(next.Stamp, 0)
+                    && await MessageEvents.OfAsync(reading, next.Change, next.Stamp.Version, next.Position, _cancellation).ConfigureAwait(false) is { } write)
+                    yield return write;
+            }
+        }
     }
 
     /// <summary>While large events fill the memory, a reader still gets past changes that are small or not for it.</summary>
     private async ValueTask<bool> ReadAsync()
     {
-        if (_subscriber.TryRoom()) return _feed!.Read();
+        if (_feed is not ChangeFeed log)
+        {
+            await _subscriber.RoomAsync(isLight: true).ConfigureAwait(false);
+            return _query.Definition.IsRouted && await ((RoutedChanges)_feed!).ReadAsync(_cancellation).ConfigureAwait(false);
+        }
+
+        if (_subscriber.TryRoom()) return log.Read();
         await _subscriber.RoomAsync(isLight: true).ConfigureAwait(false);
-        if (_feed!.Read(Subscriber.FreeBytes)) return true;
-        if (!_feed.IsHeldUp) return false;
+        if (log.Read(Subscriber.FreeBytes)) return true;
+        if (!log.IsHeldUp) return false;
         await _subscriber.RoomAsync().ConfigureAwait(false);
-        return _feed.Read();
+        return log.Read();
     }
+
+    /// <summary>A reader that has followed a feed in doubt begins anew when the doubt has ended.</summary>
+    private static string? WhyFeedFails(RoutedFeed feed, EventMarks? marks) =>
+        marks is null || (marks.Unlogged < 0 ? feed.IsInDoubt : marks.Log != feed.End.Log || marks.Unlogged == feed.Gaps) ? null : NotFed;
 
     /// <summary>A node that lacks a change which the reader has seen would send records without it.</summary>
     private async Task<string?> WhyLogFailsAsync(EventId place)
@@ -200,6 +262,9 @@ internal sealed class FollowedResult : IDisposable
         var (before, now) = (_definition, _definition = _query.Definition);
         if (!_feed!.IsWhole()) return LogIsShort;
         if (!ReferenceEquals(before, now) && !ShowsAlike(before, now)) return "The schema of the table has changed";
+        if (_routed is null && now.IsRouted && Unlogged == _unlogged) GoesOnAfter = Place();
+        if (now.IsRouted == (_routed is null)) return "The changes of the table take another way between the nodes";
+        if (_routed is not null) return Unlogged == _unlogged ? null : NotFed;
 
         // Such changes come in many commits, which share one new beginning.
         if (Unlogged == _unlogged || Engine.Positions.Copy is not null) return null;
@@ -229,7 +294,8 @@ internal sealed class FollowedResult : IDisposable
         while (Held.Next is var (due, key) && due <= reading.View.Now)
         {
             // A record that was renewed is told with its change.
-            if (reading.View.ReadRow(reading.Definition, key) is { } row && row.IsSeen(reading.View.Now)) Held.Put(key, 0, row.ExpiresAt);
+            if (_routed is null && reading.View.ReadRow(reading.Definition, key) is { } row && row.IsSeen(reading.View.Now)) Held.Put(key, 0, row.ExpiresAt);
+            else if (_routed is not null && await reading.ReadAsync(key, _cancellation).ConfigureAwait(false) is { } kept) Held.Put(key, 0, kept.ExpiresAt);
             else yield return Tell(_events.Delete(key, due, _feed.Position));
         }
     }
@@ -271,10 +337,12 @@ internal sealed class FollowedResult : IDisposable
     /// <returns>Null: the change does not concern the reader.</returns>
     private async ValueTask<Action<Utf8JsonWriter>?> EventOfAsync(SubscribedQuery.Reading reading, FedChange fed)
     {
-        var (change, row) = (fed.Change, reading.View.ReadRow(reading.Definition, fed.Change.Key));
-        var isPassing = _watch is null && row is not null && _feed!.Seen.AwaitsMoreOf(row, Engine.Positions);
+        var (change, row) = (fed.Change, _routed is null ? reading.View.ReadRow(reading.Definition, fed.Change.Key) : fed.Found);
+        var isPassing = _watch is null && row is not null
+            && (_routed is null ? _feed!.Seen.AwaitsMoreOf(row, Engine.Positions) : RoutedFeed.IsPassing(row, fed.Stamp, _feed!.Seen));
         if (fed.IsStub && (isPassing || row is null || !FedChange.IsIn(row, fed.Stamp))) return null;
-        var record = await reading.ReadAsync(change.Key, _cancellation).ConfigureAwait(false);
+        var record = fed.Found is null || _watch is not null ? await reading.ReadAsync(change.Key, _cancellation).ConfigureAwait(false)
+            : new VisibleRecords(reading.View.Now).TrySee(reading.Definition, change.Key, fed.Found, out var seen) ? seen : null;
         if (isPassing && !Referral.Is(change.Value))
         {
             if (change.Kind == ChangeKind.Delete) record = null;
@@ -293,7 +361,7 @@ internal sealed class FollowedResult : IDisposable
     {
         await _subscriber.RoomAsync().ConfigureAwait(false);
         var work = Stopwatch.StartNew();
-        _watch!.BeginRun();
+        await _watch!.BeginRunAsync(_cancellation).ConfigureAwait(false);
         Held.BeginPass();
         using var reading = _query.Open(_watch.Expiry);
         await foreach (var (record, _) in RunAsync(reading).ConfigureAwait(false))
@@ -318,7 +386,7 @@ internal sealed class FollowedResult : IDisposable
 
     private string Place() => (_feed!.Seen with
     {
-        Marks = new(EventMarks.LogOf(Engine.Positions), _feed.Position, _unlogged, Held.Next?.Due ?? 0, Held.Digest, _basis),
+        Marks = new(_feed.Place.Log, _feed.Position, _routed?.Feed.IsInDoubt == true ? -1 : _unlogged, Held.Next?.Due ?? 0, Held.Digest, _basis),
         Loose = _feed.Loose,
     }).ToString();
 }

@@ -14,12 +14,14 @@ internal sealed class LogWait(IDatabaseHandle database, CancellationToken cancel
         if (_unlogged.IsCompleted) _unlogged = database.NextUnloggedChange.WaitAsync(cancellation);
     }
 
-    public async Task UntilAsync(double after, long mostMs)
+    public Task UntilAsync(double after, long mostMs) => UntilAsync(_bell.IsCompleted ? _bell = database.WaitForLogAsync(after, cancellation) : _bell, mostMs);
+
+    /// <param name="bell">Stands in for that of the log.</param>
+    public async Task UntilAsync(Task bell, long mostMs)
     {
         var ends = Environment.TickCount64 + mostMs;
-        if (_bell.IsCompleted) _bell = database.WaitForLogAsync(after, cancellation);
         if (_timer.IsCompleted || ends < _timerEnds - 50) (_timer, _timerEnds) = (Task.Delay((int)Math.Max(1, mostMs), cancellation), ends);
-        await Task.WhenAny(_bell, _timer, _unlogged).ConfigureAwait(false);
+        await Task.WhenAny(bell, _timer, _unlogged).ConfigureAwait(false);
 
         // The log wakes its readers on the writer's thread, which must not run what follows.
         await Task.Yield();

@@ -1,5 +1,6 @@
 using Harper.Actors.Data;
 using Harper.Actors.Databases;
+using Harper.Actors.Routing.Following;
 using Harper.Core.Identity;
 using Harper.Core.Reading;
 
@@ -9,7 +10,7 @@ namespace Harper.Actors.Resources;
 /// Says when a subscription must run its query again, because the log does not name the records that a change has moved: it has a limit, or reads related
 /// records. Changes that come close together share one run.
 /// </summary>
-internal sealed class ResultWatch(IEnumerable<TableAccess> tables)
+internal sealed class ResultWatch(DataSession reader, IReadOnlyCollection<TableAccess> tables) : IDisposable
 {
     private const int StretchBytes = 256 << 10;
 
@@ -19,23 +20,48 @@ internal sealed class ResultWatch(IEnumerable<TableAccess> tables)
     private readonly List<Source> _sources =
         [.. tables.GroupBy(table => table.Database, table => table.Definition.Name).Select(names => new Source(names.Key, [.. names]))];
 
-    private long _restsUntil;
+    private readonly Dictionary<TableAccess, FeedUse> _feeds = [];
+    private long _restsUntil, _fed;
     private bool _hasChanged;
 
     public ExpiryWatch Expiry { get; } = new();
 
+    private long Fed => _feeds.Count == 0 ? 0 : _feeds.Values.Sum(use => use.Feed.HasEnded ? -1 : use.Feed.Changes + use.Feed.Gaps);
+
     /// <summary>Comes before the query opens its views.</summary>
-    public void BeginRun()
+    public async ValueTask BeginRunAsync(CancellationToken cancellation)
     {
         (_hasChanged, Expiry.First) = (false, null);
         foreach (var source in _sources) source.Begin();
+        foreach (var table in tables)
+        {
+            // The log lacks the changes of a routed table that this node does not hold.
+            _feeds.Remove(table, out var before);
+            using (before)
+            {
+                if (reader.RoutedNow(table) is { } routed) _feeds[table] = new FeedUse(routed);
+            }
+        }
+
+        foreach (var use in _feeds.Values)
+        {
+            await use.Feed.Ready.WaitAsync(cancellation).ConfigureAwait(false);
+            use.Feed.BeginsWithRecords();
+        }
+
+        _fed = Fed;
+    }
+
+    public void Dispose()
+    {
+        foreach (var use in _feeds.Values) use.Dispose();
     }
 
     public void EndRun(TimeSpan work) => _restsUntil = Environment.TickCount64 + (long)(work.TotalMilliseconds * RestFactor);
 
     public bool IsDue(Func<double> now)
     {
-        _hasChanged = _hasChanged || _sources.Exists(source => source.HasChanged()) || (Expiry.First is { } due && due <= now());
+        _hasChanged = _hasChanged || Fed != _fed || _sources.Exists(source => source.HasChanged()) || (Expiry.First is { } due && due <= now());
         return _hasChanged && Environment.TickCount64 >= _restsUntil;
     }
 

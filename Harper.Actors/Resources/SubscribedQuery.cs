@@ -52,6 +52,9 @@ internal sealed class SubscribedQuery(DataSession reader, TableAccess table, Rec
         ? now
         : throw OperationError.NotFound($"Table '{this}' was dropped");
 
+    /// <summary>The only key that concerns the reader, or the beginning of those that do.</summary>
+    public (ReadOnlyMemory<byte> Bytes, bool IsExact) Keys => (_key?.Bytes ?? _prefix?.Stored.Bytes ?? default, _key is not null);
+
     public bool Concerns(in Change change) =>
         change.Table == table.Definition.Name && (_key is not { } only || change.Key == only)
         && (_prefix is not { } prefix || change.Key.Span.StartsWith(prefix.Stored.Span));

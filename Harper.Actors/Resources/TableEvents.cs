@@ -31,11 +31,11 @@ internal sealed class TableEvents(SubscribedQuery query, string? lastSeen)
         var place = after is null
             ? null
             : EventId.Parse(after) ?? throw OperationError.Bad("The id of the last event is none of this interface: subscribe without it");
-        var earlier = PreviousCount == 0 ? null : await EarlierEvents.PlaceAsync(query, PreviousCount, withChanges: true, subscriber.Ended).ConfigureAwait(false);
-        for (var heard = earlier ?? (after is null ? null : LogPlace.Parse(after)); ; (place, earlier) = (null, null))
+        var (heard, earlier) = (after is null ? null : LogPlace.Parse(after), PreviousCount);
+        for (; ; earlier = 0)
         {
             using var result = new FollowedResult(query, subscriber);
-            if (earlier is not null) place = result.IdOf(earlier);
+            if (earlier > 0) place = result.IdOf(heard = await result.EarlierAsync(earlier).ConfigureAwait(false));
             if (place is null)
             {
                 await foreach (var present in result.BeginAsync(heard).ConfigureAwait(false)) yield return present;
@@ -56,7 +56,8 @@ internal sealed class TableEvents(SubscribedQuery query, string? lastSeen)
                 heard = result.Heard;
             }
 
-            yield return RecordEvents.Reset(result.WhyAnew!);
+            // The feed of a table that has become routed goes on from a place in the log.
+            if ((place = EventId.Parse(after = result.GoesOnAfter ?? "")) is null) yield return RecordEvents.Reset(result.WhyAnew!);
         }
     }
 }

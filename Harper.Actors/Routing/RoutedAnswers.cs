@@ -48,6 +48,7 @@ internal static class RoutedAnswers
         >= ReadAnswers.Rows and <= ReadAnswers.Size => Task.FromResult(ReadAnswers.Answer(table, question)),
 
         // 50 to 59: subscribers.
+        >= 50 and < 60 => Following.FollowAnswers.AnswerAsync(table, question, cancellation),
 
         // 60 to 69: strict tables.
 

@@ -76,6 +76,7 @@ internal sealed class RoutedWrites(Func<IDatabaseHandle, TableDefinition, Spread
             if (keys[i] == write.Key && write.KeyOrigin == KeyOrigin.Given) (blind ??= []).Add(write.Key);
         }
 
+        if (rows.Count > 0) await Following.RoutedBlobs.BringAsync(spread.Routed, rows.Select(each => each.Row), cancellation).ConfigureAwait(false);
         return loan with { Rows = rows, Blind = blind };
     }
 

@@ -134,6 +134,9 @@ public abstract record CommitRequest
         /// at once.
         /// </summary>
         public bool IsCompared { get; init; }
+
+        /// <summary>The row that names the content comes in a later request, so the content is kept from its last piece on.</summary>
+        internal bool IsAwaited { get; init; }
     }
 
     /// <summary>Removes incomplete blobs that an earlier connection to the peer left behind. The peer sends them again.</summary>

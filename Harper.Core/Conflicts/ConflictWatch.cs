@@ -19,6 +19,11 @@ internal sealed class ConflictWatch
     /// <summary>The newest write of this node that a peer gave back. What the node knew when it made such a write is lost (rule 16).</summary>
     private double _givenBackTo;
 
+    /// <summary>For each routed table: the newest change that came within a row. A later write here may have known every change up to it.</summary>
+    private readonly Dictionary<int, double> _lentTo = [];
+
+    public void OnLent(int table, Row row) => _lentTo[table] = Math.Max(_lentTo.GetValueOrDefault(table), row.Latest.Version);
+
     public void OnAheadOfVector(NodeName origin, double head) => _aheadSince[origin] = head;
 
     public void OnGivenBack(double version) => _givenBackTo = Math.Max(_givenBackTo, version);
@@ -30,6 +35,7 @@ internal sealed class ConflictWatch
         var (self, table) = (group.State.Self, row.Table.Definition);
         if (stamp.Origin == self || group.State.Name.IsSystem || stamp.Version <= group.Positions.Through.GetValueOrDefault(stamp.Origin)) return false;
         if (before.Has(stamp) || (group.IsBesideOriginals(row) && MergedRows.StampAt(before, stamp.Version) != default)) return false;
+        if (_lentTo.Count > 0 && stamp.Version <= _lentTo.GetValueOrDefault(table.Id)) return WasWonElsewhere(before, stamp, self);
         var unknownUpTo = stamp.Version > group.Positions.Seen.GetValueOrDefault(stamp.Origin) ? double.MaxValue : _aheadSince.GetValueOrDefault(stamp.Origin);
         var loss = ConflictRule.Of(table, before, change, stamp, own => own.Origin == self && own.Version > _givenBackTo && own.Version <= unknownUpTo);
         if (loss is null) return WasWonElsewhere(before, stamp, self);

@@ -53,6 +53,9 @@ public sealed record EventId(ImmutableDictionary<NodeName, double> Seen)
         bool IsToCome(Stamp stamp) => stamp != default && !Has(stamp, 0) && stamp.Version <= positions.Through.GetValueOrDefault(stamp.Origin);
     }
 
+    /// <summary>Whether the subscriber has seen all transactions that another has seen to their end.</summary>
+    internal bool Covers(EventId other) => other.Seen.All(seen => seen.Value <= Seen.GetValueOrDefault(seen.Key));
+
     /// <summary>Whether a database has all changes that the subscriber has seen.</summary>
     internal bool IsReachedBy(ReplicationPositions positions) =>
         Seen.Select(seen => new Stamp(seen.Value, seen.Key)).Concat(Parts.Keys).All(stamp => stamp.Version <= positions.Through.GetValueOrDefault(stamp.Origin));

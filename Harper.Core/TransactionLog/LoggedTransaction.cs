@@ -15,6 +15,9 @@ public sealed record LoggedTransaction(
 {
     /// <summary>Encoded size in the log.</summary>
     public int Bytes { get; init; }
+
+    /// <summary>In the feed of a routed table: for each change its row, as the holders had it afterwards. Null: it was not looked up.</summary>
+    internal IReadOnlyList<Row?>? Found { get; init; }
 }
 
 /// <summary>

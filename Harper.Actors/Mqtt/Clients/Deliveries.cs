@@ -130,7 +130,7 @@ internal sealed class Deliveries
     /// <summary>What a later connection needs to go on.</summary>
     public SessionState State()
     {
-        var places = _subscriptions.Cursors.ToDictionary(cursor => cursor.Database.Value, cursor => cursor.Place);
+        var places = _subscriptions.Cursors.ToDictionary(cursor => cursor.Name, cursor => cursor.Place);
         var walks = _subscriptions.Walking.ToDictionary(each => each, each => each.Walk == _beingRead.Walk && !_reading.IsCompleted
             ? _beingRead.From : each.Walk!.Place);
         var sent = _window.Sent.Where(each => each.Source is not null).ToList();
@@ -141,7 +141,10 @@ internal sealed class Deliveries
         }
         return new SessionState
         {
-            Subscriptions = [.. _subscriptions.All.Select(each => each.Options with { Since = SinceOf(each, places), Walk = walks.GetValueOrDefault(each) })],
+            Subscriptions =
+            [
+                .. _subscriptions.All.Select(each => each.Options with { Since = SinceOf(each, places), Walk = ToStore(walks.GetValueOrDefault(each)) }),
+            ],
             Places = _subscriptions.Unopened.SetItems(places.Select(place => KeyValuePair.Create(place.Key, place.Value.ToString()))),
             Sent = [.. sent.Where(each => each.Source!.Walker is null).Select(each => new StoredDelivery(each.Source!.Name, each.Id)), .. _sentBefore],
             Released = [.. _window.Released],
@@ -150,10 +153,16 @@ internal sealed class Deliveries
     }
 
     private static ImmutableDictionary<string, string>? SinceOf(Subscription subscription, Dictionary<string, LogPlace> places) =>
-        subscription.Since?.Where(since => places.GetValueOrDefault(since.Key.Value)?.Position < since.Value.Position)
-            .ToImmutableDictionary(since => since.Key.Value, since => since.Value.Place.ToString()) is { IsEmpty: false } ahead ? ahead : null;
+        subscription.Since?.Where(since => places.GetValueOrDefault(since.Key) is { } place
+                && (TopicFeed.IsRouted(since.Key) ? !place.Seen.Covers(since.Value.Place.Seen) : place.Position < since.Value.Position))
+            .ToImmutableDictionary(since => since.Key, since => since.Value.Place.ToString()) is { IsEmpty: false } ahead ? ahead : null;
 
     private static List<uint>? With(List<uint>? ids, Subscription subscription) => subscription.Options.Id == 0 ? ids : [.. ids ?? [], subscription.Options.Id];
+
+    /// <summary>Sessions lie on every node, so the records of a strict table are sent again from the first.</summary>
+    private WalkPlace? ToStore(WalkPlace? place) => place is { Key: not null } && _subscriptions.Cursors.Exists(static cursor => cursor.IsStrict)
+        ? place with { Key = null }
+        : place;
 
     private bool PumpRetained(Subscription subscription)
     {
@@ -181,6 +190,7 @@ internal sealed class Deliveries
     {
         for (; cursor.Peek() is { } publication; cursor.Pass())
         {
+            if (cursor.Leaves.Contains(publication.Table.Name)) continue;
             if (!_output.HasRoom) return false;
             if (_dueOf != publication) Consider(publication);
             if (_due.Count > 0 && publication.NeedsReading && !HasRead(publication.ReadAsync(_broker))) return false;
@@ -203,7 +213,9 @@ internal sealed class Deliveries
         foreach (var subscription in _subscriptions.Match(publication.Topic))
         {
             var options = subscription.Options;
-            if (subscription.Since?.TryGetValue(publication.Table.Database, out var since) == true && publication.Transaction!.Position <= since.Position)
+            if (subscription.Since?.TryGetValue(publication.Feed, out var since) == true && (TopicFeed.IsRouted(publication.Feed)
+                    ? since.Place.Seen.Has(publication.Transaction!.Stamp, publication.Index)
+                    : publication.Transaction!.Position <= since.Position))
                 continue;
             if (options.NoLocal && publication.Properties?.Topic == _client) continue;
             var (qos, retain) = (Math.Min(publication.Qos, options.Qos), options.RetainAsPublished && publication.IsRetained);
@@ -223,7 +235,7 @@ internal sealed class Deliveries
         }
         var stamp = publication.Transaction!.Stamp;
         var source =
-            new Source(new(publication.Table.Database.Value, stamp.Origin.Value, stamp.Version, publication.Index, delivery.Group), publication.Before);
+            new Source(new(publication.Feed, stamp.Origin.Value, stamp.Version, publication.Index, delivery.Group), publication.Before);
         ushort? formerId = null;
         for (var index = 0; index < _sentBefore.Count && formerId is null; index++)
         {

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Harper.Actors.Mqtt.Stored;
 using Harper.Actors.Mqtt.Topics;
 using Harper.Actors.Operations;
+using Harper.Actors.Routing;
 using Harper.Core.Identity;
 using Harper.Core.Messages;
 using Harper.Core.Mqtt;
@@ -17,7 +18,10 @@ internal sealed class Subscription(TopicFilter filter, StoredSubscription option
     public StoredSubscription Options { get; set; } = options;
 
     /// <summary>Where it began in the logs that the session was reading already. What lies before is not for it.</summary>
-    public ImmutableDictionary<DatabaseName, (LogPlace Place, double Position)>? Since { get; set; }
+    public ImmutableDictionary<string, (LogPlace Place, double Position)>? Since { get; set; }
+
+    /// <summary>It has its places, so a feed that it follows later goes on from one of them.</summary>
+    public bool HasBegun { get; set; }
 
     /// <summary>Null: it is not shared.</summary>
     public ShareSeat? Share { get; set; }
@@ -26,13 +30,14 @@ internal sealed class Subscription(TopicFilter filter, StoredSubscription option
     public RetainedWalk? Walk { get; set; }
 }
 
-/// <summary>The subscriptions of a session, with a cursor in each database that has topics for them.</summary>
+/// <summary>The subscriptions of a session, with a cursor in each database and in each routed table that has topics for them.</summary>
 internal sealed class Subscriptions(MqttBroker broker, Caller caller, string client, Action wake) : IDisposable
 {
     private readonly Dictionary<string, Subscription> _byFilter = [];
     private readonly FilterTree<Subscription> _tree = new();
     private readonly List<Subscription> _found = [];
     private TopicSpace _space = broker.Space;
+    private bool _isResuming;
 
     public IReadOnlyCollection<Subscription> All => _byFilter.Values;
 
@@ -56,7 +61,7 @@ internal sealed class Subscriptions(MqttBroker broker, Caller caller, string cli
 
     public void Resume(SessionState state)
     {
-        Unopened = state.Places;
+        (Unopened, _isResuming) = (state.Places, true);
         foreach (var stored in state.Subscriptions)
         {
             var subscription = Add(TopicFilter.Parse(stored.Filter), stored);
@@ -64,9 +69,19 @@ internal sealed class Subscriptions(MqttBroker broker, Caller caller, string cli
             subscription.Since = null;
             foreach (var cursor in Cursors)
             {
-                if (stored.Since?.GetValueOrDefault(cursor.Database.Value) is { } text && LogPlace.Parse(text) is { } since)
-                    subscription.Since = (subscription.Since ?? []).SetItem(cursor.Database, (since, cursor.PositionOf(since)));
+                if (stored.Since?.GetValueOrDefault(cursor.Name) is { } text && LogPlace.Parse(text) is { } since)
+                    subscription.Since = (subscription.Since ?? []).SetItem(cursor.Name, (since, cursor.PositionOf(since)));
             }
+        }
+        _isResuming = false;
+
+        // The log lacks changes of a table that was routed when the session left.
+        foreach (var subscription in Unopened.IsEmpty ? [] : All)
+        {
+            var left = broker.Space.TablesOf(subscription.Filter).Select(table => TopicFeed.NameOf(table.Database, table.Name)).Where(state.Places.ContainsKey)
+                .Where(name => !Cursors.Exists(cursor => cursor.Name == name)).ToList();
+            Unopened = Unopened.RemoveRange(left);
+            if (left.Count > 0 && !subscription.Filter.IsShared) BeginWalk(subscription, RetainedWalk.Beginning);
         }
     }
 
@@ -108,7 +123,7 @@ internal sealed class Subscriptions(MqttBroker broker, Caller caller, string cli
         {
             if (cursor.TakeUnlogged() is { } tables) WalkAgain(cursor.Database, tables);
         }
-        if (_space == broker.Space) return;
+        if (!FollowRouting() && _space == broker.Space) return;
         _space = broker.Space;
         foreach (var subscription in _byFilter.Values) Follow(subscription);
     }
@@ -162,6 +177,7 @@ internal sealed class Subscriptions(MqttBroker broker, Caller caller, string cli
         _tree.Add(filter, subscription);
         broker.Meter.AddSubscription(filter, 1);
         Follow(subscription);
+        subscription.HasBegun = true;
         if (filter.IsShared) Seats.Add(subscription.Share = broker.Shares.Open(filter.Text, client));
         return subscription;
     }
@@ -183,22 +199,59 @@ internal sealed class Subscriptions(MqttBroker broker, Caller caller, string cli
 
     private void Follow(Subscription subscription)
     {
-        foreach (var name in broker.Space.TablesOf(subscription.Filter).Where(MayRead).Select(table => table.Database).Distinct())
+        foreach (var tables in broker.Space.TablesOf(subscription.Filter).Where(MayRead).GroupBy(table => table.Database))
         {
-            var known = Cursors.Find(each => each.Database == name);
-            if (known?.Follows(subscription.Filter) == true || (known ?? Open(name)) is not { } cursor) continue;
-            cursor.Follow(subscription.Filter);
+            if (Follow(subscription, tables.Key, null) is not { } log) continue;
+            foreach (var table in tables)
+            {
+                if (broker.RoutedOf(table) is not { } routed) continue;
 
-            // The end is read after the feed knows the filter, so that nothing falls between the two.
-            if (known?.End is { } end) subscription.Since = (subscription.Since ?? []).SetItem(name, (end, end.Position));
+                // The feed of a table that has become routed goes on from the place in the log.
+                var name = TopicFeed.NameOf(table.Database, table.Name);
+                var goesOn = (subscription.HasBegun || _isResuming) && !Cursors.Exists(each => each.Name == name) && !Unopened.ContainsKey(name);
+                if (goesOn) Unopened = Unopened.SetItem(name, log.Place.ToString());
+                if (Follow(subscription, table.Database, routed) is not null) log.Leaves = log.Leaves.Add(table.Name);
+            }
         }
     }
 
-    private LogCursor? Open(DatabaseName name)
+    private LogCursor? Follow(Subscription subscription, DatabaseName database, RoutedTable? routed)
     {
-        if (broker.Feed(name) is not { } feed) return null;
-        var resumed = Unopened.TryGetValue(name.Value, out var text) ? LogPlace.Parse(text) : null;
-        Unopened = Unopened.Remove(name.Value);
+        var name = TopicFeed.NameOf(database, routed?.Table.Name);
+        var known = Cursors.Find(each => each.Name == name);
+        var cursor = known ?? Open(database, routed);
+        if (cursor is null || cursor.Follows(subscription.Filter)) return cursor;
+        cursor.Follow(subscription.Filter);
+
+        // The end is read after the feed knows the filter, so that nothing falls between the two. The feed of a routed table is a moment behind the log.
+        var begins = routed is null ? known is not null : !subscription.HasBegun;
+        if (begins && cursor.End is var end) subscription.Since = (subscription.Since ?? []).SetItem(name, (end, end.Position));
+        return cursor;
+    }
+
+    /// <summary>Leaves the feeds of tables that are no longer routed. True: the filters must be followed anew.</summary>
+    private bool FollowRouting()
+    {
+        var hasChanged = false;
+        foreach (var cursor in Cursors) hasChanged |= cursor.TakeNewCatalog();
+        if (!hasChanged) return false;
+        foreach (var cursor in Cursors.FindAll(each => each.Routed is { Routed.Table.Definition: not { IsRouted: true } }))
+        {
+            var table = cursor.Routed!.Routed.Table.Name;
+            Cursors.Remove(cursor);
+            cursor.Dispose();
+            if (Cursors.Find(each => each.Name == cursor.Database.Value) is { } log) log.Leaves = log.Leaves.Remove(table);
+            WalkAgain(cursor.Database, [table]);
+        }
+
+        return true;
+    }
+
+    private LogCursor? Open(DatabaseName database, RoutedTable? routed)
+    {
+        if (broker.Feed(database, routed) is not { } feed) return null;
+        var resumed = Unopened.TryGetValue(feed.Name, out var text) ? LogPlace.Parse(text) : null;
+        Unopened = Unopened.Remove(feed.Name);
         Cursors.Add(new LogCursor(broker, feed, resumed, topic => Match(topic).Count > 0, wake));
         return Cursors[^1];
     }

@@ -119,7 +119,8 @@ internal static class SessionOpening
     {
         foreach (var (name, text) in session.State.Places)
         {
-            if (broker.Databases.Find(new DatabaseName(name)) is not { } database || LogPlace.Parse(text)?.IsWithin(database.Engine.Positions) == true)
+            if (broker.Databases.Find(new DatabaseName(name.Split('/')[0])) is not { } database
+                || LogPlace.Parse(text)?.IsWithin(database.Engine.Positions) == true)
                 continue;
             broker.Refused(session.Client, TopicFeed.LogIsShort());
             return false;

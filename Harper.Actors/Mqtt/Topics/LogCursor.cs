@@ -1,7 +1,12 @@
 using System.Collections.Immutable;
+using Harper.Actors.Routing.Following;
 using Harper.Core.Identity;
 using Harper.Core.Messages;
 using Harper.Core.Mqtt;
+using Harper.Core.Operations;
+using Harper.Core.Schema;
+using Harper.Core.TransactionLog;
+using Harper.Core.Transactions;
 
 namespace Harper.Actors.Mqtt.Topics;
 
@@ -21,7 +26,11 @@ internal sealed class LogCursor : IDisposable
     private LogPlace _place;
     private double _after;
     private ImmutableDictionary<TableName, long> _unlogged;
-    private bool _isFed, _isAhead;
+    private DatabaseCatalog? _catalog;
+    private bool _isFed, _isAhead, _hasGap;
+
+    /// <summary>The page that a subscriber of a routed table waits for while it is behind its feed.</summary>
+    private Task<FeedPage>? _fetch;
 
     /// <param name="resumed">Where the subscriber was, on any node; null: it begins now.</param>
     /// <param name="wants">Whether a filter of the subscriber matches a topic.</param>
@@ -30,14 +39,26 @@ internal sealed class LogCursor : IDisposable
         (_broker, _feed, _wants, _listener) = (broker, feed, wants, new FeedListener(wake));
         _unlogged = feed.Unlogged;
         var positions = feed.Database.Engine.Positions;
-        _place = LogPlace.AtEnd(positions);
+        _place = feed.Routed?.End ?? LogPlace.AtEnd(positions);
         _after = _place.Position;
-        if (resumed is not null) ((_place, _after), _isAhead) = (resumed.OpenIn(positions, feed.Database.ReadLog), true);
+        if (resumed is null) return;
+        ((_place, _after), _isAhead) = (feed.Routed is null ? resumed.OpenIn(positions, feed.Database.ReadLog) : (resumed, 0), true);
     }
 
     public DatabaseName Database => _feed.Database.Name;
 
-    public LogPlace End => LogPlace.AtEnd(_feed.Database.Engine.Positions);
+    /// <inheritdoc cref="TopicFeed.Name"/>
+    public string Name => _feed.Name;
+
+    /// <inheritdoc cref="TopicFeed.Routed"/>
+    public RoutedFeed? Routed => _feed.Routed;
+
+    public bool IsStrict => Routed?.Routed.Table.Definition?.IsStrict == true;
+
+    /// <summary>The routed tables of the database, which the subscriber follows by other cursors.</summary>
+    public ImmutableHashSet<TableName> Leaves { get; set; } = [];
+
+    public LogPlace End => Routed?.EndWithOwn ?? LogPlace.AtEnd(_feed.Database.Engine.Positions);
 
     /// <summary>The place before the next publication.</summary>
     public LogPlace Place => _held.TryPeek(out var next) ? next.Before : _place;
@@ -56,20 +77,25 @@ internal sealed class LogCursor : IDisposable
     }
 
     /// <summary>The place in this log from which a place of any node goes on.</summary>
-    public double PositionOf(LogPlace place) => place.OpenIn(_feed.Database.Engine.Positions, _feed.Database.ReadLog).After;
+    public double PositionOf(LogPlace place) => Routed is not null ? 0 : place.OpenIn(_feed.Database.Engine.Positions, _feed.Database.ReadLog).After;
 
     /// <summary>The next publication; null: none for now. The subscriber is woken when there may be one.</summary>
     /// <exception cref="MqttFault">The subscriber would miss changes.</exception>
     public Publication? Peek()
     {
         if (_held.TryPeek(out var next)) return next;
+        if (Routed is { Routed.Table.Definition: not { IsRouted: true } }) return null;
         if (_feed.Fault is { } fault) throw fault;
         if (_isFed)
         {
             (var place, _isFed) = _feed.Take(_listener, _held);
             if (!_isFed || place.Position >= _after) (_place, _after) = (place, place.Position);
         }
-        if (!_isFed && _held.Count == 0) Read();
+        if (!_isFed && _held.Count == 0)
+        {
+            if (Routed is { } routed) Read(routed);
+            else Read();
+        }
         return _held.TryPeek(out next) ? next : null;
     }
 
@@ -77,8 +103,13 @@ internal sealed class LogCursor : IDisposable
     public HashSet<TableName>? TakeUnlogged()
     {
         var (before, now) = (_unlogged, _unlogged = _feed.Unlogged);
-        return before == now ? null : [.. now.Keys.Where(table => now[table] != before.GetValueOrDefault(table))];
+        (var hadGap, _hasGap) = (_hasGap, false);
+        return before == now && !hadGap ? null : [.. now.Keys.Where(table => hadGap || now[table] != before.GetValueOrDefault(table))];
     }
+
+    /// <summary>Whether the schema of a database with routed tables has changed since the last call.</summary>
+    public bool TakeNewCatalog() =>
+        !ReferenceEquals(_catalog, _catalog = _feed.Database.Engine.Catalog) && (_catalog.HasRoutedTables || Routed is not null);
 
     public void Pass() => _held.Dequeue();
 
@@ -101,7 +132,7 @@ internal sealed class LogCursor : IDisposable
 
     private void Read()
     {
-        var (database, space) = (_feed.Database, _broker.Space);
+        var database = _feed.Database;
         var stretch = database.ReadLog(_after, StretchBytes);
         if (!_place.IsWithin(database.Engine.Positions)) throw TopicFeed.LogIsShort();
 
@@ -113,14 +144,50 @@ internal sealed class LogCursor : IDisposable
             _isFed = !_isAhead && _feed.TryJoin(_listener, _after);
             return;
         }
-        foreach (var transaction in stretch.Transactions)
+        Hold(stretch.Transactions);
+    }
+
+    private void Read(RoutedFeed routed)
+    {
+        try
+        {
+            if (_fetch is { IsCompleted: false }) return;
+            (var fetched, _fetch) = (_fetch, null);
+            if (fetched is { IsCompletedSuccessfully: false }) throw _broker.FaultOf(fetched.Exception?.InnerException);
+            if ((fetched is null ? routed.Read(_place) : fetched.Result) is not { } page)
+            {
+                _fetch = routed.CatchUpAsync(_place, Wanted(_broker.Space, [.. _interests.Values]), CancellationToken.None);
+                _fetch.ConfigureAwait(false).GetAwaiter().UnsafeOnCompleted(_listener.Wake);
+                return;
+            }
+
+            (_place, _after, _hasGap) = (page.From, page.From.Position, _hasGap || page.HasGap);
+            _isAhead = _isAhead && !routed.End.Seen.Covers(_place.Seen);
+            if (fetched is not null || !page.Entries.IsEmpty) Hold(page.Entries);
+            else _isFed = !_isAhead && _feed.TryJoin(_listener, _after);
+            if (page.HasGap) _listener.Wake();
+        }
+        catch (OperationError failure)
+        {
+            throw MqttFault.Of(failure);
+        }
+    }
+
+    private Func<Change, bool> Wanted(TopicSpace space, FeedInterest[] interests) => change =>
+        space.Find(Database, change.Table) is { } table && space.TopicOf(table, change.Key) is { } topic
+        && Array.Exists(interests, interest => interest.Filter.Matches(topic));
+
+    private void Hold(ImmutableArray<LoggedTransaction> transactions)
+    {
+        var (database, space) = (_feed.Database, _broker.Space);
+        foreach (var transaction in transactions)
         {
             for (var index = 0; index < transaction.Changes.Length; index++)
             {
                 var change = transaction.Changes[index].Change;
                 if (space.Find(database.Name, change.Table) is { } table && Publication.IsTold(transaction, index) && _place.IsNew(transaction, index)
                     && space.TopicOf(table, change.Key) is { } topic && _wants(topic))
-                    _held.Enqueue(new Publication(_broker, table, topic, _place, transaction, index));
+                    _held.Enqueue(new Publication(_broker, table, topic, _place, transaction, index) { Feed = Name });
             }
             (_place, _after) = (_place.After(transaction), transaction.Position);
         }

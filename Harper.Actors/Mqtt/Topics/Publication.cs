@@ -1,5 +1,6 @@
 using System.Buffers;
 using Harper.Actors.Operations;
+using Harper.Actors.Routing.Following;
 using Harper.Core.Keys;
 using Harper.Core.Messages;
 using Harper.Core.Mqtt;
@@ -52,12 +53,15 @@ internal sealed class Publication
         IsRetained = true;
         if (NoteAt(transaction, index + 1, change) is { } note) Properties = PacketCodec.Load(note.Span);
         if (change.Kind == ChangeKind.Put && IsSelfContained(change.Value)) _record = Placement.Hide(change.Value, Shapes);
-        NeedsReading = transaction.Stamp.Origin != broker.Self || (_record is null && change.Kind != ChangeKind.Delete);
+        NeedsReading = transaction.Found is not null || transaction.Stamp.Origin != broker.Self || (_record is null && change.Kind != ChangeKind.Delete);
     }
 
     public TopicTable Table { get; }
 
     public string Topic { get; }
+
+    /// <summary>The <see cref="TopicFeed.Name"/> of its log.</summary>
+    public string Feed { get; init; } = "";
 
     public TopicCounts Counts { get; }
 
@@ -151,9 +155,13 @@ internal sealed class Publication
     private async Task ReadRestAsync(MqttBroker broker)
     {
         var change = Transaction!.Changes[Index].Change;
-        var showsOwn = IsSelfContained(change.Value) && (Transaction.Stamp.Origin == broker.Self || !IsMergedLast(broker, change.Key));
+        var found = Transaction.Found?[Index];
+        var showsOwn = IsSelfContained(change.Value) && (Transaction.Found is null
+            ? Transaction.Stamp.Origin == broker.Self || !IsMergedLast(broker, change.Key)
+            : found is not null && (IsAlone(found) || RoutedFeed.IsPassing(found, Transaction.Stamp, Before.Seen)));
         if (showsOwn && change.Kind != ChangeKind.Patch) return;
-        _record = await FetchAsync(broker, Table, change.Key).ConfigureAwait(false);
+        _record = found is null || !IsSelfContained(found.Value) ? await FetchAsync(broker, Table, change.Key).ConfigureAwait(false)
+            : new VisibleRecords(broker.Clock.NowMs).TrySee(Table.Definition, change.Key, found, out var seen) ? seen.Record : null;
         IsGone = _record is null && change.Kind != ChangeKind.Delete;
         if (!showsOwn || _record is not { } now) return;
         var patch = Placement.Hide(change.Value, Shapes);
@@ -161,12 +169,13 @@ internal sealed class Publication
         _record = RecordBuilder.Overlay(now, plain, new ShapeCache());
     }
 
+    private bool IsAlone(Row row) => row.Base == Transaction!.Stamp && row.Patched.IsEmpty && row.Adds.IsEmpty;
+
     private bool IsMergedLast(MqttBroker broker, RecordKey key)
     {
         var database = broker.Databases.Find(Table.Database);
         using var view = database?.OpenView();
         if (view?.Catalog.Find(Table.Name) is not { } table || view.ReadRow(table, key) is not { } row) return false;
-        if (row.Base == Transaction!.Stamp && row.Patched.IsEmpty && row.Adds.IsEmpty) return false;
-        return !_beforeTransaction!.After(Transaction).Seen.AwaitsMoreOf(row, database!.Engine.Positions);
+        return !IsAlone(row) && !_beforeTransaction!.After(Transaction!).Seen.AwaitsMoreOf(row, database!.Engine.Positions);
     }
 }

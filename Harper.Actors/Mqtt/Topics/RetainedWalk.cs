@@ -1,11 +1,14 @@
 using System.Text;
 using Harper.Actors.Operations;
+using Harper.Actors.Routing;
+using Harper.Actors.Routing.Following;
 using Harper.Core.Keys;
 using Harper.Core.Messages;
 using Harper.Core.Mqtt;
 using Harper.Core.Permissions;
 using Harper.Core.Reading;
 using Harper.Core.Residency;
+using Harper.Core.Schema;
 
 namespace Harper.Actors.Mqtt.Topics;
 
@@ -43,7 +46,9 @@ internal sealed class RetainedWalk(MqttBroker broker, Caller caller, TopicFilter
         }
         if (table.Path != place.Path) place = new WalkPlace(table.Path, null);
         var found = new List<(VisibleRecord Record, string Topic, byte[] Properties)>();
-        var last = Scan(space, table, place.Key, found);
+        var last = broker.RoutedOf(table) is { } routed
+            ? await AskAsync(routed, space, table, place.Key, found).ConfigureAwait(false)
+            : Scan(space, table, place.Key, found);
         var page = new List<(Publication, WalkPlace)>(found.Count);
         foreach (var (record, topic, properties) in found)
         {
@@ -54,6 +59,33 @@ internal sealed class RetainedWalk(MqttBroker broker, Caller caller, TopicFilter
         }
         page.ForEach(_page.Enqueue);
         _next = last is null ? new WalkPlace(table.Path + '\0', null) : new WalkPlace(table.Path, last);
+    }
+
+    /// <summary>The same as <see cref="Scan"/> among all holders of a routed table.</summary>
+    private async Task<byte[]?> AskAsync(RoutedTable routed, TopicSpace space, TopicTable table, byte[]? after, List<(VisibleRecord, string, byte[])> found)
+    {
+        var keys = !filter.IsExact ? PrefixIn(table, table.Definition, ref after)
+            : after is null ? TopicSpace.KeyOf(table, filter.Pattern)?.Key.Span.ToArray() : null;
+        if (keys is null) return null;
+        using var use = new FeedUse(routed);
+        await use.Feed.Ready.ConfigureAwait(false);
+        use.Feed.BeginsWithRecords();
+        var (records, last) = await RetainedKeys.ReadAsync(
+            routed, keys, filter.IsExact, after, key => space.TopicOf(table, key) is { } topic && filter.Matches(topic), default).ConfigureAwait(false);
+        found.AddRange(records.Select(each => (each.Record, space.TopicOf(table, each.Record.Key)!, each.Properties)));
+        return last;
+    }
+
+    /// <summary>The beginning of the keys that can match; null: none can. A walk that begins moves to the place before them.</summary>
+    private byte[]? PrefixIn(TopicTable table, TableDefinition definition, ref byte[]? after)
+    {
+        // Keys that are texts lie together by their beginning. A beginning that may spell a number or a date says nothing about the stored key.
+        var text = filter.KeyPrefixBelow(table.Path)!;
+        if (Encoding.UTF8.GetByteCount(text) > RecordKey.MaxBytes) return null;
+        var isText = text.Length > 0 && (definition.KeyType is "ID" or "String" || (definition.KeyType is null or "Any" && char.IsLetter(text[0])));
+        var prefix = isText ? KeyCodec.FromText(text).Span.ToArray() : [];
+        if (after is null && prefix.Length > 0) after = [.. prefix[..^1], (byte)(prefix[^1] - 1), byte.MaxValue];
+        return prefix;
     }
 
     /// <returns>The last key that was looked at; null: the table has no further ones that match.</returns>
@@ -68,12 +100,7 @@ internal sealed class RetainedWalk(MqttBroker broker, Caller caller, TopicFilter
             return null;
         }
 
-        // Keys that are texts lie together by their beginning. A beginning that may spell a number or a date says nothing about the stored key.
-        var text = filter.KeyPrefixBelow(table.Path)!;
-        if (Encoding.UTF8.GetByteCount(text) > RecordKey.MaxBytes) return null;
-        var isText = text.Length > 0 && (definition.KeyType is "ID" or "String" || (definition.KeyType is null or "Any" && char.IsLetter(text[0])));
-        var prefix = isText ? KeyCodec.FromText(text).Span.ToArray() : [];
-        if (after is null && prefix.Length > 0) after = [.. prefix[..^1], (byte)(prefix[^1] - 1), byte.MaxValue];
+        if (PrefixIn(table, definition, ref after) is not { } prefix) return null;
         using var records = view.Scan(definition, after is null ? null : new RecordKey(after));
         for (var looked = 1; records.MoveNext() && records.Current.Key.Span.StartsWith(prefix); looked++)
         {

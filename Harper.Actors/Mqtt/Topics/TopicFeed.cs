@@ -1,16 +1,19 @@
 using System.Collections.Immutable;
 using Harper.Actors.Databases;
+using Harper.Actors.Routing;
+using Harper.Actors.Routing.Following;
 using Harper.Core.Identity;
 using Harper.Core.Messages;
 using Harper.Core.Mqtt;
 using Harper.Core.Operations;
+using Harper.Core.Schema;
 using Harper.Core.TransactionLog;
 
 namespace Harper.Actors.Mqtt.Topics;
 
 /// <summary>
 /// Reads the log of one database once for all subscribers that keep up, and hands each what its filters match. One that falls behind is left at its place,
-/// and reads the log by itself (<see cref="LogCursor"/>).
+/// and reads the log by itself (<see cref="LogCursor"/>). A routed table has a feed of its own, which reads its <see cref="RoutedFeed"/> in place of the log.
 /// </summary>
 internal sealed class TopicFeed
 {
@@ -20,16 +23,26 @@ internal sealed class TopicFeed
     private readonly Lock _gate = new();
     private readonly FilterTree<FeedInterest> _interests = new();
     private readonly TaskCompletionSource _ended = new();
+    private readonly FeedUse? _routed;
     private LogPlace _place;
+    private ImmutableHashSet<TableName> _routedTables;
+    private DatabaseCatalog? _catalog;
 
-    public TopicFeed(MqttBroker broker, IDatabaseHandle database)
+    public TopicFeed(MqttBroker broker, IDatabaseHandle database, RoutedTable? routed)
     {
-        (_broker, Database, _place) = (broker, database, LogPlace.AtEnd(database.Engine.Positions));
-        Unlogged = database.Engine.Counts.Unlogged;
+        (_broker, Database, _routed, _routedTables) = (broker, database, routed is null ? null : new FeedUse(routed), []);
+        (Name, _place) = (NameOf(database.Name, routed?.Table.Name), Routed?.End ?? LogPlace.AtEnd(database.Engine.Positions));
+        Unlogged = routed is null ? database.Engine.Counts.Unlogged : ImmutableDictionary<TableName, long>.Empty.Add(routed.Table.Name, Routed!.Gaps);
         _ = Task.Run(RunAsync);
     }
 
     public IDatabaseHandle Database { get; }
+
+    /// <summary>Null: the feed reads the log of its database.</summary>
+    public RoutedFeed? Routed => _routed?.Feed;
+
+    /// <summary>The name under which sessions store their places in this feed.</summary>
+    public string Name { get; }
 
     /// <summary>Why the subscribers would miss changes; null: they do not.</summary>
     public MqttFault? Fault { get; private set; }
@@ -39,6 +52,11 @@ internal sealed class TopicFeed
 
     /// <summary>How many cursors use the feed. The broker guards it.</summary>
     public int Users { get; set; }
+
+    /// <summary>The name of a database has no slash.</summary>
+    public static string NameOf(DatabaseName database, TableName? routed) => routed is null ? database.Value : $"{database}/{routed}";
+
+    public static bool IsRouted(string name) => name.Contains('/', StringComparison.Ordinal);
 
     public static MqttFault LogIsShort() => new(MqttReason.QuotaExceeded, "The log of this node no longer has all that the client has missed: subscribe again");
 
@@ -83,7 +101,16 @@ internal sealed class TopicFeed
     }
 
     /// <summary>Whether <see cref="Unlogged"/> has moved. It does so only when a copy has ended.</summary>
-    public bool LookForUnlogged() => Database.Engine.Positions.Copy is null && Unlogged != (Unlogged = Database.Engine.Counts.Unlogged);
+    public bool LookForUnlogged() => Routed is { } routed
+        ? Unlogged != (Unlogged = Unlogged.SetItem(routed.Routed.Table.Name, routed.Gaps))
+        : Database.Engine.Positions.Copy is null && Unlogged != (Unlogged = Database.Engine.Counts.Unlogged);
+
+    /// <summary>Whether other tables of the database are routed than at the last call.</summary>
+    public bool LookForRouted()
+    {
+        if (ReferenceEquals(_catalog, _catalog = Database.Engine.Catalog)) return false;
+        return !_routedTables.SetEquals(_routedTables = [.. _catalog.Tables.Values.Where(table => table.IsRouted).Select(table => table.Name)]);
+    }
 
     public void End() => _ended.TrySetResult();
 
@@ -96,8 +123,8 @@ internal sealed class TopicFeed
         {
             while (!ended.IsCancellationRequested)
             {
-                var stretch = await LogWait.NextAsync(_broker.Databases, Database, _place.Position, StretchBytes, ended.Token).ConfigureAwait(false);
-                var now = Database.Engine.Positions;
+                var stretch = await NextAsync(ended.Token).ConfigureAwait(false);
+                var now = Routed is null ? Database.Engine.Positions : known;
                 if (now.Incarnation != known.Incarnation || (!ReferenceEquals(now.Floor, known.Floor) && !_place.IsWithin(now))) throw LogIsShort();
                 known = now;
                 lock (_gate)
@@ -120,6 +147,19 @@ internal sealed class TopicFeed
             _broker.WakeAll();
         }
         await _ended.Task.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        _routed?.Dispose();
+    }
+
+    private async ValueTask<LogStretch> NextAsync(CancellationToken cancellation)
+    {
+        if (Routed is not { } routed)
+            return await LogWait.NextAsync(_broker.Databases, Database, _place.Position, StretchBytes, cancellation).ConfigureAwait(false);
+        for (var next = routed.Next; ; next = routed.Next)
+        {
+            if (routed.Read(_place) is not { } page) throw LogIsShort();
+            if (!page.Entries.IsEmpty) return new LogStretch(page.Entries, page.Entries[^1].Position);
+            await next.WaitAsync(cancellation).ConfigureAwait(false);
+        }
     }
 
     private void HandOut(LoggedTransaction transaction, List<FeedInterest> found, List<FeedListener> woken)
@@ -133,7 +173,7 @@ internal sealed class TopicFeed
             found.Clear();
             _interests.Match(topic, found);
             if (found.Count == 0) continue;
-            var publication = new Publication(_broker, table, topic, _place, transaction, index);
+            var publication = new Publication(_broker, table, topic, _place, transaction, index) { Feed = Name };
             foreach (var (listener, _) in found)
             {
                 listener.Offer(publication);

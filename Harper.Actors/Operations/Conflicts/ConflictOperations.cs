@@ -55,8 +55,21 @@ internal sealed class ConflictOperations(IDatabaseDirectory databases, DataAcces
             json.WriteEndArray();
             json.WriteBoolean("more", found.IsCut || found.Conflicts.Count > choice.Limit);
             ConflictJson.WriteUnreached(json, found.Unreached);
+            WriteRouted(json, QuestionOf(choice, call.Caller, Grants.Read));
             json.WriteEndObject();
         });
+    }
+
+    /// <summary>The node that wins notices a conflict, and in a routed table it hears of the other write only if it holds the record.</summary>
+    private void WriteRouted(Utf8JsonWriter json, ConflictQuestion question)
+    {
+        var routed = question.Tables.SelectMany(tables => tables.Value
+            .Where(table => databases.Find(new DatabaseName(tables.Key))?.Engine.Catalog.Find(new TableName(table))?.IsRouted == true)
+            .Select(table => $"{tables.Key}.{table}")).Order(StringComparer.Ordinal).ToList();
+        if (routed.Count == 0) return;
+        json.WriteStartArray("noticed_by_holders_only");
+        routed.ForEach(json.WriteStringValue);
+        json.WriteEndArray();
     }
 
     private async ValueTask<OperationAnswer> RestoreAsync(Choice choice, OperationCall call, CancellationToken cancellation)

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Harper.Actors.Data;
 using Harper.Actors.Databases;
+using Harper.Actors.Routing;
 using Harper.Core.Json;
 using Harper.Core.Keys;
 using Harper.Core.Messages;
@@ -17,13 +18,17 @@ internal sealed class LogAnswer(IDatabaseHandle database, LogArguments arguments
 {
     private bool IsByKey => arguments.Search == AuditSearch.HashValue;
 
-    private IEnumerable<TableTransaction> Found => LogWalk.Of(database, arguments.Table, arguments.From, arguments.To);
+    /// <summary>Null: the table is not routed, so this node's log has all its changes.</summary>
+    public RoutedTable? Routed { get; init; }
 
     public async ValueTask WriteAsync(Utf8JsonWriter json, CancellationToken cancellation)
     {
+        var all = Routed is null
+            ? LogWalk.Of(database, arguments.Table, arguments.From, arguments.To).ToAsyncEnumerable()
+            : LogWalk.Of(Routed, arguments.From, arguments.To, cancellation);
         if (arguments.Search == AuditSearch.Timestamp)
         {
-            await WriteListAsync(null, Found, json, cancellation).ConfigureAwait(false);
+            await WriteListAsync(null, all, json, cancellation).ConfigureAwait(false);
             return;
         }
 
@@ -31,16 +36,16 @@ internal sealed class LogAnswer(IDatabaseHandle database, LogArguments arguments
         for (var index = 0; index < arguments.Values.Length; index++)
         {
             var value = arguments.Values[index].ToString();
-            var found = IsByKey ? Of(keys[index]) : Found.Where(transaction => transaction.Transaction.User == value);
+            var found = IsByKey ? Of(all, keys[index]) : all.Where(transaction => transaction.Transaction.User == value);
             await WriteListAsync(value, found, json, cancellation).ConfigureAwait(false);
         }
 
         json.WriteEndObject();
     }
 
-    private IEnumerable<TableTransaction> Of(KeyName key)
+    private async IAsyncEnumerable<TableTransaction> Of(IAsyncEnumerable<TableTransaction> all, KeyName key)
     {
-        foreach (var transaction in Found)
+        await foreach (var transaction in all.ConfigureAwait(false))
         {
             var changes = transaction.Changes.Where(change => key.Names(change.Change.Key, keyType)).ToList();
             if (changes.Count > 0) yield return transaction with { Changes = changes };
@@ -48,11 +53,11 @@ internal sealed class LogAnswer(IDatabaseHandle database, LogArguments arguments
     }
 
     /// <param name="name">The user or the key that the list is for. A user without entries is left out.</param>
-    private async ValueTask WriteListAsync(string? name, IEnumerable<TableTransaction> found, Utf8JsonWriter json, CancellationToken cancellation)
+    private async ValueTask WriteListAsync(string? name, IAsyncEnumerable<TableTransaction> found, Utf8JsonWriter json, CancellationToken cancellation)
     {
         var hasBegun = name is null || IsByKey;
         if (hasBegun) Begin(name, json);
-        foreach (var transaction in found.Take(arguments.Limit))
+        await foreach (var transaction in found.Take(arguments.Limit).ConfigureAwait(false))
         {
             cancellation.ThrowIfCancellationRequested();
             if (!hasBegun) Begin(name, json);

@@ -2,6 +2,7 @@ using System.Globalization;
 using Harper.Actors.Data;
 using Harper.Actors.Databases;
 using Harper.Actors.Jobs;
+using Harper.Actors.Residency;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Json;
@@ -13,6 +14,9 @@ namespace Harper.Actors.Operations.Logs;
 /// <summary>Operations to read and trim this node's transaction log (R-LOG-01 to 03). Trimming does not affect other nodes (R-NRP-13).</summary>
 public sealed class LogOperations(IDatabaseDirectory databases, IJobs jobs) : IOperationFamily
 {
+    /// <summary>Null: no table is routed.</summary>
+    internal SpreadTables? Spread { get; init; }
+
     public IEnumerable<OperationEntry> Entries =>
     [
         OperationEntry.Of("read_audit_log", OperationAccess.SuperUser, LogArguments.ParseAudit, Read),
@@ -49,7 +53,8 @@ public sealed class LogOperations(IDatabaseDirectory databases, IJobs jobs) : IO
         var keys = arguments.Search == AuditSearch.HashValue ? RecordKeys.ReadNames(call.Fields.Raw("search_values")!.Value, table.KeyType) : [];
         var readable = !call.Caller.SuperUser && new TableAccess(database, table, call.Caller.On(arguments.Database, arguments.Table)).Readable is { } names
             ? new JsonSelection(names, absentAsNull: false) : null;
-        return ValueTask.FromResult(OperationAnswer.Streamed(new LogAnswer(database, arguments, keys, table.KeyType, readable).WriteAsync));
+        var answer = new LogAnswer(database, arguments, keys, table.KeyType, readable) { Routed = Spread?.RoutedOf(database, table.Name) };
+        return ValueTask.FromResult(OperationAnswer.Streamed(answer.WriteAsync));
     }
 
     /// <summary>Log entries are whole transactions, so trimming a table's log trims the log of its whole database.</summary>

@@ -1,4 +1,6 @@
 using Harper.Actors.Databases;
+using Harper.Actors.Routing;
+using Harper.Actors.Routing.Following;
 using Harper.Core.Identity;
 using Harper.Core.Messages;
 using Harper.Core.TransactionLog;
@@ -31,6 +33,12 @@ internal static class LogWalk
             after = stretch.ReadThrough;
         }
     }
+
+    /// <summary>The same for a routed table, from the logs of all nodes, in the order of the versions.</summary>
+    public static IAsyncEnumerable<TableTransaction> Of(RoutedTable routed, double from, double to, CancellationToken cancellation) =>
+        RoutedAudit.ReadAsync(routed, from, to, cancellation)
+            .Select(transaction => new TableTransaction(transaction, [.. transaction.Changes.Where(change => IsShown(change))]))
+            .Where(found => found.Changes.Count > 0);
 
     private static bool IsShown(in LoggedChange logged) => logged.IsApplied || (logged.IsMessage && !Message.Of(logged.Change.Value).IsNote);
 }

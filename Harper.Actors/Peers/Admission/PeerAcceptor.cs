@@ -144,7 +144,7 @@ public sealed partial class PeerAcceptor(
     /// </summary>
     private async Task ServeAsync(IPeerSocket socket, Caller caller, CancellationToken stopping)
     {
-        SideAnswers? answers = null;
+        SideAnswers? answers = null, held = null;
         var isAdopted = false;
         Task<ReadOnlyMemory<byte>?>? next = null;
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(stopping);
@@ -185,8 +185,11 @@ public sealed partial class PeerAcceptor(
                     await socket.SendAsync(ControlFrameCodec.Encode(response), stopping).ConfigureAwait(false);
                     break;
                 case ControlFrame.HolderRequest question when spread is not null:
-                    await (answers ??= new SideAnswers(socket, mostAtOnce: 16)).WaitForRoomAsync().ConfigureAwait(false);
-                    answers.Start(() => spread.AnswerAsync(caller, question, stopping), stopping);
+                    var side = Routing.Following.FollowAnswers.IsHeld(question.Question)
+                        ? held ??= new SideAnswers(socket, mostAtOnce: 4096)
+                        : answers ??= new SideAnswers(socket, mostAtOnce: 16);
+                    await side.WaitForRoomAsync().ConfigureAwait(false);
+                    side.Start(() => spread.AnswerAsync(caller, question, stopping), stopping);
                     break;
                 case ControlFrame.PeerName name:
                     await HandOnAsync(socket, caller, name).ConfigureAwait(false);

@@ -34,6 +34,8 @@ internal static class KeeperAnswers
         RoutedTable routed, Layout layout, ImmutableArray<(RecordKey Key, Row Row)> rows, CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
+        var held = rows.Where(each => !layout.IsStrict || layout.Holds(routed.Self, each.Key, each.Row)).Select(each => each.Row);
+        await Following.RoutedBlobs.BringAsync(routed, held, cancellation).ConfigureAwait(false);
         var request = new CommitRequest.TakeRows(routed.Table.Name, layout, rows) { Bytes = rows.Sum(each => (long)each.Row.Value.Values.Length) };
         var taken = await routed.Table.Database.CommitOrThrowAsync<CommitResult.Kept>(request).ConfigureAwait(false);
         routed.Keeper.Count(taken: taken.Changed);

@@ -119,6 +119,14 @@ internal sealed class BlobContents(DatabaseState state)
         return new CommitResult.Applied(true);
     }
 
+    /// <summary>Takes a piece, and keeps a complete content like one whose last reference has just gone.</summary>
+    public CommitResult Keep(CommitGroup group, NodeName via, BlobPiece piece)
+    {
+        var taken = Take(group, via, piece);
+        if (piece.IsLast) _ = Adopt(group, via, piece.File);
+        return taken;
+    }
+
     /// <summary>Drops everything incomplete of a sender that begins again or is gone.</summary>
     public CommitResult DropAll(CommitGroup group, NodeName via)
     {

@@ -55,6 +55,7 @@ internal static class GroupResolution
         CommitRequest.CopyComplete complete => CopyResolution.Resolve(group, complete),
         CommitRequest.Positions positions => PositionResolution.Resolve(group, positions),
         CommitRequest.Quarantine quarantine => QuarantineResolution.Resolve(group, quarantine),
+        CommitRequest.LooseBlob { IsAwaited: true } blob => group.State.Blobs.Keep(group, blob.Via, blob.Piece),
         CommitRequest.LooseBlob blob => group.State.Blobs.Take(group, blob.IsCompared ? BlobContents.Compared(blob.Via) : blob.Via, blob.Piece),
         CommitRequest.DropLooseBlobs drop => group.State.Blobs.DropAll(group, drop.Via),
         CommitRequest.BlobRows rows => CopyResolution.Resolve(group, rows),

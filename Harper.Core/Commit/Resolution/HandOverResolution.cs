@@ -38,6 +38,7 @@ internal static class HandOverResolution
             ImmutableArray<string>.Builder? added = null;
             DynamicAttributes.Add(group, table, new Change(table.Name, key, ChangeKind.Put, united.Value), ref added);
             group.Replace(row, united);
+            group.State.ConflictWatch.OnLent(table.Id, given);
             group.Head = Math.Max(group.Head, united.Latest.Version);
             changed++;
         }

@@ -46,6 +46,7 @@ internal sealed class RoutedResolution(CommitGroup group, CommitRequest.Local re
                 var united = RowUnion.Of(row.Current, lent, table.Expiry);
                 if (lent.Latest.Version <= group.Now + group.State.Settings.MaxClockAheadMs) Latest = Math.Max(Latest, lent.Latest.Version);
                 if (ReferenceEquals(united, row.Current)) continue;
+                group.State.ConflictWatch.OnLent(table.Id, lent);
                 _lent.TryAdd(row, (row.Current, row.Changed));
                 group.Replace(row, united);
             }

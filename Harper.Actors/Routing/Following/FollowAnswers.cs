@@ -1,0 +1,120 @@
+using System.Collections.Immutable;
+using Harper.Actors.Residency;
+using Harper.Core.Identity;
+using Harper.Core.Operations;
+using Harper.Core.Residency;
+using Harper.Core.Routing;
+using Harper.Core.Routing.Following;
+using Harper.Core.TransactionLog;
+
+namespace Harper.Actors.Routing.Following;
+
+/// <summary>Answers a node that has subscribers of a routed table, from this node's log and rows.</summary>
+internal static class FollowAnswers
+{
+    public const byte Changes = 50, Latest = 51, Retained = 52, Content = 53;
+
+    /// <summary>How long a question is kept for which there is nothing new.</summary>
+    public static readonly TimeSpan Held = TimeSpan.FromSeconds(5);
+
+    private const int StretchBytes = 256 << 10, MostChanges = 512, MostScannedBytes = 16 << 20;
+
+    public static async Task<ReadOnlyMemory<byte>> AnswerAsync(RoutedTable routed, RoutedQuestion question, CancellationToken token) => question.Topic switch
+    {
+        Changes when OriginQuestion.Read(question.Body) is var asked => (await HoldAsync(routed, asked, token).ConfigureAwait(false)).Write(asked),
+        Latest => await LatestEvents.AnswerAsync(routed, question.Body, token).ConfigureAwait(false),
+        Retained => RetainedKeys.Answer(routed, question.Body),
+        Content => RoutedBlobs.Answer(routed, question.Body),
+        _ => throw OperationError.Bad(HolderAnswers.UnknownTopic),
+    };
+
+    /// <summary>Whether the answer to a question may be seconds away without costing anything, so that other questions must not wait behind it.</summary>
+    public static bool IsHeld(ReadOnlyMemory<byte> question)
+    {
+        try
+        {
+            return question.Span is [(byte)HolderTopic.Routed, ..] && HolderQuestion.Read(question).Body is { Span: [Changes, ..] } body
+                && OriginQuestion.Read(RoutedQuestion.Read(body).Body).Waits;
+        }
+        catch (InvalidDataException)
+        {
+            // The answer says what is wrong with it.
+            return false;
+        }
+    }
+
+    /// <summary>What subscribers hear of an entry, in the order by which they count its changes.</summary>
+    public static ImmutableArray<LoggedChange> ChangesOf(LoggedTransaction entry, TableName table) =>
+        entry.Changes.RemoveAll(logged => !logged.IsTaken || logged.Change.Table != table);
+
+    private static async Task<OriginStretch> HoldAsync(RoutedTable routed, OriginQuestion question, CancellationToken cancellation)
+    {
+        var database = routed.Table.Database;
+        var unlogged = database.NextUnloggedChange;
+        var stretch = await ReadAsync(routed, question, cancellation).ConfigureAwait(false);
+        if (!question.Waits) return stretch;
+        using var late = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        late.CancelAfter(Held);
+        while (stretch is { Transactions.IsEmpty: true, HasMore: false, IsShort: false } && !late.IsCancellationRequested && !unlogged.IsCompleted)
+        {
+            await Task.WhenAny(database.WaitForLogAsync(stretch.From, late.Token), unlogged).ConfigureAwait(false);
+
+            // The log wakes its readers on the writer's thread, and at once while its database closes.
+            if (database.Engine.Positions.Head > stretch.From) await Task.Yield();
+            else await Task.Delay(20, cancellation).ConfigureAwait(false);
+            stretch = await ReadAsync(routed, question with { After = stretch.Through, From = stretch.From }, cancellation).ConfigureAwait(false);
+        }
+
+        await late.CancelAsync().ConfigureAwait(false);
+        return stretch;
+    }
+
+    private static async Task<OriginStretch> ReadAsync(RoutedTable routed, OriginQuestion question, CancellationToken cancellation)
+    {
+        var (database, origin, isOwn) = (routed.Table.Database, question.Origin, question.Origin == routed.Self);
+        var (positions, table) = (database.Engine.Positions, routed.Table.Definition ?? throw OperationError.NotFound("it has dropped the table"));
+        var end = Math.Min(question.Until, positions.Through.GetValueOrDefault(origin));
+        var (found, through, changes, bytes, scanned) = (ImmutableArray.CreateBuilder<LoggedTransaction>(), question.After, 0, 0L, 0L);
+
+        // No position is below its version, so the changes after a version lie after that position.
+        for (var after = Math.Max(question.After, question.From); through < end && !IsFull(); cancellation.ThrowIfCancellationRequested())
+        {
+            // The tail in memory gets a commit a moment after the positions show it.
+            var stretch = database.ReadLog(after, StretchBytes) is { Transactions.IsEmpty: false } near ? near : database.Engine.ReadLog(after, StretchBytes);
+            if (stretch.Transactions.IsEmpty) through = end;
+            foreach (var entry in stretch.Transactions)
+            {
+                if (through >= end || IsFull()) break;
+                (after, scanned) = (entry.Position, scanned + entry.Bytes);
+                if (entry.Stamp.Origin == origin && entry.Stamp.Version > through) Take(entry);
+            }
+
+            if (scanned >= StretchBytes) await Task.Yield();
+        }
+
+        var floor = Math.Min(end, database.Engine.Positions.Floor.GetValueOrDefault(origin));
+        return new OriginStretch(found.DrainToImmutable(), through)
+        {
+            HasMore = through < end,
+            IsShort = question.After < floor,
+            From = through < end || double.IsFinite(question.Until) ? 0 : positions.Head,
+            Unlogged = database.Engine.Counts.Unlogged.GetValueOrDefault(table.Name),
+            Owed = isOwn ? Owed(routed) : ImmutableDictionary<NodeName, double>.Empty,
+        };
+
+        bool IsFull() => changes >= MostChanges || bytes >= StretchBytes || (scanned >= MostScannedBytes && through > question.After);
+
+        void Take(LoggedTransaction entry)
+        {
+            through = Math.Min(end, entry.Stamp.Version);
+
+            // The log still has the changes of a dropped table of this name.
+            if (entry.Stamp.Version > end || entry.Stamp.Version < table.Began || ChangesOf(entry, table.Name) is not { IsEmpty: false } own) return;
+            found.Add(entry with { Changes = own });
+            (changes, bytes) = (changes + own.Length, bytes + entry.Bytes);
+        }
+    }
+
+    private static ImmutableDictionary<NodeName, double> Owed(RoutedTable routed) =>
+        routed.Layout.Nodes.Where(node => node.Name != routed.Self).ToImmutableDictionary(node => node.Name, node => routed.Deliveries.OwedTo(node.Name));
+}

@@ -1,0 +1,332 @@
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
+using Harper.Core.Agreement;
+using Harper.Core.Identity;
+using Harper.Core.Messages;
+using Harper.Core.Operations;
+using Harper.Core.Records;
+using Harper.Core.Rest;
+using Harper.Core.Routing.Following;
+using Harper.Core.TransactionLog;
+using Harper.Core.Transactions;
+
+namespace Harper.Actors.Routing.Following;
+
+/// <summary>What a reader of a <see cref="RoutedFeed"/> reads next.</summary>
+/// <param name="From">The reader's place, in the positions of these entries.</param>
+/// <param name="HasGap">No log that answers has all that the reader has missed.</param>
+internal sealed record FeedPage(LogPlace From, ImmutableArray<LoggedTransaction> Entries, bool HasGap = false);
+
+/// <summary>
+/// Stands in for the log, which lacks the changes of a routed table that this node does not hold. While the table has subscribers here, it follows what each
+/// node writes itself. So every change comes once and in its origin's order, wherever its record lies or moves. It stores nothing. Safe for any thread.
+/// </summary>
+internal sealed class RoutedFeed
+{
+    private const int StretchBytes = 256 << 10, RoundsForSlowNodes = 3;
+
+    private static readonly TimeSpan Round = TimeSpan.FromMilliseconds(500);
+
+    private readonly RoutedTable _routed;
+    private readonly OriginLogs _logs;
+    private readonly FeedTail _tail;
+    private readonly Lock _gate = new();
+    private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly ConcurrentDictionary<NodeName, Origin> _origins = new();
+    private readonly double _began;
+    private TaskCompletionSource _bell = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private Task _turn = Task.CompletedTask;
+    private long _gaps, _changes, _doubts, _breaks;
+    private volatile OperationError? _fault;
+
+    public RoutedFeed(RoutedTable routed)
+    {
+        (_routed, _logs, _began) = (routed, new OriginLogs(routed), routed.Table.Now);
+        var seen = new EventId(routed.Table.Database.Engine.Positions.CopyVector);
+        _tail = new FeedTail(EventMarks.Of((ulong)Random.Shared.NextInt64()) + 1, Math.Max(Math.Floor(_began), int.MaxValue), seen);
+        foreach (var node in _logs.Nodes) _origins[node] = new Origin();
+        Ready = Task.WhenAny(Task.WhenAll(_origins.Values.Select(origin => origin.Begun.Task)), _ended.Task);
+        using (ExecutionContext.SuppressFlow()) _ = Task.Run(RunAsync);
+    }
+
+    public RoutedTable Routed => _routed;
+
+    /// <summary>Completes when records that are read from then on have all changes before <see cref="End"/>.</summary>
+    public Task Ready { get; }
+
+    public LogPlace End
+    {
+        get
+        {
+            lock (_gate) return _tail.End;
+        }
+    }
+
+    /// <summary>The end, and beyond it all that this node has taken itself, which its reads show at once.</summary>
+    public LogPlace EndWithOwn
+    {
+        get
+        {
+            var (end, own) = (End, _routed.Table.Database.Engine.Positions.Through.GetValueOrDefault(_routed.Self));
+            return end with { Seen = end.Seen.After(new Stamp(own, _routed.Self)) };
+        }
+    }
+
+    /// <summary>How often records may have changed in a way that the feed has not shown. Its readers then read them anew.</summary>
+    public long Gaps => Interlocked.Read(ref _gaps);
+
+    /// <summary>How many transactions have changed records.</summary>
+    public long Changes => Interlocked.Read(ref _changes);
+
+    /// <summary>A node that was out of reach may have changes that readers lack. That becomes a gap when all nodes are whole again.</summary>
+    public bool IsInDoubt => Interlocked.Read(ref _doubts) > 0;
+
+    /// <summary>Completes when the feed has more, has a gap or has ended.</summary>
+    public Task Next => Volatile.Read(ref _bell).Task;
+
+    /// <summary>How many readers the feed has. <see cref="FeedUse"/> guards it.</summary>
+    public int Users { get; set; }
+
+    public bool HasEnded => _ended.Task.IsCompleted;
+
+    /// <summary>
+    /// Whether a change may show its own values, because a later change of its origin is in the row and still to be told. That of another origin may be
+    /// told only when that node is back.
+    /// </summary>
+    public static bool IsPassing(Row row, Stamp change, EventId seen)
+    {
+        return IsToCome(row.Base) || row.Patched.Any(patched => IsToCome(patched.Stamp)) || row.Adds.Any(add => IsToCome(add.Stamp));
+
+        bool IsToCome(Stamp stamp) => stamp.Origin == change.Origin && stamp.Version > change.Version && !seen.Has(stamp, 0);
+    }
+
+    /// <summary>Tells the feed that a reader reads the records, which lack what only a silent node has.</summary>
+    public void BeginsWithRecords()
+    {
+        if (_origins.Values.Any(origin => origin.IsSilent)) Doubt();
+    }
+
+    /// <summary>Waits briefly for the changes that were acknowledged anywhere, so that a new reader is not told what its first records have.</summary>
+    public async Task SettleAsync(CancellationToken cancellation)
+    {
+        var wasReady = Ready.IsCompleted;
+        await Ready.WaitAsync(cancellation).ConfigureAwait(false);
+        if (!wasReady) return;
+        var seen = End.Seen.Seen;
+        var last = await Task.WhenAll(_origins.Where(origin => !origin.Value.IsSilent).Select(async origin =>
+        {
+            var question = new OriginQuestion(origin.Key, seen.GetValueOrDefault(origin.Key));
+            return (await _logs.AskAsync(origin.Key, question, cancellation).ConfigureAwait(false))?.Transactions.LastOrDefault()?.Stamp;
+        })).ConfigureAwait(false);
+        using var late = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        late.CancelAfter(OriginLogs.Patience);
+        for (var next = Next; !late.IsCancellationRequested && !HasEnded && last.Any(stamp => stamp is { } one && !End.Seen.Has(one, 0)); next = Next)
+            await next.WaitAsync(late.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    /// <summary>The entries after a place that the feed still has in memory; null: <see cref="CatchUpAsync"/> must fetch them.</summary>
+    /// <exception cref="OperationError">The feed has failed.</exception>
+    public FeedPage? Read(LogPlace place)
+    {
+        if (HasEnded) throw _fault ?? new OperationError(503, $"The changes of table '{_routed.Table}' take another way now: subscribe again");
+        lock (_gate) return _tail.Reaches(place) ? new FeedPage(place, _tail.Read(place.Position, StretchBytes)) : null;
+    }
+
+    /// <summary>The next entries for a reader with a place of any node, from the logs of their origins. The last page leads it to the feed's end.</summary>
+    /// <param name="wants">The changes whose records the reader needs. It is called on any thread.</param>
+    public async Task<FeedPage> CatchUpAsync(LogPlace place, Func<Change, bool> wants, CancellationToken cancellation)
+    {
+        await Ready.WaitAsync(cancellation).ConfigureAwait(false);
+        var end = End;
+        var open = end.Seen.Seen.Where(until => until.Value > place.Seen.Seen.GetValueOrDefault(until.Key)).Select(async until =>
+        {
+            var after = new Stamp(place.Seen.Seen.GetValueOrDefault(until.Key), until.Key);
+            return (after, Stretch: AgreedOrigin.Is(until.Key)
+                ? new OriginStretch([], until.Value)
+                : await _logs.BetweenAsync(until.Key, after.Version, until.Value, cancellation).ConfigureAwait(false));
+        });
+        var stretches = await Task.WhenAll(open).ConfigureAwait(false);
+        if (stretches.Length == 0) return new FeedPage(end with { Seen = place.Seen }, []);
+        var (entries, _) = await _logs.WithRowsAsync(FeedTail.Page(end, stretches), wants, cancellation).ConfigureAwait(false);
+        return new FeedPage(FeedTail.Before(end, place), entries, stretches.Any(each => each.Stretch.IsShort));
+    }
+
+    public void Stop()
+    {
+        _ended.TrySetResult();
+        Ring();
+    }
+
+    private void Doubt() => Interlocked.Increment(ref _doubts);
+
+    private void Ring() => Interlocked.Exchange(ref _bell, new(TaskCreationOptions.RunContinuationsAsynchronously)).TrySetResult();
+
+    private async Task RunAsync()
+    {
+        using var ended = new CancellationTokenSource();
+        try
+        {
+            for (var breaks = 0L; !HasEnded; await Task.WhenAny(_ended.Task, Task.Delay(Round, ended.Token)).ConfigureAwait(false))
+            {
+                // Readers look at the table when they are woken.
+                if (_routed.Table.Definition is not { IsRouted: true }) break;
+                foreach (var node in _logs.Nodes) _origins.TryAdd(node, new Origin());
+                foreach (var (node, origin) in _origins) origin.Following ??= FollowAsync(node, origin, ended.Token);
+
+                // Changes without the log come in many commits, which share one gap.
+                var isCalm = breaks == (breaks = Interlocked.Read(ref _breaks));
+                if (isCalm && breaks > 0 && Interlocked.CompareExchange(ref _breaks, 0, breaks) == breaks) NoteGap();
+                else if (IsInDoubt) await EndDoubtAsync(ended.Token).ConfigureAwait(false);
+            }
+        }
+        catch (Exception failure)
+        {
+            Fail(failure);
+        }
+
+        Stop();
+        await ended.CancelAsync().ConfigureAwait(false);
+        await Task.WhenAll(_origins.Values.Select(origin => origin.Following ?? Task.CompletedTask)).ConfigureAwait(false);
+    }
+
+    private void Fail(Exception failure)
+    {
+        if (!HasEnded) _fault ??= failure as OperationError ?? new(503, $"The changes of table '{_routed.Table}' cannot be followed now: {failure.Message}");
+        Stop();
+    }
+
+    private void NoteGap()
+    {
+        Interlocked.Increment(ref _gaps);
+        Ring();
+    }
+
+    private async Task EndDoubtAsync(CancellationToken cancellation)
+    {
+        var (doubts, seen) = (Interlocked.Read(ref _doubts), End.Seen.Seen);
+        if (_origins.Values.Any(origin => origin.IsSilent)) return;
+        var versions = _logs.Nodes.ToImmutableDictionary(node => node, node => seen.GetValueOrDefault(node));
+        if (!await _logs.AreWholeAsync(versions, cancellation).ConfigureAwait(false)) return;
+        NoteGap();
+        Interlocked.Add(ref _doubts, -doubts);
+    }
+
+    private async Task FollowAsync(NodeName node, Origin origin, CancellationToken cancellation)
+    {
+        try
+        {
+            await Task.Yield();
+            for (var from = 0d; _logs.Nodes.Contains(node); cancellation.ThrowIfCancellationRequested())
+            {
+                var question = new OriginQuestion(node, End.Seen.Seen.GetValueOrDefault(node)) { From = from, Waits = origin.HasBegun && !origin.IsSilent };
+                var stretch = await _logs.AskAsync(node, question, cancellation).ConfigureAwait(false);
+                from = stretch?.From ?? 0;
+                if (stretch is not null) await TakeAsync(node, origin, stretch, cancellation).ConfigureAwait(false);
+                else if (!await StandInAsync(node, origin, question.After, cancellation).ConfigureAwait(false))
+                    await Task.Delay(Round, cancellation).ConfigureAwait(false);
+            }
+
+            // What a node that has left the layout has written last reaches the holders without a log.
+            if (origin.IsSilent && origin.Told > 0) Doubt();
+            _origins.TryRemove(node, out _);
+        }
+        catch (Exception failure)
+        {
+            Fail(failure);
+        }
+
+        origin.Begun.TrySetResult();
+    }
+
+    private async Task TakeAsync(NodeName node, Origin origin, OriginStretch stretch, CancellationToken cancellation)
+    {
+        if (origin.IsSilent && await HasMoreThanWasToldAsync(node, origin, cancellation).ConfigureAwait(false)) Doubt();
+        var isUnlogged = origin.Unlogged is { } known && stretch.Unlogged != 0 && stretch.Unlogged != known;
+        if (isUnlogged || (stretch.IsShort && Ready.IsCompleted)) Interlocked.Increment(ref _breaks);
+        origin.Unlogged = stretch.Unlogged;
+        if (!origin.HasBegun || stretch.Transactions.Any(entry => entry.Changes.Any(logged => logged.IsApplied)))
+        {
+            if (!await _logs.AwaitSharesAsync(node, stretch.Owed, IsInDoubt ? 1 : RoundsForSlowNodes, cancellation).ConfigureAwait(false)) Doubt();
+        }
+
+        await AddAsync(node, stretch, cancellation).ConfigureAwait(false);
+        if (stretch.HasMore) return;
+        origin.IsSilent = false;
+        origin.Begun.TrySetResult();
+    }
+
+    /// <summary>Whether a node that is back had written more, before it fell silent, than the logs of the others have shown.</summary>
+    private async Task<bool> HasMoreThanWasToldAsync(NodeName node, Origin origin, CancellationToken cancellation)
+    {
+        var (until, changes, after, told) = (End.Seen.Seen.GetValueOrDefault(node), 0L, origin.Heard, origin.Told);
+        for ((origin.Heard, origin.Told) = (double.PositiveInfinity, 0); after < until;)
+        {
+            var stretch = await _logs.AskAsync(node, new OriginQuestion(node, after, until), cancellation).ConfigureAwait(false);
+            if (stretch is not { IsShort: false }) return true;
+            (changes, after) = (changes + stretch.Changes, stretch.HasMore ? stretch.Through : until);
+        }
+
+        return changes != told;
+    }
+
+    /// <summary>Reads the changes of a silent node from the logs of the others. True: they have more.</summary>
+    private async Task<bool> StandInAsync(NodeName node, Origin origin, double after, CancellationToken cancellation)
+    {
+        (origin.IsSilent, origin.Heard) = (true, Math.Min(origin.Heard, after));
+        if (!Ready.IsCompleted) Doubt();
+        origin.Begun.TrySetResult();
+        var awaitsAll = origin.StillFor < RoundsForSlowNodes;
+        var (stretch, _) = await _logs.AskOthersAsync(new OriginQuestion(node, after), awaitsAll, cancellation).ConfigureAwait(false);
+        if (stretch.IsShort) Interlocked.Increment(ref _breaks);
+        (origin.Told, origin.StillFor) = (origin.Told + stretch.Changes, stretch.Through > after || !awaitsAll ? 0 : origin.StillFor + 1);
+        await AddAsync(node, stretch, cancellation).ConfigureAwait(false);
+        return stretch.HasMore;
+    }
+
+    /// <summary>One stretch at a time is looked up and added, so that no entry has an older row than one before it.</summary>
+    private async Task AddAsync(NodeName node, OriginStretch stretch, CancellationToken cancellation)
+    {
+        if (stretch.Through <= End.Seen.Seen.GetValueOrDefault(node)) return;
+        var mine = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        try
+        {
+            await Interlocked.Exchange(ref _turn, mine.Task).ConfigureAwait(false);
+
+            // The first readers get their records after this, so they need no change that was made before they came.
+            var news = Ready.IsCompleted
+                ? stretch.Transactions
+                : stretch.Transactions.RemoveAll(entry => entry.Stamp.Version < _began && entry.Changes.All(logged => logged.IsApplied));
+            var (entries, areShown) = await _logs.WithRowsAsync(news, static _ => true, cancellation).ConfigureAwait(false);
+            if (!areShown) Doubt();
+            if (entries.LastOrDefault()?.Stamp.Version != stretch.Through) entries = entries.Add(OriginStretch.Mark(node, stretch.Through));
+            lock (_gate) _tail.Add(entries);
+            Interlocked.Add(ref _changes, entries.Count(entry => entry.Changes.Any(logged => logged.IsApplied)));
+            Ring();
+        }
+        finally
+        {
+            mine.SetResult();
+        }
+    }
+
+    private sealed class Origin
+    {
+        public volatile bool IsSilent;
+
+        public Task? Following { get; set; }
+
+        public TaskCompletionSource Begun { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public bool HasBegun => Begun.Task.IsCompleted;
+
+        public double? Unlogged { get; set; }
+
+        /// <summary>While it is silent: the version up to which the node itself has answered, and how many changes the others have shown since.</summary>
+        public double Heard { get; set; } = double.PositiveInfinity;
+
+        public long Told { get; set; }
+
+        /// <summary>For how many rounds the node that has heard least of it has heard no more.</summary>
+        public int StillFor { get; set; }
+    }
+}

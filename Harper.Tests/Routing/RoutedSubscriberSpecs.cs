@@ -1,0 +1,160 @@
+using System.Buffers;
+using System.Collections.Concurrent;
+using System.Text.Json;
+using Harper.Actors.Operations;
+using Harper.Actors.Resources;
+using Harper.Actors.Routing.Following;
+using Harper.Core.Identity;
+using Harper.Core.Permissions;
+using Harper.Core.Queries;
+using Harper.Tests.Support;
+using Xunit;
+
+namespace Harper.Tests.Routing;
+
+/// <summary>What reads the log of a routed table, of which each node has only its share.</summary>
+public sealed class RoutedSubscriberSpecs
+{
+    private static readonly int[] Dogs = [.. Enumerable.Range(0, 12)];
+
+    [Fact]
+    public async Task A_subscriber_should_be_told_each_change_of_every_record_once_and_go_on_at_another_node()
+    {
+        await using var cluster = await RoutedCluster.StartAsync(3, new { copies = 1 });
+        await NameAsync(cluster[1], "first", Dogs);
+        var reader = await Reader.BeginAsync(cluster[0]);
+        foreach (var name in new[] { "a", "b", "c" }) await NameAsync(cluster[1], name, Dogs);
+        await cluster[2].CallAsync(new { operation = "publish", table = "dog", messages = new[] { new { id = 3, value = new { name = "woof" } } } });
+        await reader.UntilAsync(49);
+        await reader.DisposeAsync();
+        await Wait.UntilAsync(() => !FeedUse.Has(RoutedCluster.Routed(cluster[0])), "the feed has ended with its last reader");
+
+        await NameAsync(cluster[0], "d", Dogs);
+        await cluster[1].CallAsync(new { operation = "delete", table = "dog", ids = Dogs[..1] });
+        await using var moved = await Reader.BeginAsync(cluster[2], reader.Place);
+        await moved.UntilAsync(13);
+        await NameAsync(cluster[1], "last", [1]);
+        await moved.UntilAsync(14);
+
+        Assert.Equal(["put first", "put a", "put b", "put c"], reader.Of(5));
+        Assert.Contains("message woof", reader.Of(3));
+        Assert.Equal(["put d", "put last"], moved.Of(1));
+        Assert.Equal("delete ", moved.Of(0)[^1]);
+        Assert.Equal((49, 14), (reader.Events.Count, moved.Events.Count));
+        Assert.Contains(Dogs, id => RoutedCluster.Stored(cluster[2], id) is null);
+
+        await using var late = await Reader.BeginAsync(cluster[0], previous: 3);
+        await late.UntilAsync(3);
+        Assert.Equal([11, 0, 1], late.Events.Select(each => each.Id));
+
+        var entries = await RoutedAudit.ReadAsync(RoutedCluster.Routed(cluster[2]), 0, double.MaxValue, TestContext.Current.CancellationToken)
+            .ToListAsync(TestContext.Current.CancellationToken);
+        Assert.Equal([12, 12, 12, 12, 1, 12, 1, 1], entries.Select(entry => entry.Changes.Length));
+    }
+
+    [Fact]
+    public async Task A_subscriber_should_go_on_while_a_node_is_away_and_while_a_new_one_takes_its_share()
+    {
+        await using var cluster = await RoutedCluster.StartAsync(3, new { copies = 2 });
+        var early = await Reader.BeginAsync(cluster[0]);
+        await early.DisposeAsync();
+        await using var reader = await Reader.BeginAsync(cluster[0]);
+        var gone = cluster[2];
+        await gone.CallAsync(new { operation = "upsert", table = "dog", records = Dogs.Select(id => new { id, name = "a" }), replicatedConfirmation = 2 });
+        await reader.UntilAsync(12);
+        await cluster.StopAsync(gone);
+
+        // What the stopped node has written lies in parts in the logs of the others.
+        await using var moved = await Reader.BeginAsync(cluster[1], early.Place);
+        await NameAsync(cluster[1], "b", Dogs);
+        await Task.WhenAll(reader.UntilAsync(24), moved.UntilAsync(24));
+        Assert.All(Dogs, id => Assert.Equal(["put a", "put b"], reader.Of(id)));
+        Assert.All(Dogs, id => Assert.Equal("put b", moved.Of(id)[^1]));
+
+        await cluster.StartAgainAsync(gone);
+        await Wait.UntilAsync(() => moved.Events.Any(each => each.Text == "reset "), "the reader that began without a node begins anew");
+        await cluster.AddAsync();
+        await cluster.UntilProvenAsync();
+        await NameAsync(cluster[3], "c", Dogs);
+        await Wait.UntilAsync(() => Dogs.All(id => reader.Of(id)[^1] == "put c" && moved.Of(id)[^1] == "put c"), "both have what the new node wrote");
+    }
+
+    [Fact]
+    public async Task A_subscriber_should_go_on_when_its_table_becomes_routed_and_begin_anew_when_it_returns()
+    {
+        await using var cluster = await RoutedCluster.StartAsync(3, null);
+        await cluster[0].CallAsync(new { operation = "create_table", table = "dog", primary_key = "id" });
+        await using var reader = await Reader.BeginAsync(cluster[0]);
+        await NameAsync(cluster[0], "a", Dogs);
+        await cluster[0].CallAsync(new { operation = "set_residency", table = "dog", residency = new { copies = 1 } });
+        await cluster.UntilProvenAsync();
+        await NameAsync(cluster[1], "b", Dogs);
+        await reader.UntilAsync(24);
+        Assert.All(Dogs, id => Assert.Equal(["put a", "put b"], reader.Of(id)));
+
+        await cluster[0].CallAsync(new { operation = "set_residency", table = "dog", replicateTo = 0 });
+        await reader.UntilAsync(37);
+        Assert.Equal("reset ", reader.Events.ElementAt(24).Text);
+        Assert.All(Dogs, id => Assert.Equal(["put a", "put b", "put b"], reader.Of(id)));
+    }
+
+    private static Task<JsonElement> NameAsync(ClusterNode node, string name, int[] ids) =>
+        node.CallAsync(new { operation = "upsert", table = "dog", records = ids.Select(id => new { id, name }) });
+
+    private sealed class Reader : IAsyncDisposable
+    {
+        private readonly CancellationTokenSource _closing = new();
+        private Task _reading = Task.CompletedTask;
+
+        public ConcurrentQueue<(int? Id, string Text)> Events { get; } = new();
+
+        public string? Place { get; private set; }
+
+        /// <summary>Returns when the reader has a place, or its first earlier event.</summary>
+        public static async Task<Reader> BeginAsync(ClusterNode node, string? after = null, int previous = 0)
+        {
+            var reader = new Reader();
+            reader._reading = reader.ReadAsync(node, after, previous);
+            await reader.UntilAsync(() => reader.Place is not null);
+            return reader;
+        }
+
+        public string[] Of(int id) => [.. Events.Where(each => each.Id == id).Select(each => each.Text)];
+
+        public Task UntilAsync(int events) => UntilAsync(() => Events.Count >= events);
+
+        public async ValueTask DisposeAsync()
+        {
+            await _closing.CancelAsync();
+            await _reading.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        }
+
+        private async Task UntilAsync(Func<bool> condition)
+        {
+            await Wait.UntilAsync(() => condition() || _reading.IsCompleted, "the events come", seen: () => string.Join(", ", Events));
+            if (_reading.IsCompleted) await _reading;
+        }
+
+        private async Task ReadAsync(ClusterNode node, string? after, int previous)
+        {
+            using var session = node.Data.Open(new Caller(null, SuperUser: true));
+            var query = new SubscribedQuery(session, session.Table(DatabaseName.Data, new TableName("dog"), Grants.Read), RecordQuery.Everything);
+            await foreach (var happened in new TableEvents(query, after) { PreviousCount = previous }.ReadAsync(_closing.Token))
+            {
+                Place = happened.Id ?? Place;
+                if (happened.Write is null) continue;
+                var bytes = new ArrayBufferWriter<byte>();
+                using (var json = new Utf8JsonWriter(bytes))
+                {
+                    json.WriteStartObject();
+                    happened.Write(json);
+                    json.WriteEndObject();
+                }
+
+                var data = JsonElement.Parse(bytes.WrittenSpan);
+                var name = data.TryGetProperty("value", out var value) ? value.GetProperty("name").GetString() : null;
+                Events.Enqueue((data.TryGetProperty("id", out var id) ? id.GetInt32() : null, $"{data.GetProperty("type")} {name}"));
+            }
+        }
+    }
+}
