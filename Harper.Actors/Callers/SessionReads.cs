@@ -12,35 +12,54 @@ namespace Harper.Actors.Callers;
 internal sealed class SessionReads(SessionToken? brought)
 {
     private readonly Dictionary<(DatabaseName Database, NodeName Origin), double> _seen = [];
+    private volatile SessionToken _needed = brought ?? new(0, []);
 
-    /// <summary>The versions of the token, for the origins among these nodes but one.</summary>
-    public ImmutableDictionary<NodeName, double> AtLeast(DatabaseName database, IEnumerable<NodeName> nodes, NodeName except) =>
-        nodes.Where(node => node != except)
-            .Join(brought?.Marks ?? [], node => SessionMark.KeyOf(database, node), mark => mark.Key, (node, mark) => (node, mark))
-            .Where(each => !each.mark.IsTable).DistinctBy(each => each.node).ToImmutableDictionary(each => each.node, each => each.mark.Version);
+    /// <summary>The versions that holders must have, of the origins among these nodes but one.</summary>
+    public ImmutableDictionary<NodeName, double> AtLeast(DatabaseName database, IEnumerable<NodeName> nodes, NodeName except)
+    {
+        var (marks, versions) = (_needed.Marks, ImmutableDictionary<NodeName, double>.Empty);
+        foreach (var node in marks.Length == 0 ? [] : nodes.Where(node => node != except))
+        {
+            var key = SessionMark.KeyOf(database, node);
+            foreach (var mark in marks)
+                if (mark.Key == key && !mark.IsTable) versions = versions.SetItem(node, mark.Version);
+        }
+
+        return versions;
+    }
 
     public void Saw(DatabaseName database, Row row)
     {
         lock (_seen)
         {
-            Note(row.Base);
-            foreach (var patched in row.Patched) Note(patched.Stamp);
-            foreach (var add in row.Adds) Note(add.Stamp);
-        }
-
-        void Note(Stamp stamp)
-        {
-            if (stamp.Version > _seen.GetValueOrDefault((database, stamp.Origin))) _seen[(database, stamp.Origin)] = stamp.Version;
+            Note(database, row.Base);
+            foreach (var patched in row.Patched) Note(database, patched.Stamp);
+            foreach (var add in row.Adds) Note(database, add.Stamp);
         }
     }
 
-    /// <summary>Only members are named, because the last changes of a node that has left may never reach every node.</summary>
-    public SessionMark[] Marks(Func<DatabaseName, NodeName, bool> isMember)
+    /// <summary>Another node has committed a write for the request, which its further reads must see.</summary>
+    public void Wrote(DatabaseName database, Stamp stamp)
     {
         lock (_seen)
         {
-            return [.. _seen.Where(seen => isMember(seen.Key.Database, seen.Key.Origin))
+            if (Note(database, stamp)) _needed = _needed.With([new SessionMark(SessionMark.KeyOf(database, stamp.Origin), stamp.Version)]);
+        }
+    }
+
+    /// <param name="counts">Whether a token may name an origin.</param>
+    public SessionMark[] Marks(Func<DatabaseName, NodeName, bool> counts)
+    {
+        lock (_seen)
+        {
+            return [.. _seen.Where(seen => counts(seen.Key.Database, seen.Key.Origin))
                 .Select(seen => new SessionMark(SessionMark.KeyOf(seen.Key.Database, seen.Key.Origin), seen.Value))];
         }
+    }
+
+    private bool Note(DatabaseName database, Stamp stamp)
+    {
+        if (stamp.Version > _seen.GetValueOrDefault((database, stamp.Origin))) _seen[(database, stamp.Origin)] = stamp.Version;
+        return stamp.Version > 0;
     }
 }

@@ -71,6 +71,19 @@ internal sealed class SessionTokens(IDatabaseDirectory databases, MembershipView
         return token;
     }
 
+    /// <summary>Null: the request can read no routed table.</summary>
+    public SessionReads? ReadsOf(SessionToken? brought, in SessionScope scope)
+    {
+        var isRouted = scope.Database is { } name && databases.Find(name)?.Engine.Catalog.HasRoutedTables == true;
+        if (scope.IsAll)
+            foreach (var database in databases.All) isRouted |= database.Engine.Catalog.HasRoutedTables;
+        return isRouted ? new SessionReads(brought) : null;
+    }
+
+    /// <summary>The token with what holders have shown. Only members are named: the last changes of a node that has left may never reach every node.</summary>
+    public SessionToken With(SessionToken token, SessionReads reads) => token.With(reads.Marks((database, origin) =>
+        members.Current.Plan.Find(origin) is not null && databases.Find(database)?.Engine.Positions.Cursors.ContainsKey(origin) == false));
+
     public bool IsMet(SessionToken token) => token.Issuer == _empty.Issuer || Lacking(token, out _) is null;
 
     /// <returns>Null: this node has what the token names. Otherwise the refusal, which says what it lacks.</returns>

@@ -208,7 +208,7 @@ public sealed class ClusterFeature
 
     internal DatabaseComparison ComparisonOf(IDatabaseDirectory databases) => LazyInitializer.EnsureInitialized(ref _comparison, () => new DatabaseComparison(
         databases, Others, () => _parts.Clock.NowMs, _parts.Loggers.CreateLogger<DatabaseComparison>())
-    { Values = _values })!;
+    { Values = _values, Spread = Spread })!;
 
     /// <summary>Called when the operations are ready: from then on this node runs those that other nodes send.</summary>
     public void Attach(OperationDispatcher dispatcher) => _operations.Attach(dispatcher);

@@ -17,7 +17,7 @@ public static class DataFamilies
 
     public static IReadOnlyList<IOperationFamily> Create(IDatabaseDirectory databases, DataAccess data) =>
     [
-        new SchemaOperations(databases) { SharesAgreedTables = data.SharesAgreedTables },
+        new SchemaOperations(databases) { SharesAgreedTables = data.SharesAgreedTables, Data = data },
         new DataOperations(data),
         new TransactionOperation(data),
         new MessageOperations(data),

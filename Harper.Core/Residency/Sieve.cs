@@ -16,8 +16,11 @@ public sealed class Sieve
     /// <summary>The sieve goes with each batch of keys, so a longer one would save little.</summary>
     private const int MaxBytes = 32 * 1024;
 
+    /// <summary>The sieve of a routed table saves all records that fail, and may hold a long vector.</summary>
+    private const int MaxRoutedBytes = 256 * 1024;
+
     private const int MaxDepth = 16;
-    private const byte OfComparison = 0, OfAll = 1, OfAny = 2;
+    private const byte OfComparison = 0, OfAll = 1, OfAny = 2, OfNear = 3;
 
     private readonly SearchCondition _condition;
 
@@ -37,7 +40,8 @@ public sealed class Sieve
         if (Testable(condition, 0, isRouted) is not { } testable) return null;
         var bytes = new ArrayBufferWriter<byte>();
         Write(new StoredWriter(bytes), testable);
-        return bytes.WrittenCount <= MaxBytes ? new Sieve(testable, bytes.WrittenMemory) { IsExact = isRouted && IsAllTested(condition, 0) } : null;
+        return bytes.WrittenCount <= (isRouted ? MaxRoutedBytes : MaxBytes)
+            ? new Sieve(testable, bytes.WrittenMemory) { IsExact = isRouted && IsAllTested(condition, 0) } : null;
     }
 
     public bool Passes(in EncodedRecord record) => _condition.Matches(record);
@@ -46,21 +50,21 @@ public sealed class Sieve
     internal static Sieve Read(ReadOnlyMemory<byte> bytes)
     {
         var from = new StoredReader(bytes);
-        return bytes.Length <= MaxBytes ? new Sieve(Read(ref from, 0), bytes) : throw Malformed();
+        return bytes.Length <= MaxRoutedBytes ? new Sieve(Read(ref from, 0), bytes) : throw Malformed();
     }
 
     private static bool IsAllTested(SearchCondition condition, int depth) => depth <= MaxDepth && condition switch
     {
         And all => all.Parts.All(part => IsAllTested(part, depth + 1)),
         Or any => any.Parts.All(part => IsAllTested(part, depth + 1)),
-        _ => condition is Comparison,
+        _ => condition is Comparison or Near { Distance.Computed: null },
     };
 
     private static SearchCondition? Testable(SearchCondition condition, int depth, bool isRouted)
     {
         return depth > MaxDepth ? null : condition switch
         {
-            Comparison when isRouted => condition,
+            Comparison or Near { Distance.Computed: null } when isRouted => condition,
 
             // Holders of an older version would take this comparator for another.
             Comparison { Comparator: Comparator.ContainsAnyCase } => null,
@@ -76,6 +80,15 @@ public sealed class Sieve
 
     private static void Write(StoredWriter to, SearchCondition condition)
     {
+        if (condition is Near near)
+        {
+            to.Byte(OfNear);
+            to.Number(near.IsInclusive ? 1 : 0);
+            near.Distance.Write(to);
+            to.Double(near.Bound);
+            return;
+        }
+
         if (condition is not Comparison test)
         {
             var parts = condition is And all ? all.Parts : ((Or)condition).Parts;
@@ -97,7 +110,8 @@ public sealed class Sieve
     private static SearchCondition Read(ref StoredReader from, int depth)
     {
         var (kind, count) = (from.Byte(), from.Count());
-        if (depth > MaxDepth || kind > OfAny) throw Malformed();
+        if (depth > MaxDepth || kind > OfNear) throw Malformed();
+        if (kind == OfNear) return new Near(Vectors.DistanceTo.Read(ref from), from.Double(), IsInclusive: count != 0);
         if (kind != OfComparison)
         {
             var parts = new SearchCondition[count];

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Harper.Core.Records;
 using Harper.Core.Search;
 using Harper.Core.Values;
 
@@ -27,6 +28,26 @@ internal sealed record DistanceTo(ImmutableArray<string> Path, double[] Target, 
         if (Of(record) is not { } distance) return default;
         var bytes = new byte[NumberForm.MaxBytes];
         return bytes.AsMemory(0, NumberForm.Write(bytes, distance));
+    }
+
+    /// <exception cref="InvalidDataException">The bytes are no distance.</exception>
+    public static DistanceTo Read(ref StoredReader from)
+    {
+        var path = new string[from.Count()];
+        for (var i = 0; i < path.Length; i++) path[i] = from.Text();
+        var (measure, target) = ((VectorMeasure)from.Number(), new double[from.Count()]);
+        for (var i = 0; i < target.Length; i++) target[i] = from.Double();
+        return path.Length > 0 && Enum.IsDefined(measure) ? new([.. path], target, measure) : throw new InvalidDataException("The distance is unknown here.");
+    }
+
+    /// <summary>For the holders of a routed table, which cannot compute a vector.</summary>
+    public void Write(StoredWriter to)
+    {
+        to.Number(Path.Length);
+        foreach (var name in Path) to.Text(name);
+        to.Number((int)Measure);
+        to.Number(Target.Length);
+        foreach (var number in Target) to.Double(number);
     }
 
     public bool IsSame(DistanceTo other) => Measure == other.Measure && Path.SequenceEqual(other.Path) && Target.AsSpan().SequenceEqual(other.Target);

@@ -144,6 +144,7 @@ internal sealed partial class OperationsEndpoint(
             throw new OperationError(406, "Only search_by_value, search_by_conditions and read_messages answer with events");
         named?.Check(context.Response, fields);
         var seen = refusal is null ? await front.EnterSessionAsync(context, front.Sessions.ScopeOf(fields)).ConfigureAwait(false) : null;
+        if (seen?.Reads is { } reads) caller = caller with { Seen = reads };
         if (refusal is null && CurrentRead.IsAsked(context.Request.Headers)) await dispatcher.CatchUpAsync(context.RequestAborted).ConfigureAwait(false);
         var answer = await (named?.Id is { } id
             ? named.RunAsync(context, Repeats, seen!, id.For(caller.User, body.Bytes.Span), fields, ToItsEnd(fields, caller))

@@ -57,11 +57,16 @@ public sealed class SpreadSearchSpecs : ClusterSpecBase
         }
     }
 
-    [Fact]
-    public async Task Every_way_to_read_should_answer_as_the_holder_does_without_blocking_a_thread()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Every_way_to_read_should_answer_as_the_holder_does_without_blocking_a_thread(bool isRouted)
     {
-        var (reader, holder) = (await JoinAsync(), await JoinAsync());
+        var (reader, holder) = (await JoinAsync(isRouted), await JoinAsync(isRouted));
         await DeclareAsync(reader, holder);
+        await Wait.UntilAsync(
+            () => !isRouted || Nodes.SelectMany(node => node.Spread.All).All(table => table.Routed is { IsProven: true, Routing.Filters: true }),
+                "it is routed");
         (string Table, string Key, string Query)[] reads =
         [
             ("breed", "", "limit(100)"), ("breed", "", "id=7"), ("breed", "", "id=ge=7&id=le=50&sort(-id)"), ("breed", "", "id=3|id=5|size=2"),
@@ -161,8 +166,9 @@ public sealed class SpreadSearchSpecs : ClusterSpecBase
         await holder.CallAsync(new { operation = "insert", table = "dog", records = ids.Select(id => new { id, name = $"dog {id}", breedId = id }) });
         await holder.CallAsync(new { operation = "insert", table = "breed", records = ids.Select(id => new { id, name = $"breed {id}", size = id % 7 }) });
         await holder.CallAsync(new { operation = "insert", table = "toy", records = ids.Select(id => new { id, name = $"toy {id}", dogId = id / 2 }) });
+        await holder.InsertAsync("later", 0, "");
         await Wait.UntilAsync(
-            () => reader.Has("toy", Rows - 1) && CopiesOn("breed", reader).Sum() + CopiesOn("toy", reader).Sum() == 0, "the values have left");
+            () => reader.Has("later", 0) && CopiesOn("breed", reader).Sum() + CopiesOn("toy", reader).Sum() == 0, "the values have left");
 
         static TableSpec Table(string name, string indexed, params DerivedAttribute[] derived) =>
             new(new TableName(name), "id", [new(0, "id", "Int", IsPrimaryKey: true), new(1, "name", "String"), new(2, indexed, "Int", Indexed: true)])
@@ -177,10 +183,11 @@ public sealed class SpreadSearchSpecs : ClusterSpecBase
             new($"{table}s", table, true) { Relationship = new(DatabaseName.Data, new(table), null, to) };
     }
 
-    private async Task<ClusterNode> JoinAsync()
+    private async Task<ClusterNode> JoinAsync(bool isRouted = false)
     {
         _faults.Add(new TransportFaults());
-        var node = await StartAsync(new($"127.0.0.{Nodes.Count + 2}") { Network = Network, Residency = Quick, Faults = _faults[^1] });
+        var node = await StartAsync(new($"127.0.0.{Nodes.Count + 2}") { Network = Network, Residency = Quick with { RouteToHolders = isRouted },
+            Faults = _faults[^1] });
         if (Nodes.Count > 1) await node.CallAsync(new { operation = "add_node", url = Nodes[0].Url, authorization = Credentials });
         await Wait.UntilAsync(() => Nodes.TrueForAll(each => each.Connected.Length == Nodes.Count - 1), "all are connected");
         return node;

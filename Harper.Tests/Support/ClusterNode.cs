@@ -14,6 +14,7 @@ using Harper.Actors.Operations;
 using Harper.Actors.Operations.Data;
 using Harper.Actors.Operations.Permissions;
 using Harper.Actors.Operations.Quarantine;
+using Harper.Actors.Operations.Sql;
 using Harper.Actors.Operations.Verification;
 using Harper.Actors.Peers;
 using Harper.Actors.Residency;
@@ -26,6 +27,7 @@ using Harper.Core.Storage.Memory;
 using Harper.Core.Time;
 using Harper.Host.Configuration;
 using Harper.Host.Http;
+using Harper.Host.Sql;
 using Microsoft.Extensions.Logging;
 using Xunit;
 using HttpListener = Harper.Host.Http.HttpListener;
@@ -256,6 +258,7 @@ public sealed class ClusterNode : IAsyncDisposable
         var catalog = new OperationCatalog(
         [
             .. DataFamilies.Create(Databases, Data), _cluster.CreateOperations(Databases, _options.Configuration),
+            new SqlOperation(Data, new SqlSettings(settings, Path.GetTempPath(), new PlaneShapes(), TimeProvider.System)),
             _cluster.CreateVerification(Databases), new QuarantineOperations(Databases), .. _options.Families,
             .. Certificates is { } certificates ? [certificates.CreateOperations()] : (IOperationFamily[])[],
         ]);

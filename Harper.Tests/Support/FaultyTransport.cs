@@ -8,6 +8,7 @@ namespace Harper.Tests.Support;
 /// <summary>What goes wrong on the sockets of a <see cref="FaultyTransport"/>; may be changed at any time.</summary>
 public sealed class TransportFaults
 {
+    private long _received;
     private int _drop;
     private int _truncate = -1;
 
@@ -28,6 +29,11 @@ public sealed class TransportFaults
 
     /// <summary>What is sent vanishes, what is received still comes: half of the connection is dead.</summary>
     public bool HalfClosed { get; set; }
+
+    /// <summary>The bytes that have come over the sockets which the node has dialled.</summary>
+    public long Received => Interlocked.Read(ref _received);
+
+    public void Count(int bytes) => Interlocked.Add(ref _received, bytes);
 
     /// <summary>The next messages sent vanish.</summary>
     public void DropNext(int count) => Interlocked.Add(ref _drop, count);
@@ -134,6 +140,7 @@ public sealed class FaultyTransport(IPeerTransport inner, TransportFaults faults
                 _held = null;
             }
             var message = await inner.ReceiveAsync(cancellation);
+            faults.Count(message?.Length ?? 0);
             if (message is { } came && faults.Hold is { IsReached: false } hold && hold.Takes(_database, came)) _held = hold;
             await LateAsync(cancellation);
             if (faults.Stalls?.Invoke() is not true) return message;

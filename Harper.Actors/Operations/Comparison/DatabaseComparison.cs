@@ -31,6 +31,9 @@ public sealed partial class DatabaseComparison(IDatabaseDirectory databases, IVe
     /// <summary>Null: the records of originals are not compared.</summary>
     internal OriginalValues? Values { get; init; }
 
+    /// <summary>Null: the node has no routed tables.</summary>
+    internal Residency.SpreadTables? Spread { get; init; }
+
     /// <param name="inStep">Compares only with connected peers while no changes are on their way in either direction.</param>
     public async Task<ImmutableArray<(DatabaseName Database, TableName Table, TableVerdict Verdict)>> RunAsync(
         IEnumerable<IDatabaseHandle> chosen, bool inStep, CancellationToken cancellation)
@@ -47,7 +50,10 @@ public sealed partial class DatabaseComparison(IDatabaseDirectory databases, IVe
                 {
                     foreach (var peer in peers.Of(database.Name, table.Name, inStep))
                     {
-                        var verdict = await new TableComparison(database, table.Name, peer, peers).RunAsync(byHand: !inStep, cancellation).ConfigureAwait(false);
+                        var routed = table.IsRouted ? Spread?.Of(database, table).Routed : null;
+                        if (inStep && routed is { IsProven: false }) continue;
+                        var verdict = await (routed?.Routing is { } routing ? new RoutedComparison(routed, routing, peer, cancellation).RunAsync()
+                            : new TableComparison(database, table.Name, peer, peers).RunAsync(byHand: !inStep, cancellation)).ConfigureAwait(false);
                         Count(database.Name, table.Name, verdict);
                         verdicts.Add((database.Name, table.Name, verdict));
                     }

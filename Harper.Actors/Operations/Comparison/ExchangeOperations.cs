@@ -67,8 +67,11 @@ public sealed class ExchangeOperations(IDatabaseDirectory databases) : IOperatio
     ];
 
     /// <summary>A node that does not know that a table is spread would take the marks in partial rows for values (rule 29).</summary>
-    internal static TableDefinition Exchangeable(TableDefinition table, bool isSpreadThere) => table.Residency is null || isSpreadThere
-        ? table : throw new OperationError(409, $"'{table.Name}' is spread on only one of the two nodes: upgrade the other, or compare again when it has heard of the rule");
+    internal static TableDefinition Exchangeable(TableDefinition table, bool isSpreadThere) =>
+        table.IsRouted ? throw new OperationError(409, $"'{table.Name}' is routed on only one of the two nodes: compare again when it is 'in place' on both")
+        : table.Residency is null || isSpreadThere ? table
+        : throw new OperationError(409,
+            $"'{table.Name}' is spread on only one of the two nodes: upgrade the other, or compare again when it has heard of the rule");
 
     private OperationAnswer Digest(RangeArguments arguments)
     {

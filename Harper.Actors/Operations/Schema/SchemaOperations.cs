@@ -14,6 +14,9 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
 {
     internal Func<bool> SharesAgreedTables { get; init; } = () => false;
 
+    /// <summary>Counts the records of routed tables; null: the node has none.</summary>
+    internal DataAccess? Data { get; init; }
+
     public IEnumerable<OperationEntry> Entries =>
     [
         Entry("create_database", DatabaseArguments.Parse, arguments => Whole(arguments.Database), CreateDatabaseAsync) with { Aliases = ["create_schema"] },
@@ -28,9 +31,10 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
             with { Forwardable = true },
         Entry("drop_index", IndexArguments.Parse, arguments => Within(arguments.Database), arguments => EditIndexAsync(arguments, arguments.Removal, "dropped"))
             with { Forwardable = true },
-        Description("describe_all", fields => fields.Flag("exact_count"), _ => AccessDemand.Nothing, DescribeAll),
-        Description("describe_database", DatabaseArguments.Parse, arguments => Described(arguments.Database, null), DescribeDatabase) with { Aliases = ["describe_schema"] },
-        Description("describe_table", TableArguments.Parse, arguments => Described(arguments.Database, arguments.Table), DescribeTable),
+        Description("describe_all", fields => fields.Flag("exact_count"), _ => AccessDemand.Nothing, DescribeAllAsync),
+        Description("describe_database", DatabaseArguments.Parse, arguments =>
+            Described(arguments.Database, null), DescribeDatabaseAsync) with { Aliases = ["describe_schema"] },
+        Description("describe_table", TableArguments.Parse, arguments => Described(arguments.Database, arguments.Table), DescribeTableAsync),
     ];
 
     private static AccessDemand Whole(DatabaseName database) => new() { Structure = database, WholeDatabase = true };
@@ -129,29 +133,45 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
         return OperationAnswer.Message($"index {arguments.Name} successfully {done}.");
     }
 
-    private Action<Utf8JsonWriter> DescribeAll(bool exactCount, RolePermission sight, bool computed) => writer =>
+    private async ValueTask<Action<Utf8JsonWriter>> DescribeAllAsync(bool exactCount, Caller caller, bool computed, CancellationToken cancellation)
     {
-        writer.WriteStartObject();
-        foreach (var database in databases.All.Where(database => !database.Name.IsSystem && sight.Sees(database.Name)).OrderBy(database => database.Name.Value, StringComparer.Ordinal))
+        var sight = caller.Sight;
+        var seen = databases.All.Where(database => !database.Name.IsSystem && sight.Sees(database.Name));
+        var counts = await CountAsync(seen, null, exactCount, caller, cancellation).ConfigureAwait(false);
+        return writer =>
         {
-            writer.WritePropertyName(database.Name.Value);
-            TableDescription.WriteAll(writer, database, sight, exactCount, computed);
-        }
-        writer.WriteEndObject();
-    };
-
-    private Action<Utf8JsonWriter> DescribeDatabase(DatabaseArguments arguments, RolePermission sight, bool computed)
-    {
-        var database = databases.Require(arguments.Database, 404);
-        return writer => TableDescription.WriteAll(writer, database, sight, exactCount: false, computed);
+            writer.WriteStartObject();
+            foreach (var database in seen.OrderBy(database => database.Name.Value, StringComparer.Ordinal))
+            {
+                writer.WritePropertyName(database.Name.Value);
+                TableDescription.WriteAll(writer, database, sight, counts, computed);
+            }
+            writer.WriteEndObject();
+        };
     }
 
-    private Action<Utf8JsonWriter> DescribeTable(TableArguments arguments, RolePermission sight, bool computed)
+    private async ValueTask<Action<Utf8JsonWriter>> DescribeDatabaseAsync(DatabaseArguments arguments, Caller caller, bool computed,
+        CancellationToken cancellation)
+    {
+        var database = databases.Require(arguments.Database, 404);
+        var counts = await CountAsync([database], null, isExact: false, caller, cancellation).ConfigureAwait(false);
+        return writer => TableDescription.WriteAll(writer, database, caller.Sight, counts, computed);
+    }
+
+    private async ValueTask<Action<Utf8JsonWriter>> DescribeTableAsync(TableArguments arguments, Caller caller, bool computed, CancellationToken cancellation)
     {
         var database = databases.Require(arguments.Database, 404);
         database.Require(arguments.Table, 404);
-        return writer => TableDescription.WriteOne(writer, database, arguments.Table, sight, arguments.ExactCount, computed);
+        var counts = await CountAsync([database], arguments.Table, arguments.ExactCount, caller, cancellation).ConfigureAwait(false);
+        return writer => TableDescription.WriteOne(writer, database, arguments.Table, caller.Sight, counts, computed);
     }
+
+    /// <param name="only">Null: all tables that the caller sees.</param>
+    private ValueTask<RecordCounts> CountAsync(IEnumerable<IDatabaseHandle> described, TableName? only, bool isExact, Caller caller,
+    CancellationToken cancellation) =>
+        RecordCounts.OfAsync(
+            Data, described, (database, table) =>
+                only is null ? caller.Sight.Sees(database.Name, table.Name) : only == table.Name, isExact, caller, cancellation);
 
     private static Task EditAsync(IDatabaseHandle database, SchemaEdit edit) =>
         database.CommitOrThrowAsync<CommitResult.SchemaChanged>(new CommitRequest.Schema([edit]));
@@ -162,8 +182,9 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
 
     private static OperationEntry Description<TArguments>(
         string name, Func<OperationFields, TArguments> parse, Func<TArguments, AccessDemand> demand,
-        Func<TArguments, RolePermission, bool, Action<Utf8JsonWriter>> describe) =>
+        Func<TArguments, Caller, bool, CancellationToken, ValueTask<Action<Utf8JsonWriter>>> describe) =>
         OperationEntry.OfRole(
             name, call => parse(call.Fields), demand,
-            (arguments, call, _) => ValueTask.FromResult(new OperationAnswer(200, describe(arguments, call.Caller.Sight, call.Fields.Flag("include_computed")))));
+            async (arguments, call, cancellation) => new OperationAnswer(
+                200, await describe(arguments, call.Caller, call.Fields.Flag("include_computed"), cancellation).ConfigureAwait(false)));
 }

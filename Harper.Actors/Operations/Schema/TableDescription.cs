@@ -18,27 +18,27 @@ internal static class TableDescription
     /// <summary>How far back the log is read for the last change of a table without an index on its updated time.</summary>
     private const int LogLookBackBytes = 1 << 20;
 
-    public static void WriteAll(Utf8JsonWriter json, IDatabaseHandle database, RolePermission sight, bool exactCount, bool computed)
+    public static void WriteAll(Utf8JsonWriter json, IDatabaseHandle database, RolePermission sight, RecordCounts counts, bool computed)
     {
         using var view = database.OpenView();
         json.WriteStartObject();
         foreach (var table in view.Catalog.Tables.Values.Where(table => sight.Sees(database.Name, table.Name)).OrderBy(table => table.Id))
         {
             json.WritePropertyName(table.Name.Value);
-            Write(json, database, view, table, sight, exactCount, computed);
+            Write(json, database, view, table, sight, counts, computed);
         }
         json.WriteEndObject();
     }
 
-    public static void WriteOne(Utf8JsonWriter json, IDatabaseHandle database, TableName name, RolePermission sight, bool exactCount, bool computed)
+    public static void WriteOne(Utf8JsonWriter json, IDatabaseHandle database, TableName name, RolePermission sight, RecordCounts counts, bool computed)
     {
         using var view = database.OpenView();
         var table = view.Catalog.Find(name) ?? throw OperationError.NotFound($"Table '{database.Name}.{name}' does not exist");
-        Write(json, database, view, table, sight, exactCount, computed);
+        Write(json, database, view, table, sight, counts, computed);
     }
 
     private static void Write(
-        Utf8JsonWriter json, IDatabaseHandle database, IReadView view, TableDefinition table, RolePermission sight, bool exactCount, bool computed)
+        Utf8JsonWriter json, IDatabaseHandle database, IReadView view, TableDefinition table, RolePermission sight, RecordCounts counts, bool computed)
     {
         var statistics = database.Engine.Statistics;
         json.WriteStartObject();
@@ -72,11 +72,11 @@ internal static class TableDescription
             json.WriteStartArray("sources");
             json.WriteEndArray();
         }
-        var count = view.Count(table, exactCount);
+        var count = counts.Of(view, table);
         json.WriteNumber("record_count", count);
         json.WriteNumber("table_size", TableBytes(statistics, table.Name));
         json.WriteNumber("db_audit_size", statistics.LogBytes);
-        if (count > 0 && LastUpdated(database, view, table) is { } updated) json.WriteNumber("last_updated_record", updated);
+        if (count > 0 && !table.IsRouted && LastUpdated(database, view, table) is { } updated) json.WriteNumber("last_updated_record", updated);
         json.WriteEndObject();
     }
 

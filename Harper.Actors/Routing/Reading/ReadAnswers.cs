@@ -6,7 +6,7 @@ namespace Harper.Actors.Routing;
 /// <summary>Answers the readers of other nodes from what this node has itself.</summary>
 internal static class ReadAnswers
 {
-    public const byte Rows = 40, Stretch = 41, Tally = 42, Size = 43;
+    public const byte Rows = 40, Stretch = 41, Tally = 42, Size = 43, Shared = 44;
 
     /// <summary>Empty: the question counts on a calm that the table does not have here.</summary>
     public static ReadOnlyMemory<byte> Answer(RoutedTable routed, RoutedQuestion question)
@@ -14,7 +14,10 @@ internal static class ReadAnswers
         using var view = routed.Table.Database.OpenView();
         var table = routed.Table.In(view.Catalog) ?? throw OperationError.NotFound("it has dropped the table");
         if (question.Topic == Rows) return RowsByKey.Answer(view, table, question.Body);
-        var (asked, layout) = (StretchQuestion.Read(question.Body), table.Routing?.Layout ?? routed.Layout);
+        var layout = table.Routing?.Layout ?? routed.Layout;
+        if (question.Topic == Shared)
+            return SharedRows.Of(view, table, layout, (routed.Self, question.Asker), SharedRows.Range.Read(question.Body), StretchWalk.MostLooked).Write();
+        var asked = StretchQuestion.Read(question.Body);
         if (!asked.Among.IsEmpty && layout.Id != question.LayoutId) return default;
         using var walk = new StretchWalk(view, table, layout, routed.Self, asked);
         return question.Topic switch

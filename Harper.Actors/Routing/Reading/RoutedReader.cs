@@ -76,7 +76,7 @@ internal sealed class RoutedReader(RoutedTable routed, TableDefinition table, do
     {
         // Where holders answer for themselves, they must have this node's writes. Otherwise its passing rows stand in.
         var atLeast = AtLeast;
-        if (!question.Among.IsEmpty && node != routed.Self && routed.Table.Database.Engine.Positions.Through.GetValueOrDefault(routed.Self) is > 0 and var owed)
+        if (!question.Among.IsEmpty && node != routed.Self && routed.Deliveries.OwedTo(node) is > 0 and var owed)
             atLeast = (atLeast ?? ImmutableDictionary<NodeName, double>.Empty).SetItem(routed.Self, owed);
         var (answer, failure) = await routed.AskAsync(node, topic, question.Write(), patience, cancellation, atLeast, layout).ConfigureAwait(false);
         try

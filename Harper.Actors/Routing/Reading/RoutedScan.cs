@@ -169,9 +169,14 @@ internal sealed class RoutedScan(RoutedReader reader, StretchQuestion question, 
         {
             var isNearer = stretch.Horizon is { } place && (HasEnded || walk.Compare(place, Horizon ?? place) <= 0);
             if (!isAgain || isNearer) (Horizon, HasEnded) = (stretch.Horizon, stretch.Horizon is null);
-            if (!isAgain && (Rows.Count == 0 || stretch.Rows.Count == 0 || walk.Compare(Rows.Last().Place, stretch.Rows[0].Place) < 0))
+            if (!isAgain)
+            {
                 stretch.Rows.ForEach(Rows.Enqueue);
-            else Rows = new(stretch.Rows.Concat(Rows).DistinctBy(row => row.Place).OrderBy(row => row.Place, walk));
+                return;
+            }
+
+            var both = stretch.Rows.Concat(Rows).Where(row => Horizon is not { } horizon || walk.Compare(row.Place, horizon) <= 0);
+            Rows = new(both.DistinctBy(row => row.Place).OrderBy(row => row.Place, walk));
         }
     }
 }

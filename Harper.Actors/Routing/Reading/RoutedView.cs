@@ -82,8 +82,16 @@ internal sealed class RoutedView(SpreadView view, RoutedReader reader, SearchPla
         var statement = isWhole || query?.Statement is null ? query?.Statement : query.Statement.WithoutPage();
         var best = isWhole && query is { Statement: null } && (plan!.Filter is null || sieve is { IsExact: true })
             ? BestRecords.Of(plan.SortInMemory, query) : null;
-        var scan = new RoutedScan(reader, question with { Sieve = sieve, Best = best, Statement = statement }, query?.Condition ?? plan?.Filter);
-        return new RoutedCursor(view, scan.NextAsync);
+        question = question with { Sieve = sieve, Best = best, Statement = statement, Needs = Needs() };
+        return new RoutedCursor(view, new RoutedScan(reader, question, query?.Condition ?? plan?.Filter).NextAsync);
+    }
+
+    /// <summary>Computed attributes and relationships may read any attribute.</summary>
+    private HashSet<string>? Needs()
+    {
+        if (query?.Needs is not { } needs) return null;
+        HashSet<string> names = [reader.Table.PrimaryKey, .. needs, .. query.Condition?.Attributes ?? [], .. query.Sort.Select(term => term.Path[0])];
+        return names.Any(name => reader.Table.Derived.Find(name) is not null) ? null : names;
     }
 
     private bool TryHere(RecordKey key, out VisibleRecord? record)

@@ -45,14 +45,10 @@ internal sealed class BestRecords
         to.Byte(query.MissingLast ? (byte)1 : (byte)0);
         foreach (var term in terms)
         {
-            var path = term.Distance?.Path ?? term.Path;
-            to.Number(path.Length);
-            foreach (var name in path) to.Text(name);
+            to.Number(term.Path.Length);
+            foreach (var name in term.Path) to.Text(name);
             to.Number((term.Descending ? 1 : 0) | (term.IsKey ? 2 : 0) | (term.Distance is null ? 0 : 4));
-            if (term.Distance is not { } distance) continue;
-            to.Number((int)distance.Measure);
-            to.Number(distance.Target.Length);
-            foreach (var number in distance.Target) to.Double(number);
+            term.Distance?.Write(to);
         }
 
         return new BestRecords(terms, (int)keep, query.MissingLast, bytes.WrittenMemory);
@@ -69,13 +65,7 @@ internal sealed class BestRecords
             for (var i = 0; i < path.Length; i++) path[i] = from.Text();
             var flags = from.Number();
             var term = new SortTerm([.. path], (flags & 1) != 0) { IsKey = (flags & 2) != 0 };
-            if ((flags & 4) != 0)
-            {
-                var (measure, target) = ((VectorMeasure)from.Number(), new double[from.Count()]);
-                for (var i = 0; i < target.Length; i++) target[i] = from.Double();
-                term = term with { Value = new DistanceTo(term.Path, target, measure).Encoded };
-            }
-
+            if ((flags & 4) != 0) term = term with { Value = DistanceTo.Read(ref from).Encoded };
             terms.Add(path.Length > 0 ? term : throw new InvalidDataException("The order names no attribute."));
         }
 

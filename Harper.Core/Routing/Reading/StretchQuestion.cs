@@ -18,6 +18,9 @@ internal sealed record StretchQuestion(IndexWalk Walk)
 
     public StatementPart? Statement { get; init; }
 
+    /// <summary>The only attributes that the reader looks at; null: it needs whole records.</summary>
+    public HashSet<string>? Needs { get; init; }
+
     /// <summary>The most places of the answer.</summary>
     public int Limit { get; init; } = HolderQuestion.MaxKeys;
 
@@ -43,8 +46,11 @@ internal sealed record StretchQuestion(IndexWalk Walk)
         };
         var among = new int[from.Count()];
         for (var i = 0; i < among.Length; i++) among[i] = from.Number();
+        var needs = new string[from.Count()];
+        for (var i = 0; i < needs.Length; i++) needs[i] = from.Text();
         return new StretchQuestion(new IndexWalk(attribute, range, descending))
         {
+            Needs = needs.Length == 0 ? null : [.. needs],
             Limit = limit,
             Among = [.. among],
             Sieve = from.Counted() is { IsEmpty: false } sieve ? Sieve.Read(sieve) : null,
@@ -68,6 +74,8 @@ internal sealed record StretchQuestion(IndexWalk Walk)
         if (range.After is { } after) HolderAnswer.WritePlace(to, after);
         to.Number(Among.Length);
         foreach (var node in Among) to.Number(node);
+        to.Number(Needs?.Count ?? 0);
+        foreach (var name in Needs ?? []) to.Text(name);
         to.Counted(Sieve is null ? default : Sieve.Bytes.Span);
         to.Counted(Best is null ? default : Best.Bytes.Span);
         to.Counted(Statement is null ? default : Statement.Bytes.Span);

@@ -5,6 +5,7 @@ using Harper.Core.Records;
 using Harper.Core.Residency;
 using Harper.Core.Schema;
 using Harper.Core.Sql.Sharing;
+using Harper.Core.Values;
 
 namespace Harper.Core.Routing;
 
@@ -39,7 +40,7 @@ internal sealed class StretchWalk(IReadView view, TableDefinition table, Layout 
 
     public ScannedStretch Scan()
     {
-        var (found, bytes) = (new List<ScannedRow>(), 0L);
+        var (found, bytes, shapes) = (new List<ScannedRow>(), 0L, new ShapeCache(64));
         var choice = _statement?.Choice() ?? question.Best?.Choice();
         while (Next(isFull: found.Count >= question.Limit || bytes >= MostBytes) is var finding and not Finding.End)
         {
@@ -61,8 +62,10 @@ internal sealed class StretchWalk(IReadView view, TableDefinition table, Layout 
         void Keep(in VisibleRecord record, bool isSure)
         {
             if (question.PlaceOf(record) is not { } place) return;
-            found.Add(new ScannedRow(place, isSure ? _row ?? view.ReadRow(table, place.Key) : null));
-            if (isSure) bytes += record.Record.Values.Length;
+            var row = isSure ? _row ?? view.ReadRow(table, place.Key) : null;
+            if (row is { Adds.IsEmpty: true } && question.Needs is { } needs) row = row with { Value = RecordBuilder.Only(row.Value, needs.Contains, shapes) };
+            found.Add(new ScannedRow(place, row));
+            bytes += place.Key.Length + place.Value.Length + (row?.Value.Values.Length ?? 0);
         }
     }
 
@@ -117,7 +120,7 @@ internal sealed class StretchWalk(IReadView view, TableDefinition table, Layout 
         (_row, _looked) = (null, _looked + 1);
         var record = _records.Current;
         var isCalm = !question.Among.IsEmpty;
-        if (isCalm && !layout.IsScattered) return Sender(layout.HoldersOf(record.Key, record.Record, _holders)) == _self ? Test(record) : Finding.Passed;
+        if (isCalm && !layout.IsScattered) return Sender(layout.HoldersOf(record.Key, null, _holders)) == _self ? Test(record) : Finding.Passed;
 
         var row = _row = view.ReadRow(table, new RecordKey(record.Key.Span.ToArray()))!;
         var count = layout.HoldersOf(record.Key, row, _holders);

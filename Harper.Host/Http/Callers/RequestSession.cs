@@ -1,5 +1,6 @@
 using System.Text;
 using Harper.Actors.Callers;
+using Harper.Actors.Operations;
 using Harper.Core.Callers;
 using Harper.Core.Operations;
 using Microsoft.AspNetCore.Http;
@@ -25,6 +26,9 @@ internal sealed class RequestSession
     /// <summary>What another node has written for this request.</summary>
     public SessionToken? Elsewhere { get; set; }
 
+    /// <inheritdoc cref="Caller.Seen"/>
+    public SessionReads? Reads { get; private set; }
+
     /// <summary>
     /// Waits until the node has what the request's token names. The answer gets its token when it begins, after the records were read or written.
     /// </summary>
@@ -37,6 +41,7 @@ internal sealed class RequestSession
             session._brought = SessionToken.Parse(Encoding.UTF8.GetBytes(text))
                 ?? throw OperationError.Bad($"{Header} holds nothing that a node has given: send the header of the last answer as it was, or none");
         }
+        session.Reads = tokens.ReadsOf(session._brought, scope);
         if (!context.Response.HasStarted) context.Response.OnStarting(static state => ((RequestSession)state).Answer(), session);
         if (session._brought is not { } brought || tokens.IsMet(brought)) return session;
         session._isBehind = true;
@@ -48,6 +53,7 @@ internal sealed class RequestSession
     private Task Answer()
     {
         var token = _isBehind ? _brought! : _tokens.Issue(_brought, _scope);
+        if (Reads is { } reads) token = _tokens.With(token, reads);
         if (Elsewhere is { } elsewhere) token = new SessionToken(0, token.With(elsewhere.Marks).Marks);
         _response.Headers[Header] = token.Text;
         if (_isBehind) _response.Headers[OutcomeHeader] = "behind";

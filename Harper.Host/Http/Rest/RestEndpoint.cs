@@ -114,8 +114,9 @@ internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory
         var caller = await front.IdentifyAsync(context).ConfigureAwait(false);
         if (CurrentRead.IsAsked(context.Request.Headers)) await data.CatchUpAsync(context.RequestAborted).ConfigureAwait(false);
         writer.ChooseType(method is "GET" or "HEAD" or "QUERY" or "POST");
-        await EnterSessionAsync(context, resource, caller).ConfigureAwait(false);
+        var seen = await EnterSessionAsync(context, resource, caller).ConfigureAwait(false);
         using var session = data.Open(caller);
+        session.Seen = seen?.Reads;
         session.ReadsOnlyHere = context.Request.Headers["X-Replicate-From"] == "none";
         writer.Reads = session;
         var request = RequestOf(context, BaseOf(resource), session, path, query);
@@ -179,8 +180,9 @@ internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory
             {
                 var resource = resources.Find(path.Span) ?? throw new OperationError(404, $"No resource was found to handle {path}");
                 var caller = await front.IdentifyAsync(context).ConfigureAwait(false);
-                await EnterSessionAsync(context, resource, caller).ConfigureAwait(false);
+                var seen = await EnterSessionAsync(context, resource, caller).ConfigureAwait(false);
                 session = data.Open(caller);
+                session.Seen = seen?.Reads;
                 var request = RequestOf(context, BaseOf(resource), session, path, query) with { Listen = listen, ReadMessage = form.Read };
                 return (resource.SubscribeAsync(request, request.Header("Last-Event-ID"), ended.Token), front.Watch(context, caller));
             }, ended.Token).ConfigureAwait(false);

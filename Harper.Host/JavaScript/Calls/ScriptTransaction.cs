@@ -37,11 +37,14 @@ internal sealed class ScriptTransaction(ScriptServices services, ScriptCall? cal
     /// <param name="user">The user whose role limits what is read; null: none does.</param>
     public Snapshot Hold(string? user)
     {
-        if (user is null) return (_ofCode ??= new Snapshot(services.Data.Open(ScriptServices.Code))).Hold();
+        if (user is null) return (_ofCode ??= SnapshotOf(ScriptServices.Code)).Hold();
         if (_ofUser?.Session.Caller.User == user) return _ofUser.Hold();
         _ofUser?.Dispose();
-        return (_ofUser = new Snapshot(services.Data.Open(services.CallerOf(user)))).Hold();
+        return (_ofUser = SnapshotOf(services.CallerOf(user))).Hold();
     }
+
+    private Snapshot SnapshotOf(Actors.Operations.Caller caller) =>
+        new(services.Data.Open(Request?.Data.Seen is { } seen ? caller with { Seen = seen } : caller));
 
     /// <summary>Runs reads one after the other, because code may begin many at once and a session serves one thread.</summary>
     public Task<object?> InTurn(Func<Task<object?>> read)

@@ -1,0 +1,54 @@
+using Harper.Actors.Data;
+using Harper.Actors.Databases;
+using Harper.Core.Identity;
+using Harper.Core.Permissions;
+using Harper.Core.Reading;
+using Harper.Core.Schema;
+using Harper.Core.Search;
+
+namespace Harper.Actors.Operations.Schema;
+
+/// <summary>The numbers of records for a description. Those of routed tables are asked of their holders before the answer begins.</summary>
+internal sealed class RecordCounts(bool isExact, Dictionary<(DatabaseName, TableName), long> routed)
+{
+    private const int AtOnce = 8;
+
+    private static readonly Caller Node = new(null, SuperUser: true);
+
+    /// <param name="data">Null: the node has no cluster.</param>
+    /// <exception cref="Core.Operations.OperationError">502: an exact count is wanted, and not all records can be reached.</exception>
+    public static async ValueTask<RecordCounts> OfAsync(
+        DataAccess? data, IEnumerable<IDatabaseHandle> databases, Func<IDatabaseHandle, TableDefinition, bool> isDescribed, bool isExact, Caller caller,
+        CancellationToken cancellation)
+    {
+        var tables = databases.Where(database => data is not null && database.Engine.Catalog.HasRoutedTables)
+            .SelectMany(database => database.Engine.Catalog.Tables.Values.Select(table => (Database: database, Table: table)))
+            .Where(each => each.Table.IsRouted && isDescribed(each.Database, each.Table));
+        var counts = new Dictionary<(DatabaseName, TableName), long>();
+        foreach (var some in tables.Chunk(AtOnce))
+        {
+            var counted = await Task.WhenAll(some.Select(each => CountAsync(each.Database, each.Table))).ConfigureAwait(false);
+            foreach (var (each, count) in some.Zip(counted)) counts[(each.Database.Name, each.Table.Name)] = count;
+        }
+
+        return new RecordCounts(isExact, counts);
+
+        async Task<long> CountAsync(IDatabaseHandle database, TableDefinition table)
+        {
+            using var session = data!.Open(Node with { Seen = caller.Seen });
+            try
+            {
+                var access = session.Table(database.Name, table.Name, Grants.Read);
+                return isExact ? await session.CountAsync(access, new SearchQuery(null), cancellation).ConfigureAwait(false)
+                    : await session.EstimateAsync(access, cancellation).ConfigureAwait(false);
+            }
+            catch (Core.Operations.OperationError dropped) when (dropped.Status == 404)
+            {
+                return 0;
+            }
+        }
+    }
+
+    public long Of(IReadView view, TableDefinition table) =>
+        routed.TryGetValue((view.Catalog.Database, table.Name), out var count) ? count : view.Count(table, isExact);
+}

@@ -1,0 +1,142 @@
+using System.Text.Json;
+using Harper.Core.Commit;
+using Harper.Core.Keys;
+using Harper.Core.Operations;
+using Harper.Core.Values;
+using Harper.Tests.Support;
+using Xunit;
+using static Harper.Tests.Routing.RoutedKennel;
+
+namespace Harper.Tests.Routing;
+
+/// <summary>Reads of a routed table are whole or fail while nodes come and go, and while their own node writes.</summary>
+public sealed class RoutedAbsenceSpecs
+{
+    private static readonly string Count = Statement("SELECT COUNT(*) AS n FROM data.TABLE");
+    private static readonly string Keys = Search(""" "conditions":[{"attribute":"id","comparator":"greater_than","value":-1}] """, """["id"]""");
+    private static readonly string Indexed = Search(""" "conditions":[{"attribute":"name","comparator":"greater_than","value":""}] """, """["id"]""");
+
+    [Fact]
+    public async Task Reads_should_be_whole_without_one_holder_and_fail_without_a_place_unless_they_name_another()
+    {
+        await using var kennel = new RoutedKennel();
+        await kennel.InitializeAsync();
+        var (cluster, reader) = (kennel.Cluster, kennel.Cluster[0]);
+        var (second, fourth) = (cluster[1], cluster[3]);
+        await cluster.StopAsync(second);
+        foreach (var request in new[] { Count, Keys, Indexed })
+        {
+            foreach (var table in new[] { "dog", "cat" })
+                Assert.Equal(await AnswerAsync(reader, request, "whole"), await AnswerAsync(reader, request, table));
+        }
+
+        await cluster.StopAsync(fourth);
+        string[] north =
+        [
+            Search(""" "conditions":[{"attribute":"region","value":"north"},{"attribute":"age","value":3}] """),
+            Statement("SELECT age, COUNT(*) AS n FROM data.TABLE WHERE region = 'north' GROUP BY age"),
+            """{"operation":"search_by_id","table":"TABLE","ids":[3,6],"get_attributes":["name"]}""",
+        ];
+        foreach (var request in north) Assert.Equal(await AnswerAsync(reader, request, "whole"), await AnswerAsync(reader, request, "cat"));
+
+        string[] needy =
+        [
+            Count, Keys, Indexed, """{"operation":"describe_table","table":"TABLE","exact_count":true}""",
+            JsonSerializer.Serialize(new { operation = "search_by_id", table = "TABLE", ids = Enumerable.Range(0, 100), get_attributes = new[] { "id" } }),
+        ];
+        foreach (var request in needy)
+        {
+            foreach (var table in new[] { "dog", "cat" }) Assert.Equal(502,
+                await StatusAsync(reader, request.Replace("TABLE", table, StringComparison.Ordinal)));
+        }
+
+        await reader.CallAsync(new { operation = "describe_table", table = "dog" });
+    }
+
+    [Fact]
+    public async Task A_node_should_find_its_own_writes_at_once_though_no_holder_has_them_yet()
+    {
+        await using var cluster = await RoutedCluster.StartAsync(3, new { nodes = new[] { "127.0.0.2", "127.0.0.3" } });
+        var writer = cluster[0];
+        for (var id = 0; id < 12; id++)
+        {
+            RoutedCluster.Routed(writer).IsBehind = id % 2 == 1;
+            await writer.CallAsync(new { operation = "insert", table = "dog", records = new[] { new { id, name = "new" } } });
+            if (id > 0) await writer.CallAsync(new { operation = "update", table = "dog", records = new[] { new { id = id - 1, name = "old" } } });
+            var found = await writer.CallAsync(new { operation = "search_by_value", table = "dog", attribute = "name", value = "new",
+                get_attributes = new[] { "id" } });
+            Assert.Equal($$"""[{"id":{{id}}}]""", found.GetRawText());
+            Assert.Equal($$"""[{"n":{{id + 1}}}]""", await AnswerAsync(writer, Count, "dog"));
+        }
+    }
+
+    [Fact]
+    public async Task Reads_should_be_whole_while_a_new_node_takes_its_share()
+    {
+        await using var cluster = await RoutedCluster.StartAsync(3, new { replicateTo = 1 }, RoutedCluster.Quick with { RepairRate = 1000 });
+        await cluster[0].CallAsync(new { operation = "insert", table = "dog", records = Enumerable.Range(0, Size).Select(Record) });
+        var requests = new[] { Count, Keys, Indexed };
+        var expected = await Task.WhenAll(requests.Select(request => AnswerAsync(cluster[0], request, "dog")));
+        var moving = JoinAsync();
+        do
+        {
+            foreach (var (request, answer) in requests.Zip(expected)) Assert.Equal(answer, await AnswerAsync(cluster[0], request, "dog"));
+            await Wait.PassAsync(TimeSpan.FromMilliseconds(20), moving);
+        }
+        while (!moving.IsCompleted);
+        await moving;
+        foreach (var (request, answer) in requests.Zip(expected)) Assert.Equal(answer, await AnswerAsync(cluster[3], request, "dog"));
+
+        async Task JoinAsync()
+        {
+            await cluster.AddAsync();
+            await cluster.UntilProvenAsync();
+        }
+    }
+
+    [Theory]
+    [InlineData("id")]
+    [InlineData("region")]
+    public async Task A_comparison_should_heal_the_holders_of_a_record_and_bring_it_to_no_other_node(string by)
+    {
+        await using var cluster = await RoutedCluster.StartAsync(3, by == "id" ? new { copies = 2 } : new { by, copies = 2 });
+        await cluster[0].CallAsync(new { operation = "insert", table = "dog", records = Enumerable.Range(0, 30).Select(Record) });
+        await Wait.UntilAsync(() => Enumerable.Range(0, 30).All(id => HoldersOf(id).Count == 2), "each record is on its two holders");
+        Assert.All(await VerifyAsync(cluster[0]), state => Assert.Equal("equal", state));
+
+        // One holder gets a change and a delete that no log shows.
+        var holders = HoldersOf(1);
+        var deleted = Enumerable.Range(2, 28).First(id => HoldersOf(id).SequenceEqual(holders));
+        var (routed, row) = (RoutedCluster.Routed(holders[0]), RoutedCluster.Stored(holders[0], 1)!);
+        var later = row.Base with { Version = row.Base.Version + 1 };
+        await routed.Table.Database.CommitAsync(new CommitRequest.TakeRows(routed.Table.Name, routed.Layout,
+            [(KeyCodec.FromNumber(1), row with { Base = later }), (KeyCodec.FromNumber(deleted), new(later, false, EncodedRecord.Empty, [], [], null))]));
+
+        await VerifyAsync(holders[by == "id" ? 0 : 1]);
+        Assert.Equal(later, RoutedCluster.Stored(holders[1], 1)!.Base);
+        Assert.False(RoutedCluster.Stored(holders[1], deleted)!.Exists);
+        Assert.Equal(holders, HoldersOf(1));
+        Assert.All(await VerifyAsync(holders[0]), state => Assert.Equal("equal", state));
+
+        List<ClusterNode> HoldersOf(int id) => cluster.Nodes.FindAll(node => RoutedCluster.Stored(node, id) is { IsPassing: false });
+
+        static async Task<string?[]> VerifyAsync(ClusterNode node)
+        {
+            var tables = (await node.CallAsync(new { operation = "verify_database" })).GetProperty("tables");
+            Assert.Equal(2, tables.GetArrayLength());
+            return [.. tables.EnumerateArray().Select(table => table.GetProperty("state").GetString())];
+        }
+    }
+
+    private static async Task<int> StatusAsync(ClusterNode node, string request)
+    {
+        try
+        {
+            return (await node.TryCallAsync(request)).Status;
+        }
+        catch (OperationError failure)
+        {
+            return failure.Status;
+        }
+    }
+}

@@ -1,0 +1,157 @@
+using Harper.Actors.Callers;
+using Harper.Actors.Operations;
+using Harper.Core.Callers;
+using Harper.Core.Identity;
+using Harper.Core.Keys;
+using Harper.Core.Operations;
+using Harper.Core.Permissions;
+using Harper.Core.Search;
+using Harper.Tests.Support;
+using Xunit;
+using static Harper.Tests.Routing.RoutedKennel;
+
+namespace Harper.Tests.Routing;
+
+/// <summary>A node that has only its share of a table answers as one that has all of it.</summary>
+public sealed class RoutedReadSpecs(RoutedKennel kennel) : IClassFixture<RoutedKennel>
+{
+    private static readonly string[] Tables = ["dog", "cat"];
+
+    /// <summary>Requests whose answers are short beside the table.</summary>
+    private static readonly string[] Narrow =
+    [
+        Search("""  "conditions":[{"attribute":"story","comparator":"contains","value":"AAA"}] """),
+        Search("""  "conditions":[{"attribute":["about","rank"],"comparator":"less_than","value":5}] """),
+        Search("""  "conditions":[{"attribute":"id","comparator":"greater_than","value":-1}],"sort":{"attribute":["about","rank"]},"offset":2,"limit":3 """),
+        Search("""  "conditions":[{"attribute":"id","comparator":"greater_than","value":-1}],"sort":{"attribute":"v","target":[3,1,4]},"limit":3 """),
+        Statement("SELECT COUNT(*) AS n FROM data.TABLE"),
+        Statement("SELECT COUNT(*) AS n FROM data.TABLE WHERE age > 3"),
+        Statement("SELECT COUNT(*) AS n FROM data.TABLE WHERE tags = 't1'"),
+        Statement("SELECT COUNT(age) AS n, SUM(weight) AS s, AVG(age) AS a, MIN(name) AS l, MAX(weight) AS h FROM data.TABLE"),
+        Statement("SELECT SUM(weight) AS s, MAX(age) AS h, COUNT(*) AS n FROM data.TABLE WHERE age > 100"),
+        Statement("SELECT age, MAX(name) AS m, COUNT(*) AS n, SUM(weight * 2) AS s FROM data.TABLE GROUP BY age"),
+        Statement("SELECT region, AVG(weight) AS a FROM data.TABLE WHERE age BETWEEN 2 AND 9 AND name LIKE '%rex%' GROUP BY region"),
+        Statement("SELECT UPPER(region) AS r, COUNT(*) AS n FROM data.TABLE WHERE age <> 1 GROUP BY UPPER(region) HAVING COUNT(*) > 160 ORDER BY n DESC, r"),
+        Statement("SELECT region, RANK() OVER (ORDER BY SUM(age)) AS r FROM data.TABLE GROUP BY region"),
+        Statement("SELECT COUNT(DISTINCT age) AS n FROM data.TABLE WHERE id < 100"),
+        Statement("SELECT id FROM data.TABLE WHERE name LIKE '%x 100'"),
+        Statement("SELECT id, weight FROM data.TABLE ORDER BY weight * -1, name DESC LIMIT 3 OFFSET 1"),
+        """{"operation":"search_by_id","table":"TABLE","ids":[7,"8",9999,3,605,7],"get_attributes":["id","age"]}""",
+    ];
+
+    private static readonly string[] Others =
+    [
+        """{"operation":"search_by_value","table":"TABLE","attribute":"id","value":"*","get_attributes":["id","story"]}""",
+        """{"operation":"search_by_value","table":"TABLE","attribute":"name","value":"Rex*","get_attributes":["id"]}""",
+        Search("""  "conditions":[{"attribute":"id","comparator":"between","value":[17,90]}],"sort":{"attribute":"id","descending":true} """),
+        Search("""  "conditions":[{"attribute":"age","comparator":"greater_than","value":4}],"offset":70,"limit":50 """),
+        Search("""  "conditions":[{"attribute":"age","comparator":"less_than","value":9}],"sort":{"attribute":"age","descending":true},"limit":90 """),
+        Search("""  "conditions":[{"attribute":"tags","comparator":"greater_than","value":"t2"}] """),
+        Search("""  "conditions":[{"attribute":"region","value":"north"},{"attribute":"age","value":20}] """),
+        Search("""  "conditions":[{"attribute":"region","value":"west"}],"sort":{"attribute":"weight"} """),
+        Search("""  "operator":"or","conditions":[{"attribute":"age","value":2},{"attribute":"id","value":5},{"attribute":"tags","value":"t8"}] """),
+        Statement("SELECT id, age FROM data.TABLE WHERE id IN (4, 5, 6, 7, 300, 601, 7000)"),
+        Statement("SELECT COUNT(DISTINCT name) AS n, MEDIAN(age) AS m FROM data.TABLE WHERE region = 'south'"),
+        Statement("SELECT a.id, b.name FROM data.TABLE a JOIN data.TABLE b ON b.id = a.age WHERE a.weight > 15 ORDER BY a.id"),
+        Statement("SELECT id FROM data.TABLE WHERE age = (SELECT MAX(age) FROM data.TABLE) ORDER BY name, id LIMIT 4"),
+    ];
+
+    private RoutedCluster Cluster => kennel.Cluster;
+
+    [Fact]
+    public async Task Every_search_and_statement_should_answer_as_on_a_table_that_is_whole_everywhere()
+    {
+        await AllShouldAnswerAlikeAsync(Cluster[0], Cluster[3]);
+        Assert.All(Cluster.Nodes, node => Assert.Equal(0, node.Spread.BlockedReads));
+        Assert.InRange(Enumerable.Range(0, Size).Count(id => RoutedCluster.Stored(Cluster[3], id) is null), Size / 4, Size * 3 / 4);
+    }
+
+    [Fact]
+    public async Task The_answers_should_be_the_same_while_a_holder_is_behind()
+    {
+        foreach (var table in Tables) RoutedCluster.Routed(Cluster[1], table).IsBehind = true;
+        try
+        {
+            await AllShouldAnswerAlikeAsync(Cluster[2]);
+        }
+        finally
+        {
+            foreach (var table in Tables) RoutedCluster.Routed(Cluster[1], table).IsBehind = false;
+        }
+    }
+
+    [Fact]
+    public async Task Only_results_should_travel()
+    {
+        foreach (var table in Tables)
+        {
+            var all = await BytesAsync(Others[0], table);
+            Assert.InRange(all, Size * 500 / 5, Size * 1000);
+
+            // Polls travel too, and a node that is busy for a moment makes the others send records.
+            foreach (var request in Narrow)
+                await Wait.UntilAsync(async () => await BytesAsync(request, table) < all / 8, $"few bytes travel from {table} for {request}", seconds: 20);
+        }
+
+        async Task<long> BytesAsync(string request, string table)
+        {
+            var before = kennel.ReceivedBy(Cluster[1]);
+            await AnswerAsync(Cluster[1], request, table);
+            return kennel.ReceivedBy(Cluster[1]) - before;
+        }
+    }
+
+    [Fact]
+    public async Task A_description_should_count_the_records_of_all_nodes_once()
+    {
+        foreach (var table in Tables)
+        {
+            Assert.Equal(Size, await CountAsync(table, isExact: true));
+            await Wait.UntilAsync(async () => await CountAsync(table, isExact: false) == Size, "the running count is right");
+        }
+
+        async Task<int> CountAsync(string table, bool isExact) =>
+            (await Cluster[2].CallAsync(new { operation = "describe_table", table, exact_count = isExact })).GetProperty("record_count").GetInt32();
+    }
+
+    [Fact]
+    public async Task A_search_that_fetches_nothing_should_give_the_share_of_its_node()
+    {
+        var here = await Cluster[1].CallAsync(
+            new { operation = "search_by_value", table = "cat", attribute = "region", value = "*th", get_attributes = new[] { "region" },
+                replicateFrom = false });
+        Assert.Equal(Enumerable.Repeat("south", Size / 3), here.EnumerateArray().Select(record => record.GetProperty("region").GetString()));
+    }
+
+    [Fact]
+    public async Task A_session_should_learn_what_holders_have_shown_and_be_refused_by_those_that_lack_what_it_has_seen()
+    {
+        var (reader, origin) = (Cluster[1], new NodeName(Cluster[0].Name));
+        var id = Enumerable.Range(100, 100).First(id => RoutedCluster.Stored(reader, id) is null);
+        var seen = new SessionReads(null);
+        using (var session = reader.Data.Open(OperationNode.Admin with { Seen = seen }))
+        {
+            var record = await session.FindAsync(session.Table(DatabaseName.Data, new TableName("dog"), Grants.Read), KeyCodec.FromNumber(id));
+            Assert.Equal([new SessionMark(SessionMark.KeyOf(DatabaseName.Data, origin), record!.Value.Version)], seen.Marks((_, _) => true));
+        }
+
+        var ahead = new SessionToken(0, [new SessionMark(SessionMark.KeyOf(DatabaseName.Data, origin), 1e15)]);
+        using var late = reader.Data.Open(OperationNode.Admin with { Seen = new SessionReads(ahead) });
+        using var records = late.Search(late.Table(DatabaseName.Data, new TableName("dog"), Grants.Read), new SearchQuery(null));
+        Assert.Equal(503, (await Assert.ThrowsAsync<OperationError>(async () => await records.MoveNextAsync())).Status);
+    }
+
+    private async Task AllShouldAnswerAlikeAsync(params ClusterNode[] nodes)
+    {
+        foreach (var request in Narrow.Concat(Others))
+        {
+            var expected = await AnswerAsync(nodes[0], request, "whole");
+            foreach (var (node, table) in nodes.SelectMany(node => Tables.Select(table => (node, table))))
+            {
+                var answer = await AnswerAsync(node, request, table);
+                Assert.True(expected == answer,
+                    $"{table} on {node.Name}: {request}\n{expected[..Math.Min(600, expected.Length)]}\n{answer[..Math.Min(600, answer.Length)]}");
+            }
+        }
+    }
+}
