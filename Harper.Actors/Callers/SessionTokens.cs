@@ -29,6 +29,9 @@ internal sealed class SessionTokens(IDatabaseDirectory databases, MembershipView
     private readonly SessionToken _empty = new((ulong)Random.Shared.NextInt64(1, long.MaxValue), []);
     private readonly ConditionalWeakTable<IDatabaseHandle, StrongBox<Issued>> _issued = [];
 
+    /// <summary>Null: the node has no routed tables.</summary>
+    public Residency.SpreadTables? Spread { get; init; }
+
     public SessionScope ScopeOf(OperationFields fields)
     {
         if (fields.Text("table") is not { } table)
@@ -94,9 +97,11 @@ internal sealed class SessionTokens(IDatabaseDirectory databases, MembershipView
         try
         {
             Task bell = Task.CompletedTask;
+            SessionMark asked = default;
             while (Lacking(token, out var database) is { } mark)
             {
                 if (Stopwatch.GetElapsedTime(started) > Patience) return Refusal(mark, database);
+                if (mark != asked && database is not null) AskOrigin(database, asked = mark);
                 if (bell.IsCompleted && database is not null)
                 {
                     // The bell is set before the look that it follows, so that no change falls between the two.
@@ -116,6 +121,14 @@ internal sealed class SessionTokens(IDatabaseDirectory databases, MembershipView
         {
             await over.CancelAsync().ConfigureAwait(false);
         }
+    }
+
+    private void AskOrigin(IDatabaseHandle database, SessionMark mark)
+    {
+        if (Spread is null || database.Engine.Catalog.Tables.Values.FirstOrDefault(table => table.IsRouted) is not { } table) return;
+        var routed = Spread.Of(database, table).Routed;
+        foreach (var origin in routed.Members)
+            if (SessionMark.KeyOf(database.Name, origin) == mark.Key) routed.Versions.AskFor(origin);
     }
 
     private SessionToken Of(IDatabaseHandle database)

@@ -55,6 +55,8 @@ internal sealed class DatabaseHandle(EngineGuard engine, CommitQueue queue, LogT
 
     public Task WaitForLogAsync(double after, LogEar ear, CancellationToken cancellation) => tail.WaitAsync(after, ear, cancellation);
 
+    public void HurryStreamsTo(NodeName peer) => tail.Hurry(peer);
+
     public SavedDatabase Save()
     {
         var saved = new SavedDatabase(Name, $"{folder}{SavedDatabase.Mark}{Guid.NewGuid():N}");

@@ -70,6 +70,9 @@ public interface IDatabaseHandle
     /// <summary>What the peers have confirmed in streams from this database; null: it has no streams.</summary>
     internal Core.Routing.DirectStreams? Streams => null;
 
+    /// <inheritdoc cref="TransactionLog.LogTail.Hurry"/>
+    internal void HurryStreamsTo(NodeName peer) { }
+
     /// <summary>Null: nothing is counted.</summary>
     Metrics.DatabaseMeter? Meter => null;
 

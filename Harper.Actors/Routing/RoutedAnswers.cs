@@ -15,6 +15,7 @@ internal static class RoutedAnswers
     public static async Task<RoutedAnswer> AnswerAsync(RoutedTable table, RoutedQuestion question, CancellationToken cancellation)
     {
         if (table.Routing is null) throw new OperationError(503, "it does not route the table");
+        table.Versions.AskFor(question.AtLeast);
         for (int waited = 0, pause = 1; !HasReached(table, question) && waited < LongestWaitMs; waited += pause, pause = Math.Min(pause * 2, 50))
             await Task.Delay(pause, cancellation).ConfigureAwait(false);
 
@@ -42,6 +43,7 @@ internal static class RoutedAnswers
         >= 20 and < 30 => Keeping.KeeperAnswers.AnswerAsync(table, question, cancellation),
 
         // 30 to 39: writes.
+        LateVersions.Topic => LateVersions.AnswerAsync(table, question),
         GreatestKeys.Topic => GreatestKeys.AnswerAsync(table, question),
 
         // 40 to 49: reads.

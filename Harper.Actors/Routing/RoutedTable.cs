@@ -32,6 +32,8 @@ internal sealed class RoutedTable
 
     public RoutedKeeper Keeper => LazyInitializer.EnsureInitialized(ref field, () => new RoutedKeeper(this));
 
+    public LateVersions Versions => LazyInitializer.EnsureInitialized(ref field, () => new LateVersions(this));
+
     public NodeName Self => Table.Self;
 
     /// <summary>Null: the table is not routed, or was dropped.</summary>

@@ -29,6 +29,7 @@ internal sealed class LogReader(SubscriptionSource source, SendPlan plan, Stream
     private readonly LogEar _ear = new(plan.Wants, StatePosition)
     {
         Gathers = plan.ByVersion ? AgreedOrigin.Is : null,
+        Peer = dialect.Holder,
         Concerns = dialect.Holder is { } peer ? entry => RoutedShare.MayConcern(entry, peer) : null,
     };
 

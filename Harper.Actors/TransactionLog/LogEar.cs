@@ -33,6 +33,12 @@ public sealed class LogEar(Func<NodeName, bool> wants, TimeSpan patience)
     /// <summary>Of the transactions of wanted origins, those that have something for the reader; null: all.</summary>
     internal Func<LoggedTransaction, bool>? Concerns { get; init; }
 
+    /// <summary>The node that gets what the reader reads; null: it cannot ask for haste.</summary>
+    internal NodeName? Peer { get; init; }
+
+    /// <summary>The peer waits for a version, so the next wait ends as soon as the log has anything.</summary>
+    internal bool IsHurried { get; set; }
+
     /// <summary>The position after which the reader has last waited.</summary>
     internal double After { get; private set; }
 

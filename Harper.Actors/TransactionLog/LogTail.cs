@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Harper.Core.Identity;
 using Harper.Core.TransactionLog;
 
 namespace Harper.Actors.TransactionLog;
@@ -161,8 +162,9 @@ internal sealed class LogTail
             rung = ear.Listen(after);
             _readers.Add(ear);
             var next = FirstAfter(after);
+            (var isHurried, ear.IsHurried) = (ear.IsHurried, false);
             for (var i = next; i < _count; i++)
-                if (ear.Hears(At(i))) return;
+                if (isHurried || ear.Hears(At(i))) return;
             if (!_ears.Contains(ear)) _ears.Add(ear);
             if (next < _count) ear.Passed(_timeIsUp);
         }
@@ -176,6 +178,22 @@ internal sealed class LogTail
             Take(ear, byTime: false);
             throw;
         }
+    }
+
+    /// <summary>Wakes the streams to a peer although the log has nothing for it, so that it hears of the versions.</summary>
+    public void Hurry(NodeName peer)
+    {
+        var rung = new List<TaskCompletionSource>();
+        lock (_budget.Gate)
+        {
+            foreach (var ear in _readers.Where(ear => ear.Peer == peer))
+            {
+                if (_ears.IndexOf(ear) is not (>= 0 and var index)) ear.IsHurried = true;
+                else if (ear.After < _last && TakeEar(index, byTime: false) is { } heard) rung.Add(heard);
+            }
+        }
+
+        rung.ForEach(static each => each.TrySetResult());
     }
 
     /// <summary>How many readers wait with a <see cref="LogEar"/>.</summary>

@@ -47,6 +47,9 @@ internal static class RepeatRules
 
     private static readonly JsonDocumentOptions Deep = new() { MaxDepth = OperationFields.MaxDepth };
 
+    /// <summary>The words of a write to a routed table whose holders did not answer (<see cref="Routing.BlindWrites.Remedy"/>).</summary>
+    private static ReadOnlySpan<byte> NothingWritten => ". Nothing was written, because "u8;
+
     public static bool Serves(string? operation) => operation is "insert" or "update" or "upsert" or "delete" or "transaction" or "publish" or "sql";
 
     /// <param name="find">Null: there is no such table.</param>
@@ -78,6 +81,7 @@ internal static class RepeatRules
     /// <summary>What an answer says of its attempt. Only its words tell whether a node that could not take the write has kept something of it.</summary>
     public static WriteOutcomeKind OutcomeOf(int status, ReadOnlySpan<byte> answer) =>
         status == 408 ? WriteOutcomeKind.Late
+        : status == 502 && answer.IndexOf(NothingWritten) >= 0 ? WriteOutcomeKind.Untouched
         : status is not (503 or 507) ? WriteOutcomeKind.Ran
         : answer.IndexOf("may or may not"u8) >= 0 || answer.IndexOf("is not known"u8) >= 0 ? WriteOutcomeKind.Undecided
         : WriteOutcomeKind.Untouched;

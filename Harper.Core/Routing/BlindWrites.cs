@@ -14,7 +14,7 @@ internal static class BlindWrites
     public static bool MayBeBlind(in LocalWrite write, TableDefinition table, bool areCountedKeysFree)
     {
         if (write.KeyOrigin != KeyOrigin.Given) return areCountedKeysFree;
-        if (write.Condition is not null || write.IsPartial || WriteNeeds.HasNeedOfValues(write, table)) return false;
+        if (write.Condition is not null || write.IsPartial || write.HasOddKey || WriteNeeds.HasNeedOfValues(write, table)) return false;
 
         // Behind a border only the record tells which nodes may hear of its key.
         if (table.Routing!.Layout is { IsStrict: true, IsScattered: true }) return write.Mode == WriteMode.Put;

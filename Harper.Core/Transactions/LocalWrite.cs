@@ -97,6 +97,9 @@ public readonly record struct LocalWrite(
     /// <summary>The upsert lacks required attributes, so it may change a record but not create one.</summary>
     internal bool IsPartial { get; init; }
 
+    /// <summary>No new record may have the key of this upsert, and only the holders know whether there is an old one.</summary>
+    internal bool HasOddKey { get; init; }
+
     /// <summary>Its values may hold what JSON shows in the place of a blob.</summary>
     internal bool MayDescribeBlobs { get; init; }
 }

@@ -14,7 +14,7 @@ internal sealed class SessionComposition
     public SessionComposition(HarperConfig config, NodeComposition node, bool isFirstStart)
     {
         var (databases, cluster) = (node.Running.Databases, node.Cluster);
-        Tokens = new SessionTokens(databases, cluster.View, node.Running.Services.Clock);
+        Tokens = new SessionTokens(databases, cluster.View, node.Running.Services.Clock) { Spread = cluster.Spread };
 
         // The run before this one took writes whose time was a little ahead of its clock.
         var completeFrom = RequestLedger.Now + (isFirstStart ? 0 : RequestLedger.FreshMs);

@@ -61,6 +61,7 @@ internal static class LocalResolution
             }
 
             if (kind == ChangeKind.Put && write.IsPartial) return WriteRefusals.Partial(write, table.Definition);
+            if (kind == ChangeKind.Put && write.HasOddKey) return WriteRefusals.OddKey(write, table.Definition);
             done.Add(kind is not null);
             if (kind is not { } chosen) continue;
 

@@ -24,6 +24,12 @@ internal static class WriteRefusals
     public static CommitResult.Rejected Partial(in LocalWrite write, TableDefinition table) =>
         new(CommitRejection.InvalidValue, string.Join(". ", TableEncoder.Of(table).Lacking(write.Value.Shape).Select(AttributeCheck.RequiredProblem)));
 
+    public static CommitResult.Rejected OddKey(in LocalWrite write, TableDefinition table)
+    {
+        Values.RecordReader.TryFind(write.Value, table.PrimaryKey, out var key);
+        return new(CommitRejection.InvalidValue, RecordKeys.Problem(key)!.Message);
+    }
+
     public static CommitResult.Rejected Described(string attribute) => new(
         CommitRejection.InvalidValue,
         $"Property {attribute} has the description of a blob where the record has no blob, or where a list has changed too much to tell which one is meant. "

@@ -124,7 +124,8 @@ public sealed class TableEncoder
             if (view.TryRead(_table, writes.NameOf(index), out _) || (from > 0 && writes.HasAmongFirst(from, write))) continue;
             if (write.Mode == WriteMode.Update && write.Key == EmptyKey) throw OperationError.Bad(NoKey);
             if (write.Mode != WriteMode.Upsert) continue;
-            if (writes.HasOddKeys && RecordReader.TryFind(write.Value, _table.PrimaryKey, out var key) && RecordKeys.Problem(key) is { } problem) throw problem;
+            if (writes.HasOddKeys && RecordReader.TryFind(write.Value, _table.PrimaryKey, out var key) && RecordKeys.Problem(key) is { } problem)
+                writes.Replace(index, _table.IsRouted ? write with { HasOddKey = true } : throw problem);
             // The leader or a holder may have a record that is not here, and the writer refuses the write if there is none.
             if (!_table.IsAgreed && !_table.IsRouted) _policy.CheckRequired(write.Value.Shape);
         }
