@@ -162,6 +162,24 @@ public sealed class LogTailSpecs
         Assert.NotNull(tail.Read(5, int.MaxValue));
     }
 
+    [Fact]
+    public async Task A_write_without_a_share_for_the_peer_should_wake_its_stream_only_when_the_peer_asks()
+    {
+        var (tail, peer) = (new LogTail(_budget, 5), new NodeName("c"));
+        var ear = new LogEar(_ => true, Timeout.InfiniteTimeSpan) { Concerns = _ => false, Peer = peer };
+        var waiting = tail.WaitAsync(5, ear, TestContext.Current.CancellationToken);
+        tail.Append(Entries(6));
+        tail.Hurry(new NodeName("d"));
+        Assert.Equal(1, tail.Ears);
+        tail.Hurry(peer);
+        await waiting.WaitAsync(Wait.Deadline, TestContext.Current.CancellationToken);
+
+        // The peer asks while its stream is busy.
+        tail.Append(Entries(7));
+        tail.Hurry(peer);
+        Assert.True(tail.WaitAsync(6, ear, TestContext.Current.CancellationToken).IsCompletedSuccessfully);
+    }
+
     /// <summary>A peer that comes and goes while nothing is written.</summary>
     [Fact]
     public async Task Who_no_longer_waits_should_leave_nothing_behind()

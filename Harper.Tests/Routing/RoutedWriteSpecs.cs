@@ -1,7 +1,12 @@
+using System.Text;
 using System.Text.Json;
+using Harper.Core.Callers;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
+using Harper.Core.Operations.Writes;
+using Harper.Core.Permissions;
 using Harper.Core.Records;
+using Harper.Core.Transactions;
 using Harper.Tests.Support;
 using Xunit;
 using static Harper.Tests.Routing.RoutedCluster;
@@ -53,6 +58,7 @@ public sealed class RoutedWriteSpecs
         var (status, refusal) = await writer.TryCallAsync(new { operation = "insert", table = "dog", records = new[] { new { id = 1, age = 2 } } });
         Assert.Equal(502, status);
         Assert.Contains("'upsert'", refusal.GetProperty("error").GetString(), StringComparison.Ordinal);
+        Assert.Equal(WriteOutcomeKind.Untouched, RepeatRules.OutcomeOf(status, Encoding.UTF8.GetBytes(refusal.GetRawText())));
         await writer.CallAsync(new { operation = "upsert", table = "dog", records = new[] { new { id = 1, name = "Rex" } } });
         await writer.CallAsync(new { operation = "delete", table = "dog", ids = new[] { 2 } });
 
@@ -84,6 +90,77 @@ public sealed class RoutedWriteSpecs
         var next = await cluster[2].CallAsync(new { operation = "insert", table = "dog", records = new[] { new { age = 3 }, new { age = 3 } } });
         Assert.Equal([first + 51, first + 52], Keys(next));
     }
+
+    [Fact]
+    public async Task An_upsert_elsewhere_should_be_refused_only_if_it_would_create_a_record_that_may_not_be()
+    {
+        await using var cluster = await StartAsync(3, residency: null);
+        object[] attributes = [new { name = "id", type = "ID" }, new { name = "name", type = "String", nullable = false }, new { name = "age", type = "Int" }];
+        await cluster[0].CallAsync(new { operation = "create_table", table = "dog", primary_key = "id", attributes, residency = OnTheFirstTwo });
+        await cluster.UntilProvenAsync();
+        using (var session = cluster[0].Data.Open(OperationNode.Admin))
+        {
+            var table = session.Table(DatabaseName.Data, new TableName("dog"), Grants.All);
+            foreach (var key in (string[])["rex", "null"]) session.Write(table, WriteMode.Put, KeyCodec.FromText(key), """{"name":"Rex"}"""u8.ToArray());
+            await session.CommitAsync(new ConfirmationWish(1, null), TestContext.Current.CancellationToken);
+        }
+
+        object[] records = [new { id = "rex", age = 1 }, new { id = "new", age = 1 }, new { id = "null", name = "A" }, new { id = "undefined", name = "A" }];
+        var answers = await Task.WhenAll(records.Select(one => cluster[2].TryCallAsync(new { operation = "upsert", table = "dog", records = new[] { one } })));
+        Assert.Equal([200, 400, 200, 400], answers.Select(answer => answer.Status));
+
+        // The short way of the other tables must not end with the first routed one.
+        await cluster[2].CallAsync(new { operation = "create_table", table = "cat", primary_key = "id" });
+        Assert.NotNull(cluster[2].Data.Bind(DatabaseName.Data, new TableName("cat")));
+        Assert.Null(cluster[2].Data.Bind(DatabaseName.Data, new TableName("dog")));
+    }
+
+    [Fact]
+    public async Task Of_inserts_of_one_key_through_one_node_exactly_one_should_be_taken_while_passing_rows_go()
+    {
+        await using var cluster = await StartAsync(3, OnTheFirstTwo, Quick with { Interval = TimeSpan.FromMilliseconds(20) });
+        var ids = Enumerable.Range(0, LongRun.Scale(60, 20_000)).ToList();
+        var inserted = await Task.WhenAll(Enumerable.Range(0, 4).Select(writer => Task.Run(async () =>
+        {
+            var taken = new List<int>();
+            foreach (var id in ids)
+            {
+                var answer = await cluster[2].CallAsync(new { operation = "insert", table = "dog", records = new[] { new { id, writer } } });
+                taken.AddRange(Ids(answer, "inserted_hashes"));
+            }
+
+            return taken;
+        })));
+        Assert.Equal(ids, inserted.SelectMany(taken => taken).Order());
+    }
+
+    [Fact]
+    public async Task A_wish_of_a_single_write_should_bring_its_record_to_the_named_nodes()
+    {
+        await using var cluster = await StartAsync(3, OnTheFirstTwo);
+        var records = new[] { new { id = 1, age = 1 } };
+        await cluster[2].CallAsync(new { operation = "insert", table = "dog", records, replicateTo = new[] { cluster[1].Name }, replicatedConfirmation = 1 });
+        await Wait.UntilAsync(
+            () => Stored(cluster[0], 1) is null && Stored(cluster[1], 1) is not null && Stored(cluster[2], 1) is { IsPassing: false }, "it lies as wished");
+        await cluster[0].CallAsync(new { operation = "update", table = "dog", records = new[] { new { id = 1, age = 2 } }, replicatedConfirmation = 2 });
+        Assert.All(cluster.Nodes.Skip(1), node => Assert.Equal("age=2 id=1", Text(Stored(node, 1))));
+    }
+
+    [Fact]
+    public async Task A_node_that_has_lost_its_disk_should_get_its_share_back_and_count_no_key_again()
+    {
+        await using var cluster = await StartAsync(3, new { replicateTo = 1 });
+        var insert = new { operation = "insert", table = "dog", records = Enumerable.Repeat(new { age = 1 }, 30), replicatedConfirmation = 2 };
+        var before = Keys(await cluster[2].CallAsync(insert)).ToList();
+        var lost = cluster[2];
+        await cluster.StopAsync(lost);
+        var again = await cluster.AddAsync(options => options with { Name = lost.Name, Shard = 1 });
+        await cluster.UntilProvenAsync();
+        Assert.True(Keys(await again.CallAsync(insert)).Min() > before.Max());
+        await Wait.UntilAsync(() => cluster.Nodes.Sum(Listed) == 2 * 60, "each record has two copies");
+    }
+
+    private static long Listed(ClusterNode node) => node.Databases.Find(DatabaseName.Data)!.Engine.Counts.Rows[new TableName("dog")];
 
     private static List<ClusterNode> HoldersOf(RoutedCluster cluster, int id) =>
         cluster.Nodes.FindAll(node => Routed(node).Layout.Holds(new NodeName(node.Name), KeyCodec.FromNumber(id), null));
