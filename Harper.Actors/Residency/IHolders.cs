@@ -28,6 +28,9 @@ internal interface IHolders
     {
     }
 
+    /// <summary>Gives the streams of the other nodes some time.</summary>
+    Task PauseAsync(int milliseconds, CancellationToken cancellation) => Task.Delay(milliseconds, cancellation);
+
     /// <exception cref="Core.Operations.OperationError">The node did not answer in time, or refused.</exception>
     Task<ReadOnlyMemory<byte>> AskAsync(NodeName node, HolderQuestion question, TimeSpan patience, CancellationToken cancellation);
 }

@@ -17,7 +17,7 @@ internal static class RoutedAnswers
         if (table.Routing is null) throw new OperationError(503, "it does not route the table");
         table.Versions.AskFor(question.AtLeast);
         for (int waited = 0, pause = 1; !HasReached(table, question) && waited < LongestWaitMs; waited += pause, pause = Math.Min(pause * 2, 50))
-            await Task.Delay(pause, cancellation).ConfigureAwait(false);
+            await table.Table.Holders.PauseAsync(pause, cancellation).ConfigureAwait(false);
 
         var before = table.Header() with { HasReached = HasReached(table, question) };
         var body = await BodyAsync(table, question, cancellation).ConfigureAwait(false);

@@ -227,6 +227,7 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
             IsSettled = () => _progress.IsSettled,
             LastHeard = _progress.LastHeard,
             Confirmations = _services.Confirmations,
+            Peer = _connection.Peer,
             Spread = _services.Spread is { } spread ? (spread, _connection.Peer) : null,
             AwayUntil = () => Volatile.Read(ref _state).Supply.AwayUntil,
         };

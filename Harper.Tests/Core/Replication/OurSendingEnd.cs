@@ -3,6 +3,7 @@ using Harper.Actors.Peers;
 using Harper.Actors.Subscriptions;
 using Harper.Core.Commit;
 using Harper.Core.Membership;
+using Harper.Core.Routing;
 using Harper.Core.Sessions;
 using Harper.Core.Wire.Control;
 using Harper.Core.Wire.Dictionaries;
@@ -20,6 +21,7 @@ internal sealed class OurSendingEnd(SimulatedSession session, SimulatedNode node
     private readonly Queue<byte[]> _unsent = new();
     private SubscriptionPump? _pump;
     private V5Rounds? _rounds;
+    private DirectStream? _direct;
     private IDisposable? _hold;
     private bool _endsCopy;
     private double? _readTo;
@@ -62,7 +64,12 @@ internal sealed class OurSendingEnd(SimulatedSession session, SimulatedNode node
         var step = before.On(happened, node.Moment(), node.Now);
         SendingChecks.After(session, node, before, step);
         State = step.State;
-        if (State.Confirmed != before.Confirmed && State.Confirmed is { } confirmed) _progress.Confirmed(confirmed);
+        if (State.Confirmed != before.Confirmed && State.Confirmed is { } confirmed)
+        {
+            _progress.Confirmed(confirmed);
+            _direct?.To = confirmed;
+        }
+
         foreach (var effect in step.Effects) Run(effect);
     }
 
@@ -140,7 +147,13 @@ internal sealed class OurSendingEnd(SimulatedSession session, SimulatedNode node
     {
         _outgoing.BeginStream();
         var work = new SubscriptionWork(plan, copy, State!.Kind, State.Named);
-        var source = new SubscriptionSource(node.Self, node, _outgoing, Small, Ticks) { AwayUntil = () => State.AwayUntil, LastHeard = _progress.LastHeard };
+        var source = new SubscriptionSource(node.Self, node, _outgoing, Small, Ticks)
+        {
+            Peer = session.Receiver.Self,
+            AwayUntil = () => State.AwayUntil,
+            LastHeard = _progress.LastHeard,
+        };
+        _direct = node.Streams.Begin(session.Receiver.Self, plan, node.Self);
         _pump = new SubscriptionPump(source, work);
         _rounds = (_pump.Dialect as StreamToV5)?.Rounds;
         (_idleAt, _readTo) = (-1, null);

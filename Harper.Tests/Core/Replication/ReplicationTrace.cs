@@ -32,16 +32,19 @@ internal static class ReplicationTrace
         CommitRequest.Schema schema => string.Join(", ", schema.Edits.Select(edit => edit switch
         {
             Harper.Core.Schema.SchemaEdit.EnsureTable announced => $"announced {announced.Table.Name} of {announced.Table.Born - Start:R}, which began at {announced.Table.Began - Start:R}",
+            Harper.Core.Schema.SchemaEdit.Route { Routing: { } routing } => $"{routing.Mode} under {routing.Layout.Id % 1000} {routing.Layout.Rule.Json}",
             _ => edit.GetType().Name,
         })),
         CommitRequest.Positions positions => string.Join(", ", positions.Updates),
+        CommitRequest.TakeRows take => "takes " + string.Join(", ", take.Rows.Select(each => $"{Text(each.Key)} {RoutedLedger.TextOf(each.Row)} {Text(each.Row.Latest)}")),
+        CommitRequest.DropRows drop => "drops " + string.Join(", ", drop.Rows.Select(each => Text(each.Key))),
         _ => request.ToString(),
     };
 
-    private static string Text(Change change) =>
+    public static string Text(Change change) =>
         $"{change.Kind} {change.Table} {Text(change.Key)} {(change.Kind == ChangeKind.Delete ? "" : V5Receiving.JsonOf(change.Value).ToJsonString())}";
 
-    private static string Text(RecordKey key) => $"{Enumerable.Range(0, 100).First(number => KeyCodec.FromNumber(number) == key)}";
+    public static string Text(RecordKey key) => $"{Enumerable.Range(0, 100).First(number => KeyCodec.FromNumber(number) == key)}";
 
-    private static string Text(Stamp stamp) => $"{stamp.Version - Start:R}@{stamp.Origin}";
+    public static string Text(Stamp stamp) => $"{stamp.Version - Start:R}@{stamp.Origin}";
 }

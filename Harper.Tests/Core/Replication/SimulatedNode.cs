@@ -2,6 +2,7 @@ using Harper.Actors.Databases;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Reading;
+using Harper.Core.Routing;
 using Harper.Core.Sessions;
 using Harper.Core.Storage.Memory;
 using Harper.Core.TransactionLog;
@@ -44,6 +45,10 @@ internal sealed class SimulatedNode : SimulatedMember, IDatabaseHandle
     IDatabaseEngine IDatabaseHandle.Engine => Engine;
 
     public DatabaseName Name => DatabaseName.Data;
+
+    public DirectStreams Streams { get; private set; } = new();
+
+    DirectStreams IDatabaseHandle.Streams => Streams;
 
     public bool HasCommits => _commits.Count > 0;
 
@@ -98,6 +103,7 @@ internal sealed class SimulatedNode : SimulatedMember, IDatabaseHandle
         _holds.Clear();
         Handovers.Clear();
         SchemaChanged = null;
+        Streams = new();
         Coordination = CopyCoordination.Empty;
         if (!_settings.Sync) _store.LosePower(surviving);
         Engine = Open();

@@ -27,7 +27,7 @@ internal sealed class StreamToOurs(SubscriptionSource source, SubscriptionWork w
 
     public override bool Gathers => true;
 
-    public override NodeName? Holder => Source.Spread?.Peer;
+    public override NodeName? Holder => Source.Peer;
 
     public override CopySource SourceOf(CopyPlan plan)
     {

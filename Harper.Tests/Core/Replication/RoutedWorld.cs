@@ -1,0 +1,315 @@
+using System.Collections.Immutable;
+using System.Text.Json;
+using Harper.Actors.Routing;
+using Harper.Core.Commit;
+using Harper.Core.Identity;
+using Harper.Core.Keys;
+using Harper.Core.Operations;
+using Harper.Core.Records;
+using Harper.Core.Residency;
+using Harper.Core.Routing;
+using Harper.Core.Schema;
+using Harper.Core.TransactionLog;
+using Harper.Core.Transactions;
+using Harper.Tests.Core.Convergence;
+using Xunit;
+
+namespace Harper.Tests.Core.Replication;
+
+/// <summary>What may happen in a <see cref="RoutedWorld"/> beside writes, reads, cuts, kills, trimmed logs and a node that joins.</summary>
+/// <param name="Rules">The table begins with one of these, and gets others on any node.</param>
+/// <param name="Settles">Minutes pass, and nodes forget tombstones and add counters up.</param>
+internal sealed record RoutedTraits(string[] Rules, bool Settles = false, bool Loses = false);
+
+/// <summary>A cluster with a routed table in virtual time, from a seed. Engine, sessions, steering, keepers, writers and readers are the real ones.</summary>
+internal sealed class RoutedWorld : SimulatedNetwork
+{
+    /// <summary>Keys from here on are put once and then only patched, so every answer must have them.</summary>
+    private const int FirstLasting = 8, Keys = 14;
+
+    private static readonly TableName Table = ModelWorld.Table;
+
+    private readonly RoutedTraits _traits;
+    private readonly ModelChanges _changes;
+    private readonly RoutedLedger _ledger = new();
+    private readonly List<SimulatedNode> _nodes = [];
+    private readonly Dictionary<SimulatedNode, SimulatedHolder> _holders = [];
+    private readonly HashSet<(int, int)> _cut = [];
+    private readonly List<(SimulatedHolder Asker, NodeName Asked, Func<bool> Step, Action Fail)> _calls = [];
+    private readonly List<Task> _watched = [];
+    private NodeName? _gone;
+    private bool _isHealed = true;
+
+    public RoutedWorld(int seed, RoutedTraits traits) : base(seed)
+    {
+        (_traits, _changes) = (traits, new ModelChanges(Chance));
+        for (var count = Chance.Next(3, 5); count > 0; count--) Join();
+        var spec = new TableSpec(Table, "id", [new AttributeDefinition(0, "id", IsPrimaryKey: true)]);
+        _nodes[0].Enqueue(new CommitRequest.Schema([new SchemaEdit.CreateTable(spec), NextRule()]), _ => { });
+        _nodes[0].CommitSome(1);
+    }
+
+    /// <summary>The members, with one that is gone but not yet removed.</summary>
+    public List<SimulatedNode> Known { get; } = [];
+
+    /// <summary>How many reads were answered, and how many rows the slow path has handed over.</summary>
+    public (int Reads, long Handed) Done { get; private set; }
+
+    public override bool IsGone(NodeName name) => name == _gone;
+
+    public override void Logged(SimulatedNode node, ImmutableArray<LoggedTransaction> logged)
+    {
+        foreach (var transaction in logged) _ledger.Note(node.Self, transaction);
+    }
+
+    /// <summary>The task may end with an error for its caller, but with no other exception.</summary>
+    public void Watch(Task task) => _watched.Add(task);
+
+    public Task Pause(SimulatedHolder holder, int milliseconds)
+    {
+        var (paused, until) = (new TaskCompletionSource(), Time + milliseconds);
+        _calls.Add((holder, holder.Self, () => Time >= until && paused.TrySetResult(), paused.SetResult));
+        return paused.Task;
+    }
+
+    /// <summary>The question arrives at some later step, and its answer at another.</summary>
+    public Task<ReadOnlyMemory<byte>> Call(SimulatedHolder asker, NodeName asked, Func<SimulatedHolder, Task<ReadOnlyMemory<byte>>> answer)
+    {
+        var answered = new TaskCompletionSource<ReadOnlyMemory<byte>>();
+        Task<ReadOnlyMemory<byte>>? answering = null;
+        _calls.Add((asker, asked, Step, Fail));
+        return answered.Task;
+
+        void Fail() => answered.SetException(new OperationError(502, "no answer"));
+
+        bool Step()
+        {
+            if (_nodes.Find(node => node.Self == asked) is not { } node || HolderOf(node) is not { } holder || !IsLinked(asker.Node, node)) Fail();
+            else if (answering is null) answering = answer(holder);
+            else if (answering.IsCompleted) answered.SetFromTask(answering);
+            return answered.Task.IsCompleted;
+        }
+    }
+
+    /// <summary>Writes the lasting records, lets everything happen, heals the cluster, and compares it with the ledger.</summary>
+    public void Run(int steps)
+    {
+        ComeToRest();
+        foreach (var key in Enumerable.Range(FirstLasting, Keys - FirstLasting))
+            Write(Any(), [new LocalWrite(Table, KeyCodec.FromNumber(key), WriteMode.Put, _changes.NextPut().Value)]);
+        ComeToRest();
+        _isHealed = false;
+        for (var i = 0; i < steps; i++) Happen();
+        if (_traits.Loses) Lose();
+        _cut.Clear();
+        _isHealed = true;
+        ComeToRest();
+        Done = Done with { Handed = Done.Handed + _holders.Values.Sum(holder => holder.Table.Status.Handed) };
+    }
+
+    private void Happen()
+    {
+        for (var i = Chance.Next(150); i > 0; i--) Move();
+        var node = Any();
+        switch (Chance.Next(100))
+        {
+            case < 40: Write(node, [.. SomeKeys().Select(NextWrite)]); break;
+            case < 60 when HolderOf(node) is { Table.Definition.IsRouted: true } holder: Watch(ReadAsync(holder)); break;
+            case < 70 when HolderOf(node) is { Table.Definition.IsRouted: true } holder: Watch(ScanAsync(holder)); break;
+            case >= 70 and < 74: Toggle(node, Any()); break;
+            case 74: _nodes.ForEach(other => Cut(node, other)); break;
+            case 75 or 76: _cut.Clear(); break;
+            case 77 or 78: Kill(node); break;
+            case 79 or 80 when Sessions.Count > 0: Sessions[Chance.Next(Sessions.Count)].Close("cut"); break;
+            case 81 when node.Engine.ReadLog(0, int.MaxValue).Transactions is { Length: > 3 } log: node.Trim(log[Chance.Next(log.Length)].Position); break;
+            case 82 when Chance.Next(2) == 0: node.Enqueue(new CommitRequest.Schema([NextRule()]), _ => { }); break;
+            case 83 when _nodes.Count < 5 && Chance.Next(2) == 0: Join(); break;
+            case 84 or 85: Time += _traits.Settles ? 100_000 : 8_000; break;
+            case > 85 when _traits.Settles: node.Enqueue(new CommitRequest.Settle(Everywhere()), _ => { }); break;
+        }
+    }
+
+    private void Move()
+    {
+        Time += Chance.Next(5);
+        var (receiver, sender) = (Any(), Any());
+        if (receiver.HasCommits && Chance.Next(2) == 0) receiver.CommitSome(Chance.Next(1, 5));
+        if (Chance.Next(5) == 0) HolderOf(sender)?.Work(Chance);
+        if (_calls.Count > 0)
+        {
+            var call = _calls[Chance.Next(_calls.Count)];
+            var isLost = !_isHealed && Chance.Next(150) == 0;
+            if (isLost) call.Fail();
+            if (isLost || call.Step()) _calls.Remove(call);
+        }
+
+        foreach (var ended in _watched.FindAll(task => task.IsCompleted))
+            if (_watched.Remove(ended) && ended.Exception?.InnerException is { } failure and not OperationError) Assert.Fail($"{failure}\n{State()}");
+        if (receiver == sender || !IsLinked(receiver, sender)) return;
+        if (Between(receiver, sender) is not { } session) Dial(receiver, sender);
+        else if (Chance.Next(3) == 0) session.Advance();
+        else session.Step(Chance.Next(10));
+    }
+
+    private void ComeToRest()
+    {
+        for (var end = Time + 120_000; ;)
+        {
+            for (var i = 0; i < 300; i++) Move();
+            var why = _nodes.Exists(node => node.HasCommits) || !Sessions.TrueForAll(session => session.IsIdle) ? "the sessions do not rest" : Misplaced();
+            if (why is null) return;
+            if (Time > end) Assert.Fail($"{why}\n{State()}");
+            Time += 500;
+        }
+    }
+
+    private SimulatedNode Any() => _nodes[Chance.Next(_nodes.Count)];
+
+    private IEnumerable<int> SomeKeys() => Enumerable.Range(0, Keys).OrderBy(_ => Chance.Next()).Take(Chance.Next(1, 4));
+
+    private SchemaEdit.Spread NextRule() => new(Table, ResidencyRule.Read(JsonElement.Parse(_traits.Rules[Chance.Next(_traits.Rules.Length)])));
+
+    private LocalWrite NextWrite(int key)
+    {
+        var change = _changes.Next();
+        while (key >= FirstLasting && change.Kind != ChangeKind.Patch) change = _changes.Next();
+        var mode = change.Kind switch
+        {
+            ChangeKind.Delete => WriteMode.Delete,
+            ChangeKind.Put => Chance.Next(3) == 0 ? WriteMode.Insert : WriteMode.Put,
+            _ => Chance.Next(3) == 0 ? WriteMode.Update : WriteMode.Patch,
+        };
+        return new LocalWrite(Table, KeyCodec.FromNumber(key), mode, change.Value);
+    }
+
+    private void Write(SimulatedNode node, ImmutableArray<LocalWrite> writes)
+    {
+        if (HolderOf(node) is { } holder) Watch(WriteAsync(holder));
+
+        async Task WriteAsync(SimulatedHolder at)
+        {
+            var result = await new RoutedWrites((_, _) => at.Table)
+                .CommitAsync(node, new CommitRequest.Local(writes, "HDB_ADMIN"), tellsHolders: false, node.CommitAsync, default).ConfigureAwait(false);
+            if (result is not CommitResult.Written written || _isHealed || at.Table.Definition is not { IsRouted: true }) return;
+            foreach (var (write, isDone) in writes.Zip(written.Done))
+                Assert.True(isDone || write.Key.CompareTo(KeyCodec.FromNumber(FirstLasting)) < 0, $"{node.Self} skipped the update of {write.Key}");
+        }
+    }
+
+    /// <summary>A read is whole and has what its node wrote before, or it says that it does not know.</summary>
+    private async Task ReadAsync(SimulatedHolder holder)
+    {
+        var numbers = SomeKeys().ToList();
+        var keys = numbers.ConvertAll(number => KeyCodec.FromNumber(number));
+        var own = keys.ConvertAll(key => _ledger.LastBaseBy(holder.Self, key));
+        var found = await RoutedLookup.FindAsync(holder.Table, keys, default, default).ConfigureAwait(false);
+        foreach (var i in Enumerable.Range(0, keys.Count).Where(found.IsKnown))
+        {
+            Done = Done with { Reads = Done.Reads + 1 };
+            var isWhole = numbers[i] < FirstLasting || (found[i] is { Alive: true } row && PartialRow.IsWhole(row.Value));
+            Assert.True(isWhole, $"{holder.Self} read a record without its base: {_ledger.StoryOf(keys[i])}");
+
+            // A tombstone may be forgotten, and has no place where an attribute decides.
+            var hasOwn = _traits.Settles || found[i] is null || found[i]!.Base >= own[i];
+            Assert.True(hasOwn, $"{holder.Self} missed its own write: {_ledger.StoryOf(keys[i])}");
+        }
+    }
+
+    private async Task ScanAsync(SimulatedHolder holder)
+    {
+        var scan = new RoutedScan(new RoutedReader(holder.Table.Routed, holder.Table.Definition!, holder.NowMs), StretchQuestion.OfKeys(default, false), null);
+        var found = new List<RecordKey>();
+        for (var areLast = false; !areLast;)
+        {
+            (var records, areLast) = await scan.NextAsync(Chance.Next(2, 20), default).ConfigureAwait(false);
+            found.AddRange(records.Select(record => record.Key));
+        }
+
+        var lasting = Enumerable.Range(FirstLasting, Keys - FirstLasting).Select(key => KeyCodec.FromNumber(key));
+        Assert.True(found.SequenceEqual(found.Union(lasting).Order()), $"{holder.Self} scanned {string.Join(' ', found.Select(ReplicationTrace.Text))}");
+    }
+
+    private void Join()
+    {
+        _nodes.Add(new SimulatedNode(this, _nodes.Count, Chance.Next(-20, 20), sync: true));
+        Known.Add(_nodes[^1]);
+        Note($"{_nodes[^1].Self} joins");
+    }
+
+    private void Lose()
+    {
+        var gone = Any();
+        Kill(gone);
+        _nodes.Remove(gone);
+        _gone = gone.Self;
+        Note($"{gone.Self} is gone for good");
+        if (Chance.Next(2) == 0) Known.Remove(gone);
+    }
+
+    private void Kill(SimulatedNode node)
+    {
+        Note($"{node.Self} is killed");
+        Cut("killed", session => session.Receiver == node || session.Sender == node);
+        node.Kill(0);
+        if (!_holders.Remove(node, out var holder)) return;
+        Done = Done with { Handed = Done.Handed + holder.Table.Status.Handed };
+        _calls.RemoveAll(call => call.Asker == holder);
+        foreach (var call in _calls.FindAll(call => call.Asked == node.Self))
+            if (_calls.Remove(call)) call.Fail();
+    }
+
+    private void Toggle(SimulatedNode one, SimulatedNode other)
+    {
+        if (IsLinked(one, other)) Cut(one, other);
+        else _cut.ExceptWith([(one.Index, other.Index), (other.Index, one.Index)]);
+    }
+
+    private void Cut(SimulatedNode one, SimulatedNode other)
+    {
+        if (one != other) _cut.UnionWith([(one.Index, other.Index), (other.Index, one.Index)]);
+        Cut("link down", session => !IsLinked(session.Receiver, session.Sender));
+    }
+
+    private bool IsLinked(SimulatedMember one, SimulatedMember other) => !_cut.Contains((one.Index, other.Index));
+
+    private SimulatedHolder? HolderOf(SimulatedNode node) => _holders.TryGetValue(node, out var known) ? known
+        : node.Engine.Catalog.Find(Table) is { Residency: not null } definition ? _holders[node] = new SimulatedHolder(this, node, definition) : null;
+
+    /// <summary>The version up to which every node's vector has every change that there will ever be.</summary>
+    private double Everywhere() => _ledger.Stamps
+        .Where(stamp => _nodes.Exists(node => node.Engine.Positions.Through.GetValueOrDefault(stamp.Origin) < stamp.Version))
+        .Select(stamp => stamp.Version).Concat(_nodes.Select(node => node.Now)).Min() - 1;
+
+    /// <summary>Null: all nodes say that the table is in place, and every record is on exactly its holders, with what was written.</summary>
+    private string? Misplaced()
+    {
+        if (_nodes.Find(node => HolderOf(node)?.Table.Routed is not { IsProven: true, IsBehind: false, Routing.Filters: true }) is { } busy)
+            return $"{busy.Self} is not calm";
+        if (_holders.Values.DistinctBy(holder => holder.Table.Routed.Layout.Id).Count() > 1) return "the layouts differ";
+        var layout = _holders[_nodes[0]].Table.Routed.Layout;
+        foreach (var key in _ledger.Keys)
+        {
+            var rows = _nodes.ConvertAll(node => RowOf(node, key));
+            var expected = _ledger.Expected(key, rows.Aggregate((Row?)null, (all, row) => RowUnion.Of(all, row, default)), _gone);
+            foreach (var (node, row) in _nodes.Zip(rows))
+            {
+                var wanted = RoutedLedger.TextOf(layout.Holds(node.Self, key, expected) ? expected : null);
+                if (RoutedLedger.TextOf(row) != wanted || row is { IsPassing: true })
+                    return $"{node.Self} has {RoutedLedger.TextOf(row)} for {wanted}: {_ledger.StoryOf(key)}";
+            }
+        }
+
+        return null;
+    }
+
+    private static Row? RowOf(SimulatedNode node, RecordKey key)
+    {
+        using var view = node.OpenView();
+        return view.ReadRow(view.Catalog.Find(Table)!, key);
+    }
+
+    private string State() => $"at {Time - Start:0}\n" + string.Join('\n', _holders.Values.Select(holder => holder.Table.Routed).Select(routed =>
+        $"{routed.Self} {routed.Routing?.Mode} {routed.Layout.Id % 1000} {routed.Layout.Rule.Json} of {routed.Layout.Nodes.Length}, "
+        + $"relies on {string.Join(' ', routed.Relied.Select(layout => layout.Id % 1000))}, walked {routed.Walked % 1000}, proven {routed.IsProven}, "
+        + $"behind {routed.IsBehind}, waiting {routed.Table.Status.Waiting} {routed.Table.Status.Halted}")) + $"\n{LastNotes}";
+}

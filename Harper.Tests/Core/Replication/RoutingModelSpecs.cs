@@ -1,0 +1,58 @@
+using System.Globalization;
+using Harper.Tests.Support;
+using Xunit;
+using Xunit.Sdk;
+
+namespace Harper.Tests.Core.Replication;
+
+/// <summary>
+/// In any history every answer about a routed table is whole, and in the end every record is on exactly its holders.
+/// <c>HARPER_SEED=first,count</c> sets the seeds.
+/// </summary>
+public sealed class RoutingModelSpecs
+{
+    private static readonly string[] ByKey = ["""{"copies":2}""", """{"copies":3}""", """{"copies":2,"nodes":["127.0.0.3"]}"""];
+
+    private static readonly string[] ByValue = ["""{"copies":2,"by":"x"}""", """{"copies":2,"by":"y","places":[{"value":1,"shard":1,"copies":2}]}"""];
+
+    private static readonly string[] Single = ["""{"copies":1}""", """{"copies":1,"by":"x"}""", """{"copies":2}"""];
+
+    [Fact]
+    public Task Records_placed_by_key_should_survive_cuts_kills_and_new_nodes() => CheckAsync(new(ByKey));
+
+    [Fact]
+    public Task Records_that_patches_move_should_stay_whole() => CheckAsync(new(ByValue));
+
+    [Fact]
+    public Task A_single_copy_should_survive_any_change_of_the_rule() => CheckAsync(new(Single));
+
+    [Fact]
+    public Task Two_copies_should_survive_a_node_that_is_gone_for_good() => CheckAsync(new([.. ByKey, .. ByValue], Loses: true));
+
+    [Fact]
+    public Task Settlement_should_revive_no_record_and_count_each_addition_once() => CheckAsync(new([.. ByKey, .. ByValue], Settles: true));
+
+    /// <summary>Runs without a synchronization context, so that all code goes on in the very step that answers it.</summary>
+    private static Task CheckAsync(RoutedTraits traits) => Task.Run(() =>
+    {
+        var asked = Environment.GetEnvironmentVariable("HARPER_SEED")?.Split(',').Select(number => int.Parse(number, CultureInfo.InvariantCulture)).ToArray();
+        var (failures, reads, handed) = (new List<string>(), 0, 0L);
+        foreach (var seed in Enumerable.Range(asked?[0] ?? 0, asked?.ElementAtOrDefault(1) is { } count ? Math.Max(count, 1) : LongRun.Scale(4, 500)))
+        {
+            var world = new RoutedWorld(seed, traits);
+            try
+            {
+                world.Run(new Random(seed).Next(50, 300));
+            }
+            catch (XunitException failure)
+            {
+                failures.Add($"seed {seed}: {failure.Message}");
+            }
+
+            (reads, handed) = (reads + world.Done.Reads, handed + world.Done.Handed);
+        }
+
+        Assert.True(failures.Count == 0, $"{string.Join('\n', failures.Select(failure => failure.Split('\n')[0]))}\n\n{failures.FirstOrDefault()}");
+        Assert.True(reads > 0 && handed > 0, $"only {reads} reads were answered, and {handed} rows handed over");
+    }, TestContext.Current.CancellationToken);
+}

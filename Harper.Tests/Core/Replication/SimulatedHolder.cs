@@ -1,0 +1,79 @@
+using Harper.Actors.Residency;
+using Harper.Core.Identity;
+using Harper.Core.Operations;
+using Harper.Core.Residency;
+using Harper.Core.Routing;
+using Harper.Core.Schema;
+using Harper.Core.Time;
+
+namespace Harper.Tests.Core.Replication;
+
+/// <summary>One life of a node's table in a <see cref="RoutedWorld"/>: the real steering and keeper, with polls that are late or lost.</summary>
+internal sealed class SimulatedHolder : IHolders, IClock
+{
+    private const double LostAfterMs = 15_000;
+
+    private readonly RoutedWorld _world;
+    private readonly Dictionary<NodeName, double> _heardAt = [];
+    private readonly HashSet<NodeName> _present = [], _polled = [];
+    private readonly double _started;
+    private Task _tending = Task.CompletedTask;
+
+    public SimulatedHolder(RoutedWorld world, SimulatedNode node, TableDefinition definition)
+    {
+        (_world, Node, _started) = (world, node, node.Now);
+        Table = new SpreadTable(node, definition, this, this, Placement.Everywhere, () => null) { Routes = true };
+    }
+
+    public SimulatedNode Node { get; }
+
+    public SpreadTable Table { get; }
+
+    public NodeName Self => Node.Self;
+
+    public double NowMs => Node.Now;
+
+    public bool IsPeer(NodeName node) => node != Self;
+
+    public Sharing SharingOf(SpreadTable table) => new(new HolderMap([.. _world.Known.Select(member => new HolderNode(
+        member.Self, member.Index % 2, StateOf(member.Self), member == Node ? Table.Life : Table.Routed.Reports.GetValueOrDefault(member.Self)?.Life ?? ""))]));
+
+    public Task PauseAsync(int milliseconds, CancellationToken cancellation) => _world.Pause(this, milliseconds);
+
+    public Task<ReadOnlyMemory<byte>> AskAsync(NodeName node, HolderQuestion question, TimeSpan patience, CancellationToken cancellation) =>
+        _world.Call(this, node, asked => HolderAnswers.AnswerAsync(asked.Table, HolderQuestion.Read(question.Write()), CancellationToken.None));
+
+    /// <summary>One of the things that the actor of spread tables does at its tick.</summary>
+    public void Work(Random random)
+    {
+        switch (random.Next(6))
+        {
+            case 0: _world.Watch(Table.StepAsync(CancellationToken.None)); break;
+            case 1: _world.Watch(Table.Routed.Steering.StepAsync()); break;
+            case 2 when _tending.IsCompleted: _world.Watch(_tending = Table.Routed.Deliveries.TendAsync()); break;
+            case > 2 when _world.Known[random.Next(_world.Known.Count)].Self is var peer && peer != Self && _polled.Add(peer):
+                _world.Watch(PollAsync(peer));
+                break;
+        }
+    }
+
+    private HolderState StateOf(NodeName node) => node == Self || _present.Contains(node) ? HolderState.Present
+        : NowMs - _heardAt.GetValueOrDefault(node, _started) > LostAfterMs ? HolderState.Lost : HolderState.Away;
+
+    private async Task PollAsync(NodeName peer)
+    {
+        try
+        {
+            var report = await _world.Call(this, peer, asked => Task.FromResult(asked.Table.Routed.Steering.Report().Write())).ConfigureAwait(false);
+            Table.Routed.Hear(peer, RoutingReport.Read(report));
+            _heardAt[peer] = NowMs;
+            _present.Add(peer);
+        }
+        catch (OperationError)
+        {
+            _present.Remove(peer);
+        }
+
+        _polled.Remove(peer);
+    }
+}
