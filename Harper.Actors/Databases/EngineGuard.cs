@@ -74,6 +74,8 @@ internal sealed class EngineGuard(IDatabaseEngine engine) : IDatabaseEngine
 
     Core.Routing.KeeperCursor? IDatabaseEngine.CursorOf(TableDefinition table) => Reading(() => engine.CursorOf(table));
 
+    double IDatabaseEngine.ForgotTo(TableDefinition table) => Reading(() => engine.ForgotTo(table));
+
     bool IDatabaseEngine.HasRowsToEvict(TableDefinition table, double now)
     {
         if (!TryEnter()) return false;

@@ -221,6 +221,9 @@ public abstract record CommitRequest
     {
         /// <summary>The head of the log before the rows were read; null: another node has read them.</summary>
         public double? ReadAt { get; init; }
+
+        /// <summary>The records were deleted long ago, so they go from their holder too (rule 47).</summary>
+        public bool WereDeleted { get; init; }
     }
 
     internal sealed record StoreCursor(TableName Table, Routing.KeeperCursor Cursor) : CommitRequest;

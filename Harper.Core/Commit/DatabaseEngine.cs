@@ -140,6 +140,8 @@ public sealed class DatabaseEngine : IDatabaseEngine
 
     Routing.KeeperCursor? IDatabaseEngine.CursorOf(TableDefinition table) => Routing.KeeperCursor.Read(_state.Store, table.Id);
 
+    double IDatabaseEngine.ForgotTo(TableDefinition table) => Routing.ForgottenRows.Read(_state.Store, table.Id);
+
     bool IDatabaseEngine.HasRowsToEvict(TableDefinition table, double now) =>
         _state is var state && state.ById.TryGetValue(table.Id, out var found) && Eviction.IsDue(state.Store, found, now);
 

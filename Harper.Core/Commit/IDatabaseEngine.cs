@@ -85,6 +85,9 @@ public interface IDatabaseEngine : IDisposable
     /// <summary>Null: none is stored.</summary>
     internal Routing.KeeperCursor? CursorOf(TableDefinition table) => null;
 
+    /// <inheritdoc cref="Routing.ForgottenRows.Read"/>
+    internal double ForgotTo(TableDefinition table) => 0;
+
     /// <summary>Whether <see cref="CommitRequest.Evict"/> would find a row.</summary>
     internal bool HasRowsToEvict(TableDefinition table, double now) => false;
 }

@@ -27,6 +27,9 @@ internal static class HandOver
     /// <summary>The head of the node's log, and the position up to which the asker has its share of that log.</summary>
     public const byte Placed = 24;
 
+    /// <summary>The version up to which the node has removed tombstones.</summary>
+    public const byte Forgotten = 25;
+
     public static ReadOnlyMemory<byte> Write(IReadOnlyCollection<RecordKey> keys, ReadOnlyMemory<byte> rest = default)
     {
         var bytes = new ArrayBufferWriter<byte>();
@@ -54,6 +57,13 @@ internal static class HandOver
         [.. HolderAnswer.ReadRows(bytes, new HolderQuestion(HolderTopic.Rows, default, default) { Keys = keys }).Select(lent => (lent.Key, lent.Row))];
 
     public static ReadOnlyMemory<byte> Write(IEnumerable<bool> done) => done.Select(each => each ? (byte)1 : (byte)0).ToArray();
+
+    public static ReadOnlyMemory<byte> WriteVersions(params ReadOnlySpan<double> versions)
+    {
+        var bytes = new ArrayBufferWriter<byte>();
+        foreach (var version in versions) new StoredWriter(bytes).Double(version);
+        return bytes.WrittenMemory;
+    }
 
     public static bool[] ReadDone(ReadOnlyMemory<byte> bytes, int count) =>
         bytes.Length == count ? [.. bytes.ToArray().Select(each => each == 1)] : throw new InvalidDataException("The answer is about other rows.");

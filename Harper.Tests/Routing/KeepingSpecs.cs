@@ -63,6 +63,28 @@ public sealed class KeepingSpecs
     }
 
     [Fact]
+    public async Task A_restored_holder_should_not_bring_back_a_record_whose_tombstone_has_gone()
+    {
+        await using var cluster = await StartAsync(2, OnTheFirstTwo, options: given => given with { IsBrisk = true });
+        var (first, second) = (cluster[0], cluster[1]);
+        await WriteAsync(first, "insert", [new { id = 1 }, new { id = 2 }], confirmations: 1);
+        var backup = Stored(second, 1)!;
+        await first.CallAsync(new { operation = "delete", table = "dog", ids = new[] { 1 }, replicatedConfirmation = 1 });
+        cluster.Nodes.ForEach(node => node.MoveClock((long)(2 * RoutedKeeper.SettleMarginMs)));
+        await Wait.UntilAsync(async () => await SettledAsync(first, 1) is null && await SettledAsync(second, 1) is null, "the tombstones go");
+
+        var (table, layout) = (Routed(second).Table, Routed(second).Layout);
+        var unsent = backup with { Base = backup.Base with { Version = table.Database.LogEnd + 1 } };
+        await table.Database.CommitAsync(new CommitRequest.TakeRows(table.Name, layout, [(KeyCodec.FromNumber(1), backup), (KeyCodec.FromNumber(3), unsent)]));
+        await table.Database.CommitAsync(new CommitRequest.Positions([new PositionUpdate.Restored()]));
+        (await cluster.StartAgainAsync(second)).MoveClock((long)(2 * RoutedKeeper.SettleMarginMs));
+        await cluster.UntilProvenAsync();
+
+        Assert.Empty(Having(cluster, 1));
+        Assert.All([2, 3], id => Assert.Equal(cluster.Nodes, Having(cluster, id)));
+    }
+
+    [Fact]
     public async Task A_record_should_follow_its_deciding_value_and_two_puts_in_two_places_should_become_one_record()
     {
         string[] names = ["127.0.0.1", "127.0.0.2", "127.0.0.3"];

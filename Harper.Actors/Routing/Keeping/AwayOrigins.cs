@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Collections.Immutable;
 using Harper.Core.Identity;
 using Harper.Core.Records;
@@ -15,15 +14,6 @@ internal sealed class AwayOrigins(RoutedTable routed)
     private readonly Dictionary<NodeName, double> _awaited = [];
     private ImmutableDictionary<NodeName, double> _versions = [];
     private ulong _layoutId;
-
-    /// <summary>The answer to <see cref="HandOver.Placed"/>.</summary>
-    public static ReadOnlyMemory<byte> Answer(double head, double placed)
-    {
-        var bytes = new ArrayBufferWriter<byte>();
-        new StoredWriter(bytes).Double(head);
-        new StoredWriter(bytes).Double(placed);
-        return bytes.WrittenMemory;
-    }
 
     public async Task StepAsync(Layout layout, IReadOnlySet<NodeName> present, CancellationToken cancellation)
     {

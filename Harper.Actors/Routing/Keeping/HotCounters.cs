@@ -36,8 +36,8 @@ internal static class HotCounters
         {
             if (RowUnion.Of(own[i], found[i], expiry) is not { Adds.IsEmpty: false } united) continue;
 
-            // While no holder answers, a row that was once lent with its base has every add that this node has made since.
-            var isWhole = isSteady && (found.IsKnown(i) || (!layout.IsScattered && own[i] is { Alive: true }));
+            // While rows move, only a very long one is summed. While no holder answers, one that was lent with its base has all that this node added since.
+            var isWhole = found.IsKnown(i) ? isSteady || united.Adds.Length > Counter.MaxAdds : isSteady && !layout.IsScattered && own[i] is { Alive: true };
             var summed = isWhole ? CounterSums.Fold(united, upTo, routed.Self) : united;
             var takers = ReferenceEquals(summed, united) ? [] : RowPlace.Of(layout, keys[i], summed, []);
             given.AddRange(takers.Union([routed.Self]).Where(routed.IsPresent).Select(node => (node, keys[i], summed)));

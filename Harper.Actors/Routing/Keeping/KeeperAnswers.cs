@@ -23,7 +23,8 @@ internal static class KeeperAnswers
             HandOver.Take => HandOver.Write(await TakeAsync(routed, routing.Layout, HandOver.ReadRows(details, keys), cancellation).ConfigureAwait(false)),
             HandOver.Drop => HandOver.Write(
                 await DropAsync(routed, routing, [.. keys.Zip(HolderAnswer.ReadFingerprints(details, keys.Length))], null).ConfigureAwait(false)),
-            HandOver.Placed => AwayOrigins.Answer(routed.Table.Database.Engine.Positions.Head, routed.Keeper.PlacedOn(question.Asker, routing)),
+            HandOver.Placed => HandOver.WriteVersions(routed.Table.Database.Engine.Positions.Head, routed.Keeper.PlacedOn(question.Asker, routing)),
+            HandOver.Forgotten => HandOver.WriteVersions(routed.Table.Definition is { } table ? routed.Table.Database.Engine.ForgotTo(table) : 0),
             _ => throw OperationError.Bad(HolderAnswers.UnknownTopic),
         };
         RoutingOf(routed, question);
@@ -44,10 +45,10 @@ internal static class KeeperAnswers
 
     /// <param name="readAt">The head of the log before the rows were read; null: another node has read them.</param>
     public static async Task<ImmutableArray<bool>> DropAsync(
-        RoutedTable routed, TableRouting routing, ImmutableArray<(RecordKey Key, ulong Fingerprint)> rows, double? readAt)
+        RoutedTable routed, TableRouting routing, ImmutableArray<(RecordKey Key, ulong Fingerprint)> rows, double? readAt, bool wereDeleted = false)
     {
         using var dropping = routed.Dropping();
-        var request = new CommitRequest.DropRows(routed.Table.Name, routing, rows) { ReadAt = readAt };
+        var request = new CommitRequest.DropRows(routed.Table.Name, routing, rows) { ReadAt = readAt, WereDeleted = wereDeleted };
         var dropped = await routed.Table.Database.CommitOrThrowAsync<CommitResult.Kept>(request).ConfigureAwait(false);
         routed.Keeper.Count(dropped: dropped.Changed);
         return dropped.Done;

@@ -42,6 +42,7 @@ internal sealed class KeeperShift
 
     public TableRouting Routing { get; }
 
+    /// <summary>The walk has ended, and no row of it waits for a holder that is away.</summary>
     public bool HasWalked { get; private set; }
 
     /// <summary>For each peer: the position up to which it has its share of this node's rows. Any thread may read this.</summary>
@@ -145,7 +146,7 @@ internal sealed class KeeperShift
     private void NoteProgress()
     {
         var placed = Placed;
-        HasWalked = placed >= 0;
+        HasWalked = PlacedTo >= 0;
         if (HasWalked != _routed.HasWalked(Routing)) _routed.NoteWalked(HasWalked ? Routing : null);
         foreach (var node in Routing.Layout.Nodes.Select(node => node.Name).Where(node => node != _routed.Self))
         {
@@ -170,7 +171,7 @@ internal sealed class KeeperShift
     private async Task StoreAsync()
     {
         var (cursor, now) = (new KeeperCursor(Routing.Layout.Id, Routing.Since, Placed, _owed), _routed.Table.Now);
-        if (!HasWalked || (_stored.Cursor is { } last && (last.Followed == cursor.Followed || now - _stored.At < StoreMs) && _walk is null)) return;
+        if (cursor.Followed < 0 || (_stored.Cursor is { } last && (last.Followed == cursor.Followed || now - _stored.At < StoreMs) && _walk is null)) return;
         await Database.CommitOrThrowAsync<CommitResult.Maintained>(new CommitRequest.StoreCursor(_routed.Table.Name, cursor)).ConfigureAwait(false);
         (_stored, _walk) = ((cursor, now), null);
     }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Harper.Actors.Residency;
 using Harper.Core.Identity;
@@ -23,7 +24,7 @@ internal sealed class SlowPath(RoutedTable routed, TableRouting routing, IReadOn
     private const int Passes = 2;
 
     /// <summary>The nodes that have failed in this step, and are not waited for again.</summary>
-    private readonly Dictionary<NodeName, string> _silent = [];
+    private readonly ConcurrentDictionary<NodeName, string> _silent = [];
 
     /// <summary>How many rows went to other nodes.</summary>
     public long Handed { get; private set; }
@@ -47,6 +48,7 @@ internal sealed class SlowPath(RoutedTable routed, TableRouting routing, IReadOn
                 var readAt = routed.Table.Database.Engine.Positions.Head;
                 var (items, expiry) = Read(keys, ref next);
                 await CompareAsync(items, onAway).ConfigureAwait(false);
+                if (DeletedRows.MayBeHere(routed, routing)) await ForgetAsync(items).ConfigureAwait(false);
                 if (Layout.IsScattered) await UniteAsync(items, expiry).ConfigureAwait(false);
                 await HandAsync(items).ConfigureAwait(false);
                 await DropAsync(items, readAt).ConfigureAwait(false);
@@ -121,6 +123,31 @@ internal sealed class SlowPath(RoutedTable routed, TableRouting routing, IReadOn
                 else if (prints[i] != 0) some[i].Prints[node] = prints[i];
             }
         }
+    }
+
+    /// <summary>Takes the rows out of the items that must not be handed over.</summary>
+    private async Task ForgetAsync(List<Item> items)
+    {
+        var lone = items.FindAll(item => item is { Own.HasValues: true, Prints.Count: 0 });
+        if (lone.Count == 0) return;
+        var witnesses = new List<(RoutedHeader, double)>();
+        foreach (var node in present)
+        {
+            if (await AnswerOfAsync(node, HandOver.Forgotten, HandOver.Write(keys: [])).ConfigureAwait(false) is { Body.Length: 8 } answer)
+                witnesses.Add((answer.Header, new StoredReader(answer.Body).Double()));
+        }
+
+        if (witnesses.Count < present.Count) lone.ForEach(item => item.IsOpen = true);
+        var judge = new DeletedRows(routing, witnesses);
+        var deleted = lone.FindAll(item => item.IsOpen || judge.WasDeleted(item.Key, item.Own!));
+        deleted.ForEach(item => item.United = null);
+        deleted.RemoveAll(item => item.IsOpen);
+
+        // A record of a scattered table may have moved to a node that is away. The table is walked again when that is back.
+        if (deleted.Count == 0 || (Layout.IsScattered && present.Count < Layout.Nodes.Length - 1)) return;
+        var done = await KeeperAnswers.DropAsync(routed, routing, [.. deleted.Select(item => (item.Key, item.OwnPrint))], null, wereDeleted: true)
+            .ConfigureAwait(false);
+        for (var i = 0; i < deleted.Count; i++) deleted[i].IsOpen = !done[i];
     }
 
     /// <summary>Fetches each form of a row that is not the own one, from one node that has it.</summary>
@@ -218,19 +245,23 @@ internal sealed class SlowPath(RoutedTable routed, TableRouting routing, IReadOn
     private async Task<T?> AskAsync<T>(NodeName node, byte topic, ReadOnlyMemory<byte> body, Func<ReadOnlyMemory<byte>, T> read)
         where T : class
     {
-        lock (_silent)
-            if (_silent.ContainsKey(node)) return null;
-        var (answer, failure) = await routed.AskAsync(node, topic, body, Patience, cancellation, under: Layout).ConfigureAwait(false);
         try
         {
-            if (answer is not null && Layout.Has(node, answer.Header.Life)) return read(answer.Body);
+            return await AnswerOfAsync(node, topic, body).ConfigureAwait(false) is { } answer ? read(answer.Body) : null;
         }
         catch (Exception malformed) when (malformed is InvalidDataException or ValueFormatException)
         {
-            failure = malformed.Message;
+            _silent[node] = malformed.Message;
+            return null;
         }
+    }
 
-        lock (_silent) _silent[node] = failure ?? "it has lost its records";
+    private async Task<RoutedAnswer?> AnswerOfAsync(NodeName node, byte topic, ReadOnlyMemory<byte> body)
+    {
+        if (_silent.ContainsKey(node)) return null;
+        var (answer, failure) = await routed.AskAsync(node, topic, body, Patience, cancellation, under: Layout).ConfigureAwait(false);
+        if (answer is not null && Layout.Has(node, answer.Header.Life)) return answer;
+        _silent[node] = failure ?? "it has lost its records";
         return null;
     }
 

@@ -57,7 +57,7 @@ internal static class HandOverResolution
             var (key, fingerprint) = request.Rows[i];
             var row = group.Find(table, key);
             if (row.Current is not { } current) done[i] = true;
-            else if (!layout.IsScattered && layout.Holds(group.State.Self, key, current)) continue;
+            else if (!layout.IsScattered && !request.WereDeleted && layout.Holds(group.State.Self, key, current)) continue;
             else if (RowUnion.Fingerprint(current) == fingerprint)
             {
                 group.Replace(row, null);

@@ -109,17 +109,19 @@ internal static class MaintenanceResolution
     private static long SettleRouted(CommitGroup group, TableState table, double upTo, double quietTo, int most)
     {
         (upTo, quietTo) = (Math.Min(upTo, table.Keeping.SettleLimit), Math.Min(quietTo, table.Keeping.SettleLimit));
-        var settled = 0L;
+        var (settled, forgotTo) = (0L, 0d);
         foreach (var key in Due(group, table, StoreKeys.SettleAttribute, quietTo, most))
         {
             var row = group.Find(table, key);
             if (row.Current is not { } current || !(IndexWriting.SettleTime(current) <= (current.IsEvicted ? quietTo : upTo))) continue;
             var next = current.Exists ? Routing.CounterSums.Fold(current, upTo) : current.IsEvicted ? Eviction.NextStep(current, group.Now) : null;
             if (ReferenceEquals(next, current)) continue;
+            if (!current.Exists) forgotTo = Math.Max(forgotTo, current.Latest.Version);
             group.Replace(row, next);
             settled++;
         }
 
+        if (forgotTo > 0) Routing.ForgottenRows.Raise(group.State.Store, group.Batch, table.Id, forgotTo);
         return settled;
     }
 

@@ -1,0 +1,27 @@
+using Harper.Core.Identity;
+using Harper.Core.Keys;
+using Harper.Core.Records;
+using Harper.Core.Routing;
+
+namespace Harper.Actors.Routing.Keeping;
+
+/// <summary>
+/// Keeps a node that was restored or mended from bringing back records whose tombstones have gone since (rule 47). In doubt a record comes back, because a loss
+/// is worse.
+/// </summary>
+/// <param name="witnesses">The other nodes, each with the version up to which it has removed tombstones.</param>
+internal sealed class DeletedRows(TableRouting routing, List<(RoutedHeader Header, double ForgotTo)> witnesses)
+{
+    /// <summary>Whether this node has begun a new life since the last proof, with rows of the old one.</summary>
+    public static bool MayBeHere(RoutedTable routed, TableRouting routing) =>
+        routed.Table.Life is var life && routing.Relied.Any(layout => layout.IndexOf(routed.Self) >= 0 && !layout.Has(routed.Self, life));
+
+    /// <summary>
+    /// Judges a row of which no other node has anything. What was settled had reached its holders, so one that has held the row ever since would still have it.
+    /// </summary>
+    public bool WasDeleted(RecordKey key, Row row) => witnesses.Exists(witness =>
+        row.Latest.Version <= witness.ForgotTo && witness.Header is { Relied.IsEmpty: false } header
+        && header.Relied.Concat(routing.Relied).All(layout => Holds(layout, header.Node, header.Life, key, row)));
+
+    private static bool Holds(Layout layout, NodeName node, string life, RecordKey key, Row row) => layout.Has(node, life) && layout.Holds(node, key, row);
+}
