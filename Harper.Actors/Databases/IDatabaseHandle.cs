@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Reading;
+using Harper.Core.Routing.Following;
 using Harper.Core.TransactionLog;
 
 namespace Harper.Actors.Databases;
@@ -44,6 +45,9 @@ public interface IDatabaseHandle
 
     /// <summary>The log after a position: from the tail in memory when it reaches back that far, else from the store.</summary>
     LogStretch ReadLog(double after, int maxBytes);
+
+    /// <summary>The same with the changes in the order in which subscribers count them: see <see cref="SharedOrder"/>.</summary>
+    internal LogStretch ReadEvents(double after, int maxBytes) => SharedOrder.Of(ReadLog(after, maxBytes), Engine.Catalog);
 
     /// <summary>
     /// Completes when the log holds something after the position, or when the wait is cancelled. It brings no data. The code after the wait may run on the

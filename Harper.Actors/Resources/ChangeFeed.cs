@@ -77,7 +77,7 @@ internal sealed class ChangeFeed : IChangeFeed
     /// <param name="mostBytes">Of the transactions that concern the reader.</param>
     public bool Read(long mostBytes = long.MaxValue)
     {
-        var stretch = _database.ReadLog(ReadThrough, StretchBytes);
+        var stretch = _database.ReadEvents(ReadThrough, StretchBytes);
         IsHeldUp = false;
         if (stretch.Transactions.IsEmpty)
         {

@@ -1,6 +1,7 @@
 using Harper.Core.Messages;
 using Harper.Core.Operations;
 using Harper.Core.Rest;
+using Harper.Core.Routing.Following;
 using Harper.Core.TransactionLog;
 
 namespace Harper.Actors.Resources;
@@ -24,7 +25,7 @@ internal static class EarlierEvents
         var before = Math.BitIncrement(place.Position);
         for (var bytes = 0L; count > 0 && before > 0 && bytes < MaxBytes; cancellation.ThrowIfCancellationRequested())
         {
-            var stretch = engine.ReadLogBackwards(before, StretchBytes);
+            var stretch = SharedOrder.Of(engine.ReadLogBackwards(before, StretchBytes), engine.Catalog);
             foreach (var entry in stretch.Transactions)
             {
                 if (entry.Position < began) return place;

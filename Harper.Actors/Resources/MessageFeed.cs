@@ -3,6 +3,7 @@ using System.Text.Json;
 using Harper.Actors.Subscribers;
 using Harper.Core.Messages;
 using Harper.Core.Operations;
+using Harper.Core.Routing.Following;
 
 namespace Harper.Actors.Resources;
 
@@ -39,7 +40,9 @@ internal sealed class MessageFeed
         // The tail in memory gets a commit a moment after the positions show it, and a reader that ends at such a position would miss that commit.
         var database = _query.Table.Database;
         var isBeyondTail = double.IsFinite(until) && until > database.LogEnd;
-        var stretch = isBeyondTail ? database.Engine.ReadLog(_readThrough, StretchBytes) : database.ReadLog(_readThrough, StretchBytes);
+        var stretch = isBeyondTail
+            ? SharedOrder.Of(database.Engine.ReadLog(_readThrough, StretchBytes), database.Engine.Catalog)
+            : database.ReadEvents(_readThrough, StretchBytes);
         CheckWhole();
         IsDrained = false;
         var bytes = stretch.Transactions.Sum(entry => (long)entry.Bytes);

@@ -106,6 +106,17 @@ public sealed class BlobComparisonSpecs : ClusterSpecBase
         Assert.Single(BlobValue.Files(view.ReadRow(view.Catalog.Find(new TableName("dog"))!, KeyCodec.FromNumber(100))!.Value)!);
     }
 
+    [Fact]
+    public async Task A_node_that_joins_a_routed_table_should_get_the_contents_with_the_rows()
+    {
+        await using var cluster = await Routing.RoutedCluster.StartAsync(2, new { copies = 1 });
+        foreach (var node in cluster.Nodes) await PutAsync(node, 100, Long);
+
+        var joined = await cluster.AddAsync();
+        await cluster.UntilProvenAsync();
+        Assert.Equal(Long, await PictureAsync(joined, 100));
+    }
+
     /// <summary>Behind the back of the log.</summary>
     /// <param name="content">Null: it never came.</param>
     private static async Task PutAsync(ClusterNode node, int id, string? content, bool isCopied = false)

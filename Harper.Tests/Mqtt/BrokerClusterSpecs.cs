@@ -65,6 +65,37 @@ public sealed class BrokerClusterSpecs(BrokerClusterSpecs.Pair pair) : IClassFix
     }
 
     [Fact]
+    public async Task A_session_should_get_the_retained_records_of_a_routed_table_from_their_holder_and_miss_nothing_while_it_is_away()
+    {
+        await pair.A.CallAsync(new { operation = "set_residency", table = "Kept", residency = new { nodes = (string[])[pair.A.Address], strict = true } });
+        foreach (var node in (TestNode[])[pair.A, pair.B])
+        {
+            var status = new { operation = "residency_status", table = "Kept" };
+            await Wait.UntilAsync(async () => $"{await node.RunAsync(status)}".Contains("in place", StringComparison.Ordinal), "the table is routed");
+        }
+
+        using var writer = await ConnectAsync(pair.A.Address);
+        string[] topics = [.. Enumerable.Range(100, 300).Select(number => $"Kept/k{number}")];
+        var retained = topics.Select(topic => Message(topic, "{}", retain: true)).ToList();
+        retained.ForEach(packet => packet.ResponseTopic = "answers");
+        await writer.PublishAllAsync(retained);
+        using var reader = await ConnectAsync(pair.B.Address, Hello("keeper", expiry: 100));
+        await reader.SubscribeAsync("Kept/#");
+        foreach (var topic in topics)
+        {
+            var heard = await reader.HearAsync();
+            Assert.Equal((topic, "answers", true), (heard.Topic, heard.ResponseTopic, heard.Retain));
+        }
+
+        await reader.LeaveAsync();
+
+        await writer.PublishAllAsync([Message("Kept/k100", """{"text":"1"}""", retain: true), Message("Kept/k100", """{"text":"2"}""", retain: true)]);
+        using var back = await ConnectAsync(pair.B.Address, Hello("keeper", expiry: 100));
+        await writer.PublishAsync("Kept/k101", "", retain: true);
+        Assert.Equal(["""Kept/k100 {"id":"k100","text":"1"}""", """Kept/k100 {"id":"k100","text":"2"}""", "Kept/k101 null"], await back.HearAsync(3));
+    }
+
+    [Fact]
     public async Task A_client_without_credentials_should_have_the_rights_of_the_role_that_the_operator_names()
     {
         using var stranger = await ConnectAsync(pair.A.Address, Hello(user: null));
@@ -83,6 +114,7 @@ public sealed class BrokerClusterSpecs(BrokerClusterSpecs.Pair pair) : IClassFix
         private const string Schema = """
             type Topic @table @export(name: "") { id: ID @primaryKey }
             type Spread @table @export { id: ID @primaryKey, text: String }
+            type Kept @table @export { id: ID @primaryKey, text: String }
             """;
 
         public Pair()

@@ -5,6 +5,7 @@ using Harper.Actors.Operations;
 using Harper.Actors.Resources;
 using Harper.Actors.Routing.Following;
 using Harper.Core.Identity;
+using Harper.Core.Keys;
 using Harper.Core.Permissions;
 using Harper.Core.Queries;
 using Harper.Tests.Support;
@@ -96,6 +97,27 @@ public sealed class RoutedSubscriberSpecs
         await reader.UntilAsync(37);
         Assert.Equal("reset ", reader.Events.ElementAt(24).Text);
         Assert.All(Dogs, id => Assert.Equal(["put a", "put b", "put b"], reader.Of(id)));
+    }
+
+    [Fact]
+    public async Task A_listener_that_moves_within_a_transaction_should_miss_no_message_where_the_routed_writes_are_absent()
+    {
+        await using var cluster = await RoutedCluster.StartAsync(2, new { copies = 1 });
+        var own = Dogs.Where(id => RoutedCluster.Routed(cluster[0]).Layout.Holds(new NodeName(cluster[0].Name), KeyCodec.FromNumber(id), null));
+        var start = (await ListenAsync(cluster[0], null)).GetProperty("place").GetString();
+        object[] operations =
+        [
+            new { operation = "upsert", table = "dog", records = own.Select(id => new { id }) },
+            new { operation = "publish", table = "dog", messages = Dogs[..2].Select(id => new { id, value = new { id } }) },
+        ];
+        await cluster[0].CallAsync(new { operation = "transaction", operations });
+        await Wait.UntilAsync(async () => (await ListenAsync(cluster[1], start)).GetProperty("messages").GetArrayLength() == 1, "the messages have come");
+
+        var second = await ListenAsync(cluster[1], (await ListenAsync(cluster[0], start)).GetProperty("place").GetString());
+        Assert.Equal(1, Assert.Single(second.GetProperty("messages").EnumerateArray()).GetProperty("id").GetInt32());
+
+        static Task<JsonElement> ListenAsync(ClusterNode node, string? after) =>
+            node.CallAsync(new { operation = "read_messages", table = "dog", after, limit = 1 });
     }
 
     private static Task<JsonElement> NameAsync(ClusterNode node, string name, int[] ids) =>

@@ -133,7 +133,7 @@ internal sealed class LogCursor : IDisposable
     private void Read()
     {
         var database = _feed.Database;
-        var stretch = database.ReadLog(_after, StretchBytes);
+        var stretch = database.ReadEvents(_after, StretchBytes);
         if (!_place.IsWithin(database.Engine.Positions)) throw TopicFeed.LogIsShort();
 
         // The feed knows nothing of what the subscriber has had at another node, so such a subscriber reads by itself until this node has all of that.

@@ -19,7 +19,7 @@ internal static class LogWait
             await database.WaitForLogAsync(after, cancellation).ConfigureAwait(false);
             await Task.Yield();
             if (databases.Find(database.Name) != database) throw new OperationError(503, $"Database '{database.Name}' is closed");
-            if (database.ReadLog(after, maxBytes) is { Transactions.IsEmpty: false } stretch) return stretch;
+            if (database.ReadEvents(after, maxBytes) is { Transactions.IsEmpty: false } stretch) return stretch;
 
             // The wait also ends at once for a database that is closing, or whose log was emptied.
             await Task.Delay(Pause, cancellation).ConfigureAwait(false);

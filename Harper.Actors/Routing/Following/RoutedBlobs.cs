@@ -2,6 +2,7 @@ using System.Buffers;
 using Harper.Actors.Data;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
+using Harper.Core.Keys;
 using Harper.Core.Operations;
 using Harper.Core.Reading;
 using Harper.Core.Records;
@@ -27,6 +28,18 @@ internal static class RoutedBlobs
 
             if (!isHere && silence is not null) throw new OperationError(502, $"The content of a blob of table '{routed.Table}' cannot be fetched: {silence}");
         }
+    }
+
+    /// <summary>A reader would get the description of a content in its place.</summary>
+    /// <exception cref="OperationError">502: this node has neither the row nor the contents that it names.</exception>
+    public static void Require(RoutedTable routed, RecordKey key, List<string> files)
+    {
+        using var view = routed.Table.Database.OpenView();
+        if (files.TrueForAll(file => !BlobValue.IsDigest(file) || view.ReadBlob(file, long.MaxValue) is not null)) return;
+        if (routed.Table.In(view.Catalog) is not { } table || view.ReadRow(table, key) is not null) return;
+        throw new OperationError(502, table.IsStrict
+            ? $"A record of strict table '{routed.Table}' has a blob that came from an original: read it on a node in its place, or write the blob anew"
+            : $"A record of table '{routed.Table}' has a blob whose content is still on its way to this node: try again, or ask another node");
     }
 
     /// <summary>One piece after its whole length; empty: this node lacks the content.</summary>
