@@ -9,6 +9,9 @@ namespace Harper.Storage.Rocks;
 internal sealed unsafe class RocksDatabase : IDisposable
 {
     private readonly IntPtr[] _all;
+    private readonly Lock _compacting = new();
+    private int _compactions;
+    private bool _hasEndedCompaction;
 
     public RocksDatabase(DbOptions options, string folder, ColumnFamilies families)
     {
@@ -49,6 +52,41 @@ internal sealed unsafe class RocksDatabase : IDisposable
         var options = new FlushOptions().SetWaitForFlush(wait);
         foreach (var family in Families) Native.Instance.rocksdb_flush_cf(Handle, options.Handle, family);
         GC.KeepAlive(options);
+    }
+
+    /// <summary>Rewrites the lowest files too, because they keep the keys of deletes.</summary>
+    public void Compact()
+    {
+        const byte always = 2;
+        lock (_compacting) _compactions++;
+        var options = Native.Instance.rocksdb_compactoptions_create();
+        try
+        {
+            Native.Instance.rocksdb_compactoptions_set_bottommost_level_compaction(options, always);
+            Flush(wait: true);
+            var failedBefore = Figure("background-errors", _all[0]);
+            foreach (var family in Families) Native.Instance.rocksdb_compact_range_cf_opt(Handle, family, options, (byte*)null, 0, (byte*)null, 0);
+
+            // The call itself reports no failure.
+            if (Volatile.Read(ref _hasEndedCompaction) || Figure("background-errors", _all[0]) > failedBefore)
+                throw new IOException("the compaction was not finished");
+        }
+        finally
+        {
+            Native.Instance.rocksdb_compactoptions_destroy(options);
+            lock (_compacting) _compactions--;
+        }
+    }
+
+    /// <summary>Ends <see cref="Compact"/> early, so that closing need not wait for it.</summary>
+    public void EndCompaction()
+    {
+        lock (_compacting)
+        {
+            if (_compactions == 0) return;
+            _hasEndedCompaction = true;
+            Native.Instance.rocksdb_disable_manual_compaction(Handle);
+        }
     }
 
     public void SaveCheckpoint(string folder)

@@ -208,6 +208,7 @@ public sealed unsafe class RocksStore : IOrderedStore
     /// </summary>
     public void Dispose()
     {
+        _opened?.EndCompaction();
         if (!_users.Close(ClosingPatience)) return;
         Interlocked.Exchange(ref _spare, null)?.Release();
         Interlocked.Exchange(ref _opened, null)?.Dispose();
@@ -220,6 +221,23 @@ public sealed unsafe class RocksStore : IOrderedStore
         try
         {
             Database.Flush(wait: false);
+        }
+        catch (RocksDbException exception)
+        {
+            throw Failure(exception);
+        }
+        finally
+        {
+            _users.Leave();
+        }
+    }
+
+    void IOrderedStore.Compact()
+    {
+        _users.Enter();
+        try
+        {
+            Database.Compact();
         }
         catch (RocksDbException exception)
         {

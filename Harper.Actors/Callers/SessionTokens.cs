@@ -131,7 +131,11 @@ internal sealed class SessionTokens(IDatabaseDirectory databases, MembershipView
             if (SessionMark.KeyOf(database.Name, origin) == mark.Key) routed.Versions.AskFor(origin);
     }
 
-    private SessionToken Of(IDatabaseHandle database)
+    private SessionToken Of(IDatabaseHandle database) => database.Passed is { IsEmpty: false } passed
+        ? Stored(database).With([.. passed.Recent.Select(stamp => new SessionMark(SessionMark.KeyOf(database.Name, stamp.Origin), stamp.Version))])
+        : Stored(database);
+
+    private SessionToken Stored(IDatabaseHandle database)
     {
         if (!Replicates(database.Name)) return _empty;
         var (positions, kept) = (database.Engine.Readable, _issued.GetOrCreateValue(database));

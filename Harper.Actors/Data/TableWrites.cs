@@ -1,4 +1,5 @@
 using Harper.Actors.Agreement;
+using Harper.Actors.Borders;
 using Harper.Actors.Data;
 using Harper.Actors.Databases;
 using Harper.Actors.Peers;
@@ -31,7 +32,11 @@ public sealed class TableWrites(IDatabaseDirectory databases, NodeName self, Ope
     internal AgreedTables? Agreed { get; init; }
 
     /// <summary>Null: the node is part of no cluster, and the writer refuses writes to routed tables.</summary>
-    internal SpreadTables? Spread { get; init; }
+    internal SpreadTables? Spread
+    {
+        get;
+        init => (field = value)?.Strict = new StrictWrites(value!, this);
+    }
 
     private RoutedWrites Routed => field ??= new RoutedWrites(Spread!.Of) { KnowsGreatestKey = _keys.KnowsGreatest };
 
@@ -48,7 +53,7 @@ public sealed class TableWrites(IDatabaseDirectory databases, NodeName self, Ope
     internal (WriteList Writes, IDatabaseHandle Database) Encode(WriteArguments arguments, IDerivedValues? derived = null)
     {
         var (writes, database) = Begin(arguments.Database, MissingStatus(arguments.Mode));
-        writes.Derived = derived;
+        (writes.Derived, writes.MaySplit) = (derived, true);
         Add(arguments, database, writes);
         return (writes, database);
     }
@@ -106,7 +111,14 @@ public sealed class TableWrites(IDatabaseDirectory databases, NodeName self, Ope
     }
 
     /// <summary>Returns at once when there is nothing to write. Waits for other nodes if the caller wishes it.</summary>
-    public async Task<CommitResult.Written> CommitAsync(
+    public Task<CommitResult.Written> CommitAsync(
+        IDatabaseHandle database, WriteList writes, string? user, ConfirmationWish wish, CancellationToken cancellation) =>
+        database.Engine.Catalog is { HasStrictTables: true } catalog && Spread?.Strict is { } strict && StrictWrites.StrictIn(writes, catalog).Count > 0
+            ? strict.CommitAsync(database, writes, user, wish, cancellation)
+            : CommitHereAsync(database, writes, user, wish, cancellation);
+
+    /// <summary>Commits with this node as the origin.</summary>
+    internal async Task<CommitResult.Written> CommitHereAsync(
         IDatabaseHandle database, WriteList writes, string? user, ConfirmationWish wish, CancellationToken cancellation)
     {
         _confirmation.Check(database.Name, wish);
@@ -162,7 +174,7 @@ public sealed class TableWrites(IDatabaseDirectory databases, NodeName self, Ope
     /// Replaces the counted keys of routed tables that other nodes may hold. Those are asked before the first write, and after a key was taken. False: no key
     /// was replaced.
     /// </summary>
-    private async Task<bool> MoveKeysOfHoldersAsync(IDatabaseHandle database, WriteList writes, bool isTaken, CancellationToken cancellation)
+    internal async Task<bool> MoveKeysOfHoldersAsync(IDatabaseHandle database, WriteList writes, bool isTaken, CancellationToken cancellation)
     {
         var hasMoved = false;
         foreach (var table in database.Engine.Catalog.Tables.Values)

@@ -32,6 +32,8 @@ internal sealed class DatabaseHandle(EngineGuard engine, CommitQueue queue, LogT
 
     public UnloggedBell Unlogged { get; } = new();
 
+    public Borders.PassedVersions Passed { get; } = new();
+
     public Task NextUnloggedChange => Unlogged.Next;
 
     public double Now => clock.NowMs;

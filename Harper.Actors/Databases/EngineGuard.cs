@@ -72,6 +72,15 @@ internal sealed class EngineGuard(IDatabaseEngine engine) : IDatabaseEngine
 
     Core.Routing.KeeperNotes? IDatabaseEngine.NotesOf(TableDefinition table) => engine.NotesOf(table);
 
+    int? IDatabaseEngine.Shard => engine.Shard;
+
+    bool IDatabaseEngine.IsOutside(TableDefinition table) => engine.IsOutside(table);
+
+    double? IDatabaseEngine.CleanSince(TableDefinition table) => Reading(() => engine.CleanSince(table));
+
+    /// <summary>Does not count as a reader, because closing the store is what ends it.</summary>
+    void IDatabaseEngine.Compact() => engine.Compact();
+
     Core.Routing.KeeperCursor? IDatabaseEngine.CursorOf(TableDefinition table) => Reading(() => engine.CursorOf(table));
 
     double IDatabaseEngine.ForgotTo(TableDefinition table) => Reading(() => engine.ForgotTo(table));

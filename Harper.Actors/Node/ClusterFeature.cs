@@ -172,7 +172,7 @@ public sealed class ClusterFeature
             new OverviewOperation(
                 View, Board, new OwnReport(View, Board, databases, ReportOf(databases), _parts.Certificates?.View, _parts.Clock), Others),
             new ResyncOperation(_acceptor),
-            new ResidencyOperations(databases, Spread),
+            new ResidencyOperations(databases, Spread, new Borders.BorderOperations(databases, Spread, Others)),
             _parts.Clock)
         {
             Links = new LinkOperations(membership, Board),

@@ -30,6 +30,7 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
     private readonly long _started = Stopwatch.GetTimestamp();
     private readonly ConcurrentDictionary<NodeName, bool> _capable = new(), _original = new(), _routing = new();
     private readonly ConcurrentDictionary<NodeName, HolderLink<ReadOnlyMemory<byte>>> _links = new();
+    private readonly ConcurrentDictionary<NodeName, HolderLink<ControlFrame.HolderResponse>> _passing = new();
     private readonly ConcurrentDictionary<(NodeName Peer, SpreadTable Table), Heard> _heard = new();
     private readonly ConcurrentDictionary<(NodeName Peer, DatabaseName Database), Polling> _polls = new();
 
@@ -141,6 +142,33 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
         static PeerReply<ReadOnlyMemory<byte>>? ReplyIn(ControlFrame frame) => frame is ControlFrame.HolderResponse reply ? new(reply.RequestId, reply.Answer, reply.Error) : null;
     }
 
+    /// <summary>
+    /// Hands a write to a peer. It has a socket of its own, because a peer answers only so many questions of a socket at once, and the write will ask its own.
+    /// </summary>
+    public async Task<(ReadOnlyMemory<byte> Answer, string? Failure, bool MayHaveBegun)> PassAsync(
+        NodeName node, HolderQuestion question, TimeSpan patience, CancellationToken cancellation)
+    {
+        var (link, isSent) = (_passing.GetOrAdd(node, peer => new(peer, () => dial(peer), () => ReplyIn, socket => Opened(socket))), false);
+        try
+        {
+            var response = await link.AskAsync(Frame, patience, cancellation).ConfigureAwait(false);
+            return (response!.Answer, response.Error, false);
+        }
+        catch (OperationError failure)
+        {
+            return (default, failure.Message, isSent);
+        }
+
+        ControlFrame Frame(long id)
+        {
+            isSent = true;
+            return new ControlFrame.HolderRequest(id, question.Write());
+        }
+
+        static PeerReply<ControlFrame.HolderResponse>? ReplyIn(ControlFrame frame) =>
+            frame is ControlFrame.HolderResponse reply ? new(reply.RequestId, reply, null) : null;
+    }
+
     /// <summary>A peer has asked this node, and has said by the way whether it has news of its own.</summary>
     public void Told(NodeName peer, DatabaseName database, ulong news)
     {
@@ -158,6 +186,8 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
             if (_heard.TryRemove(gone, out _)) gone.Table.Routed.Hear(gone.Peer, null);
         foreach (var gone in _links.Keys.Except(shared.Select(each => each.Peer)))
             if (_links.TryRemove(gone, out var link)) link.Close();
+        foreach (var gone in _passing.Keys.Except(shared.Select(each => each.Peer)))
+            if (_passing.TryRemove(gone, out var link)) link.Close();
         foreach (var gone in _polls.Keys.Except(shared.Select(each => (each.Peer, each.Table.Database.Name)))) _polls.TryRemove(gone, out _);
 
         var newsOf = shared.Select(each => each.Table).Distinct()

@@ -76,6 +76,8 @@ internal static class ResidencyReport
     {
         if (table.Definition is { IsRouted: true, IsStrict: false } && table.Holders.OutsiderOf(table) is { } outsider)
             yield return $"Every node must first get every record, because {outsider}. Until then this node sends that one nothing of the database";
+        if (table.Definition is { IsStrict: true } && table.Holders.OutsiderOf(table) is { } stranger)
+            yield return $"The rule is strict and {stranger}, so that node gets nothing of the table, and cannot serve it";
     }
 
     private static IEnumerable<string> Alarms(SpreadTable table, Sharing sharing, RoutedStatus? routed)

@@ -17,6 +17,9 @@ public sealed record ResidencySettings
     /// <summary>Whether spread tables become routed once all members can route them.</summary>
     internal bool RouteToHolders { get; init; }
 
+    /// <summary>Where backups lie that may hold records from before a strict rule; null: nowhere.</summary>
+    internal string? BackupFolder { get; init; }
+
     /// <summary>How often this node looks for new changes, and asks its peers what they share while something moves.</summary>
     public TimeSpan Interval { get; init; } = TimeSpan.FromSeconds(1);
 }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Harper.Actors.Borders;
 using Harper.Actors.Databases;
 using Harper.Actors.Routing;
 using Harper.Core.Identity;
@@ -30,6 +31,11 @@ internal sealed class SpreadTable(
 
     private TableKeeper? _keeper;
     private bool _wasRouted = first.IsRouted;
+
+    /// <summary>Null: the table is known to no node, as in a simulation.</summary>
+    public SpreadTables? Tables { get; init; }
+
+    public BorderScrub Scrub => LazyInitializer.EnsureInitialized(ref field, () => new BorderScrub(this));
 
     public TableKeeper Keeper => LazyInitializer.EnsureInitialized(ref _keeper, () => new TableKeeper(this));
 
@@ -74,6 +80,7 @@ internal sealed class SpreadTable(
     {
         var isRouted = Definition is { IsRouted: true };
         if (isRouted != _wasRouted) (_wasRouted, _keeper, Status) = (isRouted, null, new KeeperStatus { Fetched = Status.Fetched, Released = Status.Released });
+        if (Tables is not null && Definition is { IsStrict: true, IsRouted: true } strict) Scrub.Tend(strict, cancellation);
         return isRouted ? Routed.StepAsync(cancellation) : Keeper.StepAsync(cancellation);
     }
 

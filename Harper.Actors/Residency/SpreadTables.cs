@@ -42,6 +42,9 @@ public sealed class SpreadTables
 
     internal ReferredHolders Referred { get; }
 
+    /// <summary>Null until the node takes writes.</summary>
+    internal Borders.StrictWrites? Strict { get; set; }
+
     /// <summary>How often a thread has waited for a holder, as that of a copy does.</summary>
     internal long BlockedReads => Interlocked.Read(ref _blockedReads);
 
@@ -101,6 +104,9 @@ public sealed class SpreadTables
 
     internal async Task<IDisposable> SetFunctionAsync(DatabaseName database, TableName table, ResidencyFunction function)
     {
+        if (Databases!.Find(database)?.Engine.Catalog.Find(table) is { IsStrict: true })
+            throw OperationError.Bad(
+                $"The rule of '{database}.{table}' is strict, so no function can say where its records lie: change it with set_residency first");
         await SetRuleAsync(database, table, ResidencyRule.OfApplication).ConfigureAwait(false);
         _functions.AddOrUpdate((database, table), [function], (_, earlier) => earlier.Add(function));
         return new Registration(() => _functions.AddOrUpdate((database, table), [], (_, all) => all.Remove(function)));
@@ -131,6 +137,16 @@ public sealed class SpreadTables
     /// <summary>Whether a copy to the peer must bring whole rows, because the peer could not fetch the values of some table itself.</summary>
     internal bool NeedsWholeRows(IDatabaseHandle database, NodeName peer, TableFilter copied) => database.Engine.Catalog.HasSpreadTables
         && Of(database).Any(table => copied.Allows(table.Name) && !(Peers.IsCapable(peer) && Peers.PeersOf(table).Any(sharing => sharing.Peer == peer)));
+
+    /// <summary>The table of a write that a peer passes on.</summary>
+    /// <exception cref="OperationError">The table is not here, or the directions keep the peer's changes of it out.</exception>
+    internal TableDefinition TakenFrom(NodeName peer, IDatabaseHandle database, TableName table)
+    {
+        var (found, catalog) = (database.Require(table, 404), database.Engine.Catalog);
+        return LocalTables.MayPass(catalog, table, _view.Current.LinkWith(peer, LocalDatabase.Of(catalog)).Receives) ? found
+            : throw OperationError.Bad(
+                $"The transaction belongs inside a strict place, where {Peers.Self} takes no changes of '{table}' from {peer}: write the tables apart");
+    }
 
     /// <summary>Answers a peer. It learns nothing about tables that may not be sent to it.</summary>
     internal async Task<ControlFrame> AnswerAsync(Caller caller, ControlFrame.HolderRequest request, CancellationToken cancellation)
@@ -164,6 +180,7 @@ public sealed class SpreadTables
         database, table, Peers, _clock, Placement.ReplicatedTo(Settings.ReplicateTo(database.Name)),
         () => _functions.GetValueOrDefault((database.Name, table.Name)) is [.., var newest] ? newest : null)
     {
+        Tables = this,
         Routes = Settings.RouteToHolders,
     };
 

@@ -52,7 +52,7 @@ internal static class RoutedAnswers
         // 50 to 59: subscribers.
         >= 50 and < 60 => Following.FollowAnswers.AnswerAsync(table, question, cancellation),
 
-        // 60 to 69: strict tables.
+        >= 60 and < 70 => Borders.BorderAnswers.AnswerAsync(table, question, cancellation),
 
         _ => throw OperationError.Bad(HolderAnswers.UnknownTopic),
     };

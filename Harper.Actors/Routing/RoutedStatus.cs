@@ -14,7 +14,8 @@ internal sealed class RoutedStatus(RoutedTable routed, TableRouting routing)
     public bool IsRepairing => !routed.IsProven && routing.Relied.Any(earlier => earlier.Nodes.Any(node => !routing.Layout.Has(node.Name, node.Life)));
 
     public bool IsMoving => !routed.IsProven || !routing.Filters || routing.Relied is not [_] || routed.IsBehind || _keeper.IsBehind || _keeper.Waiting > 0
-        || routing.Layout.Rule.Json != routed.Table.Definition?.Residency?.Rule.Json || _now.Heard.Any(report => report.IsBehind);
+        || routing.Layout.Rule.Json != routed.Table.Definition?.Residency?.Rule.Json || _now.Heard.Any(report => report.IsBehind)
+        || (routed.Table.Definition is { IsStrict: true } strict && routed.Table.Scrub.IsDue(strict));
 
     /// <summary>The records of all nodes, each counted once. It is an estimate while records move, and where they have different numbers of copies.</summary>
     public long Records => RoutedTally.Estimate(routed, routed.Table.Database.Engine.Statistics.Rows.GetValueOrDefault(routed.Table.Name));

@@ -160,6 +160,22 @@ internal sealed class CommitGroup(DatabaseState state, CommitScratch scratch, do
         State.Records += changes.Length;
     }
 
+    /// <summary>Stores an entry of the log anew, with fewer changes.</summary>
+    public void Relog(LoggedTransaction entry)
+    {
+        LogEntries.Delete(Batch, entry.Position, entry.Bytes, _key);
+        LogEntryCodec.Write(scratch.Entry.Begin(Batch, entry.Position), entry, FindInLog, State.Origins);
+        State.LogBytes += scratch.Entry.End() - entry.Bytes;
+    }
+
+    /// <summary>Gives some of the rows that the running request has changed the form that they had before it.</summary>
+    /// <param name="which">Gets a row and that form.</param>
+    public void UndoRows(Func<PendingRow, Row?, bool> which)
+    {
+        foreach (var (row, before, wasChanged) in _undoRows.DistinctBy(undo => undo.Row))
+            if (which(row, before)) (row.Current, row.Changed) = (before, wasChanged);
+    }
+
     /// <summary>Removes everything under a prefix. The removal enters the batch only when the request is kept, because a batch cannot take it back.</summary>
     public void RemoveRange(Family family, byte[] prefix) => _ranges.Add((family, prefix));
 

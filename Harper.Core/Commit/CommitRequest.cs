@@ -228,6 +228,10 @@ public abstract record CommitRequest
 
     internal sealed record StoreCursor(TableName Table, Routing.KeeperCursor Cursor) : CommitRequest;
 
+    /// <summary>A step of <see cref="Scrubbing"/> under a rule. The answer is <see cref="CommitResult.Scrubbed"/>.</summary>
+    /// <param name="After">With <paramref name="UpTo"/>: the part of the log that is left to do.</param>
+    internal sealed record Scrub(TableName Table, TableResidency Under, ScrubStep Step, double After = 0, double UpTo = 0) : CommitRequest;
+
     /// <summary>Puts everything that was committed before on the disk, also where commits are not synced.</summary>
     public sealed record Sync : CommitRequest;
 }

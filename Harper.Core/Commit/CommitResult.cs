@@ -37,6 +37,9 @@ public abstract record CommitResult
     /// <param name="Done">For each row of the request: whether it is now as the request wants it.</param>
     internal sealed record Kept(ImmutableArray<bool> Done, int Changed) : CommitResult;
 
+    /// <param name="Position">How far the log is done.</param>
+    internal sealed record Scrubbed(double Position) : CommitResult;
+
     public sealed record Rejected(CommitRejection Reason, string Message) : CommitResult;
 }
 

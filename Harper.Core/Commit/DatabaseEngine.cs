@@ -66,6 +66,7 @@ public sealed class DatabaseEngine : IDatabaseEngine
     {
         var state = new DatabaseState(name, self, store, settings, newGuid);
         DatabaseLoading.Load(state);
+        state.HasBorders = state.ById.Values.Any(table => table.Definition.IsStrict);
         var engine = new DatabaseEngine(state);
         if (DeclaredIndexing.IsBehind(state)) engine.Commit([], now);
         return engine;
@@ -76,6 +77,9 @@ public sealed class DatabaseEngine : IDatabaseEngine
         if (_failed is { } failed) throw new StoreException(failed.Fault, $"the database stopped when its store failed: {failed.Message}", failed);
         try
         {
+            // No batch may be open while the store is replaced.
+            _state.IsReopened = _state.HasBorders && group.Any(static request => request is CommitRequest.Scrub { Step: ScrubStep.Reopen })
+                && (!_state.Store.Recovers || _state.Store.TryRecover());
             return Write(group, now);
         }
         catch (StoreException exception)
@@ -142,6 +146,15 @@ public sealed class DatabaseEngine : IDatabaseEngine
 
     double IDatabaseEngine.ForgotTo(TableDefinition table) => Routing.ForgottenRows.Read(_state.Store, table.Id);
 
+    double? IDatabaseEngine.CleanSince(TableDefinition table) => Scrubbing.CleanSince(_state, table);
+
+    int? IDatabaseEngine.Shard => _state.Settings.Shard;
+
+    void IDatabaseEngine.Compact() => _state.Store.Compact();
+
+    bool IDatabaseEngine.IsOutside(TableDefinition table) =>
+        table is { IsStrict: true, Residency.Rule: var rule } && rule.Placements.Any(place => !place.Admits(_state.Self, _state.Settings.Shard));
+
     bool IDatabaseEngine.HasRowsToEvict(TableDefinition table, double now) =>
         _state is var state && state.ById.TryGetValue(table.Id, out var found) && Eviction.IsDue(state.Store, found, now);
 
@@ -156,6 +169,7 @@ public sealed class DatabaseEngine : IDatabaseEngine
         {
             Commits = _state.Commits, Records = _state.Records, MergedChanges = _state.MergedChanges, PartialSums = _state.PartialSums,
             Unlogged = _state.Unlogged, Conflicts = _state.Conflicts, Undecided = _state.Undecided, DroppedKeys = new(_state.Commits),
+            HasBorders = _state.HasBorders,
         };
         DatabaseLoading.Load(state);
         state.Shares = Routing.Shares.AtStart(state.Positions, state.Self);

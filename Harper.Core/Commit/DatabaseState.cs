@@ -112,6 +112,12 @@ internal sealed class DatabaseState(DatabaseName name, NodeName self, IOrderedSt
     /// <summary>As of the last commit.</summary>
     public bool HasRoutedTables { get; set; }
 
+    /// <summary>Some table is strict, or has been since the start.</summary>
+    public bool HasBorders { get; set; }
+
+    /// <summary>The store was opened anew for the group that is being committed.</summary>
+    public bool IsReopened { get; set; }
+
     public DatabaseCatalog Catalog() => new(Name, Tables.ToFrozenDictionary(pair => pair.Key, pair => pair.Value.Definition))
     {
         Dropped = Dropped.ToFrozenDictionary(pair => pair.Key, pair => pair.Value.Definition),

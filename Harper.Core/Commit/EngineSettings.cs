@@ -16,6 +16,12 @@ public sealed record EngineSettings
     /// <summary>Null: computed attributes get no indexes.</summary>
     internal Search.IComputedValues? Computed { get; init; }
 
+    /// <summary>The shard of this node, by which strict tables tell what it may store.</summary>
+    internal int? Shard { get; init; }
+
+    /// <summary>False: the database only takes again what the same node has stored before.</summary>
+    internal bool GuardsBorders { get; init; } = true;
+
     public int MaxRecordsPerTransaction { get; init; } = 100_000;
 
     public long MaxTransactionBytes { get; init; } = 64L << 20;

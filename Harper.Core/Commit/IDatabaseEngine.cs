@@ -88,6 +88,20 @@ public interface IDatabaseEngine : IDisposable
     /// <inheritdoc cref="Routing.ForgottenRows.Read"/>
     internal double ForgotTo(TableDefinition table) => 0;
 
+    /// <inheritdoc cref="EngineSettings.Shard"/>
+    internal int? Shard => null;
+
+    /// <summary>Whether this node is outside of some place of a strict table.</summary>
+    internal bool IsOutside(TableDefinition table) => false;
+
+    /// <inheritdoc cref="Scrubbing.CleanSince"/>
+    internal double? CleanSince(TableDefinition table) => null;
+
+    /// <inheritdoc cref="Storage.IOrderedStore.Compact"/>
+    internal void Compact()
+    {
+    }
+
     /// <summary>Whether <see cref="CommitRequest.Evict"/> would find a row.</summary>
     internal bool HasRowsToEvict(TableDefinition table, double now) => false;
 }

@@ -20,6 +20,18 @@ internal sealed class Receipts(CommitGroup group)
 
     public static void RemoveAll(IStoreBatch batch) => batch.DeleteRange(Family.Index, Prefix, StoreKeys.After(Prefix));
 
+    /// <summary>Removes the receipts of some rows of a table.</summary>
+    public static void RemoveOf(CommitGroup group, int table, Predicate<Keys.RecordKey> which)
+    {
+        var tableAt = Prefix.Length + sizeof(uint) + sizeof(double);
+        using var cursor = group.State.Store.Cursor(Family.Index);
+        for (cursor.Seek(Prefix); cursor.Valid; cursor.Next())
+        {
+            if (BinaryPrimitives.ReadInt32BigEndian(cursor.Key[tableAt..]) == table && which(new(cursor.Key[(tableAt + sizeof(uint))..].ToArray())))
+                group.Batch.Delete(Family.Index, cursor.Key);
+        }
+    }
+
     public bool Has(Stamp stamp, PendingRow row) =>
         _added.Contains((stamp, AddressOf(row))) || group.State.Store.TryGet(Family.Index, KeyOf(stamp, AddressOf(row)), group.Scratch.Value.Clear());
 

@@ -40,6 +40,8 @@ internal sealed class KeptConflicts
         return found;
     }
 
+    public static IEnumerable<Guid> IdsOf(IOrderedStore store, int table) => EntriesOf(store).Where(entry => entry.Table == table).Select(entry => entry.Id);
+
     /// <summary>Stores a conflict, and removes the oldest ones beyond the bounds. False: it is stored already.</summary>
     public bool Add(IStoreBatch batch, int table, Guid id, byte[] conflict)
     {

@@ -38,7 +38,8 @@ internal static class ListedOperations
     private static (Grants Needed, bool IsWhole) NeededOnTable(string operation, OperationFields fields) => operation switch
     {
         "read_audit_log" or "read_transaction_log" or "get_conflicts" or "restore_conflict" => (Grants.Read, false),
-        "residency_status" => (Grants.None, false),
+        "residency_status" or "check_residency" => (Grants.None, false),
+        "locate_records" => (Grants.Read, true),
         "table_digest" => (Grants.Read, true),
         "delete_records_before" => (Grants.Delete, true),
         // The columns of a file are known only when it has been fetched.

@@ -1,8 +1,10 @@
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
+using Harper.Core.Messages;
 using Harper.Core.Records;
 using Harper.Core.Schema;
+using Harper.Core.Transactions;
 using Harper.Core.Values;
 
 namespace Harper.Core.Residency;
@@ -10,11 +12,25 @@ namespace Harper.Core.Residency;
 /// <summary>Says which nodes may have a record of a strict table in their files. Only the rule counts: no wish, no blob and no state of a node does.</summary>
 internal static class Border
 {
+    private const string NotHere = "may not be stored on";
+
+    /// <summary>Stands for a record of which only the key is known.</summary>
+    public static readonly Row NoRow = new(default, false, EncodedRecord.Empty, [], [], null);
+
     /// <summary>Null: the row has no place, because an attribute decides, and the row is a tombstone or has only changes to other attributes.</summary>
     public static Placement? PlaceOf(ResidencyRule rule, RecordKey key, Row row, out ulong seed)
     {
         var isKnown = rule.TryPlace(key, rule.By is null ? EncodedRecord.Empty : Counter.Visible(row), out var placement, out seed);
         return isKnown && (rule.By is not { } by || row.Alive || RecordReader.TryFind(row.Value, by, out _)) ? placement : null;
+    }
+
+    /// <summary>The place of a record after a change; null: the change does not tell.</summary>
+    public static Placement? PlaceOf(ResidencyRule rule, in Change change)
+    {
+        if (rule.By is not { } by) return rule.TryPlace(change.Key, EncodedRecord.Empty, out var byKey, out _) ? byKey : null;
+        var tells = change.Kind == ChangeKind.Put ? change.Value.Shape is { Count: > 0 }
+            : change.Kind == ChangeKind.Patch && RecordReader.TryFind(change.Value, by, out var value) && !Counter.TryReadAdd(value, out _);
+        return tells && rule.TryPlace(change.Key, change.Value, out var placement, out _) ? placement : null;
     }
 
     /// <param name="hasKey">The node has a row of this key. A row without a place goes only to such nodes.</param>
@@ -23,6 +39,37 @@ internal static class Border
 
     public static bool IsInAnyPlace(ResidencyRule rule, NodeName node, int? shard) =>
         !rule.IsStrict || rule.Placements.Any(placement => placement.Admits(node, shard));
+
+    /// <summary>Why no node takes a write to a strict table; null: one inside its place does.</summary>
+    public static string? Refusal(TableDefinition table, CommitRequest.Local request, in LocalWrite write)
+    {
+        var rule = table.Residency!.Rule;
+        if (request.Holders is not null) return $"The rule of '{table.Name}' is strict, so a write cannot say where its records lie: leave 'replicateTo' out";
+        if (write.Mode == WriteMode.Publish)
+            return Message.Of(write.Value).IsNote
+                ? null : $"The rule of '{table.Name}' is strict, and messages go to every node: publish them in another table";
+        if (write.Mode is WriteMode.Delete or WriteMode.Check) return null;
+        var (record, isNamed) = (write.Value, false);
+        if (rule.By is { } by && RecordReader.TryFind(record, by, out var value))
+        {
+            if (Counter.TryReadAdd(value, out _)) return $"'{by}' decides where the records of '{table.Name}' lie, so it cannot be added to: set it";
+            isNamed = true;
+        }
+
+        var decides = rule.By is null ? write.Mode != WriteMode.Update : isNamed || write.Mode is WriteMode.Insert or WriteMode.Put;
+        return decides && rule.RefusesUnplaced && rule.TryPlace(write.Key, write.Value, out _, out _, out var isTaken) && !isTaken ? Unplaced(table) : null;
+    }
+
+    public static string Unplaced(TableDefinition table) =>
+        $"No place of the strict rule of '{table.Name}' takes a record by its {(table.Residency!.Rule.By is { } by ? $"'{by}'" : "key")}, "
+        + "so nothing was written: correct the record, or give the rule a place for it, or 'nodes' or a 'shard' for all others";
+
+    /// <summary>The writer's refusal of a record that has just moved, or whose rule has just changed.</summary>
+    public static string Outside(TableName table, NodeName node) => $"A record of '{table}' {NotHere} {node} now, so nothing was written: try again";
+
+    /// <summary>Only its words tell that refusal, also when another node has given it.</summary>
+    public static bool IsOutside(string refusal) =>
+        refusal.StartsWith("A record of '", StringComparison.Ordinal) && refusal.Contains(NotHere, StringComparison.Ordinal);
 
     /// <summary>A key for a text that may be logged.</summary>
     public static string Shown(TableDefinition table, RecordKey key) => table.IsStrict ? "(key withheld)" : WriteRefusals.TextOf(key);

@@ -39,7 +39,8 @@ public sealed class Placement
     internal bool Admits(NodeName node, int? shard) => !IsStrict || !NamesNodes || (Shard is null ? Nodes.Contains(node) : Shard == shard);
 
     /// <summary>The nodes, in words.</summary>
-    internal string Where => Shard is { } shard ? $"shard {shard}" : Nodes.IsEmpty ? "any node" : string.Join(", ", Nodes);
+    internal string Where => this == Nowhere ? "of a rule that cannot be read" : Shard is { } shard ? $"shard {shard}"
+        : Nodes.IsEmpty ? "any node" : string.Join(", ", Nodes);
 
     /// <summary>The fewest copies that a record so placed may have.</summary>
     internal int Fewest => IsEverywhere ? MaxCopies : Copies ?? Math.Max(1, Nodes.Length);

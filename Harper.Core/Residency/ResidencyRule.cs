@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Text.Json;
+using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Operations;
 using Harper.Core.Storage.Layout;
@@ -143,6 +144,18 @@ public sealed class ResidencyRule
         }
 
         return true;
+    }
+
+    /// <summary>Equal for rules that keep the same records from a node; 0: this one keeps none.</summary>
+    internal ulong OutsideOf(NodeName node, int? shard)
+    {
+        if (!IsStrict || Placements.All(placement => placement.Admits(node, shard))) return 0;
+        if (!Placements.Any(placement => placement.Admits(node, shard))) return 1;
+        var takesOthers = Otherwise!.Admits(node, shard);
+        var cases = _places.Select(place => (place.Value, place.IsPrefix, Takes: place.Placement.Admits(node, shard)))
+            .Reverse().SkipWhile(place => place.Takes == takesOthers)
+            .Select(place => $"{Convert.ToHexString(place.Value.Span)},{place.IsPrefix},{place.Takes}");
+        return StableHash.Of($"{By};{takesOthers};{string.Join(';', cases)}") | 2;
     }
 
     private static JsonElement? Given(OperationFields fields, string name) => fields.IsNull(name) ? null : fields.Element(name);

@@ -109,7 +109,8 @@ internal sealed class Layout : IEquatable<Layout>
     /// <param name="into">Takes the indexes of the holders in <see cref="Nodes"/>, and has room for all.</param>
     /// <returns>The number of holders.</returns>
     public int HoldersOf(RecordKey key, Row? row, Span<int> into) =>
-        row is { HasValues: true } ? HoldersOf(key, IsScattered ? Counter.Visible(row) : row.Value, into)
+        IsStrict && row is { Alive: false } && Border.PlaceOf(Rule, key, row, out _) is null ? 0
+        : row is { HasValues: true } ? HoldersOf(key, IsScattered ? Counter.Visible(row) : row.Value, into)
         : IsScattered ? 0
         : HoldersOf(key, EncodedRecord.Empty, into);
 

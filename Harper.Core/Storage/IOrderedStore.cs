@@ -38,6 +38,11 @@ public interface IOrderedStore : IDisposable
     {
     }
 
+    /// <summary>Writes all files anew, without what was deleted and no snapshot sees. Blocks until that is done, while reads and writes go on.</summary>
+    internal void Compact()
+    {
+    }
+
     /// <summary>Saves the store as it is now to a new folder, as files that can be opened as a store. Reads and writes go on.</summary>
     void SaveTo(string folder) => throw new NotSupportedException("this store has no files");
 

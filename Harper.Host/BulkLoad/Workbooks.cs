@@ -18,9 +18,9 @@ internal sealed class Workbooks : IWorkbooks
 
     private static readonly TimeSpan From1900To1904 = TimeSpan.FromDays(1462);
 
-    public IReadOnlyList<string>? SaveAsCsv(string path, string? sheet, string csvPath, Action<long> written, CancellationToken cancellation)
+    public IReadOnlyList<string>? SaveAsCsv(
+        Stream file, string? sheet, Func<Stream> createCsv, string? scratch, Action<long> written, CancellationToken cancellation)
     {
-        using var file = File.OpenRead(path);
         if (!IsWorkbook(file)) return null;
         try
         {
@@ -28,7 +28,8 @@ internal sealed class Workbooks : IWorkbooks
             {
                 EnableConvertByteArray = false,
                 TrimColumnNames = false,
-                SharedStringCachePath = Path.GetDirectoryName(csvPath),
+                EnableSharedStringCache = scratch is not null,
+                SharedStringCachePath = scratch,
             };
             var epoch = CountsFrom1904(file) ? From1900To1904 : TimeSpan.Zero;
             file.Position = 0;
@@ -36,7 +37,7 @@ internal sealed class Workbooks : IWorkbooks
             if (sheet is not null && !sheets.Contains(sheet))
                 throw OperationError.Bad($"The workbook has no sheet '{sheet}'. It has {string.Join(", ", sheets.Select(name => $"'{name}'"))}");
             file.Position = 0;
-            using var csv = new StreamWriter(csvPath, append: false, new UTF8Encoding(false));
+            using var csv = new StreamWriter(createCsv(), new UTF8Encoding(false));
             var size = 0L;
             foreach (var row in file.Query(false, sheet ?? sheets[0], ExcelType.XLSX, "A1", settings).Cast<IDictionary<string, object?>>())
             {
@@ -53,7 +54,7 @@ internal sealed class Workbooks : IWorkbooks
         }
     }
 
-    private static bool IsWorkbook(FileStream file)
+    private static bool IsWorkbook(Stream file)
     {
         if (file.ReadByte() != 'P' || file.ReadByte() != 'K' || file.ReadByte() != 3) return false;
         try
@@ -72,7 +73,7 @@ internal sealed class Workbooks : IWorkbooks
     }
 
     /// <summary>Workbooks of older Macs count their days from 1904, which the library does not notice.</summary>
-    private static bool CountsFrom1904(FileStream file)
+    private static bool CountsFrom1904(Stream file)
     {
         using var zip = new ZipArchive(file, ZipArchiveMode.Read, leaveOpen: true);
         using var workbook = XmlReader.Create(zip.GetEntry("xl/workbook.xml")!.Open(), new XmlReaderSettings { CloseInput = true });

@@ -116,7 +116,8 @@ internal sealed class PointInTime(List<BackupFile> backups, DateTime until, Data
 
     /// <summary>Nothing is synced until the end, because a restore that is cut off begins anew.</summary>
     private DatabaseEngine Open(DatabaseName name, IOrderedStore store) =>
-        DatabaseEngine.Open(store, name, new NodeName(backups[0].Node), EngineSettings.Default with { Sync = false }, _untilMs, Guid.NewGuid);
+        DatabaseEngine.Open(
+            store, name, new NodeName(backups[0].Node), EngineSettings.Default with { Sync = false, GuardsBorders = false }, _untilMs, Guid.NewGuid);
 
     /// <returns>All databases of the backup.</returns>
     private async Task<List<DatabaseName>> UnpackAsync(BackupFile backup, DatabaseName wanted, string? into, CancellationToken cancellation)

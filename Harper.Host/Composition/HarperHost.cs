@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Runtime;
+using Harper.Actors.Borders;
 using Harper.Actors.Certificates;
 using Harper.Actors.Consensus;
 using Harper.Actors.Data;
@@ -169,6 +170,8 @@ internal sealed partial class HarperHost : IAsyncDisposable
         await listening.ConfigureAwait(false);
         var node = await starting.ConfigureAwait(false);
         LogPhase(log, "databases open");
+        Undo(Outsiders.Watch(RootFolder.SpoolOf(Config), node.Running.Databases));
+        loggers = new WithholdingLoggers(loggers, node.Running.Databases.IsOutside);
 
         var users = new UserStore(node.Running.Databases, verifier, node.Running.Services.Clock);
         await users.EnsureAsync(username, password, hashing, mayStayEmpty: username is null && MayLackUsers(loader, Config)).ConfigureAwait(false);

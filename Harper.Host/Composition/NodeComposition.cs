@@ -87,6 +87,7 @@ internal sealed class NodeComposition
                     ReplicateTo = database => database == MqttTables.Name ? 0
                         : config.Replication.Databases?.FirstOrDefault(each => each.Name == database.Value)?.ReplicateTo ?? config.Replication.ReplicateTo ?? 0,
                     RepairAfter = config.Get<TimeSpan>(ConfigCatalogue.RepairAfter),
+                    BackupFolder = config.Storage.BackupPath,
                     RepairRate = config.Get<long>(ConfigCatalogue.RepairRate),
                     RouteToHolders = config.Get<bool>(ConfigCatalogue.RouteToHolders),
                 },
@@ -99,7 +100,7 @@ internal sealed class NodeComposition
             var control = ControlFeature.Create(system.Settings.Config, cluster.View, cluster.Board, transport, SocketsOf(config.Replication),
                 security.Certificates.Tls.Live);
             var settings = NodeSettings.Create(system.Settings.Config).Within(memory);
-            var engine = EngineOf(config.Storage, settings, memory);
+            var engine = EngineOf(config.Storage, settings, memory) with { Shard = config.Replication.Shard };
             var services = new NodeServices
             {
                 Self = self,

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Harper.Actors.Borders;
 using Microsoft.Win32.SafeHandles;
 
 namespace Harper.Host.Http;
@@ -32,6 +33,7 @@ internal sealed class PatientAnswer(Stream output, string folder, TimeSpan patie
     private Task _sending = Task.CompletedTask;
     private TaskCompletionSource? _more;
     private SafeFileHandle? _file;
+    private Keystream? _key;
     private long _written;
     private long _read;
     private bool _whole;
@@ -142,6 +144,7 @@ internal sealed class PatientAnswer(Stream output, string folder, TimeSpan patie
             }
             var piece = ArrayPool<byte>.Shared.Rent(4 * PieceBytes);
             var read = await RandomAccess.ReadAsync(_file!, piece.AsMemory(0, (int)Math.Min(Waiting, 4 * PieceBytes)), _read, gone).ConfigureAwait(false);
+            _key?.Apply(piece.AsSpan(0, read), _read);
             await SendAsync(piece, read).ConfigureAwait(false);
             Interlocked.Add(ref _read, read);
         }
@@ -156,7 +159,7 @@ internal sealed class PatientAnswer(Stream output, string folder, TimeSpan patie
         }
         try
         {
-            await RandomAccess.WriteAsync(_file!, bytes, _written, gone).ConfigureAwait(false);
+            await RandomAccess.WriteAsync(_file!, _key?.Encrypted(bytes.Span, _written) ?? bytes, _written, gone).ConfigureAwait(false);
         }
         catch (IOException)
         {
@@ -181,7 +184,7 @@ internal sealed class PatientAnswer(Stream output, string folder, TimeSpan patie
             Directory.CreateDirectory(folder);
             _file = File.OpenHandle(
                 Path.Combine(folder, Guid.NewGuid().ToString("N")), FileMode.CreateNew, FileAccess.ReadWrite, FileShare.None, FileOptions.DeleteOnClose | FileOptions.Asynchronous);
-            _more = NewSignal();
+            (_more, _key) = (NewSignal(), Outsiders.KeyFor(folder));
             return true;
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)

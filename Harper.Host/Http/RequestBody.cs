@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.IO.Pipelines;
+using Harper.Actors.Borders;
 using Harper.Core.Operations;
 using Harper.Host.Composition;
 using Microsoft.AspNetCore.Http;
@@ -95,7 +96,8 @@ internal sealed class RequestBody : IDisposable
             var read = await reader.ReadAsync(cancellation).ConfigureAwait(false);
             var total = (_file?.Position ?? _length) + read.Buffer.Length;
             if (total > _most) throw TooLarge(_most);
-            if (_file is null && (total > MemoryBytes || !TryReserve(total, Math.Min(claimed, MemoryBytes)))) await MoveToFileAsync(folder, cancellation).ConfigureAwait(false);
+            if (_file is null && (total > MemoryBytes || !TryReserve(total, Math.Min(claimed, MemoryBytes))))
+                await MoveToFileAsync(folder, total > MemoryBytes, cancellation).ConfigureAwait(false);
             if (_file is { } file) await WriteAsync(file, read.Buffer, cancellation).ConfigureAwait(false);
             else
             {
@@ -109,8 +111,9 @@ internal sealed class RequestBody : IDisposable
         }
     }
 
-    private async ValueTask MoveToFileAsync(string folder, CancellationToken cancellation)
+    private async ValueTask MoveToFileAsync(string folder, bool isTooLong, CancellationToken cancellation)
     {
+        if (Outsiders.Owns(folder)) throw isTooLong ? NotSpooled() : TooMuch();
         _file = Guard(() =>
         {
             Directory.CreateDirectory(folder);
@@ -171,6 +174,10 @@ internal sealed class RequestBody : IDisposable
     }
 
     private static OperationError TooMuch() => new(503, "Too many large requests at once, try again") { RetryAfterSeconds = 2 };
+
+    private static OperationError NotSpooled() => new(413,
+        $"This node is outside of a strict place and writes no request to its disk, so a body may have {MemoryBytes >> 20} MiB: "
+        + "send several requests, or use 'harper import'");
 
     private static OperationError NoDisk(Exception failure) => new(507, $"The request body cannot be kept on disk: {failure.Message}");
 

@@ -10,7 +10,10 @@ namespace Harper.Host.Schema;
 /// <summary>Reads <c>@residency</c> and its short form <c>@table(replicateTo:)</c> (R-SHD-13). Their arguments are the members of a <see cref="ResidencyRule"/>.</summary>
 internal static class GraphQlResidency
 {
-    /// <summary>Null: the type has no rule. One that cannot be understood keeps the records on every node, so that a slip never costs a copy.</summary>
+    /// <summary>
+    /// Null: the type has no rule. One that cannot be understood keeps the records on every node, so that a slip never costs a copy. A strict one lets no
+    /// record move instead.
+    /// </summary>
     public static TableResidency? Read(GraphQLObjectTypeDefinition type, GraphQLDirective table, List<AttributeDefinition> attributes, List<string> problems)
     {
         var arguments = (table.Arguments?.Items ?? []).Where(argument => argument.Name.StringValue == "replicateTo")
@@ -24,6 +27,12 @@ internal static class GraphQlResidency
         }
         catch (Exception wrong) when (wrong is OperationError or JsonException)
         {
+            if (arguments.Exists(argument => argument.Name.StringValue == "strict" && argument.Value is not GraphQLBooleanValue { BoolValue: false }))
+            {
+                problems.Add($"type {type.Name.StringValue}: it takes no writes, because its strict residency is wrong: {wrong.Message}");
+                return new TableResidency(ResidencyRule.Parse("""{"strict":true}"""), IsFromSchema: true);
+            }
+
             problems.Add($"type {type.Name.StringValue}: its records stay on every node, because its residency is wrong: {wrong.Message}");
             return new TableResidency(ResidencyRule.Parse("""{"replicateTo":0}"""), IsFromSchema: true);
         }

@@ -244,7 +244,8 @@ public sealed class ClusterNode : IAsyncDisposable
             Clock = clock,
             Settings = NodeSettings.Create(OurConfig),
             Stores = _options.Stores,
-            OpenEngine = (name, store, now) => DatabaseEngine.Open(store, name, new NodeName(Name), EngineSettings.Default, now, Guid.NewGuid),
+            OpenEngine = (name, store, now) =>
+                DatabaseEngine.Open(store, name, new NodeName(Name), EngineSettings.Default with { Shard = _options.Shard }, now, Guid.NewGuid),
             Folders = DatabaseFolders.Below("/databases"),
             Fail = reason => Log.Add($"FAILED: {reason}"),
             Members = _cluster.View,

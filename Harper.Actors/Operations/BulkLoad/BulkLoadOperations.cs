@@ -1,4 +1,5 @@
 using System.Globalization;
+using Harper.Actors.Borders;
 using Harper.Actors.Data;
 using Harper.Actors.Databases;
 using Harper.Actors.Jobs;
@@ -76,7 +77,14 @@ public sealed class BulkLoadOperations : IOperationFamily
     private ValueTask<OperationAnswer> StartAsync(LoadArguments load, OperationCall call)
     {
         RequireTable(load);
+        if (call.Operation != "csv_file_load") RefuseDownload(load);
         return _resumable.StartAsync(call);
+    }
+
+    private void RefuseDownload(LoadArguments load)
+    {
+        if (!_databases.IsOutside(load.Database, load.Table)) return;
+        throw OperationError.Bad($"This node is outside of a strict place of '{load.Table}', so it downloads no file of its records: use 'harper import'");
     }
 
     private void RequireTable(LoadArguments load) => _databases.Require(load.Database, 400).Require(load.Table, 400);
@@ -97,6 +105,7 @@ public sealed class BulkLoadOperations : IOperationFamily
         var (load, source) = LoadArguments.ParseUrl(call);
         if (!memory.Progress.HasFile)
         {
+            RefuseDownload(load);
             var charset = await Download.GetAsync(source, _outbound, memory.FilePath, stopping).ConfigureAwait(false);
             memory.Remember(memory.Progress with { HasFile = true, Source = charset });
         }
@@ -108,6 +117,7 @@ public sealed class BulkLoadOperations : IOperationFamily
         var (load, place) = ParseObject(call);
         if (!memory.Progress.HasFile)
         {
+            RefuseDownload(load);
             await _objects!.DownloadAsync(
                 place, _outbound, memory.FilePath, memory.Progress.Source, version => memory.Remember(memory.Progress with { Source = version }),
                 (fetched, all) => progress.Report($"fetched {fetched} of {all} bytes"), stopping).ConfigureAwait(false);

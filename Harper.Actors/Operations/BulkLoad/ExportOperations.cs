@@ -2,6 +2,7 @@ using System.Globalization;
 using System.IO.Compression;
 using System.Text;
 using System.Text.Json;
+using Harper.Actors.Borders;
 using Harper.Actors.Databases;
 using Harper.Actors.Jobs;
 using Harper.Core.BulkLoad;
@@ -44,16 +45,35 @@ public sealed class ExportOperations : IOperationFamily
 
     public IEnumerable<OperationEntry> Entries =>
     [
-        new("export_local", OperationAccess.SuperUser, (call, _) => _jobs.StartAsync(call)),
+        new("export_local", OperationAccess.SuperUser, (call, _) => StartAsync(call)),
         new("export_to_s3", OperationAccess.SuperUser, (call, _) =>
         {
             var check = new FieldCheck(call.Fields);
             ObjectPlace.Parse(check);
             check.Throw();
-            return _jobs.StartAsync(call);
+            return StartAsync(call);
         }),
         .. Spool is null ? (OperationEntry[])[] : [new("export_records", OperationAccess.SuperUser, AnswerAsync) { Deadline = TimeSpan.FromHours(24) }],
     ];
+
+    private ValueTask<OperationAnswer> StartAsync(OperationCall call)
+    {
+        // The call is stored with the job, and may name keys.
+        if (Databases?.IsOutside() == true) RefuseOutside(ExportArguments.Parse(call.Fields).Search);
+        return _jobs.StartAsync(call);
+    }
+
+    /// <summary>A relationship or a computed attribute may lead into any table.</summary>
+    private void RefuseOutside(OperationFields search)
+    {
+        var named = search.Text("sql") is { } statement ? TablesIn(statement).ToList() : [.. new[] { TableOf(search) }.OfType<TableDefinition>()];
+        if (Databases?.TablesKeptOut()
+            .FirstOrDefault(strict => named.Exists(table => table.Incarnation == strict.Incarnation || !table.Derived.Items.IsEmpty)) is { } kept)
+        {
+            throw OperationError.Bad($"This node is outside of a strict place of '{kept.Name}', so it writes no file that may hold its records: "
+                + "use 'harper export' or export_records, which send them to you");
+        }
+    }
 
     /// <summary>The file is whole before its first byte is sent, so that a failure is an error of the call, and no slow client holds the snapshot.</summary>
     private async ValueTask<OperationAnswer> AnswerAsync(OperationCall call, CancellationToken cancellation)
@@ -62,8 +82,9 @@ public sealed class ExportOperations : IOperationFamily
         var path = Path.Combine(Spool!, Guid.NewGuid().ToString("N"));
         try
         {
-            var notes = await WriteAsync(call, arguments, path, Spool, new SpoolRoom(Spool!).Watch, cancellation).ConfigureAwait(false);
-            var written = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.Delete);
+            var key = Outsiders.KeyFor(Spool!);
+            var notes = await WriteAsync(call, arguments, path, key, Spool, new SpoolRoom(Spool!).Watch, cancellation).ConfigureAwait(false);
+            var written = SealedStream.Over(new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.Delete), key);
             var file = new FileAnswer("records" + arguments.Extension, async (to, stop) =>
             {
                 await using (written.ConfigureAwait(false)) await written.CopyToAsync(to, stop).ConfigureAwait(false);
@@ -130,11 +151,14 @@ public sealed class ExportOperations : IOperationFamily
 
     /// <returns>What the file lacks, and what its load must be told.</returns>
     private Task<List<string>> WriteAsync(
-        OperationCall call, ExportArguments arguments, string path, JobMemory memory, IJobProgress progress, CancellationToken stopping) =>
-        WriteAsync(call, arguments, path, Path.GetDirectoryName(memory.FilePath), count => progress.Report($"written {count} bytes"), stopping);
+        OperationCall call, ExportArguments arguments, string path, JobMemory memory, IJobProgress progress, CancellationToken stopping)
+    {
+        if (Databases?.IsOutside() == true) RefuseOutside(arguments.Search);
+        return WriteAsync(call, arguments, path, null, Path.GetDirectoryName(memory.FilePath), count => progress.Report($"written {count} bytes"), stopping);
+    }
 
     private async Task<List<string>> WriteAsync(
-        OperationCall call, ExportArguments arguments, string path, string? scratch, Action<long> written, CancellationToken stopping)
+        OperationCall call, ExportArguments arguments, string path, Keystream? key, string? scratch, Action<long> written, CancellationToken stopping)
     {
         var entry = _find(arguments.Search.Text("operation")!);
         var answer = await entry.Run(new OperationCall(entry.Name, arguments.Search, call.Caller, CallOrigin.Job), stopping).ConfigureAwait(false);
@@ -144,7 +168,7 @@ public sealed class ExportOperations : IOperationFamily
             : new ExportedRecords(arguments.IsCsv, TableOf(arguments.Search), ReadContent);
         var style = new ExportStyle(records, arguments.IsGuarded, scratch);
         var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write, BufferSize = 1 << 16, Options = FileOptions.Asynchronous };
-        var file = new FileStream(path, options);
+        var file = SealedStream.Over(new FileStream(path, options), key);
         await using (file.ConfigureAwait(false))
         {
             var counted = new CountedStream(arguments.IsPacked ? new GZipStream(file, CompressionLevel.Fastest) : file, written);
@@ -161,10 +185,11 @@ public sealed class ExportOperations : IOperationFamily
 
     private HashSet<string> BlobsOfTablesIn(string statement) =>
     [
-        .. (Databases?.All ?? []).SelectMany(database => database.Engine.Catalog.Tables.Values)
-            .Where(table => statement.Contains(table.Name.Value, StringComparison.OrdinalIgnoreCase))
-            .SelectMany(table => table.Attributes).Where(attribute => attribute.Type == "Blob").Select(attribute => attribute.Name),
+        .. TablesIn(statement).SelectMany(table => table.Attributes).Where(attribute => attribute.Type == "Blob").Select(attribute => attribute.Name),
     ];
+
+    private IEnumerable<TableDefinition> TablesIn(string statement) => (Databases?.All ?? []).SelectMany(database => database.Engine.Catalog.Tables.Values)
+        .Where(table => statement.Contains(table.Name.Value, StringComparison.OrdinalIgnoreCase));
 
     /// <summary>A statement may join databases. A content is named by its digest, so it is the same in whichever has it.</summary>
     private byte[]? ReadContent(string file)

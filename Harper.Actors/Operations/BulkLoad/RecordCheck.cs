@@ -13,12 +13,17 @@ namespace Harper.Actors.Operations.BulkLoad;
 /// <summary>Encodes records as a write would, but writes nothing. So a load knows line by line what the table refuses before it begins.</summary>
 internal sealed class RecordCheck(TableWrites writes, LoadArguments arguments)
 {
+    private const string Withheld = "does not fit (a node outside of a strict place keeps no reasons: send the record with 'insert' to hear it)";
+
     public DerivedColumns Derived { get; } = new();
+
+    /// <summary>The job's row is a file of a node outside, so it must quote nothing.</summary>
+    public bool Withholds { get; init; }
 
     /// <summary>Returns the batch without the records that the table refuses. The account names those.</summary>
     public RecordBatch Sift(RecordBatch batch, LoadAccount account)
     {
-        foreach (var refused in batch.Refused) account.Refuse(refused);
+        foreach (var refused in batch.Refused) account.Refuse(Withholds ? refused with { Problem = Withheld } : refused);
         if (batch.Count == 0 || ProblemOf(batch.Json) is null) return batch with { Refused = [] };
         var good = new MemoryStream(batch.Json.Length);
         var lines = ImmutableArray.CreateBuilder<int>();
@@ -54,11 +59,13 @@ internal sealed class RecordCheck(TableWrites writes, LoadArguments arguments)
             var (list, database) = writes.Begin(arguments.Database, 400);
             list.Derived = Derived;
             writes.Add(ToWrite(records) with { Keys = arguments.Options.GenerateKeys ? PlaceholderKey.Instance : KeyRequired.Instance }, database, list);
-            return null;
+            if (database.Engine.Catalog.Find(arguments.Table) is not { IsStrict: true } table) return null;
+            var request = list.ToRequest(null);
+            return request.Writes.Select(write => Core.Residency.Border.Refusal(table, request, write)).FirstOrDefault(refusal => refusal is not null);
         }
         catch (OperationError refused) when (refused.Status is 400 or 413)
         {
-            return refused.Message;
+            return Withholds ? Withheld : refused.Message;
         }
     }
 

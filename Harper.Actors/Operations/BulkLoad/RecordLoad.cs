@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using Harper.Actors.Borders;
 using Harper.Actors.Data;
 using Harper.Actors.Databases;
 using Harper.Actors.Jobs;
@@ -22,7 +23,10 @@ internal sealed class RecordLoad(IDatabaseDirectory databases, ICsvReader csv, T
     /// <summary>The check stops after so many refused lines: the file must be corrected anyway.</summary>
     private const int EnoughRefused = 1000;
 
-    private readonly RecordCheck _check = new(writes, arguments);
+    private readonly RecordCheck _check = new(writes, arguments) { Withholds = databases.IsOutside(arguments.Database, arguments.Table) };
+
+    /// <summary>What is thrown from now on is the account of the load, or comes from the commit, and quotes no record.</summary>
+    private bool _isChecked;
 
     /// <summary>Null: the node sets the time of creation. Only a super_user may date records back.</summary>
     private GivenCreation? _creation;
@@ -41,9 +45,16 @@ internal sealed class RecordLoad(IDatabaseDirectory databases, ICsvReader csv, T
         }
         catch (DecoderFallbackException wrong)
         {
-            throw input.Undecodable(wrong);
+            throw _check.Withholds ? Unreadable : input.Undecodable(wrong);
+        }
+        catch (Exception failure) when (_check.Withholds && !_isChecked && failure is not OperationCanceledException)
+        {
+            throw Unreadable;
         }
     }
+
+    private static OperationError Unreadable =>
+        OperationError.Bad("The file cannot be read, so nothing was loaded. A node outside of a strict place keeps no reasons: describe_upload tells them");
 
     /// <summary>Null: the file is empty.</summary>
     private IRecordFile? Recognise(LoadInput input)
@@ -74,6 +85,7 @@ internal sealed class RecordLoad(IDatabaseDirectory databases, ICsvReader csv, T
     {
         var account = CheckOnce();
         if (file.Learn() || account.Refused > 0) account = CheckOnce();
+        _isChecked = true;
         if (account.Refused == 0 || arguments.Options.SkipRefused) return account.Total;
         var refusal = account.Refusal();
         Keep(file, input, account.WithoutLoaded(), progress);
@@ -104,7 +116,7 @@ internal sealed class RecordLoad(IDatabaseDirectory databases, ICsvReader csv, T
         var (done, read) = (account.Total, 0L);
         if (input.File?.Note is { } note) account.Note([note]);
         account.Note(_check.Derived.Notes);
-        account.Note(file.Notes);
+        if (!_check.Withholds) account.Note(file.Notes);
         try
         {
             foreach (var batch in file.Batches())
@@ -119,6 +131,11 @@ internal sealed class RecordLoad(IDatabaseDirectory databases, ICsvReader csv, T
                 memory?.Remember(memory.Progress with { Starts = 0, Batches = batches, Loaded = account.Loaded, Skipped = account.Skipped, Refused = account.Refused });
                 progress.Report($"loaded {account.Total} of {total} records");
             }
+        }
+        catch (OperationError partly) when (PartlyWritten.Is(partly))
+        {
+            throw new OperationError(partly.Status, $"{account.Loaded} of {total} records were loaded, up to line {account.LastLine}. Of the batch below it: "
+                + $"{partly.Message}. To load the rest, load the file again with 'action': 'upsert'");
         }
         catch (Exception failure) when (account.Loaded > 0 && (memory is null || progress.IsCancelled || !stopping.IsCancellationRequested))
         {
@@ -183,6 +200,6 @@ internal sealed class RecordLoad(IDatabaseDirectory databases, ICsvReader csv, T
             json.WriteString("encoding", recognised.Encoding.WebName);
             if (recognised.IsPacked) json.WriteString("packed", "gzip");
         }
-        file.Describe(json);
+        if (!_check.Withholds) file.Describe(json);
     }));
 }

@@ -1,3 +1,4 @@
+using Harper.Actors.Borders;
 using Harper.Core.BulkLoad;
 using Harper.Core.Operations;
 
@@ -12,6 +13,8 @@ internal sealed class Upload
     private readonly string _folder;
     private readonly Action<Upload> _forget;
     private readonly ITimer _expiry;
+    private readonly Keystream? _key;
+    private Keystream? _sheetKey;
     private (string? Asked, IReadOnlyList<string>? All)? _sheet;
     private bool _isGone;
 
@@ -19,6 +22,7 @@ internal sealed class Upload
     {
         (Id, User, Name, _folder, _forget) = (id, user, name, folder, forget);
         Directory.CreateDirectory(folder);
+        _key = Outsiders.KeyFor(folder);
         _expiry = time.CreateTimer(_ => _ = TryDeleteAsync(TimeSpan.Zero), null, Life, Life);
     }
 
@@ -60,7 +64,7 @@ internal sealed class Upload
             if (offset > Size) throw new OperationError(409, $"'offset' is {offset}, but the upload has {Size} bytes: go on from there");
             new SpoolRoom(_folder).Require(piece.Length);
             using var file = File.OpenHandle(FilePath, FileMode.OpenOrCreate, FileAccess.Write);
-            await RandomAccess.WriteAsync(file, piece, offset, cancellation).ConfigureAwait(false);
+            await RandomAccess.WriteAsync(file, _key?.Encrypted(piece, offset) ?? piece, offset, cancellation).ConfigureAwait(false);
             _sheet = null;
             return Size = Math.Max(Size, offset + piece.Length);
         },
@@ -73,8 +77,11 @@ internal sealed class Upload
         var saved = Path.Combine(_folder, "sheet");
         if (_sheet is not { } known || known.Asked != sheet)
         {
-            _sheet = null;
-            _sheet = (sheet, workbooks.SaveAsCsv(FilePath, sheet, saved, new SpoolRoom(_folder).Watch, stopping));
+            (_sheet, _sheetKey) = (null, _key is null ? null : new Keystream());
+            using var file = SealedStream.Over(File.OpenRead(FilePath), _key);
+            var scratch = _key is null ? _folder : null;
+            _sheet = (sheet,
+                workbooks.SaveAsCsv(file, sheet, () => SealedStream.Over(File.Create(saved), _sheetKey), scratch, new SpoolRoom(_folder).Watch, stopping));
         }
         if (Sheets is null && sheet is not null) throw OperationError.Bad("'sheet' is for Excel workbooks, and the file is none: leave it out");
         if (Sheets is not null)
@@ -82,8 +89,8 @@ internal sealed class Upload
             options = options with { Encoding = "utf-8", Separator = ',', Decimal = options.Decimal ?? '.' };
             options = options with { QuotedIsText = options.QuotedIsText ?? true, IsGuarded = options.IsGuarded ?? false };
         }
-        var path = Sheets is null ? FilePath : saved;
-        return (LoadInput.Of(LoadedFile.Recognise(() => new StoppableStream(File.OpenRead(path), stopping), options, csv)), options);
+        var (path, key) = Sheets is null ? (FilePath, _key) : (saved, _sheetKey);
+        return (LoadInput.Of(LoadedFile.Recognise(() => new StoppableStream(SealedStream.Over(File.OpenRead(path), key), stopping), options, csv)), options);
     }
 
     /// <summary>False: the file is still in use.</summary>

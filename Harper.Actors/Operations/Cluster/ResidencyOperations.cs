@@ -8,12 +8,13 @@ using Harper.Core.Residency;
 namespace Harper.Actors.Cluster;
 
 /// <summary>Says where the records of a table shall lie, and shows where they do.</summary>
-internal sealed class ResidencyOperations(IDatabaseDirectory databases, SpreadTables tables) : IOperationFamily
+internal sealed class ResidencyOperations(IDatabaseDirectory databases, SpreadTables tables, IOperationFamily borders) : IOperationFamily
 {
     public IEnumerable<OperationEntry> Entries =>
     [
         OperationEntry.Of("set_residency", OperationAccess.SuperUser, call => TableArguments.Parse(call.Fields), (table, call, _) => SetAsync(table, call.Fields)),
         new("residency_status", OperationAccess.SuperUser, (call, cancellation) => new(Status(call.Fields, cancellation))) { Forwardable = true },
+        .. borders.Entries,
     ];
 
     private async ValueTask<OperationAnswer> SetAsync(TableArguments arguments, OperationFields fields)

@@ -1,3 +1,4 @@
+using Harper.Actors.Borders;
 using Harper.Core.Operations;
 
 namespace Harper.Actors.Operations.Sql;
@@ -7,7 +8,7 @@ internal sealed class ScratchFile(string folder) : IDisposable
 {
     private const long LookEveryBytes = 8L << 20;
 
-    private FileStream? _file;
+    private Stream? _file;
     private long _length;
     private long _allowed;
 
@@ -43,13 +44,13 @@ internal sealed class ScratchFile(string folder) : IDisposable
 
     private static OperationError NoRoom(string reason) => new(507, $"The rows to sort, group or join do not fit into memory, and {reason}: select fewer rows or columns");
 
-    private FileStream Create()
+    private Stream Create()
     {
         var path = Path.Combine(Directory.CreateDirectory(folder).FullName, $"sql-{Guid.NewGuid():N}");
         var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.ReadWrite, Share = FileShare.Delete, BufferSize = 0 };
         if (!OperatingSystem.IsWindows()) options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
         var file = new FileStream(path, options);
         File.Delete(path);
-        return file;
+        return SealedStream.Over(file, Outsiders.KeyFor(folder));
     }
 }

@@ -47,6 +47,10 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
 
     /// <summary>Effects that wait until the stream that was stopped before them can no longer write to the socket.</summary>
     private readonly Queue<SendingEffect> _held = new();
+    private readonly bool _knowsBorders;
+
+    /// <summary>The tables that the directions let pass.</summary>
+    private TableFilter _directed;
     private SendingState _state;
     private IActorRef? _subscription;
     private RecordServing? _records;
@@ -86,8 +90,10 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
         _credit = new CreditGate(capabilities.Contains(WireCapabilities.Credit));
         _link = new OutgoingLink(connection.Link ?? new PeerLink(), name, services.Settings.Compression, capabilities);
         var isReplicated = services.Replicated().Includes(name) || !connection.Sends.IsNone;
+        _knowsBorders = capabilities.Contains(WireCapabilities.Routed);
+        _directed = connection.Sends;
         _state = SendingState.Start(new SendingContext(
-            services.Self, services.NodeId, connection.Peer, name, _database is not null, isReplicated, connection.Sends));
+            services.Self, services.NodeId, connection.Peer, name, _database is not null, isReplicated, Within(_directed, _database)));
         Receive<WriterPassed>(_ => Begin());
         Receive<ReaderProtocol.FrameArrived>(frame =>
         {
@@ -108,7 +114,7 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
         Receive<SubscriptionProtocol.BlobsCut>(cut => End(ConnectionEndKind.Resume, PeerClose.Transient, $"blobs were left unfinished: {cut.Reason}"));
         Receive<SubscriptionStopped>(OnSubscriptionStopped);
         Receive<ConnectionProtocol.Close>(OnClose);
-        Receive<ConnectionProtocol.FilterChanged>(changed => On(new SendingEvent.FilterChanged(changed.Filter)));
+        Receive<ConnectionProtocol.FilterChanged>(changed => On(new SendingEvent.FilterChanged(Within(_directed = changed.Filter, _database))));
         Receive<ConnectionProtocol.DatabaseOpened>(opened => On(new SendingEvent.DatabaseOpened(opened.Database)));
         Receive<ConnectionProtocol.CopyTo>(_ => On(SendingEvent.CopyAsked.Instance));
         Receive<ConnectionShell.OperationAnswered>(answered => Send(answered.Response));
@@ -154,6 +160,8 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
     {
         var before = _state.Phase;
         if (_database is null && happened is SendingEvent.SchemaChanged) _database = _services.Databases.Find(_connection.First.Database);
+        if (!_knowsBorders && happened is not SendingEvent.FilterChanged && Within(_directed, _database) is var within && within != _state.Context.Filter)
+            On(new SendingEvent.FilterChanged(within));
         if (_state.Dialect.WatchesRemovals || happened is SendingEvent.FrameReceived { Frame: ControlFrame.SubscriptionRequest })
             _state = _state.WithRemoved(_services.Removed());
         var (next, effects) = _state.On(happened, Moment(), _services.Clock.NowMs);
@@ -170,6 +178,14 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
         foreach (var effect in effects) _held.Enqueue(effect);
         RunHeld();
         if (before != next.Phase) Tell();
+    }
+
+    /// <summary>An original or an older node would pass the records of a strict table on to anybody, so it gets nothing of it, not even its name.</summary>
+    private TableFilter Within(TableFilter filter, IDatabaseHandle? database)
+    {
+        if (_knowsBorders || database?.Engine.Catalog is not { } catalog || catalog is { HasStrictTables: false, Dropped.Count: 0 }) return filter;
+        var strict = catalog.Tables.Values.Concat(catalog.Dropped.Values).Where(table => table.IsStrict).Select(table => table.Name).ToList();
+        return strict.Count == 0 ? filter : filter.And(TableFilter.AllBut(strict));
     }
 
     /// <summary>Handles an event of the running stream. Events of a stream that is being stopped are ignored.</summary>
@@ -266,7 +282,8 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
         {
             if (database.Name.IsSystem || (only is { } name && database.Name != name)) continue;
             var catalog = database.Engine.Catalog;
-            var tables = SchemaAnnouncement.Of(catalog, _services.Sends(_connection.Peer, LocalDatabase.Of(catalog)), _state.Dialect.KnowsOptions);
+            var tables = SchemaAnnouncement.Of(
+                catalog, Within(_services.Sends(_connection.Peer, LocalDatabase.Of(catalog)), database), _state.Dialect.KnowsOptions);
             if (!tables.IsEmpty) Send(new ControlFrame.DbSchema(tables, database.Name));
         }
     }

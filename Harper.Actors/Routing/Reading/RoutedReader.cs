@@ -28,7 +28,10 @@ internal sealed class RoutedReader(RoutedTable routed, TableDefinition table, do
 
     /// <summary>What the session has written or seen of other origins. This node's own writes are here until their holders have them.</summary>
     public ImmutableDictionary<NodeName, double>? AtLeast =>
-        Session is null ? null : field ??= Session.AtLeast(routed.Table.Database.Name, routed.Members, routed.Self);
+        field ??= Session?.AtLeast(routed.Table.Database.Name, routed.Members, routed.Self) is var seen
+            && routed.Table.Database.Passed is { IsEmpty: false } passed
+            ? passed.With(seen)
+            : seen;
 
     /// <inheritdoc cref="StretchQuestion.Among"/>
     public static ImmutableArray<int> Among(Layout layout, List<NodeName> asked) => [.. asked.Select(layout.IndexOf).Where(index => index >= 0)];

@@ -189,7 +189,7 @@ internal static class QuarantineResolution
 
     private static void Apply(CommitGroup group, StoredQuarantine stored)
     {
-        var transaction = stored.Entry.Transaction;
+        var transaction = group.State.HasBorders ? BorderGuard.Sift(group, stored.Entry.Transaction) : stored.Entry.Transaction;
         if (!stored.Copied)
         {
             RemoteResolution.Apply(group, transaction, stored.Previous);

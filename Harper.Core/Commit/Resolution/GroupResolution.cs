@@ -19,7 +19,10 @@ internal static class GroupResolution
         CommitResult result;
         try
         {
+            var isGuarded = group.State is { HasBorders: true, Settings.GuardsBorders: true };
+            if (isGuarded) request = BorderGuard.Sift(group, request);
             result = Dispatch(group, request);
+            if (isGuarded) BorderGuard.TakeBack(group, request);
         }
         catch (TooMuchAtOnceException)
         {
@@ -76,6 +79,7 @@ internal static class GroupResolution
         CommitRequest.TakeRows take => HandOverResolution.Take(group, take),
         CommitRequest.DropRows drop => HandOverResolution.Drop(group, drop),
         CommitRequest.StoreCursor cursor => HandOverResolution.Store(group, cursor),
+        CommitRequest.Scrub scrub => Scrubbing.Resolve(group, scrub),
         CommitRequest.Sync => ResidencyResolution.Sync(group),
         CommitRequest.FillValues fill => ResidencyResolution.Fill(group, fill),
         CommitRequest.ReleaseQuarantine => new CommitResult.Maintained(group.Released),

@@ -76,7 +76,9 @@ internal static class LocalResolution
             if (row.Key != write.Key) value = NamedRow.WithItsKey(group, row, chosen, value);
             if (holders is { } wish && chosen != ChangeKind.Delete && (table.Definition.Residency is not null || !request.Holders!.IsEverywhere))
                 value = RecordBuilder.Overlay(value, wish, group.Shapes);
-            changes.Add(row, new Change(write.Table, row.Key, chosen, value, write.ExpiresAt, Operation(write.Mode)));
+            var change = new Change(write.Table, row.Key, chosen, value, write.ExpiresAt, Operation(write.Mode));
+            if (table.Definition.IsStrict && BorderGuard.Refuse(group, row, change, changes) is { } outside) return outside;
+            changes.Add(row, change);
         }
 
         if (changes.Count == 0)
@@ -125,6 +127,7 @@ internal static class LocalResolution
                 return new(CommitRejection.NoSuchTable, $"Table '{write.Table}' does not exist in database '{group.State.Name}'");
             if (table.Definition.IsAgreed && !isDraft && write.Mode is not (WriteMode.Check or WriteMode.Publish))
                 return new(CommitRejection.Overloaded, $"The cluster now decides the writes to '{write.Table}', so nothing was written: try again");
+            if (table.Definition.IsStrict && BorderGuard.Refuse(group, table.Definition, request, write) is { } crossing) return crossing;
             if (write.Value.Shape is { NamesHolders: true } or { IsReferral: true })
                 return new(CommitRejection.InvalidValue, $"The names '{Placement.Attribute}' and '{Referral.Attribute}' are reserved: say with 'replicateTo' where a record shall lie");
             if (RoutedResolution.Refuse(group, request, table, write) is { } stale) return stale;

@@ -76,6 +76,8 @@ internal static class ResidencyResolution
     /// <summary>Follows the table's declaration on this node. One without a rule takes back only a rule that a schema file had set.</summary>
     private static void Declare(CommitGroup group, TableState table, TableResidency? declared)
     {
+        // A schema file is applied at every start, which must not open a border that an operator or another node has drawn.
+        if (table.Definition is { IsStrict: true, Residency.IsFromSchema: false } && declared is { IsFromSchema: true, Rule.IsStrict: false }) return;
         if (declared is not null) Set(group, table, declared.Rule, declared.IsFromSchema);
         else if (table.Definition.Residency is { IsFromSchema: true }) Set(group, table, ResidencyRule.Unset);
     }
@@ -94,6 +96,7 @@ internal static class ResidencyResolution
         if (routing?.Loss is not null && residency.Changed != table.Definition.Residency?.Changed) routing = routing with { Loss = null };
         var definition = table.Definition with { Residency = residency, Routing = routing };
         if (!group.State.Name.IsSystem) TableChanges.Become(group, table, table.Stored with { Definition = definition });
+        group.State.HasBorders |= residency.Rule.IsStrict;
     }
 
     private static bool Replace(CommitGroup group, PendingRow row, Row next)

@@ -16,6 +16,8 @@ internal static class SchemaResolution
             if (Apply(group, edit) is { } refusal) return refusal;
             ResidencyResolution.Follow(group, edit);
             if (AgreementRules.Follow(group, edit, before) is { } unfit) return unfit;
+            if (group.State.HasBorders && AgreementRules.TableOf(edit) is { } ruled && group.State.Tables.TryGetValue(ruled, out var table))
+                Scrubbing.Follow(group, table, before);
         }
 
         var changed = group.SchemaChanged;

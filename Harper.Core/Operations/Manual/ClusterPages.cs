@@ -87,6 +87,13 @@ internal static class ClusterPages
           table text one table
           exact_count boolean true: count the records exactly
           + replicated
+        locate_records: Shows on which nodes records of a routed table lie, and where they belong.
+          + table
+          ids! list their keys
+          > {"table": "dog", "ids": [1]}
+        check_residency: Reports for every node whether it has anything that a strict rule keeps from it.
+          database text one database
+          table text one table
         get_conflicts: Lists the writes that lost a conflict on any member, the newest first.
           database text of one database
           table text of one table

@@ -68,6 +68,9 @@ public sealed class WriteList(int maxRecords, long maxBytes, MemoryBudget? memor
     /// <summary>The caller learns the key of the next write before the commit.</summary>
     internal bool TellsKey { get; set; }
 
+    /// <summary>Records of several strict places may be written place by place, because the caller has not asked for one transaction.</summary>
+    internal bool MaySplit { get; set; }
+
     internal bool HasConditions { get; private set; }
 
     internal bool HasCountedKeys => (_keyOrigins & ~(1 << (int)KeyOrigin.Given)) != 0;
@@ -97,6 +100,14 @@ public sealed class WriteList(int maxRecords, long maxBytes, MemoryBudget? memor
         _keyOrigins |= 1 << (int)write.KeyOrigin;
         HasConditions |= write.Condition is not null;
         Count++;
+    }
+
+    /// <summary>Some of the writes, as a transaction of their own. Their memory stays counted here.</summary>
+    internal WriteList Part(List<int> writes)
+    {
+        var part = new WriteList(maxRecords, maxBytes) { Name = Name };
+        foreach (var index in writes) part.Add(this[index], _sentKeys?.GetValueOrDefault(index) ?? default);
+        return part;
     }
 
     /// <summary>Takes the newest write back, because it was refused and its transaction may go on.</summary>

@@ -30,7 +30,8 @@ internal sealed class DotNetRuntime(Func<Caller, IHarperConnection> connect, Tim
             // Settings with a resolver of their own share no cache with the node's, which would keep every version in memory.
             var json = new JsonSerializerOptions(JsonSerializerDefaults.Web) { TypeInfoResolver = new DefaultJsonTypeInfoResolver() };
             var services = ServicesOf(new ApplicationInfo(source.Component, source.Folder, source.Environment), types, classes, new HarperClientOptions { Json = json });
-            var resources = classes.ConvertAll(type => new ClassResource(type, services, json, deadline, loggers.CreateLogger(source.Component)));
+            var log = Logging.WithholdingLoggers.Serve(loggers, source.Component);
+            var resources = classes.ConvertAll(type => new ClassResource(type, services, json, deadline, log));
             if (resources.CountBy(resource => resource.Path).FirstOrDefault(path => path.Value > 1).Key is { } twice) throw new InvalidOperationException($"two classes have the path /{twice}");
             return new Application(resources, services, assemblies);
         }

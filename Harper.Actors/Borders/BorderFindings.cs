@@ -1,0 +1,94 @@
+using System.Globalization;
+using Harper.Actors.Databases;
+using Harper.Actors.Residency;
+using Harper.Core.Residency;
+using Harper.Core.Schema;
+using Harper.Core.Storage.Layout;
+using Harper.Core.Transactions;
+
+namespace Harper.Actors.Borders;
+
+/// <summary>Looks for what this node has of a strict table and must not have.</summary>
+internal static class BorderFindings
+{
+    public const byte Topic = 61;
+
+    private const int RowsAtOnce = 20_000;
+
+    /// <summary>Each reason why the rule does not hold on this node, with its remedy.</summary>
+    /// <param name="rule">The rule that the asking node knows.</param>
+    public static async Task<List<string>> OfAsync(SpreadTables tables, SpreadTable spread, string rule, CancellationToken cancellation)
+    {
+        if (spread.Definition is not { IsStrict: true } table || table.Residency!.Rule.Json != rule) return ["it knows another rule: ask again in a moment"];
+        var found = await InStoreAsync(spread, table, cancellation).ConfigureAwait(false);
+        if (spread.Database.Engine.CleanSince(table) is not { } cleanSince)
+            found.Add($"its log and its files may hold records from before the rule, which it removes by itself: {spread.Scrub.Progress}");
+        else if (cleanSince > 0) found.AddRange(OlderCopies(tables, spread, table, cleanSince));
+        return found;
+    }
+
+    /// <summary>What must be gone before the files can be cleaned.</summary>
+    public static async Task<List<string>> InStoreAsync(SpreadTable spread, TableDefinition table, CancellationToken cancellation)
+    {
+        var (found, engine) = (new List<string>(), spread.Database.Engine);
+        if (!engine.IsOutside(table)) return found;
+        var (rule, shard) = (table.Residency!.Rule, engine.Shard);
+
+        // Once the store is clean, a row without a place is what is left of a record that lay here by right.
+        var unknownTo = engine.CleanSince(table) is null ? table.Routing?.Since ?? double.PositiveInfinity : 0;
+        var (outside, placeless) = (0L, 0L);
+        for (Core.Keys.RecordKey? after = null; ; await Task.Yield())
+        {
+            cancellation.ThrowIfCancellationRequested();
+            using var view = spread.Database.OpenView();
+            using var rows = view.ScanRows(table, after);
+            var count = 0;
+            for (; count < RowsAtOnce && rows.MoveNext(); count++)
+            {
+                if (count == RowsAtOnce - 1) after = new(rows.Key.Bytes.ToArray());
+                if (Border.PlaceOf(rule, rows.Key, rows.Row, out _) is { } place) outside += place.Admits(spread.Self, shard) ? 0 : 1;
+                else if (rows.Row.Alive) outside++;
+                else if (rows.Row.Latest.Version <= unknownTo || !Border.IsInAnyPlace(rule, spread.Self, shard)) placeless++;
+            }
+
+            if (count < RowsAtOnce) break;
+        }
+
+        if (outside > 0) found.Add($"it has {Count(outside)} of other places, which leave once their holders have them: 'residency_status' shows the progress");
+        if (placeless > 0) found.Add($"it has the keys of {Count(placeless)} that were deleted before the rule, until all members have settled that");
+        if (engine.Counts.QuarantinedTransactions > 0 && engine.ReadQuarantine(int.MaxValue).Any(held => held.Transaction.Changes.Any(IsOutside)))
+            found.Add("its quarantine holds changes of the table: remove them with 'clear_quarantine'");
+        return found;
+
+        bool IsOutside(Change change) => change.Table == table.Name && Border.PlaceOf(rule, change)?.Admits(spread.Self, shard) != true;
+
+        static string Count(long records) => string.Create(CultureInfo.InvariantCulture, $"{records} record{(records == 1 ? "" : "s")}");
+    }
+
+    public static ReadOnlyMemory<byte> Write(IEnumerable<string> findings) =>
+        findings.Aggregate(new ByteBuilder(256), (to, text) => to.Text(text)).WrittenMemory;
+
+    public static List<string> Read(ReadOnlySpan<byte> bytes)
+    {
+        var findings = new List<string>();
+        for (var parser = new ByteParser(bytes); parser.Left > 0;) findings.Add(parser.Name());
+        return findings;
+    }
+
+    private static IEnumerable<string> OlderCopies(SpreadTables tables, SpreadTable spread, TableDefinition table, double cleanSince)
+    {
+        string[] names = [$"{spread.Self}-all-", $"{spread.Self}-{DatabaseFolders.Encode(spread.Database.Name)}-"];
+        var files = tables.Settings.BackupFolder is { } folder && Directory.Exists(folder) ? new DirectoryInfo(folder).GetFiles("*.tar") : [];
+        var older = files.Where(file => Array.Exists(names, name => file.Name.StartsWith(name, StringComparison.Ordinal))
+            && (file.LastWriteTimeUtc - DateTime.UnixEpoch).TotalMilliseconds >= table.Born && BegunOf(file) <= cleanSince).Select(file => file.Name).Order()
+            .ToList();
+        if (older.Count > 0) yield return $"its backups up to {older[^1]} are from before its files were cleaned: make a new one, and delete those";
+        foreach (var aside in tables.Databases!.Aside) yield return $"it keeps old files in {aside}: delete that folder";
+
+        static double BegunOf(FileInfo file) => DateTime.TryParseExact(
+            file.Name.AsSpan()[(file.Name.LastIndexOf('-') + 1)..^4], "yyyyMMdd'T'HHmmss'Z'", CultureInfo.InvariantCulture, DateTimeStyles.AdjustToUniversal,
+                out var begun)
+            ? (begun - DateTime.UnixEpoch).TotalMilliseconds
+            : 0;
+    }
+}

@@ -1,0 +1,42 @@
+using System.Text.Json;
+using Harper.Core.Operations;
+using Harper.Core.Residency;
+
+namespace Harper.Actors.Borders;
+
+/// <summary>
+/// What became of the records of a request that was split by places, and has failed. They are known by their numbers, since the error may be logged.
+/// </summary>
+/// <param name="Done">For each record. One that was skipped is in none of the lists.</param>
+internal sealed record PartlyWritten(bool[] Done, List<int> Unknown, List<int> NotWritten, string Cause)
+{
+    private const string Words = "The records lie in several strict places, and not all could be written";
+    private const int MostLetters = 300;
+
+    public static bool Is(OperationError error) => error.Message.StartsWith(Words, StringComparison.Ordinal);
+
+    public OperationError ToError()
+    {
+        var written = Enumerable.Range(0, Done.Length).Where(at => Done[at]).ToList();
+        var text = $"{Words}: {Cause.Replace(", so nothing was written", "", StringComparison.Ordinal).TrimEnd('.')}. "
+            + $"Counted from 0, written: {Short(written)}; may or may not be written: {Short(Unknown)}; not written: {Short(NotWritten)}";
+        return new OperationError(502, text)
+        {
+            Details = json =>
+            {
+                Write(json, "written", written);
+                Write(json, "unknown", Unknown);
+                Write(json, "not_written", NotWritten);
+            },
+        };
+    }
+
+    private static string Short(List<int> writes) => BorderParts.Numbers(writes) is { Length: <= MostLetters } all ? all : $"{writes.Count} records";
+
+    private static void Write(Utf8JsonWriter json, string name, List<int> writes)
+    {
+        json.WriteStartArray(name);
+        foreach (var write in writes.Order()) json.WriteNumberValue(write);
+        json.WriteEndArray();
+    }
+}

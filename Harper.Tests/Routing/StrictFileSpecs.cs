@@ -1,0 +1,123 @@
+using System.Security.Cryptography;
+using System.Text;
+using System.Text.Json;
+using Harper.Actors.Borders;
+using Harper.Tests.Histories;
+using Harper.Tests.Support;
+using Xunit;
+
+namespace Harper.Tests.Routing;
+
+/// <summary>The files of a whole node outside, which logs all that it can, beside one node inside.</summary>
+public sealed class StrictFileSpecs(StrictFileSpecs.Pair pair) : IClassFixture<StrictFileSpecs.Pair>
+{
+    private static readonly object Strict = new { strict = true, shard = 1 };
+
+    private LocalNode Inside => pair.Nodes[0];
+
+    private LocalNode Outside => pair.Nodes[1];
+
+    [Fact]
+    public void A_sealed_file_should_give_back_any_part_of_what_it_hides()
+    {
+        var (plain, file, key) = (RandomNumberGenerator.GetBytes(50_000), new MemoryStream(), new Keystream());
+        using var sealedFile = new SealedStream(file, key);
+        foreach (var piece in plain.Chunk(17_001)) sealedFile.Write(piece);
+        Assert.Equal(-1, file.ToArray().AsSpan().IndexOf(plain.AsSpan(20_000, 8)));
+        var part = new byte[30_000];
+        sealedFile.Position = 7;
+        sealedFile.ReadExactly(part);
+        Assert.Equal(plain[7..30_007], part);
+    }
+
+    [Fact]
+    public async Task Loads_exports_and_refusals_should_leave_nothing_in_the_files_of_a_node_outside()
+    {
+        await Outside.CallAsync(new { operation = "create_table", table = "served", primary_key = "id", residency = Strict });
+        var first = new { operation = "upsert", table = "served", records = new[] { new { id = "SECRET-0", note = "SECRET" } } };
+        await Wait.UntilAsync(async () => (await Outside.RunAsync(first)).Status == 200, "the node inside has the table");
+        var csv = "id,note\nSECRET-1,SECRET a\nSECRET-2,SECRET b\n";
+        var upload_id = (await Outside.CallAsync(new { operation = "upload_file", data = Convert.ToBase64String(Encoding.UTF8.GetBytes(csv)) }))
+            .GetProperty("upload_id").GetString();
+        Assert.Empty(Traces.InFiles(Outside.Root, "SECRET"));
+        Assert.StartsWith("successfully loaded 2 of 2", await JobAsync(new { operation = "import_upload", table = "served", upload_id }));
+        Assert.StartsWith("Nothing was loaded",
+            await JobAsync(new { operation = "csv_data_load", table = "served", data = "id,note\nSECRET-3,a\nSECRET-4,\"SECRET\"x,,y\n" }));
+
+        var search_operation = new { operation = "sql", sql = "SELECT * FROM data.served WHERE id <> 'SECRET-9'" };
+        var exported = await Outside.CallAsync(
+            JsonSerializer.SerializeToUtf8Bytes(new { operation = "export_records", format = "csv", search_operation }), "application/json");
+        Assert.Contains("SECRET b", Encoding.UTF8.GetString(exported));
+        object[] refused =
+        [
+            new { operation = "export_local", format = "csv", path = Outside.Root, search_operation },
+            new { operation = "csv_url_load", table = "served", csv_url = $"http://{Inside.Address}:9925/SECRET.csv" },
+            new { operation = "publish", table = "served", messages = new[] { new { id = "SECRET-1", value = "SECRET" } } },
+        ];
+        foreach (var operation in refused) Assert.Contains("strict", (await Outside.RunAsync(operation)).Body.GetProperty("error").GetString());
+        var (status, taken) = await Outside.RunAsync(new { operation = "sql", sql = "INSERT INTO data.served (id) VALUES ('SECRET-1'), ('SECRET-5')" });
+        Assert.Equal((409, true), (status, taken.GetRawText().Contains("SECRET-1", StringComparison.Ordinal)));
+        await Exchange.ReadAsync(Outside, "served/SECRET-1", Wait.Deadline, isCurrent: false);
+        Assert.StartsWith("backup written", await JobAsync(new { operation = "create_backup" }));
+
+        await Wait.UntilAsync(() => Traces.InFiles(Outside.Root, "create_backup").Exists(file => file.Contains("hdb.log")), "the log is written");
+        Assert.Empty(Traces.InFiles(Outside.Root, "SECRET"));
+        Assert.NotEmpty(Traces.InFiles(Inside.Root, "SECRET"));
+    }
+
+    [Fact]
+    public async Task A_filled_table_that_becomes_strict_should_leave_the_files_of_a_node_outside()
+    {
+        await Inside.CallAsync(new { operation = "create_table", table = "filled", primary_key = "id" });
+        await Inside.CallAsync(new { operation = "create_table", table = "other", primary_key = "id" });
+        object Insert(string table, params string[] ids) =>
+            new { operation = "insert", table, records = ids.Select(id => new { id, note = id }) };
+        await Wait.UntilAsync(async () => (await Outside.RunAsync(Insert("other", "first"))).Status == 200, "the tables arrive");
+        var operations = new[] { Insert("filled", "FORMER-1", "FORMER-2"), Insert("other", "stays") };
+        await Outside.CallAsync(new { operation = "transaction", operations, replicatedConfirmation = 1 });
+        await Inside.CallAsync(new { operation = "delete", table = "filled", ids = (string[])["FORMER-2"], replicatedConfirmation = 1 });
+        var backup = (await JobAsync(new { operation = "create_backup" }))["backup written to ".Length..];
+
+        await Inside.CallAsync(new { operation = "set_residency", table = "filled", residency = Strict });
+        await UntilCheckedAsync(Path.GetFileName(backup));
+        foreach (var file in Directory.GetFiles(Path.GetDirectoryName(backup)!)) File.Delete(file);
+        await UntilCheckedAsync("""{"holds":true,"tables""");
+        Assert.Empty(Traces.InFiles(Outside.Root, "FORMER"));
+        var read = await Outside.CallAsync(new { operation = "sql", sql = "SELECT note FROM data.filled" });
+        Assert.Equal("""[{"note":"FORMER-1"}]""", read.GetRawText());
+        Assert.Contains("stays", (await Outside.CallAsync(new { operation = "read_audit_log", database = "data", table = "other" })).GetRawText());
+        await Outside.CallAsync(Insert("other", "last"));
+    }
+
+    private Task UntilCheckedAsync(string words)
+    {
+        var told = "";
+        return Wait.UntilAsync(
+            async () => (told = (await Inside.CallAsync(new { operation = "check_residency", table = "filled" })).GetRawText())
+                .Contains(words, StringComparison.Ordinal),
+            $"the check says {words}", seen: () => told);
+    }
+
+    private async Task<string> JobAsync(object operation)
+    {
+        var (id, job) = ((await Outside.CallAsync(operation)).GetProperty("job_id").GetString(), default(JsonElement));
+        await Wait.UntilAsync(
+            async () => (job = (await Outside.CallAsync(new { operation = "get_job", id }))[0]).GetProperty("status").GetString() is "COMPLETE" or "ERROR",
+            "the job ends");
+        return job.GetProperty("message").GetString()!;
+    }
+
+    public sealed class Pair : IAsyncLifetime
+    {
+        internal LinkedNodes<LocalNode> Nodes { get; } = new((address, settings) => new LocalNode(address, settings));
+
+        public async ValueTask InitializeAsync()
+        {
+            Nodes.Start(("REPLICATION_SHARD", "1"));
+            Nodes.Start(("REPLICATION_SHARD", "2"), ("LOGGING_LEVEL", "trace"));
+            await Nodes.JoinAllAsync();
+        }
+
+        public ValueTask DisposeAsync() => Nodes.DisposeAsync();
+    }
+}
