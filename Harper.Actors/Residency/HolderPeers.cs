@@ -197,12 +197,11 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
             var (peer, polling) = (group.Key.Peer, _polls.GetOrAdd(group.Key, _ => new Polling()));
             var (news, head) = (group.Aggregate(1UL, (sum, table) => sum + newsOf[table]), group.First().Database.Engine.Positions.Head);
             if (head != polling.Head) (polling.Head, polling.Calm) = (head, 0);
-            var isDue = polling.IsUrgent || polling.OwnNews != news
+            if (polling.OwnNews != news) polling.IsUrgent = true;
+            var isDue = polling.IsUrgent
                 || (isTick && (polling.Calm < CalmAnswers || ++polling.Rested >= IdleIntervals || _links.GetValueOrDefault(peer) is not { IsSound: true }));
-            if (!isDue) continue;
-            polling.IsUrgent = polling.IsAsking;
-            if (polling.IsAsking) continue;
-            (polling.IsAsking, polling.OwnNews, polling.Rested) = (true, news, 0);
+            if (!isDue || polling.IsAsking) continue;
+            (polling.IsAsking, polling.IsUrgent, polling.OwnNews, polling.Rested) = (true, false, news, 0);
             _ = PollAsync(peer, [.. group], polling, stopping);
         }
     }

@@ -15,7 +15,7 @@ public sealed record ResidencySettings
     public long RepairRate { get; init; } = 10_000;
 
     /// <summary>Whether spread tables become routed once all members can route them.</summary>
-    internal bool RouteToHolders { get; init; }
+    internal bool RouteToHolders { get; init; } = true;
 
     /// <summary>Where backups lie that may hold records from before a strict rule; null: nowhere.</summary>
     internal string? BackupFolder { get; init; }

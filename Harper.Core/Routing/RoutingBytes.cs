@@ -28,6 +28,19 @@ internal static class RoutingBytes
         return vector;
     }
 
+    public static void Write(StoredWriter to, ImmutableArray<NodeName> names)
+    {
+        to.Number(names.Length);
+        foreach (var name in names) to.Text(name.Value);
+    }
+
+    public static ImmutableArray<NodeName> ReadNames(ref StoredReader from)
+    {
+        var names = ImmutableArray.CreateBuilder<NodeName>(from.Count());
+        while (names.Count < names.Capacity) names.Add(new NodeName(from.Text()));
+        return names.MoveToImmutable();
+    }
+
     /// <param name="known">The id of a layout that the reader has, which takes one byte.</param>
     public static void Write(StoredWriter to, ImmutableArray<Layout> layouts, ulong known)
     {

@@ -49,14 +49,12 @@ internal sealed record RoutingReport(TableName Table, string Life)
     {
         var from = new StoredReader(bytes);
         var (table, life, routing, flags) = (new TableName(from.Text()), from.Text(), from.Counted(), from.Number());
-        var away = new NodeName[from.Count()];
-        for (var i = 0; i < away.Length; i++) away[i] = new NodeName(from.Text());
         return new RoutingReport(table, life)
         {
             Routing = routing.IsEmpty ? null : TableRouting.Read(routing),
             Walked = (flags & 1) != 0,
             IsBehind = (flags & 2) != 0,
-            Away = [.. away],
+            Away = RoutingBytes.ReadNames(ref from),
             Offer = RoutingBytes.ReadId(ref from),
             Refusal = from.Text() is { Length: > 0 } refusal ? refusal : null,
             PlacedTo = from.Double(),
@@ -73,8 +71,7 @@ internal sealed record RoutingReport(TableName Table, string Life)
         to.Text(Life);
         to.Counted(Routing is null ? [] : Routing.Write().Span);
         to.Number((Walked ? 1 : 0) | (IsBehind ? 2 : 0));
-        to.Number(Away.Length);
-        foreach (var node in Away) to.Text(node.Value);
+        RoutingBytes.Write(to, Away);
         RoutingBytes.WriteId(to, Offer);
         to.Text(Refusal ?? "");
         to.Double(PlacedTo);

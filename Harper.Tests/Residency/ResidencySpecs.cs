@@ -12,34 +12,36 @@ using Harper.Core.Search;
 using Harper.Core.Values;
 using Harper.Core.Wire.Control;
 using Harper.Tests.Cluster;
+using Harper.Tests.Routing;
 using Harper.Tests.Support;
 using Xunit;
 
 namespace Harper.Tests.Residency;
 
-/// <summary>Proves R-SHD-01 to 03 and 05 to 12 with whole nodes over a network in memory.</summary>
+/// <summary>Proves R-SHD-01 to 03 and 05 to 12 with whole nodes over a network in memory. Rows are partial unless a spec says otherwise.</summary>
 public sealed class ResidencySpecs : ScriptedPeerSpecBase
 {
     private const int Rows = 400;
 
     private static readonly TableName Dog = new("dog");
-    private static readonly ResidencySettings Quick = new() { Interval = TimeSpan.FromMilliseconds(150), RepairAfter = TimeSpan.FromHours(1) };
+    private static readonly ResidencySettings Quick = RoutedCluster.Quick with { RouteToHolders = false };
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
-    [Fact]
-    public async Task Every_node_should_answer_as_if_it_held_every_record()
+    [Theory]
+    [InlineData(false), InlineData(true)]
+    public async Task Every_node_should_answer_as_if_it_held_every_record(bool routes)
     {
-        var a = await StartClusterAsync(4, new { replicateTo = 1 });
+        var a = await StartClusterAsync(4, new { replicateTo = 1 }, Quick with { RouteToHolders = routes });
         await a.CallAsync(new { operation = "create_table", table = "plain", primary_key = "id" });
         await InsertAsync(a, "plain");
         await UntilCopiesAsync(2);
         foreach (var table in new[] { "dog", "plain" })
         {
-            await Wait.UntilAsync(() => Nodes[1].Has(table, Rows - 1), "the rows are there");
+            await Wait.UntilAsync(() => Nodes[1].Has("plain", Rows - 1), "the rows are there");
             await Nodes[1].CallAsync(new { operation = "update", table, records = Enumerable.Range(0, 50).Select(id => new { id, name = "renamed", age = new { __op__ = "add", value = 2 } }) });
             await Nodes[1].CallAsync(new { operation = "delete", table, ids = new[] { 60, 61, 62 } });
-            await SameAsync(table);
+            if (!routes || table == "plain") await SameAsync(table);
         }
 
         await UntilCopiesAsync(2, Rows - 3);
@@ -122,10 +124,11 @@ public sealed class ResidencySpecs : ScriptedPeerSpecBase
         await outsider.CallAsync(new { operation = "remove_node", hostname = NameOf(2), force = true });
     }
 
-    [Fact]
-    public async Task A_write_should_say_where_its_records_lie()
+    [Theory]
+    [InlineData(false), InlineData(true)]
+    public async Task A_write_should_say_where_its_records_lie(bool routes)
     {
-        var a = await StartClusterAsync(3, null);
+        var a = await StartClusterAsync(3, routes ? new { copies = 3 } : null, Quick with { RouteToHolders = routes });
         await a.CallAsync(Upsert(1, 1, 1));
         await a.CallAsync(Upsert(2, new[] { Nodes[2].Name }));
         await a.CallAsync(Upsert(3, Array.Empty<string>()));
@@ -145,10 +148,12 @@ public sealed class ResidencySpecs : ScriptedPeerSpecBase
             new { operation = "upsert", table = "dog", records = new[] { new { id, name = "placed" } }, replicateTo, replicatedConfirmation };
     }
 
-    [Fact]
-    public async Task A_record_should_move_whole_when_what_decides_its_place_changes()
+    [Theory]
+    [InlineData(false), InlineData(true)]
+    public async Task A_record_should_move_whole_when_what_decides_its_place_changes(bool routes)
     {
-        var a = await StartClusterAsync(3, new { by = "name", copies = 1, places = new object[] { new { prefix = "dog", nodes = new[] { NameOf(2) } }, new { value = "cat", shard = 1 } } });
+        object[] places = [new { prefix = "dog", nodes = new[] { NameOf(2) } }, new { value = "cat", shard = 1 }];
+        var a = await StartClusterAsync(3, new { by = "name", copies = 1, places }, Quick with { RouteToHolders = routes });
         await Wait.UntilAsync(() => HoldersOf(7) == "1", "the prefix decides");
         await a.CallAsync(new { operation = "update", table = "dog", records = new[] { new { id = 7, name = "cat" } } });
         await Wait.UntilAsync(() => HoldersOf(7) == "02", "the record is with its shard");
@@ -251,8 +256,14 @@ public sealed class ResidencySpecs : ScriptedPeerSpecBase
         await first.CallAsync(new { operation = "create_table", table = "dog", primary_key = "id", residency });
         await InsertAsync(first, "dog");
         for (var number = 2; number <= nodes; number++) await MeetAsync(await StartAsync(Options(number, settings ?? Quick)));
-        await Wait.UntilAsync(() => Nodes.TrueForAll(node => node.Connected.Length == nodes - 1 && node.Has("dog", Rows - 1)), "all are connected");
+        await Wait.UntilAsync(() => Nodes.TrueForAll(node => node.Connected.Length == nodes - 1), "all are connected");
+        await Wait.UntilAsync(
+            () => Task.FromResult(Nodes.TrueForAll(IsReady)), "all have the table",
+            ask: async () => string.Join('\n', await Task.WhenAll(Nodes.Select(StatusAsync))));
         return first;
+
+        bool IsReady(ClusterNode node) => settings is not { RouteToHolders: true } ? node.Has("dog", Rows - 1)
+            : node.Spread.All.FirstOrDefault()?.Routed is { IsProven: true } routed && routed.Layout.Nodes.Length == nodes;
     }
 
     private async Task StopAsync(ClusterNode node)

@@ -1,6 +1,11 @@
-using Harper.Actors.Routing;
+using System.Text.Json;
+using Harper.Actors.Residency;
+using Harper.Core.Commit;
 using Harper.Core.Identity;
-using Harper.Core.Routing;
+using Harper.Core.Metrics;
+using Harper.Core.Residency;
+using Harper.Core.Wire.Control;
+using Harper.Tests.Support;
 using Xunit;
 
 namespace Harper.Tests.Routing;
@@ -8,21 +13,183 @@ namespace Harper.Tests.Routing;
 /// <summary>How a table becomes routed and stops being so, and how its layout follows the nodes.</summary>
 public sealed class RoutingLifeSpecs
 {
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+    private const int Rows = 120;
+
+    private static readonly ResidencySettings Unwilling = RoutedCluster.Quick with { RouteToHolders = false };
 
     [Fact]
-    public async Task A_new_table_should_become_routed_and_stay_so_through_a_restart_and_a_join()
+    public async Task A_stored_spread_table_should_become_routed_with_the_last_upgraded_node_and_go_back_when_one_refuses()
+    {
+        await using var cluster = await RoutedCluster.StartAsync(3, null, Unwilling);
+        await cluster[0].CallAsync(new { operation = "create_table", table = "dog", primary_key = "id", replicateTo = 1 });
+        await InsertAsync(cluster[0]);
+        await cluster[0].CallAsync(new { operation = "upsert", table = "dog", records = new[] { new { id = 0 } }, replicateTo = "*" });
+        await UntilAsync(cluster, rows: 3 * Rows, whole: (2 * Rows) + 1);
+        var held = cluster.Nodes.ConvertAll(Held);
+
+        foreach (var node in cluster.Nodes.ToList()) await cluster.StartAgainAsync(node, options => options with { Residency = RoutedCluster.Quick });
+        await cluster.UntilProvenAsync();
+        await UntilAsync(cluster, rows: (2 * Rows) + 1, whole: (2 * Rows) + 1);
+        Assert.Equal(held, cluster.Nodes.ConvertAll(Held));
+        Assert.True(RoutedCluster.Routed(cluster[1]).Layout.IsScattered);
+        await AllAnswerAsync(cluster);
+
+        await cluster.StartAgainAsync(cluster[2], options => options with { Residency = Unwilling });
+        await UntilAsync(cluster, rows: 3 * Rows, whole: (2 * Rows) + 1);
+        Assert.Contains("'replication.routeToHolders' is false on 127.0.0.3", (await StatusAsync(cluster[0])).GetProperty("not_routed_because").GetString());
+        await AllAnswerAsync(cluster);
+    }
+
+    [Fact]
+    public async Task Only_the_share_of_a_node_should_move_when_it_joins_is_lost_returns_or_is_removed()
+    {
+        await using var cluster =
+            await RoutedCluster.StartAsync(3, new { replicateTo = 1 }, RoutedCluster.Quick with { RepairAfter = TimeSpan.FromSeconds(2) });
+        await InsertAsync(cluster[0]);
+        await UntilAsync(cluster, 2 * Rows);
+        var before = cluster.Nodes.ConvertAll(Held);
+
+        var joined = await cluster.AddAsync();
+        await cluster.UntilProvenAsync();
+        await UntilAsync(cluster, 2 * Rows);
+        Assert.All(before.Zip(cluster.Nodes), pair => Assert.Empty(Held(pair.Second).Except(pair.First)));
+        var share = Held(joined);
+        Assert.InRange(share.Count, Rows / 3, Rows * 2 / 3);
+
+        await cluster.StopAsync(joined);
+        await UntilAsync(cluster, 2 * Rows);
+        Assert.Equal("lost", (await StatusAsync(cluster[0])).GetProperty("nodes").GetProperty(joined.Name).GetString());
+        await cluster[0].CallAsync(new { operation = "update", table = "dog", records = share.Select(id => new { id, age = 99 }) });
+
+        joined = await cluster.StartAgainAsync(joined);
+        await cluster.UntilProvenAsync();
+        await UntilAsync(cluster, 2 * Rows);
+        Assert.Equal(share, Held(joined));
+        Assert.Equal(share.Count,
+            (await joined.CallAsync(new { operation = "search_by_value", table = "dog", attribute = "age", value = 99 })).GetArrayLength());
+
+        await Wait.UntilAsync(async () =>
+            (await cluster[0].TryCallAsync(new { operation = "remove_node", hostname = joined.Name })).Status == 200, "it may go");
+        await cluster.StopAsync(joined);
+        await UntilAsync(cluster, 2 * Rows);
+        await Wait.UntilAsync(async () => (await StatusAsync(cluster[1])).GetProperty("records").GetInt32() == Rows, "each record is counted once");
+        await AllAnswerAsync(cluster);
+    }
+
+    [Fact]
+    public async Task Last_copies_should_be_missed_aloud_and_given_up_only_by_force()
+    {
+        await using var cluster =
+            await RoutedCluster.StartAsync(3, new { copies = 1 }, RoutedCluster.Quick with { RepairAfter = TimeSpan.FromMilliseconds(300) });
+        await InsertAsync(cluster[0]);
+        await UntilAsync(cluster, Rows);
+        var (a, gone, share) = (cluster[0], cluster[2], Held(cluster[2]));
+        Assert.Equal(409, (await a.TryCallAsync(new { operation = "remove_node", hostname = gone.Name })).Status);
+
+        await cluster.StopAsync(gone);
+        await UntilAlarmAsync(a, "All holders of some records are away");
+        await Wait.UntilAsync(async () => (await StatusAsync(a)).GetProperty("nodes").GetProperty(gone.Name).GetString() == "lost", "the node is lost");
+        var read = new { operation = "search_by_id", table = "dog", ids = new[] { share[0] }, get_attributes = new[] { "*" } };
+        Assert.Contains(gone.Name, (await Assert.ThrowsAnyAsync<Exception>(() => a.CallAsync(read))).Message, StringComparison.Ordinal);
+        Assert.Equal("degraded", (await StatusAsync(a)).GetProperty("state").GetString());
+        Assert.Equal((1, true), (Gauge(a, MetricCatalogue.CopiesShort), Gauge(a, MetricCatalogue.RecordsMissing) > 0));
+        Assert.Equal(409, (await a.TryCallAsync(new { operation = "remove_node", hostname = gone.Name })).Status);
+
+        await a.CallAsync(new { operation = "remove_node", hostname = gone.Name, force = true });
+        await cluster.UntilProvenAsync();
+        await UntilAlarmAsync(await cluster.StartAgainAsync(cluster[1]), $"Records may be gone for good, because {gone.Name} has left");
+        await a.CallAsync(new { operation = "set_residency", table = "dog", residency = new { copies = 1 } });
+        await UntilAsync(cluster, Rows - share.Count);
+    }
+
+    [Fact]
+    public async Task A_node_that_drops_the_table_or_is_restored_should_get_its_share_again()
     {
         await using var cluster = await RoutedCluster.StartAsync(3, new { replicateTo = 1 });
-        var routed = RoutedCluster.Routed(cluster[0]);
-        var (answer, failure) = await routed.AskAsync(new NodeName(cluster[1].Name), RoutedAnswers.Header, default, TimeSpan.FromSeconds(30), Cancellation);
-        Assert.Null(failure);
-        Assert.True(Completeness.OfTable([routed.Header(), answer!.Header], areAll: false));
-        Assert.False(Completeness.OfTable([routed.Header()], areAll: false));
+        await InsertAsync(cluster[0]);
+        await UntilAsync(cluster, 2 * Rows);
+        var (node, share) = (cluster[2], Held(cluster[2]));
 
-        Assert.Equal(routed.Layout, RoutedCluster.Routed(await cluster.StartAgainAsync(cluster[2])).Layout);
-        await cluster.AddAsync();
+        await node.CallAsync(new { operation = "drop_table", table = "dog" });
+        await UntilAlarmAsync(cluster[0], "it does not share the table");
+        await node.CallAsync(new { operation = "create_table", table = "dog", primary_key = "id", replicateTo = 1 });
         await cluster.UntilProvenAsync();
-        Assert.Equal(4, routed.Layout.Nodes.Length);
+        await UntilAsync(cluster, 2 * Rows);
+        Assert.Equal(share, Held(node));
+
+        var life = RoutedCluster.Routed(node).Table.Life;
+        await node.Databases.Find(DatabaseName.Data)!.CommitAsync(new CommitRequest.Positions([new PositionUpdate.Restored()]));
+        Assert.NotEqual(life, RoutedCluster.Routed(node = await cluster.StartAgainAsync(node)).Table.Life);
+        await cluster.UntilProvenAsync();
+        await UntilAsync(cluster, 2 * Rows);
+        Assert.Equal(share, Held(node));
+    }
+
+    [Fact]
+    public async Task An_original_that_joins_should_get_every_record_and_a_rule_of_all_nodes_should_end_the_routing()
+    {
+        await using var cluster = await RoutedCluster.StartAsync(2, new { copies = 1 });
+        var (a, name) = (cluster[0], new NodeName("127.0.0.9"));
+        await InsertAsync(a);
+        await UntilAsync(cluster, Rows);
+        await a.CallAsync(new { operation = "set_residency", table = "dog", replicateTo = 0 });
+        await UntilAsync(cluster, 2 * Rows);
+        await Wait.UntilAsync(() => cluster.Nodes.TrueForAll(node => RoutedCluster.Routed(node).Routing is null), "no node routes the table");
+        await a.CallAsync(new { operation = "set_residency", table = "dog", residency = new { copies = 1 } });
+        await cluster.UntilProvenAsync();
+        await UntilAsync(cluster, Rows);
+
+        await a.WriteNodeRecordAsync($$"""{"name":"{{name}}","url":"ws://{{name}}:9933","replicates":true}""");
+        await Wait.UntilAsync(() => a.Board.Find(name) is not null, "the original is a member");
+        await using var original = new ScriptedSubscriber(await cluster.Network.DialAsync(name.Value, a.Name), isAsked: true);
+        await original.SendAsync(new ControlFrame.PeerName(name, DatabaseName.Data, []));
+        await original.AskAsync(a.Name, 0);
+        await original.UntilAsync(() => original.Rows.Count == Rows);
+        Assert.All(original.Values, value => Assert.True(PartialRow.IsWhole(value)));
+        Assert.Equal($"{name} is an original", (await StatusAsync(a)).GetProperty("not_routed_because").GetString());
+    }
+
+    private static Task<JsonElement> InsertAsync(ClusterNode node) =>
+        node.CallAsync(new { operation = "insert", table = "dog", records = Enumerable.Range(0, Rows).Select(id => new { id, name = $"dog {id}", age = 1 }) });
+
+    private static List<int> Held(ClusterNode node) =>
+        [.. Enumerable.Range(0, Rows).Where(id => RoutedCluster.Stored(node, id) is { Exists: true } row && PartialRow.IsWhole(row.Value))];
+
+    private static async Task<JsonElement> StatusAsync(ClusterNode node) =>
+        (await node.CallAsync(new { operation = "residency_status" })).GetProperty("tables").EnumerateArray().FirstOrDefault();
+
+    private static double Gauge(ClusterNode node, Metric metric)
+    {
+        var reading = new MetricReading(0);
+        ResidencyReport.AddTo(reading, node.Spread.All.Single());
+        return reading.Of(metric).Single().Value;
+    }
+
+    private static Task UntilAlarmAsync(ClusterNode node, string words) => Wait.UntilAsync(
+        async () => (await node.CallAsync(new { operation = "cluster_status" })).ToString().Contains(words, StringComparison.Ordinal), words,
+        ask: async () => (await StatusAsync(node)).ToString());
+
+    /// <summary>All nodes say that the records are in place, and together store so many rows.</summary>
+    private static Task UntilAsync(RoutedCluster cluster, int rows, int? whole = null)
+    {
+        return Wait.UntilAsync(
+            async () =>
+                (await StatusesAsync()).All(status => status.ToString().Contains("in place", StringComparison.Ordinal)) && Count() == (rows, whole ?? rows),
+            $"{rows} rows are in place", ask: async () => $"{Count()}\n{string.Join('\n', await StatusesAsync())}");
+
+        Task<JsonElement[]> StatusesAsync() => Task.WhenAll(cluster.Nodes.Select(StatusAsync));
+
+        (int, int) Count() => (
+            cluster.Nodes.Sum(node => Enumerable.Range(0, Rows).Count(id => RoutedCluster.Stored(node, id) is not null)),
+                cluster.Nodes.Sum(node => Held(node).Count));
+    }
+
+    private static async Task AllAnswerAsync(RoutedCluster cluster)
+    {
+        foreach (var node in cluster.Nodes)
+        {
+            var found = await node.CallAsync(new { operation = "search_by_value", table = "dog", attribute = "name", value = "dog*" });
+            Assert.Equal(Enumerable.Range(0, Rows), found.EnumerateArray().Select(record => record.GetProperty("id").GetInt32()).Order());
+        }
     }
 }

@@ -13,11 +13,12 @@ namespace Harper.Tests.Writing;
 public sealed class SpreadWriteBackSpecs : ClusterSpecBase
 {
     [Theory]
-    [InlineData("image/png")]
-    [InlineData("text/html")]
-    public async Task A_blob_that_another_node_holds_should_stay_when_its_record_is_written_back(string contentType)
+    [InlineData("image/png", false)]
+    [InlineData("text/html", false)]
+    [InlineData("text/html", true)]
+    public async Task A_blob_that_another_node_holds_should_stay_when_its_record_is_written_back(string contentType, bool routes)
     {
-        var (prefix, quick) = (Loopback.TakePrefix(), new ResidencySettings { Interval = TimeSpan.FromMilliseconds(150) });
+        var (prefix, quick) = (Loopback.TakePrefix(), new ResidencySettings { Interval = TimeSpan.FromMilliseconds(150), RouteToHolders = routes });
         var holder = await StartAsync(new ClusterNodeOptions(prefix + ".1") { Network = Network, Residency = quick });
         var other = await StartAsync(new ClusterNodeOptions(prefix + ".2") { Network = Network, Residency = quick });
         object[] attributes = [new { name = "pic", type = "Blob" }];
@@ -25,7 +26,9 @@ public sealed class SpreadWriteBackSpecs : ClusterSpecBase
         await holder.CallAsync(new { operation = "create_table", table = "dog", primary_key = "id", attributes, residency });
         await holder.CallAsync(new { operation = "insert", table = "dog", records = (object[])[new { id = 1, pic = new { contentType, base64 = "PGI+" } }] });
         await other.CallAsync(new { operation = "add_node", url = holder.Url, authorization = Credentials });
-        await Wait.UntilAsync(() => Stored(other) is { } record && !PartialRow.IsWhole(record), "the other node has given up the values");
+        await Wait.UntilAsync(
+            () => Stored(other) is { } record ? !routes && !PartialRow.IsWhole(record) : other.Spread.All.Any(table => table.Routed.IsProven),
+            "the other node has given up the values");
 
         var read = await other.CallAsync(new { operation = "search_by_id", table = "dog", ids = (int[])[1], get_attributes = (string[])["*"] });
         var pic = read[0].GetProperty("pic");
