@@ -43,15 +43,16 @@ public sealed class ControlFeature : IRemoteView
 
     public async Task<ActorTree?> FindAsync(NodeName node, string path, TimeSpan deadline, CancellationToken cancellation)
     {
-        if (_parts.Current is not { IsMember: true } joined)
+        // Akka.Cluster admits nobody for a while after its leader is lost, and a question needs no membership.
+        if (_parts.Current is not { } joined)
             throw new OperationError(503, "This node is not on the control plane: it knows no other node of its kind, or is still joining.");
-        if (!joined.Members.Contains(node) || _parts.AddressOf(node) is null)
+        if (_parts.AddressOf(node) is null || (node != _parts.Self.Node && _parts.Board.Find(node) is null))
             throw OperationError.NotFound($"'{node}' is not on the control plane; there are {string.Join(", ", joined.Members.Order())}");
         var question = new ControlProtocol.SeeTree(path, (long)deadline.TotalMilliseconds);
         try
         {
             var seen = await RepeatedQuestion.AskAsync(
-                    token => _parts is { Current: { IsMember: true } system } && _parts.AddressOf(node) is { } address
+                    token => _parts is { Current: { } system } && _parts.AddressOf(node) is { } address
                         ? system.Inspection(address).Ask<ControlProtocol.TreeSeen>(question, Timeout.InfiniteTimeSpan, token) : null,
                     AgainAfter, deadline + TimeSpan.FromSeconds(2), TimeProvider.System, cancellation)
                 .ConfigureAwait(false);

@@ -14,6 +14,8 @@ internal sealed class ControlParts(
     ControlSettings settings, ControlAddress self, MembershipView view, PeerBoard board, IPeerTransport transport, LiveCertificates? live)
 {
     private readonly ConcurrentDictionary<NodeName, ControlAddress> _addresses = new();
+    private readonly ConcurrentDictionary<NodeName, string> _urls = new();
+    private readonly ConcurrentDictionary<(string? Host, int? Port), ControlAddress> _byHost = new();
     private volatile ControlSystem? _current;
 
     public ControlSettings Settings { get; } = settings;
@@ -41,14 +43,15 @@ internal sealed class ControlParts(
 
     public void Learn(NodeName node, string? url)
     {
-        if (ControlAddress.Of(node, url) is { } address) _addresses[node] = address;
+        if (url is null || _urls.GetValueOrDefault(node) == url || ControlAddress.Of(node, url) is not { } address) return;
+        (_urls[node], _addresses[node], _byHost[(address.Host, address.Port)]) = (url, address, address);
     }
 
     public ControlAddress? AddressOf(NodeName node) => node == Self.Node ? Self : _addresses.GetValueOrDefault(node);
 
     /// <summary>The node at one of Akka's addresses, when it is known.</summary>
     public ControlAddress? At(Address address) =>
-        _addresses.Values.Append(Self).FirstOrDefault(known => known.Host == address.Host && known.Port == address.Port);
+        _byHost.GetValueOrDefault((address.Host, address.Port)) ?? (Self.Host == address.Host && Self.Port == address.Port ? Self : null);
 
     /// <summary>The name of the node at this address. A member that this node does not know is called by its host.</summary>
     public NodeName? NameOf(Address address)

@@ -21,6 +21,9 @@ namespace Harper.Actors.ControlPlane;
 /// </summary>
 internal sealed class ControlPlaneActor : DescribedActor, IWithTimers
 {
+    /// <summary>After so many looks without news the control plane rests, and then only each such look is a thorough one.</summary>
+    private const int CalmLooks = 5;
+
     private readonly ControlParts _parts;
     private readonly IClock _clock;
     private readonly ILoggingAdapter _log = Context.GetLogger();
@@ -28,7 +31,8 @@ internal sealed class ControlPlaneActor : DescribedActor, IWithTimers
     private ControlSystem? _system;
     private double _startedAt;
     private bool _stopping;
-    private long _sockets;
+    private long _sockets, _calm;
+    private object? _roll;
 
     public ControlPlaneActor(ControlParts parts, IClock clock)
     {
@@ -59,12 +63,20 @@ internal sealed class ControlPlaneActor : DescribedActor, IWithTimers
         ? [Figure("address", _parts.Self.Url.ToString())]
         :
         [
-            Figure("address", _parts.Self.Url.ToString()), Figure("members", Names(_system.Members)), Figure("unreachable", Names(_system.Unreachable)),
+            Figure("address", _parts.Self.Url.ToString()), Figure("members", Names(_system.Members)), Figure("resting", _calm >= CalmLooks),
+
+            // The data connections know of a loss at once, and heartbeats only after a minute.
+            Figure("unreachable", Names(_system.Members.RemoveAll(member => member == _parts.Self.Node || _parts.Board.Find(member)?.IsReachable == true))),
         ];
 
     private void OnLookDue()
     {
         if (_stopping) return;
+        var before = _roll;
+        _roll = _system?.Roll;
+        _calm = ReferenceEquals(before, _roll) && _system is { IsSettled: true } ? _calm + 1 : 0;
+        _system?.Rest(_calm >= CalmLooks);
+        if (_calm > CalmLooks && _calm % CalmLooks != 0) return;
         var members = _system?.Members ?? [];
         var state = new ControlState(
             _parts.Self.Node, Peers(members), _parts.View.Current.Records.Removed, _system is not null, _clock.NowMs - _startedAt, members);

@@ -4,6 +4,7 @@ using Akka.Actor.Setup;
 using Akka.Cluster;
 using Akka.Configuration;
 using Harper.Actors.Admin;
+using Harper.Actors.Dispatch;
 using Harper.Core.Identity;
 using AkkaCluster = Akka.Cluster.Cluster;
 
@@ -17,6 +18,9 @@ namespace Harper.Actors.ControlPlane;
 internal sealed class ControlSystem
 {
     private static readonly TimeSpan LeaveDeadline = TimeSpan.FromSeconds(3);
+
+    /// <summary>No longer than the interval of heartbeats in harper.hocon, or members would take each other for unreachable.</summary>
+    private static readonly TimeSpan RestingInterval = TimeSpan.FromSeconds(15);
 
     private readonly ActorSystem _system;
     private readonly AkkaCluster _cluster;
@@ -38,7 +42,11 @@ internal sealed class ControlSystem
     public ImmutableArray<NodeName> OldestFirst =>
         [.. _cluster.State.Members.Where(Counts).Order(Member.AgeOrdering).Select(member => _nameOf(member.Address)).OfType<NodeName>()];
 
-    public ImmutableArray<NodeName> Unreachable => [.. _cluster.State.Unreachable.Select(member => _nameOf(member.Address)).OfType<NodeName>()];
+    /// <summary>Another object whenever a member has come, gone or changed its status.</summary>
+    public object Roll => _cluster.State.Members;
+
+    /// <summary>No member is on its way in or out.</summary>
+    public bool IsSettled => IsMember && _cluster.State.Members.All(Counts);
 
     public bool IsMember => Counts(_cluster.SelfMember);
 
@@ -56,6 +64,9 @@ internal sealed class ControlSystem
 
     public void Join(IEnumerable<ControlAddress> seeds) => _cluster.JoinSeedNodes(seeds.Select(seed => seed.Akka));
 
+    /// <summary>Akka.Cluster gossips and looks each second, whether there is news or not. At rest it does so rarely, and still answers at once.</summary>
+    public void Rest(bool rests) => (_system.Scheduler as SleepingScheduler)?.Stretch(rests ? RestingInterval : TimeSpan.Zero);
+
     public void Down(ControlAddress member) => _cluster.Down(member.Akka);
 
     public ActorSelection Inspection(ControlAddress node) => _system.ActorSelection(new RootActorPath(node.Akka) / "user" / "inspection");
@@ -64,6 +75,7 @@ internal sealed class ControlSystem
     /// <param name="leave">False when the node itself stops: the other members notice that soon enough.</param>
     public async Task StopAsync(bool leave)
     {
+        Rest(false);
         if (leave && IsMember) await _cluster.LeaveAsync().WaitAsync(LeaveDeadline).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await _system.Terminate().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }

@@ -24,6 +24,7 @@ internal sealed class SleepingScheduler : SchedulerBase, IDisposable
     private readonly TimeSpan _tick;
     private readonly ITimer _timer;
     private TimeSpan _wakesAt = TimeSpan.MaxValue;
+    private TimeSpan _leastInterval;
     private long _numbers;
     private bool _isRunning, _isEnded;
 
@@ -46,6 +47,25 @@ internal sealed class SleepingScheduler : SchedulerBase, IDisposable
     public override TimeSpan HighResMonotonicClock => _time.GetElapsedTime(0);
 
     protected override DateTimeOffset TimeNow => _time.GetUtcNow();
+
+    /// <summary>Lets timers that repeat fire at most this often, all together. Zero gives them their own intervals back.</summary>
+    public void Stretch(TimeSpan leastInterval)
+    {
+        lock (_entries)
+        {
+            if (_isEnded || _leastInterval == leastInterval) return;
+            _leastInterval = leastInterval;
+            var now = HighResMonotonicClock;
+            foreach (var entry in _entries.Where(entry => entry.Interval > leastInterval && entry.Due > now + entry.Interval + Beat).ToList())
+            {
+                _entries.Remove(entry);
+                entry.Due = After(now, entry.Interval, entry);
+                _entries.Add(entry);
+            }
+
+            Arm();
+        }
+    }
 
     /// <summary>Runs the actions that were to run once, because Akka ends the threads of its dispatchers by such actions.</summary>
     public void Dispose()
@@ -83,7 +103,8 @@ internal sealed class SleepingScheduler : SchedulerBase, IDisposable
     /// <summary>The first moment on the entry's beat that is at least <paramref name="delay"/> after <paramref name="from"/>.</summary>
     private TimeSpan After(TimeSpan from, TimeSpan delay, Entry entry)
     {
-        var step = (entry.Interval >= Beat && delay >= Beat ? Beat : _tick).Ticks;
+        var step = (entry.Interval < Beat || delay < Beat ? _tick : entry.Interval.Ticks % (2 * Beat.Ticks) == 0 && delay > Beat ? 2 * Beat : Beat).Ticks;
+        if (entry.Interval > TimeSpan.Zero && entry.Interval <= _leastInterval) step = _leastInterval.Ticks;
         var due = from.Ticks + Math.Min(delay.Ticks, long.MaxValue / 2);
         return TimeSpan.FromTicks((due + step - 1) / step * step);
     }

@@ -21,6 +21,9 @@ public sealed class MembershipActor : DescribedActor, IWithTimers, IWithStash
     /// <summary>Copies ring no bell, because merged rows are not logged (rule 9). So this actor also checks the positions, this often.</summary>
     private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(250);
 
+    /// <summary>After so many looks without a commit, it checks only once a second.</summary>
+    private const int CalmLooks = 40;
+
     private readonly MembershipView _view;
     private readonly IDatabaseDirectory _databases;
     private readonly ILoggingAdapter _log = Context.GetLogger();
@@ -40,6 +43,7 @@ public sealed class MembershipActor : DescribedActor, IWithTimers, IWithStash
     private MembershipSettings _settings;
     private RouteList _routes;
     private object? _positionsRead;
+    private int _calm;
     private bool _reading;
     private bool _readAgain;
     private bool _writingSelf;
@@ -110,6 +114,7 @@ public sealed class MembershipActor : DescribedActor, IWithTimers, IWithStash
         Receive<Look>(_ =>
         {
             if (!ReferenceEquals(_system.Engine.Positions, _positionsRead)) Read();
+            else if (_calm < CalmLooks && ++_calm == CalmLooks) Timers.StartPeriodicTimer("look", Look.Instance, TimeSpan.FromSeconds(1));
         });
         Receive<LogMoved>(_ =>
         {
@@ -149,6 +154,8 @@ public sealed class MembershipActor : DescribedActor, IWithTimers, IWithStash
 
     private void Read()
     {
+        if (_calm == CalmLooks) Timers.StartPeriodicTimer("look", Look.Instance, LookInterval);
+        _calm = 0;
         if (_reading)
         {
             _readAgain = true;

@@ -21,7 +21,7 @@ internal sealed class OwnWritesActor : DescribedActor, IWithTimers
 {
     public const string ActorName = "~own-writes";
 
-    private static readonly TimeSpan WhileHeld = TimeSpan.FromMilliseconds(50), AtRest = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan WhileHeld = TimeSpan.FromMilliseconds(50), AtRest = TimeSpan.FromSeconds(1);
 
     private readonly PeersServices _services;
     private readonly ILoggingAdapter _log = Context.GetLogger();

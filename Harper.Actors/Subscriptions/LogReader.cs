@@ -26,7 +26,7 @@ internal sealed class LogReader(SubscriptionSource source, SendPlan plan, Stream
     private readonly LogSelection _selection = new(plan, source.Self) { Withheld = dialect.Output.Withheld, Peer = dialect.Holder };
 
     /// <summary>A voter mostly has a decided change already, from the log of the consensus, so those go to our nodes many at a time.</summary>
-    private readonly LogEar _ear = new(plan.Wants, StatePosition)
+    private LogEar Ear => field ??= new(origin => _selection.Plan.Wants(origin), StatePosition)
     {
         Gathers = plan.ByVersion ? AgreedOrigin.Is : null,
         Peer = dialect.Holder,
@@ -74,7 +74,7 @@ internal sealed class LogReader(SubscriptionSource source, SendPlan plan, Stream
     {
         _unstated |= After < plan.Reaches;
         if (_pace.PauseMs > 0) await Beat.PauseAsync(_pace.PauseMs).ConfigureAwait(false);
-        var more = _database.WaitForLogAsync(After, _ear, cancellation);
+        var more = _database.WaitForLogAsync(After, Ear, cancellation);
 
         // Tell the position at once when a backlog ends, so that the receiver knows that it has caught up.
         var endsBacklog = _stretches > 1;
@@ -114,6 +114,7 @@ internal sealed class LogReader(SubscriptionSource source, SendPlan plan, Stream
 
     private ReadStretch Select()
     {
+        if (plan.ByVersion && source.Serving() is { } serving) _selection.Narrow(serving.Excluded);
         var stretch = _database.ReadLog(After, source.Settings.StretchBytes);
         if (stretch.ReadThrough < After) stretch = new LogStretch(stretch.Transactions, After);
         if (After < plan.Reaches && stretch.Transactions.IsEmpty && _database.Engine.ReadLog(After, 1).Transactions.IsEmpty)
@@ -147,7 +148,7 @@ internal sealed class LogReader(SubscriptionSource source, SendPlan plan, Stream
         // After a start the log may end beyond its last entry, and settlement waits until that end is confirmed.
         var isDue = read.WasEmpty
             ? _unstated || (inData && selected.Passed > After)
-            : read.IsDrained && selected.Skipped && selected.Send.IsEmpty && (_ear.EndedByTime || (inData && source.Ticks() >= _stateAt));
+            : read.IsDrained && selected.Skipped && selected.Send.IsEmpty && (Ear.EndedByTime || (inData && source.Ticks() >= _stateAt));
         After = selected.Passed;
         if (selected.Skipped || (!inData && selected.Send.Length > 0)) _unstated = true;
         else if (selected.Send.Length > 0) _unstated = false;

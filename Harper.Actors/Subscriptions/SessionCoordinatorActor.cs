@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Akka.Actor;
+using Akka.Event;
 using Harper.Actors.Node;
 using Harper.Actors.Databases;
 using Harper.Actors.Describe;
@@ -10,15 +11,21 @@ namespace Harper.Actors.Subscriptions;
 
 /// <summary>
 /// Coordinates the connections of this node, for each database. It lets one copy run at a time and no other session take or serve data meanwhile (rule 21), and
-/// it tells the sessions which origins are connected directly (rules 12, 18). Parent: PeersActor. It knows only what the sessions tell it, so when it fails,
-/// PeersActor starts it anew together with the connections.
+/// it tells the sessions which origins are connected directly (rules 12, 18). It has the one timer of all connections that rest. Parent: PeersActor. It knows
+/// only what the sessions tell it, so when it fails, PeersActor starts it anew together with the connections.
 /// </summary>
-public sealed class SessionCoordinatorActor : DescribedActor
+public sealed class SessionCoordinatorActor : DescribedActor, IWithTimers
 {
     /// <summary>Its name below PeersActor. No node can have this name.</summary>
     public const string ActorName = "~sessions";
 
+    private const long LongestRestMs = 30_000;
+
     private readonly IDatabaseDirectory _databases;
+    private readonly Dictionary<IActorRef, Func<bool>> _resting = [];
+
+    /// <summary>What the sessions of each database were told last, so that they hear only of changes.</summary>
+    private readonly Dictionary<DatabaseName, (ImmutableHashSet<NodeName> Members, SendingEvent.ReachChanged Reach)> _told = [];
     private readonly Dictionary<IActorRef, (long Id, DatabaseName Database, NodeName Peer, bool Receives)> _sessions = [];
     private readonly Dictionary<long, IActorRef> _actors = [];
     private readonly Dictionary<DatabaseName, CopyCoordination> _coordinations = [];
@@ -27,7 +34,7 @@ public sealed class SessionCoordinatorActor : DescribedActor
     private Action<IDatabaseHandle>? _onSchema;
     private readonly Func<DatabaseName, IEnumerable<NodeName>> _members;
     private readonly bool _failOver;
-    private long _lastId;
+    private long _lastId, _restRound;
 
     /// <param name="members">Peers that this node dials for a database.</param>
     /// <param name="failOver">True: while one of these peers cannot be reached, its changes are taken from others. False: they are taken from that peer only,
@@ -45,8 +52,12 @@ public sealed class SessionCoordinatorActor : DescribedActor
         Receive<SessionProtocol.CopyEnded>(_ => Coordinate(Sender, (state, id) => state.CopyEnded(id)));
         Receive<SessionProtocol.MembersMoved>(_ => OnMembers());
         Receive<SessionProtocol.SchemaChanged>(changed => OnSchema(changed.Database));
+        Receive<SessionProtocol.Rests>(OnRests);
+        Receive<LookDue>(_ => OnLook());
         Receive<Terminated>(gone => OnTerminated(gone.ActorRef));
     }
+
+    public ITimerScheduler Timers { get; set; } = null!;
 
     protected override string DescribeState()
     {
@@ -56,7 +67,8 @@ public sealed class SessionCoordinatorActor : DescribedActor
 
     protected override IEnumerable<KeyValuePair<string, object?>> DescribeFigures() =>
         _coordinations.Select(pair => Figure(
-            pair.Key.Value, string.Join(", ", pair.Value.Sessions.Values.OrderBy(session => session.Id).Select(session => $"{session.Peer} {session.State}"))));
+            pair.Key.Value, string.Join(", ", pair.Value.Sessions.Values.OrderBy(session => session.Id).Select(session => $"{session.Peer} {session.State}"))))
+            .Append(Figure("~resting", _resting.Count));
 
     protected override void PreStart()
     {
@@ -78,8 +90,28 @@ public sealed class SessionCoordinatorActor : DescribedActor
         if (_watched.Add(database)) database.SchemaChanged += _onSchema;
     }
 
+    private void OnRests(SessionProtocol.Rests rests)
+    {
+        _resting[Sender] = rests.IsStill;
+        if (!Timers.IsTimerActive(nameof(LookDue))) Timers.StartPeriodicTimer(nameof(LookDue), new LookDue(), rests.Interval);
+    }
+
+    private void OnLook()
+    {
+        if (_resting.Count == 0) Timers.Cancel(nameof(LookDue));
+        var before = _restRound;
+        _restRound = Environment.TickCount64 / LongestRestMs;
+        foreach (var (connection, isStill) in _resting)
+        {
+            if (_restRound == before && isStill()) continue;
+            _resting.Remove(connection);
+            connection.Tell(SessionProtocol.Stirred.Instance);
+        }
+    }
+
     private void OnJoin(SessionProtocol.Join join)
     {
+        var (members, reach) = Follow(join.Database, membersMoved: false);
         var id = ++_lastId;
         _sessions[Sender] = (id, join.Database, join.Peer, join.Receives);
         _actors[id] = Sender;
@@ -87,13 +119,13 @@ public sealed class SessionCoordinatorActor : DescribedActor
         if (!join.Receives)
         {
             Sender.Tell(new SendingEvent.SourcesChanged(Of(join.Database).Sources));
-            Sender.Tell(Reach(join.Database));
+            Sender.Tell(reach);
             // The session may have looked for its database just before there was one, and joined just after the others were told of it. So tell it here.
             if (_databases.Find(join.Database) is not null) Sender.Tell(new SendingEvent.SchemaChanged(join.Database));
             return;
         }
 
-        Sender.Tell(new ReceivingEvent.MembersChanged([.. _members(join.Database)]));
+        Sender.Tell(new ReceivingEvent.MembersChanged(members));
         Coordinate(Sender, (state, session) => state.Joined(session, join.Peer));
     }
 
@@ -108,8 +140,7 @@ public sealed class SessionCoordinatorActor : DescribedActor
 
     private void OnMembers()
     {
-        foreach (var (actor, session) in _sessions)
-            actor.Tell(session.Receives ? new ReceivingEvent.MembersChanged([.. _members(session.Database)]) : Reach(session.Database));
+        foreach (var database in _told.Keys.ToList()) Follow(database, membersMoved: true);
     }
 
     private void OnTerminated(IActorRef gone)
@@ -117,6 +148,8 @@ public sealed class SessionCoordinatorActor : DescribedActor
         if (!_sessions.TryGetValue(gone, out var session)) return;
         if (session.Receives) Coordinate(gone, (state, id) => state.Left(id));
         _sessions.Remove(gone);
+        _resting.Remove(gone);
+        if (!_sessions.Values.Any(other => other.Database == session.Database)) _told.Remove(session.Database);
         _actors.Remove(session.Id);
     }
 
@@ -126,13 +159,20 @@ public sealed class SessionCoordinatorActor : DescribedActor
         var (next, effects) = decide(Of(session.Database), session.Id);
         _coordinations[session.Database] = next;
         foreach (var effect in effects) Run(session.Database, effect);
-        Tell(other => !other.Receives && other.Database == session.Database, Reach(session.Database));
+        Follow(session.Database, membersMoved: false);
     }
 
-    private SendingEvent.ReachChanged Reach(DatabaseName database)
+    /// <summary>Tells the sessions of a database who its members are and which of them do not stream, as far as that is new.</summary>
+    private (ImmutableHashSet<NodeName> Members, SendingEvent.ReachChanged Reach) Follow(DatabaseName database, bool membersMoved)
     {
-        var away = _members(database).Except(Of(database).Sessions.Values.Where(session => session.State == TurnState.Streaming).Select(session => session.Peer)).ToImmutableHashSet();
-        return new SendingEvent.ReachChanged(!away.IsEmpty) { Away = away };
+        var isKnown = _told.TryGetValue(database, out var told);
+        var members = isKnown && !membersMoved ? told.Members : [.. _members(database)];
+        var away = members.Except(Of(database).Streaming);
+        var reach = new SendingEvent.ReachChanged(!away.IsEmpty) { Away = away };
+        if (isKnown && membersMoved && !members.SetEquals(told.Members))
+            Tell(session => session.Receives && session.Database == database, new ReceivingEvent.MembersChanged(members));
+        if (isKnown && !away.SetEquals(told.Reach.Away)) Tell(session => !session.Receives && session.Database == database, reach);
+        return _told[database] = (members, reach);
     }
 
     private void Run(DatabaseName database, CoordinationEffect effect)
@@ -168,4 +208,6 @@ public sealed class SessionCoordinatorActor : DescribedActor
         foreach (var (actor, session) in _sessions)
             if (whom(session)) actor.Tell(message);
     }
+
+    private sealed record LookDue : IDeadLetterSuppression;
 }

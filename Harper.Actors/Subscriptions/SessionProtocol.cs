@@ -28,6 +28,16 @@ internal static class SessionProtocol
         public static readonly CopyEnded Instance = new();
     }
 
+    /// <summary>The connection has stopped its timers. It is told <see cref="Stirred"/> once, when it is no longer still, or after half a minute.</summary>
+    /// <param name="IsStill">Called on the coordinator's thread.</param>
+    /// <param name="Interval">How often to look.</param>
+    public sealed record Rests(Func<bool> IsStill, TimeSpan Interval) : ICommand, INoSerializationVerificationNeeded;
+
+    public sealed record Stirred : INotInfluenceReceiveTimeout, IDeadLetterSuppression
+    {
+        public static readonly Stirred Instance = new();
+    }
+
     /// <summary>The members have changed, or what may flow between them and this node.</summary>
     public sealed record MembersMoved : ICommand
     {

@@ -27,6 +27,9 @@ internal sealed record SubscriptionSource(NodeName Self, IDatabaseHandle Databas
     /// <summary>The node that gets the streams; null: they bring it all changes of routed tables.</summary>
     public NodeName? Peer { get; init; }
 
+    /// <summary>Reads <see cref="SendingState.Serving"/>, from any thread.</summary>
+    public Func<SendPlan?> Serving { get; init; } = static () => null;
+
     /// <summary>Reads <see cref="SupplyState.AwayUntil"/>, from any thread.</summary>
     public Func<ImmutableDictionary<NodeName, double>> AwayUntil { get; init; } = static () => [];
 }

@@ -243,8 +243,10 @@ internal sealed class WebSocketPeerSocket : IPeerSocket
     private void OnTick()
     {
         if (_ended.Task.IsCompleted) return;
-        _clock.Change(UntilTick(), Timeout.Infinite);
         var now = Environment.TickCount64;
+        var pings = _dialled && now >= Volatile.Read(ref _nextPing);
+        if (pings) Volatile.Write(ref _nextPing, OnBeat(now, (long)_settings.PingInterval.TotalMilliseconds));
+        _clock.Change(UntilTick(), Timeout.Infinite);
         if (!_identified && now - _opened > _settings.IdentityDeadline.TotalMilliseconds)
         {
             // A refused peer is told so by the code that refuses it. Here nothing was decided, because this node is slow: the peer may try again.
@@ -259,9 +261,7 @@ internal sealed class WebSocketPeerSocket : IPeerSocket
             End(new PeerClose(PeerClose.Abnormal, $"nothing was heard for {_settings.PingTimeout.TotalSeconds:0.#} s"));
             return;
         }
-        if (!_dialled || now < Volatile.Read(ref _nextPing)) return;
-        Volatile.Write(ref _nextPing, now + (long)_settings.PingInterval.TotalMilliseconds);
-        _ = PingAsync();
+        if (pings) _ = PingAsync();
     }
 
     private async Task PingAsync()
@@ -319,11 +319,17 @@ internal sealed class WebSocketPeerSocket : IPeerSocket
 
     private static TimeSpan Since(long ticks) => TimeSpan.FromMilliseconds(Math.Max(0, Environment.TickCount64 - ticks));
 
-    /// <summary>In milliseconds. All sockets tick at the same moments, so that an idle node wakes once for all of them.</summary>
+    /// <summary>The next multiple of the interval. All sockets tick and ping at the same moments, so that an idle node wakes once for all of them.</summary>
+    private static long OnBeat(long after, long interval) => after - (after % Math.Max(1, interval)) + interval;
+
+    /// <summary>In milliseconds. A socket whose peer is known sleeps until its next ping, or until its silence could be too long.</summary>
     private long UntilTick()
     {
         var shortest = Math.Min(Math.Min(_settings.PingInterval.TotalMilliseconds, _settings.PingTimeout.TotalMilliseconds), _settings.IdentityDeadline.TotalMilliseconds);
         var tick = (long)Math.Clamp(shortest / 5, 10, 1000);
-        return tick - (Environment.TickCount64 % tick);
+        var now = Environment.TickCount64;
+        var due = _stream.LastReadTicks + (long)_settings.PingTimeout.TotalMilliseconds;
+        if (_dialled) due = Math.Min(due, Volatile.Read(ref _nextPing) - 1);
+        return OnBeat(_identified ? Math.Max(now, due) : now, tick) - now;
     }
 }

@@ -42,7 +42,10 @@ public static class WireCapabilities
     /// <summary>The node takes packed messages, and obeys LINK_WISH.</summary>
     internal const string Links = "links-1";
 
+    /// <summary>A running stream leaves out further origins when SUBSCRIPTION_UPDATE says so.</summary>
+    internal const string Narrows = "narrows-1";
+
     /// <summary>Everything that this version announces.</summary>
     public static readonly System.Collections.Immutable.ImmutableArray<string> All =
-        [Batches, Parts, Credit, Vectors, Held, Traces, Holders, Patience, Messages, Consensus, Routed, Links];
+        [Batches, Parts, Credit, Vectors, Held, Traces, Holders, Patience, Messages, Consensus, Narrows, Routed, Links];
 }

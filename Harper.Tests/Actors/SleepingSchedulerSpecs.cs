@@ -39,7 +39,7 @@ public sealed class SleepingSchedulerSpecs : IDisposable
     }
 
     [Fact]
-    public void Repeating_timers_should_share_four_wake_ups_a_second_and_keep_their_periods()
+    public void Repeating_timers_should_share_two_wake_ups_a_second_and_keep_their_periods()
     {
         var fired = 0;
         for (var timer = 0; timer < 20; timer++)
@@ -51,7 +51,7 @@ public sealed class SleepingSchedulerSpecs : IDisposable
         _time.Pass(2_000);
         (fired, _time.WakeUps) = (0, 0);
         _time.Pass(10_000);
-        Assert.Equal((200, 40), (fired, _time.WakeUps));
+        Assert.Equal((200, 20), (fired, _time.WakeUps));
     }
 
     [Fact]

@@ -18,6 +18,9 @@ public sealed class ForgingMemberSpecs : ScriptedPeerSpecBase
     private const string Liar = "127.0.0.22", A = "127.0.0.24", B = "127.0.0.25", Ghost = "127.0.0.26";
     private const double FarFuture = 253_402_300_799_000;
 
+    /// <summary>The liar gets a request for each exclusion, which the script can wait for.</summary>
+    private static readonly ImmutableArray<string> AskedAnew = WireCapabilities.All.Remove(WireCapabilities.Narrows);
+
     private readonly Guid _incarnation = Guid.NewGuid();
 
     [Fact]
@@ -83,7 +86,7 @@ public sealed class ForgingMemberSpecs : ScriptedPeerSpecBase
     {
         await source.UntilAsync<ControlFrame.PeerName>(_ => true);
         await source.SendAsync(new ControlFrame.PeerName(
-            new NodeName(Liar), DatabaseName.Data, [], null, new PeerAnnouncement(WireCapabilities.All, Guid.NewGuid(), _incarnation, 1)));
+            new NodeName(Liar), DatabaseName.Data, [], null, new PeerAnnouncement(AskedAnew, Guid.NewGuid(), _incarnation, 1)));
         await source.UntilAsync<ControlFrame.SubscriptionRequest>(request => request.ExcludedNodes.Contains(new NodeName(direct)));
         await AnswerAsync(source);
         await source.SendAsync(new ControlFrame.TableFixedStructure(

@@ -18,10 +18,6 @@ internal sealed class ConnectionShell(ConnectionServices services, NodeName peer
     private readonly CancellationTokenSource _ended = new();
     private Task? _closing;
 
-    public sealed record TickDue : INotInfluenceReceiveTimeout;
-
-    public sealed record StatusDue : INotInfluenceReceiveTimeout;
-
     public sealed record OperationAnswered(ControlFrame.OperationResponse Response) : INoSerializationVerificationNeeded;
 
     public ConnectionWriter Writer { get; } = new(socket);
@@ -29,14 +25,17 @@ internal sealed class ConnectionShell(ConnectionServices services, NodeName peer
     /// <summary>Cancelled when the actor has stopped and its socket is closed.</summary>
     public CancellationToken Ended => _ended.Token;
 
+    /// <summary>Null until the connection has started.</summary>
+    public ConnectionTimers? Timers { get; private set; }
+
     public bool IsClosing => _closing is not null;
 
     public void Start(DatabaseName database, bool receives, ITimerScheduler timers)
     {
         socket.Identified();
         services.Coordinator.Tell(new SessionProtocol.Join(database, peer, receives));
-        timers.StartPeriodicTimer("tick", new TickDue(), services.Settings.TickInterval);
-        timers.StartPeriodicTimer("status", new StatusDue(), services.Settings.StatusInterval);
+        Timers = new ConnectionTimers(services, socket, timers);
+        Timers.Start();
     }
 
     public void Operate(ControlFrame.OperationRequest request, IActorRef owner) =>

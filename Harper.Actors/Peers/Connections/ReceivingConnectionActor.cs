@@ -115,8 +115,9 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
         Receive<ConnectionProtocol.FilterChanged>(changed => On(new ReceivingEvent.FilterChanged(changed.Filter)));
         Receive<ConnectionShell.OperationAnswered>(answered => Send(answered.Response));
         Receive<AnnouncedDatabases.Made>(_announced.OnMade);
-        Receive<ConnectionShell.TickDue>(_ => OnTick());
-        Receive<ConnectionShell.StatusDue>(_ => Tell());
+        Receive<ConnectionTimers.TickDue>(_ => OnTick());
+        Receive<SessionProtocol.Stirred>(_ => OnTick());
+        Receive<ConnectionTimers.StatusDue>(_ => Tell());
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -140,6 +141,12 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
 
     protected override void PostStop() => _ = _shell.FinishAsync();
 
+    protected override bool AroundReceive(Receive receive, object message)
+    {
+        _shell.Timers?.Hear(message);
+        return base.AroundReceive(receive, message);
+    }
+
     private void On(ReceivingEvent happened)
     {
         var before = _state;
@@ -151,10 +158,11 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
     }
 
     /// <summary>The deadline for the peer's name runs from this node's own, which waits for the writer first.</summary>
-    private void OnTick()
+    private void OnTick() => _shell.Timers!.Tick(_connection.Database, () =>
     {
         if (_state.ProgressAt > 0) On(ReceivingEvent.Tick.Instance);
-    }
+        return _state.Rests(_services.Clock.NowMs) && ReceivingStatus.Lag(_state, _services.Clock.NowMs) == 0;
+    }, Tell);
 
     private void Run(ReceivingEffect effect)
     {

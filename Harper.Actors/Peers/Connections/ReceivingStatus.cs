@@ -70,7 +70,7 @@ internal static class ReceivingStatus
     /// How far this node is behind. Positions and versions are times, so this is how old the last change was when it came, while more is coming or not yet
     /// durable.
     /// </summary>
-    private static double Lag(ReceivingState state, double now)
+    public static double Lag(ReceivingState state, double now)
     {
         if (state.Phase is not (ReceivingPhase.Streaming or ReceivingPhase.Copying) || state.LastReceivedAt is not { } at || state.LastReceived <= 0) return 0;
         var behind = Math.Max(0, at - state.LastReceived);

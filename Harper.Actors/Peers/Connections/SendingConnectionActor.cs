@@ -118,8 +118,9 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
         Receive<ConnectionProtocol.DatabaseOpened>(opened => On(new SendingEvent.DatabaseOpened(opened.Database)));
         Receive<ConnectionProtocol.CopyTo>(_ => On(SendingEvent.CopyAsked.Instance));
         Receive<ConnectionShell.OperationAnswered>(answered => Send(answered.Response));
-        Receive<ConnectionShell.TickDue>(_ => On(SendingEvent.Tick.Instance));
-        Receive<ConnectionShell.StatusDue>(_ =>
+        Receive<ConnectionTimers.TickDue>(_ => OnTick());
+        Receive<SessionProtocol.Stirred>(_ => OnTick());
+        Receive<ConnectionTimers.StatusDue>(_ =>
         {
             TellRenamed();
             Tell();
@@ -155,6 +156,22 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
     {
         _ = _shell.FinishAsync();
     }
+
+    protected override bool AroundReceive(Receive receive, object message)
+    {
+        // The log did not move during the rest, so no lag counts from before its end.
+        if (_shell.Timers is { AreStopped: true }) _inStepAt = _services.Clock.NowMs;
+        _shell.Timers?.Hear(message);
+        return base.AroundReceive(receive, message);
+    }
+
+    private void OnTick() => _shell.Timers!.Tick(_database, () =>
+    {
+        On(SendingEvent.Tick.Instance);
+        var figures = _progress.Read();
+        return _state.Rests && figures is { Sending: null, OldestUnconfirmed: null }
+            && (_state.Phase == SendingPhase.Idle || SendingStatus.IsInStep(figures, _database?.LogEnd));
+    }, Tell);
 
     private void On(SendingEvent happened)
     {
@@ -245,6 +262,7 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
             Confirmations = _services.Confirmations,
             Peer = _connection.Peer,
             Spread = _services.Spread is { } spread ? (spread, _connection.Peer) : null,
+            Serving = () => Volatile.Read(ref _state).Serving,
             AwayUntil = () => Volatile.Read(ref _state).Supply.AwayUntil,
         };
         var parts = new SubscriptionParts(source, _connection.Socket, _credit, _listening, _progress) { Link = _link };

@@ -56,12 +56,15 @@ public sealed record CopyCoordination(ImmutableDictionary<long, CoordinatedSessi
     /// <summary>The peer that gave this node its only copy; one at most. Its session is alive, so the peer still has what it gave.</summary>
     public ImmutableHashSet<NodeName> Sources => [.. Sessions.Values.Where(session => session.IsSource).Select(session => session.Peer)];
 
+    /// <summary>The peers whose changes come directly.</summary>
+    internal ImmutableHashSet<NodeName> Streaming => [.. Sessions.Values.Where(session => session.State == TurnState.Streaming).Select(session => session.Peer)];
+
     public CoordinatedSession? Copying => Sessions.Values.FirstOrDefault(session => session.State == TurnState.Copying);
 
     public (CopyCoordination State, ImmutableArray<CoordinationEffect> Effects) Joined(long id, NodeName peer)
     {
         var next = this with { Sessions = Sessions.SetItem(id, new CoordinatedSession(id, peer, TurnState.Joined, false)) };
-        return (next, [new CoordinationEffect.Direct(id, next.DirectFor(id))]);
+        return (next, [new CoordinationEffect.Direct(id, next.Streaming)]);
     }
 
     /// <summary>A session is ready. It gets its turn, or waits for the copy that runs.</summary>
@@ -142,12 +145,11 @@ public sealed record CopyCoordination(ImmutableDictionary<long, CoordinatedSessi
 
     private ImmutableArray<CoordinationEffect> TellDirect(long last)
     {
+        // The sets of all sessions share their memory with this one.
+        var streaming = Streaming;
         var effects = ImmutableArray.CreateBuilder<CoordinationEffect>();
         foreach (var session in Sessions.Values.OrderBy(session => session.Id == last).ThenBy(session => session.Id))
-            effects.Add(new CoordinationEffect.Direct(session.Id, DirectFor(session.Id)));
+            effects.Add(new CoordinationEffect.Direct(session.Id, session.State == TurnState.Streaming ? streaming.Remove(session.Peer) : streaming));
         return effects.DrainToImmutable();
     }
-
-    private ImmutableHashSet<NodeName> DirectFor(long id) =>
-        [.. Sessions.Values.Where(session => session.Id != id && session.State == TurnState.Streaming).Select(session => session.Peer)];
 }

@@ -133,6 +133,9 @@ internal abstract class ReceivingDialect
     /// <summary>Called last at a tick, when the session streams and nothing is pending.</summary>
     public virtual void OnIdle(ReceivingSteps step, double idle) { }
 
+    /// <summary>Whether the dialect waits for no time to pass.</summary>
+    public virtual bool Rests(ReceivingState state, double now) => false;
+
     public abstract double ProgressDeadline(SessionDeadlines deadlines);
 
     public virtual void AfterEvent(ReceivingSteps step) { }

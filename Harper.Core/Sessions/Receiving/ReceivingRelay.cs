@@ -25,7 +25,7 @@ internal sealed record RelayState
     public ImmutableHashSet<NodeName> Reported { get; init; } = [];
 
     /// <summary>The origins whose changes should not come from this peer.</summary>
-    public ImmutableHashSet<NodeName> Unwanted => Direct.Union(Distrusted);
+    public ImmutableHashSet<NodeName> Unwanted => Distrusted.IsEmpty ? Direct : Direct.Union(Distrusted);
 }
 
 /// <summary>
@@ -63,6 +63,7 @@ internal static class ReceivingRelay
 
         // What was on its way when the request was made is no lie, so it is not reported.
         if (step.State.Phase != ReceivingPhase.Streaming || step.Relay.Reported.Contains(origin)) return true;
+        if (step.Moment.Now - step.Asked.NarrowedAt < context.Deadlines.Progress) return true;
         step.Relay = step.Relay with { Reported = step.Relay.Reported.Add(origin) };
         step.Alarm(origin == context.Self
             ? $"{context.Peer} sends changes in the name of this node, which were not asked for: they are not taken"

@@ -22,6 +22,9 @@ internal sealed record RequestState
     /// <summary>The nodes whose changes the peer was told not to send. Never the peer itself.</summary>
     public ImmutableHashSet<NodeName> Excluded { get; init; } = [];
 
+    /// <summary>When the running stream was last told to leave out more nodes; 0: never. It does not say from where on it has obeyed.</summary>
+    public double NarrowedAt { get; init; }
+
     /// <summary>The tables that the request excluded because they are local to this node.</summary>
     public TableFilter OwnTables { get; init; } = TableFilter.None;
 
@@ -78,6 +81,21 @@ internal static class ReceivingRequests
     }
 
     /// <summary>
+    /// Tells the running stream to leave out the nodes that send directly now. A new request would cost a new stream, on each socket for each node that comes.
+    /// </summary>
+    /// <returns>False: a node is wanted again, which takes a new request.</returns>
+    public static bool ExcludesMore(ReceivingSteps step)
+    {
+        var (told, wanted) = (step.Asked.Excluded, Excluded(step.Context.Self, step.Context.Peer, step.Relay.Unwanted));
+        ImmutableArray<NodeName> come = [.. wanted.Where(node => !told.Contains(node)).Order()];
+        if (told.Count + come.Length != wanted.Count) return false;
+        if (come.IsEmpty) return true;
+        step.Send(new ControlFrame.SubscriptionUpdate(come, []));
+        step.Asked = step.Asked with { Excluded = wanted, Origins = step.Asked.Origins.RemoveRange(come), NarrowedAt = step.Moment.Now };
+        return true;
+    }
+
+    /// <summary>
     /// Handles a message that could not be read. When it only had a name that no message 141 or 132 explained, this node asks again from what is durable
     /// (rule 19). Nothing of the message was taken.
     /// </summary>
@@ -111,6 +129,7 @@ internal static class ReceivingRequests
         NextRun = new MessageRun(!step.Dialect.VersionsMessages, request.Entries),
         Origins = [.. request.Entries.Select(entry => entry.Name)],
         Excluded = [.. request.ExcludedNodes],
+        NarrowedAt = 0,
         OwnTables = LocalTables.Declared(step.Moment.Catalog),
     };
 

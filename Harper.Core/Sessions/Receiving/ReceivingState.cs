@@ -87,6 +87,9 @@ public sealed partial record ReceivingState
     /// <summary>A write that is made at the peer now would come here at once.</summary>
     public bool IsFlowing => Phase == ReceivingPhase.Streaming && CatchUp.To is null;
 
+    /// <summary>Ticks change nothing until something comes, or the database has other positions or tables.</summary>
+    internal bool Rests(double now) => Pending == 0 && Owed is null && Dialect.Rests(this, now);
+
     public static ReceivingState Start(ReceivingContext context) => new()
     {
         Context = context,

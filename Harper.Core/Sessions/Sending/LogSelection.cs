@@ -33,13 +33,21 @@ public sealed class LogSelection(SendPlan plan, NodeName self)
     /// <summary>Origin → its last entry that was left out since an entry was sent.</summary>
     private readonly Dictionary<NodeName, LoggedTransaction> _leftOut = [];
 
-    public SendPlan Plan { get; } = plan;
+    public SendPlan Plan { get; private set; } = plan;
 
     /// <summary>Says which changes stay on this node although their table passes; null: none.</summary>
     public Predicate<Change>? Withheld { get; init; }
 
     /// <summary>The node of ours that gets the stream, which has only its share of routed tables; null: the stream brings whole tables.</summary>
     internal NodeName? Peer { get; init; }
+
+    /// <summary>Leaves these origins out too, from the next stretch on. An origin that was left out once never comes back, since its chain has a gap.</summary>
+    internal void Narrow(ImmutableHashSet<NodeName> excluded)
+    {
+        if (ReferenceEquals(excluded, Plan.Excluded) || !Plan.Excluded.IsSubsetOf(excluded)) return;
+        Plan = Plan with { Excluded = excluded };
+        foreach (var origin in _leftOut.Keys.Where(excluded.Contains).ToList()) _leftOut.Remove(origin);
+    }
 
     /// <param name="floor">The floor of this log as it is now.</param>
     /// <param name="drained">The log holds nothing after the stretch, so the peer now hears of what was left out.</param>

@@ -33,9 +33,11 @@ internal static class OwnSupply
 
     public static void OnReach(SendingSteps step, SendingEvent.ReachChanged reach)
     {
-        var back = step.Supply.AwayUntil.ToImmutableDictionary(member => member.Key, member => Math.Min(member.Value, step.Now));
-        var away = reach.Away.Select(member => KeyValuePair.Create(member, double.PositiveInfinity));
-        step.Supply = step.Supply with { IsApart = reach.IsApart, AwayUntil = back.SetItems(away) };
+        var until = step.Supply.AwayUntil;
+        foreach (var (member, time) in step.Supply.AwayUntil)
+            if (time > step.Now && !reach.Away.Contains(member)) until = until.SetItem(member, step.Now);
+        foreach (var member in reach.Away) until = until.SetItem(member, double.PositiveInfinity);
+        step.Supply = step.Supply with { IsApart = reach.IsApart, AwayUntil = until };
     }
 
     public static void OnCopy(SendingSteps step, bool copying)

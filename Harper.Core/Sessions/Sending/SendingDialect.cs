@@ -21,6 +21,12 @@ internal abstract class SendingDialect
     /// <summary>The dialect reads <see cref="SendingContext.Removed"/> between requests too, so that must be kept up to date.</summary>
     public virtual bool WatchesRemovals => false;
 
+    /// <summary>A running stream can leave out further origins (<see cref="LogSelection.Narrow"/>).</summary>
+    public virtual bool Narrows => false;
+
+    /// <summary>The dialect waits for no time to pass.</summary>
+    public virtual bool Rests => false;
+
     /// <summary>Whether a peer that named itself so may ask before it can take anything.</summary>
     public virtual bool MayNotListen(ControlFrame.PeerName name) => false;
 

@@ -79,6 +79,12 @@ internal static class SendingRequests
         ImmutableHashSet<NodeName> excluded = [.. request.ExcludedNodes];
         if (excluded.SetEquals(serving.Excluded) && !anew) return;
         var isMore = anew || !serving.Excluded.IsSubsetOf(excluded);
+        if (!isMore && step.Dialect.Narrows)
+        {
+            step.Narrow(serving with { Excluded = excluded });
+            return;
+        }
+
         if (step.Dialect.Continue(step, serving, excluded, isMore, anew) is not { } plan) return;
         if (isMore) step.Asked = step.Asked with { IncludedAt = step.Moment!.Value.Positions.Head };
         step.Replan(plan);

@@ -105,6 +105,9 @@ public sealed partial record SendingState
     /// <inheritdoc cref="SendingDialect.IsRelay"/>
     public bool IsRelay => Dialect.IsRelay(this);
 
+    /// <summary>Ticks change nothing until something comes, or the database has other positions or tables.</summary>
+    internal bool Rests => Phase is SendingPhase.Idle or SendingPhase.Streaming && !(Confirmations.Position > (Confirmations.Stored ?? 0)) && Dialect.Rests;
+
     public static SendingState Start(SendingContext context) => new() { Context = context };
 
     public SendingStep On(SendingEvent happened, in SessionMoment? moment, double now)

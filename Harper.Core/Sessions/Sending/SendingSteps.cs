@@ -110,6 +110,9 @@ internal sealed class SendingSteps(SendingState state, SessionMoment? moment, do
         State = State with { Serving = plan };
     }
 
+    /// <summary>The plan excludes more origins, and the running stream follows it by itself.</summary>
+    public void Narrow(SendPlan plan) => State = State with { Serving = plan };
+
     /// <summary>The peer has shown that it speaks another dialect than its name suggested.</summary>
     public void Speaks(Dialect dialect) => State = State with { Kind = dialect.Kind };
 

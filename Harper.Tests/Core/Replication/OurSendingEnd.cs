@@ -151,6 +151,7 @@ internal sealed class OurSendingEnd(SimulatedSession session, SimulatedNode node
         {
             Peer = session.Receiver.Self,
             AwayUntil = () => State.AwayUntil,
+            Serving = () => State.Serving,
             LastHeard = _progress.LastHeard,
         };
         _direct = node.Streams.Begin(session.Receiver.Self, plan, node.Self);

@@ -64,8 +64,8 @@ internal sealed class ReceivingChecks(SimulatedSession session, SimulatedNode no
                 if (before is { Kind: PeerKind.Original4, CopyEnding: true } && !request.Entries.IsEmpty) Reach(Branch.Reread);
                 break;
             case ReceivingEffect.Send { Frame: ControlFrame.SubscriptionUpdate update }:
-                Holds(state.Kind == PeerKind.Original5 && update.IncludeNodes.IsEmpty, "only v5 gets edits, and only to exclude");
-                Reach(Branch.ExcludedByEdit);
+                Holds(state.Kind != PeerKind.Original4 && update.IncludeNodes.IsEmpty, "4.7 gets no edits, and others only to exclude");
+                if (state.Kind == PeerKind.Original5) Reach(Branch.ExcludedByEdit);
                 break;
             case ReceivingEffect.Send { Frame: ControlFrame.OperationRequest } when before is { Kind: PeerKind.Original5, Phase: ReceivingPhase.Streaming }:
                 Reach(Branch.TimeOfV5);

@@ -47,8 +47,10 @@ internal static class SessionScenes
     public static ReceivingContext Receiving(DatabaseName? database = null, double? startTime = null) =>
         new(Self, Guid.Empty, Peer, database ?? DatabaseName.Data, TableFilter.All, startTime, new SessionDeadlines());
 
-    public static ControlFrame.PeerName OursNamed(NodeName name, Guid? incarnation = null, double head = Now, double? through = null) =>
-        new(name, DatabaseName.Data, [], null, new PeerAnnouncement(WireCapabilities.All, Guid.Empty, incarnation ?? Theirs, head, through));
+    /// <summary>A peer that is asked anew for each exclusion, so that specs see it in a whole request.</summary>
+    public static ControlFrame.PeerName OursNamed(NodeName name, Guid? incarnation = null, double head = Now, double? through = null) => new(
+        name, DatabaseName.Data, [], null,
+        new PeerAnnouncement(WireCapabilities.All.Remove(WireCapabilities.Narrows), Guid.Empty, incarnation ?? Theirs, head, through));
 
     public static ControlFrame.PeerName OriginalNamed(NodeName name) => new(name, DatabaseName.Data, []);
 

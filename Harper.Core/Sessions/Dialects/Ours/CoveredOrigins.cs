@@ -48,6 +48,9 @@ internal static class CoveredOrigins
         if (step.Moment.Now - at >= AskAgainMs * (1 << Math.Min(vain, MaxDoublings))) Seek(step, mayAskHow: true);
     }
 
+    /// <summary>Nothing was lacking lately, and each tick looks. So only other positions can lead to anything.</summary>
+    public static bool Rests(ReceivingState state, double now) => state.Dialects.Ours is { Vain: 0, At: var at } && now - at >= AskAgainMs;
+
     /// <param name="mayAskHow">This node may send a request only to hear how far the peer is, which the peer says with each answer.</param>
     private static void Seek(ReceivingSteps step, bool mayAskHow)
     {

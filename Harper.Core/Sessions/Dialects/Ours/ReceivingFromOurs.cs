@@ -1,5 +1,6 @@
 using Harper.Core.Commit;
 using Harper.Core.Positions;
+using Harper.Core.Wire;
 using Harper.Core.Wire.Control;
 using Harper.Core.Wire.Data;
 
@@ -46,6 +47,11 @@ internal sealed class ReceivingFromOurs : ReceivingDialect
         var stated = LocalTables.Stated(step.Moment.Catalog, context.Filter);
         var request = OurRequests.Of(context.Self, context.Peer, positions, stated, step.Relay.Unwanted, resumed, copy, since, only, step.Copying.Number + 1);
         return new PlannedRequest(request, resumed, since);
+    }
+
+    public override void OnDirect(ReceivingSteps step)
+    {
+        if (!step.State.Theirs!.Capabilities.Contains(WireCapabilities.Narrows) || !ReceivingRequests.ExcludesMore(step)) base.OnDirect(step);
     }
 
     public override void OnFrame(ReceivingSteps step, ControlFrame frame)
@@ -108,6 +114,8 @@ internal sealed class ReceivingFromOurs : ReceivingDialect
         state is { Copying.HasTurn: true, Phase: ReceivingPhase.Requested or ReceivingPhase.Copying };
 
     public override void OnTick(ReceivingSteps step) => CoveredOrigins.OnTick(step);
+
+    public override bool Rests(ReceivingState state, double now) => AwaitsDatabase(state) || (state.IsFlowing && CoveredOrigins.Rests(state, now));
 
     public override double ProgressDeadline(SessionDeadlines deadlines) => deadlines.Progress;
 

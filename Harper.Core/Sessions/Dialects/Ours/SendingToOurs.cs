@@ -15,6 +15,10 @@ internal sealed class SendingToOurs : SendingDialect
 
     public override bool ConfirmsAll => true;
 
+    public override bool Narrows => true;
+
+    public override bool Rests => true;
+
     /// <summary>
     /// The floor for a peer that asks by vector. A trimmed entry that was out of order may have put the floor above the vector here, which no copy could reach.
     /// </summary>

@@ -1,0 +1,71 @@
+using Harper.Actors.Admin;
+using Harper.Tests.Support;
+using Xunit;
+
+namespace Harper.Tests.Cluster;
+
+/// <summary>What keeps a node cheap among many: a newcomer restarts no stream between the others, and connections with nothing to do have no timers.</summary>
+public sealed class ManyNodesSpecs : ClusterSpecBase
+{
+    [Fact]
+    public async Task A_newcomer_should_restart_no_stream_between_the_others_and_be_relayed_by_none()
+    {
+        var (a, b) = (await StartAsync(1, 2, 3), await StartAsync(2, 1, 3));
+        await a.InsertAsync("dog", 1, "a");
+        await Wait.UntilAsync(() => b.Has("dog", 1), "the first write has come");
+        await b.InsertAsync("dog", 2, "b");
+        await RestAsync(4, a, b);
+        var before = await StreamsAsync(a, b);
+
+        var c = await StartAsync(3, 1, 2);
+        await Wait.UntilAsync(() => c.Has("dog", 2), "the newcomer has copied");
+        await RestAsync(8, a, b, c);
+        var sent = SentAsData(a, b);
+        await c.InsertAsync("dog", 3, "c");
+        await Wait.UntilAsync(() => a.Has("dog", 3) && b.Has("dog", 3), "the newcomer is heard");
+        await RestAsync(8, a, b, c);
+        Assert.Equal(before, await StreamsAsync(a, b));
+        Assert.Equal(sent, SentAsData(a, b));
+    }
+
+    [Fact]
+    public async Task Connections_at_rest_should_show_and_store_the_next_write_and_notice_a_loss()
+    {
+        var (a, b) = (await StartAsync(1, 2), await StartAsync(2, 1));
+        await a.InsertAsync("dog", 1, "a");
+        await Wait.UntilAsync(() => b.Has("dog", 1), "the first write has come");
+        await RestAsync(4, a, b);
+
+        var sent = SentAsData(a, b);
+        await a.InsertAsync("dog", 2, "a");
+        var data = a.Databases.Find(Harper.Core.Identity.DatabaseName.Data)!;
+        await Wait.UntilAsync(
+            () => SentAsData(a, b) == sent + 1 && data.Engine.Positions.Confirmed.GetValueOrDefault(new(b.Name)) >= data.LogEnd,
+            "the status shows the write, and its confirmation is stored");
+        await RestAsync(4, a, b);
+
+        await b.DisposeAsync();
+        await Wait.UntilAsync(() => a.Connected.Length == 0, "the loss is shown");
+    }
+
+    private static long SentAsData(ClusterNode from, ClusterNode to) => from.Board.Find(new(to.Name))!.Databases["data"].Sending!.Transactions;
+
+    private static async Task<string> StreamsAsync(ClusterNode from, ClusterNode to) =>
+        (await FindAsync(from, $"node/peers/{to.Name}")).Children.Single(socket => socket.Path.Contains("sending-data")).Children.Single().Path;
+
+    private static async Task RestAsync(int connections, params ClusterNode[] nodes)
+    {
+        foreach (var node in nodes)
+        {
+            await Wait.UntilAsync(
+                async () => (await FindAsync(node, "node/peers/~sessions")).Figures.Contains(new("~resting", connections)),
+                $"all connections of {node.Name} rest");
+        }
+    }
+
+    private static async Task<ActorTree> FindAsync(ClusterNode node, string path) =>
+        (await node.Running.Admin.FindAsync(path, Wait.Deadline, TestContext.Current.CancellationToken))!;
+
+    private Task<ClusterNode> StartAsync(int number, params int[] routes) => StartAsync(
+        new ClusterNodeOptions($"127.0.0.{number}") { Network = Network, IsBrisk = true }.With([.. routes.Select(route => $"127.0.0.{route}")]));
+}
