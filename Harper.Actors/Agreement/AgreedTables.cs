@@ -47,7 +47,7 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
     }
 
     /// <summary>Whether other nodes may judge writes too.</summary>
-    public bool IsShared => others.All.Any(peer => !others.IsOriginal(peer));
+    public bool IsShared => others.Deciding.Any();
 
     public IEnumerable<string> Alarms(double now) =>
         from database in databases.All
@@ -111,6 +111,8 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
         var known = view.Current;
         foreach (var peer in known.Plan.Peers.Values)
         {
+            // Leaves decide nothing. On a leaf, the consensus refuses.
+            if (peer.IsLeaf || peer.IsFar) continue;
             foreach (var (table, _) in proposal.Tables)
             {
                 // The plan learns of a new database a moment later, so it is only the quick way to a yes.

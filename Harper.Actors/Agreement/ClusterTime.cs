@@ -41,7 +41,7 @@ internal sealed class ClusterTime(OtherNodes others, IClock clock)
     private async Task<Reading> ReadAsync()
     {
         var (at, ticks) = (clock.NowMs, Stopwatch.GetTimestamp());
-        List<Task<double?>> open = [.. others.All.Where(peer => !others.IsOriginal(peer)).Select(peer => AheadAsync(peer, at, ticks))];
+        List<Task<double?>> open = [.. others.Deciding.Select(peer => AheadAsync(peer, at, ticks))];
         var (nodes, heard) = (open.Count + 1, new List<double>());
         while (open.Count > 0 && !ClockVote.Confirms(heard, nodes))
         {

@@ -29,7 +29,7 @@ internal sealed class MemberPositions(IDatabaseDirectory databases, Func<TablesM
     public static async Task<(string Reason, bool IsBehind)?> WhyNotAnewAsync(
         OtherNodes others, IDatabaseHandle database, DecidedChanges decided, bool mustHearAll)
     {
-        var peers = others.All.Where(peer => !others.IsOriginal(peer) && (mustHearAll || others.ConnectionWith(peer) is not null));
+        var peers = others.Deciding.Where(peer => mustHearAll || others.ConnectionWith(peer) is not null);
         var obstacles = await Task.WhenAll(peers.Select(AskAsync)).ConfigureAwait(false);
         return decided.IsApplying ? ("it is still writing them", false)
             : obstacles.Where(obstacle => obstacle is not null).MaxBy(obstacle => obstacle?.IsBehind);

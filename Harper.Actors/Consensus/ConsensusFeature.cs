@@ -56,7 +56,7 @@ internal sealed class ConsensusFeature : IConsensus
     {
         lock (_lock) _place = (node, folder);
         if (_isWanted) Start();
-        else if (Directory.Exists(folder)) Begin();
+        else if (Directory.Exists(folder) && !_view.Settings.IsLeaf) Begin();
     }
 
     public void Start()
@@ -64,7 +64,7 @@ internal sealed class ConsensusFeature : IConsensus
         lock (_lock)
         {
             _isWanted = true;
-            if (_place is null || _stopping is not null) return;
+            if (_place is null || _stopping is not null || _view.Settings.IsLeaf) return;
             Running.Keeper.Want();
         }
     }
@@ -139,6 +139,12 @@ internal sealed class ConsensusFeature : IConsensus
         lock (_lock)
         {
             if (_started is { } started) return started;
+            if (_view.Settings.IsLeaf)
+            {
+                throw OperationError.Bad("A leaf takes no part in what the cluster decides: send writes to agreed tables, current reads and locks to a hub "
+                    + $"({string.Join(", ", _view.Settings.Hubs)})");
+            }
+
             if (_stopping is not null || _place is not var (node, folder)) throw new OperationError(503, "The node starts or stops, and nothing was changed");
             var parts = new ConsensusParts
             {

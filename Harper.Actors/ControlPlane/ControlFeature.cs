@@ -13,7 +13,7 @@ namespace Harper.Actors.ControlPlane;
 
 /// <summary>
 /// The control plane, put together once by the host: the actor for the node's tree, the acceptor for <c>/control</c> on the replication port, and the view into
-/// other nodes. A node without a replication port has none, nor one where harper.hocon switches it off.
+/// other nodes. A leaf has none, nor a node without a replication port, nor one where harper.hocon switches it off.
 /// </summary>
 public sealed class ControlFeature : IRemoteView
 {
@@ -34,7 +34,7 @@ public sealed class ControlFeature : IRemoteView
         Config config, MembershipView view, PeerBoard board, IPeerTransport transport, PeerSocketSettings sockets, LiveCertificates? live = null)
     {
         var settings = ControlSettings.Create(config);
-        if (!settings.Enabled || ControlAddress.Of(view.Settings.Self, view.Settings.Url) is not { } self) return null;
+        if (!settings.Enabled || view.Settings.IsLeaf || ControlAddress.Of(view.Settings.Self, view.Settings.Url) is not { } self) return null;
         var admin = AdminSettings.Create(SettingsSection.Of(config, "harper.admin"));
         return new ControlFeature(new ControlParts(settings, self, view, board, transport, live) { Sockets = sockets, Admin = admin });
     }
@@ -43,6 +43,9 @@ public sealed class ControlFeature : IRemoteView
 
     public async Task<ActorTree?> FindAsync(NodeName node, string path, TimeSpan deadline, CancellationToken cancellation)
     {
+        if (_parts.View.Current.Plan.Find(node) is { IsLeaf: true })
+            throw OperationError.NotFound($"'{node}' is a leaf, and leaves are not on the control plane: ask it on its own operations port");
+
         // Akka.Cluster admits nobody for a while after its leader is lost, and a question needs no membership.
         if (_parts.Current is not { } joined)
             throw new OperationError(503, "This node is not on the control plane: it knows no other node of its kind, or is still joining.");

@@ -78,8 +78,9 @@ internal sealed class ControlPlaneActor : DescribedActor, IWithTimers
         _system?.Rest(_calm >= CalmLooks);
         if (_calm > CalmLooks && _calm % CalmLooks != 0) return;
         var members = _system?.Members ?? [];
-        var state = new ControlState(
-            _parts.Self.Node, Peers(members), _parts.View.Current.Records.Removed, _system is not null, _clock.NowMs - _startedAt, members);
+        var known = _parts.View.Current;
+        var gone = known.Records.Removed.Union(members.Where(member => known.Plan.Find(member) is { IsLeaf: true }));
+        var state = new ControlState(_parts.Self.Node, Peers(members), gone, _system is not null, _clock.NowMs - _startedAt, members);
         switch (ControlPolicy.Decide(state, _parts.Settings.JoinPatience.TotalMilliseconds, _parts.Settings.MergePatience.TotalMilliseconds))
         {
             case ControlStep.Join join when _system is null:
@@ -136,7 +137,7 @@ internal sealed class ControlPlaneActor : DescribedActor, IWithTimers
         return peers.ToImmutable();
     }
 
-    private static bool IsOfOurKind(PeerStatus peer) => peer.Databases.Values.Any(database =>
+    private static bool IsOfOurKind(PeerStatus peer) => !peer.Plan.IsLeaf && peer.Databases.Values.Any(database =>
         database.Receiving?.PeerKind.Dialect.KnowsOurOperations == true || database.Sending?.PeerKind.Dialect.KnowsOurOperations == true);
 
     private static string Names(ImmutableArray<NodeName> names) => string.Join(", ", names.Order());

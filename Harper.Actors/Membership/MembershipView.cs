@@ -59,7 +59,7 @@ public sealed class MembershipView(MembershipSettings settings) : IClusterMember
     }
 
     /// <summary>
-    /// Every other node that has a usable record, connected or not; none when the database does not replicate. Null until the node records have been read.
+    /// Every neighbour that has a usable record, connected or not; none when the database does not replicate. Null until the node records have been read.
     /// </summary>
     public ImmutableArray<MemberPresence>? Of(DatabaseName database)
     {
@@ -67,9 +67,21 @@ public sealed class MembershipView(MembershipSettings settings) : IClusterMember
         if (!Settings.Databases.Includes(database)) return [];
         var presence = _presence.ByName;
         return [.. Current.Records.All
-            .Where(record => record.Name != Settings.Self && record.IsUsable)
+            .Where(record => record.Name != Settings.Self && !Tree.IsFar(Settings, record.Name, record.Hubs) && record.IsUsable)
             .Select(record => presence.GetValueOrDefault(record.Name)?.For(database) ?? new MemberPresence(record.Name, null, false))];
     }
+
+    /// <summary>From the records and not from the plan, which leaves out members when there are too many.</summary>
+    public ImmutableArray<NodeName> FarOf(DatabaseName database) => !Settings.Databases.Includes(database) ? [] :
+    [
+        .. Current.Records.All
+            .Where(record => record.Name != Settings.Self && Tree.IsFar(Settings, record.Name, record.Hubs) && record.IsUsable).Select(record => record.Name),
+    ];
+
+    public Task<bool> FarHaveAsync(DatabaseName database) => AskFar?.Invoke(database) ?? Task.FromResult(false);
+
+    /// <summary>Null until the peers have started.</summary>
+    internal Func<DatabaseName, Task<bool>>? AskFar { get; set; }
 
     internal void Report(MemberPresence presence) => _presence = new StrongPresence(_presence.ByName.SetItem(presence.Name, presence));
 

@@ -3,6 +3,7 @@ using System.Text.Json;
 using Harper.Actors.Certificates;
 using Harper.Actors.Configuration;
 using Harper.Actors.Consensus;
+using Harper.Actors.ControlPlane;
 using Harper.Actors.Databases;
 using Harper.Actors.Membership;
 using Harper.Actors.Node;
@@ -87,6 +88,8 @@ public sealed class ClusterFeature
 {
     private readonly ClusterParts _parts;
     private readonly CallSockets _sockets = new();
+    private readonly HubTransport _transport;
+    private readonly LeafTroubles? _leaf;
     private readonly PeerCalls _calls;
     private readonly PeerOperations _operations = new();
     private readonly PeerAcceptor _acceptor;
@@ -99,7 +102,13 @@ public sealed class ClusterFeature
     {
         _parts = parts;
         View = parts.View ?? new MembershipView(parts.Membership);
-        _calls = new PeerCalls(parts.Transport, parts.Membership.Self, parts.Sockets) { Owner = _sockets };
+        _transport = new HubTransport(
+            parts.Transport, View, Board, leaf => _acceptor!.Peers?.Tell(new PeerProtocol.LeafArrived(leaf), Akka.Actor.ActorRefs.NoSender));
+        Leaves = new ControlDoor(View, parts.Certificates?.Tls.Live);
+        Leaves.Open(_transport.ServeAsync);
+        if (View.Settings.IsLeaf) AddAlarms((_leaf = new LeafTroubles(View, Board)).Alarms);
+        _calls = new PeerCalls(_transport, parts.Membership.Self, parts.Sockets) { Owner = _sockets };
+        _operations.Relay = _calls.Relay = new RelayedCalls(View, Board, _calls);
         Confirmations = new PeerConfirmations(View, parts.ConfirmationDeadline);
         Spread = new SpreadTables(View, parts.Clock, parts.Residency, DialAsync);
         AddAlarms(() => Spread.All.SelectMany(ResidencyReport.AlarmsOf));
@@ -138,6 +147,9 @@ public sealed class ClusterFeature
 
     public IPeerAcceptor Acceptor => _acceptor;
 
+    /// <summary>Takes the sockets to <see cref="LeafLine.Path"/>.</summary>
+    internal ControlDoor Leaves { get; }
+
     public IOperationForwarding Forwarding { get; }
 
     internal MissedChanges Missed { get; }
@@ -153,7 +165,12 @@ public sealed class ClusterFeature
     {
         Certificates = _parts.Certificates is { } certificates ? certificates.Props : null,
         Membership = node => MembershipActor.Props(View, node.Databases),
-        Peers = (node, _) => PeersActor.Props(PeersServicesFor(node.Databases), _acceptor),
+        Peers = (node, _) =>
+        {
+            _operations.Settlement = new TreeSettlement(View, Others, node.Databases);
+            View.AskFar = _operations.Settlement.FarHaveAsync;
+            return PeersActor.Props(PeersServicesFor(node.Databases), _acceptor);
+        },
     };
 
     public IOperationFamily CreateOperations(IDatabaseDirectory databases, IConfigurationStore configuration)
@@ -222,7 +239,8 @@ public sealed class ClusterFeature
     {
         View = View,
         Databases = databases,
-        Transport = _parts.Transport,
+        Transport = _transport,
+        Leaf = _leaf,
         Board = Board,
         Clock = _parts.Clock,
         Sockets = _parts.Sockets,

@@ -9,8 +9,14 @@ namespace Harper.Actors.Node;
 /// </summary>
 public interface IClusterMembers
 {
-    /// <summary>The other nodes that hold a database or will hold it. Null until the node records have been read; until then nothing may be removed.</summary>
+    /// <summary>The neighbours that hold a database or will hold it. Null until the node records have been read; until then nothing may be removed.</summary>
     ImmutableArray<MemberPresence>? Of(DatabaseName database);
+
+    /// <summary>The further members that do, which are heard through hubs.</summary>
+    ImmutableArray<NodeName> FarOf(DatabaseName database) => [];
+
+    /// <summary>Whether those have all that the neighbours have confirmed, and all that they wrote before is here.</summary>
+    Task<bool> FarHaveAsync(DatabaseName database) => Task.FromResult(false);
 }
 
 /// <param name="AwaySinceMs">Since when there has been no connection, in milliseconds since 1970; null while there is one.</param>

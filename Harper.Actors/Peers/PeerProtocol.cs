@@ -41,6 +41,9 @@ public static class PeerProtocol
         public static readonly DialNow Instance = new();
     }
 
+    /// <summary>A leaf that was away can be reached now.</summary>
+    internal sealed record LeafArrived(NodeName Leaf) : ICommand;
+
     /// <summary>The plan no longer names the peer: close its sockets with 1008 and stop.</summary>
     public sealed record Leave(string Reason) : ICommand;
 

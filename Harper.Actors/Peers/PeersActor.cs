@@ -43,6 +43,8 @@ public sealed class PeersActor : DescribedActor
         if (services.Residency is { } residency) Context.ActorOf(residency, ResidencyActor.ActorName);
         if (services.Calls is { } calls) Context.ActorOf(calls, CallsActor.ActorName);
         Context.ActorOf(OwnWritesActor.Props(services), OwnWritesActor.ActorName);
+        if (services.Leaf is { } leaf) Context.ActorOf(LeafActor.Props(services, acceptor, leaf), LeafActor.ActorName);
+        Receive<PeerProtocol.LeafArrived>(arrived => _peers.GetValueOrDefault(arrived.Leaf)?.Tell(PeerProtocol.DialNow.Instance));
         Receive<PlanMoved>(_ => Follow(services.View.Current.Plan));
         Receive<PeerProtocol.SocketAccepted>(OnAccepted);
         Receive<PeerProtocol.Resync>(OnResync);
@@ -91,14 +93,15 @@ public sealed class PeersActor : DescribedActor
         foreach (var guest in _guests.Where(plan.Peers.ContainsKey).ToList()) _guests.Remove(guest);
         foreach (var (name, peer) in plan.Peers)
         {
-            if (_peers.TryGetValue(name, out var actor)) actor.Tell(new PeerProtocol.PlanChanged(peer));
+            if (peer.IsFar) Leave(name, $"{name} and {plan.Self} are no neighbours");
+            else if (_peers.TryGetValue(name, out var actor)) actor.Tell(new PeerProtocol.PlanChanged(peer));
             else if (IsWorthAnActor(peer)) Start(peer);
         }
-        _coordinator.Tell(SessionProtocol.MembersMoved.Instance);
+        _coordinator.Tell(new SessionProtocol.MembersMoved(Tree.Behind(plan)));
     }
 
-    /// <summary>A record whose name no node can have gets no actor. Its status is shown from the plan alone (R-CLU-27).</summary>
-    private static bool IsWorthAnActor(PeerPlan peer) => PeerAddress.IsNodeName(peer.Peer.Value);
+    /// <summary>A record whose name no node can have gets no actor, nor a far member. Its status is shown from the plan alone (R-CLU-27).</summary>
+    private static bool IsWorthAnActor(PeerPlan peer) => !peer.IsFar && PeerAddress.IsNodeName(peer.Peer.Value);
 
     private IActorRef? Start(PeerPlan plan)
     {
@@ -129,6 +132,11 @@ public sealed class PeersActor : DescribedActor
         var snapshot = _services.View.Current;
         var database = _services.Local(accepted.First.Database);
         var known = snapshot.Plan.Find(accepted.Peer);
+        if (known is { IsFar: true })
+        {
+            _ = accepted.Socket.CloseAsync(new PeerClose(PeerClose.Policy, Admission.Cut($"{_services.Self} is no neighbour: {known.NotDialled}")));
+            return;
+        }
         var plan = known ?? (accepted.AsUser ? DialPlanner.PlanGuest(snapshot.Settings, accepted.Peer, [database]) : null);
         if (plan is null || Find(plan, guest: known is null) is not { } actor)
         {

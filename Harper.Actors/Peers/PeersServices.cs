@@ -37,6 +37,9 @@ public sealed record PeersServices
     /// <summary>Makes the CallsActor, a child of PeersActor. Null only in specs without calls.</summary>
     internal Props? Calls { get; init; }
 
+    /// <summary>Where the LeafActor, a child of PeersActor, says what goes wrong. Null: this node is no leaf.</summary>
+    internal LeafTroubles? Leaf { get; init; }
+
     /// <summary>Says how the actors of connections are made, given the coordinator.</summary>
     public required Func<IActorRef, PeerConnections> Connections { get; init; }
 

@@ -34,6 +34,7 @@ public sealed class SessionCoordinatorActor : DescribedActor, IWithTimers
     private Action<IDatabaseHandle>? _onSchema;
     private readonly Func<DatabaseName, IEnumerable<NodeName>> _members;
     private readonly bool _failOver;
+    private ImmutableDictionary<NodeName, ImmutableHashSet<NodeName>> _behind = [];
     private long _lastId, _restRound;
 
     /// <param name="members">Peers that this node dials for a database.</param>
@@ -50,7 +51,7 @@ public sealed class SessionCoordinatorActor : DescribedActor, IWithTimers
         Receive<SessionProtocol.AskTurn>(OnAsk);
         Receive<SessionProtocol.PassTurn>(_ => Coordinate(Sender, (state, id) => state.Passed(id)));
         Receive<SessionProtocol.CopyEnded>(_ => Coordinate(Sender, (state, id) => state.CopyEnded(id)));
-        Receive<SessionProtocol.MembersMoved>(_ => OnMembers());
+        Receive<SessionProtocol.MembersMoved>(OnMembers);
         Receive<SessionProtocol.SchemaChanged>(changed => OnSchema(changed.Database));
         Receive<SessionProtocol.Rests>(OnRests);
         Receive<LookDue>(_ => OnLook());
@@ -136,10 +137,17 @@ public sealed class SessionCoordinatorActor : DescribedActor, IWithTimers
         Coordinate(Sender, (state, id) => state.Asked(id, ask.Copy, isFirst));
     }
 
-    private CopyCoordination Of(DatabaseName database) => _coordinations.GetValueOrDefault(database, CopyCoordination.Empty);
+    private CopyCoordination Of(DatabaseName database) => _coordinations.GetValueOrDefault(database) ?? CopyCoordination.Empty with { Behind = _behind };
 
-    private void OnMembers()
+    private void OnMembers(SessionProtocol.MembersMoved moved)
     {
+        _behind = moved.Behind;
+        foreach (var database in _coordinations.Keys.ToList())
+        {
+            (_coordinations[database], var effects) = _coordinations[database].Rearranged(_behind);
+            foreach (var effect in effects) Run(database, effect);
+        }
+
         foreach (var database in _told.Keys.ToList()) Follow(database, membersMoved: true);
     }
 

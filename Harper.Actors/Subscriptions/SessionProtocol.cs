@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
 using Harper.Core.Identity;
@@ -39,10 +40,8 @@ internal static class SessionProtocol
     }
 
     /// <summary>The members have changed, or what may flow between them and this node.</summary>
-    public sealed record MembersMoved : ICommand
-    {
-        public static readonly MembersMoved Instance = new();
-    }
+    /// <param name="Behind">Hub → its leaves that are no neighbours of this node.</param>
+    public sealed record MembersMoved(ImmutableDictionary<NodeName, ImmutableHashSet<NodeName>> Behind) : ICommand;
 
     /// <summary>A database was made, dropped, or has changed tables. Sent from the databases' own threads.</summary>
     internal sealed record SchemaChanged(DatabaseName Database) : IDeadLetterSuppression;

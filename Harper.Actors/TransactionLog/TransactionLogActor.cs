@@ -45,6 +45,11 @@ internal sealed class TransactionLogActor : DescribedActor, IWithTimers
         Receive<Trimmed>(OnTrimmed);
         Receive<TailDue>(_ => _tail.DropBefore(_services.Clock.NowMs - _settings.TailAge.TotalMilliseconds));
         Receive<SettlementDue>(_ => OnSettlementDue());
+        Receive<FarAnswered>(answered =>
+        {
+            _settling = false;
+            if (answered.HaveAll) OnSettlementDue(farHaveAll: true);
+        });
         Receive<Settled>(OnSettled);
     }
 
@@ -121,13 +126,20 @@ internal sealed class TransactionLogActor : DescribedActor, IWithTimers
     private static string Time(double milliseconds) =>
         DateTimeOffset.UnixEpoch.AddMilliseconds(Math.Clamp(milliseconds, 0, 253402300799999)).ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
 
-    private void OnSettlementDue()
+    private void OnSettlementDue(bool farHaveAll = false)
     {
         if (_settling || Members() is not { } members) return;
         var confirmed = _database.Engine.Positions.Confirmed;
         _mark = _tail.Since(_mark);
         var settleTo = SettlementPolicy.SettleTo(_mark, members.Select(member => new SettlementMember(Confirmed(confirmed, member.Name), member.InStep)));
         if (settleTo is not { } upTo) return;
+        if (!farHaveAll && !_services.Members.FarOf(_database.Name).IsEmpty)
+        {
+            // What comes from far members meanwhile lowers the mark, so it is judged again afterwards.
+            _settling = true;
+            _services.Members.FarHaveAsync(_database.Name).PipeTo(Self, success: have => new FarAnswered(have), failure: _ => new FarAnswered(false));
+            return;
+        }
 
         // Evicted rows become due while nothing is written, and a request that finds nothing to do writes nothing.
         var request = new CommitRequest.Settle(upTo) { QuietTo = _mark.QuietTo(_markedAt) };
@@ -169,6 +181,8 @@ internal sealed class TransactionLogActor : DescribedActor, IWithTimers
     {
         public static readonly SettlementDue Instance = new();
     }
+
+    private sealed record FarAnswered(bool HaveAll) : IDeadLetterSuppression;
 
     private sealed record Trimmed(LogTrim Trim, CommitResult Result);
 

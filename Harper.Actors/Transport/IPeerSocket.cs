@@ -28,6 +28,11 @@ public interface IPeerSocket : IAsyncDisposable
     {
     }
 
+    /// <summary>Called on an accepted socket that counts as dialled from now on: this end pings too, and so is heard while it does not read.</summary>
+    void PingToo()
+    {
+    }
+
     /// <summary>
     /// Sends the waiting messages, then the close with its reason (at most 123 bytes), then ends. When that takes longer than the close time-out, the
     /// connection is cut. Idempotent.

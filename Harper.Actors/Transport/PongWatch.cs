@@ -13,6 +13,7 @@ internal sealed class PongWatch(Action<ulong> onPong)
     private int _headLength;
     private long _left;
     private int _taken;
+    private uint _mask;
     private bool _isPong;
 
     public void See(ReadOnlySpan<byte> bytes)
@@ -33,6 +34,7 @@ internal sealed class PongWatch(Action<ulong> onPong)
             if (_headLength < 2 || _headLength < HeadSize()) continue;
             _left = PayloadLength();
             _isPong = (_head[0] & 0x0F) == PongOpcode;
+            _mask = (_head[1] & 0x80) != 0 ? BitConverter.ToUInt32(_head, _headLength - 4) : 0;
             _headLength = 0;
             _taken = 0;
             if (_left == 0) EndFrame();
@@ -63,7 +65,7 @@ internal sealed class PongWatch(Action<ulong> onPong)
 
     private void EndFrame()
     {
-        if (_isPong && _taken == _payload.Length) onPong(BitConverter.ToUInt64(_payload));
+        if (_isPong && _taken == _payload.Length) onPong(BitConverter.ToUInt64(_payload) ^ (((ulong)_mask << 32) | _mask));
         _isPong = false;
     }
 }

@@ -23,7 +23,6 @@ internal sealed class WebSocketPeerSocket : IPeerSocket
     private readonly PeerStream _stream;
     private readonly ThreadStream? _below;
     private readonly PeerSocketSettings _settings;
-    private readonly bool _dialled;
     private readonly SendQueue _queue;
     private readonly MessageAssembler _assembler;
     private readonly CancellationTokenSource _stop = new();
@@ -37,7 +36,7 @@ internal sealed class WebSocketPeerSocket : IPeerSocket
     private int _pingsAgain;
     private long _bytesReceived, _bytesSent, _messagesReceived, _messagesSent;
     private volatile bool _identified;
-    private volatile bool _receiving;
+    private volatile bool _receiving, _pings;
     private PeerClose? _closing, _told, _refusal;
 
     private WebSocketPeerSocket(Stream inner, bool dialled, string description, PeerSocketSettings settings, ThreadStream? below)
@@ -45,7 +44,7 @@ internal sealed class WebSocketPeerSocket : IPeerSocket
         Description = description;
         _below = below;
         _settings = settings;
-        _dialled = dialled;
+        _pings = dialled;
         _identified = dialled;
         _stopped = _stop.Token;
         _stream = new PeerStream(inner, settings.FlushAtBytes, masks: dialled, OnPong);
@@ -124,6 +123,12 @@ internal sealed class WebSocketPeerSocket : IPeerSocket
     {
         _identified = true;
         _stream.HearFromNow();
+    }
+
+    public void PingToo()
+    {
+        _pings = true;
+        _clock.Change(0, Timeout.Infinite);
     }
 
     public void Refused(PeerClose close) => _refusal = close;
@@ -244,7 +249,7 @@ internal sealed class WebSocketPeerSocket : IPeerSocket
     {
         if (_ended.Task.IsCompleted) return;
         var now = Environment.TickCount64;
-        var pings = _dialled && now >= Volatile.Read(ref _nextPing);
+        var pings = _pings && now >= Volatile.Read(ref _nextPing);
         if (pings) Volatile.Write(ref _nextPing, OnBeat(now, (long)_settings.PingInterval.TotalMilliseconds));
         _clock.Change(UntilTick(), Timeout.Infinite);
         if (!_identified && now - _opened > _settings.IdentityDeadline.TotalMilliseconds)
@@ -282,7 +287,7 @@ internal sealed class WebSocketPeerSocket : IPeerSocket
         if (elapsed < TimeSpan.Zero || elapsed >= TimeSpan.FromHours(1)) return;
         Volatile.Write(ref _latency, elapsed.Ticks);
         if (elapsed.Ticks < _shortest) Volatile.Write(ref _shortest, elapsed.Ticks);
-        if (!_dialled || _pingsAgain >= FirstPings || TimeSpan.FromTicks(_shortest).TotalMilliseconds < Core.Links.LinkWindow.FarMs) return;
+        if (!_pings || _pingsAgain >= FirstPings || TimeSpan.FromTicks(_shortest).TotalMilliseconds < Core.Links.LinkWindow.FarMs) return;
         _pingsAgain++;
         _ = Task.Run(PingAsync);
     }
@@ -329,7 +334,7 @@ internal sealed class WebSocketPeerSocket : IPeerSocket
         var tick = (long)Math.Clamp(shortest / 5, 10, 1000);
         var now = Environment.TickCount64;
         var due = _stream.LastReadTicks + (long)_settings.PingTimeout.TotalMilliseconds;
-        if (_dialled) due = Math.Min(due, Volatile.Read(ref _nextPing) - 1);
+        if (_pings) due = Math.Min(due, Volatile.Read(ref _nextPing) - 1);
         return OnBeat(_identified ? Math.Max(now, due) : now, tick) - now;
     }
 }

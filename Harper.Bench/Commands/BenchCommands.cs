@@ -41,6 +41,7 @@ internal static class BenchCommands
         root.Subcommands.Add(Gate());
         root.Subcommands.Add(Latency());
         root.Subcommands.Add(Growth());
+        root.Subcommands.Add(Cluster());
         root.Subcommands.Add(Shards());
         root.Subcommands.Add(Rest());
         root.Subcommands.Add(Tls());
@@ -78,6 +79,13 @@ internal static class BenchCommands
     {
         var command = QueriesCommand.Create();
         command.SetAction(parse => Guard(() => QueriesCommand.Execute(Settings(parse), parse)));
+        return command;
+    }
+
+    private static Command Cluster()
+    {
+        var command = ClusterCommand.Create();
+        command.SetAction(parse => Guard(() => ClusterCommand.Execute(Settings(parse), parse)));
         return command;
     }
 

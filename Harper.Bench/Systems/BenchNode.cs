@@ -19,6 +19,9 @@ internal sealed class BenchNode(SystemUnderTest system, string name, string addr
 
     public string Address => address;
 
+    /// <summary>Not empty: the node is a leaf of these.</summary>
+    public string[] Hubs { get; init; } = [];
+
     /// <summary>Where peers reach the node; null: at its own port.</summary>
     public string? AdvertisedUrl { get; init; }
 
@@ -126,6 +129,7 @@ internal sealed class BenchNode(SystemUnderTest system, string name, string addr
             settings["REPLICATION_URL"] = $"wss://{address}:9933";
             settings["HARPER_CONFIG"] = certificates.ConfigOf(address);
         }
+        if (Hubs.Length > 0) settings["REPLICATION_HUBS"] = string.Join(',', Hubs);
         if (routes.Length > 0) settings["REPLICATION_ROUTES"] = $"[{string.Join(',', routes.Select(route => $"\"{scheme}://{route}:9933\""))}]";
         return settings;
     }

@@ -38,6 +38,11 @@ public static class ConfigCatalogue
     public static readonly ConfigKey ReplicationPort = Add(new("replication.port", Port) { Says = "Where other nodes connect without encryption" });
     public static readonly ConfigKey ReplicationSecurePort = Add(new("replication.securePort", Port) { Says = "Where other nodes connect with TLS: 9933, unless `replication.port` is given alone" });
     public static readonly ConfigKey Routes = Add(new("replication.routes", ConfigKind.Routes) { Says = "Nodes to connect to. One route is enough: the others are heard of through it. A route to this node itself is passed over" });
+    internal static readonly ConfigKey Hubs = Add(new("replication.hubs", Texts)
+    {
+        Says = "Makes this node a leaf: it exchanges with the nodes of these names alone, dials them, and opens no replication port "
+            + "([hubs-and-leaves.md](hubs-and-leaves.md)). A node that the list names is no leaf. Not in the original",
+    });
     public static readonly ConfigKey ReplicatedDatabases = Add(new("replication.databases", Databases) { Default = "'*'", Says = "Databases that replicate. Without `system` among them, nodes do not hear of each other" });
     public static readonly ConfigKey Shard = Add(new("replication.shard", Whole) { Max = 65_535, Says = "The number of this node's shard; databases with `sharded: true` replicate between nodes of the same number" });
     public static readonly ConfigKey ReplicateTo = Add(new("replication.replicateTo", Whole) { Says = "How many copies each record has beside the first, in tables without a rule of their own; 0: one on every node ([sharding.md](sharding.md))" });

@@ -31,6 +31,14 @@ public sealed record PeerPlan(
     /// <summary>A pause never stops <c>system</c>, so that removals and revocations still reach the peer.</summary>
     internal bool Pauses(DatabaseName database) => Options.IsPaused && !database.IsSystem;
 
+    /// <summary>The hubs of the peer; empty when it is no leaf.</summary>
+    internal ImmutableArray<NodeName> Hubs { get; init; } = [];
+
+    internal bool IsLeaf => !Hubs.IsEmpty;
+
+    /// <summary>The peer is a member, but no neighbour: it has no links, and is heard and called through hubs (<see cref="Tree"/>).</summary>
+    internal bool IsFar { get; init; }
+
     /// <summary>The tables that this node serves of a database. None when the database is not replicated or the direction is closed.</summary>
     public TableFilter SendsFor(DatabaseName database) => Links.TryGetValue(database, out var link) ? link.Sends : TableFilter.None;
 

@@ -35,6 +35,9 @@ public static class DialPlanner
 
         PeerPlan PlanPeer(NodeName peer, NodeRecord? record, Route? route)
         {
+            var hubs = record?.Hubs ?? [];
+            if (Tree.IsFar(settings, peer, hubs))
+                return new PeerPlan(peer, Address(peer, record, route, enabled).Url, [], Tree.WhyFar(hubs), record, route, null) { Hubs = hubs, IsFar = true };
             var links = databases
                 .Select(database => Link(settings, own, peer, record, route, database))
                 .Where(link => !link.Receives.IsNone || !link.Sends.IsNone)
@@ -45,6 +48,7 @@ public static class DialPlanner
             return new PeerPlan(peer, url, links, notDialled, record, route, StartTimeOf(route, members, peer))
             {
                 FirstStartTime = first,
+                Hubs = hubs,
                 Options = options.GetValueOrDefault(peer, LinkOptions.None).Over(route?.Options ?? LinkOptions.None),
             };
         }
@@ -109,6 +113,7 @@ public static class DialPlanner
     private static DatabaseLink Link(
         MembershipSettings settings, NodeRecord? own, NodeName peer, NodeRecord? record, Route? route, LocalDatabase database)
     {
+        if (Tree.IsFar(settings, peer, record?.Hubs ?? [])) return new DatabaseLink(database.Name, TableFilter.None, TableFilter.None);
         var offered = Offered(settings, database);
         // A sharded database flows only between nodes with the same shard number. Nodes without a number count as one shard too.
         if (settings.Databases.Sharded.Contains(database.Name) && settings.Shard != (route?.Shard ?? record?.Shard))

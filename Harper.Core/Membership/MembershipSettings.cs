@@ -14,6 +14,11 @@ public sealed record MembershipSettings
 
     public int? Shard { get; init; }
 
+    /// <summary>The only nodes with which this one exchanges, as a leaf. It then has no listener, and its URL only names it. Empty: it is no leaf.</summary>
+    internal ImmutableArray<NodeName> Hubs { get; init; } = [];
+
+    internal bool IsLeaf => !Hubs.IsEmpty;
+
     /// <summary>
     /// The authority that signed the certificate which this node shows to its peers. Null: the node uses no TLS, does not know the authority yet, or has a
     /// public one.

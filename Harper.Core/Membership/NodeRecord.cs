@@ -39,6 +39,9 @@ public sealed record NodeRecord(NodeName Name, ImmutableArray<NodeField> Fields)
     /// <summary>Epoch milliseconds. A text that an original stored there does not count as a time (D26).</summary>
     public double? StartTime => Find("start_time") is { ValueKind: JsonValueKind.Number } time ? time.GetDouble() : null;
 
+    /// <summary>The hubs of the node that the record describes; empty when it is no leaf.</summary>
+    internal ImmutableArray<NodeName> Hubs => Tree.HubsIn(Find(Tree.Field));
+
     public string? Ca => Text("ca");
 
     /// <summary>The URL has a host and a port that can be dialled, and the name is one that a node can have (R-CLU-27).</summary>

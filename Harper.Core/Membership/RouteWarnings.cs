@@ -4,7 +4,7 @@ namespace Harper.Core.Membership;
 public static class RouteWarnings
 {
     /// <summary>A listener without TLS knows its peers by their addresses alone (R-IP-05).</summary>
-    public static string? OfListener(MembershipSettings settings) => settings.Url?.StartsWith("ws:", StringComparison.Ordinal) == true
+    public static string? OfListener(MembershipSettings settings) => !settings.IsLeaf && settings.Url?.StartsWith("ws:", StringComparison.Ordinal) == true
         ? $"The replication port at {settings.Url} is not encrypted and knows nodes by their IP addresses alone: never expose it to a public network"
         : null;
 

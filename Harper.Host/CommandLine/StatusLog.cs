@@ -30,6 +30,7 @@ internal sealed class StatusLog(TextWriter output, TimeProvider clock)
         Say("", picture.Title);
         if (picture.Lines.Count == 0) Say("alone", StatusPicture.Alone);
         else _said.Remove("alone");
+        if (picture.Far is { } far) Say("far", far);
         if (picture.Voters is { } voters) Say("voters", voters);
         var lines = picture.Lines.ToDictionary(line => $"{line.Peer} {line.Database}", line => line.ToString());
         if (picture.Alarms.Count > 0 || _said.ContainsKey("alarms")) Say("alarms", picture.Alarms.Count == 0 ? "what was alarmed is right again" : string.Join('\n', picture.Alarms));

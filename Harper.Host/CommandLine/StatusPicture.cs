@@ -18,6 +18,9 @@ internal sealed record StatusPicture(string Node, string Url, bool Enabled, IRea
     /// <summary>The voters, their leader and its term in a line; null: the node has not used the consensus.</summary>
     public string? Voters { get; init; }
 
+    /// <summary>How many members are no neighbours, in a line; null: none.</summary>
+    public string? Far { get; init; }
+
     public static StatusPicture Of(JsonElement status)
     {
         var lines = new List<StatusLine>();
@@ -35,6 +38,7 @@ internal sealed record StatusPicture(string Node, string Url, bool Enabled, IRea
         var enabled = status.TryGetProperty("is_enabled", out var on) && on.ValueKind == JsonValueKind.True;
         return new StatusPicture(Text(status, "node_name"), Text(status, "url"), enabled, lines)
         {
+            Far = status.TryGetProperty("through_hubs", out var far) ? $"Further members, heard through hubs: {far.GetArrayLength()}" : null,
             Voters = status.TryGetProperty("consensus", out var consensus) ? VotersOf(consensus) : null,
             Alarms = status.TryGetProperty("alarms", out var alarms) && alarms.ValueKind == JsonValueKind.Array ? [.. alarms.EnumerateArray().Select(alarm => alarm.ToString())] : [],
         };

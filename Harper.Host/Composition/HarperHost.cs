@@ -237,9 +237,9 @@ internal sealed partial class HarperHost : IAsyncDisposable
     {
         var tls = security.Certificates.Tls;
         var packing = Config.Get<long>(ConfigCatalogue.CompressionThreshold) is > 0 and var fromBytes ? new Packing(fromBytes) : null;
-        if (Config.Replication.Port is { } replication)
+        if (Config.Replication is { Hubs: [], Port: { } replication })
             await ListenAsync(Peers("replication.port", replication), _replication).ConfigureAwait(false);
-        if (Config.Replication.SecurePort is { } secure)
+        if (Config.Replication is { Hubs: [], SecurePort: { } secure })
             await ListenAsync(
                 Peers("replication.securePort", secure) with { Tls = new TlsListenerOptions(tls, "replication", ClientCertificateDemand.Asked) { Revocation = tls.Revocation } },
                 _replication).ConfigureAwait(false);
@@ -291,6 +291,7 @@ internal sealed partial class HarperHost : IAsyncDisposable
         var replication = new ReplicationEndpoint(node.Cluster.Acceptor, node.Control, NodeComposition.SocketsOf(Config.Replication), _stopping.Token)
         {
             Voters = node.Cluster.Consensus.Acceptor,
+            Leaves = node.Cluster.Leaves,
             Authority = node.Cluster.JoinTokens.AuthorityPem,
         };
         _replication.Use(replication.HandleAsync);

@@ -59,6 +59,7 @@ public sealed record HarperConfig
                ("secure MQTT", ConfigCatalogue.MqttSecurePort, Mqtt.SecurePort),
            ]
            where listener.Address is not null
+           where Replication.Hubs.IsEmpty || (listener.Key != ConfigCatalogue.ReplicationPort && listener.Key != ConfigCatalogue.ReplicationSecurePort)
            select (listener.Name, listener.Key.Path, listener.Address!),
     ];
 }
@@ -92,6 +93,9 @@ public sealed record ReplicationConfig
     public required int? ReplicateTo { get; init; }
 
     public required bool FailOver { get; init; }
+
+    /// <summary>Not empty: the node is a leaf. It does not listen on its ports, which then only say whether it speaks TLS.</summary>
+    internal ImmutableArray<string> Hubs { get; init; } = [];
 
     public required TimeSpan PingInterval { get; init; }
 

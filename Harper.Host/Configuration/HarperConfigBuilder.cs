@@ -30,7 +30,11 @@ internal static class HarperConfigBuilder
             NodeName = name,
             ComponentsRoot = values.Get<string>(ConfigCatalogue.ComponentsRoot)!,
             LoadNetworks = values.Get<ImmutableArray<IPNetwork>?>(ConfigCatalogue.LoadNetworks) ?? [],
-            Replication = Replication(values, name, Listen(ReplicationPort), SecurePort(values, hostname)) with { Revocation = MtlsSection.OfPeers(values, errors, warnings) },
+            Replication = Replication(values, name, Listen(ReplicationPort), SecurePort(values, hostname)) with
+            {
+                Revocation = MtlsSection.OfPeers(values, errors, warnings),
+                Hubs = HubsOf(values, name, errors),
+            },
             Certificates = certificates,
             OperationsApi = OperationsApi(values, paths.Root, Listen(OperationsPort), Listen(OperationsSecurePort), errors, warnings),
             Http = Http(values, Listen(HttpPort), Listen(HttpSecurePort), errors, warnings),
@@ -54,6 +58,17 @@ internal static class HarperConfigBuilder
         values.IsGiven(ReplicationSecurePort) || values.Given<ListenAddress>(ReplicationPort) is not null
             ? Bind(values.Given<ListenAddress>(ReplicationSecurePort), hostname)
             : Bind(new ListenAddress(null, DefaultReplicationPort), hostname);
+
+    /// <summary>One list can serve all nodes, because it makes no leaf of a node that it names.</summary>
+    private static ImmutableArray<string> HubsOf(ConfigValues values, string self, List<string> errors)
+    {
+        ImmutableArray<string> hubs = [.. (values.Get<ImmutableArray<string>?>(Hubs) ?? []).Distinct()];
+        if (hubs.FirstOrDefault(hub => !Core.Membership.PeerAddress.IsNodeName(hub)) is { } wrong)
+            errors.Add($"{Hubs.Path} must list the names of nodes, and '{wrong}' is none: addresses with ports belong into {Routes.Path}");
+        if (hubs.Length > Core.Membership.Tree.MaxHubs)
+            errors.Add($"{Hubs.Path} names {hubs.Length} nodes, and a leaf has {Core.Membership.Tree.MaxHubs} hubs at most");
+        return hubs.Contains(self) ? [] : hubs;
+    }
 
     private static ReplicationConfig Replication(ConfigValues values, string name, ListenAddress? port, ListenAddress? securePort)
     {

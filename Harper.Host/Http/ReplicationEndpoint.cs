@@ -21,6 +21,9 @@ internal sealed class ReplicationEndpoint(
     /// <summary>Takes the sockets between voters.</summary>
     public IControlAcceptor? Voters { get; init; }
 
+    /// <summary>Takes the sockets that leaves keep ready for this node.</summary>
+    public IControlAcceptor? Leaves { get; init; }
+
     /// <summary>The certificate of this node's authority; null: it has none of its own.</summary>
     public Func<string?> Authority { get; init; } = () => null;
 
@@ -49,6 +52,7 @@ internal sealed class ReplicationEndpoint(
         {
             if (control is not null && context.Request.Path == ControlAddress.Path) await control.AcceptAsync(socket, origin, stopping).ConfigureAwait(false);
             else if (Voters is not null && context.Request.Path == Fellows.Path) await Voters.AcceptAsync(socket, origin, stopping).ConfigureAwait(false);
+            else if (Leaves is not null && context.Request.Path == LeafLine.Path) await Leaves.AcceptAsync(socket, origin, stopping).ConfigureAwait(false);
             else await acceptor.AcceptAsync(socket, origin, authorization.Length == 0 ? null : authorization, stopping).ConfigureAwait(false);
         }
     }

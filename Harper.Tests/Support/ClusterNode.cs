@@ -173,6 +173,10 @@ public sealed class ClusterNode : IAsyncDisposable
 
     internal DatabaseComparison Comparison => _cluster.ComparisonOf(Databases);
 
+    internal OtherNodes Others => _cluster.Others;
+
+    internal Task<bool> FarHaveAsync() => _cluster.View.FarHaveAsync(DatabaseName.Data);
+
     public NodeRecords Records => _cluster.View.Current.Records;
 
     /// <summary>The row names of hdb_nodes, in order.</summary>
@@ -211,6 +215,7 @@ public sealed class ClusterNode : IAsyncDisposable
             Self = new NodeName(Name),
             Url = Url,
             Shard = _options.Shard,
+            Hubs = [.. _options.Hubs.Select(hub => new NodeName(hub))],
             Databases = _options.Databases is { } databases ? ReplicatedDatabases.Only(databases.Select(name => new DatabaseName(name))) : ReplicatedDatabases.All,
             Routes = _options.Configuration.Routes,
             DefaultScheme = _options.Secure is null ? "ws" : "wss",
@@ -242,7 +247,7 @@ public sealed class ClusterNode : IAsyncDisposable
         {
             Self = new NodeName(Name),
             Clock = clock,
-            Settings = NodeSettings.Create(OurConfig),
+            Settings = NodeSettings.Create(_options.Hocon is { } hocon ? ConfigurationFactory.ParseString(hocon).WithFallback(OurConfig) : OurConfig),
             Stores = _options.Stores,
             OpenEngine = (name, store, now) =>
                 DatabaseEngine.Open(store, name, new NodeName(Name), EngineSettings.Default with { Shard = _options.Shard }, now, Guid.NewGuid),
@@ -265,15 +270,18 @@ public sealed class ClusterNode : IAsyncDisposable
         ]);
         _dispatcher = new OperationDispatcher(catalog, new RolePermissions(Databases, users: null), _cluster.Forwarding, settings, loggers.CreateLogger<OperationDispatcher>());
         _cluster.Attach(_dispatcher);
+        if (view.Settings.IsLeaf) return;
         if (_options.Network is { } network)
         {
             network.Listen($"{Name}:9933", sockets, (socket, dial) => dial.Url.AbsolutePath == ControlAddress.Path && _control is not null
                 ? _control.Acceptor.AcceptAsync(socket, new SocketOrigin(dial.LocalAddress ?? IPAddress.Loopback), _stopping.Token)
+                : dial.Url.AbsolutePath == LeafLine.Path && _options.KnowsLeaves
+                ? _cluster.Leaves.AcceptAsync(socket, new SocketOrigin(dial.LocalAddress ?? IPAddress.Loopback), _stopping.Token)
                 : _cluster.Acceptor.AcceptAsync(
                 socket, new SocketOrigin(dial.LocalAddress ?? IPAddress.Loopback), dial.Headers.FirstOrDefault(header => header.Key == "Authorization").Value, _stopping.Token));
             return;
         }
-        var endpoint = new ReplicationEndpoint(_cluster.Acceptor, _control?.Acceptor, sockets, _stopping.Token);
+        var endpoint = new ReplicationEndpoint(_cluster.Acceptor, _control?.Acceptor, sockets, _stopping.Token) { Leaves = _cluster.Leaves };
         _listener = await HttpListener.StartAsync(
             new HttpListenerOptions("replication.port", new ListenAddress(Name, 9933))
             {
@@ -323,6 +331,15 @@ public sealed record ClusterNodeOptions(string Name)
     public ResidencySettings Residency { get; init; } = new();
 
     public int? Shard { get; init; }
+
+    /// <summary>Not empty: the node is a leaf, and does not listen.</summary>
+    public string[] Hubs { get; init; } = [];
+
+    /// <summary>False: in memory, it treats the sockets of leaves as earlier versions do.</summary>
+    public bool KnowsLeaves { get; init; } = true;
+
+    /// <summary>Settings that count more than those of harper.hocon.</summary>
+    public string? Hocon { get; init; }
 
     public bool FailOver { get; init; } = true;
 

@@ -29,12 +29,14 @@ internal sealed class Fellows(ConsensusParts parts, Func<Standing> own, Func<Nod
 
     public Action<OwnedSocket> Opened { get; init; } = static _ => { };
 
-    public ImmutableArray<NodeName> Members => [parts.Self, .. parts.View.Current.Plan.Peers.Keys];
+    public ImmutableArray<NodeName> Members => [parts.Self, .. WithoutLeaves];
 
     /// <summary>Originals and earlier versions are left out. A member that was never met may be anything, so it counts.</summary>
     public IReadOnlyList<Fellow> All => [.. from name in Names let member = Of(name) select new Fellow(name, member.Heard, member.Trouble)];
 
-    private IEnumerable<NodeName> Names => parts.View.Current.Plan.Peers.Keys.Where(name => parts.CanVote(name) != false);
+    private IEnumerable<NodeName> Names => WithoutLeaves.Where(name => parts.CanVote(name) != false);
+
+    private IEnumerable<NodeName> WithoutLeaves => parts.View.Current.Plan.Peers.Values.Where(peer => !peer.IsLeaf).Select(peer => peer.Peer);
 
     public VoterLink LinkTo(NodeName peer) => Of(peer).Link;
 

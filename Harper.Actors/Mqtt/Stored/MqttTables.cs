@@ -45,6 +45,8 @@ internal sealed class MqttTables(MqttParts parts)
     /// <summary>The other nodes, with the time since which each is away.</summary>
     public IReadOnlyList<MemberPresence> Peers => parts.Members.Of(Name) ?? [];
 
+    public IEnumerable<string> FarMembers => parts.Members.FarOf(Name).Select(name => name.Value);
+
     /// <summary>The stored sessions of all nodes, by the table's running count.</summary>
     public long CountSessions()
     {

@@ -75,7 +75,9 @@ internal sealed class ShareGroups(MqttBroker broker)
             if (_groups.Count == 0) return;
             var (now, peers) = (broker.Clock.NowMs, broker.Tables.Peers);
             var awaySince = peers.ToDictionary(peer => peer.Name.Value, peer => peer.AwaySinceMs);
-            awaySince[broker.Self.Value] = null;
+
+            // Whether a far member is away is for its neighbours to say.
+            foreach (var node in broker.Tables.FarMembers.Append(broker.Self.Value)) awaySince[node] = null;
 
             // A member that joined while its node was away reaches this one through a relay. A node that is not listed was removed.
             lost =

@@ -45,8 +45,10 @@ internal sealed class ClusterStatusReport(MembershipView view, PeerBoard board, 
         writer.WriteString("type", "cluster-status");
         writer.WriteStartArray("connections");
         // A removed node lists no peers (D36): its plan is empty, even if it still holds their records.
-        foreach (var peer in snapshot.Plan.Peers.Values.Where(peer => only is null || peer.Peer.Value == only)) WriteConnection(writer, peer, board.Find(peer.Peer));
+        var peers = snapshot.Plan.Peers.Values.Where(peer => only is null || peer.Peer.Value == only).ToLookup(peer => peer.IsFar);
+        foreach (var peer in peers[false]) WriteConnection(writer, peer, board.Find(peer.Peer));
         writer.WriteEndArray();
+        WriteTree(writer, snapshot.Settings, peers[true]);
         writer.WriteString("node_name", snapshot.Settings.Self.Value);
         if (snapshot.Settings.Shard is { } shard) writer.WriteNumber("shard", shard);
         if (snapshot.Records.Find(snapshot.Settings.Self)?.Url is { } url) writer.WriteString("url", url);
@@ -76,6 +78,30 @@ internal sealed class ClusterStatusReport(MembershipView view, PeerBoard board, 
         }
         reading.Add(MetricCatalogue.Differences, comparison.Figures.Differed);
         DatabaseMetrics.UnlessClosed(() => reading.Add(MetricCatalogue.Alarms, Alarms(snapshot).Count));
+    }
+
+    /// <summary>This node has no connections with far members, and misses none.</summary>
+    private static void WriteTree(Utf8JsonWriter writer, MembershipSettings settings, IEnumerable<PeerPlan> far)
+    {
+        WriteHubs(settings.Hubs);
+        if (!far.Any()) return;
+        writer.WriteStartArray("through_hubs");
+        foreach (var peer in far)
+        {
+            writer.WriteStartObject();
+            writer.WriteString("name", peer.Peer.Value);
+            WriteHubs(peer.Hubs);
+            writer.WriteEndObject();
+        }
+        writer.WriteEndArray();
+
+        void WriteHubs(IReadOnlyList<NodeName> hubs)
+        {
+            if (hubs.Count == 0) return;
+            writer.WriteStartArray(Tree.Field);
+            foreach (var hub in hubs) writer.WriteStringValue(hub.Value);
+            writer.WriteEndArray();
+        }
     }
 
     /// <summary>What operators said of this node (<c>set_status</c>).</summary>

@@ -49,6 +49,8 @@ internal sealed class JoinTokens(MembershipView members, CertificateView? certif
         var seconds = check.Seconds("expires_in") ?? UsualSeconds;
         if (seconds > MaxSeconds) check.Problem($"'expires_in' must be {MaxSeconds} seconds at most");
         check.Throw();
+        if (members.Settings.IsLeaf)
+            throw OperationError.Bad($"No node can join through a leaf: ask one of its hubs for the token ({string.Join(", ", members.Settings.Hubs)})");
         if (members.Settings.Url is not { } own || !PeerAddress.TryParseUrl(own, out var url, out _))
             throw OperationError.Bad(
                 "No node can join this one, because it has no replication port: start it with --NODE_HOSTNAME, the name by which others reach it");

@@ -136,6 +136,11 @@ internal sealed record NodeChange(
         if (Subscriptions is { } subscriptions) ExplicitSubscription.WriteList(writer, [.. subscriptions.Select(item => item.Mirror())]);
         else writer.WriteNullValue();
         if (self.Shard is { } shard) writer.WriteNumber("shard", shard);
+        if (self.IsLeaf)
+        {
+            writer.WritePropertyName(Tree.Field);
+            Tree.ToField(self.Hubs).Value.WriteTo(writer);
+        }
         if (Flow is { } flow && Subscriptions is null)
         {
             writer.WritePropertyName("replicates");

@@ -112,6 +112,8 @@ internal sealed partial class NodeIntroduction(
         // The joiner's start_time filters what the joiner takes. In its record it would gossip and filter what others take (D26).
         var mirrored = change with { StartTime = null, Flow = change.Flow?.Mirror(), IsLeader = null };
         var fields = mirrored.ToFields(change.Target, known, full: true, null, authority);
+        var hubs = Tree.HubsIn(body.TryGetProperty(Tree.Field, out var listed) ? listed : null);
+        if (!hubs.SequenceEqual(known?.Hubs ?? [])) fields = fields.Add(Tree.ToField(hubs));
         await membership.IntroduceAsync(change.Target.Name, fields, mirrored.TermsWith(change.Target.Name) with { IsBridge = IsBridge(known) }, cancellation).ConfigureAwait(false);
         Warn(mirrored, change.Target.Name);
         LogAdded(change.Target.Name, PeerAddress.Write(change.Target.Url));
@@ -211,6 +213,12 @@ internal sealed partial class NodeIntroduction(
     private async Task<(string Url, NodeName Peer)> MeetAsync(NodeChange change, CancellationToken cancellation)
     {
         if (Settings.Url is null) throw OperationError.Bad("replication url is missing from harperdb-config.yaml");
+        if (Settings.IsLeaf && !Settings.Hubs.Contains(change.Target.Name))
+        {
+            throw OperationError.Bad($"This node is a leaf, and {change.Target.Name} is none of its hubs ({string.Join(", ", Settings.Hubs)}): "
+                + "name one of those, or mend replication.hubs");
+        }
+
         var url = PeerAddress.Write(change.Target.Url);
         var known = membership.View.Current.Records.Find(change.Target.Name);
         var joining = await PrepareAsync(change, known, cancellation).ConfigureAwait(false);

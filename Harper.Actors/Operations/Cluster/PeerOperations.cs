@@ -17,6 +17,11 @@ public sealed class PeerOperations : IPeerOperations, IPeerCallOperations
 {
     private volatile OperationDispatcher? _dispatcher;
 
+    /// <summary>What a hub does for its neighbours. These are no operations of the catalogue, because only nodes may ask for them.</summary>
+    internal RelayedCalls? Relay { get; set; }
+
+    internal TreeSettlement? Settlement { get; set; }
+
     /// <summary>The catalogue has operations that need this object, so the dispatcher is attached later.</summary>
     public void Attach(OperationDispatcher dispatcher) => _dispatcher = dispatcher;
 
@@ -37,6 +42,17 @@ public sealed class PeerOperations : IPeerOperations, IPeerCallOperations
         }
         if (caller.Joins is not null && (fields.Text("operation") != "add_node_back" || fields.Has("impersonate")))
             return Failed(request, JoinTokens.OnlyToJoin);
+        if (caller.Node is { } node && AsHubAsync(new NodeName(node), fields, dispatcher.Catalog, cancellation) is { } asHub)
+        {
+            try
+            {
+                return new ControlFrame.OperationResponse(request.RequestId, await asHub.ConfigureAwait(false));
+            }
+            catch (Exception failure) when (failure is PeerCallException or OperationError)
+            {
+                return Failed(request, failure.Message);
+            }
+        }
         if (NotServedHere(fields, caller, dispatcher.Catalog) is { } skipped)
             return new ControlFrame.OperationResponse(request.RequestId, skipped);
         var answer = await dispatcher.RunAsync(fields, caller, CallOrigin.Socket, cancellation).ConfigureAwait(false);
@@ -54,6 +70,14 @@ public sealed class PeerOperations : IPeerOperations, IPeerCallOperations
             return Failed(request, error.Message);
         }
     }
+
+    private Task<ReadOnlyMemory<byte>>? AsHubAsync(NodeName caller, OperationFields fields, OperationCatalog catalog, CancellationToken cancellation) =>
+        fields.Text("operation") switch
+        {
+            RelayedCalls.Operation => Relay?.PassOnAsync(caller, fields, catalog, cancellation),
+            TreeSettlement.Operation => Settlement?.AnswerAsync(caller, fields.Text("database"), cancellation),
+            _ => null,
+        };
 
     /// <summary>
     /// Answers an operation that another node runs on all nodes and that this node cannot run. If one node answers with an

@@ -50,7 +50,7 @@ internal sealed class OverviewOperation(MembershipView view, PeerBoard board, Ow
         var status = board.Find(peer.Peer);
         var isOriginal = status?.Databases.Values.Any(sockets => IsOriginal(sockets.Receiving) || IsOriginal(sockets.Sending)) ?? false;
         var member = new Member(peer.Peer.Value, peer.Url, peer.Record?.Shard, isOriginal, peer.Record?.RevokedCertificates ?? [], null, null);
-        if (status is not { IsReachable: true }) return member with { Error = $"it has no connection with {view.Settings.Self}" };
+        if (status is not { IsReachable: true } && !peer.IsFar) return member with { Error = $"it has no connection with {view.Settings.Self}" };
         if (isOriginal) return member with { Error = "originals give no report" };
         using var late = new CancellationTokenSource(Patience);
         try

@@ -45,7 +45,7 @@ internal sealed class OwnReport(MembershipView view, PeerBoard board, IDatabaseD
             RecordsWritten: ofUsers.Sum(database => database.Statistics.Records),
             Quarantined: all.Values.Sum(database => database.Statistics.QuarantinedTransactions),
             Alarms: [.. AlarmsOfNode(snapshot, certificate, now).Concat(all.Values.SelectMany(AlarmsOf)).GroupBy(alarm => alarm.Kind).SelectMany(Shorten)],
-            Links: [.. snapshot.Plan.Peers.Values.Select(peer => LinkWith(peer, all, now))],
+            Links: [.. snapshot.Plan.Peers.Values.Where(peer => !peer.IsFar).Select(peer => LinkWith(peer, all, now))],
             Copies: [.. all.Values.Select(database => CopyOf(database.Handle, now)).OfType<Copy>()],
             Certificate: certificate);
     }

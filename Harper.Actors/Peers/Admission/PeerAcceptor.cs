@@ -57,11 +57,18 @@ public sealed partial class PeerAcceptor(
     public PeerAcceptor(MembershipView view, IPeerCredentials credentials, IPeerCallOperations operations, ILogger<PeerAcceptor> log, LiveCertificates? live)
         : this(view, credentials, operations, log, live, spread: null) { }
 
-    public async Task AcceptAsync(IPeerSocket socket, SocketOrigin origin, string? authorization, CancellationToken stopping)
+    public Task AcceptAsync(IPeerSocket socket, SocketOrigin origin, string? authorization, CancellationToken stopping) =>
+        AcceptAsync(socket, () => IdentifyAsync(socket, origin, authorization, stopping), stopping);
+
+    /// <summary>Takes a socket that this leaf has dialled, and that its hub has turned. The dial has shown who is at the other end.</summary>
+    internal Task AcceptFromAsync(IPeerSocket socket, NodeName hub, CancellationToken stopping) =>
+        AcceptAsync(socket, () => Task.FromResult<Caller?>(new Caller(null, true, hub.Value)), stopping);
+
+    private async Task AcceptAsync(IPeerSocket socket, Func<Task<Caller?>> identify, CancellationToken stopping)
     {
         try
         {
-            if (await IdentifyAsync(socket, origin, authorization, stopping).ConfigureAwait(false) is { } caller)
+            if (await identify().ConfigureAwait(false) is { } caller)
             {
                 socket.Identified();
                 await ServeAsync(socket, caller, stopping).ConfigureAwait(false);

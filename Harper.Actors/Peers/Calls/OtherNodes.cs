@@ -37,6 +37,9 @@ public sealed class OtherNodes(MembershipView view, PeerBoard board, PeerCalls c
 
     public IReadOnlyList<NodeName> All => [.. view.Current.Plan.Peers.Values.Where(peer => peer.Record is not null).Select(peer => peer.Peer)];
 
+    /// <summary>The members that may decide for the cluster: no originals, and no leaves.</summary>
+    internal IEnumerable<NodeName> Deciding => All.Where(peer => !IsOriginal(peer) && view.Current.Plan.Find(peer) is not { IsLeaf: true });
+
     /// <summary>Unknown until the peer has connected once.</summary>
     public PeerKind KindOf(NodeName peer) => SocketsOf(peer).Select(socket => socket.PeerKind).FirstOrDefault(kind => kind != PeerKind.Unknown);
 

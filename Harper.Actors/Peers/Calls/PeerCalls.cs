@@ -16,6 +16,9 @@ public sealed class PeerCallException(string reason, bool answered = false) : Ex
 {
     public bool Answered { get; } = answered;
 
+    /// <summary>No socket could be opened, so the operation has surely not run.</summary>
+    internal bool NeverSent { get; init; }
+
     /// <summary>The peer is starting or busy. Only its words say so, because errors between nodes have no status.</summary>
     internal bool AsksForAnotherTry =>
         Message.Contains("node is starting", StringComparison.OrdinalIgnoreCase)
@@ -30,6 +33,9 @@ public sealed class PeerCalls(IPeerTransport transport, NodeName self, PeerSocke
     /// <summary>Puts each socket of a call below the node; null: there is no node.</summary>
     internal CallSockets? Owner { get; init; }
 
+    /// <summary>Carries calls to members that are no neighbours; null: every node is dialled.</summary>
+    internal RelayedCalls? Relay { get; set; }
+
     /// <param name="authorization">Sent as the Authorization header of the upgrade and kept nowhere else; null: the peer identifies this node by its
     /// certificate or address.</param>
     /// <param name="verifiesTls">False: any node that answers over TLS is trusted.</param>
@@ -37,7 +43,9 @@ public sealed class PeerCalls(IPeerTransport transport, NodeName self, PeerSocke
     /// <exception cref="PeerCallException">The peer cannot be reached, refuses, or answers with an error.</exception>
     public Task<JsonElement> CallAsync(
         Uri url, string? authorization, ReadOnlyMemory<byte> operation, TimeSpan deadline, CancellationToken cancellation, bool verifiesTls = true) =>
-        CallInTurnAsync(url, authorization, [operation], deadline, verifiesTls, cancellation);
+        authorization is null && Relay?.FarAt(url) is { } far
+            ? Relay.CallAsync(far, operation, deadline, cancellation)
+            : CallInTurnAsync(url, authorization, [operation], deadline, verifiesTls, cancellation);
 
     /// <summary>Runs operations one after the other on one socket. Only the answer to the last one counts, also if it is an error.</summary>
     internal async Task<JsonElement> CallInTurnAsync(
@@ -47,6 +55,7 @@ public sealed class PeerCalls(IPeerTransport transport, NodeName self, PeerSocke
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         limit.CancelAfter(deadline);
         ImmutableArray<KeyValuePair<string, string>> headers = authorization is null ? [] : [new("Authorization", authorization)];
+        var isOpen = false;
         try
         {
             var dial = new PeerDial(url, PeerDial.LocalAddressOf(self.Value), headers, DialDeadline, sockets)
@@ -54,12 +63,13 @@ public sealed class PeerCalls(IPeerTransport transport, NodeName self, PeerSocke
                 Peer = PeerAddress.NameOf(url), VerifiesTls = verifiesTls, ShowsCertificate = authorization is null, Authority = authority,
             };
             var socket = await transport.DialAsync(dial, limit.Token).ConfigureAwait(false);
+            isOpen = true;
             Owner?.Adopt("calling", dial.Peer?.Value ?? url.Host, socket);
             await using (socket.ConfigureAwait(false)) return await ExchangeAsync(socket, operations, secure: url.Scheme == "wss", limit.Token).ConfigureAwait(false);
         }
         catch (PeerTransportException error)
         {
-            throw new PeerCallException(error.Message);
+            throw new PeerCallException(error.Message) { NeverSent = !isOpen };
         }
         catch (FrameError error)
         {

@@ -56,15 +56,27 @@ public sealed record CopyCoordination(ImmutableDictionary<long, CoordinatedSessi
     /// <summary>The peer that gave this node its only copy; one at most. Its session is alive, so the peer still has what it gave.</summary>
     public ImmutableHashSet<NodeName> Sources => [.. Sessions.Values.Where(session => session.IsSource).Select(session => session.Peer)];
 
+    /// <summary>Hub → the leaves that are no neighbours of this node. While a hub streams, their changes are wanted from their hubs alone.</summary>
+    internal ImmutableDictionary<NodeName, ImmutableHashSet<NodeName>> Behind { get; init; } = [];
+
     /// <summary>The peers whose changes come directly.</summary>
-    internal ImmutableHashSet<NodeName> Streaming => [.. Sessions.Values.Where(session => session.State == TurnState.Streaming).Select(session => session.Peer)];
+    internal ImmutableHashSet<NodeName> Streaming =>
+        [.. Sessions.Values.Where(session => session.State == TurnState.Streaming).Select(session => session.Peer)];
 
     public CoordinatedSession? Copying => Sessions.Values.FirstOrDefault(session => session.State == TurnState.Copying);
 
     public (CopyCoordination State, ImmutableArray<CoordinationEffect> Effects) Joined(long id, NodeName peer)
     {
         var next = this with { Sessions = Sessions.SetItem(id, new CoordinatedSession(id, peer, TurnState.Joined, false)) };
-        return (next, [new CoordinationEffect.Direct(id, next.Streaming)]);
+        return (next, [new CoordinationEffect.Direct(id, next.DirectFor(next.Sessions[id], next.Heard()))]);
+    }
+
+    /// <summary>Leaves have come or gone behind the hubs.</summary>
+    internal (CopyCoordination State, ImmutableArray<CoordinationEffect> Effects) Rearranged(ImmutableDictionary<NodeName, ImmutableHashSet<NodeName>> behind)
+    {
+        if (behind.Count == Behind.Count && behind.All(hub => Behind.GetValueOrDefault(hub.Key)?.SetEquals(hub.Value) == true)) return (this, []);
+        var next = this with { Behind = behind };
+        return (next, next.TellDirect(0));
     }
 
     /// <summary>A session is ready. It gets its turn, or waits for the copy that runs.</summary>
@@ -84,7 +96,7 @@ public sealed record CopyCoordination(ImmutableDictionary<long, CoordinatedSessi
         }
 
         sessions = sessions.ToImmutableDictionary(other => other.Key, other => other.Value with { IsSource = false });
-        var next = new CopyCoordination(sessions.SetItem(id, session with { State = TurnState.Copying, WantsCopy = false, IsSource = isFirst }));
+        var next = With(sessions.SetItem(id, session with { State = TurnState.Copying, WantsCopy = false, IsSource = isFirst }));
         effects.Add(new CoordinationEffect.GiveTurn(id, true));
         effects.Add(new CoordinationEffect.Sources(next.Sources));
         effects.Add(new CoordinationEffect.OwnCopy(true));
@@ -102,7 +114,7 @@ public sealed record CopyCoordination(ImmutableDictionary<long, CoordinatedSessi
     public (CopyCoordination State, ImmutableArray<CoordinationEffect> Effects) Passed(long id)
     {
         if (Copying is not { } copying || copying.Id != id) return (this, []);
-        var next = new CopyCoordination(Sessions.SetItem(id, copying with { State = TurnState.Waiting, IsSource = false }));
+        var next = With(Sessions.SetItem(id, copying with { State = TurnState.Waiting, IsSource = false }));
         var others = next.Sessions.Values.Where(session => session.State == TurnState.Waiting && session.Id != id)
             .OrderBy(session => session.Id < id).ThenBy(session => session.Id).Select(session => session.Id).ToList();
 
@@ -118,8 +130,8 @@ public sealed record CopyCoordination(ImmutableDictionary<long, CoordinatedSessi
         var (next, effects) = session.State switch
         {
             TurnState.Copying => Freed(rest),
-            TurnState.Streaming => (new CopyCoordination(rest), new CopyCoordination(rest).TellDirect(0)),
-            _ => (new CopyCoordination(rest), []),
+            TurnState.Streaming => (With(rest), With(rest).TellDirect(0)),
+            _ => (With(rest), []),
         };
         return session.IsSource ? (next, [new CoordinationEffect.Sources(next.Sources), .. effects]) : (next, effects);
     }
@@ -127,15 +139,15 @@ public sealed record CopyCoordination(ImmutableDictionary<long, CoordinatedSessi
     private (CopyCoordination State, ImmutableArray<CoordinationEffect> Effects) Moved(
         CoordinatedSession session, ImmutableArray<CoordinationEffect> effects)
     {
-        var next = new CopyCoordination(Sessions.SetItem(session.Id, session));
+        var next = With(Sessions.SetItem(session.Id, session));
 
         // The session hears this before it gets its turn, so that its request excludes the nodes that send directly.
         return session.State == TurnState.Streaming ? (next, [.. next.TellDirect(session.Id), .. effects]) : (next, effects);
     }
 
-    private static (CopyCoordination State, ImmutableArray<CoordinationEffect> Effects) Freed(ImmutableDictionary<long, CoordinatedSession> sessions)
+    private (CopyCoordination State, ImmutableArray<CoordinationEffect> Effects) Freed(ImmutableDictionary<long, CoordinatedSession> sessions)
     {
-        var next = new CopyCoordination(sessions);
+        var next = With(sessions);
         var effects = ImmutableArray.CreateBuilder<CoordinationEffect>();
         effects.Add(new CoordinationEffect.OwnCopy(false));
         foreach (var waiting in sessions.Values.Where(session => session.State == TurnState.Waiting).OrderBy(session => session.Id))
@@ -146,10 +158,22 @@ public sealed record CopyCoordination(ImmutableDictionary<long, CoordinatedSessi
     private ImmutableArray<CoordinationEffect> TellDirect(long last)
     {
         // The sets of all sessions share their memory with this one.
-        var streaming = Streaming;
+        var heard = Heard();
         var effects = ImmutableArray.CreateBuilder<CoordinationEffect>();
         foreach (var session in Sessions.Values.OrderBy(session => session.Id == last).ThenBy(session => session.Id))
-            effects.Add(new CoordinationEffect.Direct(session.Id, session.State == TurnState.Streaming ? streaming.Remove(session.Peer) : streaming));
+            effects.Add(new CoordinationEffect.Direct(session.Id, DirectFor(session, heard)));
         return effects.DrainToImmutable();
     }
+
+    /// <summary>The origins whose changes have a way here.</summary>
+    private ImmutableHashSet<NodeName> Heard()
+    {
+        var streaming = Streaming;
+        return streaming.Union(Behind.Where(hub => streaming.Contains(hub.Key)).SelectMany(hub => hub.Value));
+    }
+
+    private ImmutableHashSet<NodeName> DirectFor(CoordinatedSession session, ImmutableHashSet<NodeName> heard) =>
+        Behind.TryGetValue(session.Peer, out var leaves) ? heard.Remove(session.Peer).Except(leaves) : heard.Remove(session.Peer);
+
+    private CopyCoordination With(ImmutableDictionary<long, CoordinatedSession> sessions) => this with { Sessions = sessions };
 }

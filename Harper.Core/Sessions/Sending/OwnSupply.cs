@@ -29,6 +29,8 @@ internal static class OwnSupply
     /// <summary>After this long a copy is served in any case. Otherwise two nodes whose copies from each other were cut would wait for each other.</summary>
     private const double CopyAnywayAfterMs = 30_000;
 
+    private const double FirstCopyWithinMs = 10_000;
+
     public static void OnSources(SendingSteps step, ImmutableHashSet<NodeName> peers) => step.Supply = step.Supply with { Sources = peers };
 
     public static void OnReach(SendingSteps step, SendingEvent.ReachChanged reach)
@@ -57,7 +59,15 @@ internal static class OwnSupply
     public static void OnToldAll(SendingSteps step) => step.Supply = step.Supply with { GotMore = false };
 
     /// <summary>Whether a request must wait, because another node is the better source for now.</summary>
-    public static bool HoldsBack(SendingSteps step) => IsIncomplete(step) && !IsOverdue(step);
+    public static bool HoldsBack(SendingSteps step) => (IsIncomplete(step) && !IsOverdue(step)) || AwaitsFirstCopy(step);
+
+    /// <summary>
+    /// An empty database is about to be copied, which would end the stream at once. The peer would then ask all its other peers anew, for the changes of a
+    /// node that has none.
+    /// </summary>
+    private static bool AwaitsFirstCopy(SendingSteps step) =>
+        step.Dialect.Narrows && step.Supply.IsApart && step.Moment is { Positions: { HasHistory: false, Through.IsEmpty: true, Cursors.IsEmpty: true } }
+        && !SendingRequests.AsksForCopy(step.State) && !(step.Now - step.State.WaitingSince > FirstCopyWithinMs);
 
     /// <summary>
     /// The database is incomplete while this node copies it, while lost changes of this node are being fetched back, after it was set back, and for a copy also

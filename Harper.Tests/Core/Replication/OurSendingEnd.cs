@@ -31,6 +31,9 @@ internal sealed class OurSendingEnd(SimulatedSession session, SimulatedNode node
 
     public SendingState? State { get; private set; }
 
+    /// <summary>How many streams it has started.</summary>
+    public int Streams { get; private set; }
+
     public bool IsIdle => _unsent.Count == 0 && (_toOurs || State is { Phase: SendingPhase.Streaming });
 
     public override string ToString() => State?.Phase.ToString() ?? "?";
@@ -145,6 +148,7 @@ internal sealed class OurSendingEnd(SimulatedSession session, SimulatedNode node
 
     private void Start(SendPlan plan, CopyPlan? copy)
     {
+        Streams++;
         _outgoing.BeginStream();
         var work = new SubscriptionWork(plan, copy, State!.Kind, State.Named);
         var source = new SubscriptionSource(node.Self, node, _outgoing, Small, Ticks)

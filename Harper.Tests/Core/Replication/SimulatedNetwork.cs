@@ -10,7 +10,7 @@ internal abstract class SimulatedMember(SimulatedNetwork network, int index, dou
 {
     public int Index => index;
 
-    public NodeName Self { get; } = new($"127.0.0.{index + 2}");
+    public NodeName Self { get; } = new($"127.0.{index / 250}.{(index % 250) + 2}");
 
     public abstract PeerKind Kind { get; }
 

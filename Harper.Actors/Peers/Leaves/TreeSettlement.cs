@@ -1,0 +1,82 @@
+using System.Collections.Immutable;
+using System.Diagnostics;
+using System.Text.Json;
+using Harper.Actors.Cluster;
+using Harper.Actors.Databases;
+using Harper.Actors.Membership;
+using Harper.Core.Identity;
+using Harper.Core.Membership;
+using Harper.Core.TransactionLog;
+
+namespace Harper.Actors.Peers;
+
+/// <summary>
+/// Finds out for settlement what far members have, since they confirm nothing to this node. A hub that is asked waits until the members beyond it
+/// have confirmed its log as it stands and have nothing on its way, and then until the asker has what came meanwhile. It answers with their names.
+/// </summary>
+internal sealed class TreeSettlement(MembershipView view, OtherNodes others, IDatabaseDirectory databases)
+{
+    public const string Operation = "confirm_beyond";
+
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10), Look = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>A leaf's hub waits twice itself, and as long for other hubs.</summary>
+    private static readonly TimeSpan CallDeadline = 5 * Patience;
+
+    /// <summary>Called when the neighbours have confirmed a mark. True: all far members have it too, and what they wrote before is here.</summary>
+    public async Task<bool> FarHaveAsync(DatabaseName database)
+    {
+        try
+        {
+            var covered = await AskHubsAsync(database, CancellationToken.None).ConfigureAwait(false);
+            return view.FarOf(database).All(covered.Contains);
+        }
+        catch (PeerCallException)
+        {
+            return false;
+        }
+    }
+
+    /// <exception cref="PeerCallException">A member is away or behind.</exception>
+    public async Task<ReadOnlyMemory<byte>> AnswerAsync(NodeName asker, string? name, CancellationToken cancellation)
+    {
+        var plan = view.Current.Plan;
+        if (plan.Find(asker) is not { IsFar: false } from || view.Settings.IsLeaf || name is null || databases.Find(new DatabaseName(name)) is not { } database)
+            throw new PeerCallException("this node is no hub for that node and database");
+        var beyond = (view.Of(database.Name) ?? []).Select(member => member.Name)
+            .Where(member => member != asker && (from.IsLeaf || plan.Find(member) is { IsLeaf: true })).ToHashSet();
+        await ConfirmedAsync(database, [.. beyond], mustBeInStep: true, cancellation).ConfigureAwait(false);
+        if (from.IsLeaf) beyond.UnionWith(await AskHubsAsync(database.Name, cancellation).ConfigureAwait(false));
+        await ConfirmedAsync(database, [asker], mustBeInStep: false, cancellation).ConfigureAwait(false);
+        return JsonSerializer.SerializeToUtf8Bytes(new { members = beyond.Select(member => member.Value) });
+    }
+
+    /// <summary>Each hub through which far members are heard is asked, because their changes may be on their way through any of them.</summary>
+    private async Task<ImmutableHashSet<NodeName>> AskHubsAsync(DatabaseName database, CancellationToken cancellation)
+    {
+        var known = view.Current;
+        var hubs = known.Plan.Peers.Values.Where(peer => peer.IsFar).SelectMany(far => Tree.Towards(known.Settings, known.Plan, far)).Select(hub => hub.Peer);
+        var question = new { Operation, Database = database.Value };
+        var answers = await Task.WhenAll(hubs.Distinct().Select(hub => others.CallAsync(hub, question, CallDeadline, cancellation))).ConfigureAwait(false);
+        return [.. answers.SelectMany(answer => answer.TryGetProperty("members", out var names) ? TextList.Of(names) : []).Select(name => new NodeName(name))];
+    }
+
+    private async Task ConfirmedAsync(IDatabaseHandle database, HashSet<NodeName> awaited, bool mustBeInStep, CancellationToken cancellation)
+    {
+        var (mark, began) = (SettlementMark.At(database.LogEnd), Stopwatch.GetTimestamp());
+        while (true)
+        {
+            var confirmed = database.Engine.Positions.Confirmed;
+            foreach (var member in (view.Of(database.Name) ?? []).Where(member => awaited.Contains(member.Name)))
+            {
+                if (member.AwaySinceMs is not null) throw new PeerCallException($"{member.Name} is away");
+                var seen = new SettlementMember(confirmed.TryGetValue(member.Name, out var position) ? position : null, member.InStep || !mustBeInStep);
+                if (SettlementPolicy.SettleTo(mark, [seen]) is not null) awaited.Remove(member.Name);
+            }
+
+            if (awaited.Count == 0) return;
+            if (Stopwatch.GetElapsedTime(began) > Patience) throw new PeerCallException($"{awaited.Min()} is behind");
+            await Task.Delay(Look, cancellation).ConfigureAwait(false);
+        }
+    }
+}

@@ -1,0 +1,134 @@
+using System.Text.Json;
+using Harper.Actors.Cluster;
+using Harper.Core.Identity;
+using Harper.Core.Keys;
+using Harper.Core.Storage.Memory;
+using Harper.Tests.Support;
+using Xunit;
+
+namespace Harper.Tests.Cluster;
+
+/// <summary>Proves docs/hubs-and-leaves.md on whole nodes. Leaves do not listen here, so whatever reaches one came over a socket that it has dialled.</summary>
+public sealed class TreeSpecs : ClusterSpecBase
+{
+    private const string A = "127.0.0.1", B = "127.0.0.2", OfA = "127.0.0.11", OfB = "127.0.0.12";
+
+    private const string SettlesSoon = "harper.log.settle-interval = 200ms";
+
+    private readonly MemoryStoreFactory _storesOfB = new();
+
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Changes_status_and_operations_should_pass_between_the_leaves_of_two_hubs()
+    {
+        var (a, b, ofA, ofB) = await TreeAsync();
+        foreach (var (index, node) in Nodes.Index()) await node.InsertAsync("dog", 10 + index, node.Name);
+        await Wait.UntilAsync(() => Nodes.All(node => Enumerable.Range(10, 4).All(id => node.Has("dog", id))), "every node has every write");
+
+        var status = await ofA.CallAsync(new { operation = "cluster_status" });
+        Assert.Equal([A], Names(status, "connections"));
+        Assert.Equal([OfB, B], Names(status, "through_hubs"));
+        Assert.False(status.TryGetProperty("alarms", out _));
+        Assert.Equal([OfA, B], Names(await a.CallAsync(new { operation = "cluster_status" }), "connections"));
+        Assert.Equal([A, OfA, OfB, B], Names(await ofA.CallAsync(new { operation = "cluster_network" }), "nodes"));
+
+        var dropped = await ofA.CallAsync(new { operation = "drop_table", database = "data", table = "dog", replicated = true });
+        Assert.DoesNotContain("failed", dropped.GetRawText());
+        Assert.DoesNotContain(Nodes, node => node.Has("dog", 10));
+
+        // The far node would take these for the hub's own.
+        foreach (var asHub in (object[])[new { operation = "sign_certificate", csr = "x" }, new { operation = "remove_node_back", name = B }])
+        {
+            var refused = await Assert.ThrowsAsync<PeerCallException>(() => ofA.Others.CallAsync(new NodeName(OfB), asHub, Wait.Deadline, Cancellation));
+            Assert.Contains("Hubs do not pass this operation on", refused.Message);
+        }
+
+        await ofA.CallAsync(new { operation = "remove_node", hostname = OfB });
+        await Wait.UntilAsync(() => ofB.Records.IsRemoved(new NodeName(OfB)) && b.Members.Length == 3, "the far leaf is removed, and knows it");
+    }
+
+    [Fact]
+    public async Task A_tombstone_should_stay_on_every_node_until_a_far_leaf_that_was_away_has_given_what_it_wrote()
+    {
+        var (a, b, ofA, ofB) = await TreeAsync(SettlesSoon);
+        await ofB.DisposeAsync();
+        ofB = await StartAsync(Options(OfB, SettlesSoon, B) with { Stores = _storesOfB, Network = new InMemoryTransport() });
+        await ofB.CallAsync(new { operation = "upsert", database = "data", table = "dog", records = new[] { new { id = 1, name = "late" } } });
+        await ofB.DisposeAsync();
+        await ofA.CallAsync(new { operation = "delete", database = "data", table = "dog", ids = (int[])[1] });
+        await Wait.UntilAsync(() => !b.Has("dog", 1), "the delete has reached the other hub");
+
+        Assert.False(await ofA.FarHaveAsync());
+        Assert.False(await a.FarHaveAsync());
+        Assert.All([a, b, ofA], node => Assert.True(HasRow(node)));
+        var failed = await Assert.ThrowsAsync<PeerCallException>(
+            () => ofA.Others.CallAsync(new NodeName(OfB), new { operation = "cluster_network", own = true }, Wait.Deadline, Cancellation));
+        Assert.Equal((false, $"{OfB} is a leaf, and has not dialled this node"), (failed.Answered, failed.Message));
+
+        ofB = await StartAsync(Options(OfB, SettlesSoon, B) with { Stores = _storesOfB });
+        await Wait.UntilAsync(() => !((ClusterNode[])[a, b, ofA, ofB]).Any(HasRow), "the row is gone everywhere, and its tombstone too");
+    }
+
+    [Fact]
+    public async Task A_leaf_should_move_to_another_hub_and_become_an_ordinary_member_by_its_configuration_alone()
+    {
+        var (a, b, ofA, ofB) = await TreeAsync();
+        await ofB.DisposeAsync();
+        ofB = await StartAsync(Options(OfB, null, A) with { Stores = _storesOfB });
+        await ofB.InsertAsync("dog", 2, "moved");
+        await Wait.UntilAsync(() => ofA.Has("dog", 2) && b.Has("dog", 2) && b.Board.Find(new NodeName(OfB)) is null, "it is heard through its new hub");
+
+        await ofB.DisposeAsync();
+        ofB = await StartAsync(Options(OfB, null) with { Stores = _storesOfB });
+        await ofB.InsertAsync("dog", 3, "listening");
+        await Wait.UntilAsync(() => ofA.Has("dog", 3) && b.Connected.Contains(OfB) && a.Connected.Contains(OfB), "both hubs dial it");
+    }
+
+    [Fact]
+    public async Task A_leaf_should_say_so_when_its_hub_is_unknown_or_cannot_take_its_changes()
+    {
+        var a = await StartAsync(Options(A, null) with { KnowsLeaves = false });
+        var leaf = await StartAsync(Options(OfA, null, A));
+        Assert.Contains($"{A} is a hub of this leaf, but no known member", await StatusAsync(leaf));
+        var (status, refusal) = await leaf.TryCallAsync(new { operation = "add_node", url = $"ws://{B}:9933", authorization = Credentials });
+        Assert.Equal(400, status);
+        Assert.Contains($"{B} is none of its hubs", refusal.GetRawText());
+
+        await JoinAsync(leaf, a);
+        await Wait.UntilAsync(async () => (await StatusAsync(leaf)).Contains($"The hub {A} cannot take the changes of this leaf"), "the alarm is raised");
+    }
+
+    private static async Task<string> StatusAsync(ClusterNode node) => (await node.CallAsync(new { operation = "cluster_status" })).GetRawText();
+
+    private static string[] Names(JsonElement answer, string list) =>
+        [.. answer.GetProperty(list).EnumerateArray().Select(node => node.GetProperty("name").GetString()!).Order(StringComparer.Ordinal)];
+
+    /// <summary>A tombstone is a row too.</summary>
+    private static bool HasRow(ClusterNode node)
+    {
+        using var view = node.Databases.Find(DatabaseName.Data)!.OpenView();
+        using var rows = view.ScanRows(view.Catalog.Find(new TableName("dog"))!);
+        return rows.MoveNext() && rows.Key == KeyCodec.FromNumber(1);
+    }
+
+    private static Task<JsonElement> JoinAsync(ClusterNode node, ClusterNode through) =>
+        node.CallAsync(new { operation = "add_node", url = through.Url, authorization = Credentials });
+
+    private ClusterNodeOptions Options(string name, string? hocon, params string[] hubs) =>
+        new(name) { Network = Network, IsBrisk = true, Hubs = hubs, Hocon = hocon };
+
+    private async Task<(ClusterNode A, ClusterNode B, ClusterNode OfA, ClusterNode OfB)> TreeAsync(string? hocon = null)
+    {
+        var (a, b) = (await StartAsync(Options(A, hocon)), await StartAsync(Options(B, hocon)));
+        var (ofA, ofB) = (await StartAsync(Options(OfA, hocon, A)), await StartAsync(Options(OfB, hocon, B) with { Stores = _storesOfB }));
+        await a.InsertAsync("dog", 1, "first");
+        await JoinAsync(b, a);
+        await JoinAsync(ofA, a);
+        await JoinAsync(ofB, b);
+        await Wait.UntilAsync(
+            () => Nodes.All(node => node.Has("dog", 1) && node.Members.Length == 4 && node.Connected.Length == (node == a || node == b ? 2 : 1)),
+            "the tree stands");
+        return (a, b, ofA, ofB);
+    }
+}
