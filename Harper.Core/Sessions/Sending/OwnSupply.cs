@@ -66,7 +66,8 @@ internal static class OwnSupply
     /// node that has none.
     /// </summary>
     private static bool AwaitsFirstCopy(SendingSteps step) =>
-        step.Dialect.Narrows && step.Supply.IsApart && step.Moment is { Positions: { HasHistory: false, Through.IsEmpty: true, Cursors.IsEmpty: true } }
+        step.Dialect.WaitsForFirstCopy && step.Supply.IsApart
+        && step.Moment is { Positions: { HasHistory: false, Through.IsEmpty: true, Cursors.IsEmpty: true } }
         && !SendingRequests.AsksForCopy(step.State) && !(step.Now - step.State.WaitingSince > FirstCopyWithinMs);
 
     /// <summary>

@@ -24,6 +24,9 @@ internal abstract class SendingDialect
     /// <summary>A running stream can leave out further origins (<see cref="LogSelection.Narrow"/>).</summary>
     public virtual bool Narrows => false;
 
+    /// <summary>The peer waits patiently while this node is still empty.</summary>
+    public virtual bool WaitsForFirstCopy => false;
+
     /// <summary>The dialect waits for no time to pass.</summary>
     public virtual bool Rests => false;
 

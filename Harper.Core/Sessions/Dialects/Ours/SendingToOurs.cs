@@ -17,6 +17,8 @@ internal sealed class SendingToOurs : SendingDialect
 
     public override bool Narrows => true;
 
+    public override bool WaitsForFirstCopy => true;
+
     public override bool Rests => true;
 
     /// <summary>
