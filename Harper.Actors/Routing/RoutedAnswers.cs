@@ -47,7 +47,7 @@ internal static class RoutedAnswers
         GreatestKeys.Topic => GreatestKeys.AnswerAsync(table, question),
 
         // 40 to 49: reads.
-        >= ReadAnswers.Rows and <= ReadAnswers.Shared => Task.FromResult(ReadAnswers.Answer(table, question)),
+        >= ReadAnswers.Rows and <= ReadAnswers.Rest => Task.FromResult(ReadAnswers.Answer(table, question)),
 
         // 50 to 59: subscribers.
         >= 50 and < 60 => Following.FollowAnswers.AnswerAsync(table, question, cancellation),

@@ -12,6 +12,9 @@ internal sealed class KeeperNotes
     /// <summary>The position of the last change that another node sent for a row which this node does not hold.</summary>
     public double StrayAt { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
+    /// <summary>The head of the log before the last change that gave a record other holders; negative: there was none.</summary>
+    public double MovedAfter { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = double.NegativeInfinity;
+
     /// <summary>No node can still bring a row that lacks a change up to this version, so the table may be settled that far.</summary>
     public double SettleLimit { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 

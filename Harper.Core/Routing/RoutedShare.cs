@@ -19,6 +19,10 @@ internal static class RoutedShare
         return logged with { Recipients = OfScattered(logged.Change, layout, before, after), StoresRecipients = true };
     }
 
+    /// <summary>Whether a record that stays has other holders than before.</summary>
+    public static bool Moves(Layout layout, Keys.RecordKey key, Row? before, Row? after) => layout.IsScattered && before is { HasValues: true }
+        && after is { HasValues: true } && !layout.HoldersOf(key, before).SequenceEqual(layout.HoldersOf(key, after));
+
     /// <summary>Whether the peer gets a change of a routed table.</summary>
     /// <param name="isOld">The change was logged under an earlier layout.</param>
     public static bool Includes(TableDefinition table, in LoggedChange logged, NodeName peer, bool isOld = false)

@@ -94,6 +94,22 @@ public sealed class RoutedAbsenceSpecs
         }
     }
 
+    [Fact]
+    public async Task Records_that_patches_move_should_be_found_and_counted_once_each()
+    {
+        await using var cluster = await RoutedCluster.StartAsync(4, new { by = "region", copies = 2 });
+        await cluster[0].CallAsync(new { operation = "insert", table = "dog", records = Enumerable.Range(0, 20).Select(Record) });
+        var requests = new[] { Count, Keys, Indexed };
+        var expected = await Task.WhenAll(requests.Select(request => AnswerAsync(cluster[0], request, "dog")));
+        for (var round = 0; round < LongRun.Scale(6, 200); round++)
+        {
+            var moving = cluster[0].CallAsync(
+                new { operation = "update", table = "dog", records = Enumerable.Range(0, 20).Select(id => new { id, region = $"place {id + round}" }) });
+            foreach (var (request, answer) in requests.Zip(expected)) Assert.Equal(answer, await AnswerAsync(cluster[0], request, "dog"));
+            await moving;
+        }
+    }
+
     [Theory]
     [InlineData("id")]
     [InlineData("region")]

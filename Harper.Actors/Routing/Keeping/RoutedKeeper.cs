@@ -21,6 +21,7 @@ internal sealed class RoutedKeeper(RoutedTable routed)
     private readonly AwayOrigins _away = new(routed);
     private volatile KeeperShift? _shift;
     private double? _disagreeingSince;
+    private double _placedTo;
     private long _taken, _dropped;
     private int _isStepping;
 
@@ -34,6 +35,9 @@ internal sealed class RoutedKeeper(RoutedTable routed)
     /// <summary>The position of this log up to which the peer has its share; negative: none is known. Safe for any thread.</summary>
     public double PlacedOn(NodeName peer, TableRouting under) =>
         _shift is { } shift && shift.IsUnder(under) ? shift.Told.GetValueOrDefault(peer, KeeperCursor.WholeTable) : KeeperCursor.WholeTable;
+
+    /// <summary>Whether a record that a change in this log has moved may still lie in its old place, or not yet in its new one. Safe for any thread.</summary>
+    public bool IsMoving(KeeperNotes notes) => notes.MovedAfter >= 0 && notes.MovedAfter >= Volatile.Read(ref _placedTo);
 
     /// <summary>Does a bounded piece of work. True: more is waiting.</summary>
     public async Task<bool> StepAsync(CancellationToken cancellation)
@@ -92,6 +96,7 @@ internal sealed class RoutedKeeper(RoutedTable routed)
     /// <param name="now">A time before the step. Every later write of this node has a version above it.</param>
     private void Settle(KeeperShift shift, KeeperNotes notes, double now)
     {
+        Volatile.Write(ref _placedTo, shift.PlacedTo);
         var placed = shift.PlacedTo >= routed.Table.Database.Engine.Positions.Head ? now : Math.Min(now, shift.PlacedTo);
         routed.PlacedTo = Math.Max(routed.PlacedTo, Math.Floor(placed / PlacedStepMs) * PlacedStepMs);
         if (!routed.IsProven) return;

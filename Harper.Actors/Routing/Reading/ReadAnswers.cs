@@ -6,7 +6,7 @@ namespace Harper.Actors.Routing;
 /// <summary>Answers the readers of other nodes from what this node has itself.</summary>
 internal static class ReadAnswers
 {
-    public const byte Rows = 40, Stretch = 41, Tally = 42, Size = 43, Shared = 44;
+    public const byte Rows = 40, Stretch = 41, Tally = 42, Size = 43, Shared = 44, Rest = 45;
 
     /// <summary>Empty: the question counts on a calm that the table does not have here.</summary>
     public static ReadOnlyMemory<byte> Answer(RoutedTable routed, RoutedQuestion question)
@@ -17,6 +17,8 @@ internal static class ReadAnswers
         var layout = table.Routing?.Layout ?? routed.Layout;
         if (question.Topic == Shared)
             return SharedRows.Of(view, table, layout, (routed.Self, question.Asker), SharedRows.Range.Read(question.Body), StretchWalk.MostLooked).Write();
+        if (question.Topic is Tally or Rest && routed.Table.Database.Engine.NotesOf(table) is { } notes && routed.Keeper.IsMoving(notes)) return default;
+        if (question.Topic == Rest) return new TalliedStretch(0, default, null).Write();
         var asked = StretchQuestion.Read(question.Body);
         if (!asked.Among.IsEmpty && layout.Id != question.LayoutId) return default;
         using var walk = new StretchWalk(view, table, layout, routed.Self, asked);

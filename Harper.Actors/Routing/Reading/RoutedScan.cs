@@ -137,7 +137,7 @@ internal sealed class RoutedScan(RoutedReader reader, StretchQuestion question, 
         while (queues.Where(queue => queue.Count > 0).MinBy(queue => queue.Peek().Place, walk) is { } first && first.Peek().Place is var place
             && (horizon is null || walk.Compare(place, horizon.Value) <= 0))
         {
-            if (taken.Count > 0 && taken[^1].Place == place) taken[^1] = first.Dequeue() with { Row = null };
+            if (taken.Count > 0 && taken[^1].Place == place) taken[^1] = taken[^1].With(first.Dequeue());
             else if (taken.Count < wanted) taken.Add(first.Dequeue());
             else
             {

@@ -60,8 +60,8 @@ internal static class RoutedTally
             {
                 if (header is null || tally is null || !RoutedReads.IsCalm(header, layout)) return null;
 
-                // A record that has moved meanwhile may have been counted on neither of its nodes.
-                if (layout.IsScattered && topic == ReadAnswers.Tally && header.QuietMs <= routed.Table.Now - started) return null;
+                // A record that has moved meanwhile may have been counted in both its places, or in neither.
+                if (layout.IsScattered && topic != ReadAnswers.Size && header.QuietMs <= routed.Table.Now - started) return null;
                 count += tally.Records;
                 groups?.Merge(tally.Groups);
                 if (tally.Horizon is { } horizon) further.Add((node, horizon));
@@ -69,6 +69,11 @@ internal static class RoutedTally
 
             if (groups?.Bytes > MostGroupBytes) return null;
             open = further;
+            if (open.Count > 0 || topic != ReadAnswers.Tally || !layout.IsScattered) continue;
+
+            // Only when all have answered can each tell that no record has moved meanwhile.
+            (open, topic) = (nodes.ConvertAll(node => (node, default(IndexPlace?))), ReadAnswers.Rest);
+            question = StretchQuestion.OfKeys(default, descending: false);
         }
 
         return (long)Math.Round(count);

@@ -115,6 +115,7 @@ internal sealed class TransactionChanges
                 : isWanted && HeldOf(_group, change) == HeldKind.None ? new LoggedChange(change, true) { IsPassedOn = true } : Stub(change));
             if (row is not { Table.Definition: { IsRouted: true, Routing.Layout: var layout } }) continue;
             logged[i] = Routing.RoutedShare.Noted(logged[i], layout, was, row.Current, stamp.Origin == _group.State.Self);
+            if (changed && Routing.RoutedShare.Moves(layout, row.Key, was, row.Current)) row.Table.Keeping.MovedAfter = _group.Head;
             _group.HasRoutedChanges = true;
         }
 

@@ -34,6 +34,9 @@ internal sealed class StretchWalk(IReadView view, TableDefinition table, Layout 
         /// <summary>This node answers for the record.</summary>
         Sure,
 
+        /// <summary>Another holder answers for the record, unless it has just moved.</summary>
+        Spare,
+
         /// <summary>The record may be found once its rows are united.</summary>
         Doubtful,
     }
@@ -41,32 +44,34 @@ internal sealed class StretchWalk(IReadView view, TableDefinition table, Layout 
     public ScannedStretch Scan()
     {
         var (found, bytes, shapes) = (new List<ScannedRow>(), 0L, new ShapeCache(64));
-        var choice = _statement?.Choice() ?? question.Best?.Choice();
+        var (choice, spares) = (_statement?.Choice() ?? question.Best?.Choice(), new HashSet<RecordKey>());
         while (Next(isFull: found.Count >= question.Limit || bytes >= MostBytes) is var finding and not Finding.End)
         {
             var record = _records.Current;
-            if (finding == Finding.Passed || (finding == Finding.Sure && choice?.TryAdd(record) == true)) continue;
-            Keep(record, finding == Finding.Sure);
+            if (finding == Finding.Passed) continue;
+            if (finding == Finding.Doubtful || choice?.TryAdd(record) != true) Keep(record, finding);
+            else if (finding == Finding.Spare) spares.Add(new RecordKey(record.Key.Span.ToArray()));
         }
 
         if (choice is null) return new ScannedStretch(found, _horizon);
         foreach (var key in choice.Chosen)
         {
             _row = null;
-            if (view.TryRead(table, key, out var record)) Keep(record, isSure: bytes < 4 * MostBytes);
+            if (!view.TryRead(table, key, out var record)) continue;
+            Keep(record, spares.Contains(key) ? Finding.Spare : bytes < 4 * MostBytes ? Finding.Sure : Finding.Doubtful);
         }
 
         found.Sort((left, right) => question.Walk.Compare(left.Place, right.Place));
         return new ScannedStretch(found, _horizon);
 
-        void Keep(in VisibleRecord record, bool isSure)
+        void Keep(in VisibleRecord record, Finding finding)
         {
             if (question.PlaceOf(record) is not { } place) return;
-            var row = isSure ? _row ?? view.ReadRow(table, place.Key) : null;
+            var row = finding == Finding.Sure ? _row ?? view.ReadRow(table, place.Key) : null;
             if (row is { Adds.IsEmpty: true } && question.Needs is { } needs)
                 row = row with { Value = RecordBuilder.Only(row.Value, needs.Contains, shapes),
                     Patched = row.Patched.RemoveAll(each => !needs.Contains(each.Name)) };
-            found.Add(new ScannedRow(place, row));
+            found.Add(new ScannedRow(place, row) { IsSpare = finding == Finding.Spare });
             bytes += place.Key.Length + place.Value.Length + (row?.Value.Values.Length ?? 0);
         }
     }
@@ -77,7 +82,7 @@ internal sealed class StretchWalk(IReadView view, TableDefinition table, Layout 
         var (count, groups) = (0, question.Statement is { } part ? new PartialGroups(part) : null);
         while (Next(isFull: groups?.Bytes >= MostBytes) is var finding and not Finding.End)
         {
-            if (finding == Finding.Passed) continue;
+            if (finding is Finding.Passed or Finding.Spare) continue;
             if (finding == Finding.Doubtful || (groups is not null && !_statement!.TryAdd(_records.Current, groups))) return null;
             count++;
         }
@@ -131,7 +136,7 @@ internal sealed class StretchWalk(IReadView view, TableDefinition table, Layout 
         // Such a row lacks values that another node has, so it cannot be tested here.
         var isWhole = PartialRow.IsWhole(row.Value);
         if (!row.Alive || (isHolder && !isWhole)) return Finding.Doubtful;
-        if (isCalm && isHolder) return Sender(count) == _self ? Test(record) : Finding.Passed;
+        if (isCalm && isHolder) return Test(record) is var tested && tested == Finding.Sure && Sender(count) != _self ? Finding.Spare : tested;
         return (isWhole ? Test(record) == Finding.Passed : isCalm || question.Sieve?.Passes(record.Record) == false) ? Finding.Passed : Finding.Doubtful;
     }
 

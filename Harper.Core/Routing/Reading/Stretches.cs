@@ -6,7 +6,14 @@ namespace Harper.Core.Routing;
 
 /// <summary>A place of a scan.</summary>
 /// <param name="Row">Null: the node cannot vouch that its row is the record, so the asker reads it by its key.</param>
-internal readonly record struct ScannedRow(IndexPlace Place, Row? Row);
+internal readonly record struct ScannedRow(IndexPlace Place, Row? Row)
+{
+    /// <summary>Another holder should send the row. It may not know yet that it is one, because the record has just moved.</summary>
+    public bool IsSpare { get; init; }
+
+    /// <summary>What two nodes have said about one place.</summary>
+    public ScannedRow With(ScannedRow other) => IsSpare ? other : other.IsSpare ? this : new(Place, null);
+}
 
 /// <summary>What a node has found in one stretch of a scan.</summary>
 /// <param name="Horizon">The place up to which it has looked; null: to the end.</param>
@@ -17,7 +24,12 @@ internal sealed record ScannedStretch(List<ScannedRow> Rows, IndexPlace? Horizon
     {
         var (from, rows, found) = (new StoredReader(bytes), new SentRows(), new List<ScannedRow>());
         var horizon = ReadHorizon(ref from);
-        while (!from.AtEnd) found.Add(new ScannedRow(HolderAnswer.ReadPlace(ref from), rows.Read(ref from)));
+        while (!from.AtEnd)
+        {
+            var place = HolderAnswer.ReadPlace(ref from);
+            found.Add(from.Byte() != 0 ? new ScannedRow(place, null) { IsSpare = true } : new ScannedRow(place, rows.Read(ref from)));
+        }
+
         return new ScannedStretch(found, horizon);
     }
 
@@ -26,10 +38,11 @@ internal sealed record ScannedStretch(List<ScannedRow> Rows, IndexPlace? Horizon
         var (bytes, rows) = (new ArrayBufferWriter<byte>(), new SentRows());
         var to = new StoredWriter(bytes);
         WriteHorizon(to, Horizon);
-        foreach (var (place, row) in Rows)
+        foreach (var each in Rows)
         {
-            HolderAnswer.WritePlace(to, place);
-            rows.Write(to, row);
+            HolderAnswer.WritePlace(to, each.Place);
+            to.Byte(each.IsSpare ? (byte)1 : (byte)0);
+            if (!each.IsSpare) rows.Write(to, each.Row);
         }
 
         return bytes.WrittenMemory;
