@@ -38,7 +38,7 @@ public sealed class TableWrites(IDatabaseDirectory databases, NodeName self, Ope
         init => (field = value)?.Strict = new StrictWrites(value!, this);
     }
 
-    private RoutedWrites Routed => field ??= new RoutedWrites(Spread!.Of) { KnowsGreatestKey = _keys.KnowsGreatest };
+    private RoutedWrites Routed => field ??= new RoutedWrites(Spread!.Of) { KnowsGreatestKey = _keys.KnowsGreatest, Memory = settings.Memory };
 
     /// <summary>Writes the records of a JSON array, or deletes the records whose keys it lists, as one transaction.</summary>
     public async Task<WriteOutcome> WriteAsync(WriteArguments arguments, string? user, CancellationToken cancellation = default)

@@ -74,8 +74,8 @@ internal sealed class Deliveries(RoutedTable routed)
     public async Task TendAsync()
     {
         if (routed.Routing is not { } routing) return;
-        var delivered = ToAll(routing);
         var before = _swept is { } last && last.Under.Since == routing.Since && last.Under.Layout.Id == routing.Layout.Id ? last : null;
+        var delivered = await HeldWrites.AppliedAsync(routed, ToAll(routing), before?.Delivered ?? []).ConfigureAwait(false);
 
         // A row can go only when one of its holders has just passed it, so rows that wait for a node that is away are not looked at again and again.
         var (after, upTo) = (double.PositiveInfinity, 0d);

@@ -44,6 +44,7 @@ internal static class RoutedAnswers
 
         // 30 to 39: writes.
         LateVersions.Topic => LateVersions.AnswerAsync(table, question),
+        HeldWrites.Topic => HeldWrites.AnswerAsync(table, question),
         GreatestKeys.Topic => GreatestKeys.AnswerAsync(table, question),
 
         // 40 to 49: reads.

@@ -4,6 +4,7 @@ using Harper.Actors.Residency;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
+using Harper.Core.Memory;
 using Harper.Core.Operations;
 using Harper.Core.Routing;
 using Harper.Core.Schema;
@@ -24,6 +25,9 @@ internal sealed class RoutedWrites(Func<IDatabaseHandle, TableDefinition, Spread
     /// <summary>Whether this node knows the greatest of its counted keys of a table in the whole cluster; null: it knows none.</summary>
     public Func<TableDefinition, bool>? KnowsGreatestKey { get; init; }
 
+    /// <summary>What the borrowed rows of a transaction take their memory from.</summary>
+    public MemoryBudget Memory { get; init; } = MemoryBudget.Unbounded;
+
     /// <param name="tellsHolders">The result shall name the holders of what was written.</param>
     /// <exception cref="OperationError">502: a write depends on a record whose holders do not answer.</exception>
     public async Task<CommitResult> CommitAsync(
@@ -32,9 +36,10 @@ internal sealed class RoutedWrites(Func<IDatabaseHandle, TableDefinition, Spread
     {
         for (var attempt = 1; ; attempt++)
         {
+            using var room = new Room(Memory);
             var borrowing = new List<Task<TableLoan>>(1);
             foreach (var table in RoutedIn(request, database.Engine.Catalog))
-                borrowing.Add(BorrowAsync(tableOf(database, table), table, request, tellsHolders, cancellation));
+                borrowing.Add(BorrowAsync(tableOf(database, table), table, request, tellsHolders, room, cancellation));
             var loans = borrowing.Count == 0 ? default : ImmutableArray.Create(await Task.WhenAll(borrowing).ConfigureAwait(false));
             var result = await send(request with { Loans = loans }).ConfigureAwait(false);
             if (result is not CommitResult.Rejected { Reason: CommitRejection.StaleLoan } || attempt == MostAttempts) return result;
@@ -54,7 +59,7 @@ internal sealed class RoutedWrites(Func<IDatabaseHandle, TableDefinition, Spread
     }
 
     private async Task<TableLoan> BorrowAsync(
-        SpreadTable spread, TableDefinition table, CommitRequest.Local request, bool tellsHolders, CancellationToken cancellation)
+        SpreadTable spread, TableDefinition table, CommitRequest.Local request, bool tellsHolders, Room room, CancellationToken cancellation)
     {
         var layout = table.Routing!.Layout;
         var loan = new TableLoan(table.Name, layout.Id, spread.Database.Engine.Counts.Commits, spread.Database.Now) { TellsHolders = tellsHolders };
@@ -62,7 +67,7 @@ internal sealed class RoutedWrites(Func<IDatabaseHandle, TableDefinition, Spread
         if (keys.Count == 0) return loan;
         var areCountedFree = KnowsGreatestKey?.Invoke(table) == true;
         bool MayBeBlind(int write) => BlindWrites.MayBeBlind(request.Writes.ItemRef(write), table, areCountedFree);
-        var options = new LookupOptions { OthersOnly = true, Patience = writes.TrueForAll(MayBeBlind) ? BlindPatience : null };
+        var options = new LookupOptions { OthersOnly = true, Patience = writes.TrueForAll(MayBeBlind) ? BlindPatience : null, Takes = room.Take };
         var found = await RoutedLookup.FindAsync(spread, keys, options, cancellation).ConfigureAwait(false);
         var rows = new List<(RecordKey Key, Core.Records.Row Row)>();
         HashSet<RecordKey>? blind = null;
@@ -108,5 +113,27 @@ internal sealed class RoutedWrites(Func<IDatabaseHandle, TableDefinition, Spread
             keys.Add(key);
             writes.Add(write);
         }
+    }
+
+    /// <summary>A short list of keys may borrow many long records.</summary>
+    private sealed class Room(MemoryBudget budget) : IDisposable
+    {
+        private const int FreeBytes = 1 << 20;
+
+        private readonly Lock _lock = new();
+        private MemoryLease? _lease;
+        private long _bytes;
+
+        /// <exception cref="OperationError">413 or 503: the node has no memory for them.</exception>
+        public void Take(int bytes)
+        {
+            lock (_lock)
+            {
+                // The writer makes a changed row beside each borrowed one.
+                if ((_bytes += 2L * bytes) > FreeBytes) (_lease ??= new MemoryLease(budget)).Need(_bytes);
+            }
+        }
+
+        public void Dispose() => _lease?.Dispose();
     }
 }

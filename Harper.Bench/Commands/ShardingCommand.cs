@@ -40,7 +40,9 @@ internal static class ShardingCommand
                     foreach (var copies in (int[])[size, 2])
                     {
                         var cost = cluster.Write(copies, records, batch);
-                        if (round == 1) Console.WriteLine($"| {size} nodes | {copies} | {cost.CpuMicroseconds:0} µs | {cost.DiskBytes / 1000:0.0} kB |");
+                        var row = $"| {size} nodes | {copies} | {cost.CpuMicroseconds:0} µs | {cost.DiskBytes / 1000:0.0} kB |";
+                        if (round == 1) Console.WriteLine(row);
+                        else Console.Error.WriteLine($"warming up: {row}");
                     }
                 }
             }

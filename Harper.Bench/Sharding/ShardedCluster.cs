@@ -51,7 +51,8 @@ internal sealed class ShardedCluster(SystemUnderTest system, string folder, stri
         foreach (var (_, client) in _nodes) written += Confirm(client, table, written);
         Thread.Sleep(Aftermath);
         var (cpuAfter, bytesAfter) = Used();
-        Wait.Until("the table has every record", Deadline, () => First.Count(table) == written, pauseMs: 500);
+        var count = $$"""{"operation":"sql","sql":"SELECT COUNT(*) AS n FROM {{table.Database}}.{{table.Name}}"}""";
+        Wait.Until("the table has every record", Deadline, () => First.Run(count)[0].GetProperty("n").GetInt64() == written, pauseMs: 500);
         if (copies < _nodes.Count) Wait.Until("each record has its copies and no more", Deadline, () => Held(table) == copies * written, pauseMs: 500);
         First.Run($$"""{"operation":"drop_table","database":"{{table.Database}}","table":"{{table.Name}}","replicated":true}""");
         return new RecordCost((cpuAfter - cpu) * 1e6 / written, (double)(bytesAfter - bytes) / written);

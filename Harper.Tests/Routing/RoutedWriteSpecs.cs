@@ -160,6 +160,23 @@ public sealed class RoutedWriteSpecs
         await Wait.UntilAsync(() => cluster.Nodes.Sum(Listed) == 2 * 60, "each record has two copies");
     }
 
+    [Fact]
+    public async Task A_write_that_its_holders_set_aside_for_its_time_should_stay_with_its_node_until_they_apply_it()
+    {
+        await using var cluster = await StartAsync(3, OnTheFirstTwo);
+        cluster[2].MoveClock(100_000);
+        var insert = new { operation = "insert", table = "dog", records = new[] { new { id = 1 } }, replicatedConfirmation = 2 };
+        await cluster[2].CallAsync(insert);
+        await Routed(cluster[2]).Deliveries.TendAsync();
+        Assert.Null(Stored(cluster[0], 1));
+        Assert.Equal([1], Ids(await cluster[2].CallAsync(insert), "skipped_hashes"));
+
+        foreach (var holder in cluster.Nodes.Take(2)) holder.MoveClock(100_000);
+        await cluster[0].InsertAsync("dog", 2, "Rex");
+        await Wait.UntilAsync(() => Stored(cluster[2], 1) is null, "the passing row has gone");
+        Assert.All(cluster.Nodes.Take(2), holder => Assert.NotNull(Stored(holder, 1)));
+    }
+
     private static long Listed(ClusterNode node) => node.Databases.Find(DatabaseName.Data)!.Engine.Counts.Rows[new TableName("dog")];
 
     private static List<ClusterNode> HoldersOf(RoutedCluster cluster, int id) =>

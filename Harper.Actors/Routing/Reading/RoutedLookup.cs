@@ -28,6 +28,9 @@ internal readonly record struct LookupOptions
     /// <summary>This node's own rows are taken from this view, as long as no row can have come since it was opened.</summary>
     public IReadView? Own { get; init; }
 
+    /// <summary>Hears the bytes of each answer, on any thread, and may end the lookup by an exception.</summary>
+    public Action<int>? Takes { get; init; }
+
     /// <summary>The versions that the caller's session has written or seen.</summary>
     public ImmutableDictionary<NodeName, double>? AtLeast { get; init; }
 }
@@ -233,6 +236,7 @@ internal sealed class RoutedLookup
             var (answer, failure) = await _routed.AskAsync(node, ReadAnswers.Rows, question, patience, _cancellation, _options.AtLeast, _layout)
                 .ConfigureAwait(false);
             if (answer is null) return (null, rows, failure);
+            _options.Takes?.Invoke(answer.Body.Length);
             try
             {
                 done += RowsByKey.Read(answer.Body, CollectionsMarshal.AsSpan(share).Slice(done, count), rows);
