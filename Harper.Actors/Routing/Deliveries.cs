@@ -70,7 +70,7 @@ internal sealed class Deliveries(RoutedTable routed)
             throw new Core.Operations.OperationError(503, Database.RefusesWrites ?? "the database is stopping");
     }
 
-    /// <summary>Drops the passing rows that have reached their holders since the last call. One call at a time.</summary>
+    /// <summary>Drops the passing rows that have reached their holders since the last call.</summary>
     public async Task TendAsync()
     {
         if (routed.Routing is not { } routing) return;

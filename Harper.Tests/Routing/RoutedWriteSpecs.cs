@@ -14,21 +14,22 @@ using static Harper.Tests.Routing.RoutedCluster;
 namespace Harper.Tests.Routing;
 
 /// <summary>Writes to a routed table through nodes that do not hold its records.</summary>
-public sealed class RoutedWriteSpecs
+public sealed class RoutedWriteSpecs(RoutedWriteSpecs.Three three) : IClassFixture<RoutedWriteSpecs.Three>
 {
     private static readonly object OnTheFirstTwo = new { nodes = new[] { "127.0.0.1", "127.0.0.2" } };
 
     [Fact]
     public async Task Any_node_should_judge_writes_as_a_holder_does_and_only_holders_should_hear_of_them()
     {
-        await using var cluster = await StartAsync(4, new { replicateTo = 1 });
+        var cluster = three.Cluster;
+        await cluster.CreateAsync("dog", new { replicateTo = 1 });
         var ids = Enumerable.Range(0, 40).ToArray();
-        await cluster[0].CallAsync(new { operation = "insert", table = "dog", records = ids.Select(id => new { id, age = 1 }), replicatedConfirmation = 3 });
+        await cluster[0].CallAsync(new { operation = "insert", table = "dog", records = ids.Select(id => new { id, age = 1 }), replicatedConfirmation = 2 });
         Assert.All(ids, id => Assert.All(HoldersOf(cluster, id), holder => Assert.NotNull(Stored(holder, id))));
         foreach (var node in cluster.Nodes.Skip(1))
         {
             var logged = node.Databases.Find(DatabaseName.Data)!.Engine.ReadLog(0, int.MaxValue).Transactions.SelectMany(entry => entry.Changes);
-            Assert.Equal(ids.Count(id => HoldersOf(cluster, id).Contains(node)), logged.Count());
+            Assert.Equal(ids.Count(id => HoldersOf(cluster, id).Contains(node)), logged.Count(each => each.Change.Table.Value == "dog"));
         }
 
         var again = await cluster[1].CallAsync(new { operation = "insert", table = "dog", records = ids.Append(40).Select(id => new { id, age = 9 }) });
@@ -36,7 +37,7 @@ public sealed class RoutedWriteSpecs
         var records = ids.Append(41).Select(id => new { id, name = "Rex" });
         var updated = await cluster[2].CallAsync(new { operation = "update", table = "dog", records, replicatedConfirmation = 2 });
         Assert.Equal([41], Ids(updated, "skipped_hashes"));
-        Assert.Equal([0, 1], Ids(await cluster[3].CallAsync(new { operation = "delete", table = "dog", ids = new[] { 0, 1, 41 } }), "deleted_hashes"));
+        Assert.Equal([0, 1], Ids(await cluster[1].CallAsync(new { operation = "delete", table = "dog", ids = new[] { 0, 1, 41 } }), "deleted_hashes"));
 
         await Wait.UntilAsync(
             () => ids.All(id => cluster.Nodes.TrueForAll(node => HoldersOf(cluster, id).Contains(node)
@@ -52,8 +53,12 @@ public sealed class RoutedWriteSpecs
         var (first, second, writer) = (cluster[0], cluster[1], cluster[2]);
         var records = new[] { new { id = 1, age = 1 }, new { id = 2, age = 1 } };
         await first.CallAsync(new { operation = "insert", table = "dog", records, replicatedConfirmation = 1 });
-        await cluster.StopAsync(first);
         await cluster.StopAsync(second);
+
+        // The node that holds nothing of the write confirms its version, which is no copy.
+        var confirmed = new { operation = "upsert", table = "dog", records, replicatedConfirmation = 1, replicatedConfirmationTimeout = 900 };
+        Assert.Equal(504, (await first.TryCallAsync(confirmed)).Status);
+        await cluster.StopAsync(first);
 
         var (status, refusal) = await writer.TryCallAsync(new { operation = "insert", table = "dog", records = new[] { new { id = 1, age = 2 } } });
         Assert.Equal(502, status);
@@ -71,62 +76,55 @@ public sealed class RoutedWriteSpecs
     }
 
     [Fact]
-    public async Task A_confirmation_should_not_come_from_a_node_that_holds_nothing_of_the_write()
-    {
-        await using var cluster = await StartAsync(3, OnTheFirstTwo);
-        await cluster.StopAsync(cluster[1]);
-        var records = new[] { new { id = 1 } };
-        var write = new { operation = "upsert", table = "dog", records, replicatedConfirmation = 1, replicatedConfirmationTimeout = 900 };
-        Assert.Equal(504, (await cluster[0].TryCallAsync(write)).Status);
-    }
-
-    [Fact]
     public async Task A_counted_key_should_pass_over_those_that_only_other_nodes_hold()
     {
-        await using var cluster = await StartAsync(3, OnTheFirstTwo);
-        var first = Keys(await cluster[2].CallAsync(new { operation = "insert", table = "dog", records = new[] { new { age = 1 } } })).Single();
+        var (cluster, table) = (three.Cluster, "counted");
+        await cluster.CreateAsync(table, OnTheFirstTwo);
+        var first = Keys(await cluster[2].CallAsync(new { operation = "insert", table, records = new[] { new { age = 1 } } })).Single();
         var taken = Enumerable.Range(1, 50).Select(step => new { id = first + step, age = 2 });
-        await cluster[0].CallAsync(new { operation = "insert", table = "dog", records = taken, replicatedConfirmation = 1 });
-        var next = await cluster[2].CallAsync(new { operation = "insert", table = "dog", records = new[] { new { age = 3 }, new { age = 3 } } });
+        await cluster[0].CallAsync(new { operation = "insert", table, records = taken, replicatedConfirmation = 1 });
+        var next = await cluster[2].CallAsync(new { operation = "insert", table, records = new[] { new { age = 3 }, new { age = 3 } } });
         Assert.Equal([first + 51, first + 52], Keys(next));
     }
 
     [Fact]
     public async Task An_upsert_elsewhere_should_be_refused_only_if_it_would_create_a_record_that_may_not_be()
     {
-        await using var cluster = await StartAsync(3, residency: null);
+        var (cluster, table) = (three.Cluster, "typed");
         object[] attributes = [new { name = "id", type = "ID" }, new { name = "name", type = "String", nullable = false }, new { name = "age", type = "Int" }];
-        await cluster[0].CallAsync(new { operation = "create_table", table = "dog", primary_key = "id", attributes, residency = OnTheFirstTwo });
-        await cluster.UntilProvenAsync();
+        await cluster[0].CallAsync(new { operation = "create_table", table, primary_key = "id", attributes, residency = OnTheFirstTwo });
+        await cluster.UntilProvenAsync(table);
         using (var session = cluster[0].Data.Open(OperationNode.Admin))
         {
-            var table = session.Table(DatabaseName.Data, new TableName("dog"), Grants.All);
-            foreach (var key in (string[])["rex", "null"]) session.Write(table, WriteMode.Put, KeyCodec.FromText(key), """{"name":"Rex"}"""u8.ToArray());
+            var access = session.Table(DatabaseName.Data, new TableName(table), Grants.All);
+            foreach (var key in (string[])["rex", "null"]) session.Write(access, WriteMode.Put, KeyCodec.FromText(key), """{"name":"Rex"}"""u8.ToArray());
             await session.CommitAsync(new ConfirmationWish(1, null), TestContext.Current.CancellationToken);
         }
 
         object[] records = [new { id = "rex", age = 1 }, new { id = "new", age = 1 }, new { id = "null", name = "A" }, new { id = "undefined", name = "A" }];
-        var answers = await Task.WhenAll(records.Select(one => cluster[2].TryCallAsync(new { operation = "upsert", table = "dog", records = new[] { one } })));
+        var answers = await Task.WhenAll(records.Select(one => cluster[2].TryCallAsync(new { operation = "upsert", table, records = new[] { one } })));
         Assert.Equal([200, 400, 200, 400], answers.Select(answer => answer.Status));
 
         // The short way of the other tables must not end with the first routed one.
         await cluster[2].CallAsync(new { operation = "create_table", table = "cat", primary_key = "id" });
         Assert.NotNull(cluster[2].Data.Bind(DatabaseName.Data, new TableName("cat")));
-        Assert.Null(cluster[2].Data.Bind(DatabaseName.Data, new TableName("dog")));
+        Assert.Null(cluster[2].Data.Bind(DatabaseName.Data, new TableName(table)));
     }
 
     [Fact]
     public async Task Of_inserts_of_one_key_through_one_node_exactly_one_should_be_taken_while_passing_rows_go()
     {
-        await using var cluster = await StartAsync(3, OnTheFirstTwo, Quick with { Interval = TimeSpan.FromMilliseconds(20) });
+        var (cluster, table) = (three.Cluster, "raced");
+        await cluster.CreateAsync(table, OnTheFirstTwo);
         var ids = Enumerable.Range(0, LongRun.Scale(60, 20_000)).ToList();
         var inserted = await Task.WhenAll(Enumerable.Range(0, 4).Select(writer => Task.Run(async () =>
         {
             var taken = new List<int>();
             foreach (var id in ids)
             {
-                var answer = await cluster[2].CallAsync(new { operation = "insert", table = "dog", records = new[] { new { id, writer } } });
+                var answer = await cluster[2].CallAsync(new { operation = "insert", table, records = new[] { new { id, writer } } });
                 taken.AddRange(Ids(answer, "inserted_hashes"));
+                if (writer == 0) await Routed(cluster[2], table).Deliveries.TendAsync();
             }
 
             return taken;
@@ -137,13 +135,15 @@ public sealed class RoutedWriteSpecs
     [Fact]
     public async Task A_wish_of_a_single_write_should_bring_its_record_to_the_named_nodes()
     {
-        await using var cluster = await StartAsync(3, OnTheFirstTwo);
+        var (cluster, table) = (three.Cluster, "wished");
+        await cluster.CreateAsync(table, OnTheFirstTwo);
         var records = new[] { new { id = 1, age = 1 } };
-        await cluster[2].CallAsync(new { operation = "insert", table = "dog", records, replicateTo = new[] { cluster[1].Name }, replicatedConfirmation = 1 });
+        await cluster[2].CallAsync(new { operation = "insert", table, records, replicateTo = new[] { cluster[1].Name }, replicatedConfirmation = 1 });
         await Wait.UntilAsync(
-            () => Stored(cluster[0], 1) is null && Stored(cluster[1], 1) is not null && Stored(cluster[2], 1) is { IsPassing: false }, "it lies as wished");
-        await cluster[0].CallAsync(new { operation = "update", table = "dog", records = new[] { new { id = 1, age = 2 } }, replicatedConfirmation = 2 });
-        Assert.All(cluster.Nodes.Skip(1), node => Assert.Equal("age=2 id=1", Text(Stored(node, 1))));
+            () => Stored(cluster[0], 1, table) is null && Stored(cluster[1], 1, table) is not null && Stored(cluster[2], 1, table) is { IsPassing: false },
+            "it lies as wished");
+        await cluster[0].CallAsync(new { operation = "update", table, records = new[] { new { id = 1, age = 2 } }, replicatedConfirmation = 2 });
+        Assert.All(cluster.Nodes.Skip(1), node => Assert.Equal("age=2 id=1", Text(Stored(node, 1, table))));
     }
 
     [Fact]
@@ -189,4 +189,14 @@ public sealed class RoutedWriteSpecs
     private static string? Text(Row? row) => row is { Exists: true }
         ? string.Join(' ', Records.Text(row.Value).Split(' ').Where(part => !part.StartsWith("__", StringComparison.Ordinal)))
         : null;
+
+    /// <summary>The nodes of the specs that stop none of them.</summary>
+    public sealed class Three : IAsyncLifetime
+    {
+        internal RoutedCluster Cluster { get; private set; } = null!;
+
+        public async ValueTask InitializeAsync() => Cluster = await StartAsync(3, residency: null);
+
+        public ValueTask DisposeAsync() => Cluster.DisposeAsync();
+    }
 }
