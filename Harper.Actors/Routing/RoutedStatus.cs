@@ -32,7 +32,16 @@ internal sealed class RoutedStatus(RoutedTable routed, TableRouting routing)
     {
         get
         {
-            if (Loss is { } loss) yield return Gone(loss);
+            if (RoutingSteps.IsCutOff(_now))
+            {
+                yield return "This node has only its share of the records and no peer for the others, so reads fail: add it to the cluster again, "
+                    + "or send 'set_residency' to go on with that share";
+            }
+            else if (Loss is { } loss)
+            {
+                yield return Gone(loss);
+            }
+
             if (Unreachable is not null)
             {
                 yield return "All holders of some records are away, so reads of them and searches fail: bring the nodes back, "
@@ -68,7 +77,7 @@ internal sealed class RoutedStatus(RoutedTable routed, TableRouting routing)
     public static string? WhyNot(RoutedTable routed) => routed.Steering.Seen.Situation is var now && now.Refusal is { } refusal ? refusal
         : routed.Routing is { IsRouted: true } ? null
         : !now.Peers.Any() ? "no other node shares it"
-        : now.Peers.FirstOrDefault(peer => peer.State != HolderState.Present) is { } away ? $"{away.Name} does not answer"
+        : now.Peers.FirstOrDefault(peer => peer.State != HolderState.Present) is { } away ? $"{away.Name} does not count now ({away.Trouble})"
         : routed.Routing?.Loss is not null ? "records may be gone"
         : null;
 

@@ -69,6 +69,12 @@ internal sealed class RoutedSteering(RoutedTable routed)
         }
     }
 
+    /// <summary>An operator has set the rule, so a node that is cut off goes on with the records that it has.</summary>
+    public Task GoOnAloneAsync() => Look().Situation is { Own.Routing: { } routing } now && RoutingSteps.IsCutOff(now)
+        ? Table.Database.CommitOrThrowAsync<CommitResult.SchemaChanged>(new CommitRequest.Schema(
+            [new SchemaEdit.Route(Table.Name, routing with { Relied = [LayoutChoice.Of(now, routing.Layout.IsEverywhere)] })]))
+        : Task.CompletedTask;
+
     private SchemaEdit? EditFor(RoutingSituation now) =>
         RoutingSteps.MustJoin(now) ? new SchemaEdit.JoinRouting(Table.Name)
         : RoutingSteps.Next(now) is var next && next != now.Own.Routing ? new SchemaEdit.Route(Table.Name, next) { Of = now.Own.Routing, IsConditional = true }

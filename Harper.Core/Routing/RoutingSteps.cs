@@ -43,7 +43,7 @@ internal static class RoutingSteps
         if (now.Own.Routing is not { Layout: var layout } own) return false;
         var reports = now.Members.Select(member => (member.Name, Report: now.ReportOfPresent(member))).ToList();
         if (reports.Exists(each => each.Report is { } report && !(report.Walked && report.LayoutId == layout.Id))) return false;
-        if (layout.Nodes.Any(node => IsGone(now, node))) return false;
+        if (layout.Nodes.Any(node => IsGone(now, node)) || IsCutOff(now)) return false;
 
         var silent = reports.Where(each => each.Report is null).Select(each => each.Name).ToHashSet();
         if (own.Relied.IsEmpty) return silent.Count == 0 && (reports.Count > 1 || layout.IsStrict);
@@ -56,6 +56,13 @@ internal static class RoutingSteps
     /// <summary>A walk that could drop nothing proves nothing. A node that has returned holds every row, and the others need its word to return too.</summary>
     public static bool CountsAsWalked(TableRouting routing, bool hasWalked) =>
         routing.IsRouted ? hasWalked && routing.Mode != RoutingMode.Routed : routing.Layout.IsEverywhere;
+
+    /// <summary>
+    /// Whether the node has no peer left, and only a share of the records. It may be the one that was removed, so it takes its share for the whole table only
+    /// on an operator's word.
+    /// </summary>
+    public static bool IsCutOff(RoutingSituation now) =>
+        !now.Peers.Any() && now.Own.Routing?.Relied.Any(layout => !layout.IsCoveredBy(node => node.Name == now.Self)) == true;
 
     /// <summary>Why records may be gone: all holders of some were removed, or have begun anew. Null: nothing says so.</summary>
     public static string? LossOf(RoutingSituation now)

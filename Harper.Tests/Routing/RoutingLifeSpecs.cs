@@ -70,6 +70,12 @@ public sealed class RoutingLifeSpecs
 
         await Wait.UntilAsync(async () =>
             (await cluster[0].TryCallAsync(new { operation = "remove_node", hostname = joined.Name })).Status == 200, "it may go");
+        await UntilAlarmAsync(joined, "This node has only its share");
+        var all = new { operation = "sql", sql = "SELECT id FROM data.dog" };
+        await Assert.ThrowsAnyAsync<Exception>(() => joined.CallAsync(all));
+        await joined.CallAsync(new { operation = "set_residency", table = "dog", residency = new { copies = 1 } });
+        await Wait.UntilAsync(() => RoutedCluster.Routed(joined) is { IsProven: true, Relied: [{ Nodes: [_] }] }, "it goes on alone");
+        Assert.Equal(share.Count, (await joined.CallAsync(all)).GetArrayLength());
         await cluster.StopAsync(joined);
         await UntilAsync(cluster, 2 * Rows);
         await Wait.UntilAsync(async () => (await StatusAsync(cluster[1])).GetProperty("records").GetInt32() == Rows, "each record is counted once");

@@ -15,6 +15,9 @@ internal sealed class HostProcess : NodeProcess
     /// </summary>
     public string[] Launcher { get; init; } = ["env", "--default-signal"];
 
+    /// <summary>The <c>harper.dll</c> of the next start; null: that of this build.</summary>
+    public string? Program { get; set; }
+
     /// <summary>The settings that every node of ours has in specs, with changes. An empty value removes a setting.</summary>
     public static Dictionary<string, string> EnvironmentOf(TestNode node, (string Key, string Value)[] changes)
     {
@@ -37,7 +40,7 @@ internal sealed class HostProcess : NodeProcess
 
     protected override ProcessStartInfo Command()
     {
-        var start = new ProcessStartInfo(Launcher[0], [.. Launcher[1..], "dotnet", typeof(Harper.Host.HostStartException).Assembly.Location]);
+        var start = new ProcessStartInfo(Launcher[0], [.. Launcher[1..], "dotnet", Program ?? typeof(Harper.Host.HostStartException).Assembly.Location]);
         foreach (var (key, value) in _environment) start.Environment[key] = value;
         return start;
     }

@@ -23,6 +23,8 @@ internal sealed class ResidencyOperations(IDatabaseDirectory databases, SpreadTa
         if (rule.By is { } by && databases.Require(arguments.Database, 404).Require(arguments.Table, 404).Find(by) is null)
             throw OperationError.Bad($"'by' names '{by}', which is no attribute of '{arguments.Database}.{arguments.Table}'");
         await tables.SetRuleAsync(arguments.Database, arguments.Table, rule).ConfigureAwait(false);
+        foreach (var table in tables.All.Where(table => table.Database.Name == arguments.Database && table.Name == arguments.Table))
+            await table.Routed.Steering.GoOnAloneAsync().ConfigureAwait(false);
         return OperationAnswer.Message($"residency of '{arguments.Database}.{arguments.Table}' successfully set; 'residency_status' shows the records moving");
     }
 
