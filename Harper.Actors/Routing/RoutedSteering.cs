@@ -16,8 +16,12 @@ internal sealed class RoutedSteering(RoutedTable routed)
 {
     private const double StalledMs = 60_000;
 
+    /// <summary>How long a node still answers routed questions after the last node has returned, for the reads that began before.</summary>
+    private const double LingerMs = 10_000;
+
     private volatile Sight? _seen;
     private (int Progress, double Since) _standstill;
+    private double _routedAt = double.NegativeInfinity;
     private int _isStepping;
 
     /// <summary>What the last step saw.</summary>
@@ -75,10 +79,14 @@ internal sealed class RoutedSteering(RoutedTable routed)
             [new SchemaEdit.Route(Table.Name, routing with { Relied = [LayoutChoice.Of(now, routing.Layout.IsEverywhere)] })]))
         : Task.CompletedTask;
 
-    private SchemaEdit? EditFor(RoutingSituation now) =>
-        RoutingSteps.MustJoin(now) ? new SchemaEdit.JoinRouting(Table.Name)
-        : RoutingSteps.Next(now) is var next && next != now.Own.Routing ? new SchemaEdit.Route(Table.Name, next) { Of = now.Own.Routing, IsConditional = true }
-        : null;
+    private SchemaEdit? EditFor(RoutingSituation now)
+    {
+        if (RoutingSteps.MustJoin(now)) return new SchemaEdit.JoinRouting(Table.Name);
+        if (now.Heard.Prepend(now.Own).Any(report => report.Routing is { IsRouted: true })) _routedAt = Table.Now;
+        var (own, next) = (now.Own.Routing, RoutingSteps.Next(now));
+        var lingers = next is null && own is { IsRouted: false } && now.Refusal is not null && Table.Now - _routedAt < LingerMs;
+        return next == own || lingers ? null : new SchemaEdit.Route(Table.Name, next) { Of = own, IsConditional = true };
+    }
 
     /// <summary>A peer that is slow with its own walk says so itself, and the keeper names peers with other layouts.</summary>
     private void WatchProgress(Sight sight)
