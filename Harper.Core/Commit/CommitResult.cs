@@ -35,7 +35,11 @@ public abstract record CommitResult
     public sealed record Maintained(long Count) : CommitResult;
 
     /// <param name="Done">For each row of the request: whether it is now as the request wants it.</param>
-    internal sealed record Kept(ImmutableArray<bool> Done, int Changed) : CommitResult;
+    internal sealed record Kept(ImmutableArray<bool> Done, int Changed) : CommitResult
+    {
+        /// <summary>The indexes of the taken rows whose records this node did not hold before.</summary>
+        public ImmutableHashSet<int> Arrived { get; init; } = [];
+    }
 
     /// <param name="Position">How far the log is done.</param>
     internal sealed record Scrubbed(double Position) : CommitResult;

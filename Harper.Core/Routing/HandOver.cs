@@ -1,10 +1,22 @@
 using System.Buffers;
 using System.Collections.Immutable;
+using Harper.Core.Commit;
 using Harper.Core.Keys;
 using Harper.Core.Records;
 using Harper.Core.Residency;
 
 namespace Harper.Core.Routing;
+
+/// <summary>What became of a row that a node was asked to take or to drop.</summary>
+internal enum Handling : byte
+{
+    Refused,
+
+    Done,
+
+    /// <summary>The node has taken a record of a scattered table that it did not hold. Its log has no entry for it, so the asker must look for twins.</summary>
+    Arrived,
+}
 
 /// <summary>
 /// The questions of the slow path and their bytes: each names keys, and may go on with something for each key. For malformed bytes, readers throw
@@ -56,7 +68,10 @@ internal static class HandOver
     public static ImmutableArray<(RecordKey Key, Row Row)> ReadRows(ReadOnlyMemory<byte> bytes, IReadOnlyList<RecordKey> keys) =>
         [.. HolderAnswer.ReadRows(bytes, new HolderQuestion(HolderTopic.Rows, default, default) { Keys = keys }).Select(lent => (lent.Key, lent.Row))];
 
-    public static ReadOnlyMemory<byte> Write(IEnumerable<bool> done) => done.Select(each => each ? (byte)1 : (byte)0).ToArray();
+    public static Handling[] OutcomesOf(CommitResult.Kept kept) =>
+        [.. kept.Done.Select((isDone, i) => !isDone ? Handling.Refused : kept.Arrived.Contains(i) ? Handling.Arrived : Handling.Done)];
+
+    public static ReadOnlyMemory<byte> Write(Handling[] outcomes) => Array.ConvertAll(outcomes, outcome => (byte)outcome);
 
     public static ReadOnlyMemory<byte> WriteVersions(params ReadOnlySpan<double> versions)
     {
@@ -65,6 +80,8 @@ internal static class HandOver
         return bytes.WrittenMemory;
     }
 
-    public static bool[] ReadDone(ReadOnlyMemory<byte> bytes, int count) =>
-        bytes.Length == count ? [.. bytes.ToArray().Select(each => each == 1)] : throw new InvalidDataException("The answer is about other rows.");
+    public static Handling[] ReadOutcomes(ReadOnlyMemory<byte> bytes, int count) =>
+        bytes.Length == count && !bytes.Span.ContainsAnyExceptInRange((byte)0, (byte)Handling.Arrived)
+            ? Array.ConvertAll(bytes.ToArray(), outcome => (Handling)outcome)
+            : throw new InvalidDataException("The answer is about other rows than the question.");
 }

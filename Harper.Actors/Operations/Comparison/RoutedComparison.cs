@@ -94,7 +94,8 @@ internal sealed class RoutedComparison(RoutedTable routed, TableRouting routing,
             var (had, now) = (own.DistinctBy(each => each.Index).ToDictionary(), routed.Table.Now);
             var lacking = asked.Where(i => united[i] is { } row && SharedRows.PrintOf(row, now) != SharedRows.PrintOf(had.GetValueOrDefault(i), now)
                 && RowPlace.Includes(Layout, node, keys[i], row, had.ContainsKey(i)));
-            return (await path.GiveAsync(node, [.. lacking.Select(i => (keys[i], united[i]!))]).ConfigureAwait(false)).Count(isTaken => isTaken);
+            return (await path.GiveAsync(node, [.. lacking.Select(i => (keys[i], united[i]!))]).ConfigureAwait(false))
+                .Count(handling => handling != Handling.Refused);
         }
     }
 

@@ -31,7 +31,7 @@ internal static class KeeperAnswers
         return answer;
     }
 
-    public static async Task<ImmutableArray<bool>> TakeAsync(
+    public static async Task<Handling[]> TakeAsync(
         RoutedTable routed, Layout layout, ImmutableArray<(RecordKey Key, Row Row)> rows, CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
@@ -40,18 +40,18 @@ internal static class KeeperAnswers
         var request = new CommitRequest.TakeRows(routed.Table.Name, layout, rows) { Bytes = rows.Sum(each => (long)each.Row.Value.Values.Length) };
         var taken = await routed.Table.Database.CommitOrThrowAsync<CommitResult.Kept>(request).ConfigureAwait(false);
         routed.Keeper.Count(taken: taken.Changed);
-        return taken.Done;
+        return HandOver.OutcomesOf(taken);
     }
 
     /// <param name="readAt">The head of the log before the rows were read; null: another node has read them.</param>
-    public static async Task<ImmutableArray<bool>> DropAsync(
+    public static async Task<Handling[]> DropAsync(
         RoutedTable routed, TableRouting routing, ImmutableArray<(RecordKey Key, ulong Fingerprint)> rows, double? readAt, bool wereDeleted = false)
     {
         using var dropping = routed.Dropping();
         var request = new CommitRequest.DropRows(routed.Table.Name, routing, rows) { ReadAt = readAt, WereDeleted = wereDeleted };
         var dropped = await routed.Table.Database.CommitOrThrowAsync<CommitResult.Kept>(request).ConfigureAwait(false);
         routed.Keeper.Count(dropped: dropped.Changed);
-        return dropped.Done;
+        return HandOver.OutcomesOf(dropped);
     }
 
     private static async Task<ReadOnlyMemory<byte>> VouchAsync(SpreadTable table, RecordKey[] keys)

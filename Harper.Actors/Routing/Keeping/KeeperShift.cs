@@ -68,6 +68,12 @@ internal sealed class KeeperShift
         NoteProgress();
     }
 
+    /// <summary>Gives rows to the slow path of the next step.</summary>
+    public void Doubt(List<RecordKey> keys)
+    {
+        if (_log is not null) _open.Note(keys, keys, _log.Followed, _routed.Table.Now);
+    }
+
     /// <returns>Whether more is waiting.</returns>
     public async Task<bool> StepAsync(SlowPath path, KeeperNotes notes)
     {

@@ -120,9 +120,10 @@ internal sealed class LogDuty(RoutedTable routed, TableRouting routing, double f
                 return lacking.Exists(node => Layout.Holds(node, key, null)) || (entry.Stamp.Origin != routed.Self && !Layout.Holds(routed.Self, key, null));
             if (lacking.Count > 0 || entry.Position <= _seenTo) return true;
 
-            // The holders ask for a row that only passes here. A put may have a twin elsewhere, and a delete may have missed one.
-            return view.ReadRow(table, key) is { IsPassing: false } row
-                && (change.Kind != ChangeKind.Patch || !row.Alive || MayMove(change) || !Layout.Holds(routed.Self, key, row));
+            // The holders ask for a row that only passes here. A put may have a twin elsewhere, a delete may have missed one, and a write of
+            // this node may have borrowed a row that has moved on since.
+            return view.ReadRow(table, key) is { IsPassing: false } row && (change.Kind != ChangeKind.Patch || entry.Stamp.Origin == routed.Self
+                || !row.Alive || MayMove(change) || !Layout.Holds(routed.Self, key, row));
         }
     }
 

@@ -69,7 +69,13 @@ internal sealed class RoutedKeeper(RoutedTable routed)
 
         var present = routing.Layout.Nodes.Select(node => node.Name).Where(node => node != routed.Self && routed.IsPresent(node)).ToHashSet();
         var path = new SlowPath(routed, routing, present, cancellation);
-        if (notes.TakeCrowded() is { Count: > 0 } crowded) await HotCounters.SumAsync(routed, routing, crowded, path, cancellation).ConfigureAwait(false);
+        if (notes.TakeCrowded() is { Count: > 0 } crowded)
+        {
+            // A record of a scattered table may move on while its sums travel.
+            if (routing.Layout.IsScattered) shift.Doubt(crowded);
+            await HotCounters.SumAsync(routed, routing, crowded, path, cancellation).ConfigureAwait(false);
+        }
+
         shift.Meet(present);
 
         // Until all nodes are routed no row may go, and every change still reaches every node.

@@ -36,6 +36,8 @@ internal sealed class SlowPath(RoutedTable routed, TableRouting routing, IReadOn
 
     private NodeName Self => routed.Self;
 
+    private bool AreAllPresent => Layout.Nodes.All(node => node.Name == Self || present.Contains(node.Name));
+
     /// <param name="onAway">Hears of each node that a row needs, and that is away.</param>
     /// <returns>The keys that must come again.</returns>
     public async Task<List<RecordKey>> PlaceAsync(List<RecordKey> keys, Action<RecordKey, NodeName> onAway)
@@ -62,9 +64,9 @@ internal sealed class SlowPath(RoutedTable routed, TableRouting routing, IReadOn
     }
 
     /// <summary>Gives rows to a node, which may be this one, and says which of them it has on its disk now.</summary>
-    public async Task<List<bool>> GiveAsync(NodeName node, List<(RecordKey Key, Row Row)> rows)
+    public async Task<List<Handling>> GiveAsync(NodeName node, List<(RecordKey Key, Row Row)> rows)
     {
-        var done = new List<bool>();
+        var done = new List<Handling>();
         while (done.Count < rows.Count)
         {
             var bytes = 0L;
@@ -77,8 +79,8 @@ internal sealed class SlowPath(RoutedTable routed, TableRouting routing, IReadOn
             }
 
             var body = HandOver.Write([.. some.Select(each => each.Key)], HandOver.Write(some.Select(each => each.Row)));
-            var taken = await AskAsync(node, HandOver.Take, body, answer => HandOver.ReadDone(answer, some.Length)).ConfigureAwait(false);
-            done.AddRange(taken ?? new bool[some.Length]);
+            var taken = await AskAsync(node, HandOver.Take, body, answer => HandOver.ReadOutcomes(answer, some.Length)).ConfigureAwait(false);
+            done.AddRange(taken ?? new Handling[some.Length]);
         }
 
         return done;
@@ -144,10 +146,10 @@ internal sealed class SlowPath(RoutedTable routed, TableRouting routing, IReadOn
         deleted.RemoveAll(item => item.IsOpen);
 
         // A record of a scattered table may have moved to a node that is away. The table is walked again when that is back.
-        if (deleted.Count == 0 || (Layout.IsScattered && present.Count < Layout.Nodes.Length - 1)) return;
+        if (deleted.Count == 0 || (Layout.IsScattered && !AreAllPresent)) return;
         var done = await KeeperAnswers.DropAsync(routed, routing, [.. deleted.Select(item => (item.Key, item.OwnPrint))], null, wereDeleted: true)
             .ConfigureAwait(false);
-        for (var i = 0; i < deleted.Count; i++) deleted[i].IsOpen = !done[i];
+        for (var i = 0; i < deleted.Count; i++) deleted[i].IsOpen = done[i] == Handling.Refused;
     }
 
     /// <summary>Fetches each form of a row that is not the own one, from one node that has it.</summary>
@@ -186,9 +188,6 @@ internal sealed class SlowPath(RoutedTable routed, TableRouting routing, IReadOn
                 var theirs = node != Self ? item.Prints.GetValueOrDefault(node) : item.Own is { IsPassing: false } ? item.OwnPrint : 0;
                 if (theirs == print || theirs == whole) item.Vouched++;
                 else lacking.Add((node, item));
-
-                // A holder that gets the key only now has no entry in its log, so this node asks for it whether the key has come to lie elsewhere too.
-                item.HasMoved |= theirs == 0 && Layout.IsScattered;
             }
         }
 
@@ -197,11 +196,12 @@ internal sealed class SlowPath(RoutedTable routed, TableRouting routing, IReadOn
         {
             for (var i = 0; i < some.Count; i++)
             {
-                if (done[i]) some[i].Vouched++;
-                else some[i].IsOpen = true;
+                if (done[i] == Handling.Refused) some[i].IsOpen = true;
+                else some[i].Vouched++;
+                some[i].HasMoved |= done[i] == Handling.Arrived;
             }
 
-            if (node != Self) Handed += done.Count(each => each);
+            if (node != Self) Handed += done.Count(each => each != Handling.Refused);
         }
     }
 
@@ -214,19 +214,22 @@ internal sealed class SlowPath(RoutedTable routed, TableRouting routing, IReadOn
             var united = item.United!;
             if (item.Holders.IsEmpty && united.HasValues) continue;
             var stays = united.IsGoneHere ? RowPlace.Includes(Layout, Self, item.Key, united, hasKey: true) : item.Holders.Contains(Self);
+
+            // A walk knows only the rows that are here, so a node that must still ask one that is away keeps its row.
+            if (!stays && !item.IsOnlyPartial && Layout.IsScattered && !AreAllPresent) continue;
             if (item.Own is not null && !stays) leaving.Add((Self, item));
             if (Layout.IsScattered && !item.IsOnlyPartial) leaving.AddRange(item.Prints.Keys.Except(item.Holders).Select(node => (node, item)));
         }
 
         foreach (var (_, some, done) in await AskEachAsync(leaving, DropAtAsync).ConfigureAwait(false))
-            for (var i = 0; i < some.Count; i++) some[i].IsOpen |= done?[i] != true;
+            for (var i = 0; i < some.Count; i++) some[i].IsOpen |= done?[i] != Handling.Done;
 
-        async Task<bool[]?> DropAtAsync(NodeName node, List<Item> some)
+        async Task<Handling[]?> DropAtAsync(NodeName node, List<Item> some)
         {
             if (node == Self)
-                return [.. await KeeperAnswers.DropAsync(routed, routing, [.. some.Select(item => (item.Key, item.OwnPrint))], readAt).ConfigureAwait(false)];
+                return await KeeperAnswers.DropAsync(routed, routing, [.. some.Select(item => (item.Key, item.OwnPrint))], readAt).ConfigureAwait(false);
             var body = HandOver.Write(KeysOf(some), HolderAnswer.Of([.. some.Select(item => item.Prints[node])]));
-            return await AskAsync(node, HandOver.Drop, body, answer => HandOver.ReadDone(answer, some.Count)).ConfigureAwait(false);
+            return await AskAsync(node, HandOver.Drop, body, answer => HandOver.ReadOutcomes(answer, some.Count)).ConfigureAwait(false);
         }
     }
 

@@ -16,7 +16,7 @@ internal static class HandOverResolution
 
     public static CommitResult Take(CommitGroup group, CommitRequest.TakeRows request)
     {
-        var (done, changed) = (new bool[request.Rows.Length], 0);
+        var (done, changed, arrived) = (new bool[request.Rows.Length], 0, ImmutableHashSet.CreateBuilder<int>());
         if (!group.State.Tables.TryGetValue(request.Table, out var table) || !request.Under.Equals(table.Definition.Routing?.Layout)) return Kept(done, 0);
         for (var i = 0; i < done.Length; i++)
         {
@@ -41,10 +41,12 @@ internal static class HandOverResolution
             group.State.ConflictWatch.OnLent(table.Id, given);
             group.Head = Math.Max(group.Head, united.Latest.Version);
             changed++;
+            if (request.Under.IsScattered && united.HasValues
+                && (before is null or { IsPassing: true } || before.Base != united.Base || !request.Under.Holds(group.State.Self, key, before))) arrived.Add(i);
         }
 
         ResidencyResolution.Sync(group);
-        return Kept(done, changed);
+        return Kept(done, changed) with { Arrived = arrived.ToImmutable() };
     }
 
     public static CommitResult Drop(CommitGroup group, CommitRequest.DropRows request)

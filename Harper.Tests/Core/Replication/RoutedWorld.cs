@@ -293,7 +293,9 @@ internal sealed class RoutedWorld : SimulatedNetwork
             var expected = _ledger.Expected(key, rows.Aggregate((Row?)null, (all, row) => RowUnion.Of(all, row, default)), _gone);
             foreach (var (node, row) in _nodes.Zip(rows))
             {
-                var wanted = RoutedLedger.TextOf(layout.Holds(node.Self, key, expected) ? expected : null);
+                // A row without a place stays with the nodes that have its key, if any does.
+                var hasKey = row is not null || rows.TrueForAll(other => other is null);
+                var wanted = RoutedLedger.TextOf(expected is not null && RowPlace.Includes(layout, node.Self, key, expected, hasKey) ? expected : null);
                 if (RoutedLedger.TextOf(row) != wanted || row is { IsPassing: true })
                     return $"{node.Self} has {RoutedLedger.TextOf(row)} for {wanted}: {_ledger.StoryOf(key)}";
             }

@@ -17,6 +17,10 @@ public sealed class RoutingModelSpecs
 
     private static readonly string[] Single = ["""{"copies":1}""", """{"copies":1,"by":"x"}""", """{"copies":2}"""];
 
+    /// <summary>Every node is inside, since the requests that an outside node passes on are not simulated.</summary>
+    private static readonly string[] Strict = [.. ByValue[..1].Concat(Single).Select(rule =>
+        $$"""{"strict":true,"nodes":["127.0.0.1","127.0.0.2","127.0.0.3","127.0.0.4","127.0.0.5"],{{rule[1..]}}""")];
+
     [Fact]
     public Task Records_placed_by_key_should_survive_cuts_kills_and_new_nodes() => CheckAsync(new(ByKey));
 
@@ -31,6 +35,9 @@ public sealed class RoutingModelSpecs
 
     [Fact]
     public Task Settlement_should_revive_no_record_and_count_each_addition_once() => CheckAsync(new([.. ByKey, .. ByValue], Settles: true));
+
+    [Fact]
+    public Task Former_holders_of_a_strict_table_should_drop_a_record_without_hearing_of_its_move() => CheckAsync(new(Strict));
 
     /// <summary>Runs without a synchronization context, so that all code goes on in the very step that answers it.</summary>
     private static Task CheckAsync(RoutedTraits traits) => Task.Run(() =>
