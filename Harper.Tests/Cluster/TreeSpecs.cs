@@ -99,6 +99,47 @@ public sealed class TreeSpecs : ClusterSpecBase
         await Wait.UntilAsync(async () => (await StatusAsync(leaf)).Contains($"The hub {A} cannot take the changes of this leaf"), "the alarm is raised");
     }
 
+    [Fact]
+    public async Task A_leaf_should_exchange_with_its_hub_over_TLS_and_be_pinged_by_it()
+    {
+        var prefix = Loopback.TakePrefix();
+        var hub = await StartAsync(new ClusterNodeOptions($"{prefix}.1") { Secure = new SecureNode(), IsBrisk = true });
+        var leaf = await StartAsync(new ClusterNodeOptions($"{prefix}.2") { Secure = new SecureNode(), IsBrisk = true, Hubs = [hub.Name] });
+        await leaf.InsertAsync("dog", 1, "from the leaf");
+        await leaf.CallAsync(new { operation = "add_node", url = hub.Url, verify_tls = false, authorization = Credentials });
+        await Wait.UntilAsync(() => hub.Has("dog", 1), "the hub has the row of the leaf");
+        await hub.InsertAsync("dog", 2, "from the hub");
+        await Wait.UntilAsync(() => leaf.Has("dog", 2), "the leaf has the row of the hub");
+        await Wait.UntilAsync(() => hub.Board.Find(new NodeName(leaf.Name))!.Databases["data"].Receiving?.LatencyMs is not null, "the hub knows the latency");
+    }
+
+    [Fact]
+    public async Task A_leaf_that_joins_a_routed_table_should_never_answer_with_a_part_of_it()
+    {
+        await using var cluster = await Routing.RoutedCluster.StartAsync(3, new { copies = 1 });
+        var ids = Enumerable.Range(0, 20).ToArray();
+        await cluster[1].CallAsync(new { operation = "insert", table = "dog", records = ids.Select(id => new { id, name = "rex" }) });
+        var leaf = await cluster.AddAsync(options => options with { Hubs = [A] });
+        await Wait.UntilAsync(
+            async () =>
+            {
+                // No database is whole before its first copy has ended.
+                if (leaf.Databases.Find(DatabaseName.Data)?.Engine.Positions is not { HasHistory: true, Copy: null }) return false;
+                try
+                {
+                    var (status, found) = await leaf.TryCallAsync(new { operation = "search_by_id", table = "dog", ids, get_attributes = (string[])["name"] });
+                    if (status == 200) Assert.Equal(ids.Length, found.GetArrayLength());
+                    return status == 200;
+                }
+                catch (Harper.Core.Operations.OperationError refused) when (refused.Status >= 500)
+                {
+                    return false;
+                }
+            },
+            "the leaf has all records",
+            ask: async () => string.Join('\n', await Task.WhenAll(cluster.Nodes.Select(node => node.CallAsync(new { operation = "residency_status" })))));
+    }
+
     private static async Task<string> StatusAsync(ClusterNode node) => (await node.CallAsync(new { operation = "cluster_status" })).GetRawText();
 
     private static string[] Names(JsonElement answer, string list) =>
