@@ -12,12 +12,11 @@ namespace Harper.Actors.Callers;
 internal sealed class SessionReads(SessionToken? brought)
 {
     private readonly Dictionary<(DatabaseName Database, NodeName Origin), double> _seen = [];
-    private volatile SessionToken _needed = brought ?? new(0, []);
 
     /// <summary>The versions that holders must have, of the origins among these nodes but one.</summary>
     public ImmutableDictionary<NodeName, double> AtLeast(DatabaseName database, IEnumerable<NodeName> nodes, NodeName except)
     {
-        var (marks, versions) = (_needed.Marks, ImmutableDictionary<NodeName, double>.Empty);
+        var (marks, versions) = (brought?.Marks ?? [], ImmutableDictionary<NodeName, double>.Empty);
         foreach (var node in marks.Length == 0 ? [] : nodes.Where(node => node != except))
         {
             var key = SessionMark.KeyOf(database, node);
@@ -38,15 +37,6 @@ internal sealed class SessionReads(SessionToken? brought)
         }
     }
 
-    /// <summary>Another node has committed a write for the request, which its further reads must see.</summary>
-    public void Wrote(DatabaseName database, Stamp stamp)
-    {
-        lock (_seen)
-        {
-            if (Note(database, stamp)) _needed = _needed.With([new SessionMark(SessionMark.KeyOf(database, stamp.Origin), stamp.Version)]);
-        }
-    }
-
     /// <param name="counts">Whether a token may name an origin.</param>
     public SessionMark[] Marks(Func<DatabaseName, NodeName, bool> counts)
     {
@@ -57,9 +47,8 @@ internal sealed class SessionReads(SessionToken? brought)
         }
     }
 
-    private bool Note(DatabaseName database, Stamp stamp)
+    private void Note(DatabaseName database, Stamp stamp)
     {
         if (stamp.Version > _seen.GetValueOrDefault((database, stamp.Origin))) _seen[(database, stamp.Origin)] = stamp.Version;
-        return stamp.Version > 0;
     }
 }

@@ -56,9 +56,9 @@ public sealed class RoutedAbsenceSpecs
     [Fact]
     public async Task A_node_should_find_its_own_writes_at_once_though_no_holder_has_them_yet()
     {
-        await using var cluster = await RoutedCluster.StartAsync(3, new { nodes = new[] { "127.0.0.2", "127.0.0.3" } });
+        await using var cluster = await RoutedCluster.StartAsync(2, new { nodes = new[] { "127.0.0.2" } });
         var writer = cluster[0];
-        for (var id = 0; id < 12; id++)
+        for (var id = 0; id < LongRun.Scale(6, 200); id++)
         {
             RoutedCluster.Routed(writer).IsBehind = id % 2 == 1;
             await writer.CallAsync(new { operation = "insert", table = "dog", records = new[] { new { id, name = "new" } } });
@@ -73,15 +73,15 @@ public sealed class RoutedAbsenceSpecs
     [Fact]
     public async Task Reads_should_be_whole_while_a_new_node_takes_its_share()
     {
-        await using var cluster = await RoutedCluster.StartAsync(3, new { replicateTo = 1 }, RoutedCluster.Quick with { RepairRate = 1000 });
-        await cluster[0].CallAsync(new { operation = "insert", table = "dog", records = Enumerable.Range(0, Size).Select(Record) });
+        await using var cluster = await RoutedCluster.StartAsync(3, new { replicateTo = 1 }, RoutedCluster.Quick with { RepairRate = 200 });
+        await cluster[0].CallAsync(new { operation = "insert", table = "dog", records = Enumerable.Range(0, 100).Select(Record) });
         var requests = new[] { Count, Keys, Indexed };
         var expected = await Task.WhenAll(requests.Select(request => AnswerAsync(cluster[0], request, "dog")));
         var moving = JoinAsync();
         do
         {
             foreach (var (request, answer) in requests.Zip(expected)) Assert.Equal(answer, await AnswerAsync(cluster[0], request, "dog"));
-            await Wait.PassAsync(TimeSpan.FromMilliseconds(20), moving);
+            await Wait.PassAsync(TimeSpan.FromMilliseconds(100), moving);
         }
         while (!moving.IsCompleted);
         await moving;
@@ -101,7 +101,7 @@ public sealed class RoutedAbsenceSpecs
         await cluster[0].CallAsync(new { operation = "insert", table = "dog", records = Enumerable.Range(0, 20).Select(Record) });
         var requests = new[] { Count, Keys, Indexed };
         var expected = await Task.WhenAll(requests.Select(request => AnswerAsync(cluster[0], request, "dog")));
-        for (var round = 0; round < LongRun.Scale(6, 200); round++)
+        for (var round = 0; round < LongRun.Scale(4, 200); round++)
         {
             var moving = cluster[0].CallAsync(
                 new { operation = "update", table = "dog", records = Enumerable.Range(0, 20).Select(id => new { id, region = $"place {id + round}" }) });

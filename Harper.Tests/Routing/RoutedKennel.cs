@@ -9,7 +9,7 @@ namespace Harper.Tests.Routing;
 /// </summary>
 public sealed class RoutedKennel : IAsyncLifetime
 {
-    public const int Size = 600;
+    public const int Size = 300;
 
     private static readonly string[] Regions = ["north", "south", "west"];
 

@@ -4,6 +4,7 @@ using Harper.Core.Identity;
 using Harper.Core.Positions;
 using Harper.Core.Reading;
 using Harper.Core.Routing;
+using Harper.Core.Schema;
 using Harper.Core.Sessions;
 using Harper.Core.TransactionLog;
 using Harper.Core.Transactions;
@@ -20,6 +21,9 @@ internal sealed class StreamToOurs(SubscriptionSource source, SubscriptionWork w
 
     /// <summary>After which key the quarantine is read on; null once all of it was sent.</summary>
     private ReadOnlyMemory<byte>? _held = ReadOnlyMemory<byte>.Empty;
+
+    /// <summary>The catalog under which the last stretch was written.</summary>
+    private DatabaseCatalog _written = source.Database.Engine.Catalog;
 
     public override bool SendsContentsFirst => true;
 
@@ -86,6 +90,7 @@ internal sealed class StreamToOurs(SubscriptionSource source, SubscriptionWork w
     public override double? Write(in ReadStretch read, bool isWhole)
     {
         var (send, catalog) = (read.Selected.Send, _database.Engine.Catalog);
+        if (!ReferenceEquals(catalog, _written)) AnnounceAttributes(catalog);
         if (!send.IsEmpty && _changes.Offer(Work.Plan.Filter, _database.Engine.Positions, catalog)) _changes.AppendMap(Output.Messages);
         foreach (var transaction in send)
         {
@@ -97,6 +102,19 @@ internal sealed class StreamToOurs(SubscriptionSource source, SubscriptionWork w
     }
 
     public override byte[] Position(double position) => ControlFrameCodec.Encode(new ControlFrame.SequenceIdUpdate(position));
+
+    /// <summary>
+    /// A peer learns new attributes from the changes that use them, but of a routed table it may get only their versions. So the names go first, or a session
+    /// that has waited for such a version would miss them there.
+    /// </summary>
+    private void AnnounceAttributes(DatabaseCatalog catalog)
+    {
+        var grown = catalog.Tables.Values.Where(table => table.IsRouted && _written.Find(table.Name)?.Attributes.Length < table.Attributes.Length).ToList();
+        _written = catalog;
+        if (grown.Count == 0) return;
+        var tables = SchemaAnnouncement.Of(catalog, Work.Plan.Filter, withOptions: true).RemoveAll(table => !grown.Exists(each => each.Name == table.Table));
+        if (!tables.IsEmpty) Output.Add(new ControlFrame.DbSchema(tables, _database.Name));
+    }
 
     private void AppendHeldBlobs(LoggedTransaction transaction)
     {
