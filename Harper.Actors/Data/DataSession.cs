@@ -125,7 +125,7 @@ public sealed class DataSession : IDisposable, IQueryScope
     {
         if (RoutedOf(table) is not { } routed) return Task.FromResult<long?>(null);
         var counting = Allowed(table, SearchQuery.Counting(query.Condition));
-        var plan = CostPlanner.Plan(ViewOf(table), DefinitionOf(table), counting, readsOthers: true, maySurvey: false);
+        var plan = RoutedTally.Plan(ViewOf(table), DefinitionOf(table), counting);
         return RoutedTally.RunAsync(routed.Reader, plan, groups, Slices(cancellation).CheckDeadline, cancellation);
     }
 

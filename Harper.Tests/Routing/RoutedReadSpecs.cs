@@ -33,6 +33,8 @@ public sealed class RoutedReadSpecs(RoutedKennel kennel) : IClassFixture<RoutedK
         Statement("SELECT region, AVG(weight) AS a FROM data.TABLE WHERE age BETWEEN 2 AND 9 AND name LIKE '%rex%' GROUP BY region"),
         Statement("SELECT UPPER(region) AS r, COUNT(*) AS n FROM data.TABLE WHERE age <> 1 GROUP BY UPPER(region) HAVING COUNT(*) > 80 ORDER BY n DESC, r"),
         Statement("SELECT region, RANK() OVER (ORDER BY SUM(age)) AS r FROM data.TABLE GROUP BY region"),
+        Statement("SELECT MAX(LENGTH(story)) AS n FROM data.TABLE WHERE region IN ('north', 'west')"),
+        Statement("SELECT COUNT(*) AS n FROM data.TABLE WHERE age = 2 OR region = 'south'"),
         Statement("SELECT COUNT(DISTINCT age) AS n FROM data.TABLE WHERE id < 100"),
         Statement("SELECT id FROM data.TABLE WHERE name LIKE '%x 100'"),
         Statement("SELECT id, weight FROM data.TABLE ORDER BY weight * -1, name DESC LIMIT 3 OFFSET 1"),
@@ -90,7 +92,7 @@ public sealed class RoutedReadSpecs(RoutedKennel kennel) : IClassFixture<RoutedK
 
             // Polls travel too, and a node that is busy for a moment makes the others send records.
             foreach (var request in Narrow)
-                await Wait.UntilAsync(async () => await BytesAsync(request, table) < all / 6, $"few bytes travel from {table} for {request}", seconds: 20);
+                await Wait.UntilAsync(async () => await BytesAsync(request, table) < all / 6, $"few bytes travel from {table} for {request}");
         }
 
         async Task<long> BytesAsync(string request, string table)

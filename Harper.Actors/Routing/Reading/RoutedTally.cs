@@ -1,7 +1,9 @@
 using Harper.Actors.Residency;
 using Harper.Core.Identity;
+using Harper.Core.Reading;
 using Harper.Core.Residency;
 using Harper.Core.Routing;
+using Harper.Core.Schema;
 using Harper.Core.Search;
 using Harper.Core.Sql.Sharing;
 
@@ -12,6 +14,19 @@ internal static class RoutedTally
 {
     /// <summary>More groups are made from the records, because that may go on in a file.</summary>
     private const long MostGroupBytes = 32 << 20;
+
+    /// <summary>Holders walk one range. Where several would find much of the table, reading all of it there costs less than sending what they find.</summary>
+    public static SearchPlan Plan(IReadView view, TableDefinition table, SearchQuery counting)
+    {
+        var plan = CostPlanner.Plan(view, table, counting, readsOthers: true, maySurvey: false);
+        var isBroad = plan.Path is AccessPath.Ordered
+            || (plan.Path is AccessPath.Union union && union.Branches.Any(branch => branch.Path is not AccessPath.ByKey) && FindsMuch(counting.Condition!));
+        return isBroad ? new SearchPlan(table, new AccessPath.KeyScan(default), counting.Condition, Descending: false, []) : plan;
+
+        // The records of this node are no sample for the attribute that places them.
+        bool FindsMuch(SearchCondition condition) => condition.Attributes.Contains(table.Residency!.Rule.By)
+            || SearchEstimates.Of(view, table, condition) >= view.Count(table, exact: false) / 20d;
+    }
 
     /// <summary>How many records a search finds. Null: the holders cannot tell, and the groups are of no use.</summary>
     /// <param name="groups">Null: the records are only counted.</param>
