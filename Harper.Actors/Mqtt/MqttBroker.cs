@@ -161,6 +161,9 @@ internal sealed partial class MqttBroker : IAsyncDisposable
     /// <summary>Null: the table is not routed now.</summary>
     public RoutedTable? RoutedOf(TopicTable table) => Databases.Find(table.Database) is { } database ? Data.RoutedOf(database, table.Name) : null;
 
+    /// <summary>Sessions and wills are stored on every node, so they must name no record of such a table.</summary>
+    public bool IsStrict(TopicTable table) => Databases.Find(table.Database)?.Engine.Catalog.Find(table.Name) is { IsStrict: true };
+
     public void Release(TopicFeed feed)
     {
         lock (_gate)

@@ -19,7 +19,7 @@ internal sealed class MarkedRecord(string table, string name, int firstPlace, Ma
 
     public string Table => table;
 
-    public string Id => IsMarked ? $"{MarkOf(firstPlace)}-{name}" : name;
+    public string Id => IsMarked ? $"{Regions[firstPlace]}-{name}-{MarkOf(firstPlace)}" : name;
 
     public bool IsFinished => _writes is [{ IsDone: false }] || _writes.Count >= (fate == Fate.Deleted ? 2 : 4);
 

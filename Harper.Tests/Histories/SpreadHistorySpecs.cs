@@ -91,7 +91,7 @@ public sealed class SpreadHistorySpecs : IAsyncDisposable
         [
             new { copies = 2 },
             new { by = "region", copies = 2 },
-            new { strict = true, places = Enumerable.Range(0, 2).Select(place => new { prefix = MarkedRecord.MarkOf(place), shard = place + 1, copies = 2 }) },
+            new { strict = true, places = Enumerable.Range(0, 2).Select(place => new { prefix = MarkedRecord.Regions[place], shard = place + 1, copies = 2 }) },
             new { strict = true, by = "region", places = Enumerable.Range(0, 2)
                 .Select(place => new { value = MarkedRecord.Regions[place], shard = place + 1 }) },
         ];

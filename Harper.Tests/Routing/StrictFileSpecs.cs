@@ -2,7 +2,9 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using Harper.Actors.Borders;
+using Harper.Core.Mqtt;
 using Harper.Tests.Histories;
+using Harper.Tests.Mqtt;
 using Harper.Tests.Support;
 using Xunit;
 
@@ -66,6 +68,30 @@ public sealed class StrictFileSpecs(StrictFileSpecs.Pair pair) : IClassFixture<S
     }
 
     [Fact]
+    public async Task Rest_and_Mqtt_should_serve_a_strict_table_of_a_schema_on_a_node_outside()
+    {
+        Task<Exchange> PutAsync(string path, (string, string)? header = null) =>
+            Exchange.PutAsync(Outside, path, new { note = "PRIVATE" }, Wait.Deadline, header);
+        await Wait.UntilAsync(async () => (await PutAsync("Patient/PRIVATE-1")).IsDone, "the node inside has the table");
+        var read = await Exchange.ReadAsync(Outside, "Patient/PRIVATE-1", Wait.Deadline, isCurrent: false);
+        Assert.Equal(412, (await PutAsync("Patient/PRIVATE-1", ("If-Match", "\"other\""))).Status);
+        Assert.Equal(204, (await PutAsync("Patient/PRIVATE-1", ("If-Match", read.Tag!))).Status);
+        Assert.Contains("of a rule that cannot be read", (await PutAsync("Slip/PRIVATE-1")).Body);
+
+        var hello = MqttProbe.Hello("testator");
+        (hello.WillFlag, hello.WillTopic, hello.WillMessage, hello.WillRetain) = (true, "Patient/PRIVATE-2", "{}"u8.ToArray(), true);
+        using (var testator = await MqttProbe.ConnectAsync(Outside.Address, hello)) Assert.Contains("strict table", testator.Welcome.ReasonString);
+        using var client = await MqttProbe.ConnectAsync(Outside.Address, MqttProbe.Hello("durable", expiry: 100));
+        Assert.Equal((int)MqttReason.NotAuthorized, await client.SubscribeAsync("Patient/PRIVATE-1"));
+        Assert.Equal(1, await client.SubscribeAsync("Patient/#"));
+        Assert.Equal("Patient/PRIVATE-1", (await client.HearAsync()).Topic);
+        await client.PublishAsync("Patient/PRIVATE-3", """{"note":"PRIVATE"}""", retain: true);
+        Assert.Equal("Patient/PRIVATE-3", (await client.HearAsync()).Topic);
+        await client.LeaveAsync();
+        Assert.Empty(Traces.InFiles(Outside.Root, "PRIVATE"));
+    }
+
+    [Fact]
     public async Task A_filled_table_that_becomes_strict_should_leave_the_files_of_a_node_outside()
     {
         await Inside.CallAsync(new { operation = "create_table", table = "filled", primary_key = "id" });
@@ -109,12 +135,22 @@ public sealed class StrictFileSpecs(StrictFileSpecs.Pair pair) : IClassFixture<S
 
     public sealed class Pair : IAsyncLifetime
     {
-        internal LinkedNodes<LocalNode> Nodes { get; } = new((address, settings) => new LocalNode(address, settings));
+        private const string Schema = """
+            type Patient @table @export @residency(strict: true, shard: 1) { id: ID @primaryKey note: String }
+            type Slip @table @export @residency(strict: true, shards: 1) { id: ID @primaryKey note: String }
+            """;
+
+        internal LinkedNodes<LocalNode> Nodes { get; } = new((address, settings) =>
+        {
+            var node = new LocalNode(address, settings);
+            BrokerNode.GiveSchema(node, Schema);
+            return node;
+        });
 
         public async ValueTask InitializeAsync()
         {
             Nodes.Start(("REPLICATION_SHARD", "1"));
-            Nodes.Start(("REPLICATION_SHARD", "2"), ("LOGGING_LEVEL", "trace"));
+            Nodes.Start(("REPLICATION_SHARD", "2"), ("LOGGING_LEVEL", "trace"), ("MQTT_NETWORK_PORT", "1883"));
             await Nodes.JoinAllAsync();
         }
 

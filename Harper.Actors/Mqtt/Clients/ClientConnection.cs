@@ -92,6 +92,8 @@ internal static class ClientConnection
         // A will that would be refused later is refused now, while the client can hear it.
         if (will is not null && await Publishes.StoreOneAsync(broker, logIn.Caller, client, will, isTrial: true).ConfigureAwait(false) is { } refusal)
             throw new MqttFault(refusal.Reason, $"The will cannot be published. {refusal.Message}");
+        if (will is not null && broker.IsStrict(broker.Space.Resolve(will.Topic).Table))
+            throw new MqttFault(MqttReason.NotAuthorized, "A will is stored on every node, so it cannot have a topic of a strict table");
         return new StoredSession(client, broker.Self.Value, logIn.Caller.User ?? "", broker.Clock.NowMs)
         {
             IsConnected = true,

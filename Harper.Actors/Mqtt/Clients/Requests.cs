@@ -100,7 +100,8 @@ internal sealed class Requests(
             {
                 var options = new StoredSubscription(
                     filter.Topic, (byte)filter.QualityOfServiceLevel, filter.NoLocal, filter.RetainAsPublished, packet.SubscriptionIdentifier);
-                if (subscriptions.Subscribe(options, (int)filter.RetainHandling).Share is { IsTaken: false } seat) Awaited.Add(seat.TakeAsync(_session.Expiry));
+                var subscription = subscriptions.Subscribe(options, (int)filter.RetainHandling, isDurable: _session.Expiry > 0);
+                if (subscription.Share is { IsTaken: false } seat) Awaited.Add(seat.TakeAsync(_session.Expiry));
                 answer.ReasonCodes.Add((MqttSubscribeReasonCode)options.Qos);
                 MustBeStored = HasSubscribed = true;
             }

@@ -87,10 +87,16 @@ internal sealed class Subscriptions(MqttBroker broker, Caller caller, string cli
 
     /// <param name="retainHandling">As in MQTT 5. 0: retained records are sent; 1: only to a new subscription; 2: never.</param>
     /// <exception cref="MqttFault">The subscription is refused.</exception>
-    public Subscription Subscribe(StoredSubscription options, int retainHandling)
+    public Subscription Subscribe(StoredSubscription options, int retainHandling, bool isDurable)
     {
         var filter = TopicFilter.Parse(options.Filter);
         Check(filter);
+        if ((isDurable || filter.IsShared) && broker.Space.TablesOf(filter).Any(table => broker.IsStrict(table) && NamesKeys(filter, table)))
+        {
+            throw new MqttFault(MqttReason.NotAuthorized,
+                "The filters of durable and shared subscriptions are stored on every node, so they cannot name keys of a strict table: use wildcards alone");
+        }
+
         var isNew = !_byFilter.TryGetValue(filter.Text, out var subscription);
         if (isNew && _byFilter.Count >= broker.Limits.Subscriptions)
             throw new MqttFault(MqttReason.QuotaExceeded, $"A session has at most {broker.Limits.Subscriptions} subscriptions (mqtt.maxSubscriptions)");
@@ -144,6 +150,9 @@ internal sealed class Subscriptions(MqttBroker broker, Caller caller, string cli
         foreach (var subscription in All) broker.Meter.AddSubscription(subscription.Filter, -1);
         Cursors.ForEach(cursor => cursor.Dispose());
     }
+
+    private static bool NamesKeys(TopicFilter filter, TopicTable table) =>
+        filter.Levels.Skip(table.Path.Length == 0 ? 0 : table.Path.Count('/') + 1).Any(level => level is not ("+" or "#"));
 
     private void Check(TopicFilter filter)
     {
