@@ -43,7 +43,7 @@ internal sealed class BorderScrub(SpreadTable spread)
         try
         {
             if (await BorderFindings.InStoreAsync(spread, table, stopping).ConfigureAwait(false) is [_, ..])
-                throw new OperationError(503, "they are still in its store");
+                throw new OperationError(503, "some are still in its store, as 'check_residency' tells");
             if (_compactedUnder != table.Residency) await CompactAsync(table, stopping).ConfigureAwait(false);
             await StepAsync(table, ScrubStep.Reopen).ConfigureAwait(false);
             await StepAsync(table, ScrubStep.Mark).ConfigureAwait(false);

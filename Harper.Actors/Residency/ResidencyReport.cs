@@ -48,6 +48,8 @@ internal static class ResidencyReport
         if (whyNot is not null) json.WriteString("not_routed_because", whyNot);
         if (routed is not null) json.WriteString("layout", table.Routed.Layout.ToString());
         if (routed is not null && (!table.Routed.IsProven || table.Routed.IsBehind)) json.WriteString("waits_because", routed.Awaited);
+        else if (table.Definition is { IsStrict: true } strict && table.Scrub.IsDue(strict))
+            json.WriteString("waits_because", $"this node removes records from before the rule from its files: {table.Scrub.Progress}");
         json.WriteNumber("records", routed?.Records ?? engine.Statistics.Rows.GetValueOrDefault(table.Name));
         if (held is { } count) json.WriteNumber("held", count);
         if (status.IsChecking) json.WriteNumber("checked", status.Checked);

@@ -12,7 +12,7 @@ namespace Harper.Core.Residency;
 /// <summary>Says which nodes may have a record of a strict table in their files. Only the rule counts: no wish, no blob and no state of a node does.</summary>
 internal static class Border
 {
-    private const string NotHere = "may not be stored on";
+    private const string NotHere = "may not be stored on", NoPlace = "No place of the strict rule";
 
     /// <summary>Stands for a record of which only the key is known.</summary>
     public static readonly Row NoRow = new(default, false, EncodedRecord.Empty, [], [], null);
@@ -60,8 +60,10 @@ internal static class Border
         return decides && rule.RefusesUnplaced && rule.TryPlace(write.Key, write.Value, out _, out _, out var isTaken) && !isTaken ? Unplaced(table) : null;
     }
 
+    public static bool IsUnplaced(string refusal) => refusal.StartsWith(NoPlace, StringComparison.Ordinal);
+
     public static string Unplaced(TableDefinition table) =>
-        $"No place of the strict rule of '{table.Name}' takes a record by its {(table.Residency!.Rule.By is { } by ? $"'{by}'" : "key")}, "
+        $"{NoPlace} of '{table.Name}' takes a record by its {(table.Residency!.Rule.By is { } by ? $"'{by}'" : "key")}, "
         + "so nothing was written: correct the record, or give the rule a place for it, or 'nodes' or a 'shard' for all others";
 
     /// <summary>The writer's refusal of a record that has just moved, or whose rule has just changed.</summary>
@@ -70,9 +72,6 @@ internal static class Border
     /// <summary>Only its words tell that refusal, also when another node has given it.</summary>
     public static bool IsOutside(string refusal) =>
         refusal.StartsWith("A record of '", StringComparison.Ordinal) && refusal.Contains(NotHere, StringComparison.Ordinal);
-
-    /// <summary>A key for a text that may be logged.</summary>
-    public static string Shown(TableDefinition table, RecordKey key) => table.IsStrict ? "(key withheld)" : WriteRefusals.TextOf(key);
 
     public static string TooFew(Placement placement, int wanted, int inside) => inside == 0
         ? $"The strict place ({placement.Where}) has no node, so its records can be neither written nor read: add a node to it"

@@ -143,6 +143,22 @@ public sealed class StrictSpecs(StrictSpecs.Nodes nodes) : IClassFixture<StrictS
     }
 
     [Fact]
+    public async Task Records_should_leave_the_log_and_the_rows_of_a_node_that_their_place_has_lost()
+    {
+        await Cluster.CreateAsync("narrowed", new { strict = true, by = "region", nodes = new[] { North.Name, South.Name } });
+        await South.CallAsync(Write("insert", "narrowed", new { id = "NARROWN", region = "north" }, new { id = "NARROWS", region = "south" }));
+        await South.CallAsync(Write("update", "narrowed", new { id = "NARROWN", note = "NARROWN" }));
+        await North.CallAsync(new { operation = "set_residency", table = "narrowed", residency = ByRegion });
+        var told = "";
+        await Wait.UntilAsync(
+            async () => (told = $"{await North.CallAsync(new { operation = "check_residency", table = "narrowed" })}").StartsWith("""{"holds":true"""),
+            "the rule holds", seen: () => told);
+        AssertOnlyIn(north: true, "NARROWN");
+        AssertOnlyIn(north: false, "NARROWS");
+        Assert.Equal("NARROWN", (await ReadAsync(South, "narrowed", "NARROWN")).GetProperty("note").GetString());
+    }
+
+    [Fact]
     public async Task A_split_write_that_fails_should_say_which_records_were_written()
     {
         await Cluster.CreateAsync("partly", ByRegion);

@@ -13,7 +13,7 @@ namespace Harper.Actors.Operations.BulkLoad;
 /// <summary>Encodes records as a write would, but writes nothing. So a load knows line by line what the table refuses before it begins.</summary>
 internal sealed class RecordCheck(TableWrites writes, LoadArguments arguments)
 {
-    private const string Withheld = "does not fit (a node outside of a strict place keeps no reasons: send the record with 'insert' to hear it)";
+    public const string Withheld = "does not fit (a node outside of a strict place keeps no reasons: send the record with 'insert' to hear it)";
 
     public DerivedColumns Derived { get; } = new();
 

@@ -174,6 +174,8 @@ internal sealed class RecordLoad(IDatabaseDirectory databases, ICsvReader csv, T
                 // Either the caller wants refused records left out, or the table has changed since the check.
                 var before = account.Refused;
                 batch = _check.Sift(batch, account);
+                if (account.Refused == before && _check.Withholds && !Core.Residency.Border.IsUnplaced(refused.Message))
+                    throw new OperationError(refused.Status, $"A record {RecordCheck.Withheld}");
                 if (account.Refused == before) throw;
             }
         }
