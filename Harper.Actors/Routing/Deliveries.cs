@@ -11,6 +11,9 @@ namespace Harper.Actors.Routing;
 /// </summary>
 internal sealed class Deliveries(RoutedTable routed)
 {
+    /// <summary>The keeper may make a row passing whose version was just swept. So each stretch of this length is swept once more, later.</summary>
+    private const double LookBackMs = 20_000;
+
     private readonly Lock _lock = new();
     private readonly Dictionary<NodeName, double> _reached = [];
     private (ulong Layout, double Since) _under;
@@ -77,16 +80,22 @@ internal sealed class Deliveries(RoutedTable routed)
         var before = _swept is { } last && last.Under.Since == routing.Since && last.Under.Layout.Id == routing.Layout.Id ? last : null;
         var delivered = await HeldWrites.AppliedAsync(routed, ToAll(routing), before?.Delivered ?? []).ConfigureAwait(false);
 
+        var now = Database.Now;
+        var next = before is null ? new Sweep(routing, delivered, delivered, [], now)
+            : now - before.MarkedAt < LookBackMs ? before with { Delivered = delivered }
+            : new Sweep(routing, delivered, delivered, before.Marked, now);
+        var swept = before is null ? [] : next.MarkedAt == before.MarkedAt ? before.Delivered : before.MarkedBefore;
+
         // A row can go only when one of its holders has just passed it, so rows that wait for a node that is away are not looked at again and again.
         var (after, upTo) = (double.PositiveInfinity, 0d);
         foreach (var (peer, version) in delivered)
         {
-            var from = before?.Delivered.GetValueOrDefault(peer) ?? 0;
+            var from = swept.GetValueOrDefault(peer);
             if (version > from && OwedTo(peer) > from) (after, upTo) = (Math.Min(after, from), Math.Max(upTo, version));
         }
 
         var request = new CommitRequest.SweepPassing(routed.Table.Name, after, upTo) { Under = routing, Delivered = delivered };
-        if (after >= upTo || await SweepAsync(request).ConfigureAwait(false)) _swept = new Sweep(routing, delivered);
+        if (after >= upTo || await SweepAsync(request).ConfigureAwait(false)) _swept = next;
     }
 
     private ImmutableDictionary<NodeName, double> ToAll(TableRouting routing) =>
@@ -126,5 +135,9 @@ internal sealed class Deliveries(RoutedTable routed)
         return false;
     }
 
-    private sealed record Sweep(TableRouting Under, ImmutableDictionary<NodeName, double> Delivered);
+    /// <param name="Marked">What was delivered at the last look back.</param>
+    /// <param name="MarkedBefore">What was delivered at the one before, where the next one begins.</param>
+    private sealed record Sweep(
+        TableRouting Under, ImmutableDictionary<NodeName, double> Delivered, ImmutableDictionary<NodeName, double> Marked,
+        ImmutableDictionary<NodeName, double> MarkedBefore, double MarkedAt);
 }

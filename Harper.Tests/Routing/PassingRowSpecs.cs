@@ -70,6 +70,9 @@ public sealed class PassingRowSpecs : IDisposable
         var loan = Loan() with { Blind = new HashSet<RecordKey> { KeyCodec.FromText("b1"), KeyCodec.FromText("b2") } };
         Assert.Equal([true, true], Write(loan, Upsert("b1", ("x", 1)), Delete("b2")).Done);
         Assert.Equal([ChangeKind.Patch, ChangeKind.Delete], _database.Log().Single().Changes.Select(logged => logged.Change.Kind));
+
+        // Another write of the transaction to the same key must not make an insert take the record for present.
+        Assert.Equal([true, true], Write(loan, Insert("b2", ("x", 1)), Upsert("b2", ("y", 1))).Done);
     }
 
     [Fact]

@@ -56,7 +56,8 @@ internal sealed class RoutedResolution(CommitGroup group, CommitRequest.Local re
     }
 
     /// <summary>Whether the record may lie on holders that have not answered. An upsert must then be a patch, and a delete be sent.</summary>
-    public bool IsBlind(in LocalWrite write) => LoanOf(request, write.Table)?.Blind?.Contains(write.Key) == true;
+    public bool IsBlind(in LocalWrite write) =>
+        write.Mode is WriteMode.Upsert or WriteMode.Delete && LoanOf(request, write.Table)?.Blind?.Contains(write.Key) == true;
 
     /// <summary>Called before the changes are applied. A row that was here for another reason stays an ordinary one, for which the keeper answers.</summary>
     public void NoteOwnRows(TransactionChanges changes)
