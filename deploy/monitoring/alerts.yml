@@ -92,7 +92,7 @@ groups:
           summary: '{{ $labels.instance }} finds no copy of some records of {{ $labels.database }}.{{ $labels.table }}'
           description: >-
             Reads of these records and searches of the table fail. Start their holders, or restore one from its backup. If they are lost,
-            put or delete the records that "harper residency_status" names.
+            follow the alarm in "harper residency_status".
 
       - alert: HarperQuarantine
         expr: harper_quarantine_transactions > 0
