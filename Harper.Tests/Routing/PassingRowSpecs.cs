@@ -65,6 +65,16 @@ public sealed class PassingRowSpecs : IDisposable
     }
 
     [Fact]
+    public void A_passing_row_that_a_write_moves_should_stay_since_its_former_holder_may_lack_the_earlier_write()
+    {
+        Route(ByHome);
+        Write(Loan(), Insert("1", ("home", "b"), ("x", 1)), Insert("2", ("home", "c")));
+        Sweep((C, Write(Loan(), Update("1", ("home", "c")), Update("2", ("x", 2))).Stamp.Version));
+        Assert.Equal("home=c id=1 x=1", _database.Read("1"));
+        Assert.Null(_database.Row("2"));
+    }
+
+    [Fact]
     public void A_blind_upsert_should_be_a_patch_and_a_blind_delete_should_be_written()
     {
         var loan = Loan() with { Blind = new HashSet<RecordKey> { KeyCodec.FromText("b1"), KeyCodec.FromText("b2") } };

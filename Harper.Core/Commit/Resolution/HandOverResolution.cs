@@ -66,7 +66,10 @@ internal static class HandOverResolution
                 (done[i], dropped) = (true, dropped + 1);
             }
             else if (current.IsPassing) done[i] = true;
-            else if (table.Keeping.StrayAt <= request.ReadAt && IsOwnWrite(current) && !RowPlace.Includes(layout, group.State.Self, key, current, true))
+
+            // In a scattered table the log brings every row to the slow path again that changes where it is not held.
+            else if (layout.IsScattered) done[i] = request.ReadAt is not null && current.HasValues && !layout.Holds(group.State.Self, key, current);
+            else if (table.Keeping.StrayAt <= request.ReadAt && IsOwnWrite(current))
             {
                 // A row that this node keeps writing is never unchanged. Only those writes are new in it, so it may go with them.
                 group.Replace(row, current);

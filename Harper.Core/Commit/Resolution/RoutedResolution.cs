@@ -18,6 +18,9 @@ internal sealed class RoutedResolution(CommitGroup group, CommitRequest.Local re
     private readonly Dictionary<PendingRow, (Row? Current, bool Changed)> _lent = [];
     private BitArray? _mayPass;
 
+    /// <summary>The passing rows of scattered tables as they were before, by the index of their change.</summary>
+    private Dictionary<int, Row>? _passed;
+
     /// <summary>The version of the latest change in the loans. The transaction must be later (rule 8).</summary>
     public double Latest { get; private set; }
 
@@ -68,6 +71,7 @@ internal sealed class RoutedResolution(CommitGroup group, CommitRequest.Local re
             if (changes.Row(i) is not { Table.Definition.Routing: { Filters: true } routing } row) continue;
             var own = _lent.Count > 0 && _lent.TryGetValue(row, out var before) ? before.Current : row.Current;
             _mayPass[i] = own is null || (own.IsPassing && own.Latest.Version > routing.Since);
+            if (own is { IsPassing: true } && routing.Layout.IsScattered) (_passed ??= [])[i] = own;
         }
     }
 
@@ -95,6 +99,9 @@ internal sealed class RoutedResolution(CommitGroup group, CommitRequest.Local re
 
             var nodes = layout.IsScattered && current.HasValues ? layout.HoldersOf(row.Key, current) : logged[i].Recipients;
             holders?.TryAdd(string.Join(',', nodes), nodes.Remove(self));
+
+            // A passing row goes when its last holders have its last write, so one with an earlier write for other nodes is left to the keeper.
+            if (_passed?.GetValueOrDefault(i) is { } earlier && !layout.HoldersOf(row.Key, earlier).SequenceEqual(layout.HoldersOf(row.Key, current))) continue;
             if (_mayPass![i] && !nodes.IsEmpty && !nodes.Contains(self) && current.Latest == written.Stamp) row.Current = current with { IsPassing = true };
         }
 
