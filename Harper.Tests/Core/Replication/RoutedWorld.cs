@@ -19,7 +19,8 @@ namespace Harper.Tests.Core.Replication;
 /// <summary>What may happen in a <see cref="RoutedWorld"/> beside writes, reads, cuts, kills, trimmed logs and a node that joins.</summary>
 /// <param name="Rules">The table begins with one of these, and gets others on any node.</param>
 /// <param name="Settles">Minutes pass, and nodes forget tombstones and add counters up.</param>
-internal sealed record RoutedTraits(string[] Rules, bool Settles = false, bool Loses = false);
+/// <param name="Counts">One counter gets so many additions that their origins sum them early.</param>
+internal sealed record RoutedTraits(string[] Rules, bool Settles = false, bool Loses = false, bool Counts = false);
 
 /// <summary>A cluster with a routed table in virtual time, from a seed. Engine, sessions, steering, keepers, writers and readers are the real ones.</summary>
 internal sealed class RoutedWorld : SimulatedNetwork
@@ -113,6 +114,7 @@ internal sealed class RoutedWorld : SimulatedNetwork
         var node = Any();
         switch (Chance.Next(100))
         {
+            case < 25 when _traits.Counts: Count(node); break;
             case < 40: Write(node, [.. SomeKeys().Select(NextWrite)]); break;
             case < 60 when HolderOf(node) is { Table.Definition.IsRouted: true } holder: Watch(ReadAsync(holder)); break;
             case < 70 when HolderOf(node) is { Table.Definition.IsRouted: true } holder: Watch(ScanAsync(holder)); break;
@@ -180,6 +182,12 @@ internal sealed class RoutedWorld : SimulatedNetwork
             _ => Chance.Next(3) == 0 ? WriteMode.Update : WriteMode.Patch,
         };
         return new LocalWrite(Table, KeyCodec.FromNumber(key), mode, change.Value);
+    }
+
+    private void Count(SimulatedNode node)
+    {
+        var add = new LocalWrite(Table, KeyCodec.FromNumber(FirstLasting), WriteMode.Patch, Support.Records.Record(("n", Counter.EncodeAdd(1))));
+        for (var i = 0; i < 12; i++) Write(node, [add]);
     }
 
     private void Write(SimulatedNode node, ImmutableArray<LocalWrite> writes)

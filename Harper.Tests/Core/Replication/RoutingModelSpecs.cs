@@ -39,6 +39,9 @@ public sealed class RoutingModelSpecs
     [Fact]
     public Task Former_holders_of_a_strict_table_should_drop_a_record_without_hearing_of_its_move() => CheckAsync(new(Strict));
 
+    [Fact]
+    public Task Early_sums_of_a_hot_counter_should_count_each_addition_once() => CheckAsync(new([.. ByKey, .. Single], Settles: true, Counts: true));
+
     /// <summary>Runs without a synchronization context, so that all code goes on in the very step that answers it.</summary>
     private static Task CheckAsync(RoutedTraits traits) => Task.Run(() =>
     {
