@@ -14,7 +14,7 @@ internal sealed class MarkingClients : IAsyncDisposable
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(4);
 
-    private readonly Func<ImmutableList<HostProcess>> _members;
+    private readonly Func<ImmutableList<TestNode>> _members;
     private readonly ConcurrentQueue<MarkedRecord> _records = [];
     private readonly ConcurrentDictionary<string, int> _tally = [];
     private readonly ConcurrentDictionary<string, double> _lastWritten = [];
@@ -22,7 +22,7 @@ internal sealed class MarkingClients : IAsyncDisposable
     private readonly Task _running;
     private volatile bool _isStopping;
 
-    public MarkingClients(Func<ImmutableList<HostProcess>> members, int seed)
+    public MarkingClients(Func<ImmutableList<TestNode>> members, int seed)
     {
         _members = members;
         _running = Task.WhenAll(Enumerable.Range(0, Writers + Readers).Select(client =>

@@ -6,7 +6,7 @@ using Xunit;
 namespace Harper.Tests.Histories;
 
 /// <summary>
-/// Random histories on spread and strict tables, on real processes in two places. <c>HARPER_SPREAD_FAULTS=count,seed,kinds</c> sets the faults.
+/// Random histories on spread and strict tables, on nodes in two places. <c>HARPER_SPREAD_FAULTS=count,seed,kinds</c> sets the faults.
 /// </summary>
 [StartsProcesses]
 public sealed class SpreadHistorySpecs : IAsyncDisposable
@@ -14,9 +14,16 @@ public sealed class SpreadHistorySpecs : IAsyncDisposable
     private static readonly string[] Asked =
         (Environment.GetEnvironmentVariable("HARPER_SPREAD_FAULTS") ?? "").Split(',', StringSplitOptions.RemoveEmptyEntries);
 
-    private readonly LinkedNodes<HostProcess> _nodes = new((address, settings) => new HostProcess(address, settings));
-    private readonly Dictionary<HostProcess, int> _places = [];
-    private volatile ImmutableList<HostProcess> _members = [];
+    private static readonly Mishap[] Kinds = Asked.Length > 2 ? [.. Asked[2..].Select(Enum.Parse<Mishap>)]
+        : Asked.Length > 0 || LongRun.IsOn ? Enum.GetValues<Mishap>()
+        : [Mishap.Cut];
+
+    /// <summary>Nodes in this process take a fraction of the time, and do for faults that need no signal.</summary>
+    private readonly LinkedNodes<TestNode> _nodes = new((address, settings) =>
+        Kinds.Any(kind => kind is Mishap.Kill or Mishap.Pause or Mishap.KillAll) ? new HostProcess(address, settings) : new LocalNode(address, settings));
+
+    private readonly Dictionary<TestNode, int> _places = [];
+    private volatile ImmutableList<TestNode> _members = [];
 
     private enum Mishap { Cut, Kill, Pause, Add, Lose, OneLink, KillAll }
 
@@ -27,9 +34,9 @@ public sealed class SpreadHistorySpecs : IAsyncDisposable
     {
         var count = Asked is [var asked, ..] ? int.Parse(asked, CultureInfo.InvariantCulture) : LongRun.Scale(1, 200);
         var seed = Asked is [_, var given, ..] ? int.Parse(given, CultureInfo.InvariantCulture) : 1;
-        var (random, kinds) = (new Random(seed), Asked.Length > 2 ? [.. Asked[2..].Select(Enum.Parse<Mishap>)] : Enum.GetValues<Mishap>());
+        var random = new Random(seed);
 
-        // A place with one node cannot lose it, so the short run does without a fourth process.
+        // A place with one node cannot lose it, so the short run does without a fourth one.
         _members = [.. Enumerable.Range(0, count > 1 ? 4 : 3).Select(number => Start(number % 2))];
         await _nodes.JoinAllAsync();
         await CreateTablesAsync();
@@ -41,7 +48,7 @@ public sealed class SpreadHistorySpecs : IAsyncDisposable
             for (var round = 0; round < count && clients.Violations.IsEmpty; round++)
             {
                 // Each kind comes once before chance takes over.
-                await RunAsync(kinds[round < kinds.Length ? round : random.Next(kinds.Length)], clients, random);
+                await RunAsync(Kinds[round < Kinds.Length ? round : random.Next(Kinds.Length)], clients, random);
                 await clients.UntilWrittenAsync(_members, 10, "after the fault");
                 await clients.SettleAsync(all: false);
             }
@@ -60,7 +67,7 @@ public sealed class SpreadHistorySpecs : IAsyncDisposable
             await Wait.UntilAsync(() => clients.CheckAsync(_members[random.Next(_members.Count)], table, way, random), $"{table} is read as a whole");
         Assert.True(clients.Violations.IsEmpty, string.Join('\n', clients.Violations.Take(8)));
         await UntilAsync("check_residency", told => told.StartsWith("""{"holds":true""", StringComparison.Ordinal), "the rules hold");
-        await Task.WhenAll(_members.Select(node => node.KillAsync()));
+        await Task.WhenAll(_members.Select(EndAsync));
         foreach (var (node, place) in _places)
         {
             if (_members.Contains(node)) Assert.NotEmpty(Traces.InFiles(node.Root, MarkedRecord.MarkOf(place)));
@@ -71,13 +78,15 @@ public sealed class SpreadHistorySpecs : IAsyncDisposable
 
     private static void Say(string line) => TestContext.Current.TestOutputHelper?.WriteLine(line);
 
+    private static Task EndAsync(TestNode node) => node is HostProcess process ? process.KillAsync() : node.StopAsync();
+
     private static string Said(string line)
     {
         Say(line);
         return line;
     }
 
-    private HostProcess Start(int place)
+    private TestNode Start(int place)
     {
         var node = _nodes.Start(
             ("REPLICATION_SHARD", $"{place + 1}"), ("REPLICATION_ROUTETOHOLDERS", "true"), ("LOGGING_LEVEL", "info"));
@@ -140,17 +149,17 @@ public sealed class SpreadHistorySpecs : IAsyncDisposable
                 await OthersGoOnAsync();
                 break;
             case Mishap.Pause:
-                victim.Signal("STOP");
+                ((HostProcess)victim).Signal("STOP");
                 await OthersGoOnAsync();
-                victim.Signal("CONT");
+                ((HostProcess)victim).Signal("CONT");
                 break;
             case Mishap.Kill:
-                await victim.KillAsync();
+                await EndAsync(victim);
                 await OthersGoOnAsync();
                 await victim.StartAgainAsync();
                 break;
             case Mishap.KillAll:
-                await Task.WhenAll(_members.Select(node => node.KillAsync()));
+                await Task.WhenAll(_members.Select(EndAsync));
                 await Task.WhenAll(_members.Select(node => node.StartAgainAsync()));
                 break;
             case Mishap.Add:
@@ -169,18 +178,18 @@ public sealed class SpreadHistorySpecs : IAsyncDisposable
     {
         var node = Start(place);
         await node.WaitUntilAnsweringAsync();
-        await node.CallAsync(LinkedNodes<HostProcess>.Introduction(_members[0]));
+        await node.CallAsync(LinkedNodes<TestNode>.Introduction(_members[0]));
         _members = _members.Add(node);
     }
 
     /// <summary>A write that no second node has confirmed goes with the disk of its node, as in any table. So the clients ask for that meanwhile.</summary>
-    private async Task LoseAsync(HostProcess victim, MarkingClients clients, Func<Task> othersGoOn)
+    private async Task LoseAsync(TestNode victim, MarkingClients clients, Func<Task> othersGoOn)
     {
         await clients.ConfirmAsync(true);
         await UntilCalmAsync();
         await victim.CallAsync(new { operation = "upsert", table = "plain", records = new[] { new { id = 1 } }, replicatedConfirmation = _members.Count - 1 });
         await clients.SettleAsync(all: false);
-        await victim.KillAsync();
+        await EndAsync(victim);
         _members = _members.Remove(victim);
         await othersGoOn();
         await _members[0].CallAsync(new { operation = "remove_node", name = victim.Address });
