@@ -95,7 +95,8 @@ internal static class ResidencyReport
         if (status.Unconfirmed > 0) yield return "The holders of some records have not confirmed them for a minute: see whether changes reach them, and whether all nodes have the same 'replicateTo'";
         if (sharing.Obstacle is { } obstacle) yield return $"This node holds every record, because {obstacle}: let the table flow both ways between all of them";
         foreach (var problem in status.Problems) yield return problem;
-        foreach (var node in sharing.Map.Counted.Where(node => node.Trouble is not null))
+        var isStrict = table.Definition is { IsStrict: true };
+        foreach (var node in sharing.Map.Counted.Where(node => node.Trouble is not null && (!isStrict || table.Holders.MayRoute(node.Name))))
         {
             yield return $"The copies on {node.Name} do not count now ({node.Trouble})"
                 + (node.State == HolderState.Away && !(routed?.Missing > 0) ? "; other nodes take over its share after 'replication.repairAfter'" : "");
