@@ -24,7 +24,7 @@ internal sealed class MarkedRecord(string table, string name, int firstPlace, Ma
     public bool IsFinished => _writes is [{ IsDone: false }] || _writes.Count >= (fate == Fate.Deleted ? 2 : 4);
 
     /// <summary>Every answer must have the record from now on.</summary>
-    public bool IsSettled => _settled > 0 && fate != Fate.Deleted;
+    public bool IsSettled => _settled > 0 && _writes[0].IsDone && fate != Fate.Deleted;
 
     public int Writes => _writes.Count;
 
