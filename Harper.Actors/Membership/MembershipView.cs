@@ -68,6 +68,7 @@ public sealed class MembershipView(MembershipSettings settings) : IClusterMember
         var presence = _presence.ByName;
         return [.. Current.Records.All
             .Where(record => record.Name != Settings.Self && !Tree.IsFar(Settings, record.Name, record.Hubs) && record.IsUsable)
+            .Where(record => Current.Plan.Find(record.Name)?.Links.GetValueOrDefault(database) is not { IsApart: true })
             .Select(record => presence.GetValueOrDefault(record.Name)?.For(database) ?? new MemberPresence(record.Name, null, false))];
     }
 

@@ -114,6 +114,7 @@ public sealed class ClusterFeature
         AddAlarms(() => Spread.All.SelectMany(ResidencyReport.AlarmsOf));
         Consensus = new ConsensusFeature(parts, View);
         AddAlarms(Consensus.Alarms);
+        AddAlarms(() => EdgeReport.Alarms(View.Current.Plan, Board));
         Missed = new MissedChanges(View, parts.Clock);
         AddAlarms(Missed.Alarms);
         _values = new OriginalValues(Spread.Referred.LinkTo, peer => View.Current.Plan.Find(peer) is not null, parts.Clock, parts.Loggers.CreateLogger<OriginalValues>());
@@ -271,8 +272,8 @@ public sealed class ClusterFeature
             Budget = new InboundBudget(_parts.Connections.InboundBytesOfProcess),
             Coordinator = coordinator,
             Replicated = () => View.Current.Settings.Databases,
-            Sends = (peer, database) => View.Current.LinkWith(peer, database).Sends,
-            Receives = (peer, database) => View.Current.LinkWith(peer, database).Receives,
+            Sends = (peer, database) => View.Current.LinkWith(peer, database).SessionSends,
+            Receives = (peer, database) => View.Current.LinkWith(peer, database).SessionReceives,
         }),
     };
 }

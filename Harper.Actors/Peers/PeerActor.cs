@@ -127,6 +127,13 @@ public sealed class PeerActor : DescribedActor, IWithTimers
         }
 
         database.Resume();
+
+        // A session keeps its filter on rows for life, because both ends have agreed on it.
+        var rows = _services.RowsWith(_plan.Peer, database.Name);
+
+        // Without a connection nothing else would tell the writer, which notes by the filter what an edge gives.
+        if (database.FilterRows(rows) && rows is not null && database.Receiving is null && _services.Databases.Find(database.Name) is { } handle)
+            _ = handle.CommitAsync(new Core.Commit.CommitRequest.Positions([new Core.Commit.PositionUpdate.FiltersRows(_plan.Peer, rows)]));
         var link = _plan.Dialled.FirstOrDefault(candidate => candidate.Database == database.Name);
         if (link is null)
         {
@@ -136,8 +143,8 @@ public sealed class PeerActor : DescribedActor, IWithTimers
         }
         else
         {
-            if (database.Receiving is { } receiving && database.ReceivingFilter != link.Receives)
-                receiving.Tell(new ConnectionProtocol.FilterChanged(database.ReceivingFilter = link.Receives));
+            if (database.Receiving is { } receiving && database.ReceivingFilter != link.SessionReceives)
+                receiving.Tell(new ConnectionProtocol.FilterChanged(database.ReceivingFilter = link.SessionReceives));
             if (recordChanged) database.Dial = database.Dial.Encouraged();
             if (database.Dial.Phase == DialPhase.Idle) Dial(database);
         }
@@ -191,7 +198,8 @@ public sealed class PeerActor : DescribedActor, IWithTimers
         database.Dial = database.Dial.Opened(_services.Clock.NowMs);
         var number = ++_number;
         var connection = ReceivingConnection.Of(_plan, link, handle, number, dialled.Socket) with { Before = database.Handover, Link = _link };
-        database.ReceivingFilter = link.Receives;
+        database.ReceivingFilter = link.SessionReceives;
+        database.FilterRows(connection.Rows);
         database.Receiving = Context.Watch(Context.ActorOf(_connections.Receiving(connection), ReceivingConnectionActor.NameOf(database.Name, number)));
         if (database.TakesUpResync()) database.Receiving.Tell(ConnectionProtocol.Resync.Instance);
         Show();
@@ -218,8 +226,10 @@ public sealed class PeerActor : DescribedActor, IWithTimers
         }
         var database = Of(accepted.First.Database);
         var number = ++_number;
-        var connection = new SendingConnection(_plan.Peer, accepted.First, accepted.Sends, number, accepted.Socket) { Link = _link };
+        var rows = _services.RowsWith(_plan.Peer, database.Name);
+        var connection = new SendingConnection(_plan.Peer, accepted.First, accepted.Sends, number, accepted.Socket) { Link = _link, Rows = rows };
         database.SendingFilter = accepted.Sends;
+        database.FilterRows(rows);
         var serving = Context.Watch(Context.ActorOf(_connections.Sending(connection), SendingConnectionActor.NameOf(database.Name, number)));
         Replace(database.Accept(serving, replaces: accepted.First.Announcement is not null));
         // The peer is up. So databases that wait for their back-off are dialled at once, and this one even if the peer had said never to dial it again.

@@ -1,5 +1,7 @@
 using Akka.Actor;
 using Harper.Actors.Peers.Links;
+using Harper.Actors.Transport;
+using Harper.Core.Edges;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
 using Harper.Core.Sessions;
@@ -23,6 +25,7 @@ internal sealed class PeerDatabase(DatabaseName name)
     /// <summary>The last known kind of the peer. It is kept because a connection that is refused does not tell the kind.</summary>
     private PeerKind _kind;
     private bool _isPaused;
+    private RowFilter? _rows;
 
     public IActorRef? Receiving { get; set; }
 
@@ -78,6 +81,16 @@ internal sealed class PeerDatabase(DatabaseName name)
     {
         if (!_isPaused) (_isPaused, LastError) = (true, reason);
         if (Receiving is null && Dial.Phase != DialPhase.Dialling) Dial = Dial.Paused(reason.TimeMs);
+    }
+
+    /// <summary>Closes the connections that were opened under another filter on rows. Returns whether it is another.</summary>
+    public bool FilterRows(RowFilter? rows)
+    {
+        if (Equals(rows, _rows)) return false;
+        _rows = rows;
+        foreach (var connection in Sockets.Append(Receiving))
+            connection?.Tell(new ConnectionProtocol.Close(PeerClose.GoingAway, "the filter on rows has changed"));
+        return true;
     }
 
     public void Resume()

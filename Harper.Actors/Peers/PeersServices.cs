@@ -66,7 +66,10 @@ public sealed record PeersServices
 
     /// <summary>The tables that may go to a peer now. Its plan does not say that of a database that is younger than the plan, or not here yet.</summary>
     internal TableFilter SendsTo(PeerPlan plan, DatabaseName database) =>
-        View.Current is var now && now.Plan.Find(plan.Peer) is null ? plan.SendsFor(database) : now.LinkWith(plan.Peer, Local(database)).Sends;
+        View.Current is var now && now.Plan.Find(plan.Peer) is null ? plan.SendsFor(database) : now.LinkWith(plan.Peer, Local(database)).SessionSends;
+
+    internal Core.Edges.RowFilter? RowsWith(NodeName peer, DatabaseName database) =>
+        database.IsSystem ? null : View.Current.LinkWith(peer, Local(database)).Rows?.Filter;
 
     internal LocalDatabase Local(DatabaseName name) => Databases.Find(name) is { } handle ? LocalDatabase.Of(handle.Engine.Catalog) : new LocalDatabase(name, []);
 }

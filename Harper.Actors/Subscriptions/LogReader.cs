@@ -2,6 +2,7 @@ using Harper.Actors.Databases;
 using Harper.Actors.Dispatch;
 using Harper.Actors.TransactionLog;
 using Harper.Core.Agreement;
+using Harper.Core.Edges;
 using Harper.Core.Routing;
 using Harper.Core.Sessions;
 using Harper.Core.TransactionLog;
@@ -23,7 +24,16 @@ internal sealed class LogReader(SubscriptionSource source, SendPlan plan, Stream
 
     private readonly IDatabaseHandle _database = source.Database;
     private readonly SubscriptionOutput _output = dialect.Output;
-    private readonly LogSelection _selection = new(plan, source.Self) { Withheld = dialect.Output.Withheld, Peer = dialect.Holder };
+    private readonly LogSelection _selection = new(plan, source.Self)
+    {
+        Withheld = dialect.Output.Withheld,
+        Peer = dialect.Holder,
+        Rows = plan.Rows is not { } rows ? null : new RowSifting(rows, plan, source.Self, (table, key) =>
+        {
+            using var view = source.Database.OpenView();
+            return view.ReadRow(table, key);
+        }),
+    };
 
     /// <summary>A voter mostly has a decided change already, from the log of the consensus, so those go to our nodes many at a time.</summary>
     private LogEar Ear => field ??= new(origin => _selection.Plan.Wants(origin), StatePosition)
@@ -130,7 +140,7 @@ internal sealed class LogReader(SubscriptionSource source, SendPlan plan, Stream
         if (lost is not null) throw new LogGapException(lost, selected.OwnSeen);
         dialect.OnStretch(stretch, After);
         if (_database.Engine.Counts.HasBlobs) selected = selected with { Send = [.. selected.Send.Select(_output.Prepare)] };
-        return new ReadStretch(selected, stretch.Transactions.IsEmpty, drained);
+        return new ReadStretch(selected, stretch.Transactions.IsEmpty, drained && selected.Passed >= stretch.ReadThrough);
     }
 
     /// <param name="isWhole">No contents of blobs follow, so the transactions may state positions.</param>

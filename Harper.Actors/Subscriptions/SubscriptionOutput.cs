@@ -76,7 +76,14 @@ internal sealed class SubscriptionOutput(SubscriptionSource source, bool batches
     public SubscriptionBatch Write(PreparedRows rows)
     {
         var (chunk, catalog) = (rows.Chunk, source.Database.Engine.Catalog);
-        foreach (var (change, stamp) in chunk.Changes)
+        if (chunk.Range is { } range)
+        {
+            var filtered = chunk.Changes.Select(copied => (
+                new LoggedChange(copied.Change, false, BlobValue.Files(copied.Change.Value) is null ? HeldKind.None : HeldKind.WithBlobs), copied.Stamp));
+            source.Changes.AppendFiltered(filtered, range, catalog, Messages);
+        }
+
+        foreach (var (change, stamp) in chunk.Range is null ? chunk.Changes : [])
             source.Changes.AppendCopied(change, stamp, catalog, Messages, rows.MayHaveBlobs && BlobValue.Files(change.Value) is not null);
         source.Changes.Flush(Messages);
         return new SubscriptionBatch([.. Messages], null, 0, chunk.Changes.Length, chunk.Place?.Table, chunk.Rows, chunk.Bytes);
@@ -85,6 +92,12 @@ internal sealed class SubscriptionOutput(SubscriptionSource source, bool batches
     /// <param name="position">The position that the message states; null: none.</param>
     public void Write(LoggedTransaction transaction, DatabaseCatalog catalog, double? position)
     {
+        if (!transaction.RowStamps.IsDefault)
+        {
+            source.Changes.AppendFiltered(transaction.Changes.Zip(transaction.RowStamps), null, catalog, Messages);
+            return;
+        }
+
         if (source.Changes.CarriesTraces) source.Database.Meter?.Traces?.Announce(source.Database.Name, transaction.Stamp, Messages);
         source.Changes.Append(transaction, catalog, position, Messages);
     }

@@ -136,6 +136,15 @@ internal sealed class CommitGroup(DatabaseState state, CommitScratch scratch, do
         return true;
     }
 
+    /// <summary>The attributes by which this node sends rows of the table to some peer; default: none (rule 49).</summary>
+    public ImmutableArray<string> Watched(TableName table)
+    {
+        var filters = Positions.RowFilters;
+        if (filters.IsEmpty) return default;
+        if (!ReferenceEquals(filters, State.Watched.Filters)) State.Watched = (filters, Edges.RowNote.Watched(filters, State.Self));
+        return State.Watched.Attributes.GetValueOrDefault(table);
+    }
+
     public void Replace(PendingRow row, Row? next)
     {
         _undoRows.Add((row, row.Current, row.Changed));

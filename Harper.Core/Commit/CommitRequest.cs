@@ -68,6 +68,9 @@ public abstract record CommitRequest
         /// <summary>This node's log of the consensus has the transaction on the disk, and brings it again after a loss of power (rule 39).</summary>
         internal bool IsInAgreedLog { get; init; }
 
+        /// <summary>The filter on rows with <see cref="Via"/>; null: there is none.</summary>
+        internal Edges.RowFilter? Rows { get; init; }
+
         /// <summary>The run that brought the messages of the transaction; null: it has none, or cannot come twice.</summary>
         internal Messages.MessageRun? Run { get; init; }
     }
@@ -91,6 +94,10 @@ public abstract record CommitRequest
         /// <summary>What the peer's table had taken before the rows were read (<see cref="RowHealing.Taken"/>); null: the peer did not say.</summary>
         internal ImmutableDictionary<NodeName, double>? Taken { get; init; }
     }
+
+    /// <summary>Rows of filtered tables that come outside transactions: they enter, leave or are copied (rules 49, 50).</summary>
+    internal sealed record FilteredRows(Edges.RowFilter Filter, NodeName Via, ImmutableArray<Edges.FilteredChange> Changes, Edges.RowSweep? Sweep)
+        : CommitRequest;
 
     /// <summary>Ends a copy: <c>through</c> and the floor rise to its vector, and its cursor is removed (rule 21).</summary>
     public sealed record CopyComplete(CopyCursor Cursor, double? IssuerPosition) : CommitRequest
@@ -257,6 +264,9 @@ public abstract record PositionUpdate
 
     /// <summary>From now on only these tables are offered to a peer. The others no longer count as given.</summary>
     public sealed record GivesLess(NodeName Peer, TableFilter Filter) : PositionUpdate;
+
+    /// <summary>Sessions with the peer have this filter on rows from now on; null: none.</summary>
+    internal sealed record FiltersRows(NodeName Peer, Edges.RowFilter? Filter) : PositionUpdate;
 
     /// <summary>A peer has confirmed a copy of these tables.</summary>
     public sealed record Given(NodeName Peer, TableFilter Filter) : PositionUpdate;

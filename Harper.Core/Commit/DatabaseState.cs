@@ -100,6 +100,9 @@ internal sealed class DatabaseState(DatabaseName name, NodeName self, IOrderedSt
     /// <inheritdoc cref="EngineStatistics.Undecided"/>
     public ImmutableDictionary<(TableName Table, NodeName Origin), UndecidedWrite> Undecided { get; set; } = [];
 
+    /// <summary>The filters on rows as they were last seen, with the attributes that they make the writer note.</summary>
+    public (object? Filters, ImmutableDictionary<TableName, ImmutableArray<string>> Attributes) Watched { get; set; } = (null, []);
+
     public void NoteUnlogged(TableName table) => Unlogged = Unlogged.SetItem(table, Commits + 1);
 
     /// <inheritdoc cref="EngineStatistics.PartialSums"/>

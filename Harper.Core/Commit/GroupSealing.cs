@@ -53,6 +53,7 @@ internal sealed class GroupSealing
         if (group.SchemaChanged && group.ChangedTables.Any(table => table.Definition.Residency is not null)) RaiseFormat(group, MetaKeys.SpreadFormat);
         if (group.SchemaChanged && group.ChangedTables.Any(table => table.Definition.IsAgreed)) RaiseFormat(group, MetaKeys.AgreedFormat);
         if (group.SchemaChanged && group.ChangedTables.Any(table => table.Definition.Routing is not null)) RaiseFormat(group, MetaKeys.RoutedFormat);
+        if (!group.Positions.RowFilters.IsEmpty) RaiseFormat(group, MetaKeys.RoutedFormat);
         var positions = group.Positions with { Head = group.Head };
         if (positions.Skipped is (var opened, null) && group.Head > opened)
             positions = positions with { Skipped = (opened, group.Logged is [var first, ..] ? first.Position : group.Head) };

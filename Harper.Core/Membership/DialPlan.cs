@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Harper.Core.Edges;
 using Harper.Core.Identity;
 using Harper.Core.Links;
 
@@ -9,7 +10,22 @@ namespace Harper.Core.Membership;
 /// <param name="Sends">The tables that this node serves. None: this node refuses a subscription.</param>
 public sealed record DatabaseLink(DatabaseName Database, TableFilter Receives, TableFilter Sends)
 {
-    public bool IsDialled => !Receives.IsNone;
+    /// <summary>
+    /// Null: no filter on rows. A table that has one is missing from <see cref="Receives"/> and <see cref="Sends"/>, so that only sessions ever carry it.
+    /// </summary>
+    internal FilteredLink? Rows { get; init; }
+
+    /// <summary>Why a filter on rows keeps more from flowing than it says.</summary>
+    internal string? Problem { get; init; }
+
+    /// <summary>One of the two is an edge, and the other is not its hub. They hear of each other through a hub, and do not wait for each other.</summary>
+    internal bool IsApart { get; init; }
+
+    internal TableFilter SessionReceives => Rows?.Receives ?? Receives;
+
+    internal TableFilter SessionSends => Rows?.Sends ?? Sends;
+
+    public bool IsDialled => !SessionReceives.IsNone;
 }
 
 /// <summary>One peer of the plan. It is known by a node record, a route, or both.</summary>
@@ -50,7 +66,8 @@ public sealed record PeerPlan(
     /// yet.
     /// </summary>
     public IEnumerable<DatabaseName> OpenedSince(PeerPlan before) =>
-        Links.Values.Where(link => !before.SendsFor(link.Database).Includes(link.Sends)).Select(link => link.Database).OrderBy(name => name.Value, StringComparer.Ordinal);
+        Links.Values.Where(link => !(before.Links.GetValueOrDefault(link.Database)?.SessionSends ?? TableFilter.None).Includes(link.SessionSends))
+            .Select(link => link.Database).OrderBy(name => name.Value, StringComparer.Ordinal);
 
     /// <summary>Both plans ask for the same connections with the same permissions.</summary>
     public bool SameLinks(PeerPlan other) =>

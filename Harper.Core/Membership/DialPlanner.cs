@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Harper.Core.Edges;
 using Harper.Core.Identity;
 using Harper.Core.Links;
 
@@ -39,8 +40,8 @@ public static class DialPlanner
             if (Tree.IsFar(settings, peer, hubs))
                 return new PeerPlan(peer, Address(peer, record, route, enabled).Url, [], Tree.WhyFar(hubs), record, route, null) { Hubs = hubs, IsFar = true };
             var links = databases
-                .Select(database => Link(settings, own, peer, record, route, database))
-                .Where(link => !link.Receives.IsNone || !link.Sends.IsNone)
+                .Select(database => EdgeLinks.Apply(Link(settings, own, peer, record, route, database), settings.Self, peer, database, routes, own, record))
+                .Where(link => link.IsDialled || !link.SessionSends.IsNone || link.Problem is not null || link.IsApart)
                 .ToImmutableDictionary(link => link.Database);
             var (url, notDialled) = Address(peer, record, route, enabled);
             if (url?.StartsWith("ws:", StringComparison.Ordinal) == true) notDialled ??= Admission.AddressFault(record, route);
@@ -55,8 +56,11 @@ public static class DialPlanner
     }
 
     /// <summary>What may flow between this node and a peer in a database. The database need not exist here.</summary>
-    public static DatabaseLink Link(MembershipSettings settings, NodeRecords members, RouteList routes, NodeName peer, LocalDatabase database) =>
-        Link(settings, members.Find(settings.Self), peer, members.Find(peer), routes.Find(peer), database);
+    public static DatabaseLink Link(MembershipSettings settings, NodeRecords members, RouteList routes, NodeName peer, LocalDatabase database)
+    {
+        var (own, record) = (members.Find(settings.Self), members.Find(peer));
+        return EdgeLinks.Apply(Link(settings, own, peer, record, routes.Find(peer), database), settings.Self, peer, database, routes, own, record);
+    }
 
     /// <summary>
     /// The records that are kept when there are too many: first peers that the operator named in a route, then peers of the plan before, then peers with a

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Text.Json;
+using Harper.Core.Edges;
 using Harper.Core.Identity;
 using static Harper.Core.Json.JsonMembers;
 
@@ -10,6 +11,8 @@ namespace Harper.Core.Membership;
 /// </summary>
 public sealed record FlowEntry(NodeName? Peer, DatabaseName? Database, ImmutableArray<TableName> ExcludeTables)
 {
+    internal EntryRows? Rows { get; init; }
+
     public static FlowEntry OfPeer(string name) => new(new NodeName(name), null, []);
 
     public static bool TryParse(JsonElement item, string peerField, out FlowEntry entry)
@@ -26,6 +29,7 @@ public sealed record FlowEntry(NodeName? Peer, DatabaseName? Database, Immutable
             Text(item, peerField) is { } peer ? new NodeName(peer) : null,
             (Text(item, "database") ?? Text(item, "schema")) is { } database ? new DatabaseName(database) : null,
             excluded);
+        entry = entry with { Rows = EntryRows.Parse(item, entry.Database) };
         return true;
     }
 
@@ -40,6 +44,7 @@ public sealed record FlowEntry(NodeName? Peer, DatabaseName? Database, Immutable
             foreach (var table in ExcludeTables) writer.WriteStringValue(table.Value);
             writer.WriteEndArray();
         }
+        Rows?.WriteMembers(writer);
         writer.WriteEndObject();
     }
 }

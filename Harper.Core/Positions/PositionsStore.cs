@@ -37,6 +37,8 @@ internal static class PositionsStore
         WriteEach(batch, MetaKind.Covers, before?.Covers, after.Covers, origins, WriteFilter);
         WriteEach(batch, MetaKind.Parts, before?.Parts, after.Parts, origins, WriteParts);
         WriteEach(batch, MetaKind.Given, before?.Given, after.Given, origins, WriteFilter);
+        WriteEach(batch, MetaKind.RowFilter, before?.RowFilters, after.RowFilters, origins, static (to, filter) => to.Text(filter.Text));
+        WriteEach(batch, MetaKind.GivenWhole, before?.GivenWhole, after.GivenWhole, origins, WriteParts);
         if (!ReferenceEquals(before?.Copy, after.Copy)) WriteCopy(batch, after.Copy, key, value);
         if (!ReferenceEquals(before?.Rest, after.Rest)) WriteRest(batch, after.Rest, key, value);
     }
@@ -66,6 +68,9 @@ internal static class PositionsStore
             MetaKind.Covers => positions with { Covers = positions.Covers.SetItem(origins.Name(origin), ReadFilter(ref parser)) },
             MetaKind.Parts => positions with { Parts = positions.Parts.SetItem(origins.Name(origin), ReadParts(ref parser)) },
             MetaKind.Given => positions with { Given = positions.Given.SetItem(origins.Name(origin), ReadFilter(ref parser)) },
+            MetaKind.RowFilter =>
+                positions with { RowFilters = positions.RowFilters.SetItem(origins.Name(origin), Edges.RowFilter.Parse(parser.Name())) },
+            MetaKind.GivenWhole => positions with { GivenWhole = positions.GivenWhole.SetItem(origins.Name(origin), ReadParts(ref parser)) },
             MetaKind.Copy => positions with { Copy = ReadCopy(ref parser) },
             MetaKind.Rest => positions with { Rest = new CopyRest(new NodeName(parser.Name()), parser.Double(), ReadVector(ref parser)) },
             _ => positions,

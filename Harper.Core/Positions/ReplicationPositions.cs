@@ -156,6 +156,12 @@ public sealed record ReplicationPositions
     /// <summary>Peer → the tables that this node offered to it up to what the peer confirmed. A peer that is not listed counts with all tables.</summary>
     public ImmutableDictionary<NodeName, TableFilter> Given { get; init; } = ImmutableDictionary<NodeName, TableFilter>.Empty;
 
+    /// <summary>Peer → the filter on rows under which <see cref="Taken"/> and <see cref="Given"/> hold (rule 48).</summary>
+    internal ImmutableDictionary<NodeName, Edges.RowFilter> RowFilters { get; init; } = [];
+
+    /// <summary>Hub → table → the version up to which this node gave all its changes, before a filter on rows limited that (rule 50).</summary>
+    internal ImmutableDictionary<NodeName, ImmutableDictionary<TableName, double>> GivenWhole { get; init; } = OriginParts.None;
+
     /// <summary>The copy under way, or null.</summary>
     public CopyCursor? Copy { get; init; }
 

@@ -13,7 +13,8 @@ namespace Harper.Core.TransactionLog;
 /// The stored form of a transaction in the log. Origins, tables and shapes are written as the numbers that the store gave them, values as they came.
 /// <code>
 /// format, origin, version, previous, user, count, then per change:
-/// kind and flags, table, key length, key, [why it is held, [recipients]], [expires at], [operation], and unless it is a delete or a bare stub: shape, value length, values
+/// kind and flags, table, key length, key, [why it is held, [recipients], [note]], [expires at], [operation],
+/// and unless it is a delete or a bare stub: shape, value length, values
 /// at the end the marks of expiry: one for all changes, or one for each; version 0.1.0 wrote none
 /// </code>
 /// </summary>
@@ -24,6 +25,9 @@ internal static class LogEntryCodec
 
     /// <summary>A bit of the byte that says why a change is held. Only a database with routed tables has it.</summary>
     private const byte HasRecipients = 0x80;
+
+    /// <summary>A bit of the same byte. Only a database with a filter on rows has it.</summary>
+    private const byte HasNote = 0x40;
 
     public static void Write(LogEntryWriter entry, LoggedTransaction transaction, Func<TableName, LogTable> table, OriginTable origins)
     {
@@ -81,17 +85,18 @@ internal static class LogEntryCodec
         var to = entry.Open;
         var change = logged.Change;
         var hasValue = logged.IsPassedOn || (!logged.IsStub && change.Kind != ChangeKind.Delete);
-        var isHeld = logged.Held != HeldKind.None || logged.StoresRecipients;
+        var isHeld = logged.Held != HeldKind.None || logged.StoresRecipients || logged.Note is not null;
         to.Byte((byte)((byte)change.Kind | (logged.IsStub ? Stub : 0) | (change.ExpiresAt is null ? 0 : Expires)
             | (change.Operation == OriginatingOperation.None ? 0 : HasOperation) | (hasValue ? HasValue : 0) | (isHeld ? IsHeld : 0)));
         to.Number(table.Id).Number(change.Key.Length).Bytes(change.Key.Span);
-        if (isHeld) to.Byte((byte)((byte)logged.Held | (logged.StoresRecipients ? HasRecipients : 0)));
+        if (isHeld) to.Byte((byte)((byte)logged.Held | (logged.StoresRecipients ? HasRecipients : 0) | (logged.Note is null ? 0 : HasNote)));
         if (logged.StoresRecipients)
         {
             to.Number(logged.Recipients.Length);
             foreach (var node in logged.Recipients) to.Number(origins.Id(node));
         }
 
+        logged.Note?.Write(to);
         if (change.ExpiresAt is { } expires) to.Double(expires);
         if (change.Operation != OriginatingOperation.None) to.Byte((byte)change.Operation);
         if (hasValue)
@@ -112,6 +117,7 @@ internal static class LogEntryCodec
         var key = new RecordKey(Memory(entry, ref parser));
         var held = (flags & IsHeld) != 0 ? parser.Byte() : 0;
         var recipients = (held & HasRecipients) != 0 ? ReadNodes(ref parser, origins) : default;
+        var note = (held & HasNote) != 0 ? Edges.RowNote.Read(ref parser) : null;
         double? expires = (flags & Expires) != 0 ? parser.Double() : null;
         var operation = (flags & HasOperation) != 0 ? (OriginatingOperation)parser.Byte() : OriginatingOperation.None;
         var value = EncodedRecord.Empty;
@@ -121,9 +127,10 @@ internal static class LogEntryCodec
             value = new EncodedRecord(shape, Memory(entry, ref parser));
         }
 
-        var kind = (HeldKind)(held & ~HasRecipients);
+        var kind = (HeldKind)(held & ~(HasRecipients | HasNote));
         return new LoggedChange(new Change(last.Name, key, (ChangeKind)(flags & KindMask), value, expires, operation), (flags & Stub) != 0, kind)
         {
+            Note = note,
             Recipients = recipients,
             StoresRecipients = !recipients.IsDefault,
             IsPassedOn = (flags & (Stub | HasValue)) == (Stub | HasValue),

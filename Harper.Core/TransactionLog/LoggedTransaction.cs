@@ -18,6 +18,9 @@ public sealed record LoggedTransaction(
 
     /// <summary>In the feed of a routed table: for each change its row, as the holders had it afterwards. Null: it was not looked up.</summary>
     internal IReadOnlyList<Row?>? Found { get; init; }
+
+    /// <summary>Unless default, this is no transaction but rows of filtered tables on their way to a peer: a stamp for each change (rule 49).</summary>
+    internal ImmutableArray<Stamp> RowStamps { get; init; }
 }
 
 /// <summary>
@@ -37,6 +40,9 @@ public readonly record struct LoggedChange(Change Change, bool IsStub, HeldKind 
 
     /// <summary>The key does not tell the recipients, so the log stores them.</summary>
     internal bool StoresRecipients { get; init; }
+
+    /// <summary>Null unless this node sends rows of the table by a filter.</summary>
+    internal Edges.RowNote? Note { get; init; }
 
     /// <summary>The change was applied to a row of this node.</summary>
     public bool IsApplied => IsTaken && Change.Kind != ChangeKind.Message;

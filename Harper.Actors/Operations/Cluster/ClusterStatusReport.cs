@@ -130,6 +130,7 @@ internal sealed class ClusterStatusReport(MembershipView view, PeerBoard board, 
         }
         WriteRouteMarks(writer, peer);
         LinkReport.Write(writer, peer, status);
+        EdgeReport.Write(writer, peer);
         if (ReasonOf(peer, status) is { } reason) writer.WriteString("reason", reason);
         if (Clocks.Find(peer.Peer) is { } clock) writer.WriteNumber("clockAheadMs", Math.Round(clock.AheadMs));
         writer.WriteStartArray("database_sockets");

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Collections.Immutable;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
+using Harper.Core.Edges;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
 using Harper.Core.Operations;
@@ -35,7 +36,7 @@ internal sealed record NodeChange(
     {
         var target = NodeValidation.Target(body, operation, settings);
         Operations.Cluster.LinkOperations.RefuseOptions(body);
-        return new NodeChange(
+        var change = new NodeChange(
             target,
             TemporaryCredentials.ToHeader(Find(body, "authorization")),
             SubscriptionsOf(body),
@@ -49,6 +50,8 @@ internal sealed record NodeChange(
             VerifiesTls = FlagOf(body, "verify_tls") ?? FlagOf(body, "rejectUnauthorized") ?? true,
             ForcesSigning = FlagOf(body, "force_signing") ?? false,
         };
+        if (change.Subscriptions is not null && EdgeLinks.EntriesOf(change.Flow).Any()) throw OperationError.Bad("'where' cannot stand beside 'subscriptions'");
+        return EntryRows.ProblemOf(change.Flow, settings.Self, target.Name) is { } problem ? throw OperationError.Bad(problem) : change;
     }
 
     /// <summary>Says in words how this node understood the directions of the call; null: the call named none.</summary>
@@ -59,7 +62,9 @@ internal sealed record NodeChange(
     {
         if (entries is not { } list) return flag ? "everything" : "nothing";
         var databases = list.Where(entry => entry.Peer is null || entry.Peer == peer).Select(entry =>
-            (entry.Database is { } database ? $"'{database}'" : "everything") + (entry.ExcludeTables.IsEmpty ? "" : $" but {string.Join(", ", entry.ExcludeTables)}")).ToList();
+            (entry.Database is { } database ? $"'{database}'" : "everything")
+            + (entry.ExcludeTables.IsEmpty ? "" : $" but {string.Join(", ", entry.ExcludeTables)}")
+            + (entry.Rows is { } rows ? $" ({rows})" : "")).ToList();
         return databases.Count == 0 ? "nothing" : string.Join(" and ", databases);
     }
 

@@ -100,7 +100,7 @@ internal sealed class RouteOperations(MembershipClient membership, IConfiguratio
         if (!body.TryGetProperty("routes", out var list) || list.ValueKind != JsonValueKind.Array) throw OperationError.Bad("'routes' is required");
         var parser = membership.View.Settings.CreateRouteParser();
         return [.. list.EnumerateArray().Select(entry => parser.TryParse(entry, out var route, out var problem)
-            ? route
+            ? Core.Edges.EntryRows.ProblemOf(route.Replicates, membership.View.Settings.Self, route.Peer) is { } wrong ? throw OperationError.Bad(wrong) : route
             : throw OperationError.Bad($"'routes' holds an entry that is no route: {problem}"))];
     }
 

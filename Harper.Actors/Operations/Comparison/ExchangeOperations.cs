@@ -61,7 +61,7 @@ public sealed class ExchangeOperations(IDatabaseDirectory databases) : IOperatio
 
     public IEnumerable<OperationEntry> Entries =>
     [
-        OperationEntry.Of("range_digest", OperationAccess.Node, RangeArguments.Parse, (arguments, _, _) => ValueTask.FromResult(Digest(arguments))),
+        OperationEntry.Of("range_digest", OperationAccess.Node, RangeArguments.Parse, (arguments, call, _) => ValueTask.FromResult(Digest(arguments, call))),
         OperationEntry.Of("exchange_rows", OperationAccess.Node, RangeArguments.Parse, ExchangeAsync),
         OperationEntry.Of("exchange_blob", OperationAccess.Node, BlobArguments.Parse, BlobAsync),
     ];
@@ -73,9 +73,17 @@ public sealed class ExchangeOperations(IDatabaseDirectory databases) : IOperatio
         : throw new OperationError(409,
             $"'{table.Name}' is spread on only one of the two nodes: upgrade the other, or compare again when it has heard of the rule");
 
-    private OperationAnswer Digest(RangeArguments arguments)
+    /// <summary>Digests and ranges speak of all rows of a table, so an edge and its hub exchange none (rule 48).</summary>
+    internal static void RefuseFiltered(IDatabaseHandle database, TableName table, OperationCall call)
+    {
+        if (call.Caller.Node is { } node && database.Engine.Positions.RowFilters.GetValueOrDefault(new NodeName(node))?.Tables.Contains(table) == true)
+            throw new OperationError(403, $"'{table}' has a filter on rows between the two nodes, so they do not compare it: resync_database copies it anew");
+    }
+
+    private OperationAnswer Digest(RangeArguments arguments, OperationCall call)
     {
         var database = databases.Require(arguments.Database, 404);
+        RefuseFiltered(database, arguments.Table, call);
         using var view = database.OpenView();
         var digest = TableDigest.Of(
             view, database.Require(arguments.Table, 404), DigestForm.Full, arguments.After, arguments.UpTo);
@@ -120,6 +128,7 @@ public sealed class ExchangeOperations(IDatabaseDirectory databases) : IOperatio
     private async ValueTask<OperationAnswer> ExchangeAsync(RangeArguments arguments, OperationCall call, CancellationToken cancellation)
     {
         var database = databases.Require(arguments.Database, 404);
+        RefuseFiltered(database, arguments.Table, call);
         var table = Exchangeable(database.Require(arguments.Table, 404), call.Fields.Flag("spread"));
         var taken = TakenVersions.Of(database.Engine, table.Name);
         byte[] own;

@@ -43,6 +43,7 @@ public sealed class VerificationOperations(IDatabaseDirectory databases) : IOper
     {
         var database = databases.Require(arguments.Database, 404);
         database.Require(arguments.Table, 404);
+        ExchangeOperations.RefuseFiltered(database, arguments.Table, call);
         return ValueTask.FromResult(new OperationAnswer(200, writer => Write(writer, database, arguments)));
     }
 

@@ -32,12 +32,15 @@ public sealed record ReceivingConnection(
 
     internal PeerLink? Link { get; init; }
 
+    internal Core.Edges.RowFilter? Rows { get; init; }
+
     /// <summary>Makes the connection that the plan wants. There is never a start time for <c>system</c> (R-SYN-07).</summary>
     public static ReceivingConnection Of(PeerPlan plan, DatabaseLink link, IDatabaseHandle database, int number, IPeerSocket socket)
     {
         var isData = !link.Database.IsSystem;
-        return new ReceivingConnection(plan.Peer, database, link.Receives, isData ? plan.StartTime : null, number, socket)
+        return new ReceivingConnection(plan.Peer, database, link.SessionReceives, isData ? plan.StartTime : null, number, socket)
         {
+            Rows = link.Rows?.Filter,
             FirstStartTime = isData ? plan.FirstStartTime : null,
         };
     }
@@ -84,7 +87,7 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
                 settings.NameDeadline.TotalMilliseconds, settings.ProgressDeadline.TotalMilliseconds,
                 settings.ProgressDeadlineOfOriginals.TotalMilliseconds, settings.SilentCopy.TotalMilliseconds, Copy: settings.CopyTimeout.TotalMilliseconds, Blobs: settings.BlobTimeout.TotalMilliseconds))
         {
-            FirstStartTime = connection.FirstStartTime, Before = connection.Before,
+            FirstStartTime = connection.FirstStartTime, Before = connection.Before, Rows = connection.Rows,
         });
         Receive<ReaderProtocol.DataArrived>(data =>
         {
@@ -134,7 +137,9 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
     protected override void PreStart()
     {
         _shell.Start(_connection.Database.Name, receives: true, Timers);
-        WriterBarrier.PassAsync(_connection.Database).PipeTo(Self, success: () => ReceivingEvent.Opened.Instance);
+        WriterBarrier.PassAsync(_connection.Database, _connection.Peer, _connection.Rows).PipeTo(
+            Self, success: () => ReceivingEvent.Opened.Instance,
+            failure: error => new ConnectionProtocol.Close(PeerClose.Transient, error.GetBaseException().Message));
         InboundStream.Run(Context, _materializer, _connection.Socket, _connection.Database, _services, _link, _shell.Ended)
             .PipeTo(Self, failure: error => new ApplyProtocol.Failed(error.GetBaseException()));
     }

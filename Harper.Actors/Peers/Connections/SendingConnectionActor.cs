@@ -24,6 +24,8 @@ namespace Harper.Actors.Peers;
 public sealed record SendingConnection(NodeName Peer, ControlFrame.PeerName First, TableFilter Sends, int Number, IPeerSocket Socket)
 {
     internal PeerLink? Link { get; init; }
+
+    internal Core.Edges.RowFilter? Rows { get; init; }
 }
 
 /// <summary>
@@ -93,7 +95,8 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
         _knowsBorders = capabilities.Contains(WireCapabilities.Routed);
         _directed = connection.Sends;
         _state = SendingState.Start(new SendingContext(
-            services.Self, services.NodeId, connection.Peer, name, _database is not null, isReplicated, Within(_directed, _database)));
+            services.Self, services.NodeId, connection.Peer, name, _database is not null, isReplicated, Within(_directed, _database))
+        { Rows = connection.Rows });
         Receive<WriterPassed>(_ => Begin());
         Receive<ReaderProtocol.FrameArrived>(frame =>
         {
@@ -142,8 +145,14 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
     {
         _shell.Start(_connection.First.Database, receives: false, Timers);
         if (_database is null) Begin();
-        else WriterBarrier.PassAsync(_database).PipeTo(Self, success: () => WriterPassed.Instance);
+        else PassWriterAsync(_database).PipeTo(
+            Self, success: () => WriterPassed.Instance,
+            failure: error => new ConnectionProtocol.Close(PeerClose.Transient, error.GetBaseException().Message));
     }
+
+    /// <summary>A link that is closed says nothing about its filter on rows.</summary>
+    private Task PassWriterAsync(IDatabaseHandle database) =>
+        _connection.Sends.IsNone ? WriterBarrier.PassAsync(database) : WriterBarrier.PassAsync(database, _connection.Peer, _connection.Rows);
 
     private void Begin()
     {

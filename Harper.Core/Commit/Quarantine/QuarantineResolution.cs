@@ -100,6 +100,14 @@ internal static class QuarantineResolution
         OriginalCopies.ChangedAny(group);
     }
 
+    /// <summary>Keeps one change that its sender may not make. The rest of its transaction is applied (rule 51).</summary>
+    public static void SetRefusedAside(CommitGroup group, in CopiedChange copied, NodeName source, string reason)
+    {
+        var entry = new QuarantinedTransaction(new Transaction(copied.Stamp, null, [copied.Change]), source, reason, group.Now, null);
+        if (copied.Change.Kind == ChangeKind.Message) SetCopiedAside(group, copied, source, reason, null);
+        else Put(group, new StoredQuarantine(entry, RemoteResolution.Unordered, true), copied.Change.Key);
+    }
+
     /// <summary>
     /// Applies the transactions whose time has come, in version order. Runs once per group, because the store still holds those that this group has released.
     /// </summary>

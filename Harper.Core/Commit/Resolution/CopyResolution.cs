@@ -94,7 +94,7 @@ internal static class CopyResolution
 
     private static bool IsThinned(CommitGroup group, TableName name) => group.State.Tables.TryGetValue(name, out var table) && table.Definition.IsThinned;
 
-    private static long MergeAll(
+    public static long MergeAll(
         CommitGroup group, ImmutableArray<CopiedChange> changes, NodeName source, bool fromOriginal, CommitRequest.MergeRows? compared = null, bool isLate = false)
     {
         var (changed, changedUpTo) = (0L, 0.0);
@@ -122,7 +122,7 @@ internal static class CopyResolution
                     var before = row.Current;
                     var isChanged = fromOriginal
                         ? Merge(group, row, WithTimeOfItsVersion(row, copied), out wasHere, isLate, mayCross)
-                        : Heal(group, row, copied, changes.AsSpan()[i..], compared, out wasHere);
+                        : Heal(group, row, copied, changes.AsSpan()[i..], compared, out wasHere, isLate);
                     if (isChanged && stamp.Origin == group.State.Self) group.State.ConflictWatch.OnGivenBack(stamp.Version);
 
                     // An original copies rows under its own name, so a write of this node may come back as one that was never here.
@@ -168,11 +168,12 @@ internal static class CopyResolution
 
     /// <summary>Merges a change of a row that another node of ours has (rule 34).</summary>
     private static bool Heal(
-        CommitGroup group, PendingRow row, in CopiedChange copied, ReadOnlySpan<CopiedChange> rest, CommitRequest.MergeRows? compared, out bool wasHere)
+        CommitGroup group, PendingRow row, in CopiedChange copied, ReadOnlySpan<CopiedChange> rest, CommitRequest.MergeRows? compared, out bool wasHere,
+        bool isLate)
     {
         wasHere = false;
         if (!RowHealing.Admit(group, row, rest, compared?.Taken)) return false;
-        var isMerged = !RowHealing.IsAddedUp(group, row, copied) && Merge(group, row, copied, out wasHere);
+        var isMerged = !RowHealing.IsAddedUp(group, row, copied) && Merge(group, row, copied, out wasHere, isLate);
         var isTimed = RowHealing.TakeTime(group, row, copied);
         if (isTimed && !isMerged) group.State.MergedChanges++;
         return isMerged || isTimed;
@@ -192,14 +193,21 @@ internal static class CopyResolution
         DynamicAttributes.Add(group, row.Table, copied.Change, ref added);
         var stamp = copied.Stamp;
         wasHere = row.Current is { } current && group.IsBesideOriginals(row) && MergedRows.StampAt(current, stamp.Version) != default;
+        var (before, watched) = (row.Current, group.Watched(row.Table.Name));
         var changed = group.Apply(row, copied.Change, stamp);
         group.State.Records++;
         if (changed) group.State.MergedChanges++;
 
         // Node records are few, and every node must get them. Originals take no further copy from this node after their first, so the log has these records
         // too. A row of v5 that lands below newer patches differs from what v5 was given, and the log is where CrossedRows finds it.
-        if (changed && (isLate || group.State.Name.IsSystem || (mayCross && stamp.Origin != group.State.Self && row.Current!.Latest > stamp)))
-            group.Log(stamp, RemoteResolution.Unordered, null, [new LoggedChange(copied.Change, false, Held: TransactionChanges.HeldOf(group, copied.Change))]);
+        // An edge hears of its rows by the log alone (rule 49).
+        var isLogged = isLate || group.State.Name.IsSystem || !watched.IsDefault;
+        if (changed && (isLogged || (mayCross && stamp.Origin != group.State.Self && row.Current!.Latest > stamp)))
+        {
+            var logged = new LoggedChange(copied.Change, false, Held: TransactionChanges.HeldOf(group, copied.Change));
+            if (!watched.IsDefault) logged = logged with { Note = Edges.RowNote.Of(watched, before, row.Current, stamp) with { Kind = default } };
+            group.Log(stamp, RemoteResolution.Unordered, null, [logged]);
+        }
 
         // The clock is never behind a version that was taken in (rule 8).
         group.Head = Math.Max(group.Head, copied.Stamp.Version);
@@ -242,7 +250,7 @@ internal static class CopyResolution
         // A copy without a start time also brings what an earlier one left out.
         group.Positions = positions with { Since = cursor.Since, Taken = PositionResolution.Restricted(positions.Taken, cursor.Source, cursor.Filter) };
         if (isOriginal) OriginalCopies.PassTo(group, cursor.Source, cursor.StartPosition);
-        else group.Positions = SetBack.Healed(group.Positions);
+        else if (positions.RowFilters.GetValueOrDefault(cursor.Source)?.Edge != cursor.Source) group.Positions = SetBack.Healed(group.Positions);
         RemoteResolution.MoveCursor(group, cursor.Source, request.IssuerPosition);
         return new CommitResult.Applied(true);
     }

@@ -55,6 +55,7 @@ internal static class GroupResolution
         CommitRequest.Draft draft => DraftResolution.Resolve(group, draft),
         CommitRequest.CopyChunk chunk => CopyResolution.Resolve(group, chunk),
         CommitRequest.MergeRows rows => CopyResolution.Resolve(group, rows),
+        CommitRequest.FilteredRows rows => Edges.EdgeResolution.Resolve(group, rows),
         CommitRequest.CopyComplete complete => CopyResolution.Resolve(group, complete),
         CommitRequest.Positions positions => PositionResolution.Resolve(group, positions),
         CommitRequest.Quarantine quarantine => QuarantineResolution.Resolve(group, quarantine),

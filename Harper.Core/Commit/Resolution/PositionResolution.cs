@@ -33,6 +33,8 @@ internal static class PositionResolution
             PeerIncarnations = positions.PeerIncarnations.Remove(peer),
             Taken = positions.Taken.Remove(peer),
             Given = positions.Given.Remove(peer),
+            RowFilters = positions.RowFilters.Remove(peer),
+            GivenWhole = positions.GivenWhole.Remove(peer),
             CopiedTo = positions.CopiedTo.Remove(peer),
 
             // The source of the last copy is gone, and no other node can tell what its log had beyond the copied rows.
@@ -122,7 +124,7 @@ internal static class PositionResolution
     public static ImmutableDictionary<NodeName, TableFilter> Restricted(ImmutableDictionary<NodeName, TableFilter> known, NodeName peer, TableFilter filter) =>
         filter == TableFilter.All ? known.Remove(peer) : known.SetItem(peer, filter);
 
-    private static ImmutableDictionary<NodeName, TableFilter> Less(ImmutableDictionary<NodeName, TableFilter> known, NodeName peer, TableFilter filter) =>
+    public static ImmutableDictionary<NodeName, TableFilter> Less(ImmutableDictionary<NodeName, TableFilter> known, NodeName peer, TableFilter filter) =>
         Restricted(known, peer, known.GetValueOrDefault(peer, TableFilter.All).And(filter));
 
     private static ReplicationPositions WithCopy(ReplicationPositions positions, NodeName peer, Func<GivenCopy, GivenCopy> change) =>
@@ -148,6 +150,7 @@ internal static class PositionResolution
             PositionUpdate.CopiedTo copied => WithCopy(positions, copied.Peer, known => copied.Copy with { IsOwed = known.IsOwed, Dues = known.Dues }),
             PositionUpdate.CopyDue due => WithCopy(positions, due.Peer, known => known.Due()),
             PositionUpdate.NewHead => positions,
+            PositionUpdate.FiltersRows rows => Edges.EdgeResolution.Agree(group, rows.Peer, rows.Filter),
             PositionUpdate.OwesCopy owes => WithCopy(positions, owes.Peer, known => known with { IsOwed = owes.IsOwed }),
             PositionUpdate.Doubted doubted => positions with
             {

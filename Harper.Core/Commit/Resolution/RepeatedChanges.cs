@@ -156,11 +156,12 @@ internal static class RepeatedChanges
     private static bool IsOurs(CommitGroup group, NodeName origin) =>
         origin == group.State.Self || group.Positions.PeerIncarnations.GetValueOrDefault(origin) != Incarnations.OfOriginal;
 
-    private static bool IsSetAside(CommitGroup group, Stamp stamp)
+    /// <param name="row">Asks for a change that was set aside by itself; null: for a whole transaction.</param>
+    public static bool IsSetAside(CommitGroup group, Stamp stamp, Keys.RecordKey? row = null)
     {
         if (group.State.Quarantine.Transactions == 0) return false;
         var key = new ByteBuilder(32);
-        QuarantineCodec.WriteKey(key, stamp, group.State.Origins, null);
+        QuarantineCodec.WriteKey(key, stamp, group.State.Origins, row);
         return group.State.Store.TryGet(Family.Quarantine, key.Written, group.Scratch.Value.Clear());
     }
 

@@ -55,7 +55,11 @@ internal static class RowHealing
     {
         var stamp = copied.Stamp;
         if (copied.Change.Kind != ChangeKind.Patch || row.Stored is not { Alive: true } stored || stored.Base != row.Current?.Base) return false;
-        if (stamp.Version > group.Positions.Settled.GetValueOrDefault(stamp.Origin).Through || !HasTaken(group, row, stamp)) return false;
+        if (stamp.Version > group.Positions.Settled.GetValueOrDefault(stamp.Origin).Through) return false;
+
+        // What edges may not write lies in the quarantine for long, so only this change counts here, and not whether anything lies there.
+        if (!HasTaken(group, row, stamp, quarantined: 0) || RepeatedChanges.IsSetAside(group, stamp) || RepeatedChanges.IsSetAside(group, stamp, row.Key))
+            return false;
         for (var reader = new RecordReader(copied.Change.Value); reader.MoveNext();)
             if (Counter.TryReadAdd(reader.Value, out _)) return true;
         return false;
@@ -74,9 +78,9 @@ internal static class RowHealing
         return healed.ExpiresAt != current.ExpiresAt;
     }
 
-    private static bool HasTaken(CommitGroup group, PendingRow row, Stamp stamp) =>
+    private static bool HasTaken(CommitGroup group, PendingRow row, Stamp stamp, long? quarantined = null) =>
         group.Positions.Through.GetValueOrDefault(stamp.Origin) >= stamp.Version
-        && IsWhole(group.Positions, group.State.Quarantine.Transactions, row.Table.Name, stamp.Origin);
+        && IsWhole(group.Positions, quarantined ?? group.State.Quarantine.Transactions, row.Table.Name, stamp.Origin);
 
     private static bool IsWhole(ReplicationPositions positions, long quarantined, TableName table, NodeName origin) =>
         quarantined == 0 && positions.Since is null && positions.CoveredOf(origin).Allows(table);

@@ -113,6 +113,7 @@ internal sealed class TransactionChanges
             anyChanged |= changed;
             logged.Add(changed || row is null || row.Current?.Has(stamp) == true ? new LoggedChange(change, false, HeldOf(_group, change))
                 : isWanted && HeldOf(_group, change) == HeldKind.None ? new LoggedChange(change, true) { IsPassedOn = true } : Stub(change));
+            if (_group.Watched(change.Table) is { IsDefault: false } watched) logged[i] = logged[i] with { Note = NoteOf(watched, i, was, stamp) };
             if (row is not { Table.Definition: { IsRouted: true, Routing.Layout: var layout } }) continue;
             logged[i] = Routing.RoutedShare.Noted(logged[i], layout, was, row.Current, stamp.Origin == _group.State.Self);
             if (changed && Routing.RoutedShare.Moves(layout, row.Key, was, row.Current)) row.Table.Keeping.MovedAfter = _group.Head;
@@ -120,6 +121,20 @@ internal sealed class TransactionChanges
         }
 
         return logged.MoveToImmutable();
+    }
+
+    /// <summary>A message belongs to whom the record of its key belongs.</summary>
+    private Edges.RowNote? NoteOf(ImmutableArray<string> watched, int index, Row? before, Stamp stamp)
+    {
+        if (_rows[index] is { } row)
+        {
+            var note = Edges.RowNote.Of(watched, before, row.Current, stamp);
+            return Received is null ? note.GivenUnder(_group.Positions.RowFilters, stamp.Origin, row.Table.Name) : note;
+        }
+
+        if (this[index].Kind != ChangeKind.Message || !_group.State.Tables.TryGetValue(this[index].Table, out var table)) return null;
+        var record = _group.Find(table, this[index].Key).Current;
+        return Edges.RowNote.Of(watched, record, record, stamp);
     }
 
     public static HeldKind HeldOf(CommitGroup group, in Change change) => group.State.Blobs.Any && Values.BlobValue.Files(change.Value) is not null ? HeldKind.WithBlobs : HeldKind.None;

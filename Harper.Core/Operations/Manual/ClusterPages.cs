@@ -11,7 +11,7 @@ internal static class ClusterPages
           verify_tls boolean false: believe any certificate at this first contact
           force_signing boolean true: have this node's certificate signed anew
           replicates any false, or an object with sends and receives
-          sendsTo list the databases that this node sends
+          sendsTo list the databases that this node sends; with edge and where, only some rows
           receivesFrom list the databases that this node receives
           start_time any take only changes after this time
           shard number the other node's shard

@@ -1,5 +1,6 @@
 using Harper.Core.Identity;
 using Harper.Core.Keys;
+using Harper.Core.Membership;
 using Harper.Core.Positions;
 
 namespace Harper.Core.Sessions;
@@ -47,6 +48,9 @@ internal sealed record CopyState
 
     /// <summary>Where the copy stood some seconds ago, and how many rows the source has. Used to show progress.</summary>
     public CopyMeasure? Measure { get; init; }
+
+    /// <summary>The tables that the peer had confirmed of this node when the copy was asked for.</summary>
+    public TableFilter Given { get; init; } = TableFilter.None;
 
     /// <summary>How many copies this session brought to their end.</summary>
     public int Completed { get; init; }

@@ -37,6 +37,10 @@ public sealed record PassingTables
     /// <summary>The tables that pass of an origin's changes; null: all.</summary>
     public TableFilter? Under(NodeName origin) => _underOf.TryGetValue(origin, out var narrower) ? narrower : _under;
 
+    /// <summary>Up to which version the peer has all changes of an origin to a table, whether they pass or not.</summary>
+    internal double WholeUpTo(NodeName origin, TableName table) =>
+        _covers.GetValueOrDefault(origin, TableFilter.All).Allows(table) ? Through?.GetValueOrDefault(origin) ?? 0 : Parts.Of(origin, table);
+
     /// <summary>The tables that were dropped at the peer. What other nodes write to them passes, but no copy brings their rows.</summary>
     public TableFilter Dropped { get; init; } = TableFilter.None;
 

@@ -13,6 +13,12 @@ public sealed record ReceivingContext(
     /// <summary>The same for a database that is still empty, whichever peer it is copied from.</summary>
     public double? FirstStartTime { get; init; }
 
+    /// <summary>Null: whole tables pass.</summary>
+    internal Edges.RowFilter? Rows { get; init; }
+
+    /// <summary>An edge gives only its own changes, because it has only a part of those of others (rule 48).</summary>
+    internal bool IsFromEdge => Rows?.Edge == Peer;
+
     public V5Handover Before { get; init; } = V5Handover.None;
 }
 

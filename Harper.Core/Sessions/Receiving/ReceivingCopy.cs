@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Harper.Core.Commit;
+using Harper.Core.Edges;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Membership;
@@ -21,6 +22,7 @@ internal static class ReceivingCopy
         Since = request.Since,
         Resumes = request.Resumes,
         Cursor = null,
+        Given = step.Moment.Positions.Given.GetValueOrDefault(step.Context.Peer, TableFilter.All),
     };
 
     /// <summary>
@@ -44,6 +46,7 @@ internal static class ReceivingCopy
     {
         var (context, moment) = (step.Context, step.Moment);
         var vector = start?.Source?.Vector ?? ImmutableDictionary<NodeName, double>.Empty;
+        if (context.IsFromEdge) vector = vector.RemoveRange(vector.Keys.Where(origin => origin != context.Peer && origin != context.Self));
         var impossible = RelayTrust.Impossible(vector, context.Peer, context.Self, moment.Now);
         if (!impossible.IsEmpty)
         {
@@ -79,7 +82,7 @@ internal static class ReceivingCopy
                 if (last != at) complete = last;
                 last = at;
                 if (received.Kind is ReceivedKind.Stub or ReceivedKind.Ignored || (received.Change.Kind == ChangeKind.Message && !copiesNotes)) continue;
-                if (!Intake.Passes(context, step.Moment.Catalog, received.Change.Table))
+                if (!Intake.Passes(context, step.Moment.Catalog, received.Change.Table) || ReceivingRows.Limits(context, received.Change.Table))
                 {
                     if (LocalTables.IsLocal(context.Database, received.Change.Table)) dropped++;
                     continue;
@@ -103,6 +106,17 @@ internal static class ReceivingCopy
         step.Copying = step.Copying with { Cursor = cursor, LastRow = last, Measure = measure };
         ReceivingFigures.OnRows(step, changes.Count, bytes, dropped, setAside);
         step.Apply(new CommitRequest.CopyChunk(changes.DrainToImmutable(), cursor), null, bytes);
+    }
+
+    /// <summary>Moves the cursor behind rows of a filtered table, which were handed to the writer just before.</summary>
+    public static void OnRange(ReceivingSteps step, RowRange range, int rows, long bytes)
+    {
+        if (step.Copying.Cursor is not { } cursor || (rows == 0 && range.UpTo is null)) return;
+        if (range.UpTo is { } upTo) cursor = cursor with { Table = range.Table, After = upTo };
+        cursor = cursor with { Rows = cursor.Rows + rows, Bytes = cursor.Bytes + bytes };
+        step.Copying = step.Copying with { Cursor = cursor, LastRow = null };
+        ReceivingFigures.OnRows(step, rows, bytes, 0, 0);
+        step.Apply(new CommitRequest.CopyChunk([], cursor), null);
     }
 
     /// <summary>The copy that runs brings only the tables that both filters let pass.</summary>

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Harper.Core.Commit;
+using Harper.Core.Edges;
 using Harper.Core.Membership;
 using Harper.Core.Positions;
 using Harper.Core.Wire.Data;
@@ -34,6 +35,15 @@ internal static class ReceivingData
             if (transaction is { Held: not null } or { Blob: not null })
             {
                 OnHeld(step, transaction, transactionBytes);
+                continue;
+            }
+
+            if (transaction.IsFiltered)
+            {
+                if (rows.Count > 0) ReceivingCopy.OnRows(step, rows, rowBytes);
+                rows.Clear();
+                rowBytes = 0;
+                ReceivingRows.On(step, transaction, transactionBytes);
                 continue;
             }
 
@@ -97,6 +107,7 @@ internal static class ReceivingData
             HasBlobs = files is not null,
             IsPiece = transaction.IsPiece,
             Run = run,
+            Rows = context.Rows,
         };
         step.Apply(request, position, bytes);
     }
@@ -154,7 +165,8 @@ internal static class ReceivingData
 
         if (!step.State.TakesRows || received.Held is not { } held) return;
         var transaction = held.Entry.Transaction;
-        var passing = transaction.Changes.RemoveAll(change => !Intake.Passes(step.Context, step.Moment.Catalog, change.Table));
+        var passing = transaction.Changes.RemoveAll(change =>
+            !Intake.Passes(step.Context, step.Moment.Catalog, change.Table) || ReceivingRows.Limits(step.Context, change.Table));
         if (passing.IsEmpty && !transaction.Changes.IsEmpty) return;
 
         // A release that does not support blobs yet sets changes with blobs aside, and its copies bring them like that. Here they become rows.

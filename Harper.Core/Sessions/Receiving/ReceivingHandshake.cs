@@ -1,3 +1,4 @@
+using Harper.Core.Edges;
 using Harper.Core.Wire.Control;
 
 namespace Harper.Core.Sessions;
@@ -8,7 +9,7 @@ internal static class ReceivingHandshake
     public static void Opened(ReceivingSteps step)
     {
         step.Progressed();
-        step.Send(Greeting.OfDialler(step.Context, step.Moment));
+        step.Send(EdgeGreeting.With(Greeting.OfDialler(step.Context, step.Moment), step.Context.Rows));
     }
 
     public static void OnName(ReceivingSteps step, ControlFrame.PeerName name)
@@ -29,6 +30,12 @@ internal static class ReceivingHandshake
 
         // A second NODE_NAME on a socket says nothing new.
         if (step.State.Phase != ReceivingPhase.Naming) return;
+        if (EdgeGreeting.Refusal(name, context.Rows, context.Self) is { } refusal)
+        {
+            step.Close(refusal);
+            return;
+        }
+
         step.Named(Dialect.Of(name), Greeting.AnnouncementIn(name));
         step.Dialect.OnNamed(step, name);
     }

@@ -11,7 +11,14 @@ namespace Harper.Core.Sessions;
 
 /// <summary>The rows that were read from one short read view.</summary>
 /// <param name="Place">Where the next chunk begins; null when the walk is over.</param>
-public readonly record struct CopyChunkRead(ImmutableArray<CopiedChange> Changes, CopyPlace? Place, int Rows, long Bytes);
+public readonly record struct CopyChunkRead(ImmutableArray<CopiedChange> Changes, CopyPlace? Place, int Rows, long Bytes)
+{
+    /// <summary>The table that was read; null: there was none left.</summary>
+    internal TableName? Table { get; init; }
+
+    /// <summary>Null unless the table has a filter on rows.</summary>
+    internal Edges.RowRange? Range { get; init; }
+}
 
 /// <summary>The form in which a dialect copies rows (rule 22).</summary>
 internal interface ICopiedRows
@@ -44,11 +51,11 @@ public static partial class CopyWalk
             rows++;
             if (row.Latest.Version > since) bytes += form.Add(table, cursor.Key, row, changes);
             if (rows < maxRows && bytes < maxBytes) continue;
-            return new CopyChunkRead(changes.DrainToImmutable(), new CopyPlace(table.Name, Owned(cursor.Key)), rows, bytes);
+            return new CopyChunkRead(changes.DrainToImmutable(), new CopyPlace(table.Name, Owned(cursor.Key)), rows, bytes) { Table = table.Name };
         }
 
         var next = NextAfter(view.Catalog, table.Name, filter);
-        return new CopyChunkRead(changes.DrainToImmutable(), next is null ? null : new CopyPlace(next.Name, null), rows, bytes);
+        return new CopyChunkRead(changes.DrainToImmutable(), next is null ? null : new CopyPlace(next.Name, null), rows, bytes) { Table = table.Name };
     }
 
     /// <summary>Adds the changes of one row. Returns about how many bytes they take.</summary>

@@ -41,6 +41,9 @@ public sealed class LogSelection(SendPlan plan, NodeName self)
     /// <summary>The node of ours that gets the stream, which has only its share of routed tables; null: the stream brings whole tables.</summary>
     internal NodeName? Peer { get; init; }
 
+    /// <summary>Null: whole tables pass.</summary>
+    internal Edges.RowSifting? Rows { get; init; }
+
     /// <summary>Leaves these origins out too, from the next stretch on. An origin that was left out once never comes back, since its chain has a gap.</summary>
     internal void Narrow(ImmutableHashSet<NodeName> excluded)
     {
@@ -55,11 +58,15 @@ public sealed class LogSelection(SendPlan plan, NodeName self)
     {
         var send = ImmutableArray.CreateBuilder<LoggedTransaction>(stretch.Transactions.Length);
         var skipped = false;
+        double? read = null;
         foreach (var entry in stretch.Transactions)
         {
+            if (Rows?.EndsStretch(isFirst: read is null) == true) return new SelectedStretch(send.DrainToImmutable(), read!.Value, skipped, null);
+            read = entry.Position;
             var origin = entry.Stamp.Origin;
             if (!Plan.Wants(origin) || !IsAfterStart(entry))
             {
+                Rows?.Pass(entry, catalog, send);
                 skipped = true;
                 continue;
             }
@@ -79,6 +86,7 @@ public sealed class LogSelection(SendPlan plan, NodeName self)
 
             var kept = Filter(entry, catalog);
             if (Peer is { } peer && catalog.HasRoutedTables) kept = Routing.RoutedShare.Of(kept, entry.Position, catalog, peer);
+            if (Rows is not null) kept = Rows.Keep(entry, kept, catalog, send);
             if (Withheld is not null) kept = kept.RemoveAll(each => Withheld(each.Change));
             if (Plan.HeardTo?.GetValueOrDefault(origin) is > 0 and var heardTo) kept = SentMessages.Without(kept, entry, heardTo);
             if (kept.IsEmpty && !entry.Changes.IsEmpty)

@@ -32,7 +32,20 @@ public sealed record SendPlan(
     /// <summary>An original asks for nodes only, so it gets what the cluster has decided together with the changes of this node (rule 39).</summary>
     internal NodeName? Carrier { get; init; }
 
-    public bool Wants(NodeName origin) => !Excluded.Contains(origin) && (!OnlyStarts || Starts.ContainsKey(AskedAs(origin)));
+    /// <summary>Null: whole tables pass.</summary>
+    internal Edges.RowFilter? Rows { get; init; }
+
+    /// <summary>This node, if it is the peer's edge and so gives only its own changes (rule 48).</summary>
+    internal NodeName? OnlyOrigin { get; init; }
+
+    /// <summary>With a filter on rows: the version up to which the peer had this node's changes before any copy.</summary>
+    internal double OwnStart { get; init; }
+
+    /// <summary>Up to this position an edge has its rows already, by what it has confirmed or by the copy before this stream.</summary>
+    internal double RowsAfter { get; init; }
+
+    public bool Wants(NodeName origin) =>
+        !Excluded.Contains(origin) && (OnlyOrigin is null || OnlyOrigin == origin) && (!OnlyStarts || Starts.ContainsKey(AskedAs(origin)));
 
     /// <summary>The name under which a request asks for the changes of an origin.</summary>
     internal NodeName AskedAs(NodeName origin) => Carrier is { } carrier && AgreedOrigin.Is(origin) ? carrier : origin;

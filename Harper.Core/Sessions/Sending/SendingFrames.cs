@@ -1,3 +1,4 @@
+using Harper.Core.Edges;
 using Harper.Core.Wire.Control;
 
 namespace Harper.Core.Sessions;
@@ -19,7 +20,9 @@ internal static class SendingFrames
             case ControlFrame.CommittedUpdate committed: SendingConfirmations.On(step, committed.Position); break;
             case ControlFrame.ByteCredit credit: step.Add(new SendingEffect.Credit(credit.UpTo)); break;
             case ControlFrame.OperationRequest operation: step.Add(new SendingEffect.RunOperation(operation)); break;
-            case ControlFrame.GetRecord get: step.Add(new SendingEffect.ServeRecord(get, step.Context.Filter)); break;
+            case ControlFrame.GetRecord get:
+                step.Add(new SendingEffect.ServeRecord(get, step.Context.Filter.Without(Membership.TableFilter.Only(step.Context.Rows?.Tables ?? []))));
+                break;
             case ControlFrame.Disconnect:
                 step.Close(new SessionClose(ConnectionEndKind.ForGood, 1000, "the peer said DISCONNECT"));
                 break;
@@ -42,8 +45,14 @@ internal static class SendingFrames
             return;
         }
 
+        if (EdgeGreeting.Refusal(name, context.Rows, context.Self) is { } refusal)
+        {
+            step.Close(refusal);
+            return;
+        }
+
         step.Named(Dialect.Of(name), name);
-        step.Send(Greeting.OfAcceptor(context, step.Moment, name.Node));
+        step.Send(EdgeGreeting.With(Greeting.OfAcceptor(context, step.Moment, name.Node), context.Rows));
         if (context.Database.IsSystem) step.Add(new SendingEffect.AnnounceDatabases(null));
 
         // The writer must check this before the peer copies from here. After that the peer has newer changes of this node, and no longer says that there were

@@ -15,6 +15,9 @@ public sealed record SendingContext(
 {
     /// <summary>The nodes that were removed from the cluster (<see cref="SendingDialect.WatchesRemovals"/>).</summary>
     public ImmutableHashSet<NodeName> Removed { get; init; } = [];
+
+    /// <summary>Null: whole tables pass.</summary>
+    internal Edges.RowFilter? Rows { get; init; }
 }
 
 /// <summary>

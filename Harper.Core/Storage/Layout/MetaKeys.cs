@@ -33,6 +33,8 @@ internal enum MetaKind : byte
     CopiedTo,
     SettledTo,
     Settled,
+    RowFilter = 40,
+    GivenWhole,
 }
 
 /// <summary>Keys of the meta family, and the checksum around its values.</summary>

@@ -27,4 +27,7 @@ public enum SectionKind : byte
 
     /// <summary>Content of a blob. The transaction that refers to the blob comes after it.</summary>
     Blob = 3,
+
+    /// <summary>Rows of tables with a filter on rows, which enter, leave or are copied.</summary>
+    FilteredRows = 4,
 }

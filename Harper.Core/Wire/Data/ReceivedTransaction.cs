@@ -94,4 +94,10 @@ public sealed record ReceivedTransaction(
 
     /// <summary>Ours: a piece of a blob's content, which names the transaction that refers to the blob. The other members are empty then.</summary>
     public BlobPiece? Blob { get; init; }
+
+    /// <summary>Ours: the changes are rows of filtered tables, each with its own stamp.</summary>
+    internal bool IsFiltered { get; init; }
+
+    /// <summary>The keys for which such rows stand in a copy; null in a stream.</summary>
+    internal Edges.RowRange? Range { get; init; }
 }

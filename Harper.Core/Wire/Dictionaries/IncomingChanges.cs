@@ -119,6 +119,15 @@ public sealed class IncomingChanges(FrameLimits limits, ShapeCache? shapes = nul
                 continue;
             }
 
+            if (section.Kind == SectionKind.FilteredRows)
+            {
+                var range = Edges.RowRange.Read(section.Entries, out var filtered);
+                var rows = ImmutableArray.CreateBuilder<ReceivedChange>();
+                for (var each = new EntryEnumerator(filtered); each.MoveNext();) rows.Add(decoder.Decode(each.Record));
+                _read.Add(new ReceivedTransaction(default, null, null, null, false, rows.DrainToImmutable()) { IsFiltered = true, Range = range });
+                continue;
+            }
+
             var count = EntryEnumerator.Count(section.Entries);
             if (section.Kind == SectionKind.Transaction && batch.AtEnd && MemoryPlan.CostOf(section.Entries.Length, count) > WholeBytes)
             {

@@ -192,6 +192,37 @@ public sealed class OutgoingChanges(NodeName self, bool batches, bool parts, lon
         _batch.Section(SectionKind.Held, _held.Written, messages);
     }
 
+    /// <summary>Appends rows of filtered tables (rule 49). The receiver judges a row by all its changes, so a section never ends within one.</summary>
+    /// <param name="range">The keys that they stand for in a copy; null in a stream.</param>
+    internal void AppendFiltered(
+        IEnumerable<(LoggedChange Logged, Stamp Stamp)> rows, Edges.RowRange? range, DatabaseCatalog catalog, ICollection<byte[]> messages)
+    {
+        EndCopied(messages);
+        Begin();
+        Keys.RecordKey last = default;
+        foreach (var (logged, stamp) in rows)
+        {
+            if (range is null && _entries.WrittenCount >= BatchWriter.AimedAtBytes && logged.Change.Key != last)
+            {
+                _batch.Section(SectionKind.FilteredRows, _entries.WrittenSpan, messages);
+                Begin();
+            }
+
+            _dictionary.Prepare(stamp.Origin, messages);
+            Entry(logged.Change, logged.IsStub, logged.Held, stamp.Version, _dictionary.Origins.IdOf(stamp.Origin), user: null, catalog, messages);
+            last = logged.Change.Key;
+        }
+
+        _batch.Section(SectionKind.FilteredRows, _entries.WrittenSpan, messages);
+        if (_entries.Capacity > KeptBytes) _entries = new ArrayBufferWriter<byte>(4096);
+
+        void Begin()
+        {
+            _entries.ResetWrittenCount();
+            Edges.RowRange.Write(range, _entries);
+        }
+    }
+
     /// <summary>Appends content of a blob. The change that refers to the blob must come after it.</summary>
     public void AppendBlob(BlobPiece piece, ICollection<byte[]> messages)
     {

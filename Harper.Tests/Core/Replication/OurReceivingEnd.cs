@@ -17,7 +17,7 @@ internal sealed class OurReceivingEnd(SimulatedSession session, SimulatedNode no
     public ReceivingState State { get; private set; } = ReceivingState.Start(new ReceivingContext(
         node.Self, Guid.Empty, session.Sender.Self, node.Name, session.Network.Flows?.AtReceiver(node, session.Sender) ?? TableFilter.All, null,
         new SessionDeadlines())
-    { Before = node.Handovers.GetValueOrDefault(session.Sender.Self, V5Handover.None) });
+    { Before = node.Handovers.GetValueOrDefault(session.Sender.Self, V5Handover.None), Rows = session.Network.RowsBetween(node, session.Sender) });
 
     public bool IsIdle => State is { Pending: 0, Phase: ReceivingPhase.Streaming };
 
@@ -32,7 +32,8 @@ internal sealed class OurReceivingEnd(SimulatedSession session, SimulatedNode no
     {
         if (!session.Network.Members.IsEmpty) On(new ReceivingEvent.MembersChanged(session.Network.Members.Remove(node.Self)));
         session.Network.Coordinate(node, state => state.Joined(session.Id, session.Sender.Self));
-        node.Enqueue(new CommitRequest.Positions([]), _ => On(ReceivingEvent.Opened.Instance));
+        var rows = new PositionUpdate.FiltersRows(session.Sender.Self, State.Context.Rows);
+        node.Enqueue(new CommitRequest.Positions([rows]), _ => On(ReceivingEvent.Opened.Instance));
     }
 
     public void Tick() => On(ReceivingEvent.Tick.Instance);

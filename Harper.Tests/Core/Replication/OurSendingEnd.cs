@@ -16,7 +16,9 @@ internal sealed class OurSendingEnd(SimulatedSession session, SimulatedNode node
     private static readonly ConnectionSettings Small = ConnectionSettings.Default with { StretchBytes = 200, CopyChunkRows = 2, CopyChunkBytes = 200 };
 
     private readonly bool _toOurs = session.Receiver.Kind == PeerKind.Ours;
-    private readonly OutgoingChanges _outgoing = new(node.Self, session.Receiver.Kind == PeerKind.Ours, session.Receiver.Kind == PeerKind.Ours);
+    private readonly OutgoingChanges _outgoing = new(
+        node.Self, session.Receiver.Kind == PeerKind.Ours, session.Receiver.Kind == PeerKind.Ours,
+        held: session.Network.RowsBetween(node, session.Receiver) is not null);
     private readonly SubscriptionProgress _progress = new();
     private readonly Queue<byte[]> _unsent = new();
     private SubscriptionPump? _pump;
@@ -54,10 +56,12 @@ internal sealed class OurSendingEnd(SimulatedSession session, SimulatedNode node
         }
 
         var (network, filter) = (session.Network, session.Network.Flows?.AtSender(session.Receiver, node) ?? TableFilter.All);
-        State = SendingState.Start(new SendingContext(node.Self, Guid.Empty, session.Receiver.Self, name.Database, true, true, filter));
+        var rows = network.RowsBetween(node, session.Receiver);
+        State = SendingState.Start(new SendingContext(node.Self, Guid.Empty, session.Receiver.Self, name.Database, true, true, filter) { Rows = rows });
         On(new SendingEvent.SourcesChanged(node.Coordination.Sources));
         if (!network.Members.IsEmpty) On(network.ReachOf(node));
-        node.Enqueue(new CommitRequest.Positions([]), _ => On(new SendingEvent.FrameReceived(frame)));
+        var agreed = new PositionUpdate.FiltersRows(session.Receiver.Self, rows);
+        node.Enqueue(new CommitRequest.Positions([agreed]), _ => On(new SendingEvent.FrameReceived(frame)));
     }
 
     public void On(SendingEvent happened)

@@ -28,7 +28,11 @@ internal static class ReplicationTrace
             + string.Join(", ", chunk.Changes.Select(each => $"{Text(each.Change)} {Text(each.Stamp)}")) + $" after {chunk.Cursor.After}",
         CommitRequest.CopyComplete complete => $"copy of {complete.Cursor.Source} complete "
             + string.Join(' ', complete.Cursor.Vector.Select(pair => $"{pair.Key}:{pair.Value - Start:R}")),
-        CommitRequest.Local local => "local " + string.Join(", ", local.Writes.Select(write => $"{write.Mode} {Text(write.Key)}")),
+        CommitRequest.FilteredRows rows => $"rows of {rows.Via}: "
+            + string.Join(", ", rows.Changes.Select(each => $"{(each.Leaves ? "leaves " : "")}{Text(each.Copied.Change)} {Text(each.Copied.Stamp)}"))
+            + $" {rows.Sweep?.Range} {rows.Sweep?.IsGiven}",
+        CommitRequest.Local local => "local "
+            + string.Join(", ", local.Writes.Select(write => $"{write.Mode} {Text(write.Key)} {V5Receiving.JsonOf(write.Value).ToJsonString()}")),
         CommitRequest.Schema schema => string.Join(", ", schema.Edits.Select(edit => edit switch
         {
             Harper.Core.Schema.SchemaEdit.EnsureTable announced => $"announced {announced.Table.Name} of {announced.Table.Born - Start:R}, which began at {announced.Table.Began - Start:R}",
@@ -44,7 +48,8 @@ internal static class ReplicationTrace
     public static string Text(Change change) =>
         $"{change.Kind} {change.Table} {Text(change.Key)} {(change.Kind == ChangeKind.Delete ? "" : V5Receiving.JsonOf(change.Value).ToJsonString())}";
 
-    public static string Text(RecordKey key) => $"{Enumerable.Range(0, 100).First(number => KeyCodec.FromNumber(number) == key)}";
+    public static string Text(RecordKey key) =>
+        Enumerable.Range(0, 100).FirstOrDefault(number => KeyCodec.FromNumber(number) == key, -1) is >= 0 and var found ? $"{found}" : $"{key}";
 
     public static string Text(Stamp stamp) => $"{stamp.Version - Start:R}@{stamp.Origin}";
 }

@@ -56,6 +56,9 @@ internal abstract class SimulatedNetwork(int seed)
 
     public virtual bool IsGone(NodeName name) => Removed.Contains(name);
 
+    /// <summary>The filter on rows between two nodes; null: none.</summary>
+    public virtual Harper.Core.Edges.RowFilter? RowsBetween(SimulatedMember one, SimulatedMember other) => null;
+
     public virtual void Logged(SimulatedNode node, ImmutableArray<LoggedTransaction> logged)
     {
     }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Harper.Actors.Databases;
+using Harper.Core.Edges;
 using Harper.Core.Identity;
 using Harper.Core.Positions;
 using Harper.Core.Reading;
@@ -18,12 +19,16 @@ internal sealed class StreamToOurs(SubscriptionSource source, SubscriptionWork w
 {
     private readonly IDatabaseHandle _database = source.Database;
     private readonly OutgoingChanges _changes = source.Changes;
+    private readonly FilteredCopy? _filtered = work.Plan.Rows is { } rows ? new FilteredCopy(rows, source.Self) : null;
 
     /// <summary>After which key the quarantine is read on; null once all of it was sent.</summary>
     private ReadOnlyMemory<byte>? _held = ReadOnlyMemory<byte>.Empty;
 
     /// <summary>The catalog under which the last stretch was written.</summary>
     private DatabaseCatalog _written = source.Database.Engine.Catalog;
+
+    /// <summary>After which position an edge looks for rows that it has given away; null: it need not, or has done so.</summary>
+    private double? _givenAfter = work is { Plan.OnlyOrigin: not null, Copy.Only: null } ? work.Plan.OwnStart : null;
 
     public override bool SendsContentsFirst => true;
 
@@ -44,10 +49,13 @@ internal sealed class StreamToOurs(SubscriptionSource source, SubscriptionWork w
     /// <summary>The transactions that were set aside here go first, with the contents of their blobs (rule 24).</summary>
     public override bool ReadBeforeRows(IReadView view, CopyPlan plan)
     {
+        if (_givenAfter is { } position) return ReadGivenAway(view, plan, position);
         if (_held is not { } after || !_changes.CarriesHeld) return false;
         var stretch = view.ReadHeld(after, Source.Settings.CopyChunkBytes);
         _held = stretch.Next;
         var copied = RoutedShare.Copied(plan.Filter, view.Catalog);
+        if (_filtered?.Refused(view, stretch, copied).ToList() is [_, ..] refused) _changes.AppendFiltered(refused, null, view.Catalog, Output.Messages);
+        if (Work.Plan.Rows is { } rows) copied = copied.Without(rows.Limited(toEdge: rows.Edge != Source.Self));
         foreach (var held in stretch.Transactions)
         {
             var transaction = held.Entry.Transaction;
@@ -63,10 +71,12 @@ internal sealed class StreamToOurs(SubscriptionSource source, SubscriptionWork w
         return true;
     }
 
-    public override CopyChunkRead ChunkOf(IReadView view, CopyPlace place, CopyPlan plan) =>
-        CopyWalk.Next(
-            view, place, RoutedShare.Copied(plan.Filter, view.Catalog), new RowsForOurs(view), Source.Settings.CopyChunkRows, Source.Settings.CopyChunkBytes,
-            plan.Since);
+    public override CopyChunkRead ChunkOf(IReadView view, CopyPlace place, CopyPlan plan)
+    {
+        var (form, tables, settings) = (new RowsForOurs(view), RoutedShare.Copied(plan.Filter, view.Catalog), Source.Settings);
+        var chunk = CopyWalk.Next(view, place, tables, _filtered?.Over(form) ?? form, settings.CopyChunkRows, settings.CopyChunkBytes, plan.Since);
+        return _filtered?.Bounded(chunk, place) ?? chunk;
+    }
 
     /// <summary>The end says how far the log has come meanwhile, which the receiver must reach before it holds whole transactions only (rule 23).</summary>
     public override void EndCopy(CopyPlan plan)
@@ -114,6 +124,22 @@ internal sealed class StreamToOurs(SubscriptionSource source, SubscriptionWork w
         if (grown.Count == 0) return;
         var tables = SchemaAnnouncement.Of(catalog, Work.Plan.Filter, withOptions: true).RemoveAll(table => !grown.Exists(each => each.Name == table.Table));
         if (!tables.IsEmpty) Output.Add(new ControlFrame.DbSchema(tables, _database.Name));
+    }
+
+    private bool ReadGivenAway(IReadView view, CopyPlan plan, double after)
+    {
+        var stretch = _database.ReadLog(after, Source.Settings.StretchBytes);
+        _givenAfter = stretch.Transactions.IsEmpty || stretch.ReadThrough >= plan.StartPosition ? null : stretch.ReadThrough;
+
+        // Each goes by itself, because the hub judges a change by the row that the one before has left.
+        foreach (var given in _filtered!.GivenAway(view, stretch, plan.Filter))
+        {
+            foreach (var piece in view.ReadContents(new Transaction(given.Stamp, null, [given.Logged.Change]))) _changes.AppendBlob(piece, Output.Messages);
+            _changes.AppendFiltered([given], null, view.Catalog, Output.Messages);
+        }
+
+        _changes.Flush(Output.Messages);
+        return true;
     }
 
     private void AppendHeldBlobs(LoggedTransaction transaction)

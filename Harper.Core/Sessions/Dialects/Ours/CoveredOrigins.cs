@@ -33,6 +33,9 @@ internal static class CoveredOrigins
     {
         // All that this node ever wants of the database system passes. Tables that are local to this node are never lacking.
         var offered = step.Context.Database.IsSystem ? TableFilter.All : (map.Offered ?? TableFilter.All).Or(step.Asked.OwnTables);
+
+        // An edge has a part of what others wrote. Of its own changes, those that it gives are all that count elsewhere (rule 48).
+        if (step.Context is { Rows: { } rows, IsFromEdge: false }) offered = offered.Without(rows.Limited(toEdge: true));
         var (at, vain) = (step.Lacking.At, step.Lacking.Vain);
         var before = vain > News ? Lacking(step).Tables : null;
         step.IsOffered(new PassingTables(offered, map.Covers, step.Context.Filter) { Through = map.Through, Parts = map.Parts, Dropped = map.Dropped });
@@ -95,6 +98,7 @@ internal static class CoveredOrigins
         var dropped = state.Passing.Dropped.Or(TableFilter.Only(step.Moment.Catalog.Dropped.Keys));
         foreach (var (origin, covered) in positions.Covers)
         {
+            if (origin != state.Context.Peer && state.Context.IsFromEdge) continue;
             if (origin != state.Context.Peer && (state.Relay.Direct.Contains(origin) || state.Relay.Distrusted.Contains(origin))) continue;
             var whole = (state.Passing.Under(origin) ?? TableFilter.All).Without(covered).Without(dropped);
             if (origin == state.Context.Self || state.Passing.Through is not { } reached || !(reached.GetValueOrDefault(origin) < positions.Through.GetValueOrDefault(origin)))

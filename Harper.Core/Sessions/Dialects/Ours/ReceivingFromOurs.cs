@@ -41,6 +41,9 @@ internal sealed class ReceivingFromOurs : ReceivingDialect
         var (context, positions, wish, theirs) = (step.Context, step.Moment.Positions, step.Wish, step.State.Theirs!);
         var mayTakeLess = copy && !wish.IsResync;
         var resumed = mayTakeLess ? OurRequests.ResumableFrom(positions.Copy, context.Peer, theirs.Incarnation, context.Filter) : null;
+
+        // Each hub must have given an edge all its rows itself (rule 49).
+        if (context.Rows is not null && resumed?.Source != context.Peer) resumed = null;
         var only = mayTakeLess && resumed is null && (wish.WidenedFrom is not null || !wish.IsWanted)
             ? OurRequests.OnlyAdded(context.Self, context.Peer, theirs, positions, context.Filter, wish.WidenedFrom) : null;
         var since = mayTakeLess ? resumed?.Since ?? OurRequests.CopySince(context, positions) : null;
@@ -82,7 +85,8 @@ internal sealed class ReceivingFromOurs : ReceivingDialect
     {
         var position = transaction.Position is > 0 ? transaction.Position : null;
         ReceivingFigures.OnStreamed(step, position ?? transaction.Stamp.Version, isDrained: false);
-        if (ReceivingRelay.RefusesUnasked(step, transaction.Stamp.Origin) || ReceivingRelay.RefusesFuture(step, transaction.Stamp))
+        var isOfOther = step.Context.IsFromEdge && transaction.Stamp.Origin != step.Context.Peer;
+        if (isOfOther || ReceivingRelay.RefusesUnasked(step, transaction.Stamp.Origin) || ReceivingRelay.RefusesFuture(step, transaction.Stamp))
         {
             // The peer's log goes on all the same, so its position still counts.
             step.Apply(null, position, bytes);

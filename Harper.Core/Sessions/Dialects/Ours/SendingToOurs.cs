@@ -55,6 +55,18 @@ internal sealed class SendingToOurs : SendingDialect
         var plan = new SendPlan(0, starts, ByVersion: true, OnlyStarts: false, SendingRequests.Excluded(request), Ends: [], filter);
         var since = resume?.Since ?? 0;
         var confirmed = positions.Confirmed.GetValueOrDefault(peer, positions.Head);
+        if (context.Rows is { } rows)
+        {
+            plan = plan with { Rows = rows, RowsAfter = positions.Head };
+            if (rows.Edge == self) plan = plan with { OnlyOrigin = self, OwnStart = starts.GetValueOrDefault(self) };
+
+            // An edge follows this log by position. It misses what was trimmed, and what lies before a copy that it confirms (rule 49).
+            if (rows.Edge != self) confirmed = positions.Confirmed.GetValueOrDefault(peer);
+            var misses = added is not null || resume is not null || positions.Floor.Values.Any(floor => Math.Min(floor, positions.Head) > confirmed);
+            if (rows.Edge != self && misses && rows.Limited(toEdge: true).And(filter) is { IsNone: false } limited)
+                added = limited.Or(added ?? TableFilter.None);
+        }
+
         if ((resume is null ? added : resume.Only?.Or(added ?? TableFilter.None)) is { } only && !BelowFloor(plan, positions, out _))
         {
             var then = plan with { After = ScanStart(plan, positions, confirmed) };
@@ -71,7 +83,7 @@ internal sealed class SendingToOurs : SendingDialect
             var onwards = plan with { Starts = ReceivingCopy.Smaller(starts, positions.CopyVector) };
             if (!BelowFloor(onwards, positions, out _))
             {
-                onwards = onwards with { After = ScanStart(onwards, positions, resume.StartTime) };
+                onwards = onwards with { After = ScanStart(onwards, positions, resume.StartTime), RowsAfter = plan.Rows is null ? 0 : resume.StartTime };
                 var place = new CopyPlace(resume.Table, resume.After);
                 return new SendAnswer.Copy(
                     new CopyPlan(place, positions.CopyVector, resume.StartTime, onwards, onwards.After) { Since = since }, "it goes on where it was cut");
@@ -81,6 +93,7 @@ internal sealed class SendingToOurs : SendingDialect
         if (resume is not null) return FullCopy(plan, positions, "the peer asked for it", self, since);
         if (BelowFloor(plan, positions, out var origin))
             return FullCopy(plan, positions, $"the log of {origin} does not reach back to {starts.GetValueOrDefault(origin):R}", self, since: 0);
+        plan = plan with { RowsAfter = plan.Rows is null ? 0 : confirmed };
         return new SendAnswer.Stream(plan with { After = ScanStart(plan, positions, confirmed), Passed = positions.Confirmed.GetValueOrDefault(peer) });
     }
 
@@ -115,7 +128,7 @@ internal sealed class SendingToOurs : SendingDialect
     {
         // The peer has confirmed past the entries of an original that it then read itself, and may have lost that original since.
         if (positions.Cursors.Keys.Any(plan.Wants)) passed = Math.Max(0, passed - OriginalRequests.RelayOverlapMs);
-        var after = passed < positions.UnorderedTo ? passed : positions.Head;
+        var after = passed < positions.UnorderedTo || plan is { Rows: not null, OnlyOrigin: null } ? Math.Min(passed, positions.Head) : positions.Head;
         foreach (var (origin, through) in positions.Through)
         {
             if (!plan.Wants(origin)) continue;

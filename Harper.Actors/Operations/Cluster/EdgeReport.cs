@@ -1,0 +1,46 @@
+using System.Text.Json;
+using Harper.Actors.Peers;
+using Harper.Core.Edges;
+using Harper.Core.Membership;
+
+namespace Harper.Actors.Operations.Cluster;
+
+/// <summary>Shows filters on rows in <c>cluster_status</c>, and raises an alarm where one keeps a database or a table from flowing.</summary>
+internal static class EdgeReport
+{
+    public static void Write(Utf8JsonWriter writer, PeerPlan peer)
+    {
+        var filtered = peer.Links.Values.Where(link => link.Rows is not null).OrderBy(link => link.Database.Value, StringComparer.Ordinal).ToList();
+        if (filtered.Count == 0) return;
+        writer.WriteStartArray("rowFilters");
+        foreach (var link in filtered)
+        {
+            writer.WriteStartObject();
+            writer.WriteString("database", link.Database.Value);
+            link.Rows!.Filter.WriteMembers(writer);
+            writer.WriteEndObject();
+        }
+
+        writer.WriteEndArray();
+    }
+
+    public static IEnumerable<string> Alarms(DialPlan plan, PeerBoard board)
+    {
+        foreach (var peer in plan.Peers.Values)
+        {
+            foreach (var link in peer.Links.Values.Where(link => link.Problem is not null))
+                yield return $"The filter on rows of '{link.Database}' between {plan.Self} and {peer.Peer} cannot be kept, {link.Problem}";
+            foreach (var database in board.Find(peer.Peer)?.Databases.Values ?? [])
+            {
+                if (peer.Links.GetValueOrDefault(database.Database) is not { IsApart: false } || Refusal(database) is not { } reason) continue;
+                yield return $"Database '{database.Database}' does not flow between {plan.Self} and {peer.Peer}, because {reason}";
+            }
+        }
+    }
+
+    /// <summary>A node that only sends knows of the refusal by the socket that the peer dialled.</summary>
+    private static string? Refusal(DatabaseConnectionStatus status) =>
+        status.Connected || status.Sending is { Connected: true } ? null
+        : ((string?[])[status.LastError?.Reason, status.Sending?.LastError])
+            .FirstOrDefault(reason => reason?.StartsWith(EdgeGreeting.Differ, StringComparison.Ordinal) == true);
+}

@@ -1,0 +1,162 @@
+using Harper.Core.Commit;
+using Harper.Core.Identity;
+using Harper.Core.Membership;
+using Harper.Core.Positions;
+using Harper.Core.Records;
+using Harper.Core.Transactions;
+
+namespace Harper.Core.Edges;
+
+/// <summary>
+/// Guards this node's side of a filter, by the rows as the writer has them (rule 51). An edge takes no row that is not its own. A hub takes no change of its
+/// edge to a row that is another's.
+/// </summary>
+internal static class EdgeResolution
+{
+    /// <summary>Stores the filter with a peer. Tables whose conditions have changed count as neither taken nor given, so they are copied.</summary>
+    public static ReplicationPositions Agree(CommitGroup group, NodeName peer, RowFilter? filter)
+    {
+        var (positions, self) = (group.Positions, group.State.Self);
+        var before = positions.RowFilters.GetValueOrDefault(peer);
+        if (Equals(before, filter)) return positions;
+        var given = positions.Given.GetValueOrDefault(peer, TableFilter.All);
+        var same = TableFilter.AllBut(RowFilter.Changed(before, filter));
+        positions = positions with
+        {
+            RowFilters = filter is null ? positions.RowFilters.Remove(peer) : positions.RowFilters.SetItem(peer, filter),
+            Taken = PositionResolution.Less(positions.Taken, peer, same),
+            Given = PositionResolution.Less(positions.Given, peer, same),
+            Copy = positions.Copy is { } copy ? copy with { Filter = copy.Filter.And(same) } : null,
+        };
+        if (filter?.Edge != self) return before?.Edge == self ? EndEdge(group, positions) : positions;
+
+        foreach (var table in filter.Tables.Where(table => given.Allows(table) && before?.Up.ContainsKey(table) != true))
+            positions = positions with { GivenWhole = positions.GivenWhole.Raised(peer, table, positions.Confirmed.GetValueOrDefault(peer)) };
+
+        // The edge is about to lose rows of every origin.
+        foreach (var origin in positions.Through.Keys.Where(origin => origin != self))
+        {
+            positions = positions with
+            {
+                Covers = PositionResolution.Less(positions.Covers, origin, TableFilter.AllBut(filter.Down.Keys)),
+                Parts = positions.Parts.Without(origin, filter.Down.ContainsKey),
+            };
+        }
+
+        return positions;
+    }
+
+    /// <summary>
+    /// The vectors of all nodes pass over what an edge has kept to itself. So its log begins anew, above all of them, and every node takes a copy (rule 13).
+    /// </summary>
+    private static ReplicationPositions EndEdge(CommitGroup group, ReplicationPositions positions)
+    {
+        var self = group.State.Self;
+        if (!positions.Through.ContainsKey(self) || PeerMarks.RecoversOwn(positions, self)) return positions;
+        group.Head = group.NextVersion;
+        return positions with { Through = positions.Through.SetItem(self, group.Head), Floor = positions.Floor.SetItem(self, group.Head) };
+    }
+
+    /// <summary>Returns the transaction without the changes that this node does not take.</summary>
+    public static Transaction Guard(CommitGroup group, RowFilter filter, NodeName via, Transaction transaction)
+    {
+        var isEdge = filter.Edge == group.State.Self;
+
+        // The row may have become another's since the hub took the change.
+        var isKnown = !isEdge && transaction.Stamp.Version <= group.Positions.Through.GetValueOrDefault(via);
+        var taken = transaction.Changes.RemoveAll(change =>
+            filter.Limits(change.Table, isEdge) && (isKnown || Taken(group, filter, via, [new CopiedChange(change, transaction.Stamp)]).Count == 0));
+        return taken.Length == transaction.Changes.Length ? transaction : transaction with { Changes = taken };
+    }
+
+    public static CommitResult Resolve(CommitGroup group, CommitRequest.FilteredRows request)
+    {
+        var (filter, changes, changed) = (request.Filter, request.Changes, 0L);
+        if (request.Sweep is { } sweep) changed += EdgeSweep.Run(group, request, sweep);
+        for (var (first, end) = (0, 1); first < changes.Length; (first, end) = (end, end + 1))
+        {
+            var (change, stamp) = changes[first].Copied;
+            if (changes[first].Leaves)
+            {
+                changed += Leave(group, filter, change, stamp) ? 1 : 0;
+                continue;
+            }
+
+            while (end < changes.Length && changes[end] is { Leaves: false, Copied.Change: var next } && next.Key == change.Key && next.Table == change.Table)
+                end++;
+            var taken = Taken(group, filter, request.Via, [.. changes[first..end].Select(each => Adopted(group, request.Via, each.Copied))]);
+            taken.RemoveAll(copied => IsAddedUp(group, copied));
+
+            // A hub logs all, because its peers hear of these rows by no copy.
+            changed += CopyResolution.MergeAll(group, [.. taken], request.Via, fromOriginal: false, isLate: request.Sweep is null);
+        }
+
+        return new CommitResult.Applied(changed > 0);
+    }
+
+    /// <summary>Removes a row from the edge. That is no delete, so it leaves neither a tombstone nor an entry of the log.</summary>
+    public static void Drop(CommitGroup group, PendingRow row)
+    {
+        group.Replace(row, null);
+        group.State.NoteUnlogged(row.Table.Name);
+    }
+
+    private static CopiedChange Adopted(CommitGroup group, NodeName via, in CopiedChange copied) =>
+        Values.BlobValue.Files(copied.Change.Value) is null ? copied : copied with { Change = group.State.Blobs.Adopt(group, via, copied.Change) };
+
+    private static bool Leave(CommitGroup group, RowFilter filter, in Change change, Stamp stamp)
+    {
+        if (filter.Edge != group.State.Self || !group.State.Tables.TryGetValue(change.Table, out var table)) return false;
+        if (!RowSifting.CanFilter(table.Definition) || group.Find(table, change.Key) is not { Current: { } current } row) return false;
+
+        // Another hub has given the row back since.
+        var condition = filter.Down[change.Table];
+        if (condition.Matches(current) && condition.DecidedBy(current) is var decided && decided > stamp && decided.Origin != group.State.Self) return false;
+        Drop(group, row);
+        return true;
+    }
+
+    /// <summary>Judges the changes of one row together, and returns all of them or none.</summary>
+    private static List<CopiedChange> Taken(CommitGroup group, RowFilter filter, NodeName via, List<CopiedChange> changes)
+    {
+        var (first, isEdge) = (changes[0].Change, filter.Edge == group.State.Self);
+        if (TableChanges.FindOrMake(group, first.Table) is not { } table || !RowSifting.CanFilter(table.Definition)) return [];
+        if (filter.ConditionOf(first.Table, isEdge) is not { } condition) return changes;
+        var before = group.Find(table, first.Key).Current is { IsGoneHere: false } current ? current : null;
+        var was = condition.StandingOf(before);
+        if (first.Kind == ChangeKind.Message) return was == Standing.Own || (!isEdge && was == Standing.Unknown) ? changes : Refuse(changes);
+        var after = changes.Aggregate(before, (row, copied) => RowMerge.Apply(row, copied.Change, copied.Stamp, table.Expiry).Row);
+        var now = condition.StandingOf(after);
+        var staysHere = before is not null && (now == Standing.Unknown || now == was);
+        if (isEdge) return now == Standing.Own || !after!.HasValues || staysHere ? changes : [];
+
+        // The edge has not heard of the delete. A copied row that loses against it would leave nothing in the log that tells the edge.
+        if (was == Standing.Unknown && now == was && before is not null && changes.TrueForAll(copied => copied.Stamp < before.Base)) return Refuse(changes);
+
+        // A hub that has no row may only be behind another hub.
+        return was == Standing.Own || (was == Standing.Unknown && now != Standing.Foreign) ? changes : Refuse(changes);
+
+        List<CopiedChange> Refuse(List<CopiedChange> refused)
+        {
+            foreach (var copied in refused.Where(copied => !isEdge && copied.Stamp.Origin == via))
+            {
+                var isNews = copied.Change.Kind == ChangeKind.Message || RowMerge.Apply(before, copied.Change, copied.Stamp, table.Expiry).Changed;
+                if (isNews) QuarantineResolution.SetRefusedAside(group, copied, via, $"{via} may write only records of '{table.Name}' whose {condition}");
+                if (copied.Change.Kind == ChangeKind.Message) continue;
+                group.Log(copied.Stamp, RemoteResolution.Unordered, null, [TransactionChanges.Stub(copied.Change) with { Note = RowNote.Refusal }]);
+            }
+
+            return [];
+        }
+    }
+
+    /// <summary>The two nodes settle in their own time, so a row may bring an addition that the value here holds already (rule 33).</summary>
+    private static bool IsAddedUp(CommitGroup group, in CopiedChange copied)
+    {
+        if (copied.Change.Kind != ChangeKind.Patch || copied.Stamp.Version > group.Positions.SettledTo) return false;
+        if (group.Find(group.State.Tables[copied.Change.Table], copied.Change.Key) is not { Stored.HasValues: true, Current.HasValues: true }) return false;
+        for (var reader = new Values.RecordReader(copied.Change.Value); reader.MoveNext();)
+            if (Counter.TryReadAdd(reader.Value, out _)) return true;
+        return false;
+    }
+}

@@ -1,0 +1,60 @@
+using Harper.Core.Commit;
+using Harper.Core.Keys;
+using Harper.Core.Positions;
+using Harper.Core.Records;
+using Harper.Core.Storage;
+using Harper.Core.Storage.Layout;
+
+namespace Harper.Core.Edges;
+
+/// <summary>Removes the rows of an edge that a copy from its hub does not bring, if the hub knew all that made them (rule 50).</summary>
+internal static class EdgeSweep
+{
+    /// <summary>While the hub passes other rows the edge removes some, so that a node which had all rows needs no giant commit.</summary>
+    private const int AheadAtOnce = 4000;
+
+    public static long Run(CommitGroup group, CommitRequest.FilteredRows request, RowSweep sweep)
+    {
+        var range = sweep.Range;
+        if (!group.State.Tables.TryGetValue(range.Table, out var table) || !RowSifting.CanFilter(table.Definition)) return 0;
+        var listed = request.Changes.Select(each => each.Copied.Change.Key).ToHashSet();
+        var isAhead = range is { UpTo: null, Ends: false };
+        var removed = 0L;
+        foreach (var key in KeysOf(group, table, range, isAhead ? AheadAtOnce : int.MaxValue).Where(key => !listed.Contains(key)).ToList())
+        {
+            if (group.Find(table, key) is not { Current: { HasValues: true } current } row || !IsKnown(group, request, sweep, current)) continue;
+            if (isAhead && request.Filter.Down[range.Table].Matches(current)) continue;
+            EdgeResolution.Drop(group, row);
+            removed++;
+        }
+
+        return removed;
+    }
+
+    /// <summary>The store does not have the rows of this group yet.</summary>
+    private static IEnumerable<RecordKey> KeysOf(CommitGroup group, TableState table, RowRange range, int most)
+    {
+        foreach (var row in group.Touched)
+            if (row.Table == table && row is { Stored: null, Current: not null } && IsWithin(row.Key)) yield return row.Key;
+        using var rows = group.State.Store.Cursor(Family.Rows);
+        var (start, prefix) = (new ByteBuilder(64), StoreKeys.Table(table.Id));
+        StoreKeys.Row(start, table.Id, (range.After ?? default).Span);
+        for (rows.Seek(start.Written); most-- > 0 && rows.Valid && rows.Key.StartsWith(prefix); rows.Next())
+        {
+            var key = new RecordKey(rows.Key[StoreKeys.TablePrefix..].ToArray());
+            if (IsWithin(key)) yield return key;
+            else if (key != range.After) break;
+        }
+
+        bool IsWithin(RecordKey key) => !(range.After?.CompareTo(key) >= 0) && !(range.UpTo?.CompareTo(key) < 0);
+    }
+
+    /// <summary>The hub's vector also passes over changes that the edge did not give, and those are nowhere else.</summary>
+    private static bool IsKnown(CommitGroup group, CommitRequest.FilteredRows request, RowSweep sweep, Row row)
+    {
+        var isGiven = sweep.IsGiven && request.Filter.ConditionOf(sweep.Range.Table, toEdge: false)?.Matches(row) != false;
+        var own = isGiven ? sweep.TakenUpTo : Math.Min(sweep.TakenUpTo, group.Positions.GivenWhole.Of(request.Via, sweep.Range.Table));
+        return row.Patched.Select(each => each.Stamp).Concat(row.OpenAdds.Select(add => add.Stamp)).Append(row.Base).All(stamp => stamp == default
+            || (stamp.Version <= sweep.Vector.GetValueOrDefault(stamp.Origin) && (stamp.Origin != group.State.Self || stamp.Version <= own)));
+    }
+}

@@ -1,0 +1,69 @@
+using System.Collections.Immutable;
+using Harper.Core.Commit;
+using Harper.Core.Identity;
+using Harper.Core.Keys;
+using Harper.Core.Reading;
+using Harper.Core.Records;
+using Harper.Core.Schema;
+using Harper.Core.Sessions;
+using Harper.Core.TransactionLog;
+using Harper.Core.Transactions;
+using Harper.Core.Values;
+
+namespace Harper.Core.Edges;
+
+/// <summary>Leaves the rows out of one copy that are not the edge's, and says which keys each chunk stands for (rule 50).</summary>
+internal sealed class FilteredCopy(RowFilter filter, NodeName self)
+{
+    private readonly bool _toEdge = filter.Edge != self;
+    private (TableName Table, RecordKey? Key)? _last;
+
+    public ICopiedRows Over(ICopiedRows rows) => new Sifted(this, rows);
+
+    /// <param name="place">Where the chunk began.</param>
+    public CopyChunkRead Bounded(CopyChunkRead chunk, CopyPlace place)
+    {
+        if (chunk.Table is not { } table || !filter.Limits(table, _toEdge)) return chunk;
+        var after = _last is { } last && last.Table == table ? last.Key : place.Table == table ? place.After : null;
+        RecordKey? upTo = chunk.Changes.IsEmpty ? null : chunk.Changes[^1].Change.Key;
+        _last = (table, upTo ?? after);
+        var ends = chunk.Place?.Table != table;
+        return chunk with { Range = new RowRange(table, after, ends ? null : upTo, ends) };
+    }
+
+    /// <summary>
+    /// The rows that the edge must lose before the copy, because they hold a write that this hub has refused. The stream that said so may never be read.
+    /// </summary>
+    public IEnumerable<(LoggedChange, Stamp)> Refused(IReadView view, HeldStretch quarantine, Membership.TableFilter copied) =>
+        from held in quarantine.Transactions
+        let transaction = held.Entry.Transaction
+        where _toEdge && transaction.Stamp.Origin == filter.Edge && held.Entry.ReleaseAt is null
+        from change in transaction.Changes
+        where change.Kind != ChangeKind.Message && filter.Down.ContainsKey(change.Table) && copied.Allows(change.Table)
+        let row = view.Catalog.Find(change.Table) is { } table ? view.ReadRow(table, change.Key) : null
+        where row is not null
+        let decided = filter.Down[change.Table].DecidedBy(row)
+        select (new LoggedChange(new Change(change.Table, change.Key, ChangeKind.Delete, EncodedRecord.Empty), IsStub: true), decided);
+
+    /// <summary>The changes by which an edge has given rows away. No row of its copy shows them, although the copy's vector passes over them.</summary>
+    public IEnumerable<(LoggedChange Logged, Stamp Stamp)> GivenAway(IReadView view, LogStretch stretch, Membership.TableFilter copied) =>
+        from entry in stretch.Transactions
+        from logged in entry.Changes
+        where logged is { IsApplied: true, Note.Kind: var kind } && kind.HasFlag(RowNoteKind.Given) && copied.Allows(logged.Change.Table)
+        let table = view.Catalog.Find(logged.Change.Table)
+        where table is not null && filter.Up.GetValueOrDefault(table.Name)?.Matches(view.ReadRow(table, logged.Change.Key)) == false
+        select (logged, entry.Stamp);
+
+    /// <summary>A tombstone does not say whose its row was. An edge gives those of its own deletes, and learns of the hub's by what the copy lacks.</summary>
+    private bool Passes(TableDefinition table, Row row) => RowSifting.CanFilter(table) && (row.HasValues
+        ? filter.ConditionOf(table.Name, _toEdge)?.Matches(row) != false
+        : !_toEdge && row.Base.Origin == self);
+
+    private bool Limits(TableDefinition table) => filter.Limits(table.Name, _toEdge);
+
+    private sealed class Sifted(FilteredCopy copy, ICopiedRows rows) : ICopiedRows
+    {
+        public long Add(TableDefinition table, RecordKey key, Row row, ImmutableArray<CopiedChange>.Builder changes) =>
+            !copy.Limits(table) || copy.Passes(table, row) ? rows.Add(table, key, row, changes) : 0;
+    }
+}

@@ -1,0 +1,50 @@
+using System.Collections.Immutable;
+using Harper.Core.Commit;
+using Harper.Core.Identity;
+using Harper.Core.Sessions;
+using Harper.Core.Transactions;
+using Harper.Core.Wire.Data;
+
+namespace Harper.Core.Edges;
+
+/// <summary>Hands the rows of filtered tables that come outside transactions to the writer, which judges them.</summary>
+internal static class ReceivingRows
+{
+    /// <summary>Such a table never comes as ordinary rows of a copy, or from the quarantine of the source.</summary>
+    public static bool Limits(ReceivingContext context, TableName table) => context.Rows?.Limits(table, context.Rows.Edge == context.Self) == true;
+
+    public static void On(ReceivingSteps step, ReceivedTransaction section, long bytes)
+    {
+        var context = step.Context;
+        if (context.Rows is not { } filter || (section.Range is { } range && !(step.State.TakesRows && Takes(step, range.Table)))) return;
+        var changes = ImmutableArray.CreateBuilder<FilteredChange>(section.Changes.Length);
+        foreach (ref readonly var received in section.Changes.AsSpan())
+        {
+            if (!Takes(step, received.Change.Table) || received.Change.Kind == ChangeKind.Message) continue;
+            if (received.Kind is ReceivedKind.Change or ReceivedKind.Blobs or ReceivedKind.Stub)
+                changes.Add(new FilteredChange(new CopiedChange(received.Change, received.Stamp), received.Kind == ReceivedKind.Stub));
+            else
+            {
+                var alone = section with { Stamp = received.Stamp, Changes = [received] };
+                step.Apply(Intake.SetAside(context, alone, null, isOurs: true, isCopied: true), null);
+            }
+        }
+
+        var sweep = section.Range is { } swept && filter.Edge == context.Self && step.Copying.Cursor is { Since: null } cursor
+            ? new RowSweep(swept, cursor.Vector, step.State.Passing.WholeUpTo(context.Self, swept.Table), step.Copying.Given.Allows(swept.Table))
+            : null;
+        step.Apply(new CommitRequest.FilteredRows(filter, context.Peer, changes.DrainToImmutable(), sweep), null, bytes);
+        if (section.Range is { } copied) ReceivingCopy.OnRange(step, copied, section.Changes.Length, bytes);
+    }
+
+    private static bool Takes(ReceivingSteps step, TableName table) => Limits(step.Context, table) && Intake.Passes(step.Context, step.Moment.Catalog, table);
+}
+
+/// <param name="Leaves">It is no change, but the word that the row is no longer the edge's, with the stamp that decided that.</param>
+internal readonly record struct FilteredChange(CopiedChange Copied, bool Leaves);
+
+/// <summary>What an edge needs to know to remove the rows that a copy has not brought.</summary>
+/// <param name="Vector">The hub's, from before it read the rows.</param>
+/// <param name="TakenUpTo">Up to this version the hub has taken all changes that the edge gave of the table.</param>
+/// <param name="IsGiven">Before the copy was asked for, the hub had confirmed the rows that the edge gives under this filter.</param>
+internal sealed record RowSweep(RowRange Range, ImmutableDictionary<NodeName, double> Vector, double TakenUpTo, bool IsGiven);

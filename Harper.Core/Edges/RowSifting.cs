@@ -1,0 +1,131 @@
+using System.Collections.Immutable;
+using Harper.Core.Identity;
+using Harper.Core.Keys;
+using Harper.Core.Records;
+using Harper.Core.Schema;
+using Harper.Core.Sessions;
+using Harper.Core.TransactionLog;
+using Harper.Core.Transactions;
+using Harper.Core.Values;
+
+namespace Harper.Core.Edges;
+
+/// <summary>
+/// Decides what one stream carries of filtered tables (rule 49). A hub tells its edge of every change of the edge's rows, whichever origins were asked for:
+/// whose a row is depends on the order of this log, which no vector describes. Not safe for two threads at once.
+/// </summary>
+/// <param name="read">Reads a row as it is now, with bytes of its own.</param>
+internal sealed class RowSifting(RowFilter filter, SendPlan plan, NodeName self, Func<TableDefinition, RecordKey, Row?> read)
+{
+    /// <summary>Whole rows can be far longer than the patches that call for them, so a stretch of the log ends early beyond this.</summary>
+    private const long StretchBytes = 4 << 20;
+
+    private readonly bool _toEdge = filter.Edge != self;
+
+    /// <summary>Rows that became the peer's and are no longer. The peer did not get them, so it gets none of the changes in between.</summary>
+    private readonly HashSet<(TableName, RecordKey)> _missed = [];
+    private readonly List<(LoggedChange Logged, Stamp Stamp)> _beside = [];
+    private long _bytes;
+
+    /// <summary>Asked before each entry of a stretch of the log.</summary>
+    public bool EndsStretch(bool isFirst)
+    {
+        var ends = !isFirst && _bytes > StretchBytes;
+        if (isFirst) _bytes = 0;
+        return ends;
+    }
+
+    /// <summary>Rows of these tables have values elsewhere, or may be written by the leader alone.</summary>
+    public static bool CanFilter(TableDefinition table) => table.Residency is null && !table.IsAgreed;
+
+    /// <summary>For an entry that the peer does not want or has already.</summary>
+    public void Pass(LoggedTransaction entry, DatabaseCatalog catalog, ImmutableArray<LoggedTransaction>.Builder send)
+    {
+        if (!_toEdge) return;
+        foreach (var logged in entry.Changes)
+        {
+            if (!filter.Limits(logged.Change.Table, _toEdge) || !Passes(entry, logged, catalog) || logged.Change.Kind == ChangeKind.Message) continue;
+            if (entry.Stamp.Origin != filter.Edge || !logged.Note!.Kind.HasFlag(RowNoteKind.New)) Add(logged, entry.Stamp);
+        }
+
+        Flush(entry, send);
+    }
+
+    /// <summary>Returns the changes that stay in their transaction, and adds to <paramref name="send"/> what must go before it.</summary>
+    public ImmutableArray<LoggedChange> Keep(
+        LoggedTransaction entry, ImmutableArray<LoggedChange> changes, DatabaseCatalog catalog, ImmutableArray<LoggedTransaction>.Builder send)
+    {
+        var kept = ImmutableArray.CreateBuilder<LoggedChange>(changes.Length);
+        foreach (var logged in changes)
+            if (!filter.Limits(logged.Change.Table, _toEdge) || Passes(entry, logged, catalog)) kept.Add(logged);
+        Flush(entry, send);
+        return kept.Count == changes.Length ? changes : kept.DrainToImmutable();
+    }
+
+    /// <summary>Whether the change itself goes. Rows that enter or leave are added beside it.</summary>
+    private bool Passes(LoggedTransaction entry, in LoggedChange logged, DatabaseCatalog catalog)
+    {
+        var change = logged.Change;
+        if (catalog.Find(change.Table) is not { } table || !CanFilter(table) || !LocalTables.MayPass(catalog, table.Name, plan.Filter)) return false;
+
+        // An old change must not go to an edge again, because the word that its row has left might not follow. What an edge logs out of order is a hub's.
+        if (_toEdge ? entry.Position <= plan.RowsAfter : double.IsNaN(entry.Previous)) return false;
+        if (filter.ConditionOf(table.Name, _toEdge) is not { } condition) return logged.IsTaken;
+        if (logged.Note is not { } note) return false;
+        var (was, stays) = (condition.IsAmong(note.Before), condition.IsAmong(note.After));
+
+        // A write of the edge was refused, or has met a row or a delete of which the edge knows nothing.
+        var isAstray = _toEdge && !was && entry.Stamp.Origin == filter.Edge
+            && (logged.IsStub || (!stays && read(table, change.Key) is { } met && met.Base != default));
+        if (isAstray) Replace(table, change.Key, condition, entry.Stamp);
+        if (!logged.IsTaken) return false;
+        if (!was && !stays) return !_toEdge && note.Kind.HasFlag(RowNoteKind.Given);
+        if (!was) return note.Kind.HasFlag(RowNoteKind.Whole) || Enter(table, change.Key, condition);
+        var isMissed = _missed.Count > 0 && (stays ? _missed.Contains((table.Name, change.Key)) : _missed.Remove((table.Name, change.Key)));
+        if (stays || !_toEdge) return !isMissed;
+
+        // A row that is the edge's again stays there, and is completed when the stream comes to that change.
+        var now = read(table, change.Key);
+        var isDelete = change.Kind == ChangeKind.Delete;
+        if (!condition.Matches(now) && !(isDelete && now is not { HasValues: true })) Leave(table, change.Key, condition, now, entry.Stamp);
+        return isDelete;
+    }
+
+    /// <summary>Returns false, because the row holds the change.</summary>
+    private bool Enter(TableDefinition table, RecordKey key, RowCondition condition)
+    {
+        if (read(table, key) is { } row && condition.Matches(row)) AddRow(table, key, row);
+        else _missed.Add((table.Name, CopyWalk.Owned(key)));
+        return false;
+    }
+
+    /// <summary>The edge has a change that this node has not taken, so it must lose its row, and get this node's if that is its own.</summary>
+    private void Replace(TableDefinition table, RecordKey key, RowCondition condition, Stamp stamp)
+    {
+        var row = read(table, key);
+        Leave(table, key, condition, row, stamp);
+        if (condition.Matches(row)) AddRow(table, key, row!);
+    }
+
+    private void Leave(TableDefinition table, RecordKey key, RowCondition condition, Row? now, Stamp stamp) =>
+        Add(new(new Change(table.Name, key, ChangeKind.Delete, EncodedRecord.Empty), IsStub: true), now is null ? stamp : condition.DecidedBy(now));
+
+    private void AddRow(TableDefinition table, RecordKey key, Row row)
+    {
+        foreach (var (change, stamp) in RowChanges.Of(table.Name, key, row))
+            Add(new LoggedChange(change, IsStub: false, BlobValue.Files(change.Value) is null ? HeldKind.None : HeldKind.WithBlobs), stamp);
+    }
+
+    private void Add(in LoggedChange logged, Stamp stamp)
+    {
+        _beside.Add((logged, stamp));
+        _bytes += logged.Change.Value.Values.Length;
+    }
+
+    private void Flush(LoggedTransaction entry, ImmutableArray<LoggedTransaction>.Builder send)
+    {
+        if (_beside.Count == 0) return;
+        send.Add(entry with { Changes = [.. _beside.Select(each => each.Logged)], RowStamps = [.. _beside.Select(each => each.Stamp)] });
+        _beside.Clear();
+    }
+}

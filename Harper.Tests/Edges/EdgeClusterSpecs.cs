@@ -1,0 +1,111 @@
+using System.Text.Json;
+using Harper.Tests.Cluster;
+using Harper.Tests.Support;
+using Xunit;
+
+namespace Harper.Tests.Edges;
+
+/// <summary>Proves rules 48 to 51 between whole nodes, over a network in memory: what operators say, and what they see.</summary>
+public sealed class EdgeClusterSpecs : ClusterSpecBase
+{
+    private const string Hub = "127.0.0.2", Edge = "127.0.0.3", Third = "127.0.0.4";
+
+    [Fact]
+    public async Task An_edge_should_get_and_give_only_its_rows_while_they_move_and_its_filter_changes_and_ends()
+    {
+        var (hub, edge, third) = (await StartAsync(Hub), await StartAsync(Edge), await StartAsync(Third));
+        await hub.WriteAsync("data", "prices", 1);
+        await hub.CallAsync(new { operation = "create_table", table = "orders", primary_key = "id" });
+        await WriteAsync(hub, "insert", """{"id":1,"store":"lisbon","n":1},{"id":2,"store":"porto","n":2},{"id":3,"store":"lisbon"},{"id":4,"store":"faro"}""");
+        await third.CallAsync(new { operation = "add_node", hostname = Hub, authorization = Credentials });
+        var answer = await LinkAsync(edge, "add_node", "lisbon");
+        Assert.Contains("orders only where store is 'lisbon'", answer.GetProperty("directions").GetString());
+        await HasAsync(edge, 1, 3);
+        await Wait.UntilAsync(() => edge.Has("prices", 1), "the other table comes whole");
+
+        // A patch and a delete that do not name the store, a row that enters and one that leaves.
+        await WriteAsync(hub, "update", """{"id":2,"store":"lisbon"},{"id":1,"store":"porto"},{"id":4,"n":4}""");
+        await hub.CallAsync(new { operation = "delete", table = "orders", ids = new[] { 3 } });
+        await HasAsync(edge, 2);
+        Assert.Equal(2, await FigureAsync(edge, 2));
+
+        // The edge writes a row of its own, one that stays with it, and one whose key is another store's.
+        await WriteAsync(edge, "insert", """{"id":5,"store":"lisbon"},{"id":6,"store":"draft"},{"id":4,"store":"lisbon","n":99}""");
+        await WriteAsync(edge, "update", """{"id":2,"n":20}""");
+        await HasAsync(edge, 2, 5, 6);
+        await Wait.UntilAsync(async () => third.Has("orders", 5) && await FigureAsync(third, 2) == 20, "the hub passes on what the edge gives");
+        await HasAsync(third, 1, 2, 4, 5);
+        Assert.Equal(4, await FigureAsync(hub, 4));
+        Assert.Contains("may write only records of", (await hub.CallAsync(new { operation = "get_quarantine", database = "data" })).GetRawText());
+
+        edge = await RestartAsync(edge);
+        await WriteAsync(edge, "update", """{"id":5,"store":"faro"}""");
+        await HasAsync(edge, 2, 6);
+        await hub.CallAsync(new { operation = "verify_database", database = "data" });
+        await HasAsync(hub, 1, 2, 4, 5);
+        await HasAsync(edge, 2, 6);
+        var shown = (await edge.CallAsync(new { operation = "cluster_status", peer = Hub })).GetProperty("connections")[0].GetProperty("rowFilters")[0];
+        Assert.Equal("""{"orders":{"store":["lisbon"]}}""", shown.GetProperty("gets").GetRawText());
+
+        await LinkAsync(edge, "update_node", "faro");
+        await HasAsync(edge, 2, 4, 5, 6);
+        await edge.CallAsync(new { operation = "add_node", hostname = Hub });
+        foreach (var node in Nodes) await HasAsync(node, 1, 2, 4, 5, 6);
+    }
+
+    [Fact]
+    public async Task A_filter_that_only_one_node_has_or_that_is_wrong_should_let_nothing_flow_and_say_why()
+    {
+        var (hub, edge) = (await StartAsync(Hub), await StartAsync(Edge));
+        foreach (var node in Nodes) await node.CallAsync(new { operation = "create_table", table = "orders", primary_key = "id" });
+        await WriteAsync(hub, "insert", """{"id":1,"store":"lisbon"},{"id":2,"store":"porto"}""");
+        foreach (var (members, words) in new[]
+        {
+            (""" "where":{"orders":{"store":"lisbon"}} """, "needs 'edge'"),
+            (""" "edge":"127.0.0.9","where":{"orders":{"store":"lisbon"}} """, "'edge' must be"),
+            ($$""" "edge":"{{Edge}}","where":{"orders":{"store":"lisbon","n":1} } """, "must be one attribute"),
+            ($$""" "edge":"{{Edge}}","where":{"orders":{"store":[]} } """, "must be one attribute"),
+        })
+        {
+            var (status, body) = await hub.TryCallAsync($$"""{"operation":"add_node","hostname":"{{Edge}}","sendsTo":[{"database":"data",{{members}} }]}""");
+            Assert.Equal(400, status);
+            Assert.Contains(words, body.GetProperty("error").GetString());
+        }
+
+        await hub.CallAsync(new { operation = "cluster_set_routes", routes = new[] { RouteTo(Edge) } });
+        await edge.CallAsync(new { operation = "cluster_set_routes", routes = new[] { Hub } });
+        await AlarmAsync(hub, $"{Edge} has none");
+        await AlarmAsync(edge, "the filters on rows differ");
+        Assert.False(edge.Has("orders", 1) || edge.Has("orders", 2));
+
+        await edge.CallAsync(new { operation = "cluster_delete_routes", routes = new[] { Hub } });
+        await edge.CallAsync(new { operation = "cluster_set_routes", routes = new[] { RouteTo(Hub) } });
+        await HasAsync(edge, 1);
+        await hub.CallAsync(new { operation = "set_residency", database = "data", table = "orders", replicateTo = 1 });
+        await AlarmAsync(hub, "nothing of orders flows");
+    }
+
+    private static object[] Entries(string store) =>
+        [new { database = "system" }, new { database = "data", edge = Edge, where = new { orders = new { store } } }];
+
+    private static object RouteTo(string host) => new { host, sendsTo = Entries("lisbon"), receivesFrom = Entries("lisbon") };
+
+    private static Task<JsonElement> LinkAsync(ClusterNode edge, string operation, string store) =>
+        edge.CallAsync(new { operation, hostname = Hub, authorization = Credentials, sendsTo = Entries(store), receivesFrom = Entries(store) });
+
+    private static Task<JsonElement> WriteAsync(ClusterNode node, string operation, string records) =>
+        node.CallAsync($$"""{"operation":"{{operation}}","table":"orders","records":[{{records}}]}""");
+
+    private static Task HasAsync(ClusterNode node, params int[] ids) => Wait.UntilAsync(
+        () => Enumerable.Range(1, 9).Where(id => node.Has("orders", id)).SequenceEqual(ids), $"{node.Name} has exactly {string.Join(", ", ids)}");
+
+    private static async Task<int> FigureAsync(ClusterNode node, int id) =>
+        (await node.CallAsync($$"""{"operation":"search_by_id","table":"orders","ids":[{{id}}],"get_attributes":["n"]}"""))[0].GetProperty("n").GetInt32();
+
+    private static Task AlarmAsync(ClusterNode node, string words) => Wait.UntilAsync(
+        async () => (await node.CallAsync(new { operation = "cluster_status" })).TryGetProperty("alarms", out var alarms)
+            && alarms.EnumerateArray().Any(alarm => alarm.GetString()!.Contains(words, StringComparison.Ordinal)),
+        $"{node.Name} says: {words}");
+
+    private Task<ClusterNode> StartAsync(string name) => StartAsync(new ClusterNodeOptions(name) { Network = Network, IsBrisk = true });
+}

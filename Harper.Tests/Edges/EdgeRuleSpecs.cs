@@ -1,0 +1,109 @@
+using System.Text.Json;
+using Harper.Core.Commit;
+using Harper.Core.Edges;
+using Harper.Core.Identity;
+using Harper.Core.Keys;
+using Harper.Core.Membership;
+using Harper.Core.Records;
+using Harper.Core.Schema;
+using Harper.Core.Storage.Memory;
+using Harper.Core.Transactions;
+using Harper.Core.Values;
+using Harper.Core.Wire.Control;
+using Xunit;
+
+namespace Harper.Tests.Edges;
+
+/// <summary>Proves rules 48 and 51 on plain values and on one writer, against a peer that does not keep the filter.</summary>
+public sealed class EdgeRuleSpecs
+{
+    private const double Now = 1_764_000_000_000;
+    private const string Mine = """{"database":"data","edge":"edge","where":{"t":{"store":[1,"2"]}}}""";
+
+    private static readonly NodeName Hub = new("hub"), Edge = new("edge"), Other = new("other");
+    private static readonly TableName Table = new("t");
+
+    [Fact]
+    public void A_filtered_table_should_pass_for_sessions_alone_and_an_edge_should_have_no_other_way()
+    {
+        var plan = PlanOf(Edge, $$"""{"host":"hub","sendsTo":[{{Mine}}],"receivesFrom":[{{Mine}}]}""", "\"other\"");
+        var link = plan.Peers[Hub].Links[DatabaseName.Data];
+        Assert.Equal((false, false, true), (link.Sends.Allows(Table), link.Receives.Allows(Table), link.SessionReceives.Allows(Table)));
+        Assert.Equal(link.Rows!.Filter, RowFilter.Parse(link.Rows.Filter.Text));
+        Assert.True(plan.Peers[Other].Links[DatabaseName.Data] is { IsApart: true, IsDialled: false, SessionSends.IsNone: true });
+    }
+
+    [Theory]
+    [InlineData("""{"database":"data","edge":"edge","where":{"t":{"store":3}}}""", "the same filter with all its hubs")]
+    [InlineData("""{"database":"data","edge":"other","where":{"t":{"store":3}}}""", "cannot have edges of its own")]
+    [InlineData("""{"database":"data","edge":"edge","where":{"t":"store = 3"}}""", "must be one attribute")]
+    [InlineData("""{"edge":"edge","where":{"t":{"store":3}}}""", "needs a 'database'")]
+    public void A_route_with_a_filter_that_cannot_be_kept_should_close_its_link_and_say_why(string entry, string words)
+    {
+        var plan = PlanOf(Edge, $$"""{"host":"hub","receivesFrom":[{{Mine}}]}""", $$"""{"host":"other","sendsTo":[{{entry}}],"receivesFrom":[{{entry}}]}""");
+        var link = plan.Peers[Other].Links[DatabaseName.Data];
+        Assert.True(link.SessionSends.IsNone && link.SessionReceives.IsNone);
+        Assert.Contains(words, link.Problem);
+    }
+
+    [Fact]
+    public void An_original_should_be_refused_by_name() =>
+        Assert.Contains("hub is an original", EdgeGreeting.Refusal(new ControlFrame.PeerName(Hub, DatabaseName.Data, []), Filter(), Edge)!.Reason);
+
+    [Fact]
+    public void An_edge_should_take_no_row_of_another_whatever_its_hub_sends()
+    {
+        var engine = Open(Edge);
+        Take(engine, Hub, 1, Put(1, store: 1), Put(2, store: 3), Put(3, store: 2), Put(4, store: 1) with { Kind = ChangeKind.Patch, Value = Value("n", 1) });
+        var foreign = new FilteredChange(new CopiedChange(Put(5, store: 3), new Stamp(Now + 2, Hub)), Leaves: false);
+        engine.Commit([new CommitRequest.FilteredRows(Filter(), Hub, [foreign], null)], Now);
+        Assert.Equal([1, 3], Keys(engine));
+    }
+
+    [Fact]
+    public void A_hub_should_set_aside_what_its_edge_does_to_rows_of_others_and_lose_no_row_by_its_word()
+    {
+        var engine = Open(Hub);
+        engine.Commit([new CommitRequest.Local([new LocalWrite(Table, KeyCodec.FromNumber(1), WriteMode.Put, Value("store", 3))], null)], Now);
+        Take(engine, Edge, 10, Put(1, store: 1) with { Kind = ChangeKind.Delete, Value = EncodedRecord.Empty }, Put(2, store: 3), Put(3, store: 1));
+        Take(engine, Edge, 11, Put(1, store: 1));
+        var leaves = new FilteredChange(new CopiedChange(Put(3, store: 1), new Stamp(Now + 20, Edge)), Leaves: true);
+        engine.Commit([new CommitRequest.FilteredRows(Filter(), Edge, [leaves], null)], Now);
+        Assert.Equal([1, 3], Keys(engine));
+        Assert.Equal(3, engine.Counts.QuarantinedTransactions);
+    }
+
+    private static DialPlan PlanOf(NodeName self, params string[] routes)
+    {
+        var settings = new MembershipSettings { Self = self, Url = $"ws://{self}:9933" };
+        var parsed = settings.CreateRouteParser().Parse(routes.Select(route => JsonDocument.Parse(route).RootElement));
+        return DialPlanner.Plan(settings, NodeRecords.Empty, parsed, [new LocalDatabase(DatabaseName.Data, [])]);
+    }
+
+    private static RowFilter Filter() =>
+        PlanOf(Edge, $$"""{"host":"hub","sendsTo":[{{Mine}}],"receivesFrom":[{{Mine}}]}""").Peers[Hub].Links[DatabaseName.Data].Rows!.Filter;
+
+    private static DatabaseEngine Open(NodeName self)
+    {
+        var engine = DatabaseEngine.Open(new MemoryStore(), DatabaseName.Data, self, EngineSettings.Default, Now, Guid.NewGuid);
+        var table = new TableSpec(Table, "id", [new AttributeDefinition(0, "id", IsPrimaryKey: true)]);
+        engine.Commit([new CommitRequest.Schema([new SchemaEdit.CreateTable(table)])], Now - 1000);
+        return engine;
+    }
+
+    private static EncodedRecord Value(string name, byte value) => new(new Shape([name]), new[] { value });
+
+    private static Change Put(int key, byte store) => new(Table, KeyCodec.FromNumber(key), ChangeKind.Put, Value("store", store));
+
+    private static void Take(DatabaseEngine engine, NodeName from, int after, params Change[] changes)
+    {
+        var request = new CommitRequest.Remote(new Transaction(new Stamp(Now + after, from), null, [.. changes]), 0, from, false, null) { Rows = Filter() };
+        Assert.IsType<CommitResult.Applied>(engine.Commit([request], Now).Results[0]);
+    }
+
+    private static List<int> Keys(DatabaseEngine engine)
+    {
+        using var view = engine.OpenView(Now);
+        return [.. Enumerable.Range(1, 9).Where(key => view.TryRead(view.Catalog.Find(Table)!, KeyCodec.FromNumber(key), out _))];
+    }
+}
