@@ -8,15 +8,18 @@ namespace Harper.Tests.Model;
 /// <summary>The histories of the model, with clients of MQTT that publish and listen between their steps.</summary>
 public sealed class DeviceModelSpecs(Searcher searcher) : IClassFixture<Searcher>
 {
-    [Fact]
-    public async Task Devices_should_keep_the_laws_in_any_history()
+    [Theory]
+    [InlineData("Item", "crossing writes", 3)]
+    [InlineData("Spread", "spread tables", 2)]
+    [InlineData("Roaming", "records that move", 1)]
+    public async Task Devices_should_keep_the_laws_in_any_history(string table, string feature, int histories)
     {
-        for (var seed = 0; seed < LongRun.Scale(3, 2000); seed++)
+        for (var seed = 0; seed < LongRun.Scale(histories, 700 * histories); seed++)
         {
-            using var device = new Device(Shop.Item);
+            using var device = new Device(Shop.Tables.Single(each => each.Name == table));
             var dice = new Dice(seed);
             List<Step> steps = [new DeviceSubscribes(dice.Node(), device)];
-            foreach (var step in Feature.History(seed, "crossing writes"))
+            foreach (var step in Feature.History(seed, feature))
             {
                 steps.Add(step);
                 if (dice.OneIn(3)) steps.Add(DevicePublishes.Draw(dice, device));

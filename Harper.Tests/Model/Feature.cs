@@ -34,6 +34,8 @@ internal sealed record Feature(string Name, int Odds, Action<Dice> Prepare, para
         new("nonsense", 8, Nothing, Nonsense.Draw),
         new("loads and exports", 20, dice => dice.Fields.Add(Shop.Name), Load, dice => new Export(dice.Node(), dice.Table(), dice.Pick("json", "csv"))),
         new("spread tables", 25, dice => Use(dice, Shop.Spread), dice => dice.OneIn(8) ? new ValuesMove(dice.Node()) : null),
+        new("records that move", 40, dice => Use(dice, Shop.Roaming, Shop.Count), Write),
+        new("strict tables", 40, dice => Use(dice, Shop.Vault, Shop.Open), Write),
         new("agreed tables", 12, dice => Use(dice, Shop.Seat, Shop.Name).Keys.Add("b"), Write, Transaction),
         new("cuts", 100, Nothing, CutOff, dice => dice.OneIn(2) ? new Heal() : null) { Opening = [CutOff] },
         new("deployments", 400, dice => Use(dice, Shop.Item, Shop.Name), Deploy) { Opening = [Deploy], Ending = [Deploy, Write, Write] },
@@ -82,7 +84,7 @@ internal sealed record Feature(string Name, int Odds, Action<Dice> Prepare, para
     private static TimePasses TimePasses(Dice dice) => new(Sweeps: dice.OneIn(2));
 
     /// <summary>A read of a spread table would wait for its deadline while the network stalls.</summary>
-    private static Stall? Stall(Dice dice) => dice.Tables.Contains(Shop.Spread) ? null : new();
+    private static Stall? Stall(Dice dice) => dice.Tables.Exists(table => table.IsSpread) ? null : new();
 
     private static CutOff CutOff(Dice dice) => new(dice.Node());
 

@@ -23,6 +23,9 @@ internal enum Law
     SessionsSeeTheirWrites,
     WritesCountOnce,
     RolesLearnNothing,
+
+    /// <summary>A node has no row of a strict table that belongs to another place.</summary>
+    StrictRecordsStayInside,
     NoInputGives500,
 }
 

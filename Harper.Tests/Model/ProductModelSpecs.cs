@@ -9,10 +9,12 @@ namespace Harper.Tests.Model;
 public sealed class ProductModelSpecs(Searcher searcher) : IClassFixture<Searcher>
 {
     private static readonly string? Seeds = Environment.GetEnvironmentVariable("HARPER_MODEL_SEEDS");
+    private static readonly string[] Sure = Environment.GetEnvironmentVariable("HARPER_MODEL_FEATURES")?.Split(',') ?? [];
 
     [Theory]
     [InlineData(6, "cuts", "expiry")]
     [InlineData(3, "cuts", "spread tables", "subscribers")]
+    [InlineData(1, "cuts", "records that move", "subscribers")]
     [InlineData(3, "restarts", "expiry", "generated keys")]
     [InlineData(1, "restarts", "agreed tables", "subscribers")]
     [InlineData(4, "deployments", "expiry")]
@@ -31,9 +33,9 @@ public sealed class ProductModelSpecs(Searcher searcher) : IClassFixture<Searche
         var (first, count, clusters) = asked is null ? (0, LongRun.Scale(300, 500_000), LongRun.Scale(1, 4)) : (asked[0], asked[1], asked[2]);
         var (seeds, stories) = (new ConcurrentQueue<int>(Enumerable.Range(first, count)), new ConcurrentQueue<string>());
         var done = 0;
-        await Task.WhenAll(Enumerable.Range(1, clusters - 1).Select(async _ =>
+        await Task.WhenAll(Enumerable.Range(1, clusters - 1).Select(async number =>
         {
-            await using var another = new Searcher();
+            await using var another = new Searcher { Routes = searcher.Routes && number != 3 };
             await SearchAsync(another);
         }).Append(SearchAsync(searcher)));
         Assert.True(stories.IsEmpty, $"Of {done} histories:\n{string.Join("\n\n", stories)}");
@@ -42,7 +44,7 @@ public sealed class ProductModelSpecs(Searcher searcher) : IClassFixture<Searche
         {
             while (stories.Count < 5 && seeds.TryDequeue(out var seed))
             {
-                if (await by.SearchAsync(Feature.History(seed)) is { } story) Tell(stories, $"Seed {seed}:\n{story}");
+                if (await by.SearchAsync(Feature.History(seed, Sure)) is { } story) Tell(stories, $"Seed {seed}:\n{story}");
                 if (Interlocked.Increment(ref done) % 1000 == 0) Console.WriteLine($"{done} histories, {stories.Count} break a law");
             }
         }

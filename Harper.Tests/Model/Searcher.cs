@@ -16,6 +16,9 @@ public sealed class Searcher : IAsyncDisposable
     private RealCluster? _cluster;
     private int _histories;
 
+    /// <summary>False: spread tables keep partial rows on every node, as beside earlier versions.</summary>
+    public bool Routes { get; init; } = Environment.GetEnvironmentVariable("HARPER_MODEL_ROUTES") != "false";
+
     /// <returns>The story of the shortest history that was found to break a law; null: all laws held.</returns>
     internal async Task<string?> SearchAsync(List<Step> steps)
     {
@@ -61,7 +64,7 @@ public sealed class Searcher : IAsyncDisposable
     private async Task<Difference?> RunAsync(List<Step> steps, int patience)
     {
         if (_cluster is { IsSpent: true } || _histories++ == HistoriesPerCluster) await DisposeAsync();
-        var cluster = _cluster ??= await RealCluster.StartAsync();
+        var cluster = _cluster ??= await RealCluster.StartAsync(Routes);
         try
         {
             return await World.RunAsync(cluster, steps, patience);

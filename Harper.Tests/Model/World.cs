@@ -44,6 +44,7 @@ internal sealed class World(RealCluster real, int patience)
         {
             foreach (var step in steps.Append(new Heal()).Where(step => step.Applies(world)))
             {
+                if (step is not (Read or Search or Subscribe or SubscriberMoves) && world.Expected.IsWhole) await real.UntilRoutedAsync(Shop.Tables);
                 if (step is not StepAt { NeedsMajority: true } agreed) await step.RunAsync(world);
                 else if (world.Expected.HasMajority(agreed.Node) && !await world.TryAgreedAsync(agreed.Node, () => step.RunAsync(world))) return null;
                 await world.ReplicateAsync();
@@ -64,6 +65,16 @@ internal sealed class World(RealCluster real, int patience)
 
     public Road By(Via via, char node) => via.To(real[node], Start);
 
+    /// <summary>Whether the node learns what there is under a key before it writes there. Where a key may be anywhere, that takes more than its holders.</summary>
+    public bool FindsHolders(char node, Table table, string? key)
+    {
+        if (Expected.IsWhole || real[node].Routed(table) is not { Layout: var layout }) return true;
+        var reached = Expected.ReachedBy(node).Select(each => real[each].Address).ToList();
+        return layout.IsScattered || key is null
+            ? layout.IsCoveredBy(each => reached.Contains(each.Name.Value))
+            : layout.HoldersOf(KeyCodec.FromText(key)).Any(holder => reached.Contains(holder.Value));
+    }
+
     /// <summary>Sends a request that the node may refuse. A spread table may answer 502 instead, since its holders can be out of reach.</summary>
     /// <returns>Null: it was taken.</returns>
     public static async Task<Refusal?> AttemptAsync(Func<Task> request, params Table[] tables)
@@ -73,7 +84,7 @@ internal sealed class World(RealCluster real, int patience)
             await request();
             return null;
         }
-        catch (Refusal refusal) when (refusal.Status is >= 400 and < 500 || (refusal.Status == 502 && tables.Contains(Shop.Spread)))
+        catch (Refusal refusal) when (refusal.Status is >= 400 and < 500 || (refusal.Status == 502 && tables.Any(table => table.IsSpread)))
         {
             return refusal;
         }
@@ -167,6 +178,25 @@ internal sealed class World(RealCluster real, int patience)
         foreach (var subscriber in Subscribers) await subscriber.CompareAsync(this);
         await Published.AuditAsync(this);
         AuditConflicts();
+        await AuditBorderAsync();
+    }
+
+    /// <summary>A record that has moved leaves its former place a moment later.</summary>
+    private async Task AuditBorderAsync()
+    {
+        foreach (var (node, key) in Expected.Nodes.SelectMany(node => Expected.Written.Where(each => each.Table == Shop.Vault).Select(each => (node, each.Key))))
+        {
+            var shard = Expected.Get(node, Shop.Vault, key) is { } record ? record.Member(Shop.Open.Name).ValueKind == JsonValueKind.True ? 1 : 2 : (int?)null;
+            if (shard is null || shard == Shop.ShardOf(node)) continue;
+            if (!await Wait.TryUntilAsync(() => Task.FromResult(!HasValues(node, key)), patience))
+                throw new Difference(Law.StrictRecordsStayInside, $"{node} has {Shop.Vault}/{key}, which belongs to shard {shard}");
+        }
+
+        bool HasValues(char node, string key)
+        {
+            using var view = real[node].Data!.OpenView();
+            return view.ReadRow(view.Catalog.Find(new(Shop.Vault.Name))!, KeyCodec.FromText(key)) is { Exists: true };
+        }
     }
 
     private void AuditConflicts()
@@ -196,7 +226,9 @@ internal sealed class World(RealCluster real, int patience)
             if (Expected.ReleaseAt('a') != Release.First) await new Deploy('a', Release.First).RunAsync(this);
             var keys = Expected.Written.Union(differs ? await StoredAsync() : []).ToList();
             Write[] writes = [.. new[] { Verb.Upsert, Verb.Delete }.SelectMany(verb => keys.Select(key => new Write(verb, key.Table, key.Key, Json.NoValues)))];
-            foreach (var ofOneKind in writes.GroupBy(write => write.Table == Shop.Seat))
+            await real.UntilRoutedAsync(Shop.Tables);
+            foreach (var write in writes.Where(write => write.Table == Shop.Vault)) await By(Via.Operations, 'a').WriteAsync([write]);
+            foreach (var ofOneKind in writes.Where(write => write.Table != Shop.Vault).GroupBy(write => write.Table == Shop.Seat))
             {
                 if (ofOneKind.Key) await real['a'].UntilCurrentAsync();
                 await By(Via.Operations, 'a').WriteAsync([.. ofOneKind]);

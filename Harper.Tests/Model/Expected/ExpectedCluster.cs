@@ -34,6 +34,8 @@ internal sealed class ExpectedCluster(string names)
 
     public bool Runs(char node) => _known.ContainsKey(node) && !Stopped.Contains(node);
 
+    public IEnumerable<char> ReachedBy(char node) => Connected.Contains(node) ? Connected : [node];
+
     public bool HasMajority(char node) => Connected.Contains(node) && 2 * Connected.Count() > Nodes.Count();
 
     public void Add(char node) => _known[node] = [];
@@ -84,11 +86,11 @@ internal sealed class ExpectedCluster(string names)
         var life = Now + Shop.LifeOf(table, ReleaseAt(node));
         if (write.Verb == Verb.Delete)
         {
-            if (before is not null) Learn(node, new Change(table, key, Verb.Delete, write.Values, null, null));
+            if (before is not null || write.IsBlind) Learn(node, new Change(table, key, Verb.Delete, write.Values, null, null));
         }
-        else if (before is not null && write.Verb != Verb.Put)
+        else if ((before is not null || write.IsBlind) && write.Verb != Verb.Put)
         {
-            var kept = TimeInField(table, write.Values) is null ? before.OwnTime : null;
+            var kept = TimeInField(table, write.Values) is null ? before?.OwnTime : null;
             Learn(node, new Change(table, key, Verb.Update, write.Values, write.Expires ?? kept, life));
         }
         else

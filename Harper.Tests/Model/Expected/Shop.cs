@@ -18,6 +18,11 @@ internal sealed record Table(string Name, string Options = "")
 {
     public bool IsDeclared => Name is not ("Loose" or "LooseCopy");
 
+    /// <summary>The arguments of <c>@residency</c>; null: every node has every record.</summary>
+    public string? Residency { get; init; }
+
+    public bool IsSpread => Residency is not null;
+
     public JsonElement Key(string key) => this == Shop.Ticket ? JsonElement.Parse(key) : Json.Of(key);
 
     public override string ToString() => Name;
@@ -35,12 +40,20 @@ internal static class Shop
     public const int LifeSeconds = 1000;
 
     public static readonly Table Item = new("Item"), Plain = new("Plain"), Team = new("Team"), Session = new("Session"), Token = new("Token"),
-        Ticket = new("Ticket"), Spread = new("Spread", ", replicateTo: 1"), Loose = new("Loose"), Copy = new("Copy"), LooseCopy = new("LooseCopy");
+        Ticket = new("Ticket"), Loose = new("Loose"), Copy = new("Copy"), LooseCopy = new("LooseCopy");
 
     /// <summary>The cluster decides its writes, and its names are unique.</summary>
     public static readonly Table Seat = new("Seat", ", consistency: \"cluster\"");
 
-    public static readonly Table[] Tables = [Item, Plain, Team, Session, Token, Ticket, Spread, Seat, Loose, Copy, LooseCopy];
+    public static readonly Table Spread = new("Spread") { Residency = "replicateTo: 1" };
+
+    /// <summary>Its records move when their count changes, also by an addition.</summary>
+    public static readonly Table Roaming = new("Roaming") { Residency = """by: "count", copies: 2""" };
+
+    /// <summary>Its open records lie in the shard of a and b, all others in that of c and d, and nothing of them anywhere else.</summary>
+    public static readonly Table Vault = new("Vault") { Residency = """strict: true, by: "open", shard: 2, places: [{value: true, shard: 1}]""" };
+
+    public static readonly Table[] Tables = [Item, Plain, Team, Session, Token, Ticket, Spread, Roaming, Vault, Seat, Loose, Copy, LooseCopy];
 
     /// <summary>An index holds only the first 254 bytes of a text.</summary>
     private static readonly string Long = new('x', 254);
@@ -69,10 +82,11 @@ internal static class Shop
     /// <summary>The values are whole, so that their distances are exact.</summary>
     public static readonly Field Place = new("place", "[Float]", Json.Parse("[[1, 0], [0, 1], [1, 1, 3], [-2], [0, 0]]"), Json.Parse("""[["near"]]"""));
 
+    public static readonly Field Open = new("open", "Boolean", Json.All(true, false), Json.All("banana")) { NeedsNoType = true, IsIndexed = true };
+
     public static readonly Field[] Fields =
     [
-        Name, Count, Tags, TeamId, Photo, Until, Hidden, Place,
-        new("open", "Boolean", Json.All(true, false), Json.All("banana")) { NeedsNoType = true, IsIndexed = true },
+        Name, Count, Tags, TeamId, Photo, Until, Hidden, Place, Open,
         new("day", "Date", Json.All("1969-12-31T23:59:59.000Z", "2024-03-10T02:30:00.500Z", "2024-03-11T00:00:00.000Z"), Json.All("soon")) { IsIndexed = true },
         new("raw", "Bytes", Json.All("cGx1bQ==", "AP8="), Json.All(true)),
         new("address", "Address", Json.Parse("""[{"zip": 1, "city": "Oslo"}, {"zip": 2}]"""), Json.Parse("""[{"zip": "abc"}, 5]""")),
@@ -81,11 +95,13 @@ internal static class Shop
 
     public static int? LifeOf(Table table, Release release) => table == (release == Release.ItemsExpireInsteadOfSessions ? Item : Session) ? LifeSeconds : null;
 
+    public static int ShardOf(char node) => node is 'a' or 'b' ? 1 : 2;
+
     public static bool NeedsName(Table table, Release release) => table == Item && release == Release.ItemsNeedNames;
 
     public static string Schema(Release release) =>
         "type Address { zip: Int  city: String }\n" + string.Concat(Tables.Where(table => table.IsDeclared).Select(table => $$"""
-            type {{table}} @table(scanInterval: 3600{{table.Options}}{{(LifeOf(table, release) is { } life ? $", expiration: {life}" : "")}}) @export {{Indexes(table)}} {
+            type {{table}} @table(scanInterval: 3600{{table.Options}}{{(LifeOf(table, release) is { } life ? $", expiration: {life}" : "")}}) @export {{Directives(table)}} {
               id: {{(table == Ticket ? "Int" : "ID")}} @primaryKey
               {{string.Join("\n  ", Fields.Select(field => Declaration(field, table, release)))}}
               made: Float @createdTime
@@ -95,8 +111,8 @@ internal static class Shop
 
             """));
 
-    private static string Indexes(Table table) =>
-        table == Plain || table == Spread ? "" : """@index(attributes: ["open", "count"]) @index(attributes: ["teamId", "name"])""";
+    private static string Directives(Table table) => table.IsSpread ? $"@residency({table.Residency})"
+        : table == Plain ? "" : """@index(attributes: ["open", "count"]) @index(attributes: ["teamId", "name"])""";
 
     private static string Declaration(Field field, Table table, Release release) => $"{field.Name}: {field.Type}"
         + (field == Name && NeedsName(table, release) ? "!" : "")

@@ -26,6 +26,9 @@ internal sealed record Write(Verb Verb, Table Table, string? Key, RecordValues V
     /// <summary>The write's own time of expiry, in seconds since the history began.</summary>
     public int? Expires { get; init; }
 
+    /// <summary>Its node reaches no holder of the record, so it cannot tell whether that exists.</summary>
+    public bool IsBlind { get; init; }
+
     public bool Adds => Values.Values.Any(value => AmountOf(value) is not null);
 
     public bool IsWrong => Shop.Fields.Any(one => one.Wrong.Any(wrong => JsonElement.DeepEquals(wrong, Values.Member(one.Name))));

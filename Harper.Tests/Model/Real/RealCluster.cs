@@ -1,3 +1,5 @@
+using Harper.Core.Identity;
+using Harper.Core.Routing;
 using Harper.Tests.Components;
 using Harper.Tests.Model.Expected;
 using Harper.Tests.Model.Roads;
@@ -7,7 +9,8 @@ using Harper.Tests.Support;
 namespace Harper.Tests.Model.Real;
 
 /// <summary>Nodes that run the <see cref="Shop"/>, with one clock and links that can be cut. Many histories use them in turn.</summary>
-internal sealed class RealCluster : IAsyncDisposable
+/// <param name="routes">False: spread tables that are not strict keep partial rows on every node.</param>
+internal sealed class RealCluster(bool routes) : IAsyncDisposable
 {
     public const string FirstNodes = "abc";
     private readonly string _prefix = Loopback.TakePrefix();
@@ -25,13 +28,14 @@ internal sealed class RealCluster : IAsyncDisposable
 
     public RealNode this[char name] => _nodes[name];
 
-    public static async Task<RealCluster> StartAsync()
+    public static async Task<RealCluster> StartAsync(bool routes)
     {
-        var cluster = new RealCluster();
+        var cluster = new RealCluster(routes);
         try
         {
             foreach (var name in FirstNodes) await cluster.AddAsync(name);
             foreach (var name in FirstNodes) await cluster[name].UntilAllVoteAsync(FirstNodes.Length);
+            await cluster.UntilRoutedAsync(Shop.Tables, isProven: true);
             return cluster;
         }
         catch
@@ -44,7 +48,7 @@ internal sealed class RealCluster : IAsyncDisposable
     /// <summary>A later node gets tables, records and the application from the first one.</summary>
     public async Task AddAsync(char name)
     {
-        var node = _nodes[name] = new RealNode(name, $"{_prefix}.{_nodes.Count + 2}", Clock);
+        var node = _nodes[name] = new RealNode(name, $"{_prefix}.{_nodes.Count + 2}", Clock, routes);
         Links.Open(node.Address);
         await node.StartAsync();
         if (_nodes.Count == 1) await FurnishAsync(node);
@@ -74,15 +78,22 @@ internal sealed class RealCluster : IAsyncDisposable
         },
         $"{node.Name} runs {release}");
 
-    /// <summary>Waits until each of these nodes has all changes that any of them has.</summary>
+    /// <summary>Waits until every node knows that the holders of these tables are there. Before that it may take a write without asking them.</summary>
+    public Task UntilRoutedAsync(IEnumerable<Table> tables, bool isProven = false) => Wait.UntilAsync(
+        () => tables.Where(table => table == Shop.Vault || (routes && table.IsSpread)).All(table => _nodes.Values.All(node => node.Routed(table) is { } routed
+            && _nodes.Values.All(other => routed.IsPresent(new(other.Address)))
+            && (!isProven || (routed is { IsProven: true, Routing.Filters: true } && routed.Layout.Nodes.Length == _nodes.Count)))),
+        "all nodes route their spread tables");
+
+    /// <summary>Waits until each of these nodes has all changes that any of them has, or its share of them.</summary>
     public async Task UntilReplicatedAsync(IEnumerable<char> names)
     {
-        var databases = names.Select(name => _nodes[name].Data!).ToList();
-        var wanted = databases.SelectMany(database => database.Engine.Positions.Through).ToList();
+        var nodes = names.Select(name => _nodes[name]).ToList();
+        var wanted = nodes.SelectMany(node => node.Data!.Engine.Positions.Through).ToList();
         using var deadline = new CancellationTokenSource(Wait.Deadline);
-        foreach (var database in databases)
+        foreach (var (node, database) in nodes.Select(node => (node, node.Data!)))
         {
-            while (database.LogEnd is var end && wanted.Any(origin => database.Engine.Positions.Through.GetValueOrDefault(origin.Key) < origin.Value))
+            while (database.LogEnd is var end && wanted.Any(origin => Lacks(node, origin.Key, origin.Value)))
             {
                 if (deadline.IsCancellationRequested) throw new Difference(Law.NodesEndEqual, $"a node lacks changes after {Wait.Seconds} s");
 
@@ -91,6 +102,11 @@ internal sealed class RealCluster : IAsyncDisposable
             }
         }
         await deadline.CancelAsync();
+
+        // A node hears only after a while of the versions in which it has no share.
+        bool Lacks(RealNode node, NodeName origin, double version) => node.Data!.Engine.Positions.Through.GetValueOrDefault(origin) is var has && has < version
+            && (nodes.Find(other => other.Address == origin.Value)?.Data!.ReadLog(has, 1 << 20).Transactions is not [.., var last] entries || last.Position < version
+                || entries.Any(entry => entry.Stamp.Origin == origin && RoutedShare.MayConcern(entry, new NodeName(node.Address))));
     }
 
     public async ValueTask DisposeAsync()

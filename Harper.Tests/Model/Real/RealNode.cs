@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Harper.Actors.Databases;
+using Harper.Actors.Routing;
 using Harper.Client;
 using Harper.Core.Identity;
 using Harper.Host.Composition;
@@ -21,7 +22,7 @@ internal sealed class Refusal(int status, string request, string answer) : Excep
 }
 
 /// <summary>A whole node in this process, asked over HTTP as its users ask it. It keeps its files over a restart.</summary>
-internal sealed class RealNode(char name, string address, MovedClock clock) : IAsyncDisposable
+internal sealed class RealNode(char name, string address, MovedClock clock, bool routes = true) : IAsyncDisposable
 {
     private static readonly UriCreationOptions AsWritten = new() { DangerousDisablePathAndQueryCanonicalization = true };
     private static readonly JsonSerializerOptions WithoutNulls =
@@ -39,6 +40,9 @@ internal sealed class RealNode(char name, string address, MovedClock clock) : IA
 
     public IDatabaseHandle? Data => _host!.Databases!.Find(new DatabaseName("data"));
 
+    /// <summary>Null: the table is not routed here.</summary>
+    public RoutedTable? Routed(Table table) => Data is { } data ? _host!.Data!.RoutedOf(data, new TableName(table.Name)) : null;
+
     public async Task StartAsync()
     {
         var environment = new Dictionary<string, string>
@@ -50,6 +54,8 @@ internal sealed class RealNode(char name, string address, MovedClock clock) : IA
             ["OPERATIONSAPI_NETWORK_DOMAINSOCKET"] = "null",
             ["MQTT_NETWORK_PORT"] = "1883",
             ["REPLICATION_PORT"] = "9933",
+            ["REPLICATION_SHARD"] = $"{Shop.ShardOf(name)}",
+            ["REPLICATION_ROUTETOHOLDERS"] = routes ? "true" : "false",
             ["REPLICATION_URL"] = CuttableLinks.UrlOf(address),
         };
         _host = await HarperHost.StartAsync(new HarperConfigLoader(environment, []) { Clock = clock }, TextWriter.Null, TextWriter.Null, default);

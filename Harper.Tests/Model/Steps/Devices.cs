@@ -52,15 +52,21 @@ internal sealed class Device(Table table) : IDisposable
         if (_probe.Welcome.IsSessionPresent == isFirst) throw new Difference(Law.SubscribersHaveTheResult, $"{node} has no session: {_probe.Welcome}");
     }
 
-    /// <summary>Reads up to a last message, which comes after all that the node has.</summary>
+    /// <summary>Reads up to a last message of each node, which comes after all that this node has written.</summary>
     public async Task AuditAsync(World world)
     {
         await ConnectAsync(world, _node);
-        await _probe!.PublishAsync($"{table}/", "end");
-        var (records, heard) = (new Dictionary<string, JsonElement>(), new List<string>());
-        while (await _probe.HearAsync() is var publish && MqttProbe.TextOf(publish) is var text and not "end")
+        foreach (var node in world.Expected.Nodes)
         {
-            if (text == "null") records.Remove(publish.Topic);
+            using var last = await MqttProbe.ConnectAsync(world.Real[node].Address);
+            await last.PublishAsync($"{table}/", "end");
+        }
+
+        var (records, heard) = (new Dictionary<string, JsonElement>(), new List<string>());
+        for (var open = world.Expected.Nodes.Count(); open > 0 && await _probe!.HearAsync() is var publish && MqttProbe.TextOf(publish) is var text;)
+        {
+            if (text == "end") open--;
+            else if (text == "null") records.Remove(publish.Topic);
             else if (text[0] != '{') heard.Add(text);
             else if (JsonElement.Parse(text) is var record && !record.Member("id").IsNull()) records[publish.Topic] = record;
         }

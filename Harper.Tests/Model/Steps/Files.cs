@@ -16,7 +16,8 @@ internal sealed record Load(char Node, Table Table, (string Key, string Name, in
 
     public override bool NeedsMajority => Table == Shop.Seat;
 
-    public override bool Applies(World world) => base.Applies(world) && world.Expected.Takes(Node, Writes);
+    public override bool Applies(World world) =>
+        base.Applies(world) && world.Expected.Takes(Node, Writes) && Writes.All(write => world.FindsHolders(Node, Table, write.Key));
 
     public override async Task RunAsync(World world)
     {
@@ -49,7 +50,7 @@ internal sealed partial record Export(char Node, Table Table, string Format) : S
 {
     /// <summary>An export of a spread table fails while holders are away.</summary>
     public override bool Applies(World world) =>
-        base.Applies(world) && (Table != Shop.Spread || world.Expected.IsWhole) && world.Expected.Search(Node, new Query(Table)).Count > 0;
+        base.Applies(world) && (!Table.IsSpread || world.Expected.IsWhole) && world.Expected.Search(Node, new Query(Table)).Count > 0;
 
     public override async Task RunAsync(World world)
     {

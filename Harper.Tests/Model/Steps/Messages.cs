@@ -74,6 +74,9 @@ internal sealed class Published
 /// <summary>The model's records stay as they are, so every comparison of them shows that a message changes nothing.</summary>
 internal sealed record Publish(char Node, Via Via, Table Table, string Key) : StepAt(Node)
 {
+    /// <summary>A strict table takes no messages, since they would go to every node.</summary>
+    public override bool Applies(World world) => base.Applies(world) && Table != Shop.Vault;
+
     public override async Task RunAsync(World world)
     {
         var (node, id, value) = (world.Real[Node], Table.Key(Key), await world.Published.NextAsync(world, Node, Table));

@@ -40,7 +40,7 @@ internal sealed record WriteAndMove(char Node, Write Write, char Other) : WriteA
         var first = await world.Real[Node].ExchangeAsync("/", operation, name);
 
         // A busy machine makes a request late, and the holders of a spread table may be out of reach.
-        if (first.Status == 408 || (first.Status == 502 && Write.Table == Shop.Spread)) return;
+        if (first.Status == 408 || (first.Status == 502 && Write.Table.IsSpread)) return;
         if (first.Status != 200) throw new Refusal(first.Status, Write.ToString(), first.Body);
         world.Expected.Apply(Node, Write);
 

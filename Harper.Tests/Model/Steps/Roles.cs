@@ -5,12 +5,12 @@ using Harper.Tests.Support;
 
 namespace Harper.Tests.Model.Steps;
 
-/// <summary>A user who may call many operations, but read only the names and counts of three tables. Of the table Plain, no attribute is open.</summary>
+/// <summary>A user who may call many operations, but read only the names and counts of some tables. Of the table Plain, no attribute is open.</summary>
 internal static class Clerk
 {
     public const string Name = "clerk";
 
-    public static bool Reads(Table table) => table == Shop.Item || table == Shop.Spread || table == Shop.Loose;
+    public static bool Reads(Table table) => table == Shop.Item || table.IsSpread || table == Shop.Loose;
 
     public static async Task HireAsync(RealNode node)
     {

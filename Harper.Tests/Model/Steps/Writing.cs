@@ -14,11 +14,13 @@ internal sealed record Commit(char Node, Via Via, params Write[] Writes) : StepA
 
     public override bool Applies(World world) =>
         base.Applies(world) && !ComesBackToExpired(world.Expected.Now)
-        && Writes.All(write => write.Key is not (LastKey or NextKey) || world.LastGenerated.ContainsKey(write.Table));
+        && Writes.All(write => write.Key is not (LastKey or NextKey) || world.LastGenerated.ContainsKey(write.Table))
+        && (Writes.Length == 1 || Writes.All(write => write.Table != Shop.Vault))
+        && Writes.All(write => write.Verb == Verb.Put || world.FindsHolders(Node, write.Table, write.Key) || (Writes.Length == 1 && write.Table == Shop.Spread));
 
     public override async Task RunAsync(World world)
     {
-        Write[] writes = [.. Writes.Select(write => write with { Key = KeyOf(write, world) })];
+        Write[] writes = [.. Writes.Select(write => write with { Key = KeyOf(write, world), IsBlind = IsBlind(write, world) })];
         var (expected, key) = (world.Expected, "");
 
         // In JavaScript a delete says that the record shall be gone, as it does by itself on every road.
@@ -55,6 +57,8 @@ internal sealed record Commit(char Node, Via Via, params Write[] Writes) : StepA
     /// <summary>No page says whether a transaction still finds a record that it has itself written with a time in the past.</summary>
     private bool ComesBackToExpired(int now) => Writes.GroupBy(write => (write.Table, write.Key)).SelectMany(ofOneRecord => ofOneRecord.SkipLast(1))
         .Any(write => (write.Expires ?? ExpectedCluster.TimeInField(write.Table, write.Values)) <= now);
+
+    private bool IsBlind(Write write, World world) => write is { Verb: Verb.Upsert or Verb.Delete, Key: { } key } && !world.FindsHolders(Node, write.Table, key);
 
     private static string? KeyOf(Write write, World world) => write.Key switch
     {
