@@ -13,10 +13,14 @@ internal sealed class SessionReads(SessionToken? brought)
 {
     private readonly Dictionary<(DatabaseName Database, NodeName Origin), double> _seen = [];
 
+    /// <summary>The session may have heard of any change, so it names a version even if it has no token.</summary>
+    public bool IsOfSubscriber { get; init; }
+
     /// <summary>The versions that holders must have, of the origins among these nodes but one.</summary>
     public ImmutableDictionary<NodeName, double> AtLeast(DatabaseName database, IEnumerable<NodeName> nodes, NodeName except)
     {
         var (marks, versions) = (brought?.Marks ?? [], ImmutableDictionary<NodeName, double>.Empty);
+        if (IsOfSubscriber) versions = versions.Add(except, 0);
         foreach (var node in marks.Length == 0 ? [] : nodes.Where(node => node != except))
         {
             var key = SessionMark.KeyOf(database, node);

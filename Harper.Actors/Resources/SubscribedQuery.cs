@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
+using Harper.Actors.Callers;
 using Harper.Actors.Data;
 using Harper.Actors.Residency;
 using Harper.Core.Keys;
@@ -76,6 +77,10 @@ internal sealed class SubscribedQuery(DataSession reader, TableAccess table, Rec
         try
         {
             session.Watch = watch;
+
+            // A record from the place that it has left would stay with the reader, whose events have passed the move.
+            if (table.Database.Engine.Catalog is { HasRoutedTables: true } catalog && catalog.Tables.Values.Any(each => each.IsStrict))
+                session.Seen = new SessionReads(null) { IsOfSubscriber = true };
             var access = session.Table(table.DatabaseName, table.Definition.Name, Grants.Read);
             var search = new QueryBinding(access.DatabaseName, access.Definition, session).Bind(query);
             return new Reading(session, access, TableReading.Below(_prefix?.Text, access, search), query.Select, _key);

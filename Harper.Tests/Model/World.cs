@@ -48,6 +48,7 @@ internal sealed class World(RealCluster real, int patience)
                 if (step is not StepAt { NeedsMajority: true } agreed) await step.RunAsync(world);
                 else if (world.Expected.HasMajority(agreed.Node) && !await world.TryAgreedAsync(agreed.Node, () => step.RunAsync(world))) return null;
                 await world.ReplicateAsync();
+                if (world.Expected.IsWhole) await world.AuditBorderAsync();
             }
             await world.AuditAsync();
         }
@@ -178,24 +179,22 @@ internal sealed class World(RealCluster real, int patience)
         foreach (var subscriber in Subscribers) await subscriber.CompareAsync(this);
         await Published.AuditAsync(this);
         AuditConflicts();
-        await AuditBorderAsync();
     }
 
-    /// <summary>A record that has moved leaves its former place a moment later.</summary>
+    /// <summary>A record that has moved leaves its former place a moment later, and may be read there until then.</summary>
     private async Task AuditBorderAsync()
     {
         foreach (var (node, key) in Expected.Nodes.SelectMany(node => Expected.Written.Where(each => each.Table == Shop.Vault).Select(each => (node, each.Key))))
         {
-            var shard = Expected.Get(node, Shop.Vault, key) is { } record ? record.Member(Shop.Open.Name).ValueKind == JsonValueKind.True ? 1 : 2 : (int?)null;
-            if (shard is null || shard == Shop.ShardOf(node)) continue;
+            if (Expected.Get(node, Shop.Vault, key) is { } record && Shop.ShardOf(record) == Shop.ShardOf(node)) continue;
             if (!await Wait.TryUntilAsync(() => Task.FromResult(!HasValues(node, key)), patience))
-                throw new Difference(Law.StrictRecordsStayInside, $"{node} has {Shop.Vault}/{key}, which belongs to shard {shard}");
+                throw new Difference(Law.StrictRecordsStayInside, $"{node} has {Shop.Vault}/{key}, which does not belong there");
         }
 
         bool HasValues(char node, string key)
         {
             using var view = real[node].Data!.OpenView();
-            return view.ReadRow(view.Catalog.Find(new(Shop.Vault.Name))!, KeyCodec.FromText(key)) is { Exists: true };
+            return view.ReadRow(view.Catalog.Find(new(Shop.Vault.Name))!, KeyCodec.FromText(key))?.IsSeen(view.Now) == true;
         }
     }
 

@@ -32,7 +32,7 @@ internal static class RetainedKeys
         var last = pages.Where(page => page.HasMore).Select(RecordKey? (page) => page.Listed[^1].Key).Min();
         var listed = pages.SelectMany(page => page.Listed).Where(each => !(each.Key.CompareTo(last ?? each.Key) > 0)).ToLookup(each => each.Key);
         RecordKey[] wanted = [.. (isExact ? [new RecordKey(keys)] : listed.Select(same => same.Key)).Where(wants).Order()];
-        var rows = await RoutedLookup.FindAsync(routed.Table, wanted, default, cancellation).ConfigureAwait(false);
+        var rows = await RoutedLookup.FindAsync(routed.Table, wanted, new() { AsksAll = routed.Layout.IsScattered }, cancellation).ConfigureAwait(false);
         if (rows.Failure is { } failure) throw failure;
 
         var (found, visible) = (new List<(VisibleRecord, byte[])>(), new VisibleRecords(routed.Table.Database.Now));

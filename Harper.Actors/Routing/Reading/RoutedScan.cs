@@ -59,6 +59,9 @@ internal sealed class RoutedScan(RoutedReader reader, StretchQuestion question, 
         _place = _mayBeNarrow && _routed.IsProven ? SoughtPlace.Of(_layout, reader.Table, condition) : null;
         var asked = reader.NodesToAsk(_place, node => !_failures.ContainsKey(node) && (_isPatient || _routed.IsPresent(node)));
         _sources.AddRange(asked.Select(node => new Source(node)));
+
+        // The old holder of a strict record is not told at once that it has moved, so for a session it cannot answer alone.
+        _mayBeCalm &= _layout is not { IsStrict: true, IsScattered: true } || reader.AtLeast is not { Count: > 0 };
         if (_mayBeCalm && RoutedReads.IsCalm(RoutedReads.OwnHeader(_routed, reader.AtLeast), _layout)) _among = RoutedReader.Among(_layout, asked);
         if (_among.IsEmpty) _passing = reader.PassingPlaces(question.After(_after));
     }

@@ -97,6 +97,8 @@ internal static class Shop
 
     public static int ShardOf(char node) => node is 'a' or 'b' ? 1 : 2;
 
+    public static int ShardOf(RecordValues ofVault) => ofVault.Member(Open.Name).ValueKind == JsonValueKind.True ? 1 : 2;
+
     public static bool NeedsName(Table table, Release release) => table == Item && release == Release.ItemsNeedNames;
 
     public static string Schema(Release release) =>

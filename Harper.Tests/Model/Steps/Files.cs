@@ -17,7 +17,8 @@ internal sealed record Load(char Node, Table Table, (string Key, string Name, in
     public override bool NeedsMajority => Table == Shop.Seat;
 
     public override bool Applies(World world) =>
-        base.Applies(world) && world.Expected.Takes(Node, Writes) && Writes.All(write => world.FindsHolders(Node, Table, write.Key));
+        base.Applies(world) && world.Expected.Takes(Node, Writes) && (Table != Shop.Vault || world.Expected.IsWhole)
+        && Writes.All(write => world.FindsHolders(Node, Table, write.Key));
 
     public override async Task RunAsync(World world)
     {
@@ -48,9 +49,9 @@ internal sealed record Load(char Node, Table Table, (string Key, string Name, in
 /// <summary>Exports a table, and loads the file into an empty table of the same kind.</summary>
 internal sealed partial record Export(char Node, Table Table, string Format) : StepAt(Node)
 {
-    /// <summary>An export of a spread table fails while holders are away.</summary>
-    public override bool Applies(World world) =>
-        base.Applies(world) && (!Table.IsSpread || world.Expected.IsWhole) && world.Expected.Search(Node, new Query(Table)).Count > 0;
+    /// <summary>An export of a spread table fails while holders are away, and no node may write all records of the strict table to a file.</summary>
+    public override bool Applies(World world) => base.Applies(world) && Table != Shop.Vault
+        && (!Table.IsSpread || world.Expected.IsWhole) && world.Expected.Search(Node, new Query(Table)).Count > 0;
 
     public override async Task RunAsync(World world)
     {

@@ -15,7 +15,7 @@ internal sealed record Commit(char Node, Via Via, params Write[] Writes) : StepA
     public override bool Applies(World world) =>
         base.Applies(world) && !ComesBackToExpired(world.Expected.Now)
         && Writes.All(write => write.Key is not (LastKey or NextKey) || world.LastGenerated.ContainsKey(write.Table))
-        && (Writes.Length == 1 || Writes.All(write => write.Table != Shop.Vault))
+        && Writes.All(write => write.Table != Shop.Vault || (Writes.Length == 1 && (world.Expected.IsWhole || StaysInPlace(write, world))))
         && Writes.All(write => write.Verb == Verb.Put || world.FindsHolders(Node, write.Table, write.Key) || (Writes.Length == 1 && write.Table == Shop.Spread));
 
     public override async Task RunAsync(World world)
@@ -58,6 +58,10 @@ internal sealed record Commit(char Node, Via Via, params Write[] Writes) : StepA
     private bool ComesBackToExpired(int now) => Writes.GroupBy(write => (write.Table, write.Key)).SelectMany(ofOneRecord => ofOneRecord.SkipLast(1))
         .Any(write => (write.Expires ?? ExpectedCluster.TimeInField(write.Table, write.Values)) <= now);
 
+    /// <summary>The former place of a strict record keeps it until all its new holders have it.</summary>
+    private static bool StaysInPlace(Write write, World world) => write is { Verb: Verb.Put, Key: { } key } && world.Expected.Nodes
+        .All(node => world.Expected.Get(node, Shop.Vault, key) is not { } record || Shop.ShardOf(record) == Shop.ShardOf(write.Values));
+
     private bool IsBlind(Write write, World world) => write is { Verb: Verb.Upsert or Verb.Delete, Key: { } key } && !world.FindsHolders(Node, write.Table, key);
 
     private static string? KeyOf(Write write, World world) => write.Key switch
@@ -71,6 +75,10 @@ internal sealed record Commit(char Node, Via Via, params Write[] Writes) : StepA
 internal sealed record DeleteFound(char Node, Via Via, Query Query) : StepAt(Node)
 {
     public override bool NeedsMajority => Query.Table == Shop.Seat;
+
+    /// <summary>One statement does not write to several strict places.</summary>
+    public override bool Applies(World world) => base.Applies(world)
+        && (Query.Table != Shop.Vault || (world.Expected.IsWhole && world.Expected.Search(Node, Query).Values.DistinctBy(Shop.ShardOf).Count() < 2));
 
     public override async Task RunAsync(World world)
     {
