@@ -58,7 +58,7 @@ internal sealed partial record Export(char Node, Table Table, string Format) : S
         var (node, road, copy) = (world.Real[Node], world.By(Via.Operations, Node), Table.IsDeclared ? Shop.Copy : Shop.LooseCopy);
         var (expected, file) = (world.Expected.Search(Node, new Query(Table)), node.Folder.Below($"export.{Format}"));
         var search = OperationsRoad.Search(new Query(Table));
-        var job = await node.JobAsync(new { operation = "export_local", format = Format, path = node.Folder.Path, filename = "export", search_operation = search });
+        var job = await ExportAsync(node, search, file);
         if (Format == "csv" && Formula().Match(await File.ReadAllTextAsync(file)) is { Success: true } formula)
             throw new Difference(Law.TextStaysText, $"a spreadsheet would run {formula.Value}");
 
@@ -76,6 +76,16 @@ internal sealed partial record Export(char Node, Table Table, string Format) : S
     }
 
     public override string ToString() => $"{Node}: Export {Table} as {Format} and load it";
+
+    /// <summary>A node outside a strict place writes no file of a table with relationships, so such a table is fetched.</summary>
+    private async Task<JsonElement> ExportAsync(RealNode node, object search, string file)
+    {
+        var export = new { operation = "export_local", format = Format, path = node.Folder.Path, filename = "export", search_operation = search };
+        if (!Table.IsDeclared) return await node.JobAsync(export);
+        var answer = await node.ExchangeAsync("/", new { operation = "export_records", format = Format, search_operation = search }, ("Accept", null));
+        await File.WriteAllTextAsync(file, answer.Status == 200 ? answer.Body : throw new Refusal(answer.Status, ToString(), answer.Body));
+        return Json.Null;
+    }
 
     private static IEnumerable<double> TimesOfCreation(JsonElement records) =>
         records.EnumerateArray().Select(record => record.Member("made")).Where(made => !made.IsNull()).Select(made => made.GetDouble());
