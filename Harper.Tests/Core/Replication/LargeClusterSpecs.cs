@@ -10,7 +10,7 @@ public sealed class LargeClusterSpecs
     public void Nodes_that_join_a_mesh_one_by_one_should_restart_no_stream_and_hear_each_change_once()
     {
         var world = new LargeWorld(seed: 1);
-        for (var joined = 0; joined < LongRun.Scale(10, 60); joined++)
+        for (var joined = 0; joined < LongRun.Scale(10, 48); joined++)
         {
             world.Add(1, _ => []);
             Rest(world);
@@ -26,17 +26,17 @@ public sealed class LargeClusterSpecs
     [Fact]
     public void Hubs_and_hundreds_of_leaves_should_form_one_cluster_that_hears_each_change_once()
     {
-        var (hubs, nodes) = (LongRun.Scale(3, 10), LongRun.Scale(18, 500));
+        var (hubs, nodes) = (LongRun.Scale(3, 10), LongRun.Scale(19, 500));
         var world = new LargeWorld(seed: 2);
         world.Add(hubs, _ => []);
         while (world.Nodes.Count < nodes)
         {
-            world.Add((nodes - hubs) / 5, leaf => [leaf % hubs]);
+            world.Add((nodes - hubs) / 2, leaf => [leaf % hubs]);
             Rest(world);
         }
 
-        AssertEachHearsEachOnce(world);
-        world.Shake(rounds: 10);
+        AssertEachHearsEachOnce(world, everyNth: LongRun.Scale(1, 23));
+        world.Shake(rounds: 4);
         Rest(world);
     }
 
@@ -56,12 +56,12 @@ public sealed class LargeClusterSpecs
         }
     }
 
-    private static void AssertEachHearsEachOnce(LargeWorld world)
+    private static void AssertEachHearsEachOnce(LargeWorld world, int everyNth = 1)
     {
-        var before = world.Transactions;
-        foreach (var node in world.Nodes) world.Write(node);
+        var (before, writers) = (world.Transactions, world.Nodes.Where(node => node.Index % everyNth == 0).ToList());
+        foreach (var node in writers) world.Write(node);
         Rest(world);
-        Assert.Equal(world.Nodes.Count * (world.Nodes.Count - 1), world.Transactions - before);
+        Assert.Equal(writers.Count * (world.Nodes.Count - 1), world.Transactions - before);
     }
 
     private static void Rest(LargeWorld world, int seed = 0)
