@@ -64,9 +64,9 @@ internal static class HarperConfigBuilder
     {
         ImmutableArray<string> hubs = [.. (values.Get<ImmutableArray<string>?>(Hubs) ?? []).Distinct()];
         if (hubs.FirstOrDefault(hub => !Core.Membership.PeerAddress.IsNodeName(hub)) is { } wrong)
-            errors.Add($"{Hubs.Path} must list the names of nodes, and '{wrong}' is none: addresses with ports belong into {Routes.Path}");
+            errors.Add($"{Hubs.Path} has '{wrong}' ({values.SourceOf(Hubs)}); allowed are names of nodes. URLs and ports belong into {Routes.Path}");
         if (hubs.Length > Core.Membership.Tree.MaxHubs)
-            errors.Add($"{Hubs.Path} names {hubs.Length} nodes, and a leaf has {Core.Membership.Tree.MaxHubs} hubs at most");
+            errors.Add($"{Hubs.Path} names {hubs.Length} nodes ({values.SourceOf(Hubs)}); allowed are {Core.Membership.Tree.MaxHubs} at most");
         return hubs.Contains(self) ? [] : hubs;
     }
 
