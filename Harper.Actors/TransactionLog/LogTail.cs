@@ -181,12 +181,13 @@ internal sealed class LogTail
     }
 
     /// <summary>Wakes the streams to a peer although the log has nothing for it, so that it hears of the versions.</summary>
-    public void Hurry(NodeName peer)
+    /// <param name="peer">Null: all peers.</param>
+    public void Hurry(NodeName? peer)
     {
         var rung = new List<TaskCompletionSource>();
         lock (_budget.Gate)
         {
-            foreach (var ear in _readers.Where(ear => ear.Peer == peer))
+            foreach (var ear in _readers.Where(ear => ear.Peer is not null && (peer is null || ear.Peer == peer)))
             {
                 if (_ears.IndexOf(ear) is not (>= 0 and var index)) ear.IsHurried = true;
                 else if (ear.After < _last && TakeEar(index, byTime: false) is { } heard) rung.Add(heard);
