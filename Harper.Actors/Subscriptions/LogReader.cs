@@ -64,6 +64,9 @@ internal sealed class LogReader(SubscriptionSource source, SendPlan plan, Stream
     private long _stateAt;
     private SendingPace _pace;
 
+    /// <summary>The last stretch brought the peer only its share of a routed table, so a longer one is read to fill a message.</summary>
+    private bool _sendsShares;
+
     private enum Next
     {
         Stretch,
@@ -125,7 +128,7 @@ internal sealed class LogReader(SubscriptionSource source, SendPlan plan, Stream
     private ReadStretch Select()
     {
         if (plan.ByVersion && source.Serving() is { } serving) _selection.Narrow(serving.Excluded);
-        var stretch = _database.ReadLog(After, source.Settings.StretchBytes);
+        var stretch = _database.ReadLog(After, source.Settings.StretchBytes * (_sendsShares ? 4 : 1));
         if (stretch.ReadThrough < After) stretch = new LogStretch(stretch.Transactions, After);
         if (After < plan.Reaches && stretch.Transactions.IsEmpty && _database.Engine.ReadLog(After, 1).Transactions.IsEmpty)
             stretch = new LogStretch([], plan.Reaches);
@@ -152,7 +155,10 @@ internal sealed class LogReader(SubscriptionSource source, SendPlan plan, Stream
         var records = 0;
         foreach (var transaction in selected.Send) records += transaction.Changes.Length;
         var gathers = dialect.Gathers && source.Confirmations is not { AreAwaited: true };
-        _pace = gathers ? _pace.After(selected.Send.Length, records, read.IsDrained, source.IsSettled()) : default;
+        _sendsShares = selected.Send is [.., { Changes: [{ Recipients.IsDefault: false }, ..] }];
+        _pace = !gathers ? default
+            : _sendsShares ? _pace.AfterShares(selected.Send.Length, records, read.IsDrained, source.IsSettled())
+            : _pace.After(selected.Send.Length, records, read.IsDrained, source.IsSettled());
         source.Changes.TellPatience(_pace, _output.Messages);
 
         // After a start the log may end beyond its last entry, and settlement waits until that end is confirmed.

@@ -16,6 +16,9 @@ public readonly record struct SendingPace(int PauseMs, int Overtaken)
     /// <summary>The pause grows while transactions come faster than one in this time, and shrinks otherwise.</summary>
     private const int PausePerTransactionMs = 2;
 
+    /// <summary>A batch gives each of many holders only a few records, so their streams gather longer. Lone writes do not make them.</summary>
+    private const int SharePauseMs = 40, FewestOfBatch = 8;
+
     /// <summary>One late confirmation is chance. This many in a row mean that transactions come faster than the peer confirms them.</summary>
     private const int Streak = 3;
 
@@ -23,7 +26,7 @@ public readonly record struct SendingPace(int PauseMs, int Overtaken)
     public const int PatienceMs = 100;
 
     /// <summary>Whether the peer may confirm rarely at this pace. Pauses in between change nothing, so that it is not told something else with each message.</summary>
-    public bool IsPatient(bool was) => PauseMs == LongestPauseMs || (was && PauseMs > 0);
+    public bool IsPatient(bool was) => PauseMs >= LongestPauseMs || (was && PauseMs > 0);
 
     /// <summary>The pace after a stretch of the log was sent.</summary>
     /// <param name="drained">The stretch reached the end of the log.</param>
@@ -34,4 +37,10 @@ public readonly record struct SendingPace(int PauseMs, int Overtaken)
         if (transactions > 1) return new SendingPace(Math.Min(LongestPauseMs, (transactions - 1) * PausePerTransactionMs), 0);
         return settled ? default : Overtaken + 1 < Streak ? new SendingPace(0, Overtaken + 1) : new SendingPace(2 * PausePerTransactionMs, 0);
     }
+
+    /// <summary>The pace after a stretch that held the peer's shares of a routed table.</summary>
+    internal SendingPace AfterShares(int transactions, int records, bool drained, bool settled) =>
+        drained && records >= FewestOfBatch * transactions && records is > 0 and < 5 * EnoughRecords
+            ? new SendingPace(SharePauseMs, 0)
+            : After(transactions, records, drained, settled);
 }
