@@ -4,6 +4,7 @@ using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Records;
 using Harper.Core.Residency;
+using Harper.Core.Routing;
 using Harper.Tests.Support;
 using Xunit;
 using static Harper.Tests.Routing.RoutedCluster;
@@ -128,6 +129,18 @@ public sealed class KeepingSpecs
             () => Stored(writer, 1) is null && new[] { first, second }.All(node => Text(node, 1) == $"id=1 visits={1000 + added}"),
             "both holders have every add once",
             seen: () => $"{Text(first, 1)}, {Text(second, 1)}, {added} added");
+    }
+
+    [Fact]
+    public async Task A_walk_should_also_find_a_leaving_row_that_was_put_after_it_began()
+    {
+        await using var cluster = await StartAsync(2, OnTheFirstTwo);
+        await WriteAsync(cluster[0], "insert", [new { id = 1 }]);
+        var (routed, present) = (Routed(cluster[0]), new HashSet<NodeName> { new(cluster[1].Name) });
+        var elsewhere = new Layout(ResidencyRule.Parse("""{"nodes":["127.0.0.2"]}"""), 0, routed.Layout.Nodes);
+
+        Assert.Empty(new TableWalk(routed, routed.Layout, head: 0, present).Next(_ => { }));
+        Assert.Single(new TableWalk(routed, elsewhere, head: 0, present).Next(_ => { }));
     }
 
     private static Task WriteAsync(ClusterNode node, string operation, object[] records, int confirmations = 0) =>

@@ -11,7 +11,10 @@ namespace Harper.Actors.Routing.Keeping;
 /// Gives all rows of this node to the slow path after a change of layout. It goes through the table in three rounds: the rows that leave, those of which this
 /// node is the first holder, and the rest. All nodes walk at once, so nearly every row is sent by one of them, and the later rounds only find it there.
 /// </summary>
-/// <param name="head">The head of the log when the walk began. The log shows what was put later, and a walk that followed it might never end.</param>
+/// <param name="head">
+/// The head of the log when the walk began. The log shows what was put later, and a walk that followed it might never end. A row that leaves is given all the
+/// same, because nothing else drops one that this node itself has put anew.
+/// </param>
 /// <param name="present">The other nodes that answered then.</param>
 internal sealed class TableWalk(RoutedTable routed, Layout layout, double head, IReadOnlySet<NodeName> present)
 {
@@ -36,7 +39,7 @@ internal sealed class TableWalk(RoutedTable routed, Layout layout, double head, 
             while (rows.MoveNext())
             {
                 var row = rows.Row;
-                if (row.Base.Version <= head && RoundOf(rows.Key, row) == _round)
+                if ((row.Base.Version <= head || (_round == 0 && !row.IsPassing)) && RoundOf(rows.Key, row) == _round)
                 {
                     keys.Add(new RecordKey(rows.Key.Span.ToArray()));
                     if (_round > 0 && row.Exists && !PartialRow.IsWhole(row.Value)) onPartial(keys[^1]);
