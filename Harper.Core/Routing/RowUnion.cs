@@ -82,16 +82,19 @@ internal static class RowUnion
 
     /// <summary>
     /// Chooses between two values of one stamp. A mark gives way to a value. Before the table was routed, each node added counters up in its own time: the
-    /// value of the row that still lists the oldest add has none of the listed adds in it.
+    /// value of the row that still lists the oldest add has none of the listed adds in it. A sum hides its oldest add, but was made from such a row.
     /// </summary>
     private static bool IsBetter(string name, Row row, ReadOnlySpan<byte> value, Row rival, ReadOnlySpan<byte> rivalValue)
     {
         if (PartialRow.IsElsewhere(value)) return rivalValue.IsEmpty && OldestAdd(rival, name) is null;
         var oldest = OldestAdd(row, name);
         if (PartialRow.IsElsewhere(rivalValue)) return !value.IsEmpty || oldest is not null;
+        if (HasSum(row, name) != HasSum(rival, name)) return HasSum(row, name);
         var rivalOldest = OldestAdd(rival, name);
         return oldest == rivalOldest ? rivalValue.IsEmpty : rivalOldest is null || oldest < rivalOldest;
     }
+
+    private static bool HasSum(Row row, string name) => row.Adds.Any(add => add.IsSum && add.Name == name);
 
     private static Stamp? OldestAdd(Row row, string name) =>
         row.Adds.Where(add => add.Name == name && !add.IsTrace).Select(add => (Stamp?)add.Stamp).Min();

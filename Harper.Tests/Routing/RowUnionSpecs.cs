@@ -62,6 +62,17 @@ public sealed class RowUnionSpecs
     }
 
     [Fact]
+    public void A_sum_should_not_count_again_what_another_node_had_added_up_before_the_table_was_routed()
+    {
+        var put = RowMerge.Apply(null, new Change(default, default, ChangeKind.Put, EncodedRecord.Empty), new Stamp(1, A), null).Row;
+        var listed = Added(put, [.. Enumerable.Range(2, 40).Select(version => new Stamp(version, A))]);
+        var (addedUp, summed) = (Counter.Settle(listed, 6), CounterSums.Fold(listed, 39, A));
+
+        Assert.Equal(40, Count(RowUnion.Of(addedUp, summed, default)));
+        Assert.Equal(40, Count(RowUnion.Of(summed, addedUp, default)));
+    }
+
+    [Fact]
     public void A_sum_should_end_before_it_would_round_a_whole_number()
     {
         var row = Added(Added(null, [new Stamp(1, A)], Math.Pow(2, 53) - 1), [new Stamp(2, A), new Stamp(3, A)]);
