@@ -152,6 +152,31 @@ public sealed class HandOverSpecs : IDisposable
         Assert.Equal(Duty.HandOver, discharge.Judge(B, 5, holder, 2, isOriginPresent: true, now: 120_000));
     }
 
+    [Fact]
+    public void A_row_that_moves_here_should_bring_a_dropped_attribute_back_only_if_that_was_written_since()
+    {
+        Route(ByKey);
+        Receive(Put("a1", ("x", 1)));
+        _database.Commit<CommitResult.SchemaChanged>(new CommitRequest.Schema([new SchemaEdit.DropAttribute(TestDatabase.Dogs, "x")]));
+
+        Assert.Equal([true], Take(Routing.Layout, RowOf(Put("a2", ("x", 2)), 5)).Done);
+        Assert.Null(_database.Table.Find("x"));
+        Take(Routing.Layout, RowOf(Put("a3", ("x", 3)), _database.Now + 1000));
+        Assert.NotNull(_database.Table.Find("x"));
+    }
+
+    [Fact]
+    public void A_node_should_bear_witness_also_to_the_tombstones_that_went_before_the_table_was_routed()
+    {
+        Receive(Remove("a1"));
+        _database.Commit(new CommitRequest.Settle(_database.Now));
+        Assert.Null(_database.Row("a1"));
+
+        Route(ByKey);
+
+        Assert.InRange(((IDatabaseEngine)_database.Engine).ForgotTo(_database.Table), _version, _database.Now);
+    }
+
     private static (RecordKey Key, Row Row) RowOf(Change change, double version) => (change.Key, RowMerge.Apply(null, change, new Stamp(version, B), null).Row);
 
     private TableRouting Route(string json)

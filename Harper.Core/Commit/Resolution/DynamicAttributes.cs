@@ -23,15 +23,17 @@ internal static class DynamicAttributes
         return added?.DrainToImmutable() ?? [];
     }
 
-    public static void Add(CommitGroup group, TableState table, in Change change, ref ImmutableArray<string>.Builder? added)
+    /// <param name="isLeftOut">Says which names are not added; null: all are.</param>
+    public static void Add(
+        CommitGroup group, TableState table, in Change change, ref ImmutableArray<string>.Builder? added, Predicate<string>? isLeftOut = null)
     {
         if (change.Kind == ChangeKind.Delete) return;
         if (change.Value.Shape is { NamesHolders: true } or { IsReferral: true }) ResidencyResolution.Spread(group, table);
         if (table.Definition.SchemaDefined) return;
-        if (table.Plan(change.Value.Shape).HasUnknown) Learn(group, table, change.Value.Shape, ref added);
+        if (table.Plan(change.Value.Shape).HasUnknown) Learn(group, table, change.Value.Shape, ref added, isLeftOut);
     }
 
-    private static void Learn(CommitGroup group, TableState table, Shape shape, ref ImmutableArray<string>.Builder? added)
+    private static void Learn(CommitGroup group, TableState table, Shape shape, ref ImmutableArray<string>.Builder? added, Predicate<string>? isLeftOut)
     {
         var room = Math.Min(MaxAttributes - table.Definition.Attributes.Length, StoreKeys.MaxAttributeId - table.Stored.LastAttributeId);
         if (room <= 0) return;
@@ -40,6 +42,7 @@ internal static class DynamicAttributes
         foreach (var name in shape.Names)
         {
             if (fresh.Count >= room) break;
+            if (isLeftOut?.Invoke(name) == true) continue;
             if (table.Definition.Find(name) is null && name is not (Placement.Attribute or Referral.Attribute) && names.Add(name)) fresh.Add(new AttributeDefinition(0, name, Indexed: true));
         }
 

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Harper.Core.Keys;
 using Harper.Core.Records;
 using Harper.Core.Residency;
 using Harper.Core.Routing;
@@ -35,8 +36,7 @@ internal static class HandOverResolution
             }
 
             if (!done[i] || (ReferenceEquals(united, before) && !before.IsPassing)) continue;
-            ImmutableArray<string>.Builder? added = null;
-            DynamicAttributes.Add(group, table, new Change(table.Name, key, ChangeKind.Put, united.Value), ref added);
+            Learn(group, table, key, united);
             group.Replace(row, united);
             group.State.ConflictWatch.OnLent(table.Id, given);
             group.Head = Math.Max(group.Head, united.Latest.Version);
@@ -104,12 +104,23 @@ internal static class HandOverResolution
     /// <summary>Called when a table becomes routed. Only rows with open adds are looked at.</summary>
     public static void Begin(CommitGroup group, TableState table)
     {
+        // A backup from before may have records whose tombstones went while every node had every row (rule 47).
+        if (group.Positions.SettledTo > 0) ForgottenRows.Raise(group.State.Store, group.Batch, table.Id, group.Positions.SettledTo);
         var stored = MaintenanceResolution.Due(group, table, StoreKeys.SettleAttribute, double.PositiveInfinity, int.MaxValue);
         foreach (var key in stored.Concat(group.Touched.Where(row => row.Table == table).Select(row => row.Key)).ToList())
         {
             var row = group.Find(table, key);
             if (row.Current is { } current && CounterSums.WithoutAddsToMarks(current) is var next && !ReferenceEquals(next, current)) group.Replace(row, next);
         }
+    }
+
+    /// <summary>The values of a dropped attribute stay in their rows, so a row that only moves must not bring the attribute back.</summary>
+    private static void Learn(CommitGroup group, TableState table, RecordKey key, Row row)
+    {
+        ImmutableArray<string>.Builder? added = null;
+        DynamicAttributes.Add(group, table, new Change(table.Name, key, ChangeKind.Put, row.Value), ref added, IsDropped);
+
+        bool IsDropped(string name) => table.Stored.FindDropped(name) is { } dropped && new AttributeStamps(row, 1).Of(name).Version <= dropped.Life.At;
     }
 
     private static CommitResult.Kept Kept(bool[] done, int changed) => new([.. done], changed);
