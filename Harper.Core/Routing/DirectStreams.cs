@@ -18,10 +18,11 @@ internal sealed class DirectStreams
     private readonly ConcurrentDictionary<NodeName, ImmutableArray<DirectStream>> _streams = new();
 
     /// <summary>Null: the plan brings no changes of this node, or the peer is no node of ours.</summary>
-    public DirectStream? Begin(NodeName peer, SendPlan plan, NodeName self)
+    /// <param name="copy">The copy that comes before the stream; null: there is none.</param>
+    public DirectStream? Begin(NodeName peer, SendPlan plan, NodeName self, CopyPlan? copy = null)
     {
         if (!plan.ByVersion || !plan.Wants(self)) return null;
-        var stream = new DirectStream(plan.Starts.GetValueOrDefault(self), plan.Filter);
+        var stream = new DirectStream(plan.Starts.GetValueOrDefault(self), plan.Filter, copy?.Only is null ? 0 : copy.StartPosition);
         _streams.AddOrUpdate(peer, [stream], (_, earlier) => [.. earlier.Where(each => each.To > each.From).TakeLast(KeptOfPeer - 1), stream]);
         return stream;
     }
@@ -39,7 +40,8 @@ internal sealed class DirectStreams
 }
 
 /// <param name="from">The stream brings the changes of this node after this version.</param>
-internal sealed class DirectStream(double from, TableFilter filter)
+/// <param name="early">The peer confirms this position at the end of a copy of some tables, before the stream has come there. So it does not count.</param>
+internal sealed class DirectStream(double from, TableFilter filter, double early)
 {
     private double _to;
 
@@ -51,6 +53,6 @@ internal sealed class DirectStream(double from, TableFilter filter)
     public double To
     {
         get => Volatile.Read(ref _to);
-        set => Volatile.Write(ref _to, value);
+        set => Volatile.Write(ref _to, value > early ? value : 0);
     }
 }

@@ -30,6 +30,9 @@ internal static class RoutedShare
         var layout = table.Routing!.Layout;
         if (layout.IndexOf(peer) is not (>= 0 and var index)) return false;
         if (!isOld && !logged.Recipients.IsDefault) return logged.Recipients.Contains(peer);
+
+        // The writer may still wait for the holders of that time, whose confirmation must not come without the change.
+        if (!layout.IsStrict && logged.Recipients.AsSpan().Contains(peer)) return true;
         var change = logged.Change;
         if (change.Kind == ChangeKind.Message && !layout.IsStrict) return true;
         if (!layout.IsScattered) return layout.Holds(peer, change.Key, null);

@@ -150,6 +150,25 @@ public sealed class PassingRowSpecs : IDisposable
         Assert.False(streams.Brought(B, 35));
     }
 
+    [Fact]
+    public void The_end_of_a_copy_of_other_tables_should_confirm_nothing_that_the_stream_has_yet_to_bring()
+    {
+        var streams = new DirectStreams();
+        var copy = new CopyPlan(CopyPlace.Beginning, [], 20, Plan(10), 10) { Only = TableFilter.Only([new TableName("cats")]) };
+        var stream = streams.Begin(B, copy.Then, TestDatabase.Self, copy)!;
+        stream.To = 20;
+        Assert.False(streams.Brought(B, 15));
+        stream.To = 21;
+        Assert.True(streams.Brought(B, 15));
+    }
+
+    [Fact]
+    public void A_change_that_is_sent_after_the_layout_has_changed_should_go_to_its_holders_of_then_and_of_now()
+    {
+        var logged = new LoggedChange(Put("c1"), false) { Recipients = [B] };
+        Assert.Equal([B, C], new[] { B, C, D }.Where(peer => RoutedShare.Includes(_database.Table, logged, peer, isOld: true)));
+    }
+
     private static SendPlan Plan(double from) =>
         new(0, ImmutableDictionary<NodeName, double>.Empty.Add(TestDatabase.Self, from), ByVersion: true, OnlyStarts: false, [], [], TableFilter.All);
 

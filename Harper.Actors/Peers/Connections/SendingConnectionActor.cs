@@ -263,7 +263,7 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
     private void Start(SubscriptionWork work)
     {
         _changes.BeginStream();
-        _direct = _database!.Streams?.Begin(_connection.Peer, work.Plan, _services.Self);
+        _direct = _database!.Streams?.Begin(_connection.Peer, work.Plan, _services.Self, work.Copy);
         var source = new SubscriptionSource(_services.Self, _database!, _changes, _services.Settings, static () => Environment.TickCount64)
         {
             IsSettled = () => _progress.IsSettled,
