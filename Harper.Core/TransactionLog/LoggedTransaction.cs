@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Runtime.InteropServices;
 using Harper.Core.Identity;
 using Harper.Core.Records;
 using Harper.Core.Transactions;
@@ -30,19 +31,51 @@ public sealed record LoggedTransaction(
 /// <param name="Held">Any value but none and <see cref="HeldKind.WithBlobs"/>: the change was set aside and had no effect here.</param>
 public readonly record struct LoggedChange(Change Change, bool IsStub, HeldKind Held = HeldKind.None)
 {
+    /// <summary>Nothing, the recipients alone, or a <see cref="Rarity"/>. They share one field to save memory, because many changes are held at once.</summary>
+    private readonly object? _rest = Held != HeldKind.None ? Rarity.None with { IsStub = IsStub, Held = Held } : IsStub ? Rarity.Stub : null;
+
+    public bool IsStub
+    {
+        get => _rest is Rarity { IsStub: true };
+        init => _rest = value == IsStub ? _rest : Packed(Rare() with { IsStub = value });
+    }
+
+    public HeldKind Held
+    {
+        get => _rest is Rarity rarity ? rarity.Held : HeldKind.None;
+        init => _rest = value == Held ? _rest : Packed(Rare() with { Held = value });
+    }
+
     /// <summary>
     /// The stub has kept its value and goes to our nodes as a whole change, because one of them may have won a conflict against it (rule 38).
     /// </summary>
-    internal bool IsPassedOn { get; init; }
+    internal bool IsPassedOn
+    {
+        get => _rest is Rarity { IsPassedOn: true };
+        init => _rest = value == IsPassedOn ? _rest : Packed(Rare() with { IsPassedOn = value });
+    }
 
     /// <summary>The holders of the row in a routed table, as the writer saw them; default: not noted.</summary>
-    internal ImmutableArray<NodeName> Recipients { get; init; }
+    internal ImmutableArray<NodeName> Recipients
+    {
+        get => _rest is Rarity rarity ? rarity.Recipients : ImmutableCollectionsMarshal.AsImmutableArray((NodeName[]?)_rest);
+        init => _rest = _rest is not Rarity rarity ? ImmutableCollectionsMarshal.AsArray(value)
+            : value == rarity.Recipients ? rarity : rarity with { Recipients = value };
+    }
 
     /// <summary>The key does not tell the recipients, so the log stores them.</summary>
-    internal bool StoresRecipients { get; init; }
+    internal bool StoresRecipients
+    {
+        get => _rest is Rarity { StoresRecipients: true };
+        init => _rest = value == StoresRecipients ? _rest : Packed(Rare() with { StoresRecipients = value });
+    }
 
     /// <summary>Null unless this node sends rows of the table by a filter.</summary>
-    internal Edges.RowNote? Note { get; init; }
+    internal Edges.RowNote? Note
+    {
+        get => (_rest as Rarity)?.Note;
+        init => _rest = ReferenceEquals(value, Note) ? _rest : Packed(Rare() with { Note = value });
+    }
 
     /// <summary>The change was applied to a row of this node.</summary>
     public bool IsApplied => IsTaken && Change.Kind != ChangeKind.Message;
@@ -52,6 +85,18 @@ public readonly record struct LoggedChange(Change Change, bool IsStub, HeldKind 
 
     /// <summary>It is an applied change or a message.</summary>
     internal bool IsTaken => !IsStub && Held is HeldKind.None or HeldKind.WithBlobs;
+
+    /// <summary>Each state has one form, so that equal changes are equal.</summary>
+    private static object? Packed(Rarity rarity) => rarity is { IsStub: false, Held: HeldKind.None, IsPassedOn: false, StoresRecipients: false, Note: null }
+        ? ImmutableCollectionsMarshal.AsArray(rarity.Recipients)
+        : rarity;
+
+    private Rarity Rare() => _rest as Rarity ?? (_rest is null ? Rarity.None : Rarity.None with { Recipients = Recipients });
+
+    private sealed record Rarity(bool IsStub, HeldKind Held, bool IsPassedOn, ImmutableArray<NodeName> Recipients, bool StoresRecipients, Edges.RowNote? Note)
+    {
+        public static readonly Rarity None = new(false, HeldKind.None, false, default, false, null), Stub = None with { IsStub = true };
+    }
 }
 
 /// <summary>A stretch of the log.</summary>
