@@ -23,7 +23,7 @@ internal static class BorderFindings
         var found = await InStoreAsync(spread, table, cancellation).ConfigureAwait(false);
         if (spread.Database.Engine.CleanSince(table) is not { } cleanSince)
             found.Add($"its log and its files may hold records from before the rule, which it removes by itself: {spread.Scrub.Progress}");
-        else if (cleanSince > 0) found.AddRange(OlderCopies(tables, spread, table, cleanSince));
+        else if (cleanSince > 0) found.AddRange(OlderCopies(tables, spread, cleanSince));
         return found;
     }
 
@@ -75,13 +75,14 @@ internal static class BorderFindings
         return findings;
     }
 
-    private static IEnumerable<string> OlderCopies(SpreadTables tables, SpreadTable spread, TableDefinition table, double cleanSince)
+    private static IEnumerable<string> OlderCopies(SpreadTables tables, SpreadTable spread, double cleanSince)
     {
         string[] names = [$"{spread.Self}-all-", $"{spread.Self}-{DatabaseFolders.Encode(spread.Database.Name)}-"];
         var files = tables.Settings.BackupFolder is { } folder && Directory.Exists(folder) ? new DirectoryInfo(folder).GetFiles("*.tar") : [];
-        var older = files.Where(file => Array.Exists(names, name => file.Name.StartsWith(name, StringComparison.Ordinal))
-            && (file.LastWriteTimeUtc - DateTime.UnixEpoch).TotalMilliseconds >= table.Born && BegunOf(file) <= cleanSince).Select(file => file.Name).Order()
-            .ToList();
+
+        // The table's time of creation is no bound, because it moves on whenever a new node declares the table.
+        var older = files.Where(file => Array.Exists(names, name => file.Name.StartsWith(name, StringComparison.Ordinal)) && BegunOf(file) <= cleanSince)
+            .Select(file => file.Name).Order().ToList();
         if (older.Count > 0) yield return $"its backups up to {older[^1]} are from before its files were cleaned: make a new one, and delete those";
         foreach (var aside in tables.Databases!.Aside) yield return $"it keeps old files in {aside}: delete that folder";
 

@@ -18,7 +18,11 @@ internal sealed record PartlyWritten(bool[] Done, List<int> Unknown, List<int> N
     public OperationError ToError()
     {
         var written = Enumerable.Range(0, Done.Length).Where(at => Done[at]).ToList();
-        var text = $"{Words}: {Cause.Replace(", so nothing was written", "", StringComparison.Ordinal).TrimEnd('.')}. "
+
+        // A client repeats a named write that says that nothing was written, which would double the earlier parts.
+        var cause = Cause.Replace(", so nothing was written", "", StringComparison.Ordinal)
+            .Replace("Nothing was written", "That part was not written", StringComparison.Ordinal);
+        var text = $"{Words}: {cause.TrimEnd('.')}. "
             + $"Counted from 0, written: {Short(written)}; may or may not be written: {Short(Unknown)}; not written: {Short(NotWritten)}";
         return new OperationError(502, text)
         {

@@ -66,6 +66,8 @@ internal sealed class StrictWrites(SpreadTables tables, TableWrites writing)
         var (database, writes) = (table.Table.Database, writing.NewList());
         try
         {
+            // Until this node has heard of the rule, its streams would take the write across the border.
+            if (table.Table.Definition is { IsStrict: false }) throw new OperationError(503, Border.Outside(table.Table.Name, table.Self));
             (writes.Steps, writes.Name) = (request.Steps, request.Name);
             for (var at = 0; at < request.Writes.Length; at++)
             {
@@ -96,8 +98,6 @@ internal sealed class StrictWrites(SpreadTables tables, TableWrites writing)
     private static OperationError Unknown(NodeName node, string why) =>
         new(502, $"The write was passed on to {node}, and may or may not have taken effect, because {why}: read its records before you send it anew");
 
-    private static bool IsLaidOut(TableDefinition table) => table.Routing?.Layout.Rule.Json == table.Residency!.Rule.Json;
-
     private async Task PrepareAsync(IDatabaseHandle database, WriteList writes, CancellationToken cancellation)
     {
         var (catalog, hasToldKeys) = (database.Engine.Catalog, false);
@@ -121,7 +121,7 @@ internal sealed class StrictWrites(SpreadTables tables, TableWrites writing)
         for (var pause = Look; ; pause *= 2)
         {
             var (strict, isLate) = (StrictIn(writes, database.Engine.Catalog), Stopwatch.GetElapsedTime(began) > Settling);
-            if (strict.Find(table => !IsLaidOut(table)) is not { } young)
+            if (strict.Find(table => !Border.IsLaidOut(table)) is not { } young)
             {
                 var places = new WritePlaces(tables, database, writes.ToRequest(user), trustsOwn);
                 var found = await places.FindAsync(strict, cancellation).ConfigureAwait(false);

@@ -167,6 +167,9 @@ public sealed class SpreadTables
 
             if (catalog.Find(question.Table) is not { Residency: not null } asked || !LocalTables.MayPass(catalog, asked.Name, sends))
                 throw OperationError.NotFound("it does not share the table");
+
+            // An older node would fill its partial rows with the values.
+            if (asked.IsStrict && question.Topic == HolderTopic.Rows && !Peers.MayRoute(peer)) throw new OperationError(403, "the rule of the table is strict");
             return new ControlFrame.HolderResponse(request.RequestId, await HolderAnswers.AnswerAsync(Of(database, asked), question, cancellation).ConfigureAwait(false));
         }
         catch (Exception failure)

@@ -69,6 +69,7 @@ public sealed class DatabaseEngine : IDatabaseEngine
         state.HasBorders = state.ById.Values.Any(table => table.Definition.IsStrict);
         var engine = new DatabaseEngine(state);
         if (DeclaredIndexing.IsBehind(state)) engine.Commit([], now);
+        if (state.HasBorders && settings.GuardsBorders && Scrubbing.AtStart(state) is { Count: > 0 } stale) engine.Commit(stale, now);
         return engine;
     }
 

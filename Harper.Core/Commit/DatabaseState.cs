@@ -124,6 +124,7 @@ internal sealed class DatabaseState(DatabaseName name, NodeName self, IOrderedSt
     public DatabaseCatalog Catalog() => new(Name, Tables.ToFrozenDictionary(pair => pair.Key, pair => pair.Value.Definition))
     {
         Dropped = Dropped.ToFrozenDictionary(pair => pair.Key, pair => pair.Value.Definition),
+        OnceStrict = ById.Values.Where(table => table is { IsDropped: true, Definition.IsStrict: true }).Select(table => table.Name).ToFrozenSet(),
     };
 
     public LogTable LogTable(int id) =>

@@ -40,6 +40,9 @@ internal static class Border
     public static bool IsInAnyPlace(ResidencyRule rule, NodeName node, int? shard) =>
         !rule.IsStrict || rule.Placements.Any(placement => placement.Admits(node, shard));
 
+    /// <summary>Whether the streams of this node follow the rule of a strict table.</summary>
+    public static bool IsLaidOut(TableDefinition table) => table.Routing is { Filters: true } routing && routing.Layout.Rule.Json == table.Residency!.Rule.Json;
+
     /// <summary>Why no node takes a write to a strict table; null: one inside its place does.</summary>
     public static string? Refusal(TableDefinition table, CommitRequest.Local request, in LocalWrite write)
     {

@@ -60,6 +60,15 @@ internal static class RoutedShare
         return kept?.DrainToImmutable() ?? changes;
     }
 
+    /// <summary>Leaves out the changes of strict tables that <see cref="Of"/> does not judge: those of dropped tables, and all for an original.</summary>
+    /// <param name="peer">Null: an original. Its filter loses a strict table only a moment after the table has got its rule.</param>
+    public static ImmutableArray<LoggedChange> WithinBorders(
+        ImmutableArray<LoggedChange> changes, LoggedTransaction entry, DatabaseCatalog catalog, NodeName? peer) => changes.RemoveAll(logged =>
+        catalog.Find(logged.Change.Table) is { } table
+            ? (peer is null && table.IsStrict) || (entry.Stamp.Version < table.Began && catalog.OnceStrict.Contains(table.Name))
+            : catalog.FindInLog(logged.Change.Table) is { IsStrict: true } dropped && !(peer is { } ours
+                && dropped.Routing is { Layout.IsStrict: true } routing && Includes(dropped, logged, ours, entry.Position <= routing.Since)));
+
     /// <summary>False: the entry surely has nothing for the peer, so its stream need not wake. The writer's thread asks this.</summary>
     public static bool MayConcern(LoggedTransaction entry, NodeName peer)
     {

@@ -9,6 +9,9 @@ public sealed record DatabaseCatalog(DatabaseName Database, FrozenDictionary<Tab
     /// <summary>Tables that were dropped here, as they last were. The log still has changes to them, for peers that have these tables (R-NRP-05).</summary>
     public FrozenDictionary<TableName, TableDefinition> Dropped { get; init; } = FrozenDictionary<TableName, TableDefinition>.Empty;
 
+    /// <summary>The names of the strict tables that were dropped here, also of those whose name a later table has.</summary>
+    internal FrozenSet<TableName> OnceStrict { get; init; } = FrozenSet<TableName>.Empty;
+
     /// <summary>Some table is spread, so that rows may be partial (rule 29).</summary>
     public bool HasSpreadTables { get; } = Tables.Values.Any(table => table.Residency is not null);
 

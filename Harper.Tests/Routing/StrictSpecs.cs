@@ -143,6 +143,22 @@ public sealed class StrictSpecs(StrictSpecs.Nodes nodes) : IClassFixture<StrictS
     }
 
     [Fact]
+    public async Task Records_whose_new_place_has_no_node_should_still_be_read_on_every_node()
+    {
+        await Cluster.CreateAsync("placeless", new { strict = true, nodes = new[] { North.Name } });
+        await North.CallAsync(Write("insert", "placeless", new { id = 1, name = "Rex" }));
+        await North.CallAsync(new { operation = "set_residency", table = "placeless", residency = new { strict = true, shard = 7 } });
+        var (north, south) = (RoutedCluster.Routed(North, "placeless"), RoutedCluster.Routed(South, "placeless"));
+        await Wait.UntilAsync(
+            () => south.Routing is { Layout.Rule.Otherwise.Shard: 7 } routing && south.HasWalked(routing)
+                && north.Table.Status is { Followed: > 0 } status && status.Rule == routing.Layout.Rule.Json,
+            "both have gone through their rows");
+        Assert.True(north.Table.Status.IsChecking);
+        Assert.Equal("Rex", (await ReadAsync(South, "placeless", 1)).GetProperty("name").GetString());
+        await North.CallAsync(new { operation = "set_residency", table = "placeless", residency = InTheNorth });
+    }
+
+    [Fact]
     public async Task Records_should_leave_the_log_and_the_rows_of_a_node_that_their_place_has_lost()
     {
         await Cluster.CreateAsync("narrowed", new { strict = true, by = "region", nodes = new[] { North.Name, South.Name } });

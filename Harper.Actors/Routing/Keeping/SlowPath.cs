@@ -23,6 +23,9 @@ internal sealed class SlowPath(RoutedTable routed, TableRouting routing, IReadOn
     /// <summary>A row that has moved is looked at again at once, and after that in the next step.</summary>
     private const int Passes = 2;
 
+    /// <summary>Stands for the holders of a strict place without nodes. It is never present, so no layout is proven while records wait for it.</summary>
+    private static readonly NodeName Nobody = new("(no holder)");
+
     /// <summary>The nodes that have failed in this step, and are not waited for again.</summary>
     private readonly ConcurrentDictionary<NodeName, string> _silent = [];
 
@@ -53,6 +56,7 @@ internal sealed class SlowPath(RoutedTable routed, TableRouting routing, IReadOn
                 if (DeletedRows.MayBeHere(routed, routing)) await ForgetAsync(items).ConfigureAwait(false);
                 if (Layout.IsScattered) await UniteAsync(items, expiry).ConfigureAwait(false);
                 await HandAsync(items).ConfigureAwait(false);
+                if (Layout.IsStrict && items.Find(LacksNodes) is { } waiting) onAway(waiting.Key, Nobody);
                 await DropAsync(items, readAt).ConfigureAwait(false);
                 open.AddRange(items.Where(item => item.IsOpen || item.HasMoved).Select(item => item.Key));
             }
@@ -87,6 +91,9 @@ internal sealed class SlowPath(RoutedTable routed, TableRouting routing, IReadOn
     }
 
     private static long BytesOf(Row? row) => row is null ? 0 : row.Value.Values.Length + (32L * (row.Adds.Length + row.Patched.Length));
+
+    private bool LacksNodes(Item item) =>
+        item is { Holders.IsEmpty: true, United: { HasValues: true, IsGoneHere: false } united } && !RowPlace.HasNone(Layout, item.Key, united);
 
     private (List<Item> Items, ExpiryRule Expiry) Read(List<RecordKey> keys, ref int next)
     {

@@ -40,7 +40,7 @@ internal static class BorderGuard
         if (Border.Refusal(table, request, write) is { } refusal) return new(CommitRejection.InvalidValue, refusal);
 
         // The streams follow the layout, which follows the rule a moment later.
-        if (table.Routing?.Layout.Rule.Json != table.Residency!.Rule.Json) return Outside(group, table);
+        if (!Border.IsLaidOut(table)) return Outside(group, table);
         return write.Mode == WriteMode.Publish && !Admits(group, new Change(write.Table, write.Key, ChangeKind.Message, write.Value))
             ? Outside(group, table)
             : null;

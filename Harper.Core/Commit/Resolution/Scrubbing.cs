@@ -23,6 +23,9 @@ internal enum ScrubStep
 
     /// <summary>Notes that the files are clean.</summary>
     Mark,
+
+    /// <summary>Takes that note back.</summary>
+    Unmark,
 }
 
 /// <summary>Carries out <see cref="CommitRequest.Scrub"/>, and keeps the mark that says that no old bytes of records outside are left in the store.</summary>
@@ -42,6 +45,7 @@ internal static class Scrubbing
             case ScrubStep.Log: return ScrubLog(group, table, request.After, request.UpTo);
             case ScrubStep.Traces: RemoveTraces(group, table); break;
             case ScrubStep.Mark: Mark(group, table, group.Now); break;
+            case ScrubStep.Unmark: group.Batch.Delete(Family.Index, KeyOf(table.Id)); break;
             case ScrubStep.Reopen when !group.State.IsReopened:
                 return new CommitResult.Rejected(CommitRejection.Overloaded, "a long read keeps the store open");
         }
@@ -49,22 +53,43 @@ internal static class Scrubbing
         return new CommitResult.Scrubbed(request.UpTo);
     }
 
-    /// <summary>Follows a new rule. A table that begins with it has no old bytes.</summary>
+    /// <summary>Follows a new rule. A table that begins with it has no old bytes but those of a dropped table of its name.</summary>
     public static void Follow(CommitGroup group, TableState table, TableDefinition? before)
     {
-        var signature = SignatureOf(group.State, table.Definition);
-        if (before is null && signature != 0) Mark(group, table, 0);
-        else if (before is not null && SignatureOf(group.State, before) != signature) group.Batch.Delete(Family.Index, KeyOf(table.Id));
+        var (state, signature) = (group.State, SignatureOf(group.State, table.Definition));
+        if (before is not null)
+        {
+            if (SignatureOf(state, before) != signature) group.Batch.Delete(Family.Index, KeyOf(table.Id));
+        }
+        else if (signature != 0)
+        {
+            var earlier = state.ById.Values.Where(other => other.IsDropped && other.Name == table.Name).MaxBy(other => other.Id);
+            if (earlier is null) Mark(group, table, 0);
+            else if (MarkOf(state, earlier.Id) is { } mark && mark.Signature == signature) Mark(group, table, mark.Time);
+        }
     }
 
     /// <summary>Since when the store has nothing of the table that belongs outside. 0: it never had; null: it may have.</summary>
     public static double? CleanSince(DatabaseState state, TableDefinition table)
     {
-        var (signature, value) = (SignatureOf(state, table), new ByteBuilder(16));
+        var signature = SignatureOf(state, table);
         if (signature == 0) return 0;
-        return state.Store.TryGet(Family.Index, KeyOf(table.Id), value) && BinaryPrimitives.ReadUInt64BigEndian(value.Written) == signature
-            ? BinaryPrimitives.ReadDoubleBigEndian(value.Written[sizeof(ulong)..])
-            : null;
+        return MarkOf(state, table.Id) is { } mark && mark.Signature == signature ? mark.Time : null;
+    }
+
+    /// <summary>What a start under another shard or name must commit, or the marks would count again when the node gets the former one back.</summary>
+    public static List<CommitRequest> AtStart(DatabaseState state) =>
+    [
+        .. state.Tables.Values.Select(table => table.Definition)
+            .Where(table => table.IsStrict && MarkOf(state, table.Id) is { } mark && mark.Signature != SignatureOf(state, table))
+            .Select(table => new CommitRequest.Scrub(table.Name, table.Residency!, ScrubStep.Unmark)),
+    ];
+
+    private static (ulong Signature, double Time)? MarkOf(DatabaseState state, int table)
+    {
+        var value = new ByteBuilder(16);
+        if (!state.Store.TryGet(Family.Index, KeyOf(table), value)) return null;
+        return (BinaryPrimitives.ReadUInt64BigEndian(value.Written), BinaryPrimitives.ReadDoubleBigEndian(value.Written[sizeof(ulong)..]));
     }
 
     private static ulong SignatureOf(DatabaseState state, TableDefinition table) => table.Residency?.Rule.OutsideOf(state.Self, state.Settings.Shard) ?? 0;
@@ -106,7 +131,8 @@ internal static class Scrubbing
     {
         var state = group.State;
         group.Conflicts.Forget([.. KeptConflicts.IdsOf(state.Store, table.Id)]);
-        Receipts.RemoveOf(group, table.Id, key => IsOutside(state, table, new Change(table.Name, key, ChangeKind.Delete, default)));
+        foreach (var life in state.ById.Values.Where(each => each.Name == table.Name))
+            Receipts.RemoveOf(group, life.Id, key => IsOutside(state, table, new Change(table.Name, key, ChangeKind.Delete, default)));
         state.Blobs.Clean(group, state.Positions.Head);
     }
 

@@ -39,6 +39,9 @@ public static partial class CopyWalk
     /// <param name="since">Rows whose last change is not newer than this are left out.</param>
     internal static CopyChunkRead Next(IReadView view, CopyPlace place, TableFilter filter, ICopiedRows form, int maxRows, long maxBytes, double since)
     {
+        // The table may have become strict since the copy began.
+        if (view.Catalog.HasStrictTables)
+            filter = filter.Without(TableFilter.Only(view.Catalog.Tables.Values.Where(each => each.IsStrict).Select(each => each.Name)));
         var table = TableAt(view.Catalog, place.Table, filter, out var isNext);
         if (table is null) return new CopyChunkRead([], null, 0, 0);
         var changes = ImmutableArray.CreateBuilder<CopiedChange>(Math.Min(maxRows, 1024));
