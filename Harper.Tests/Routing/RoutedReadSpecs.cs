@@ -52,6 +52,8 @@ public sealed class RoutedReadSpecs(RoutedKennel kennel) : IClassFixture<RoutedK
         Search("""  "conditions":[{"attribute":"region","value":"north"},{"attribute":"age","value":20}] """),
         Search("""  "conditions":[{"attribute":"region","value":"west"}],"sort":{"attribute":"weight"} """),
         Search("""  "operator":"or","conditions":[{"attribute":"age","value":2},{"attribute":"id","value":5},{"attribute":"tags","value":"t8"}] """),
+        Statement("SELECT id, region FROM data.TABLE ORDER BY region DESC LIMIT 5 OFFSET 3"),
+        Statement("SELECT id, age FROM data.TABLE WHERE name LIKE '%1%' ORDER BY LENGTH(region) LIMIT 6"),
         Statement("SELECT id, age FROM data.TABLE WHERE id IN (4, 5, 6, 7, 200, 301, 7000)"),
         Statement("SELECT COUNT(DISTINCT name) AS n, MEDIAN(age) AS m FROM data.TABLE WHERE region = 'south'"),
         Statement("SELECT a.id, b.name FROM data.TABLE a JOIN data.TABLE b ON b.id = a.age WHERE a.weight > 15 ORDER BY a.id"),

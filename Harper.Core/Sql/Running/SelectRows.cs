@@ -69,16 +69,24 @@ internal sealed class SelectRows(SelectPlan plan, SqlRun run)
             var tallying = run.Host.TallyAsync(table.Table.Source.Database, table.Table.Source.Table, table.Query, groups);
             yield return tallying;
             if (tallying.Result is { } records) run.Notes?.Of(table).Rows = records;
-            run.Hold(groups.Bytes);
             foreach (var wait in tallying.Result is null ? Grouped(row) : Noted(Merged().Where(plan.Groups!.Having, row), "group")) yield return wait;
         }
 
         IEnumerable<Task?> Merged()
         {
-            foreach (var _ in groups.Rows(row, [.. plan.Groups!.Aggregates.Select(aggregate => aggregate.Slot)]))
+            var bytes = groups.Bytes;
+            try
             {
-                if (run.NextRow() is { } pause) yield return pause;
-                yield return null;
+                run.Hold(bytes);
+                foreach (var _ in groups.Rows(row, [.. plan.Groups!.Aggregates.Select(aggregate => aggregate.Slot)]))
+                {
+                    if (run.NextRow() is { } pause) yield return pause;
+                    yield return null;
+                }
+            }
+            finally
+            {
+                run.Hold(-bytes);
             }
         }
     }

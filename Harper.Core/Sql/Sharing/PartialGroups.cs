@@ -10,8 +10,7 @@ namespace Harper.Core.Sql.Sharing;
 
 /// <summary>
 /// The groups of some records of a table. A holder fills them from its records, and the asker merges those of all holders. Each group keeps the row of its
-/// least
-/// key, from which the statement takes what is no aggregate.
+/// least key, from which the statement takes what is no aggregate.
 /// </summary>
 internal sealed class PartialGroups(StatementPart part)
 {

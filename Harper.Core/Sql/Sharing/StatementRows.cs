@@ -77,26 +77,30 @@ internal sealed class StatementRows
         }
     }
 
-    private int Compare(Cell[] left, Cell[] right)
+    /// <summary>Equal rows come in the order of their keys, as the asker has them. Otherwise two pages could show the same row.</summary>
+    private int Compare(Ranked left, Ranked right)
     {
-        for (var term = 0; term < left.Length; term++)
-            if (CellOrder.Compare(left[term], right[term], _part.Order[term].Direction) is var order and not 0) return order;
-        return 0;
+        for (var term = 0; term < left.Terms.Length; term++)
+            if (CellOrder.Compare(left.Terms[term], right.Terms[term], _part.Order[term].Direction) is var order and not 0) return order;
+        return left.Key.CompareTo(right.Key);
     }
+
+    private readonly record struct Ranked(Cell[] Terms, RecordKey Key);
 
     /// <summary>The last of the rows that it keeps is the first to go.</summary>
     private sealed class Page(StatementRows rows) : IRecordChoice
     {
         private const int MostTermBytes = 8 << 10;
 
-        private readonly PriorityQueue<RecordKey, Cell[]> _kept = new(Comparer<Cell[]>.Create((left, right) => rows.Compare(right, left)));
+        private readonly PriorityQueue<RecordKey, Ranked> _kept = new(Comparer<Ranked>.Create((left, right) => rows.Compare(right, left)));
 
         public IEnumerable<RecordKey> Chosen => _kept.UnorderedItems.Select(item => item.Element);
 
         public bool TryAdd(in VisibleRecord record)
         {
             if (rows.Evaluated(rows._order) is not { } terms || terms.Sum(term => term.Size()) > MostTermBytes) return false;
-            _kept.Enqueue(new RecordKey(record.Key.Span.ToArray()), terms);
+            var key = new RecordKey(record.Key.Span.ToArray());
+            _kept.Enqueue(key, new Ranked(terms, key));
             if (_kept.Count > rows._part.Keep) _kept.Dequeue();
             return true;
         }
