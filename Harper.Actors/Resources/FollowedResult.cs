@@ -24,6 +24,9 @@ internal sealed class FollowedResult : IDisposable
 
     private const string NotFed = "Records may have changed unseen, as while a node was out of reach";
 
+    /// <summary>An id has this for its gaps while its feed is in doubt. Those of a feed that stands in for a node count down from below it.</summary>
+    private const long InDoubt = -1;
+
     /// <summary>Nothing wakes a subscription when the clock or another database moves, so one that depends on them looks by itself.</summary>
     private const long LookMs = 250;
 
@@ -240,9 +243,13 @@ internal sealed class FollowedResult : IDisposable
         return log.Read();
     }
 
-    /// <summary>A reader that has followed a feed in doubt begins anew when the doubt has ended.</summary>
-    private static string? WhyFeedFails(RoutedFeed feed, EventMarks? marks) =>
-        marks is null || (marks.Unlogged < 0 ? feed.IsInDoubt : marks.Log != feed.End.Log || marks.Unlogged == feed.Gaps) ? null : NotFed;
+    /// <summary>A reader that may lack changes of a silent node goes on only in a feed that will tell it to begin anew if it does.</summary>
+    private static string? WhyFeedFails(RoutedFeed feed, EventMarks? marks)
+    {
+        if (marks is null) return null;
+        if (marks.Log != feed.End.Log || marks.Unlogged == InDoubt) return marks.Unlogged >= 0 || feed.IsInDoubt ? null : NotFed;
+        return (marks.Unlogged < 0 ? InDoubt - 1 - marks.Unlogged : marks.Unlogged) == feed.Gaps ? null : NotFed;
+    }
 
     /// <summary>A node that lacks a change which the reader has seen would send records without it.</summary>
     private async Task<string?> WhyLogFailsAsync(EventId place)
@@ -384,9 +391,16 @@ internal sealed class FollowedResult : IDisposable
         return new ResourceEvent(Place(), write);
     }
 
+    private long KnownGaps() => _routed?.Feed switch
+    {
+        { IsInDoubt: true } => InDoubt,
+        { StandsIn: true } => InDoubt - 1 - _unlogged,
+        _ => _unlogged,
+    };
+
     private string Place() => (_feed!.Seen with
     {
-        Marks = new(_feed.Place.Log, _feed.Position, _routed?.Feed.IsInDoubt == true ? -1 : _unlogged, Held.Next?.Due ?? 0, Held.Digest, _basis),
+        Marks = new(_feed.Place.Log, _feed.Position, KnownGaps(), Held.Next?.Due ?? 0, Held.Digest, _basis),
         Loose = _feed.Loose,
     }).ToString();
 }

@@ -119,7 +119,8 @@ internal static class SessionOpening
     {
         foreach (var (name, text) in session.State.Places)
         {
-            if (broker.Databases.Find(new DatabaseName(name.Split('/')[0])) is not { } database
+            // The place in a routed table leaves out origins that never write to it, and its feed finds its gaps by itself.
+            if (TopicFeed.IsRouted(name) || broker.Databases.Find(new DatabaseName(name)) is not { } database
                 || LogPlace.Parse(text)?.IsWithin(database.Engine.Positions) == true)
                 continue;
             broker.Refused(session.Client, TopicFeed.LogIsShort());

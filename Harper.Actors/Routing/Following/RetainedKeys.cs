@@ -22,11 +22,11 @@ internal static class RetainedKeys
     {
         var question = Question(keys, isExact, after);
         var nodes = (isExact ? routed.Layout.HoldersOf(new RecordKey(keys)).Add(routed.Self) : routed.Members).Distinct().Where(routed.IsPresent);
-        var asked = await Task.WhenAll(nodes.Select(node =>
-            routed.AskAsync(node, FollowAnswers.Retained, question, OriginLogs.Patience, cancellation, OwedTo(routed, node)))).ConfigureAwait(false);
-        var answers = asked.Select(each => each.Answer).OfType<RoutedAnswer>().ToList();
-        if (!isExact && !Completeness.OfTable([.. answers.Select(answer => answer.Header)], answers.Count == routed.Members.Length))
-            throw new OperationError(502, $"Some records of table '{routed.Table}' lie only on nodes that do not answer");
+        var started = routed.Table.Now;
+        var answers = await AskAsync().ConfigureAwait(false);
+
+        // A row that moves while the nodes are asked may be in no answer. Its new holder has it by the second round.
+        if (!isExact && answers.Exists(answer => answer.Header.QuietMs <= routed.Table.Now - started)) answers.AddRange(await AskAsync().ConfigureAwait(false));
 
         var pages = answers.Select(answer => Read(answer.Body)).ToList();
         var last = pages.Where(page => page.HasMore).Select(RecordKey? (page) => page.Listed[^1].Key).Min();
@@ -43,6 +43,16 @@ internal static class RetainedKeys
         }
 
         return (found, last?.Span.ToArray());
+
+        async Task<List<RoutedAnswer>> AskAsync()
+        {
+            var asked = await Task.WhenAll(nodes.Select(node =>
+                routed.AskAsync(node, FollowAnswers.Retained, question, OriginLogs.Patience, cancellation, OwedTo(routed, node)))).ConfigureAwait(false);
+            var heard = asked.Select(each => each.Answer).OfType<RoutedAnswer>().ToList();
+            return isExact || Completeness.OfTable([.. heard.Select(answer => answer.Header)], heard.Count == routed.Members.Length)
+                ? heard
+                : throw new OperationError(502, $"Some records of table '{routed.Table}' lie only on nodes that do not answer");
+        }
     }
 
     public static ReadOnlyMemory<byte> Answer(RoutedTable routed, ReadOnlyMemory<byte> question)

@@ -81,6 +81,9 @@ internal sealed class RoutedFeed
     /// <summary>A node that was out of reach may have changes that readers lack. That becomes a gap when all nodes are whole again.</summary>
     public bool IsInDoubt => Interlocked.Read(ref _doubts) > 0;
 
+    /// <summary>The logs of the others have led the feed past what a silent node has said itself. Only this feed will tell whether they had all.</summary>
+    public bool StandsIn => _origins.Any(static origin => origin.Value.IsPassed);
+
     /// <summary>Completes when the feed has more, has a gap or has ended.</summary>
     public Task Next => Volatile.Read(ref _bell).Task;
 
@@ -252,6 +255,7 @@ internal sealed class RoutedFeed
         await AddAsync(node, stretch, cancellation).ConfigureAwait(false);
         if (stretch.HasMore) return;
         origin.IsSilent = false;
+        origin.IsPassed = false;
         origin.Begun.TrySetResult();
     }
 
@@ -278,6 +282,7 @@ internal sealed class RoutedFeed
         var awaitsAll = origin.StillFor < RoundsForSlowNodes;
         var (stretch, _) = await _logs.AskOthersAsync(new OriginQuestion(node, after), awaitsAll, cancellation).ConfigureAwait(false);
         if (stretch.IsShort) Interlocked.Increment(ref _breaks);
+        if (stretch.Through > after) origin.IsPassed = true;
         (origin.Told, origin.StillFor) = (origin.Told + stretch.Changes, stretch.Through > after || !awaitsAll ? 0 : origin.StillFor + 1);
         await AddAsync(node, stretch, cancellation).ConfigureAwait(false);
         return stretch.HasMore;
@@ -311,7 +316,7 @@ internal sealed class RoutedFeed
 
     private sealed class Origin
     {
-        public volatile bool IsSilent;
+        public volatile bool IsSilent, IsPassed;
 
         public Task? Following { get; set; }
 
