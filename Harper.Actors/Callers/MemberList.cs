@@ -45,7 +45,8 @@ internal sealed class MemberList(string[] own, OtherNodes others, MembershipView
         });
     }
 
-    private bool CanStandIn(PeerPlan peer) => peer.Record is not null && !others.IsOriginal(peer.Peer) && databases.All
+    /// <summary>A leaf may be out of a client's reach, and refuses locks and writes to agreed tables.</summary>
+    private bool CanStandIn(PeerPlan peer) => peer is { Record: not null, IsLeaf: false, IsFar: false } && !others.IsOriginal(peer.Peer) && databases.All
         .Where(database => !database.Name.IsSystem && view.Settings.Databases.Includes(database.Name))
         .All(database => peer.Links.GetValueOrDefault(database.Name) is { } link && database.Engine.Catalog.Tables.Values
             .All(table => table.Replicate == false || (link.Receives.Allows(table.Name) && link.Sends.Allows(table.Name))));

@@ -34,7 +34,7 @@ internal sealed class StatusLog(TextWriter output, TimeProvider clock)
         if (picture.Voters is { } voters) Say("voters", voters);
         var lines = picture.Lines.ToDictionary(line => $"{line.Peer} {line.Database}", line => line.ToString());
         if (picture.Alarms.Count > 0 || _said.ContainsKey("alarms")) Say("alarms", picture.Alarms.Count == 0 ? "what was alarmed is right again" : string.Join('\n', picture.Alarms));
-        foreach (var gone in _said.Keys.Where(key => key is not ("" or "alone" or "alarms" or "voters") && !lines.ContainsKey(key)).ToList())
+        foreach (var gone in _said.Keys.Where(key => key is not ("" or "alone" or "alarms" or "voters" or "far") && !lines.ContainsKey(key)).ToList())
         {
             _said.Remove(gone);
             Write($"{gone} is gone");

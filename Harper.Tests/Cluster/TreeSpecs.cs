@@ -44,6 +44,11 @@ public sealed class TreeSpecs : ClusterSpecBase
             Assert.Contains("Hubs do not pass this operation on", refused.Message);
         }
 
+        var betweenHubs = new { operation = "relay_operation", relayed = "cluster_network", relay_to = B, relay_ms = "60000", own = true };
+        var unneeded = await Assert.ThrowsAsync<PeerCallException>(() => b.Others.CallAsync(new NodeName(A), betweenHubs, Wait.Deadline, Cancellation));
+        Assert.Contains("knows no way", unneeded.Message);
+        Assert.Equal(400, (await ofA.TryCallAsync(new { operation = "pause_link", hostname = B })).Status);
+
         await ofA.CallAsync(new { operation = "remove_node", hostname = OfB });
         await Wait.UntilAsync(() => ofB.Records.IsRemoved(new NodeName(OfB)) && b.Members.Length == 3, "the far leaf is removed, and knows it");
     }

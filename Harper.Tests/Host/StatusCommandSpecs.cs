@@ -63,6 +63,19 @@ public sealed class StatusCommandSpecs
     }
 
     [Fact]
+    public void A_pipe_should_hear_of_far_members_once()
+    {
+        using var output = new StringWriter();
+        var log = new StatusLog(output, new Noon());
+        var picture = Picture("""{"node_name":"c","url":"ws://c:9933","is_enabled":true,"connections":[],"through_hubs":[{"name":"d"}]}""");
+        log.Say(picture);
+        var first = output.ToString();
+        log.Say(picture);
+        Assert.Contains("heard through hubs: 1", first, StringComparison.Ordinal);
+        Assert.Equal(first, output.ToString());
+    }
+
+    [Fact]
     public void A_node_that_knows_nobody_should_say_how_it_becomes_a_member()
     {
         using var output = new StringWriter();

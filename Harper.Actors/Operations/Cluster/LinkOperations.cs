@@ -43,7 +43,9 @@ internal sealed class LinkOperations(MembershipClient membership, PeerBoard boar
         var name = Core.Json.JsonMembers.Text(body, "hostname") ?? throw OperationError.Bad("'hostname' is required: the name of a peer, or '*' for all");
         await membership.View.WaitUntilReadyAsync(CloseDeadline, cancellation).ConfigureAwait(false);
         var plan = membership.View.Current.Plan;
-        var peers = plan.Peers.Values.Where(peer => name == Everybody || peer.Peer.Value == name).ToList();
+        if (plan.Peers.Values.Any(peer => peer.IsFar && peer.Peer.Value == name))
+            throw OperationError.Bad($"This node has no link with '{name}', which it hears through hubs: name one of the connections in cluster_status");
+        var peers = plan.Peers.Values.Where(peer => !peer.IsFar && (name == Everybody || peer.Peer.Value == name)).ToList();
         if (peers.Count == 0 || !plan.Enabled)
             throw new OperationError(404, name == Everybody ? "This node has no peers" : $"'{name}' is no peer of this node: cluster_status lists the peers");
         await membership.ChangeOwnAsync(own => Changed(own, peers, given), cancellation).ConfigureAwait(false);

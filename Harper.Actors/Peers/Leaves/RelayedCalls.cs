@@ -45,7 +45,7 @@ internal sealed class RelayedCalls(MembershipView view, PeerBoard board, PeerCal
     public async Task<ReadOnlyMemory<byte>> PassOnAsync(NodeName caller, OperationFields fields, OperationCatalog catalog, CancellationToken cancellation)
     {
         var (plan, name, operation) = (view.Current.Plan, new NodeName(fields.Text(To) ?? "?"), fields.Text(Carried) ?? "");
-        if (plan.Find(caller) is not { IsFar: false } from || plan.Find(name) is not { Url: { } url } to || view.Settings.IsLeaf || (to.IsFar && !from.IsLeaf))
+        if (plan.Find(caller) is not { IsFar: false } from || plan.Find(name) is not { Url: { } url } to || view.Settings.IsLeaf || !Joins(from, to))
             throw new PeerCallException($"{NotDelivered}{view.Settings.Self} knows no way to that node");
         if (!Passes(operation, fields, from, name, catalog))
             throw new PeerCallException($"Hubs do not pass this operation on from {caller}: run it on a neighbour of {name}");
@@ -65,6 +65,11 @@ internal sealed class RelayedCalls(MembershipView view, PeerBoard board, PeerCal
             throw new PeerCallException((failure.NeverSent ? NotDelivered : NotAnswered) + failure.Message);
         }
     }
+
+    /// <summary>
+    /// Only a leaf is far from others. A node that gets no records from this one would not let the caller in, so it must not be reached this way either.
+    /// </summary>
+    private static bool Joins(PeerPlan from, PeerPlan to) => to.IsFar ? from.IsLeaf : (from.IsLeaf || to.IsLeaf) && !to.SendsFor(DatabaseName.System).IsNone;
 
     private bool Passes(string operation, OperationFields fields, PeerPlan from, NodeName to, OperationCatalog catalog) => operation switch
     {

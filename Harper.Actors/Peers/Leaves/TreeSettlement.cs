@@ -47,7 +47,11 @@ internal sealed class TreeSettlement(MembershipView view, OtherNodes others, IDa
             .Where(member => member != asker && (from.IsLeaf || plan.Find(member) is { IsLeaf: true })).ToHashSet();
         await ConfirmedAsync(database, [.. beyond], mustBeInStep: true, cancellation).ConfigureAwait(false);
         if (from.IsLeaf) beyond.UnionWith(await AskHubsAsync(database.Name, cancellation).ConfigureAwait(false));
-        await ConfirmedAsync(database, [asker], mustBeInStep: false, cancellation).ConfigureAwait(false);
+
+        // Nobody waits for an edge but its own hubs, and an edge waits only for those.
+        var apart = plan.Peers.Values.Where(peer => peer.Links.GetValueOrDefault(database.Name) is { IsApart: true }).Select(peer => peer.Peer).ToList();
+        if (!apart.Contains(asker)) await ConfirmedAsync(database, [asker], mustBeInStep: false, cancellation).ConfigureAwait(false);
+        beyond.UnionWith(apart);
         return JsonSerializer.SerializeToUtf8Bytes(new { members = beyond.Select(member => member.Value) });
     }
 
