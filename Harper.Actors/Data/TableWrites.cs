@@ -154,7 +154,8 @@ public sealed class TableWrites(IDatabaseDirectory databases, NodeName self, Ope
     /// <summary>Waits for as many other nodes as the caller wishes.</summary>
     internal Task ConfirmAsync(IDatabaseHandle database, CommitResult.Written written, ConfirmationWish wish, CancellationToken cancellation)
     {
-        if (!written.Holders.IsDefault && _confirmation is PeerConfirmations peers) return peers.WaitForHoldersAsync(database, written, wish, cancellation);
+        if (!written.Holders.IsDefault && _confirmation is PeerConfirmations peers)
+            return peers.WaitForHoldersAsync(database, written, wish, holder => IsPlacedOn(holder, database, written.Stamp.Version), cancellation);
 
         // A local write's version is its position in the log, and positions are what peers confirm. A decided write lies anywhere before the head.
         var position = wish.Nodes > 0 && AgreedOrigin.Is(written.Stamp.Origin) ? database.Engine.Positions.Head : written.Stamp.Version;
@@ -166,6 +167,12 @@ public sealed class TableWrites(IDatabaseDirectory databases, NodeName self, Ope
         Spread is not null && database.Engine.Catalog.HasRoutedTables
             ? BorrowAndJudgeAsync(database, request, wish, cancellation)
             : JudgeAsync(database, request, cancellation);
+
+    /// <summary>Under a later layout the node may hold nothing of the write, so its share would prove nothing.</summary>
+    private bool IsPlacedOn(NodeName holder, IDatabaseHandle database, double version) =>
+        Spread is { } spread && database.Engine.Catalog is { HasRoutedTables: true } catalog && catalog.Tables.Values.All(table =>
+            table.Routing is not { IsRouted: true } routing
+            || (routing.Since < version && spread.Of(database, table).Routed.Keeper.PlacedOn(holder, routing) >= version));
 
     private Task<CommitResult> BorrowAndJudgeAsync(IDatabaseHandle database, CommitRequest.Local request, ConfirmationWish wish, CancellationToken token) =>
         Routed.CommitAsync(database, request, wish.Nodes > 0, lent => JudgeAsync(database, lent, token), token);

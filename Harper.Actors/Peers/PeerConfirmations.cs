@@ -16,6 +16,9 @@ namespace Harper.Actors.Peers;
 /// <param name="deadline">How long a write waits at most. It is shorter than an operation may take, so that the answer can say what is missing.</param>
 public sealed class PeerConfirmations(IClusterMembers members, TimeSpan deadline) : IWriteConfirmation
 {
+    /// <summary>How often a write whose streams have not confirmed it looks whether its rows were handed over.</summary>
+    private static readonly TimeSpan HandOverLook = TimeSpan.FromMilliseconds(500);
+
     private readonly ConcurrentDictionary<(DatabaseName Database, NodeName Peer), double> _confirmed = new();
     private readonly ConcurrentDictionary<Waiter, DatabaseName> _waiting = new();
     private long _awaitedUntil;
@@ -51,17 +54,27 @@ public sealed class PeerConfirmations(IClusterMembers members, TimeSpan deadline
     }
 
     /// <summary>Waits until each changed row of a routed table is on the wished number of its other holders, or on all of them if they are fewer.</summary>
-    internal Task WaitForHoldersAsync(IDatabaseHandle database, CommitResult.Written written, ConfirmationWish wish, CancellationToken cancellation)
+    /// <param name="isPlacedOn">Whether the keepers know a holder to have its share. No stream confirms a version that a relay or a copy has brought.</param>
+    internal async Task WaitForHoldersAsync(
+        IDatabaseHandle database, CommitResult.Written written, ConfirmationWish wish, Func<NodeName, bool> isPlacedOn, CancellationToken cancellation)
     {
-        var version = written.Stamp.Version;
-        return WaitAsync(database.Name, new Waiter(wish.Nodes, Fewest), wish, cancellation);
+        var (version, isLate) = (written.Stamp.Version, false);
+        var waiter = new Waiter(wish.Nodes, Fewest);
+        var waiting = WaitAsync(database.Name, waiter, wish, cancellation);
+        while (!waiting.IsCompleted && await Task.WhenAny(waiting, Task.Delay(HandOverLook, CancellationToken.None)).ConfigureAwait(false) != waiting)
+        {
+            isLate = true;
+            waiter.Look();
+        }
+
+        await waiting.ConfigureAwait(false);
 
         int Fewest()
         {
             var fewest = written.GoesToHoldersOnly ? wish.Nodes : Count(database.Name, version);
             foreach (var holders in written.Holders)
             {
-                var have = holders.Count(holder => database.Streams?.Brought(holder, version) == true);
+                var have = holders.Count(holder => database.Streams?.Brought(holder, version) == true || (isLate && isPlacedOn(holder)));
                 if (have < holders.Length) fewest = Math.Min(fewest, have);
             }
 
