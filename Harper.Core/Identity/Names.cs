@@ -1,3 +1,5 @@
+using Harper.Core.Residency;
+
 namespace Harper.Core.Identity;
 
 /// <summary>The name of a node: the host part of its replication URL, its key in hdb_nodes, its certificate's CN. Compared ordinally.</summary>
@@ -5,6 +7,9 @@ public readonly record struct NodeName(string Value) : IComparable<NodeName>
 {
     /// <summary>Ordinal order by UTF-16 unit. Every node uses it to decide between changes of the same version (rule 1).</summary>
     public int CompareTo(NodeName other) => string.CompareOrdinal(Value, other.Value);
+
+    /// <summary>The same in every process, because immutable sets are ordered by it, and a simulation must take one course for one seed.</summary>
+    public override int GetHashCode() => (int)StableHash.Of(Value);
 
     public override string ToString() => Value;
 }
@@ -23,5 +28,8 @@ public readonly record struct DatabaseName(string Value)
 /// <summary>The name of a table within its database.</summary>
 public readonly record struct TableName(string Value)
 {
+    /// <inheritdoc cref="NodeName.GetHashCode"/>
+    public override int GetHashCode() => (int)StableHash.Of(Value);
+
     public override string ToString() => Value;
 }
