@@ -19,9 +19,6 @@ namespace Harper.Actors.Residency;
 /// <summary>Knows which peers share a spread table with this node, and whether they are present, away or lost (rule 30).</summary>
 internal sealed class HolderPeers(MembershipView view, ResidencySettings settings, Func<NodeName, Task<IPeerSocket>> dial) : IHolders
 {
-    /// <summary>For how many intervals two nodes may know different members, as they do while a third joins or leaves.</summary>
-    private const int DisagreeingIntervals = 30;
-
     /// <summary>A peer is asked at every tick until so many answers in a row brought nothing new, and then once in so many intervals.</summary>
     private const int CalmAnswers = 3, IdleIntervals = 5;
 
@@ -101,7 +98,7 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
             if (trouble is null && heard.AgreedAt != heard.At)
             {
                 var disagreement = $"{peer.Peer} exchanges the table with other nodes than this one does";
-                if (Stopwatch.GetElapsedTime(heard.AgreedAt, heard.At) > settings.Interval * DisagreeingIntervals) obstacle = disagreement;
+                if (Stopwatch.GetElapsedTime(heard.AgreedAt, heard.At) > settings.ObstacleAfter) obstacle = disagreement;
                 else trouble = "it knows other members than this node";
             }
 

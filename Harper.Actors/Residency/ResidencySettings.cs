@@ -17,6 +17,9 @@ public sealed record ResidencySettings
     /// <summary>Whether spread tables become routed once all members can route them.</summary>
     internal bool RouteToHolders { get; init; } = true;
 
+    /// <summary>How long two nodes may know different members, as they do while a third joins or leaves.</summary>
+    internal TimeSpan ObstacleAfter { get; init; } = TimeSpan.FromSeconds(30);
+
     /// <summary>Where backups lie that may hold records from before a strict rule; null: nowhere.</summary>
     internal string? BackupFolder { get; init; }
 

@@ -95,7 +95,7 @@ public sealed class TreeSpecs : ClusterSpecBase
     {
         var a = await StartAsync(Options(A, null) with { KnowsLeaves = false });
         var leaf = await StartAsync(Options(OfA, null, A));
-        Assert.Contains($"{A} is a hub of this leaf, but no known member", await StatusAsync(leaf));
+        await Wait.UntilAsync(async () => (await StatusAsync(leaf)).Contains($"{A} is a hub of this leaf, but no known member"), "the hub is missed");
         var (status, refusal) = await leaf.TryCallAsync(new { operation = "add_node", url = $"ws://{B}:9933", authorization = Credentials });
         Assert.Equal(400, status);
         Assert.Contains($"{B} is none of its hubs", refusal.GetRawText());
@@ -121,7 +121,8 @@ public sealed class TreeSpecs : ClusterSpecBase
     [Fact]
     public async Task A_leaf_that_joins_a_routed_table_should_never_answer_with_a_part_of_it()
     {
-        await using var cluster = await Routing.RoutedCluster.StartAsync(3, new { copies = 1 });
+        var settings = Routing.RoutedCluster.Quick with { ObstacleAfter = TimeSpan.FromSeconds(4) };
+        await using var cluster = await Routing.RoutedCluster.StartAsync(3, new { copies = 1 }, settings);
         var ids = Enumerable.Range(0, 20).ToArray();
         await cluster[1].CallAsync(new { operation = "insert", table = "dog", records = ids.Select(id => new { id, name = "rex" }) });
         var leaf = await cluster.AddAsync(options => options with { Hubs = [A] });

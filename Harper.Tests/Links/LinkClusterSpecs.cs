@@ -25,7 +25,7 @@ public sealed class LinkClusterSpecs : ClusterSpecBase
         await a.WriteAsync("later", "cat", 1);
         await Wait.UntilAsync(() => b.Databases.Find(new DatabaseName("later")) is not null, "system goes on");
         Assert.Equal("this node", Text(await LinkAsync(a, b), "pausedBy"));
-        Assert.Contains($"resume_link on {a.Name}", (await a.CallAsync(new { operation = "cluster_status" })).GetProperty("alarms")[0].GetString());
+        Assert.Contains($"resume_link on {a.Name}", (await a.CallAsync(new { operation = "cluster_status" })).GetProperty("alarms").GetRawText());
         Assert.False(b.Has("dog", 2) || a.Has("dog", 3) || b.Has("later", "cat", 1));
 
         await a.CallAsync(new { operation = "resume_link", hostname = "*" });

@@ -54,6 +54,7 @@ public sealed class BrokerClusterSpecs(BrokerClusterSpecs.Pair pair) : IClassFix
     public async Task The_records_of_a_spread_table_should_reach_subscribers_on_a_node_that_does_not_hold_them()
     {
         await pair.A.CallAsync(new { operation = "set_residency", table = "Spread", residency = new { nodes = (string[])[pair.A.Address] } });
+        await UntilRoutedAsync("Spread");
         using var writer = await ConnectAsync(pair.A.Address);
         await writer.PublishAsync("Spread/a", """{"text":"before"}""", retain: true);
         await Wait.UntilAsync(async () => await pair.CountAsync("data.Spread") == (1, 1), "both nodes know the record");
@@ -68,12 +69,7 @@ public sealed class BrokerClusterSpecs(BrokerClusterSpecs.Pair pair) : IClassFix
     public async Task A_session_should_get_the_retained_records_of_a_routed_table_from_their_holder_and_miss_nothing_while_it_is_away()
     {
         await pair.A.CallAsync(new { operation = "set_residency", table = "Kept", residency = new { nodes = (string[])[pair.A.Address], strict = true } });
-        foreach (var node in (TestNode[])[pair.A, pair.B])
-        {
-            var status = new { operation = "residency_status", table = "Kept" };
-            await Wait.UntilAsync(async () => $"{await node.RunAsync(status)}".Contains("in place", StringComparison.Ordinal), "the table is routed");
-        }
-
+        await UntilRoutedAsync("Kept");
         using var writer = await ConnectAsync(pair.A.Address);
         string[] topics = [.. Enumerable.Range(100, 300).Select(number => $"Kept/k{number}")];
         var retained = topics.Select(topic => Message(topic, "{}", retain: true)).ToList();
@@ -107,6 +103,15 @@ public sealed class BrokerClusterSpecs(BrokerClusterSpecs.Pair pair) : IClassFix
         using var guest = await ConnectAsync(pair.B.Address, Hello(user: null));
         Assert.Equal(1, await guest.SubscribeAsync("open/#"));
         Assert.Equal(MqttReason.NotAuthorized, await guest.PublishAsync(Message("open/a", "1")));
+    }
+
+    private async Task UntilRoutedAsync(string table)
+    {
+        foreach (var node in (TestNode[])[pair.A, pair.B])
+        {
+            var status = new { operation = "residency_status", table };
+            await Wait.UntilAsync(async () => $"{await node.RunAsync(status)}".Contains("in place", StringComparison.Ordinal), "the table is routed");
+        }
     }
 
     public sealed class Pair : IAsyncLifetime

@@ -77,6 +77,7 @@ public sealed class RoutedAbsenceSpecs
         await cluster[0].CallAsync(new { operation = "insert", table = "dog", records = Enumerable.Range(0, 100).Select(Record) });
         var requests = new[] { Count, Keys, Indexed };
         var expected = await Task.WhenAll(requests.Select(request => AnswerAsync(cluster[0], request, "dog")));
+        Assert.Equal("""[{"n":100}]""", expected[0]);
         var moving = JoinAsync();
         do
         {
@@ -101,6 +102,7 @@ public sealed class RoutedAbsenceSpecs
         await cluster[0].CallAsync(new { operation = "insert", table = "dog", records = Enumerable.Range(0, 20).Select(Record) });
         var requests = new[] { Count, Keys, Indexed };
         var expected = await Task.WhenAll(requests.Select(request => AnswerAsync(cluster[0], request, "dog")));
+        Assert.Equal("""[{"n":20}]""", expected[0]);
         for (var round = 0; round < LongRun.Scale(4, 200); round++)
         {
             var moving = cluster[0].CallAsync(

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Harper.Core.Residency;
 using Harper.Tests.Support;
 using Xunit;
 
@@ -35,7 +36,7 @@ public sealed class RoutedKennel : IAsyncLifetime
             ["weight"] = id % 11 == 0 ? null : id * 37 % 64 / 4d,
             ["tags"] = new[] { $"t{id % 4}", $"t{id % 9}" },
             ["about"] = new { rank = id * 13 % 600 },
-            ["story"] = Convert.ToBase64String([.. Enumerable.Range(0, 375).Select(at => (byte)HashCode.Combine(id, at))]),
+            ["story"] = Convert.ToBase64String([.. Enumerable.Range(0, 375).Select(at => (byte)StableHash.Mix((ulong)((id * 375) + at)))]),
         };
         if (id % 7 != 0) record["age"] = id % 13;
         if (id % 6 != 0) record["v"] = new double[] { id % 17, id % 19, id % 23 };

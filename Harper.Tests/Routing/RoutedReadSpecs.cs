@@ -20,7 +20,7 @@ public sealed class RoutedReadSpecs(RoutedKennel kennel) : IClassFixture<RoutedK
     /// <summary>Requests whose answers are short beside the table.</summary>
     private static readonly string[] Narrow =
     [
-        Search("""  "conditions":[{"attribute":"story","comparator":"contains","value":"AAA"}] """),
+        Search("""  "conditions":[{"attribute":"story","comparator":"contains","value":"BBB"}] """),
         Search("""  "conditions":[{"attribute":["about","rank"],"comparator":"less_than","value":5}] """),
         Search("""  "conditions":[{"attribute":"id","comparator":"greater_than","value":-1}],"sort":{"attribute":["about","rank"]},"offset":2,"limit":3 """),
         Search("""  "conditions":[{"attribute":"id","comparator":"greater_than","value":-1}],"sort":{"attribute":"v","target":[3,1,4]},"limit":3 """),
@@ -89,10 +89,10 @@ public sealed class RoutedReadSpecs(RoutedKennel kennel) : IClassFixture<RoutedK
     {
         foreach (var table in Tables)
         {
-            var all = await BytesAsync(Others[0], table);
-            Assert.InRange(all, Size * 500 / 5, Size * 1000);
-
             // Polls travel too, and a node that is busy for a moment makes the others send records.
+            var all = 0L;
+            await Wait.UntilAsync(
+                async () => (all = await BytesAsync(Others[0], table)) is >= Size * 100 and <= Size * 1000, "each record travels once", seen: () => $"{all}");
             foreach (var request in Narrow)
                 await Wait.UntilAsync(async () => await BytesAsync(request, table) < all / 6, $"few bytes travel from {table} for {request}");
         }

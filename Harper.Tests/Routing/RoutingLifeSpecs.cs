@@ -158,8 +158,9 @@ public sealed class RoutingLifeSpecs
     private static Task<JsonElement> InsertAsync(ClusterNode node) =>
         node.CallAsync(new { operation = "insert", table = "dog", records = Enumerable.Range(0, Rows).Select(id => new { id, name = $"dog {id}", age = 1 }) });
 
+    /// <summary>Passing rows do not count, because right after an insert its node has them all.</summary>
     private static List<int> Held(ClusterNode node) =>
-        [.. Enumerable.Range(0, Rows).Where(id => RoutedCluster.Stored(node, id) is { Exists: true } row && PartialRow.IsWhole(row.Value))];
+        [.. Enumerable.Range(0, Rows).Where(id => RoutedCluster.Stored(node, id) is { Exists: true, IsPassing: false } row && PartialRow.IsWhole(row.Value))];
 
     private static async Task<JsonElement> StatusAsync(ClusterNode node) =>
         (await node.CallAsync(new { operation = "residency_status" })).GetProperty("tables").EnumerateArray().FirstOrDefault();

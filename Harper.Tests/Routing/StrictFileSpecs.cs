@@ -41,7 +41,7 @@ public sealed class StrictFileSpecs(StrictFileSpecs.Pair pair) : IClassFixture<S
         var csv = "id,note\nSECRET-1,SECRET a\nSECRET-2,SECRET b\n";
         var upload_id = (await Outside.CallAsync(new { operation = "upload_file", data = Convert.ToBase64String(Encoding.UTF8.GetBytes(csv)) }))
             .GetProperty("upload_id").GetString();
-        Assert.Empty(Traces.InFiles(Outside.Root, "SECRET"));
+        AssertNoTraceOutside("SECRET");
         Assert.StartsWith("successfully loaded 2 of 2", await JobAsync(new { operation = "import_upload", table = "served", upload_id }));
         Assert.StartsWith("Nothing was loaded",
             await JobAsync(new { operation = "csv_data_load", table = "served", data = "id,note\nSECRET-3,a\nSECRET-4,\"SECRET\"x,,y\n" }));
@@ -63,7 +63,7 @@ public sealed class StrictFileSpecs(StrictFileSpecs.Pair pair) : IClassFixture<S
         Assert.StartsWith("backup written", await JobAsync(new { operation = "create_backup" }));
 
         await Wait.UntilAsync(() => Traces.InFiles(Outside.Root, "create_backup").Exists(file => file.Contains("hdb.log")), "the log is written");
-        Assert.Empty(Traces.InFiles(Outside.Root, "SECRET"));
+        AssertNoTraceOutside("SECRET");
         Assert.NotEmpty(Traces.InFiles(Inside.Root, "SECRET"));
     }
 
@@ -88,7 +88,7 @@ public sealed class StrictFileSpecs(StrictFileSpecs.Pair pair) : IClassFixture<S
         await client.PublishAsync("Patient/PRIVATE-3", """{"note":"PRIVATE"}""", retain: true);
         Assert.Equal("Patient/PRIVATE-3", (await client.HearAsync()).Topic);
         await client.LeaveAsync();
-        Assert.Empty(Traces.InFiles(Outside.Root, "PRIVATE"));
+        AssertNoTraceOutside("PRIVATE");
     }
 
     [Fact]
@@ -108,11 +108,17 @@ public sealed class StrictFileSpecs(StrictFileSpecs.Pair pair) : IClassFixture<S
         await UntilCheckedAsync(Path.GetFileName(backup));
         foreach (var file in Directory.GetFiles(Path.GetDirectoryName(backup)!)) File.Delete(file);
         await UntilCheckedAsync("""{"holds":true,"tables""");
-        Assert.Empty(Traces.InFiles(Outside.Root, "FORMER"));
+        AssertNoTraceOutside("FORMER");
         var read = await Outside.CallAsync(new { operation = "sql", sql = "SELECT note FROM data.filled" });
         Assert.Equal("""[{"note":"FORMER-1"}]""", read.GetRawText());
         Assert.Contains("stays", (await Outside.CallAsync(new { operation = "read_audit_log", database = "data", table = "other" })).GetRawText());
         await Outside.CallAsync(Insert("other", "last"));
+    }
+
+    /// <summary>The message of <c>Assert.Empty</c> ends before the name of the file.</summary>
+    private void AssertNoTraceOutside(string text)
+    {
+        if (Traces.InFiles(Outside.Root, text) is [_, ..] found) Assert.Fail(string.Join('\n', found));
     }
 
     private Task UntilCheckedAsync(string words)

@@ -44,7 +44,10 @@ public sealed class StrictSpecs(StrictSpecs.Nodes nodes) : IClassFixture<StrictS
     public async Task A_node_outside_should_pass_writes_on_and_read_them_without_storing_anything()
     {
         await Cluster.CreateAsync("passed", InTheNorth);
-        var inserted = await South.CallAsync(Write("insert", "passed", new { id = "KEPT-1", note = "KEPT a", visits = 1 }, new { note = "KEPT b" }));
+
+        // The later writes may go to the other node inside, which judges them by its own rows.
+        object[] records = [new { id = "KEPT-1", note = "KEPT a", visits = 1 }, new { note = "KEPT b" }];
+        var inserted = await South.CallAsync(new { operation = "insert", table = "passed", records, replicatedConfirmation = 1 });
         var counted = inserted.GetProperty("inserted_hashes")[1].GetInt64();
         Assert.Equal("KEPT b", (await ReadAsync(South, "passed", counted)).GetProperty("note").GetString());
         await South.CallAsync(Write("update", "passed", new { id = "KEPT-1", visits = new { __op__ = "add", value = 2 } }));

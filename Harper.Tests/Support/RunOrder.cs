@@ -13,7 +13,8 @@ internal sealed class RunOrder : ITestCollectionOrderer
 {
     private static readonly string[] Longest = ["ModelSpecs", ".PackageSpecs", ".CopySpecs", ".V5RecoverySpecs", ".ConvergenceSpecs"];
 
-    private static readonly string[] Long = [".Cluster.", ".Components.", ".Installing.", ".Interop.", ".Residency.", ".Security.", ".V5.", ".WebConsole."];
+    private static readonly string[] Long =
+        [".Cluster.", ".Components.", ".Installing.", ".Interop.", ".Residency.", ".Routing.", ".Security.", ".V5.", ".WebConsole."];
 
     public IReadOnlyCollection<TTestCollection> OrderTestCollections<TTestCollection>(IReadOnlyCollection<TTestCollection> testCollections)
         where TTestCollection : Xunit.Sdk.ITestCollection =>
