@@ -72,8 +72,6 @@ internal sealed class ConsensusFeature : IConsensus
     public Task<ReadOnlyMemory<byte>> AskLeaderAsync(AgreedTopic topic, ReadOnlyMemory<byte> request, CancellationToken cancellation) =>
         Running.Requests.AskAsync((byte)topic, request, cancellation);
 
-    public Task BarrierAsync(CancellationToken cancellation) => Running.Requests.AskAsync(LeaderRequests.Barrier, default, cancellation);
-
     public Task ResetAsync(CancellationToken cancellation) => Running.Keeper.ResetAsync(cancellation);
 
     /// <summary>Called before a node is removed. Of two voters, the one that is left could not decide without the other that it is alone.</summary>

@@ -28,9 +28,6 @@ internal interface IConsensus
     /// </summary>
     /// <exception cref="OperationError">503. It has the words of <see cref="UndecidedException.Words"/> if the request may have taken effect.</exception>
     Task<ReadOnlyMemory<byte>> AskLeaderAsync(AgreedTopic topic, ReadOnlyMemory<byte> request, CancellationToken cancellation);
-
-    /// <summary>Returns when the machines of this node have applied all that was committed before the call, whatever the clocks say.</summary>
-    Task BarrierAsync(CancellationToken cancellation);
 }
 
 /// <summary>One term in which this node leads. A machine is given it only when it has applied all entries of earlier terms.</summary>

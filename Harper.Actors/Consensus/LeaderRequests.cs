@@ -8,8 +8,8 @@ namespace Harper.Actors.Consensus;
 /// <summary>Brings requests to the leader, wherever that is, and answers them there.</summary>
 internal sealed class LeaderRequests(SeatKeeper keeper)
 {
-    /// <summary>Topics of the consensus itself. They stand in no log.</summary>
-    public const byte Barrier = 0, Retire = 253;
+    /// <summary>A topic of the consensus itself. It stands in no log.</summary>
+    public const byte Retire = 253;
 
     private const int MostRequests = 8192;
     private const long MostBytes = 128 << 20;
@@ -44,7 +44,7 @@ internal sealed class LeaderRequests(SeatKeeper keeper)
                 cancellation.ThrowIfCancellationRequested();
                 reason = failure is OperationCanceledException ? $"the leader gave no answer within {Deadline.TotalSeconds} s"
                     : failure is VoterLinkException ? $"the leader gave no answer ({failure.Message})" : failure.Message;
-                if (topic is not (Barrier or Retire))
+                if (topic != Retire)
                     throw new OperationError(503, $"The request {UndecidedException.Words}: {reason}. Read before you repeat it");
             }
 
@@ -116,7 +116,6 @@ internal sealed class LeaderRequests(SeatKeeper keeper)
             };
         }
 
-        if (topic == Barrier) await raft.Machines.WaitAsync(committed, deadline).ConfigureAwait(false);
         return answer.Rest();
     }
 
@@ -127,8 +126,7 @@ internal sealed class LeaderRequests(SeatKeeper keeper)
         try
         {
             if (requests > MostRequests || (requests > 1 && bytes > MostBytes)) throw Unavailable($"too many requests wait at the leader, {keeper.Self}");
-            if (topic == Barrier) await lead.ConfirmAsync(raft.Log.Committed).WaitAsync(deadline).ConfigureAwait(false);
-            else if (topic == Retire) await keeper.RetireAsync(raft, lead, new NodeName(Encoding.UTF8.GetString(request.Span)), deadline).ConfigureAwait(false);
+            if (topic == Retire) await keeper.RetireAsync(raft, lead, new NodeName(Encoding.UTF8.GetString(request.Span)), deadline).ConfigureAwait(false);
             else return await raft.Machines[(AgreedTopic)topic].AnswerAsync(lead, asker, request, deadline).WaitAsync(deadline).ConfigureAwait(false);
             return default;
         }

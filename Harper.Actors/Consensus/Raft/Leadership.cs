@@ -32,11 +32,9 @@ internal sealed class Leadership(RaftGroup group, long term, CancellationToken l
         if (!lost.IsCancellationRequested && group.Log.Voters.Length > 1) group.Resign();
     }
 
-    public Task ConfirmAsync() => ConfirmAsync(group.Log.Last);
-
-    /// <summary>Returns when a round that began after the call has reached a majority, and an index is applied.</summary>
-    public async Task ConfirmAsync(long index)
+    public async Task ConfirmAsync()
     {
+        var index = group.Log.Last;
         try
         {
             await group.ForceReplicationAsync(lost).ConfigureAwait(false);
