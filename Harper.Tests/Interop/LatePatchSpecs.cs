@@ -127,8 +127,8 @@ public sealed class LatePatchSpecs : IAsyncDisposable
     private static async Task<string> RowsAsync(TestNode node) =>
         string.Concat((await MixedCluster.RowsAsync(node, "late", Attributes)).Split('\n', StringSplitOptions.RemoveEmptyEntries).Where(row => row[2] == '"').Select(row => row.Replace("\"", "") + '\n'));
 
-    /// <summary>An original takes its time from a clock of its process, which runs some milliseconds beside that of the machine: what is to be later is written later than that.</summary>
-    private static readonly TimeSpan Apart = TimeSpan.FromMilliseconds(25);
+    /// <summary>An original takes its time from a clock of its process, which is off by as long as its start was held up. Later writes wait longer than that.</summary>
+    private static readonly TimeSpan Apart = TimeSpan.FromMilliseconds(200);
 
     private static async Task PatchAsync(TestNode node, object record)
     {

@@ -102,7 +102,7 @@ public sealed class RoutingLifeSpecs
         Assert.Equal(409, (await a.TryCallAsync(new { operation = "remove_node", hostname = gone.Name })).Status);
 
         await a.CallAsync(new { operation = "remove_node", hostname = gone.Name, force = true });
-        await cluster.UntilProvenAsync();
+        await Wait.UntilAsync(() => new[] { a, cluster[1] }.All(node => RoutedCluster.Routed(node).Routing?.Loss is not null), "the loss is stored");
         await UntilAlarmAsync(await cluster.StartAgainAsync(cluster[1]), $"Records may be gone for good, because {gone.Name} has left");
         await a.CallAsync(new { operation = "set_residency", table = "dog", residency = new { copies = 1 } });
         await UntilAsync(cluster, Rows - share.Count);
