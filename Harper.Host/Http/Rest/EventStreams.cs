@@ -135,8 +135,10 @@ internal static class EventStreams
                 await take(message.WrittenSpan.ToArray()).ConfigureAwait(false);
                 message.ResetWrittenCount();
             }
-            await gone.CancelAsync().ConfigureAwait(false);
+
+            // The answer goes first, because cancelling a send that is just ending would break the socket.
             await CloseAsync(socket, WebSocketCloseStatus.NormalClosure, null).ConfigureAwait(false);
+            await gone.CancelAsync().ConfigureAwait(false);
         }
         catch (OperationError error)
         {
