@@ -132,7 +132,8 @@ internal sealed class StrictWrites(SpreadTables tables, TableWrites writing)
             else if (isLate)
             {
                 throw new OperationError(
-                    503, $"The strict rule of '{young.Name}' is being set up, so nothing was written: try again") { RetryAfterSeconds = 1 };
+                    503, $"The strict rule of '{young.Name}' is being set up, so nothing was written: try again")
+                { RetryAfterSeconds = 1 };
             }
 
             tables.Peers.Wake();

@@ -186,8 +186,12 @@ public sealed class SpreadSearchSpecs : ClusterSpecBase
     private async Task<ClusterNode> JoinAsync(bool isRouted = false)
     {
         _faults.Add(new TransportFaults());
-        var node = await StartAsync(new($"127.0.0.{Nodes.Count + 2}") { Network = Network, Residency = Quick with { RouteToHolders = isRouted },
-            Faults = _faults[^1] });
+        var node = await StartAsync(new($"127.0.0.{Nodes.Count + 2}")
+        {
+            Network = Network,
+            Residency = Quick with { RouteToHolders = isRouted },
+            Faults = _faults[^1]
+        });
         if (Nodes.Count > 1) await node.CallAsync(new { operation = "add_node", url = Nodes[0].Url, authorization = Credentials });
         await Wait.UntilAsync(() => Nodes.TrueForAll(each => each.Connected.Length == Nodes.Count - 1), "all are connected");
         return node;

@@ -63,8 +63,14 @@ public sealed class RoutedAbsenceSpecs
             RoutedCluster.Routed(writer).IsBehind = id % 2 == 1;
             await writer.CallAsync(new { operation = "insert", table = "dog", records = new[] { new { id, name = "new" } } });
             if (id > 0) await writer.CallAsync(new { operation = "update", table = "dog", records = new[] { new { id = id - 1, name = "old" } } });
-            var found = await writer.CallAsync(new { operation = "search_by_value", table = "dog", attribute = "name", value = "new",
-                get_attributes = new[] { "id" } });
+            var found = await writer.CallAsync(new
+            {
+                operation = "search_by_value",
+                table = "dog",
+                attribute = "name",
+                value = "new",
+                get_attributes = new[] { "id" }
+            });
             Assert.Equal($$"""[{"id":{{id}}}]""", found.GetRawText());
             Assert.Equal($$"""[{"n":{{id + 1}}}]""", await AnswerAsync(writer, Count, "dog"));
         }

@@ -92,6 +92,26 @@ internal sealed class RoutedCluster(ResidencySettings settings, Func<ClusterNode
         $"{table} is routed and proven",
         ask: async () => string.Join('\n', await Task.WhenAll(Nodes.Select(node => node.CallAsync(new { operation = "residency_status" })))));
 
+    /// <summary>Waits until each node's writes reach each other node by its own stream. Before that a first copy may pass them, and no log has them.</summary>
+    public async Task UntilStreamingAsync()
+    {
+        await Nodes[0].CallAsync(new { operation = "create_table", table = "probe", primary_key = "id" });
+        foreach (var node in Nodes)
+        {
+            var versions = new List<double>();
+            await Wait.UntilAsync(
+                async () =>
+                {
+                    if ((await node.TryCallAsync(new { operation = "upsert", table = "probe", records = new[] { new { id = 1 } } })).Status != 200)
+                        return false;
+                    var database = node.Databases.Find(DatabaseName.Data)!;
+                    versions.Add(database.Engine.Positions.Through[new NodeName(node.Name)]);
+                    return Nodes.TrueForAll(peer => peer == node || versions.Exists(version => database.Streams!.Brought(new NodeName(peer.Name), version)));
+                },
+                $"{node.Name} streams to all");
+        }
+    }
+
     public async ValueTask DisposeAsync()
     {
         foreach (var node in Nodes) await node.DisposeAsync();

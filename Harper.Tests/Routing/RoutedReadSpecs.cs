@@ -122,8 +122,15 @@ public sealed class RoutedReadSpecs(RoutedKennel kennel) : IClassFixture<RoutedK
     public async Task A_search_that_fetches_nothing_should_give_the_share_of_its_node()
     {
         var here = await Cluster[1].CallAsync(
-            new { operation = "search_by_value", table = "cat", attribute = "region", value = "*th", get_attributes = new[] { "region" },
-                replicateFrom = false });
+            new
+            {
+                operation = "search_by_value",
+                table = "cat",
+                attribute = "region",
+                value = "*th",
+                get_attributes = new[] { "region" },
+                replicateFrom = false
+            });
         Assert.Equal(Enumerable.Repeat("south", Size / 3), here.EnumerateArray().Select(record => record.GetProperty("region").GetString()));
     }
 

@@ -195,7 +195,7 @@ public sealed class RoutedWriteSpecs(RoutedWriteSpecs.Three three) : IClassFixtu
     {
         internal RoutedCluster Cluster { get; private set; } = null!;
 
-        public async ValueTask InitializeAsync() => Cluster = await StartAsync(3, residency: null);
+        public async ValueTask InitializeAsync() => await (Cluster = await StartAsync(3, residency: null)).UntilStreamingAsync();
 
         public ValueTask DisposeAsync() => Cluster.DisposeAsync();
     }

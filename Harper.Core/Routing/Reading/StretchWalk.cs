@@ -69,8 +69,11 @@ internal sealed class StretchWalk(IReadView view, TableDefinition table, Layout 
             if (question.PlaceOf(record) is not { } place) return;
             var row = finding == Finding.Sure ? _row ?? view.ReadRow(table, place.Key) : null;
             if (row is { Adds.IsEmpty: true } && question.Needs is { } needs)
-                row = row with { Value = RecordBuilder.Only(row.Value, needs.Contains, shapes),
-                    Patched = row.Patched.RemoveAll(each => !needs.Contains(each.Name)) };
+                row = row with
+                {
+                    Value = RecordBuilder.Only(row.Value, needs.Contains, shapes),
+                    Patched = row.Patched.RemoveAll(each => !needs.Contains(each.Name))
+                };
             found.Add(new ScannedRow(place, row) { IsSpare = finding == Finding.Spare });
             bytes += place.Key.Length + place.Value.Length + (row?.Value.Values.Length ?? 0);
         }

@@ -16,6 +16,11 @@ public sealed class SendingPaceSpecs
     public void A_lone_write_a_full_message_and_a_backlog_should_end_the_pauses(int transactions, int records, bool drained) =>
         Assert.Equal(0, Slowest.After(transactions, records, drained, settled: true).PauseMs);
 
+    [Theory]
+    [InlineData(1, 1, true, false), InlineData(1, 20, true, true), InlineData(1, 20, false, false), InlineData(4, 2000, true, false)]
+    public void Only_small_shares_of_batches_should_gather_for_longer(int transactions, int records, bool drained, bool isLonger) =>
+        Assert.Equal(isLonger, default(SendingPace).AfterShares(transactions, records, drained, settled: true).PauseMs > SendingPace.LongestPauseMs);
+
     [Fact]
     public void Only_late_confirmations_in_a_row_should_begin_the_pauses()
     {
