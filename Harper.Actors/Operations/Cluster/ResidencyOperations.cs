@@ -20,7 +20,10 @@ internal sealed class ResidencyOperations(IDatabaseDirectory databases, SpreadTa
     private async ValueTask<OperationAnswer> SetAsync(TableArguments arguments, OperationFields fields)
     {
         var rule = ResidencyRule.Read(fields) ?? throw OperationError.Bad("'replicateTo' or 'residency' is required; 'replicateTo': 0 brings every record back to every node");
-        if (rule.By is { } by && databases.Require(arguments.Database, 404).Require(arguments.Table, 404).Find(by) is null)
+
+        // A node that holds no record may not have heard of the attribute yet by which the table is placed already.
+        if (rule.By is { } by && databases.Require(arguments.Database, 404).Require(arguments.Table, 404) is var known
+            && known.Find(by) is null && known.Residency?.Rule.By != by)
             throw OperationError.Bad($"'by' names '{by}', which is no attribute of '{arguments.Database}.{arguments.Table}'");
         await tables.SetRuleAsync(arguments.Database, arguments.Table, rule).ConfigureAwait(false);
         foreach (var table in tables.All.Where(table => table.Database.Name == arguments.Database && table.Name == arguments.Table))
