@@ -21,7 +21,7 @@ public sealed class RoutedSubscriberSpecs
     [Fact]
     public async Task A_subscriber_should_be_told_each_change_of_every_record_once_and_go_on_at_another_node()
     {
-        await using var cluster = await RoutedCluster.StartAsync(3, new { copies = 1 });
+        await using var cluster = await StreamingAsync(new { copies = 1 });
         await NameAsync(cluster[1], "first", Dogs);
         var reader = await Reader.BeginAsync(cluster[0]);
         foreach (var name in new[] { "a", "b", "c" }) await NameAsync(cluster[1], name, Dogs);
@@ -56,7 +56,7 @@ public sealed class RoutedSubscriberSpecs
     [Fact]
     public async Task A_subscriber_should_go_on_while_a_node_is_away_and_while_a_new_one_takes_its_share()
     {
-        await using var cluster = await RoutedCluster.StartAsync(3, new { copies = 2 });
+        await using var cluster = await StreamingAsync(new { copies = 2 });
         var early = await Reader.BeginAsync(cluster[0]);
         await early.DisposeAsync();
         await using var reader = await Reader.BeginAsync(cluster[0]);
@@ -83,7 +83,7 @@ public sealed class RoutedSubscriberSpecs
     [Fact]
     public async Task A_subscriber_should_go_on_when_its_table_becomes_routed_and_begin_anew_when_it_returns()
     {
-        await using var cluster = await RoutedCluster.StartAsync(3, null);
+        await using var cluster = await StreamingAsync(null);
         await cluster[0].CallAsync(new { operation = "create_table", table = "dog", primary_key = "id" });
         await using var reader = await Reader.BeginAsync(cluster[0]);
         await NameAsync(cluster[0], "a", Dogs);
@@ -118,6 +118,23 @@ public sealed class RoutedSubscriberSpecs
 
         static Task<JsonElement> ListenAsync(ClusterNode node, string? after) =>
             node.CallAsync(new { operation = "read_messages", table = "dog", after, limit = 1 });
+    }
+
+    /// <summary>While first copies run, a holder may get its row late, and a subscriber then begins anew. These specs count events, so they wait.</summary>
+    private static async Task<RoutedCluster> StreamingAsync(object? residency)
+    {
+        var cluster = await RoutedCluster.StartAsync(3, null);
+        try
+        {
+            await cluster.UntilStreamingAsync();
+            if (residency is not null) await cluster.CreateAsync("dog", residency);
+            return cluster;
+        }
+        catch
+        {
+            await cluster.DisposeAsync();
+            throw;
+        }
     }
 
     private static Task<JsonElement> NameAsync(ClusterNode node, string name, int[] ids) =>
