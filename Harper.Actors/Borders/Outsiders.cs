@@ -20,6 +20,11 @@ internal static class Outsiders
 
     public static bool IsOutside(this IDatabaseDirectory databases) => databases.TablesKeptOut().Any();
 
+    /// <summary>A member that has no table yet, or is being copied to, may be outside of a place of which it has not heard.</summary>
+    public static bool MayBeOutside(this IDatabaseDirectory databases, bool hasPeers) => databases.IsOutside()
+        || (hasPeers && (databases.All.All(database => database.Name.IsSystem || database.Engine.Catalog.Tables.Count == 0)
+            || databases.All.Any(database => database.Engine.Positions.Copy is not null)));
+
     public static bool IsOutside(this IDatabaseDirectory databases, DatabaseName name, TableName table) =>
         databases.Find(name)?.Engine is { } engine && engine.Catalog.Find(table) is { } found && engine.IsOutside(found);
 

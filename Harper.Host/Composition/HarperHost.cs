@@ -171,7 +171,7 @@ internal sealed partial class HarperHost : IAsyncDisposable
         var node = await starting.ConfigureAwait(false);
         LogPhase(log, "databases open");
         Undo(Outsiders.Watch(RootFolder.SpoolOf(Config), node.Running.Databases));
-        loggers = new WithholdingLoggers(loggers, node.Running.Databases.IsOutside);
+        loggers = new WithholdingLoggers(loggers, () => node.Running.Databases.MayBeOutside(hasPeers: node.Cluster.View.Current.Records.All.Skip(1).Any()));
 
         var users = new UserStore(node.Running.Databases, verifier, node.Running.Services.Clock);
         await users.EnsureAsync(username, password, hashing, mayStayEmpty: username is null && MayLackUsers(loader, Config)).ConfigureAwait(false);

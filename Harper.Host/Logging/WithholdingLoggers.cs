@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Harper.Host.Logging;
 
-/// <summary>Leaves out of log lines what callers have sent and what they are told, while the node is outside of a strict place.</summary>
+/// <summary>Leaves out of log lines what callers have sent and what they are told, while the node may be outside of a strict place.</summary>
 internal sealed class WithholdingLoggers(ILoggerFactory loggers, Func<bool> isOutside) : ILoggerFactory
 {
     private const string Withheld = "(withheld)";
