@@ -79,7 +79,7 @@ if [ "$late" -gt 0 ] && [ "$late" -le 3 ] && [ "$late" = "$failed" ] && [ $# = 0
 fi
 
 # The reasons stand at the end once more, where a shortened log still has them.
-grep -A 6 '^failed Harper' "$work/log" | cut -c 1-300 | head -n 80
+grep -a -A 24 '^failed Harper' "$work/log" | grep -av '^ *at ' | cut -c 1-300 | head -n 80
 printf '\nThe slowest classes:\n%s\n\n' "$slowest"
 [ -z "${first:-}" ] || echo "missed a deadline the first time:" $first
 [ -z "$(failures)" ] || echo "failed:" $(failures)

@@ -37,12 +37,14 @@ public sealed class CopySpecs : IAsyncDisposable
             operation = "create_table", database = "copied", table = "rows", primary_key = "id",
             attributes = new object[] { new { name = "id", is_primary_key = true }, new { name = "n" }, new { name = "text" } },
         });
-        while (_next < Rows) await WriteAsync(source, 2_000);
-        await DeleteAsync(source, from: 100, count: 300);
+        while (_next < Rows / 2) await WriteAsync(source, 2_000);
 
-        // The joiner has rows of its own: one that the source deleted afterwards, and one that is newer.
+        // The joiner has rows of its own: one that the source deleted afterwards, and one that is newer. An original's versions can lag its machine's
+        // clock by milliseconds, so many other writes lie between those whose order counts.
         await joiner.CallAsync(new { operation = "create_table", database = "copied", table = "rows", primary_key = "id", attributes = new object[] { new { name = "id", is_primary_key = true }, new { name = "n" }, new { name = "text" } } });
         await joiner.CallAsync(new { operation = "insert", database = "copied", table = "rows", records = new[] { new { id = 500, n = -1, text = "deleted after" }, new { id = 700, n = -2, text = "newer" } } });
+        while (_next < Rows) await WriteAsync(source, 2_000);
+        await DeleteAsync(source, from: 100, count: 300);
         await DeleteAsync(source, from: 500, count: 1);
 
         // R-SYN-09: whoever copies is killed in the middle of it, and whoever is copied from in the middle of the next.
@@ -127,9 +129,12 @@ public sealed class CopySpecs : IAsyncDisposable
 
     private Task<List<string>[]> AllAsync() => Task.WhenAll(_cluster.Nodes.Select(AllAsync));
 
-    /// <summary>How many rows each holds, and a few that only one of them does.</summary>
-    private static string Differences(List<string>[] all) =>
-        string.Join('\n', [.. all.Select(rows => $"{rows.Count} rows"), .. all[0].Except(all[1]).Take(3), .. all[1].Except(all[0]).Take(3)]);
+    /// <summary>How many rows each holds, a few that only one of them does, and a few that were deleted.</summary>
+    private static string Differences(List<string>[] all) => string.Join('\n',
+    [
+        .. all.Select(rows => $"{rows.Count} rows"), .. all[0].Except(all[1]).Take(3), .. all[1].Except(all[0]).Take(3),
+        .. all[0].Where(row => int.Parse(row.Split(' ')[0], System.Globalization.CultureInfo.InvariantCulture) is (>= 100 and < 400) or 500 or (>= 1_000 and < 1_100)).Take(3),
+    ]);
 
     private static async Task<List<string>> AllAsync(TestNode node)
     {

@@ -152,6 +152,22 @@ public sealed class RoutedReadSpecs(RoutedKennel kennel) : IClassFixture<RoutedK
         Assert.Equal(503, (await Assert.ThrowsAsync<OperationError>(async () => await records.MoveNextAsync())).Status);
     }
 
+    /// <summary>Nodes are behind for some seconds whenever a peer has gone, and the C# client always has a session.</summary>
+    [Fact]
+    public async Task A_session_should_wait_for_holders_that_are_catching_up()
+    {
+        var (reader, dog) = (Cluster[1], new TableName("dog"));
+        var token = new SessionToken(0, [new SessionMark(SessionMark.KeyOf(DatabaseName.Data, new NodeName(Cluster[0].Name)), 1)]);
+        var holders = Enumerable.Range(0, 4).Select(node => RoutedCluster.Routed(Cluster[node], "dog")).ToList();
+        using var session = reader.Data.Open(OperationNode.Admin with { Seen = new SessionReads(token) });
+        using var records = session.Search(session.Table(DatabaseName.Data, dog, Grants.Read), new SearchQuery(null));
+        holders.ForEach(holder => holder.IsBehind = true);
+        var found = records.MoveNextAsync().AsTask();
+        await Wait.PassAsync(TimeSpan.FromMilliseconds(300), found);
+        holders.ForEach(holder => holder.IsBehind = false);
+        Assert.True(await found);
+    }
+
     private async Task AllShouldAnswerAlikeAsync(params ClusterNode[] nodes)
     {
         foreach (var request in Narrow.Concat(Others))

@@ -71,12 +71,13 @@ internal sealed class RoutedLookup
     private readonly LookupOptions _options;
     private readonly CancellationToken _cancellation;
     private readonly FoundRows _found;
-    private readonly RoutedHeader _own;
     private readonly Layout _layout;
     private readonly Dictionary<NodeName, string> _failures = [];
 
     /// <summary>Each key has its holders by the key alone, and they have their shares.</summary>
     private readonly bool _isSteady;
+
+    private RoutedHeader _own;
 
     /// <summary>Some key was not known only because its nodes lack what the session has seen.</summary>
     private bool _isLate;
@@ -116,22 +117,29 @@ internal sealed class RoutedLookup
         var started = _routed.Table.Now;
         var open = new List<int>(_keys.Count);
         for (var i = 0; i < _keys.Count; i++) open.Add(i);
-        ReadOwn(open);
+        ReadOwn(open, _options.Own);
         if (!_options.AsksAll && RoutedReads.IsCalm(_own, _layout))
             open.RemoveAll(i => _found.Known[i] = IsHeld(_layout, _routed.Self, _keys[i], _found[i], _options.AtLeast));
         var patience = _options.Patience ?? RowBorrowing.Patience;
         if (open.Count > 0 && _isSteady && !_options.AsksAll) await AskFirstHoldersAsync(open, patience).ConfigureAwait(false);
         if (open.Count > 0) await AskAllAsync(open, started, patience, isPatient: false).ConfigureAwait(false);
         if (open.Count > 0 && _options.Patience is null) await AskAllAsync(open, started, RoutedReads.LongPatience, isPatient: true).ConfigureAwait(false);
+        while (_isLate && _options.Patience is null && await RoutedReads.AwaitsHoldersAsync(_routed, started, _cancellation).ConfigureAwait(false))
+        {
+            _found.Headers[_routed.Self] = _own = RoutedReads.OwnHeader(_routed, _options.AtLeast);
+            ReadOwn(open, null);
+            await AskAllAsync(open, started, RoutedReads.LongPatience, isPatient: true).ConfigureAwait(false);
+        }
+
         if (open.Count > 0) _found.Failure = _isLate ? RoutedReads.Late() : RoutedReads.Incomplete(_routed, _failures);
     }
 
-    private void ReadOwn(List<int> indexes)
+    private void ReadOwn(List<int> indexes, IReadView? own)
     {
         if (_options.OthersOnly) return;
-        var given = _isSteady && _options.Own is { } own && _routed.Table.In(own.Catalog)?.Routing is { Relied: [var relied] } && relied.Id == _layout.Id;
+        var given = _isSteady && own is not null && _routed.Table.In(own.Catalog)?.Routing is { Relied: [var relied] } && relied.Id == _layout.Id;
         using var opened = given ? null : _routed.Table.Database.OpenView();
-        var view = opened ?? _options.Own!;
+        var view = opened ?? own!;
         if (_routed.Table.In(view.Catalog) is not { } table) throw RoutedReads.Dropped(_routed.Table);
         foreach (var i in indexes)
             if (view.ReadRow(table, _keys[i]) is { IsGoneHere: false } row) Unite(i, row);
@@ -176,7 +184,7 @@ internal sealed class RoutedLookup
         // A row that moves while the nodes are asked may be in no answer. Its new holder has it by the second round.
         if (answers.Exists(answer => answer.Header.QuietMs <= _routed.Table.Now - started))
         {
-            ReadOwn(open);
+            ReadOwn(open, _options.Own);
             answers = await AskAsync(answers.ConvertAll(answer => (answer.Header.Node, answer.Share)), patience).ConfigureAwait(false);
         }
 

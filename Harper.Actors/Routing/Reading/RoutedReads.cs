@@ -9,6 +9,8 @@ namespace Harper.Actors.Routing;
 /// <summary>What all readers of routed tables judge alike.</summary>
 internal static class RoutedReads
 {
+    private const int LatePauseMs = 100;
+
     /// <summary>How long a reader waits for nodes without which it has no answer. They may only be busy.</summary>
     public static readonly TimeSpan LongPatience = TimeSpan.FromSeconds(6);
 
@@ -25,6 +27,17 @@ internal static class RoutedReads
     /// <summary>Whether those of the nodes that have all that a session has seen are complete by themselves.</summary>
     public static bool AreFresh(List<RoutedHeader> headers, Func<List<RoutedHeader>, bool> isComplete) =>
         headers.FindAll(header => header is { HasReached: true, IsBehind: false }) is { Count: > 0 } fresh && isComplete(fresh);
+
+    /// <summary>
+    /// Pauses for holders that lack what a session has seen. They get the last changes of a node that has just gone from its other peers, which takes seconds.
+    /// </summary>
+    /// <returns>False: the reader has waited long enough.</returns>
+    public static async Task<bool> AwaitsHoldersAsync(RoutedTable routed, double since, CancellationToken cancellation)
+    {
+        if (routed.Table.Now - since > LongPatience.TotalMilliseconds) return false;
+        await routed.Table.Holders.PauseAsync(LatePauseMs, cancellation).ConfigureAwait(false);
+        return true;
+    }
 
     /// <summary>Begins with the original's words (R-SHD-12).</summary>
     public static OperationError Incomplete(RoutedTable routed, Dictionary<NodeName, string> failures)

@@ -29,6 +29,9 @@ internal sealed class RoutedScan(RoutedReader reader, StretchQuestion question, 
     /// <summary>Up to here the scan has given its records.</summary>
     private IndexPlace? _after;
 
+    /// <summary>Since when the holders lack what the session has seen; null: they do not.</summary>
+    private double? _lateSince;
+
     private bool _mayBeCalm = true, _mayBeNarrow = true, _isPatient;
 
     /// <summary>Asks once. It may find nothing though records follow.</summary>
@@ -82,14 +85,20 @@ internal sealed class RoutedScan(RoutedReader reader, StretchQuestion question, 
 
         var headers = _sources.ConvertAll(source => source.Header!);
         var isComplete = IsComplete(headers);
-        if (isComplete && (reader.AtLeast is not { Count: > 0 } || RoutedReads.AreFresh(headers, IsComplete))) return true;
+        if (isComplete && (reader.AtLeast is not { Count: > 0 } || RoutedReads.AreFresh(headers, IsComplete)))
+        {
+            _lateSince = null;
+            return true;
+        }
+
         if (_place is not null && !headers.TrueForAll(IsProven)) _mayBeNarrow = false;
-        else if (_isPatient) throw isComplete ? RoutedReads.Late() : RoutedReads.Incomplete(_routed, _failures);
-        else
+        else if (!_isPatient)
         {
             _isPatient = true;
             _failures.Clear();
         }
+        else if (!isComplete) throw RoutedReads.Incomplete(_routed, _failures);
+        else if (!await RoutedReads.AwaitsHoldersAsync(_routed, _lateSince ??= oldest, cancellation).ConfigureAwait(false)) throw RoutedReads.Late();
 
         return Restart();
     }
