@@ -15,6 +15,7 @@ namespace Harper.Tests.Model;
 internal sealed class World(RealCluster real, int patience)
 {
     private readonly double _began = real.Clock.NowMs;
+    private bool _wasCut;
 
     public RealCluster Real => real;
 
@@ -162,6 +163,9 @@ internal sealed class World(RealCluster real, int patience)
         var before = Expected.Connected.ToDictionary(node => node, Expected.ReleaseAt);
         Expected.Replicate();
         await real.UntilReplicatedAsync(Expected.Connected);
+        if (_wasCut && Expected.IsWhole)
+            foreach (var table in new[] { Shop.Roaming, Shop.Vault }.Intersect(Expected.Written.Select(each => each.Table))) await real.UntilPlacedAsync(table);
+        _wasCut = !Expected.IsWhole;
         foreach (var (node, release) in before)
             if (Expected.ReleaseAt(node) != release) await RealCluster.UntilRunsAsync(real[node], Expected.ReleaseAt(node));
 

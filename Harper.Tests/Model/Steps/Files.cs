@@ -67,6 +67,8 @@ internal sealed partial record Export(char Node, Table Table, string Format) : S
         if (spellsJson && job.Member("message").ToString() is var message && message.Contains("'name'", StringComparison.Ordinal)
             && message.Contains("JSON", StringComparison.Ordinal)) return;
 
+        // The model does not follow the copy, to which another node may have written unseen.
+        if (!world.Expected.IsWhole) world.Expected.Crossed.UnionWith(expected.Keys.Select(key => (copy.Name, key)));
         await node.JobAsync(new { operation = "csv_file_load", table = copy.Name, file_path = file });
         var (before, after) = (await road.SearchAsync(new Query(Table)), await road.SearchAsync(new Query(copy)));
         if (World.Compare(road, expected, after.EnumerateArray()) is { } difference) throw new Difference(Law.ExportsLoadAsTheyWere, difference);
