@@ -125,10 +125,10 @@ public sealed class SpreadTables
     }
 
     /// <summary>The tables of which some record may have no other copy that can be reached than those on these peers.</summary>
-    internal IEnumerable<SpreadTable> DependingOn(IReadOnlyCollection<NodeName> peers) => All.Where(table =>
+    internal IEnumerable<SpreadTable> DependingOn(IReadOnlyCollection<NodeName> peers, bool soon = false) => All.Where(table =>
         table.Share().Map.Nodes is var nodes && nodes.Any(node => peers.Contains(node.Name))
         && (table.Definition is { IsRouted: true }
-            ? !RoutingSteps.CanDoWithout(table.Routed.Steering.Look().Situation, peers) : IsNeeded(table, nodes, peers)));
+            ? !RoutingSteps.CanDoWithout(table.Routed.Steering.Look().Situation, peers, soon) : IsNeeded(table, nodes, peers)));
 
     private static bool IsNeeded(SpreadTable table, ImmutableArray<HolderNode> nodes, IReadOnlyCollection<NodeName> peers) =>
         table.Coverage?.IsMetBy(nodes.Where(node => node.State == HolderState.Present && !peers.Contains(node.Name))

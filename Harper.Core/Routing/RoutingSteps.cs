@@ -73,10 +73,11 @@ internal static class RoutingSteps
     }
 
     /// <summary>Whether every record has a holder that answers, is up to date, and is none of these.</summary>
-    public static bool CanDoWithout(RoutingSituation now, IReadOnlyCollection<NodeName> leaving)
+    /// <param name="soon">Holders that are catching up count too.</param>
+    public static bool CanDoWithout(RoutingSituation now, IReadOnlyCollection<NodeName> leaving, bool soon = false)
     {
         var staying = now.Members.Where(member => !leaving.Contains(member.Name)).Select(member => (member.Name, Report: now.ReportOfPresent(member)))
-            .Where(each => each.Report is { IsBehind: false }).Select(each => (each.Name, each.Report!.Life)).ToHashSet();
+            .Where(each => each.Report is { } report && (soon || !report.IsBehind)).Select(each => (each.Name, each.Report!.Life)).ToHashSet();
         return now.Own.Routing is { Relied.IsEmpty: false } && now.Heard.Prepend(now.Own).SelectMany(report => report.Routing?.Relied ?? []).Distinct()
             .All(layout => !layout.Nodes.Any(node => leaving.Contains(node.Name)) || layout.IsCoveredBy(node => staying.Contains((node.Name, node.Life))));
     }

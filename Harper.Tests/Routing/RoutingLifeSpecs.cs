@@ -82,6 +82,20 @@ public sealed class RoutingLifeSpecs
         await AllAnswerAsync(cluster);
     }
 
+    /// <summary>Nodes are behind for some seconds whenever a peer has gone, which is when an operator removes it.</summary>
+    [Fact]
+    public async Task A_removal_should_wait_for_holders_that_are_catching_up()
+    {
+        await using var cluster = await RoutedCluster.StartAsync(3, new { copies = 2 });
+        var (asked, gone) = (cluster[0], cluster[2]);
+        await cluster.StopAsync(gone);
+        RoutedCluster.Routed(asked).IsBehind = true;
+        var removal = asked.TryCallAsync(new { operation = "remove_node", hostname = gone.Name });
+        await Wait.PassAsync(TimeSpan.FromMilliseconds(300), removal);
+        RoutedCluster.Routed(asked).IsBehind = false;
+        Assert.Equal(200, (await removal).Status);
+    }
+
     [Fact]
     public async Task Last_copies_should_be_missed_aloud_and_given_up_only_by_force()
     {

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Diagnostics;
 using System.Text.Json;
 using Harper.Actors.Membership;
 using Harper.Actors.Operations;
@@ -14,7 +15,7 @@ namespace Harper.Actors.Cluster;
 /// <summary><c>remove_node</c> and <c>remove_node_back</c>: a node leaves the cluster, and the deletion of its record gossips (R-CLU-15 to 17).</summary>
 internal sealed partial class NodeRemoval(MembershipClient membership, PeerCalls calls, PeerBoard board, SpreadTables spread, ILogger<NodeRemoval> log)
 {
-    private static readonly TimeSpan CallDeadline = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan CallDeadline = TimeSpan.FromSeconds(5), CatchUpDeadline = TimeSpan.FromSeconds(20);
 
     /// <summary>Takes a node out of the voters.</summary>
     public Func<NodeName, CancellationToken, Task> Retire { get; init; } = (_, _) => Task.CompletedTask;
@@ -42,10 +43,23 @@ internal sealed partial class NodeRemoval(MembershipClient membership, PeerCalls
         }
 
         if (leaving.Count == 0 || (body.TryGetProperty("force", out var force) && force.ValueKind == JsonValueKind.True)) return;
-        if (spread.DependingOn(leaving).FirstOrDefault() is { } depending)
+
+        // The other holders are behind for some seconds after a node has gone, which is when an operator removes it.
+        for (var started = Stopwatch.GetTimestamp(); spread.DependingOn(leaving).FirstOrDefault() is { } behind;)
         {
-            throw new OperationError(409, $"Records of {depending} may have their last copy on {string.Join(", ", leaving)}: give them more copies with 'set_residency' "
-                + "and wait until 'residency_status' says 'in place', or give them up with 'force': true");
+            if (spread.DependingOn(leaving, soon: true).FirstOrDefault() is { } depending)
+            {
+                throw new OperationError(409, $"Records of {depending} may have their last copy on {string.Join(", ", leaving)}: give them more copies with 'set_residency' "
+                    + "and wait until 'residency_status' says 'in place', or give them up with 'force': true");
+            }
+
+            if (Stopwatch.GetElapsedTime(started) > CatchUpDeadline)
+            {
+                throw new OperationError(409, $"Records of {behind} may have their last copy on {string.Join(", ", leaving)}, because their other holders are still "
+                    + "catching up: try again when 'residency_status' says 'in place', or give them up with 'force': true");
+            }
+
+            await Task.Delay(100, cancellation).ConfigureAwait(false);
         }
 
         var judged = spread.All.SelectMany(table => spread.Peers.PeersOf(table).Select(peer => (table.ToString(), peer.Peer))).ToHashSet();
