@@ -52,7 +52,7 @@ internal sealed class GroupSealing
         foreach (var table in group.ChangedTables) table.VectorIndexes?.Begin(group.State.Commits + 1);
         if (group.SchemaChanged && group.ChangedTables.Any(table => table.Definition.Residency is not null)) RaiseFormat(group, MetaKeys.SpreadFormat);
         if (group.SchemaChanged && group.ChangedTables.Any(table => table.Definition.IsAgreed)) RaiseFormat(group, MetaKeys.AgreedFormat);
-        if (group.SchemaChanged && group.ChangedTables.Any(table => table.Definition.Routing is not null)) RaiseFormat(group, MetaKeys.RoutedFormat);
+        if (group.SchemaChanged && group.ChangedTables.Any(table => table.Definition is { Routing: not null } or { IsStrict: true })) RaiseFormat(group, MetaKeys.RoutedFormat);
         if (!group.Positions.RowFilters.IsEmpty) RaiseFormat(group, MetaKeys.RoutedFormat);
         var positions = group.Positions with { Head = group.Head };
         if (positions.Skipped is (var opened, null) && group.Head > opened)

@@ -60,6 +60,7 @@ public static class SchemaAnnouncement
                 Born = table.Born, Began = table.Began, ExportPath = table.ExportPath, Derived = table.Derived.ToText(),
                 Residency = table.Residency?.Rule.Json,
                 ResidencyChanged = table.Residency?.Changed ?? 0,
+                ResidencyLifts = table.Residency?.Lifts ?? 0,
                 IsRouted = table.IsRouted,
                 NestedTypes = table.NestedTypes,
                 Ruled = table.Ruled,
@@ -69,7 +70,7 @@ public static class SchemaAnnouncement
             : null);
 
     private static TableResidency? ResidencyOf(AnnouncedOptions? options) =>
-        options?.Residency is { } rule ? new TableResidency(ResidencyRule.Parse(rule), options.ResidencyChanged) : null;
+        options?.Residency is { } rule ? new TableResidency(ResidencyRule.Parse(rule), options.ResidencyChanged) { Lifts = options.ResidencyLifts } : null;
 
     private static bool TellsOfAgreement(TableDefinition known, AnnouncedTable table) => table.Options is { } options && Commit.AgreementRules.IsNews(
         known, options.AgreedSince, options.Ruled, table.Attributes.Where(attribute => attribute.IsUnique).Select(attribute => attribute.Name));

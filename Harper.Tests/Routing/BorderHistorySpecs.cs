@@ -12,6 +12,8 @@ using Harper.Core.Sessions;
 using Harper.Core.TransactionLog;
 using Harper.Core.Transactions;
 using Harper.Core.Values;
+using Harper.Core.Wire;
+using Harper.Core.Wire.Control;
 using Harper.Tests.Support;
 using Xunit;
 
@@ -81,6 +83,34 @@ public sealed class BorderHistorySpecs
         var error = new PartlyWritten([true, false], [], [1], cause).ToError();
         Assert.Equal(WriteOutcomeKind.Untouched, RepeatRules.OutcomeOf(502, Encoding.UTF8.GetBytes(cause)));
         Assert.Equal(WriteOutcomeKind.Ran, RepeatRules.OutcomeOf(error.Status, Encoding.UTF8.GetBytes(error.Message)));
+    }
+
+    [Fact]
+    public void Only_a_node_that_knew_a_border_should_lift_it()
+    {
+        using TestDatabase member = OfShard(1), away = OfShard(1), joiner = OfShard(2);
+        var open = ResidencyRule.Parse("""{"copies":2}""");
+        CreateStrict(member);
+        Tell(member, away);
+        joiner.Now += 10;
+        joiner.CreateTable(TestDatabase.Dogs, spec => spec with { Residency = new TableResidency(open, IsFromSchema: true) });
+        Tell(joiner, member);
+        Tell(member, joiner);
+        Assert.Equal((true, true), (member.Table.IsStrict, joiner.Table.IsStrict));
+
+        joiner.Commit<CommitResult.SchemaChanged>(new CommitRequest.Schema([new SchemaEdit.Spread(TestDatabase.Dogs, open)]));
+        joiner.Reopen();
+        Tell(away, joiner);
+        Tell(joiner, member);
+        Tell(member, away);
+        Assert.All([member, away, joiner], node => Assert.Equal(open.Json, node.Table.Residency!.Rule.Json));
+
+        static void Tell(TestDatabase from, TestDatabase to)
+        {
+            var frame = new ControlFrame.DbSchema(SchemaAnnouncement.Of(from.Engine.Catalog, TableFilter.All, withOptions: true), DatabaseName.Data);
+            var heard = (ControlFrame.DbSchema)ControlFrameCodec.Decode(ControlFrameCodec.Encode(frame), FrameLimits.Default);
+            to.Commit<CommitResult.SchemaChanged>(new CommitRequest.Schema(SchemaAnnouncement.Edits(to.Engine.Catalog, DatabaseName.Data, heard.Tables)));
+        }
     }
 
     private static TestDatabase OfShard(int shard) => new(settings: EngineSettings.Default with { Shard = shard }, withTable: false);

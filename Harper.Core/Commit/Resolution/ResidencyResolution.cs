@@ -68,7 +68,7 @@ internal static class ResidencyResolution
     {
         var before = table.Definition.Residency;
         if (before?.Rule.Json != rule.Json || (!isFromSchema && table.Definition.Routing?.Loss is not null))
-            Become(group, table, new TableResidency(rule, Math.Max(group.NextVersion, Math.BitIncrement(before?.Changed ?? 0)), isFromSchema));
+            Become(group, table, TableResidency.After(before, rule, group.NextVersion, isFromSchema));
         else if (before.IsFromSchema != isFromSchema)
             Become(group, table, before with { IsFromSchema = isFromSchema });
     }

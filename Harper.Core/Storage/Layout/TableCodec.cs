@@ -33,6 +33,7 @@ internal static class TableCodec
 {
     private const byte SchemaDefined = 1, Sealed = 2, Audit = 4, Exported = 8, Declared = 16, Thinned = 32, NoTopics = 64;
     private const byte Indexed = 1, PrimaryKey = 2, Nullable = 4, HasLeft = 8, Unique = 16;
+    private const byte FromSchema = 1, Lifts = 2;
 
     public static void Write(ByteBuilder to, StoredTable table)
     {
@@ -52,7 +53,7 @@ internal static class TableCodec
         foreach (var attribute in definition.Attributes) Write(to, attribute);
         WriteLives(to, table);
         to.Text(definition.ExportPath).Text(definition.Derived.ToText());
-        if (definition.Residency is { } residency) to.Text(residency.Rule.Json).Double(residency.Changed).Byte(residency.IsFromSchema ? (byte)1 : (byte)0);
+        if (definition.Residency is { } residency) WriteResidency(to, residency);
         else to.Text(null);
         to.Text(definition.NestedTypes).Double(definition.Ruled);
         if (definition.Indexes.IsEmpty && !definition.IsAgreed && definition.Routing is null) return;
@@ -88,7 +89,7 @@ internal static class TableCodec
         // A table that an earlier version stored ends here.
         var exportPath = parser.Left > 0 ? parser.Text() : null;
         var derived = parser.Left > 0 ? parser.Text() : null;
-        var residency = parser.Left > 0 && parser.Text() is { } rule ? new TableResidency(ResidencyRule.Parse(rule), parser.Double(), parser.Byte() != 0) : null;
+        var residency = parser.Left > 0 && parser.Text() is { } rule ? ReadResidency(ref parser, rule) : null;
         var (nestedTypes, ruled) = parser.Left > 0 ? (parser.Text(), parser.Double()) : default;
         var definition = new TableDefinition
         {
@@ -154,6 +155,19 @@ internal static class TableCodec
         }
 
         return (born, parser.Double());
+    }
+
+    /// <summary>Only a table that was once strict has lifted a border, so earlier formats never meet that field.</summary>
+    private static void WriteResidency(ByteBuilder to, TableResidency residency)
+    {
+        to.Text(residency.Rule.Json).Double(residency.Changed).Byte((byte)((residency.IsFromSchema ? FromSchema : 0) | (residency.Lifts > 0 ? Lifts : 0)));
+        if (residency.Lifts > 0) to.Double(residency.Lifts);
+    }
+
+    private static TableResidency ReadResidency(ref ByteParser parser, string rule)
+    {
+        var (changed, flags) = (parser.Double(), parser.Byte());
+        return new TableResidency(ResidencyRule.Parse(rule), changed, (flags & FromSchema) != 0) { Lifts = (flags & Lifts) != 0 ? parser.Double() : 0 };
     }
 
     private static ImmutableArray<DeclaredIndex> ReadIndexes(ref ByteParser parser)

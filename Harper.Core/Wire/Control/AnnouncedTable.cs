@@ -53,6 +53,9 @@ public sealed record AnnouncedOptions(
     /// <summary>When that rule was set.</summary>
     public double ResidencyChanged { get; init; }
 
+    /// <inheritdoc cref="Residency.TableResidency.Lifts"/>
+    internal double ResidencyLifts { get; init; }
+
     /// <inheritdoc cref="Schema.TableSpec.IsRouted"/>
     internal bool IsRouted { get; init; }
 
