@@ -85,8 +85,26 @@ public sealed class EdgeClusterSpecs : ClusterSpecBase
         await AlarmAsync(hub, "nothing of orders flows");
     }
 
-    private static object[] Entries(string store) =>
-        [new { database = "system" }, new { database = "data", edge = Edge, where = new { orders = new { store } } }];
+    [Fact]
+    public async Task A_hub_should_not_become_the_edge_of_its_edge_which_lacks_its_rows()
+    {
+        var (hub, edge) = (await StartAsync(Hub), await StartAsync(Edge));
+        await hub.CallAsync(new { operation = "create_table", table = "orders", primary_key = "id" });
+        await LinkAsync(edge, "add_node", "lisbon");
+        await WriteAsync(hub, "insert", """{"id":1,"store":"lisbon"}""");
+        await HasAsync(edge, 1);
+        await WriteAsync(edge, "update", """{"id":1,"store":"porto"}""");
+        await HasAsync(edge);
+
+        var swapped = Entries("faro", Hub);
+        await edge.CallAsync(new { operation = "update_node", hostname = Hub, authorization = Credentials, sendsTo = swapped, receivesFrom = swapped });
+        await AlarmAsync(hub, "end the filter");
+        await edge.CallAsync(new { operation = "add_node", hostname = Hub });
+        foreach (var node in Nodes) await HasAsync(node, 1);
+    }
+
+    private static object[] Entries(string store, string edge = Edge) =>
+        [new { database = "system" }, new { database = "data", edge, where = new { orders = new { store } } }];
 
     private static object RouteTo(string host) => new { host, sendsTo = Entries("lisbon"), receivesFrom = Entries("lisbon") };
 

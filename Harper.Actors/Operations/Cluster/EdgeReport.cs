@@ -42,5 +42,5 @@ internal static class EdgeReport
     private static string? Refusal(DatabaseConnectionStatus status) =>
         status.Connected || status.Sending is { Connected: true } ? null
         : ((string?[])[status.LastError?.Reason, status.Sending?.LastError])
-            .FirstOrDefault(reason => reason?.StartsWith(EdgeGreeting.Differ, StringComparison.Ordinal) == true);
+            .FirstOrDefault(reason => reason == EdgeGreeting.Swapped || reason?.StartsWith(EdgeGreeting.Differ, StringComparison.Ordinal) == true);
 }
