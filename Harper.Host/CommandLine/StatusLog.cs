@@ -6,6 +6,7 @@ namespace Harper.Host.CommandLine;
 internal sealed class StatusLog(TextWriter output, TimeProvider clock)
 {
     private readonly Dictionary<string, string> _said = new(StringComparer.Ordinal);
+    private List<string> _connections = [];
 
     public async Task FollowAsync(StatusPicture first, Func<Task<StatusPicture>> read, TimeSpan interval, CancellationToken cancellation)
     {
@@ -34,11 +35,12 @@ internal sealed class StatusLog(TextWriter output, TimeProvider clock)
         if (picture.Voters is { } voters) Say("voters", voters);
         var lines = picture.Lines.ToDictionary(line => $"{line.Peer} {line.Database}", line => line.ToString());
         if (picture.Alarms.Count > 0 || _said.ContainsKey("alarms")) Say("alarms", picture.Alarms.Count == 0 ? "what was alarmed is right again" : string.Join('\n', picture.Alarms));
-        foreach (var gone in _said.Keys.Where(key => key is not ("" or "alone" or "alarms" or "voters" or "far") && !lines.ContainsKey(key)).ToList())
+        foreach (var gone in _connections.Where(key => !lines.ContainsKey(key)))
         {
             _said.Remove(gone);
             Write($"{gone} is gone");
         }
+        _connections = [.. lines.Keys];
         foreach (var (key, line) in lines) Say(key, line);
     }
 

@@ -14,6 +14,8 @@ namespace Harper.Tests.Model;
 /// <param name="patience">Seconds to wait for what the nodes do in the background.</param>
 internal sealed class World(RealCluster real, int patience)
 {
+    private const int SessionTries = 4;
+
     private readonly double _began = real.Clock.NowMs;
     private bool _wasCut;
 
@@ -81,14 +83,21 @@ internal sealed class World(RealCluster real, int patience)
     /// <returns>Null: it was taken.</returns>
     public static async Task<Refusal?> AttemptAsync(Func<Task> request, params Table[] tables)
     {
-        try
+        for (var tries = 1; ; tries++)
         {
-            await request();
-            return null;
-        }
-        catch (Refusal refusal) when (refusal.Status is >= 400 and < 500 || (refusal.Status == 502 && tables.Any(table => table.IsSpread)))
-        {
-            return refusal;
+            try
+            {
+                await request();
+                return null;
+            }
+            catch (Refusal refusal) when (refusal.Status is >= 400 and < 500 || (refusal.Status == 502 && tables.Any(table => table.IsSpread)))
+            {
+                return refusal;
+            }
+            catch (Refusal refusal) when (refusal.Status == 503 && tries < SessionTries && refusal.Answer.Contains("X-Harper-Session", StringComparison.Ordinal))
+            {
+                // A holder may show the client a change of a node that is gone before a relay has told all others of it. The node has waited, and done nothing.
+            }
         }
     }
 
