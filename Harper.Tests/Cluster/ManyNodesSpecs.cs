@@ -7,23 +7,30 @@ namespace Harper.Tests.Cluster;
 /// <summary>What keeps a node cheap among many: a newcomer restarts no stream between the others, and connections with nothing to do have no timers.</summary>
 public sealed class ManyNodesSpecs : ClusterSpecBase
 {
+    /// <summary>A node stops serving while it takes its first copy, and may be relayed for that moment. So this one has copied before.</summary>
     [Fact]
-    public async Task A_newcomer_should_restart_no_stream_between_the_others_and_be_relayed_by_none()
+    public async Task A_node_that_comes_should_restart_no_stream_between_the_others_and_be_relayed_by_none()
     {
         var (a, b) = (await StartAsync(1, 2, 3), await StartAsync(2, 1, 3));
         await a.InsertAsync("dog", 1, "a");
         await Wait.UntilAsync(() => b.Has("dog", 1), "the first write has come");
         await b.InsertAsync("dog", 2, "b");
+        var c = await StartAsync(3, 1, 2);
+        await Wait.UntilAsync(() => c.Has("dog", 2), "the newcomer has copied");
+        await RestAsync(8, a, b, c);
+        var direct = await StreamsAsync(a, b);
+        await c.DisposeAsync();
+        await Wait.UntilAsync(async () => await StreamsAsync(a, b) is { } stream && stream != direct, "the node that has gone is relayed");
         await RestAsync(4, a, b);
         var before = await StreamsAsync(a, b);
 
-        var c = await StartAsync(3, 1, 2);
-        await Wait.UntilAsync(() => c.Has("dog", 2), "the newcomer has copied");
+        c = await RestartAsync(c);
         await RestAsync(8, a, b, c);
         var sent = SentAsData(a, b);
         await c.InsertAsync("dog", 3, "c");
         await Wait.UntilAsync(() => a.Has("dog", 3) && b.Has("dog", 3), "the newcomer is heard");
         await RestAsync(8, a, b, c);
+        Assert.NotNull(before);
         Assert.Equal(before, await StreamsAsync(a, b));
         Assert.Equal(sent, SentAsData(a, b));
     }
@@ -50,8 +57,9 @@ public sealed class ManyNodesSpecs : ClusterSpecBase
 
     private static long SentAsData(ClusterNode from, ClusterNode to) => from.Board.Find(new(to.Name))!.Databases["data"].Sending!.Transactions;
 
-    private static async Task<string> StreamsAsync(ClusterNode from, ClusterNode to) =>
-        (await FindAsync(from, $"node/peers/{to.Name}")).Children.Single(socket => socket.Path.Contains("sending-data")).Children.Single().Path;
+    /// <summary>Null: one stream is just replacing another.</summary>
+    private static async Task<string?> StreamsAsync(ClusterNode from, ClusterNode to) =>
+        (await FindAsync(from, $"node/peers/{to.Name}")).Children.Single(socket => socket.Path.Contains("sending-data")).Children is [var one] ? one.Path : null;
 
     private static async Task RestAsync(int connections, params ClusterNode[] nodes)
     {

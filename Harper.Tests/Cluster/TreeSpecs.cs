@@ -72,7 +72,8 @@ public sealed class TreeSpecs : ClusterSpecBase
         Assert.Equal((false, $"{OfB} is a leaf, and has not dialled this node"), (failed.Answered, failed.Message));
 
         ofB = await StartAsync(Options(OfB, SettlesSoon, B) with { Stores = _storesOfB });
-        await Wait.UntilAsync(() => !((ClusterNode[])[a, b, ofA, ofB]).Any(HasRow), "the row is gone everywhere, and its tombstone too");
+        await Wait.UntilAsync(() => !((ClusterNode[])[a, b, ofA, ofB]).Any(HasRow), "the row is gone everywhere, and its tombstone too",
+            seen: () => $"It is on {string.Join(", ", ((ClusterNode[])[a, b, ofA, ofB]).Where(HasRow).Select(node => node.Name))}");
     }
 
     [Fact]
@@ -176,6 +177,11 @@ public sealed class TreeSpecs : ClusterSpecBase
         await Wait.UntilAsync(
             () => Nodes.All(node => node.Has("dog", 1) && node.Members.Length == 4 && node.Connected.Length == (node == a || node == b ? 2 : 1)),
             "the tree stands");
+
+        // A tombstone that comes by a copy is settled only after the next write, so no copy may be left to repeat.
+        await Wait.UntilAsync(
+            () => Nodes.All(node => node.Databases.Find(DatabaseName.Data)!.Engine.Positions is { Copy: null } at && at.Through.ContainsKey(new NodeName(A))),
+            "all copies have ended");
         return (a, b, ofA, ofB);
     }
 }

@@ -61,6 +61,7 @@ public sealed class LinkClusterSpecs : ClusterSpecBase
         await b.CallAsync(new { operation = "set_link", hostname = a.Name, rate_limit = "10kB" });
         await a.CallAsync(new { operation = "set_link", hostname = b.Name, compression = "never" });
         await Wait.UntilAsync(async () => Figure(await LinkAsync(a, b), "rateLimitOfPeer") == 10_000, "the sender hears the limit");
+        await Wait.UntilAsync(async () => !(await SocketAsync(a, b)).TryGetProperty("compressing", out _), "the sender compresses no longer");
         await InsertAsync(a, 3, new string('x', 4_000_000));
         await Wait.UntilAsync(() => a.Board.Find(new NodeName(b.Name))!.Throttled > TimeSpan.Zero, "the sender waits");
         Assert.False(b.Has("dog", 3));

@@ -16,9 +16,14 @@ public sealed class NewcomerLogSpecs
 
         var (status, _) = await newcomer.RunAsync(new { operation = "upsert", table = "patient", records = new[] { new { id = "SECRET" } } });
         await newcomer.CallAsync(new { operation = "create_table", table = "dog", primary_key = "id" });
-        await newcomer.CallAsync(new { operation = "upsert", table = "dog", records = new[] { new { id = "ORDINARY" } } });
 
-        await Wait.UntilAsync(() => Traces.InFiles(newcomer.Root, "ORDINARY").Exists(file => file.Contains("hdb.log")), "later requests are logged");
+        await Wait.UntilAsync(
+            async () =>
+            {
+                await newcomer.CallAsync(new { operation = "upsert", table = "dog", records = new[] { new { id = "ORDINARY" } } });
+                return Traces.InFiles(newcomer.Root, "ORDINARY").Exists(file => file.Contains("hdb.log"));
+            },
+            "later requests are logged");
         Assert.NotEqual(200, status);
         Assert.Empty(Traces.InFiles(newcomer.Root, "SECRET"));
     }

@@ -39,6 +39,13 @@ public sealed class RoutedAbsenceSpecs
         ];
         foreach (var request in north) Assert.Equal(await AnswerAsync(reader, request, "whole"), await AnswerAsync(reader, request, "cat"));
 
+        // Both nodes of the north may be behind for some seconds after the south has gone.
+        cluster.Nodes.ForEach(node => RoutedCluster.Routed(node, "cat").IsBehind = true);
+        var reading = AnswerAsync(reader, north[2], "cat");
+        await Wait.PassAsync(TimeSpan.FromMilliseconds(300), reading);
+        cluster.Nodes.ForEach(node => RoutedCluster.Routed(node, "cat").IsBehind = false);
+        Assert.Equal(await AnswerAsync(reader, north[2], "whole"), await reading);
+
         string[] needy =
         [
             Count, Keys, Indexed, """{"operation":"describe_table","table":"TABLE","exact_count":true}""",
@@ -126,7 +133,7 @@ public sealed class RoutedAbsenceSpecs
         await using var cluster = await RoutedCluster.StartAsync(3, by == "id" ? new { copies = 2 } : new { by, copies = 2 });
         await cluster[0].CallAsync(new { operation = "insert", table = "dog", records = Enumerable.Range(0, 30).Select(Record) });
         await Wait.UntilAsync(() => Enumerable.Range(0, 30).All(id => HoldersOf(id).Count == 2), "each record is on its two holders");
-        Assert.All(await VerifyAsync(cluster[0]), state => Assert.Equal("equal", state));
+        foreach (var node in cluster.Nodes) await Wait.UntilAsync(async () => await VerifyAsync(node) is ["equal", "equal"], "all compare as equal");
 
         // One holder gets a change and a delete that no log shows.
         var holders = HoldersOf(1);
@@ -140,15 +147,14 @@ public sealed class RoutedAbsenceSpecs
         Assert.Equal(later, RoutedCluster.Stored(holders[1], 1)!.Base);
         Assert.False(RoutedCluster.Stored(holders[1], deleted)!.Exists);
         Assert.Equal(holders, HoldersOf(1));
-        Assert.All(await VerifyAsync(holders[0]), state => Assert.Equal("equal", state));
+        Assert.Equal(["equal", "equal"], await VerifyAsync(holders[0]));
 
         List<ClusterNode> HoldersOf(int id) => cluster.Nodes.FindAll(node => RoutedCluster.Stored(node, id) is { IsPassing: false });
 
-        static async Task<string?[]> VerifyAsync(ClusterNode node)
+        static async Task<string[]> VerifyAsync(ClusterNode node)
         {
             var tables = (await node.CallAsync(new { operation = "verify_database" })).GetProperty("tables");
-            Assert.Equal(2, tables.GetArrayLength());
-            return [.. tables.EnumerateArray().Select(table => table.GetProperty("state").GetString())];
+            return [.. tables.EnumerateArray().Select(table => table.GetProperty("state").GetString()!)];
         }
     }
 

@@ -149,7 +149,9 @@ public sealed class RoutedReadSpecs(RoutedKennel kennel) : IClassFixture<RoutedK
         var ahead = new SessionToken(0, [new SessionMark(SessionMark.KeyOf(DatabaseName.Data, origin), 1e15)]);
         using var late = reader.Data.Open(OperationNode.Admin with { Seen = new SessionReads(ahead) });
         using var records = late.Search(late.Table(DatabaseName.Data, new TableName("dog"), Grants.Read), new SearchQuery(null));
-        Assert.Equal(503, (await Assert.ThrowsAsync<OperationError>(async () => await records.MoveNextAsync())).Status);
+        var refusal = await Assert.ThrowsAsync<OperationError>(async () => await records.MoveNextAsync());
+        MissedDeadlineException.ThrowIfHolderWasLate(refusal.Message);
+        Assert.Equal(503, refusal.Status);
     }
 
     /// <summary>Nodes are behind for some seconds whenever a peer has gone, and the C# client always has a session.</summary>

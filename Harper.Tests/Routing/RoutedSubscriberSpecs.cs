@@ -94,7 +94,7 @@ public sealed class RoutedSubscriberSpecs
         Assert.All(Dogs, id => Assert.Equal(["put a", "put b"], reader.Of(id)));
 
         await cluster[0].CallAsync(new { operation = "set_residency", table = "dog", replicateTo = 0 });
-        await reader.UntilAsync(37);
+        await reader.UntilAsync(37, resets: 1);
         Assert.Equal("reset ", reader.Events.ElementAt(24).Text);
         Assert.All(Dogs, id => Assert.Equal(["put a", "put b", "put b"], reader.Of(id)));
     }
@@ -102,7 +102,7 @@ public sealed class RoutedSubscriberSpecs
     [Fact]
     public async Task A_listener_that_moves_within_a_transaction_should_miss_no_message_where_the_routed_writes_are_absent()
     {
-        await using var cluster = await RoutedCluster.StartAsync(2, new { copies = 1 });
+        await using var cluster = await StreamingAsync(new { copies = 1 }, nodes: 2);
         var own = Dogs.Where(id => RoutedCluster.Routed(cluster[0]).Layout.Holds(new NodeName(cluster[0].Name), KeyCodec.FromNumber(id), null));
         var start = (await ListenAsync(cluster[0], null)).GetProperty("place").GetString();
         object[] operations =
@@ -121,9 +121,9 @@ public sealed class RoutedSubscriberSpecs
     }
 
     /// <summary>While first copies run, a holder may get its row late, and a subscriber then begins anew. These specs count events, so they wait.</summary>
-    private static async Task<RoutedCluster> StreamingAsync(object? residency)
+    private static async Task<RoutedCluster> StreamingAsync(object? residency, int nodes = 3)
     {
-        var cluster = await RoutedCluster.StartAsync(3, null);
+        var cluster = await RoutedCluster.StartAsync(nodes, null);
         try
         {
             await cluster.UntilStreamingAsync();
@@ -160,7 +160,12 @@ public sealed class RoutedSubscriberSpecs
 
         public string[] Of(int id) => [.. Events.Where(each => each.Id == id).Select(each => each.Text)];
 
-        public Task UntilAsync(int events) => UntilAsync(() => Events.Count >= events);
+        /// <summary>A node that misses the deadline of a question makes its subscribers begin anew.</summary>
+        public async Task UntilAsync(int events, int resets = 0)
+        {
+            await UntilAsync(() => Events.Count >= events);
+            if (Events.Count(each => each.Text == "reset ") > resets) throw new MissedDeadlineException($"A node was silent: {string.Join(", ", Events)}");
+        }
 
         public async ValueTask DisposeAsync()
         {

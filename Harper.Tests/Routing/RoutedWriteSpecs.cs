@@ -29,7 +29,9 @@ public sealed class RoutedWriteSpecs(RoutedWriteSpecs.Three three) : IClassFixtu
         foreach (var node in cluster.Nodes.Skip(1))
         {
             var logged = node.Databases.Find(DatabaseName.Data)!.Engine.ReadLog(0, int.MaxValue).Transactions.SelectMany(entry => entry.Changes);
-            Assert.Equal(ids.Count(id => HoldersOf(cluster, id).Contains(node)), logged.Count(each => each.Change.Table.Value == "dog"));
+            var count = logged.Count(each => each.Change.Table.Value == "dog");
+            if (count == 0) throw new MissedDeadlineException("The stream was so late that the keeper has handed the rows over.");
+            Assert.Equal(ids.Count(id => HoldersOf(cluster, id).Contains(node)), count);
         }
 
         var again = await cluster[1].CallAsync(new { operation = "insert", table = "dog", records = ids.Append(40).Select(id => new { id, age = 9 }) });
@@ -140,7 +142,8 @@ public sealed class RoutedWriteSpecs(RoutedWriteSpecs.Three three) : IClassFixtu
         var records = new[] { new { id = 1, age = 1 } };
         await cluster[2].CallAsync(new { operation = "insert", table, records, replicateTo = new[] { cluster[1].Name }, replicatedConfirmation = 1 });
         await Wait.UntilAsync(
-            () => Stored(cluster[0], 1, table) is null && Stored(cluster[1], 1, table) is not null && Stored(cluster[2], 1, table) is { IsPassing: false },
+            () => cluster.Nodes.TrueForAll(node => Routed(node, table) is { IsProven: true, Layout.IsScattered: true })
+                && Stored(cluster[0], 1, table) is null && Stored(cluster[1], 1, table) is not null && Stored(cluster[2], 1, table) is { IsPassing: false },
             "it lies as wished");
         await cluster[0].CallAsync(new { operation = "update", table, records = new[] { new { id = 1, age = 2 } }, replicatedConfirmation = 2 });
         Assert.All(cluster.Nodes.Skip(1), node => Assert.Equal("age=2 id=1", Text(Stored(node, 1, table))));

@@ -55,13 +55,17 @@ public sealed class StrictSpecs(StrictSpecs.Nodes nodes) : IClassFixture<StrictS
         Assert.Single((await South.CallAsync(Write("insert", "passed", new { id = "KEPT-1" }))).GetProperty("skipped_hashes").EnumerateArray());
         await South.CallAsync(new { operation = "delete", table = "passed", ids = new[] { counted }, replicatedConfirmation = 1 });
 
-        var record = (await South.CallAsync(new { operation = "locate_records", table = "passed", ids = new[] { "KEPT-1" } })).GetProperty("records")[0];
+        var located = await South.CallAsync(new { operation = "locate_records", table = "passed", ids = new[] { "KEPT-1" } });
+        MissedDeadlineException.ThrowIfHolderWasLate(located.GetRawText());
+        var record = located.GetProperty("records")[0];
         Assert.Equal("""["127.0.0.1","127.0.0.3"]""", record.GetProperty("stored_on").GetRawText());
         Assert.Equal("shard 1", record.GetProperty("place").GetString());
         var log = North.Databases.Find(DatabaseName.Data)!.ReadLog(0, int.MaxValue).Transactions;
         Assert.All(log.Where(entry => entry.Changes.Any(each => each.Change.Table.Value == "passed")), entry => Assert.Equal("admin", entry.User));
         AssertOnlyIn(north: true, "KEPT");
-        Assert.StartsWith("""{"holds":true""", (await South.CallAsync(new { operation = "check_residency", table = "passed" })).GetRawText());
+        var check = (await South.CallAsync(new { operation = "check_residency", table = "passed" })).GetRawText();
+        MissedDeadlineException.ThrowIfHolderWasLate(check);
+        Assert.StartsWith("""{"holds":true""", check);
     }
 
     [Fact]
@@ -99,7 +103,8 @@ public sealed class StrictSpecs(StrictSpecs.Nodes nodes) : IClassFixture<StrictS
         await Wait.UntilAsync(
             () => Cluster.Nodes.Select(node => RoutedCluster.Stored(node, 1, "moving") is { Alive: true }).SequenceEqual([false, true, false, true]),
             "the record lies in the south alone");
-        var moved = await ReadAsync(Cluster[3], "moving", 1);
+        JsonElement moved = default;
+        await Wait.UntilAsync(async () => (moved = await ReadAsync(Cluster[3], "moving", 1)).TryGetProperty("later", out _), "the last patch has come");
         Assert.Equal(("Rex", "MOVEDS"), (moved.GetProperty("name").GetString(), moved.GetProperty("later").GetString()));
         AssertOnlyIn(north: false, "MOVEDS");
         AssertOnlyIn(north: true, "MOVEDN");

@@ -107,6 +107,7 @@ public sealed class ClusterNode : IAsyncDisposable
     public async Task<JsonElement> CallAsync(object operation)
     {
         var (status, body) = await TryCallAsync(operation);
+        if (status == 502) MissedDeadlineException.ThrowIfHolderWasLate(body.GetRawText());
         if (status != 200) throw new InvalidOperationException($"{status}: {body.GetRawText()}");
         return body;
     }

@@ -14,4 +14,10 @@ public sealed class MissedDeadlineException(string message) : TimeoutException(m
     {
         if (OfConsensus.Any(words => refusal.Contains(words, StringComparison.Ordinal))) throw new MissedDeadlineException(refusal);
     }
+
+    /// <summary>Questions to the holders of a spread table have such deadlines too.</summary>
+    public static void ThrowIfHolderWasLate(string answer)
+    {
+        if (answer.Contains("no answer in time", StringComparison.Ordinal)) throw new MissedDeadlineException(answer);
+    }
 }

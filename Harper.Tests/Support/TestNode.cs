@@ -100,6 +100,7 @@ internal abstract class TestNode : IAsyncDisposable
     {
         var (status, body) = await RunAsync(operation);
         if (status == (int)HttpStatusCode.ServiceUnavailable) MissedDeadlineException.ThrowIfConsensusWasLate(body.GetRawText());
+        if (status == (int)HttpStatusCode.BadGateway) MissedDeadlineException.ThrowIfHolderWasLate(body.GetRawText());
         if (status != (int)HttpStatusCode.OK) Assert.Fail($"{Address} answers {status}: {body.GetRawText()}{(status == 500 ? $"\n{Output}" : "")}");
         return body;
     }

@@ -82,6 +82,9 @@ internal sealed class RoutedLookup
     /// <summary>Some key was not known only because its nodes lack what the session has seen.</summary>
     private bool _isLate;
 
+    /// <summary>Some key will be known once its holders have caught up.</summary>
+    private bool _comesSoon;
+
     private RoutedLookup(RoutedTable routed, TableDefinition table, IReadOnlyList<RecordKey> keys, LookupOptions options, CancellationToken cancellation)
     {
         (_routed, _table, _keys, _options, _cancellation, _found) = (routed, table, keys, options, cancellation, new FoundRows(keys.Count));
@@ -124,7 +127,7 @@ internal sealed class RoutedLookup
         if (open.Count > 0 && _isSteady && !_options.AsksAll) await AskFirstHoldersAsync(open, patience).ConfigureAwait(false);
         if (open.Count > 0) await AskAllAsync(open, started, patience, isPatient: false).ConfigureAwait(false);
         if (open.Count > 0 && _options.Patience is null) await AskAllAsync(open, started, RoutedReads.LongPatience, isPatient: true).ConfigureAwait(false);
-        while (_isLate && _options.Patience is null && await RoutedReads.AwaitsHoldersAsync(_routed, started, _cancellation).ConfigureAwait(false))
+        while (_comesSoon && _options.Patience is null && await RoutedReads.AwaitsHoldersAsync(_routed, started, _cancellation).ConfigureAwait(false))
         {
             _found.Headers[_routed.Self] = _own = RoutedReads.OwnHeader(_routed, _options.AtLeast);
             ReadOwn(open, null);
@@ -190,14 +193,16 @@ internal sealed class RoutedLookup
 
         List<RoutedHeader> all = [_own, .. answers.Select(answer => answer.Header)];
         var ofTable = _layout.IsScattered ? Judge(all, headers => Completeness.OfTable(headers, headers.Count == members.Length), members.Length) : default;
-        _isLate = false;
+        (_isLate, _comesSoon) = (false, false);
         foreach (var i in open)
         {
             var headers = isNarrow ? all.FindAll(header => header.Node == _routed.Self || _layout.Holds(header.Node, _keys[i], null)) : all;
             var (isComplete, isFresh) = _layout.IsScattered ? ofTable
                 : Judge(headers, some => Completeness.OfKey(_keys[i], some, some.Count == members.Length), members.Length);
             _found.Known[i] = IsWhole(_found[i]) && (isFresh || IsVouched(i, headers));
-            _isLate |= isComplete && !isFresh && !_found.Known[i];
+            if (_found.Known[i]) continue;
+            _isLate |= isComplete && !isFresh;
+            _comesSoon |= _isLate || IsVouched(i, headers.ConvertAll(header => header with { IsBehind = false }));
         }
 
         open.RemoveAll(i => _found.Known[i]);
