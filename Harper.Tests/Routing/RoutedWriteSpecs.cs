@@ -149,6 +149,25 @@ public sealed class RoutedWriteSpecs(RoutedWriteSpecs.Three three) : IClassFixtu
         Assert.All(cluster.Nodes.Skip(1), node => Assert.Equal("age=2 id=1", Text(Stored(node, 1, table))));
     }
 
+    /// <summary>The node still has the passing row of its own write, and has not heard of the change after it.</summary>
+    [Fact]
+    public async Task A_record_that_moves_to_a_node_with_an_older_form_of_it_should_be_read_there_with_all_its_changes()
+    {
+        var (table, north, south) = ("returning", three.Cluster[0], three.Cluster[1]);
+        object[] places = [new { value = "north", nodes = new[] { north.Name } }, new { value = "south", nodes = new[] { south.Name } }];
+        await three.Cluster.CreateAsync(table, new { by = "region", places });
+        for (var id = 0; id < 6; id++)
+        {
+            await south.CallAsync(new { operation = "insert", table, records = new[] { new { id, region = "north", age = 1 } }, replicatedConfirmation = 1 });
+            await north.CallAsync(new { operation = "update", table, records = new[] { new { id, age = 2 } } });
+            await north.CallAsync(new { operation = "update", table, records = new[] { new { id, region = "south" } }, replicatedConfirmation = 1 });
+            var found = await south.CallAsync(id % 2 == 0
+                ? new { operation = "search_by_id", table, ids = new[] { id }, get_attributes = (string[])["age"] }
+                : new { operation = "sql", sql = $"SELECT age FROM data.{table} ORDER BY id DESC LIMIT 1" });
+            Assert.Equal("""[{"age":2}]""", found.GetRawText());
+        }
+    }
+
     [Fact]
     public async Task A_node_that_has_lost_its_disk_should_get_its_share_back_and_count_no_key_again()
     {

@@ -1,5 +1,6 @@
 using Harper.Core.Identity;
 using Harper.Core.Routing;
+using Harper.Core.Schema;
 
 namespace Harper.Actors.Routing.Keeping;
 
@@ -36,8 +37,11 @@ internal sealed class RoutedKeeper(RoutedTable routed)
     public double PlacedOn(NodeName peer, TableRouting under) =>
         _shift is { } shift && shift.IsUnder(under) ? shift.Told.GetValueOrDefault(peer, KeeperCursor.WholeTable) : KeeperCursor.WholeTable;
 
-    /// <summary>Whether a record that a change in this log has moved may still lie in its old place, or not yet in its new one. Safe for any thread.</summary>
-    public bool IsMoving(KeeperNotes notes) => notes.MovedAfter >= 0 && notes.MovedAfter >= Volatile.Read(ref _placedTo);
+    /// <summary>
+    /// Whether a record that a change in this log has moved may still lie in its old place, or lack earlier changes in its new one. Safe for any thread.
+    /// </summary>
+    public bool IsMoving(TableDefinition table) =>
+        routed.Table.Database.Engine.NotesOf(table) is { MovedAfter: >= 0 and var moved } && moved >= Volatile.Read(ref _placedTo);
 
     /// <summary>Does a bounded piece of work. True: more is waiting.</summary>
     public async Task<bool> StepAsync(CancellationToken cancellation)

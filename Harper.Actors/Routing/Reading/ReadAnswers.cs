@@ -17,10 +17,10 @@ internal static class ReadAnswers
         var layout = table.Routing?.Layout ?? routed.Layout;
         if (question.Topic == Shared)
             return SharedRows.Of(view, table, layout, (routed.Self, question.Asker), SharedRows.Range.Read(question.Body), StretchWalk.MostLooked).Write();
-        if (question.Topic is Tally or Rest && routed.Table.Database.Engine.NotesOf(table) is { } notes && routed.Keeper.IsMoving(notes)) return default;
+        if (question.Topic is Tally or Rest && routed.Keeper.IsMoving(table)) return default;
         if (question.Topic == Rest) return new TalliedStretch(0, default, null).Write();
         var asked = StretchQuestion.Read(question.Body);
-        if (!asked.Among.IsEmpty && layout.Id != question.LayoutId) return default;
+        if (!asked.Among.IsEmpty && (layout.Id != question.LayoutId || (question.Topic == Stretch && routed.Keeper.IsMoving(table)))) return default;
         using var walk = new StretchWalk(view, table, layout, routed.Self, asked);
         return question.Topic switch
         {

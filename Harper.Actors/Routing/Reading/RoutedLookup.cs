@@ -106,12 +106,20 @@ internal sealed class RoutedLookup
     /// <param name="table">As the view has it from which the row was read.</param>
     public static bool IsHere(RoutedTable routed, TableDefinition table, RecordKey key, Row? row, ImmutableDictionary<NodeName, double>? atLeast) =>
         table.Routing is { Relied: [var layout] } && RoutedReads.IsCalm(RoutedReads.OwnHeader(routed, atLeast), layout)
-        && IsHeld(layout, routed.Self, key, row, atLeast);
+        && IsHeld(routed, table, layout, key, row, atLeast);
 
-    /// <summary>The old holder of a strict record is not told at once that it has moved, so for a session it cannot answer alone.</summary>
-    private static bool IsHeld(Layout layout, NodeName node, RecordKey key, Row? row, ImmutableDictionary<NodeName, double>? atLeast) =>
-        IsWhole(row) && (!layout.IsScattered || (row is { Alive: true, IsPassing: false } && !(layout.IsStrict && atLeast is { Count: > 0 })))
-        && layout.Holds(node, key, row);
+    private static bool IsHeld(
+        RoutedTable routed, TableDefinition table, Layout layout, RecordKey key, Row? row, ImmutableDictionary<NodeName, double>? atLeast)
+    {
+        if (!IsWhole(row) || !layout.Holds(routed.Self, key, row)) return false;
+        if (!layout.IsScattered) return true;
+
+        // The old holder of a strict record is not told at once that it has moved, so for a session it cannot answer alone.
+        if (row is not { Alive: true, IsPassing: false } || (layout.IsStrict && atLeast is { Count: > 0 })) return false;
+
+        // A patch that has moved the record here may have met an older form of it.
+        return (row.Patched.IsEmpty && row.Adds.IsEmpty) || !routed.Keeper.IsMoving(table);
+    }
 
     private static bool IsWhole(Row? row) => row is not { Exists: true } || PartialRow.IsWhole(row.Value);
 
@@ -122,7 +130,7 @@ internal sealed class RoutedLookup
         for (var i = 0; i < _keys.Count; i++) open.Add(i);
         ReadOwn(open, _options.Own);
         if (!_options.AsksAll && RoutedReads.IsCalm(_own, _layout))
-            open.RemoveAll(i => _found.Known[i] = IsHeld(_layout, _routed.Self, _keys[i], _found[i], _options.AtLeast));
+            open.RemoveAll(i => _found.Known[i] = IsHeld(_routed, _table, _layout, _keys[i], _found[i], _options.AtLeast));
         var patience = _options.Patience ?? RowBorrowing.Patience;
         if (open.Count > 0 && _isSteady && !_options.AsksAll) await AskFirstHoldersAsync(open, patience).ConfigureAwait(false);
         if (open.Count > 0) await AskAllAsync(open, started, patience, isPatient: false).ConfigureAwait(false);
