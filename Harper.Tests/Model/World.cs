@@ -199,15 +199,17 @@ internal sealed class World(RealCluster real, int patience)
     {
         foreach (var (node, key) in Expected.Nodes.SelectMany(node => Expected.Written.Where(each => each.Table == Shop.Vault).Select(each => (node, each.Key))))
         {
-            if (Expected.Get(node, Shop.Vault, key) is { } record && Shop.ShardOf(record) == Shop.ShardOf(node)) continue;
-            if (!await Wait.TryUntilAsync(() => Task.FromResult(!HasValues(node, key)), patience))
+            var record = Expected.Get(node, Shop.Vault, key);
+            if (record is not null && Shop.ShardOf(record) == Shop.ShardOf(node)) continue;
+            if (!await Wait.TryUntilAsync(() => Task.FromResult(!HasValues(node, key, orExpired: record is not null)), patience))
                 throw new Difference(Law.StrictRecordsStayInside, $"{node} has {Shop.Vault}/{key}, which does not belong there");
         }
 
-        bool HasValues(char node, string key)
+        bool HasValues(char node, string key, bool orExpired)
         {
             using var view = real[node].Data!.OpenView();
-            return view.ReadRow(view.Catalog.Find(new(Shop.Vault.Name))!, KeyCodec.FromText(key))?.IsSeen(view.Now) == true;
+            return view.ReadRow(view.Catalog.Find(new(Shop.Vault.Name))!, KeyCodec.FromText(key)) is { HasValues: true } row
+                && (orExpired || row.IsSeen(view.Now));
         }
     }
 
