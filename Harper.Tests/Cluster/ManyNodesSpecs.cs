@@ -59,7 +59,9 @@ public sealed class ManyNodesSpecs : ClusterSpecBase
 
     /// <summary>Null: one stream is just replacing another.</summary>
     private static async Task<string?> StreamsAsync(ClusterNode from, ClusterNode to) =>
-        (await FindAsync(from, $"node/peers/{to.Name}")).Children.Single(socket => socket.Path.Contains("sending-data")).Children is [var one] ? one.Path : null;
+        (await FindAsync(from, $"node/peers/{to.Name}")).Children.Single(socket => socket.Path.Contains("sending-data")).Children is [var one]
+            ? one.Path
+            : null;
 
     private static async Task RestAsync(int connections, params ClusterNode[] nodes)
     {

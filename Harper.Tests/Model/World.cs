@@ -69,7 +69,7 @@ internal sealed class World(RealCluster real, int patience)
 
     public Road By(Via via, char node) => via.To(real[node], Start);
 
-    /// <summary>Whether the node learns what there is under a key before it writes there. Where a key may be anywhere, that takes more than its holders.</summary>
+    /// <summary>Whether the node learns what there is under a key before it writes there. Where a key may be anywhere, that takes more than holders.</summary>
     public bool FindsHolders(char node, Table table, string? key)
     {
         if (Expected.IsWhole || real[node].Routed(table) is not { Layout: var layout }) return true;
@@ -94,7 +94,7 @@ internal sealed class World(RealCluster real, int patience)
             {
                 return refusal;
             }
-            catch (Refusal refusal) when (refusal.Status == 503 && tries < SessionTries && refusal.Answer.Contains("X-Harper-Session", StringComparison.Ordinal))
+            catch (Refusal refusal) when (refusal.Status == 503 && tries < SessionTries && refusal.Answer.Contains("X-Harper-Session"))
             {
                 // A holder may show the client a change of a node that is gone before a relay has told all others of it. The node has waited, and done nothing.
             }
@@ -173,7 +173,7 @@ internal sealed class World(RealCluster real, int patience)
         Expected.Replicate();
         await real.UntilReplicatedAsync(Expected.Connected);
         if (_wasCut && Expected.IsWhole)
-            foreach (var table in new[] { Shop.Roaming, Shop.Vault }.Intersect(Expected.Written.Select(each => each.Table))) await real.UntilPlacedAsync(table);
+            foreach (var table in Expected.Tables.Intersect([Shop.Roaming, Shop.Vault])) await real.UntilPlacedAsync(table);
         _wasCut = !Expected.IsWhole;
         foreach (var (node, release) in before)
             if (Expected.ReleaseAt(node) != release) await RealCluster.UntilRunsAsync(real[node], Expected.ReleaseAt(node));

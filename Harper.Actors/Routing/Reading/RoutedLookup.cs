@@ -210,7 +210,9 @@ internal sealed class RoutedLookup
             _found.Known[i] = IsWhole(_found[i]) && (isFresh || IsVouched(i, headers));
             if (_found.Known[i]) continue;
             _isLate |= isComplete && !isFresh;
-            _comesSoon |= _isLate || IsVouched(i, headers.ConvertAll(header => header with { IsBehind = false }));
+
+            // A write does not wait, because any holder of the record is enough for it.
+            _comesSoon |= _isLate || (!_options.OthersOnly && IsVouched(i, headers.ConvertAll(header => header with { IsBehind = false })));
         }
 
         open.RemoveAll(i => _found.Known[i]);

@@ -109,15 +109,17 @@ internal sealed class RealCluster(bool routes) : IAsyncDisposable
                 || entries.Any(entry => entry.Stamp.Origin == origin && RoutedShare.MayConcern(entry, new NodeName(node.Address))));
     }
 
-    /// <summary>Where an attribute decides the place, the two sides of a cut may have put one key on different nodes. Only the keepers unite these rows.</summary>
+    /// <summary>Where an attribute decides the place, two sides of a cut may have put one key on different nodes. Only keepers unite these rows.</summary>
     public async Task UntilPlacedAsync(Table table)
     {
         foreach (var (node, head) in _nodes.Values.Select(node => (node, node.Data!.Engine.Positions.Head)).ToList())
         {
-            if (!await Wait.TryUntilAsync(() => Task.FromResult(node.Routed(table) is not { Routing: { } routing } routed || _nodes.Values
-                .All(peer => peer == node || routed.Keeper.PlacedOn(new NodeName(peer.Address), routing) >= head))))
+            if (!await Wait.TryUntilAsync(() => Task.FromResult(HasPlaced(node, head))))
                 throw new Difference(Law.NodesEndEqual, $"{node.Name} has not brought its rows of {table} to their holders after {Wait.Seconds} s");
         }
+
+        bool HasPlaced(RealNode node, double head) => node.Routed(table) is not { Routing: { } routing } routed
+            || _nodes.Values.All(peer => peer == node || routed.Keeper.PlacedOn(new NodeName(peer.Address), routing) >= head);
     }
 
     public async ValueTask DisposeAsync()
