@@ -26,6 +26,7 @@ internal sealed class RaftGroup : RaftCluster<RaftVoter>
     private volatile Leadership? _lead;
     private volatile Heartbeat? _heartbeat;
     private volatile Exception? _failure;
+    private long _standsBackUntil;
 
     private RaftGroup(NodeName self, VoterLog log, Machines machines, Func<NodeName, VoterLink> linkTo)
         : base(new Timing()) => (_self, Log, Machines, _linkTo) = (self, log, machines, linkTo);
@@ -45,6 +46,9 @@ internal sealed class RaftGroup : RaftCluster<RaftVoter>
     /// <summary>This node, or the one that it has heard as the leader within the time of an election; null: none.</summary>
     public NodeName? LeaderName => Lead is not null ? _self
         : _heartbeat is { } last && last.Term == Log.Term && Stopwatch.GetElapsedTime(last.At).TotalMilliseconds < Election.UpperValue ? last.From : null;
+
+    /// <summary>This node has just resigned, and asks for no votes. Beside voters that have drawn long timeouts it would win every election again.</summary>
+    public bool StandsBack => Environment.TickCount64 < Volatile.Read(ref _standsBackUntil);
 
     private RaftLog Trail => (RaftLog)AuditTrail;
 
@@ -81,7 +85,11 @@ internal sealed class RaftGroup : RaftCluster<RaftVoter>
     /// <summary>Has the leader begin a round now, or right after the one that runs. It does so for a follower that says it is behind.</summary>
     public void Hurry() => _ = SynchronizeAsync(-1, CancellationToken.None).AsTask();
 
-    public void Resign() => _ = ResignAsync(CancellationToken.None).AsTask();
+    public void Resign()
+    {
+        Volatile.Write(ref _standsBackUntil, Environment.TickCount64 + (2 * Election.UpperValue));
+        _ = ResignAsync(CancellationToken.None).AsTask();
+    }
 
     /// <summary>Adds or removes one voter, if <paramref name="next"/> asks for that. Returns whether it did.</summary>
     public async Task<bool> ChangeVotersAsync(Leadership lead, Func<ImmutableArray<Voter>, ImmutableArray<Voter>?> next, CancellationToken cancellation)

@@ -108,6 +108,7 @@ internal sealed class RaftVoter(RaftGroup group, Voter voter, Func<VoterLink> li
 
     private async Task<Unpacker> CallAsync(VoterCall call, int bytes, Func<Packer, Packer> write, CancellationToken token)
     {
+        if (call is VoterCall.Vote or VoterCall.PreVote && group.StandsBack) throw new MemberUnavailableException(this, "this node has just resigned");
         var patience = call is VoterCall.Vote or VoterCall.PreVote ? VotePatience : AppendPatience + TimeSpan.FromSeconds(bytes / (4.0 * MessageBytes));
         try
         {
