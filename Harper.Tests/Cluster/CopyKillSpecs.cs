@@ -59,7 +59,9 @@ public sealed class CopyKillSpecs
             + $"peaks of memory {PeakMemory(source):0} and {PeakMemory(receiver):0} MB");
         Assert.True(perRow > RowBytes, $"cluster_status never showed the copy, or rows of {perRow} bytes");
         Assert.True(kills > Kills / 2, $"only {kills} kills");
-        Assert.InRange(sent, whole * 0.95, whole * 1.05);
+
+        // Each kill repeats what was under way, about a megabyte. One copy that began anew would repeat a seventh of the short run.
+        Assert.InRange(sent, whole * 0.95, whole * (100 + LongRun.Scale(10, 5)) / 100);
         Assert.InRange(PeakMemory(receiver), 1, 400);
     }
 

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Harper.Core.Identity;
 using Harper.Tests.Cluster;
 using Harper.Tests.Support;
 using Xunit;
@@ -93,6 +94,10 @@ public sealed class EdgeClusterSpecs : ClusterSpecBase
         await LinkAsync(edge, "add_node", "lisbon");
         await WriteAsync(hub, "insert", """{"id":1,"store":"lisbon"}""");
         await HasAsync(edge, 1);
+        await WriteAsync(edge, "update", """{"id":1,"n":1}""");
+        await Wait.UntilAsync(
+            () => hub.Databases.Find(DatabaseName.Data)!.Engine.Positions is { Copy: null } at && at.Through.ContainsKey(new NodeName(Edge)),
+            "the hub has taken its copy");
         await WriteAsync(edge, "update", """{"id":1,"store":"porto"}""");
         await HasAsync(edge);
 
