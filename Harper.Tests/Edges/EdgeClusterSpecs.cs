@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Harper.Core.Identity;
 using Harper.Tests.Cluster;
 using Harper.Tests.Support;
 using Xunit;
@@ -92,20 +91,14 @@ public sealed class EdgeClusterSpecs : ClusterSpecBase
         var (hub, edge) = (await StartAsync(Hub), await StartAsync(Edge));
         await hub.CallAsync(new { operation = "create_table", table = "orders", primary_key = "id" });
         await LinkAsync(edge, "add_node", "lisbon");
-        await WriteAsync(hub, "insert", """{"id":1,"store":"lisbon"}""");
+        await WriteAsync(hub, "insert", """{"id":1,"store":"lisbon"},{"id":2,"store":"porto"}""");
         await HasAsync(edge, 1);
-        await WriteAsync(edge, "update", """{"id":1,"n":1}""");
-        await Wait.UntilAsync(
-            () => hub.Databases.Find(DatabaseName.Data)!.Engine.Positions is { Copy: null } at && at.Through.ContainsKey(new NodeName(Edge)),
-            "the hub has taken its copy");
-        await WriteAsync(edge, "update", """{"id":1,"store":"porto"}""");
-        await HasAsync(edge);
 
         var swapped = Entries("faro", Hub);
         await edge.CallAsync(new { operation = "update_node", hostname = Hub, authorization = Credentials, sendsTo = swapped, receivesFrom = swapped });
         await AlarmAsync(hub, "end the filter");
         await edge.CallAsync(new { operation = "add_node", hostname = Hub });
-        foreach (var node in Nodes) await HasAsync(node, 1);
+        foreach (var node in Nodes) await HasAsync(node, 1, 2);
     }
 
     private static object[] Entries(string store, string edge = Edge) =>

@@ -173,7 +173,7 @@ internal sealed class World(RealCluster real, int patience)
         Expected.Replicate();
         await real.UntilReplicatedAsync(Expected.Connected);
         if (_wasCut && Expected.IsWhole)
-            foreach (var table in Expected.Tables.Intersect([Shop.Roaming, Shop.Vault])) await real.UntilPlacedAsync(table);
+            foreach (var table in Expected.Tables.Where(table => table.IsSpread)) await real.UntilPlacedAsync(table);
         _wasCut = !Expected.IsWhole;
         foreach (var (node, release) in before)
             if (Expected.ReleaseAt(node) != release) await RealCluster.UntilRunsAsync(real[node], Expected.ReleaseAt(node));

@@ -109,7 +109,7 @@ internal sealed class RealCluster(bool routes) : IAsyncDisposable
                 || entries.Any(entry => entry.Stamp.Origin == origin && RoutedShare.MayConcern(entry, new NodeName(node.Address))));
     }
 
-    /// <summary>Where an attribute decides the place, two sides of a cut may have put one key on different nodes. Only keepers unite these rows.</summary>
+    /// <summary>After a cut a relay may have told a node of a version without its row, and one key may lie in two places. Only the keepers mend that.</summary>
     public async Task UntilPlacedAsync(Table table)
     {
         foreach (var (node, head) in _nodes.Values.Select(node => (node, node.Data!.Engine.Positions.Head)).ToList())
@@ -118,7 +118,7 @@ internal sealed class RealCluster(bool routes) : IAsyncDisposable
                 throw new Difference(Law.NodesEndEqual, $"{node.Name} has not brought its rows of {table} to their holders after {Wait.Seconds} s");
         }
 
-        bool HasPlaced(RealNode node, double head) => node.Routed(table) is not { Routing: { } routing } routed
+        bool HasPlaced(RealNode node, double head) => node.Routed(table) is not { Routing: { IsRouted: true } routing } routed
             || _nodes.Values.All(peer => peer == node || routed.Keeper.PlacedOn(new NodeName(peer.Address), routing) >= head);
     }
 
