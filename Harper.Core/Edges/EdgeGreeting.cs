@@ -11,7 +11,6 @@ internal static class EdgeGreeting
     /// <summary>The beginning of the reason, by which the peer knows it.</summary>
     public const string Differ = "the filters on rows differ";
 
-    /// <summary>A former edge lacks the rows that it gave away, and its new edge would take that for their end.</summary>
     public const string Swapped = "edge and hub were swapped: end the filter, and wait for the copies first";
 
     private const string Capability = "rows-1:";

@@ -18,7 +18,7 @@ internal static class EdgeResolution
     {
         var (positions, self) = (group.Positions, group.State.Self);
         var before = positions.RowFilters.GetValueOrDefault(peer);
-        if (Equals(before, filter)) return positions;
+        if (Equals(before, filter) || Swaps(before, filter)) return positions;
         var given = positions.Given.GetValueOrDefault(peer, TableFilter.All);
         var same = TableFilter.AllBut(RowFilter.Changed(before, filter));
         positions = positions with
@@ -45,6 +45,9 @@ internal static class EdgeResolution
 
         return positions;
     }
+
+    /// <summary>A former edge lacks the rows that it gave away, and its new edge would take that for their end. So no writer stores a swap.</summary>
+    public static bool Swaps(RowFilter? before, RowFilter? now) => before is not null && now is not null && before.Edge != now.Edge;
 
     /// <summary>
     /// The vectors of all nodes pass over what an edge has kept to itself. So its log begins anew, above all of them, and every node takes a copy (rule 13).

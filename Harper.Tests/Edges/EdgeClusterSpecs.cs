@@ -96,7 +96,7 @@ public sealed class EdgeClusterSpecs : ClusterSpecBase
 
         var swapped = Entries("faro", Hub);
         await edge.CallAsync(new { operation = "update_node", hostname = Hub, authorization = Credentials, sendsTo = swapped, receivesFrom = swapped });
-        await AlarmAsync(hub, "end the filter");
+        foreach (var node in Nodes) await AlarmAsync(node, "end the filter");
         await edge.CallAsync(new { operation = "add_node", hostname = Hub });
         foreach (var node in Nodes) await HasAsync(node, 1, 2);
     }

@@ -73,6 +73,19 @@ public sealed class EdgeRuleSpecs
         Assert.Equal(3, engine.Counts.QuarantinedTransactions);
     }
 
+    [Theory]
+    [InlineData("hub", "edge")]
+    [InlineData("edge", "hub")]
+    public void A_writer_should_swap_edge_and_hub_only_after_their_filter_has_ended(string self, string peer)
+    {
+        var (engine, swapped) = (Open(new(self)), new RowFilter(Hub, Filter().Down, Filter().Up));
+        Assert.Equal([Edge, Edge, null, Hub], new[] { Filter(), swapped, null, swapped }.Select(filter =>
+        {
+            engine.Commit([new CommitRequest.Positions([new PositionUpdate.FiltersRows(new(peer), filter)])], Now);
+            return engine.Positions.RowFilters.GetValueOrDefault(new(peer))?.Edge;
+        }));
+    }
+
     private static DialPlan PlanOf(NodeName self, params string[] routes)
     {
         var settings = new MembershipSettings { Self = self, Url = $"ws://{self}:9933" };

@@ -17,12 +17,12 @@ internal static class WriterBarrier
     /// <param name="rows">The filter on rows of the connection. The writer must have it before the session looks at any position (rule 48).</param>
     public static async Task PassAsync(IDatabaseHandle database, NodeName peer, RowFilter? rows)
     {
-        var before = database.Engine.Positions.RowFilters.GetValueOrDefault(peer);
-        if (before?.Edge == peer && rows is not null && rows.Edge != peer) throw new InvalidOperationException(EdgeGreeting.Swapped);
-        if (rows is not null || before is not null)
+        if (rows is not null || database.Engine.Positions.RowFilters.ContainsKey(peer))
         {
             var stored = await database.CommitAsync(new CommitRequest.Positions([new PositionUpdate.FiltersRows(peer, rows)])).ConfigureAwait(false);
             if (stored is CommitResult.Rejected refusal) throw new InvalidOperationException($"the filter on rows cannot be stored: {refusal.Message}");
+            if (EdgeResolution.Swaps(database.Engine.Positions.RowFilters.GetValueOrDefault(peer), rows))
+                throw new InvalidOperationException(EdgeGreeting.Swapped);
         }
         else await PassAsync(database).ConfigureAwait(false);
     }
