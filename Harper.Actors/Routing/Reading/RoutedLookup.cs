@@ -142,7 +142,7 @@ internal sealed class RoutedLookup
             await AskAllAsync(open, started, RoutedReads.LongPatience, isPatient: true).ConfigureAwait(false);
         }
 
-        if (open.Count > 0) _found.Failure = _isLate ? RoutedReads.Late() : RoutedReads.Incomplete(_routed, _failures);
+        if (open.Count > 0) _found.Failure = _isLate ? RoutedReads.Late(_found.Headers.Values) : RoutedReads.Incomplete(_routed, _failures);
     }
 
     private void ReadOwn(List<int> indexes, IReadView? own)

@@ -29,7 +29,7 @@ internal static class RoutedReads
         headers.FindAll(header => header is { HasReached: true, IsBehind: false }) is { Count: > 0 } fresh && isComplete(fresh);
 
     /// <summary>
-    /// Pauses for holders that lack what a session has seen. They get the last changes of a node that has just gone from its other peers, which takes seconds.
+    /// Pauses for holders that are behind, or lack what a session has seen. After a node has gone they need seconds to get its last changes from other peers.
     /// </summary>
     /// <returns>False: the reader has waited long enough.</returns>
     public static async Task<bool> AwaitsHoldersAsync(RoutedTable routed, double since, CancellationToken cancellation)
@@ -49,11 +49,16 @@ internal static class RoutedReads
             : $"No connection to any other nodes are available: {string.Join(", ", silent)}");
     }
 
-    public static OperationError Late() => new(503, "The holders that answer lack changes that the session has written or seen: try again, "
-        + "or send the request without X-Harper-Session to use what they have")
+    public static OperationError Late(IEnumerable<RoutedHeader> headers)
     {
-        RetryAfterSeconds = 1,
-    };
+        var late = headers.Where(header => header.IsBehind || !header.HasReached).OrderBy(header => header.Node)
+            .Select(header => $"{header.Node} {(header.IsBehind ? "is catching up" : "has not got them")}");
+        return new(503, $"The holders that answer lack changes that the session has written or seen ({string.Join(", ", late)}): try again, "
+            + "or send the request without X-Harper-Session to use what they have")
+        {
+            RetryAfterSeconds = 1,
+        };
+    }
 
     public static OperationError Dropped(SpreadTable table) => OperationError.NotFound($"Table '{table}' does not exist");
 }

@@ -98,7 +98,8 @@ internal sealed class RoutedScan(RoutedReader reader, StretchQuestion question, 
             _failures.Clear();
         }
         else if (!isComplete) throw RoutedReads.Incomplete(_routed, _failures);
-        else if (!await RoutedReads.AwaitsHoldersAsync(_routed, _lateSince ??= oldest, cancellation).ConfigureAwait(false)) throw RoutedReads.Late();
+        else if (!await RoutedReads.AwaitsHoldersAsync(_routed, _lateSince ??= oldest, cancellation).ConfigureAwait(false))
+            throw RoutedReads.Late(headers);
 
         return Restart();
     }
