@@ -108,8 +108,9 @@ internal sealed class RaftVoter(RaftGroup group, Voter voter, Func<VoterLink> li
 
     private async Task<Unpacker> CallAsync(VoterCall call, int bytes, Func<Packer, Packer> write, CancellationToken token)
     {
-        if (call is VoterCall.Vote or VoterCall.PreVote && group.StandsBack) throw new MemberUnavailableException(this, "this node has just resigned");
-        var patience = call is VoterCall.Vote or VoterCall.PreVote ? VotePatience : AppendPatience + TimeSpan.FromSeconds(bytes / (4.0 * MessageBytes));
+        var isVote = call is VoterCall.Vote or VoterCall.PreVote;
+        if (isVote && group.StandsBack) throw new MemberUnavailableException(this, "this node has just resigned");
+        var patience = isVote ? VotePatience : AppendPatience + TimeSpan.FromSeconds(bytes / (4.0 * MessageBytes));
         try
         {
             return await link().CallAsync(call, bytes, to => write(to.Id(group.Log.Life).Id(voter.Life).Id(group.Log.Group.Id)), patience, token)
