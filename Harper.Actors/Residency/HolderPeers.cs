@@ -193,7 +193,7 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
         {
             var (peer, polling) = (group.Key.Peer, _polls.GetOrAdd(group.Key, _ => new Polling()));
             var (news, head) = (group.Aggregate(1UL, (sum, table) => sum + newsOf[table]), group.First().Database.Engine.Positions.Head);
-            if (head != polling.Head) (polling.Head, polling.Calm) = (head, 0);
+            if (head != polling.Head || group.Any(table => table.Routed.IsBehind)) (polling.Head, polling.Calm) = (head, 0);
             if (polling.OwnNews != news) polling.IsUrgent = true;
             var isDue = polling.IsUrgent
                 || (isTick && (polling.Calm < CalmAnswers || ++polling.Rested >= IdleIntervals || _links.GetValueOrDefault(peer) is not { IsSound: true }));

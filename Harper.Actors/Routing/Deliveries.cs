@@ -54,6 +54,9 @@ internal sealed class Deliveries(RoutedTable routed)
     /// <summary>The version up to which the peer has its share under the present layout. What came before that layout is the matter of the walk.</summary>
     public double To(NodeName peer) => routed.Routing is { } routing ? To(peer, routing) : 0;
 
+    /// <summary>The end of the versions that the peer is not known to have, and that no stream will bring it; 0: there are none.</summary>
+    public double GapTo(NodeName peer) => Database.Streams?.LastBegan(peer, routed.Table.Name) is { } began && began > To(peer) ? began : 0;
+
     public ImmutableDictionary<NodeName, double> ToAll() => routed.Routing is { } routing ? ToAll(routing) : [];
 
     /// <summary>Closes gaps: the slow path has brought the peer all rows of this node's log up to a position.</summary>

@@ -35,6 +35,10 @@ internal sealed class DirectStreams
         return from;
     }
 
+    /// <summary>The version after which the latest stream of the table to the peer has begun; 0: there is none.</summary>
+    public double LastBegan(NodeName peer, TableName table) =>
+        _streams.GetValueOrDefault(peer, []).LastOrDefault(stream => stream.Filter.Allows(table))?.From ?? 0;
+
     /// <summary>Whether the peer has confirmed its share of one transaction.</summary>
     public bool Brought(NodeName peer, double version) => _streams.GetValueOrDefault(peer, []).Any(stream => stream.From < version && version <= stream.To);
 }

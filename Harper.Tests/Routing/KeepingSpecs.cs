@@ -1,3 +1,4 @@
+using Harper.Actors.Routing;
 using Harper.Actors.Routing.Keeping;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
@@ -141,6 +142,21 @@ public sealed class KeepingSpecs
 
         Assert.Empty(new TableWalk(routed, routed.Layout, head: 0, present).Next(_ => { }));
         Assert.Single(new TableWalk(routed, elsewhere, head: 0, present).Next(_ => { }));
+    }
+
+    [Fact]
+    public async Task A_node_should_not_wait_for_a_stream_that_has_begun_behind_its_change()
+    {
+        await using var cluster = await StartAsync(2, OnTheFirstTwo);
+        await WriteAsync(cluster[0], "insert", [new { id = 1 }], confirmations: 1);
+        var first = await cluster.StartAgainAsync(cluster[0]);
+        await cluster.UntilProvenAsync();
+        await WriteAsync(first, "insert", [new { id = 2 }], confirmations: 1);
+
+        // The keeper of the node itself may have closed the gap by now.
+        var (started, present) = (new RoutedTable(Routed(first).Table), new HashSet<NodeName> { new(cluster[1].Name) });
+        var duty = new LogDuty(started, started.Routing!, started.Routing!.Since);
+        Assert.Equal([KeyCodec.FromNumber(1)], duty.Next(present, started.Table.Database.Engine.NotesOf(started.Table.Definition!)!).Keys);
     }
 
     private static Task WriteAsync(ClusterNode node, string operation, object[] records, int confirmations = 0) =>

@@ -47,7 +47,9 @@ internal sealed class LogDuty(RoutedTable routed, TableRouting routing, double f
         if (_moments.Count < MostMoments && positions.Head != (_moments.LastOrDefault() ?? _passed)?.Head)
             _moments.Enqueue(new Moment(positions.Head, positions.Through));
         Pass(Followed);
-        if (Layout.IsScattered || _passed is not { } from || Math.Max(notes.StrayAt, positions.UnorderedTo) > Followed) return Read(present);
+        var gapTo = present.Select(routed.Deliveries.GapTo).DefaultIfEmpty().Max();
+        if (Layout.IsScattered || _passed is not { } from || Math.Max(gapTo, Math.Max(notes.StrayAt, positions.UnorderedTo)) > Followed)
+            return Read(present, gapTo);
 
         var through = Followed;
         foreach (var moment in _moments)
@@ -55,7 +57,7 @@ internal sealed class LogDuty(RoutedTable routed, TableRouting routing, double f
             var duty = moment.Through.Where(origin => origin.Value > from.Through.GetValueOrDefault(origin.Key))
                 .SelectMany(origin => present.Select(node => Judge(origin.Key, from.Through.GetValueOrDefault(origin.Key), origin.Value, node, present)))
                 .DefaultIfEmpty().Max();
-            if (duty == Duty.HandOver && through == Followed) return Read(present);
+            if (duty == Duty.HandOver && through == Followed) return Read(present, gapTo);
             if (duty != Duty.None) return new Stretch([], through, duty == Duty.HandOver);
             (from, through) = (moment, moment.Head);
         }
@@ -77,7 +79,8 @@ internal sealed class LogDuty(RoutedTable routed, TableRouting routing, double f
         _discharge.OnPlaced(peer, before, routed.Deliveries.To(peer));
     }
 
-    private Stretch Read(IReadOnlySet<NodeName> present)
+    /// <param name="gapTo">Up to here no origin is waited for, because a peer is behind until this node has come so far.</param>
+    private Stretch Read(IReadOnlySet<NodeName> present, double gapTo)
     {
         // Copies and rows that are taken move the head beyond the last entry, and only the store knows that none is on its way to the tail.
         var head = Database.Engine.Positions.Head;
@@ -98,8 +101,8 @@ internal sealed class LogDuty(RoutedTable routed, TableRouting routing, double f
                 foreach (var node in present)
                 {
                     var duty = Judge(origin, Math.BitDecrement(version), version, node, present);
-                    if (duty == Duty.Wait) return new Stretch([.. keys], through, false);
-                    if (duty == Duty.HandOver) lacking.Add(node);
+                    if (duty == Duty.Wait && entry.Position > gapTo) return new Stretch([.. keys], through, false);
+                    if (duty != Duty.None) lacking.Add(node);
                 }
 
                 foreach (var logged in entry.Changes)
