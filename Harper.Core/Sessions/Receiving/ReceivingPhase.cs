@@ -1,8 +1,8 @@
 namespace Harper.Core.Sessions;
 
 /// <summary>
-/// Naming ──NODE_NAME──► Waiting ──TurnGiven──► Requested ──145/141──► Streaming ──CopyStart──► Copying ──CopyComplete durable──► Streaming. Yield, or a copy
-/// that was not asked for, leads back to Waiting. Every state can lead to Ended.
+/// Naming ──NODE_NAME──► Waiting ──TurnGiven──► Requested ──CopyStart──► Copying ──CopyComplete durable──► Streaming; without a copy, Requested ──145/141──►
+/// Streaming. Yield, or a copy that was not asked for, leads back to Waiting. Every state can lead to Ended.
 /// </summary>
 public enum ReceivingPhase : byte
 {
