@@ -7,7 +7,7 @@ using Harper.Core.Values;
 
 namespace Harper.Core.Commit;
 
-/// <summary>Refuses a client's increment that leaves the range of the attribute's declared type, as far as this node knows the value.</summary>
+/// <summary>Refuses a client's increment of a value that is no number, or beyond the range of its declared type, as far as this node knows the value.</summary>
 internal static class CounterRange
 {
     public static CommitResult.Rejected? Refuse(ImmutableArray<LocalWrite> writes, TransactionChanges changes)
@@ -26,7 +26,10 @@ internal static class CounterRange
         var (visible, isRead) = (default(RowOverlay), false);
         for (var reader = new RecordReader(patch); reader.MoveNext();)
         {
-            if (!Counter.TryReadAdd(reader.Value, out var amount) || table.Find(reader.Name)?.Type is not { } type || NumberTypes.RangeOf(type) is not { } range) continue;
+            if (!Counter.TryReadAdd(reader.Value, out var amount)) continue;
+            if (ReplacesValue(row, reader.Name))
+                return new(CommitRejection.InvalidValue, $"Property {reader.Name} holds no number, so nothing can be added to it: set it first");
+            if (table.Find(reader.Name)?.Type is not { } type || NumberTypes.RangeOf(type) is not { } range) continue;
             if (!isRead) (visible, isRead) = (new RowOverlay(Counter.Visible(row)), true);
             var sum = visible.Get(reader.Name).Span;
             if (sum.IsEmpty || PartialRow.IsElsewhere(sum)) continue;
@@ -37,4 +40,10 @@ internal static class CounterRange
 
         return null;
     }
+
+    /// <summary>After an earlier addition, such as one of another node, readers see a number already.</summary>
+    private static bool ReplacesValue(Row row, string name) =>
+        RecordReader.TryFind(row.Value, name, out var value) && !PartialRow.IsElsewhere(value)
+        && new ValueReader(value).Kind is not (ValueKind.Number or ValueKind.BigInteger or ValueKind.Null or ValueKind.Undefined)
+        && row.Adds.Count(add => add.Name == name) == 1;
 }

@@ -53,6 +53,17 @@ public sealed class TypedCounterSpecs : IAsyncLifetime
         Assert.Equal(before, await ReadAsync("a", attribute));
     }
 
+    [Theory]
+    [InlineData("\"10111\"")]
+    [InlineData("{\"a\":1}")]
+    public async Task An_increment_should_not_replace_a_value_that_is_no_number(string value)
+    {
+        await _node.DoAsync($$"""{"operation":"insert","table":"t","records":[{"id":"a","Any":{{value}}}]}""");
+        var refused = await _node.CallAsync(Body("update", "a", "Any", "1"));
+        Assert.Equal((400, "Property Any holds no number, so nothing can be added to it: set it first"), (refused.Status, refused.Error));
+        Assert.Equal(value, await ReadAsync("a", "Any"));
+    }
+
     public ValueTask DisposeAsync()
     {
         _node.Dispose();
