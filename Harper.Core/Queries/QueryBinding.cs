@@ -64,7 +64,7 @@ public sealed class QueryBinding(DatabaseName database, TableDefinition table, I
     private SearchCondition Bind(ImmutableArray<string> path, QueryCondition.Test test)
     {
         path = Checked(path);
-        if (table.Derived.Find(path[0]) is not { } derived) return TestBinding.Of(path, test, ConditionParser.ValueType(path, table), table, Rules);
+        if (table.Derived.Find(path[0]) is not { } derived) return TestBinding.OfStored(path, test, table, Rules);
         if (derived.Relationship is not { } relationship)
             return new SearchCondition.Computed(
                 path[0], record => scope.Compute(table, derived, record), TestBinding.Of(path, test, path.Length > 1 ? null : derived.Type, table, Rules));

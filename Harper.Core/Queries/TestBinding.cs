@@ -15,6 +15,17 @@ internal static class TestBinding
 {
     private static readonly SearchOperand True = SearchOperand.Of([0xC3], null), False = SearchOperand.Of([0xC2], null);
 
+    /// <summary>A field of a nested type may hold values from before that type was checked, so the value is also sought as it was written.</summary>
+    public static SearchCondition OfStored(ImmutableArray<string> path, QueryCondition.Test test, TableDefinition table, QueryRules rules)
+    {
+        var written = Of(path, test, ConditionParser.ValueType(path, table), table, rules);
+        if (path.Length == 1 || FieldType.NameAt(table, path) is not { } type) return written;
+        var typed = Of(path, test, type, table, rules);
+        if (test.Comparator is Comparator.Equals or Comparator.NotEqual)
+            return typed with { Operand = written.Operand.Others.Prepend(written.Operand).Aggregate(typed.Operand, (forms, form) => forms.Or(form)) };
+        return typed.Operand.Class == written.Operand.Class ? typed : new SearchCondition.Or([typed, written]);
+    }
+
     /// <param name="type">The declared type of the attribute or of its elements; null: there is none.</param>
     public static SearchCondition.Comparison Of(ImmutableArray<string> path, QueryCondition.Test test, string? type, TableDefinition table, QueryRules rules)
     {

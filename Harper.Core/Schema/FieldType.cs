@@ -22,6 +22,8 @@ internal sealed record FieldType(string Name, bool IsRequired)
     /// <summary>Null: this is no enumeration.</summary>
     public HashSet<string>? Values { get; private init; }
 
+    private FieldType Innermost => Element?.Innermost ?? this;
+
     /// <summary>The types of a table's attributes that are not plain, by the attributes' names; null: it has none.</summary>
     public static Dictionary<string, FieldType>? Of(TableDefinition table)
     {
@@ -34,6 +36,14 @@ internal sealed record FieldType(string Name, bool IsRequired)
             if (text is not null) (types ??= new(StringComparer.Ordinal))[attribute.Name] = Parse(text, named, 0);
         }
         return types;
+    }
+
+    /// <summary>The plain type of a field within an attribute, or of its elements. The path passes over lists. Null: none is declared.</summary>
+    public static string? NameAt(TableDefinition table, IReadOnlyList<string> path)
+    {
+        var type = table.NestedTypes is null ? null : Of(table)?.GetValueOrDefault(path[0]);
+        foreach (var name in path.Skip(1)) type = type?.Innermost.Fields?.GetValueOrDefault(name);
+        return type?.Innermost is { Fields: null, Values: null, Name: not ("Any" or "Blob") and var plain } && AttributeTypes.IsKnown(plain) ? plain : null;
     }
 
     /// <summary>Reads <see cref="TableDefinition.NestedTypes"/>. The text may come from a peer, so a malformed one gives no types.</summary>

@@ -31,6 +31,7 @@ public static class ConditionParser
     {
         QueryCondition.All all => SearchCondition.All(all.Parts.Select(part => Bind(part, table))),
         QueryCondition.Any any => new SearchCondition.Or([.. any.Parts.Select(part => Bind(part, table))]),
+        QueryCondition.Test { Near: null } test => TestBinding.OfStored(test.Path, test, table, QueryRules.OfOperations),
         _ => Bind((QueryCondition.Test)condition, table),
     };
 

@@ -26,7 +26,7 @@ internal sealed class SubSelect : ILateValue
         (_state, _outer, _compared) = (binder.Scope.State, new OuterValues(binder, visible), compared.Length);
         _state.CountParts(at, Parts);
         var inner = binder.Scope with { Outer = _outer, Recurring = null };
-        _rows = SelectBinder.RowsOf(query.Query, inner, ignoresOrder: query.Kind != SubQueryKind.List);
+        _rows = SelectBinder.RowsOf(query.Query, inner, ignoresOrder: query.Kind != SubQueryKind.List, givesValues: query.Kind != SubQueryKind.Exists);
         var wanted = Math.Max(1, _compared);
         if (query.Kind != SubQueryKind.Exists && _rows.Columns.Length != wanted)
             throw _state.Run.Text.Invalid(at, $"this SELECT must give {wanted} column{(wanted > 1 ? "s" : "")}, but gives {_rows.Columns.Length}");

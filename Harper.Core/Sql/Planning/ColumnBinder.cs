@@ -103,8 +103,7 @@ internal sealed class ColumnBinder
         {
             Call { Name: "COUNT", Arguments: [Column { Name: null, Table: [] }], Distinct: false, Detail: null } count =>
                 count with { Arguments = [new Literal(count.At, true)] },
-            Call { Detail: SubQuery query } call =>
-                SubSelect.Bind(call.At, query, Array.ConvertAll(call.Arguments, value => Bind(value, aliases, visible)), this, visible ?? Tables.Length),
+            Call { Detail: SubQuery query } call => Bind(call, query, aliases, visible),
             Call call => Bind(Spellings.Plain(call, Windows, _run.Text), aliases, visible),
             Literal { MayBeName: true, Value: string word } => NamesColumn(word, aliases, visible ?? Tables.Length)
                 ? Bind(new Column(expression.At, [], word), aliases, visible) : QuotedWords.AsText(expression),
@@ -118,6 +117,14 @@ internal sealed class ColumnBinder
     /// <summary>Refuses a text where a condition belongs. It would hold for every record, as in <c>status = 'old' OR 'new'</c>.</summary>
     public Expression CheckCondition(Expression bound) => bound is Literal { Value: string text } && _run.Text.Value[bound.At] is '\'' or '"'
         ? throw _run.Text.Invalid(bound.At, $"the text '{SqlText.Short(text)}' is no condition: compare a column with it") : bound;
+
+    /// <summary>Refuses a value that reads no column but has a word in double quotes, which is then a column that is misspelt.</summary>
+    public void CheckWords(Expression written, List<SelectItem>? aliases = null)
+    {
+        if (Tables.Length == 0 || written.Parts().Any(part => part is Column)) return;
+        if (QuotedWords.Names([written]).ToList() is [var first, ..] words && !words.Exists(word => NamesColumn((string)word.Value!, aliases, Tables.Length)))
+            Bind(new Column(first.At, [], SqlText.Short((string)first.Value!)), aliases);
+    }
 
     /// <summary>Refuses an ALL that may as well be a column.</summary>
     public void CheckQuantifier(SqlToken all)
@@ -134,6 +141,14 @@ internal sealed class ColumnBinder
         var isNamedHere = column.Table is [] || tables.Exists(table => Tables[table].Source.Alias is not { } alias || column.Table is [var name] && alias == name);
         if (!isNamedHere && Scope.Outer?.Find(column) is { } outer) return outer;
         return Resolve(column, column.Name!, aliases, tables) ?? (column.Table is [] ? Scope.Outer?.Find(column) : null);
+    }
+
+    private Call Bind(Call written, SubQuery query, List<SelectItem>? aliases, int? visible)
+    {
+        var compared = Array.ConvertAll(written.Arguments, value => Bind(value, aliases, visible));
+        var call = SubSelect.Bind(written.At, query, compared, this, visible ?? Tables.Length);
+        if (compared is [_] && !SubSelect.IsNeededFor(call)) CheckWords(written.Arguments[0], aliases);
+        return call;
     }
 
     private Expression Bind(Call written, List<SelectItem>? aliases, int? visible)
@@ -157,7 +172,7 @@ internal sealed class ColumnBinder
     {
         if (!call.IsComparison || Scope.Outer is not { } outer || !OuterValues.IsIn(call)
             || !Array.TrueForAll(call.Arguments, value => value is Literal or Call { Detail: OuterValue }))
-            return StoredDates.Compared(WithTruths(WithNumbers(_times.Aligned(call))), Tables, _run);
+            return StoredDates.Compared(NestedFields.Compared(WithTruths(WithNumbers(_times.Aligned(call))), Tables, _run.Text), Tables, _run);
         var arguments = Array.ConvertAll(call.Arguments, value => value is Call { Detail: OuterValue passed } ? outer.Arguments[passed.Place] : value);
         return outer.Pass(outer.Binder.Settle(call with { Arguments = arguments }));
     }

@@ -30,8 +30,11 @@ internal static class QuotedWords
     /// </summary>
     /// <param name="isWrite">A SELECT may compare texts that are all in double quotes, as programs do that leave out an empty filter that way.</param>
     public static Literal? NameIn(Call written, bool isWrite) =>
-        !isWrite && Array.TrueForAll(written.Arguments, argument => argument is Literal { MayBeName: true }) ? null
-        : written.Arguments.SelectMany(Words).FirstOrDefault(word => word.Value is string and [var first, ..] && (char.IsLetter(first) || first == '_'));
+        !isWrite && Array.TrueForAll(written.Arguments, argument => argument is Literal { MayBeName: true }) ? null : Names(written.Arguments).FirstOrDefault();
+
+    /// <summary>The words in double quotes that look like names.</summary>
+    public static IEnumerable<Literal> Names(Expression[] values) =>
+        values.SelectMany(Words).Where(word => word.Value is string and [var first, ..] && (char.IsLetter(first) || first == '_'));
 
     private static IEnumerable<Literal> Words(Expression expression) => expression switch
     {

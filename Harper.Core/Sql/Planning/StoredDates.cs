@@ -4,18 +4,22 @@ using Harper.Core.Sql.Syntax;
 
 namespace Harper.Core.Sql.Planning;
 
-/// <summary>An attribute without a type may hold dates and texts. Compared with a text that spells a time, its dates are compared with that time.</summary>
+/// <summary>
+/// An attribute without a type, or a field within an attribute, may hold dates and texts. Compared with a text that spells a time, its dates are compared with
+/// that time.
+/// </summary>
 internal static class StoredDates
 {
     public static Call Compared(Call call, BoundTable[] tables, SqlRun run)
     {
-        if (!call.IsComparison || call.Arguments.Where(value => value is not Literal).ToList() is not [Field { Type: null or "Any" } field]
-            || !Array.Exists(call.Arguments, SpellsTime) || !MayHoldDates(tables[field.Table], field.Name, run)) return call;
+        if (!call.IsComparison || call.Arguments.Where(value => value is not Literal).ToList() is not [var stored] || !Array.Exists(call.Arguments, SpellsTime))
+            return call;
+        if (stored is Field { Type: null or "Any" } field ? !MayHoldDates(tables[field.Table], field.Name, run) : NestedFields.RootOf(stored) is null) return call;
         var ofTimes = call with
         {
             Arguments = Array.ConvertAll(call.Arguments, value => value is Literal text ? text with { Value = DateFunctions.AsTime(text.Value) } : value),
         };
-        var exact = new Call(call.At, "CASE", [new Call(call.At, CalendarFunctions.IsDateName, [field]), ofTimes, call]);
+        var exact = new Call(call.At, "CASE", [new Call(call.At, CalendarFunctions.IsDateName, [stored]), ofTimes, call]);
         // The first part changes no answer, but an index can serve it.
         return new Call(call.At, "AND", [new Call(call.At, "OR", [call, ofTimes]), exact]);
     }

@@ -1,0 +1,44 @@
+using System.Buffers;
+using Harper.Core.Schema;
+using Harper.Core.Sql.Syntax;
+using Harper.Core.Values;
+
+namespace Harper.Core.Sql.Planning;
+
+/// <summary>Gives a text that is compared with <c>address->zip</c> the type that the schema declares for that field.</summary>
+internal static class NestedFields
+{
+    /// <summary>The column from which an expression takes a member; null: it is no such expression.</summary>
+    public static Field? RootOf(Expression value) => value is Call { Name: "->", Arguments: [var whole, Literal] } ? whole as Field ?? RootOf(whole) : null;
+
+    public static Call Compared(Call call, BoundTable[] tables, SqlText text)
+    {
+        if (!call.IsComparison || call.Arguments.Where(value => value is not Literal).ToList() is not [var member] || RootOf(member) is not { } root
+            || FieldType.NameAt(tables[root.Table].Definition, [.. PathOf(member)]) is not (("Int" or "Long" or "Float" or "BigInt" or "Boolean") and var type))
+            return call;
+        var typed = Array.ConvertAll(call.Arguments, value => value is Literal { Value: string written } literal ? Converted(literal, written) : value);
+        if (call.Name is not ("=" or "<>" or "IN")) return call with { Arguments = typed };
+        if (typed.SequenceEqual(call.Arguments) || (call.Name == "IN" && call.Arguments[0] is Literal)) return call;
+
+        // The field may hold texts from before its type was checked.
+        var among = new Call(call.At, "IN", [member, .. typed.Union(call.Arguments).OfType<Literal>()]);
+        return call.Name == "<>" ? new Call(call.At, "NOT", [among]) : among;
+
+        Literal Converted(Literal literal, string written)
+        {
+            if (type == "Boolean" && Spelled.Truth(written) is { } truth) return literal with { Value = SqlValue.Of(truth) };
+            var converted = new ArrayBufferWriter<byte>();
+            if (TypedValue.TryConvert(SqlCodec.Encode(written), type, converted)) return literal with { Value = SqlCodec.Decode(converted.WrittenSpan) };
+            return call.Name is "=" or "IN" || (written.Length == 0 && call.Name == "<>") ? literal : throw text.Invalid(
+                literal.At, $"'{SqlText.Short(written)}' cannot be compared with {string.Join("->", PathOf(member))}, which has the type {type}");
+        }
+    }
+
+    /// <summary>Places in lists are left out, because all elements have one type.</summary>
+    private static IEnumerable<string> PathOf(Expression value) => value switch
+    {
+        Call { Arguments: [var whole, Literal { Value: string name }] } => PathOf(whole).Append(name),
+        Call { Arguments: [var list, _] } => PathOf(list),
+        _ => [((Field)value).Name],
+    };
+}
