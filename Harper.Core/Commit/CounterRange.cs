@@ -34,8 +34,10 @@ internal static class CounterRange
             var sum = visible.Get(reader.Name).Span;
             if (sum.IsEmpty || PartialRow.IsElsewhere(sum)) continue;
             var number = new ValueReader(sum).ReadNumber();
+
+            // The sum is not named, because the caller's role may not read the value.
             if (amount < 0 ? number < range.Least : number > range.Most)
-                return new(CommitRejection.InvalidValue, $"Property {reader.Name} would be {number:0} and must be {NumberTypes.Wanted(type)}");
+                return new(CommitRejection.InvalidValue, $"Property {reader.Name} would leave its range and must be {NumberTypes.Wanted(type)}");
         }
 
         return null;

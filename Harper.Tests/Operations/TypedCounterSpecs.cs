@@ -40,7 +40,7 @@ public sealed class TypedCounterSpecs : IAsyncLifetime
     [Theory]
     [InlineData("Int", "1.5", "Value 1.5 in property Int must be an integer (from -2147483648 to 2147483647)")]
     [InlineData("Int", "3000000000", "Value 3000000000 in property Int must be an integer (from -2147483648 to 2147483647)")]
-    [InlineData("Int", "2147483647", "Property Int would be 2147483648 and must be an integer (from -2147483648 to 2147483647)")]
+    [InlineData("Int", "2147483647", "Property Int would leave its range and must be an integer (from -2147483648 to 2147483647)")]
     [InlineData("BigInt", "0.5", "Value 0.5 in property BigInt must be a bigint")]
     [InlineData("Int", "\"1\"", "Value {\"__op__\":\"add\",\"value\":\"1\"} in property Int must be an integer (from -2147483648 to 2147483647)")]
     [InlineData("String", "1", "Value {\"__op__\":\"add\",\"value\":1} in property String must be a string")]

@@ -157,6 +157,20 @@ public sealed class RoleReachSpecs(KennelNode kennel) : IClassFixture<KennelNode
     }
 
     [Fact]
+    public async Task A_role_should_neither_learn_nor_lose_an_attribute_that_it_may_only_write()
+    {
+        await kennel.AskAsync("PUT /Dog/back", body: """{"name":"Back","age":4711}""");
+        await kennel.AllowAsync(null, "Dog:riu name:riu age:iu");
+        var refused = await kennel.AsBobAsync("""{"operation":"update","table":"Dog","records":[{"id":"back","age":{"__op__":"add","value":2147483000}}]}""");
+        Assert.Equal(400, refused.Status);
+        Assert.DoesNotContain("2147487711", refused.Body.ToJsonString(), StringComparison.Ordinal);
+
+        Assert.Equal(204, (await kennel.AskAsync("PUT /Dog/back", "bob", body: "{}")).Status);
+        var stored = await kennel.Node.DoAsync("""{"operation":"search_by_id","table":"Dog","ids":["back"],"get_attributes":["name","age"]}""");
+        Assert.Equal("""[{"name":null,"age":4711}]""", stored.ToJsonString());
+    }
+
+    [Fact]
     public async Task A_table_that_is_exported_without_rest_should_not_be_served()
     {
         await kennel.AllowAsync(null);
