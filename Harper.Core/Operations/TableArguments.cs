@@ -46,6 +46,8 @@ public sealed record AttributeArguments(DatabaseName Database, TableName Table, 
     /// <summary>An attribute that exists gets its index, instead of being refused.</summary>
     internal bool Indexed { get; init; }
 
+    internal bool IsReplicated { get; init; }
+
     public static AttributeArguments Parse(OperationFields fields)
     {
         var check = new FieldCheck(fields);
@@ -53,6 +55,7 @@ public sealed record AttributeArguments(DatabaseName Database, TableName Table, 
             new DatabaseName(check.Database()), new TableName(check.RequiredName("table")), check.RequiredName("attribute"), fields.Text("type"))
         {
             Indexed = fields.Flag("indexed"),
+            IsReplicated = fields.Flag(ReplicatedFlag.Name),
         };
         check.Throw();
         return arguments;

@@ -20,6 +20,12 @@ public sealed class FileLoadSpecs : IDisposable
     public void Dispose() => _node.Dispose();
 
     [Theory]
+    [InlineData("replicateTo")]
+    [InlineData("replicatedConfirmation")]
+    public async Task A_load_should_name_a_field_of_writes_that_it_does_not_serve(string field) =>
+        Assert.Contains($"'{field}' has no effect on a load", (await _node.LoadAsync("id\n1\n", $"\"{field}\":1")).Message, StringComparison.Ordinal);
+
+    [Theory]
     [InlineData("id,name,price\n1,José,2.5\n2,Zoë Müller,3\n", "")]
     [InlineData("id;name;price\n1;José;2.5\n2;Zoë Müller;3\n", "")]
     [InlineData("id;name;price\n1;José;2,5\n2;Zoë Müller;3\n", "")]

@@ -9,6 +9,14 @@ public sealed class SchemaOperationSpecs : IDisposable
     private readonly OperationNode _node = new();
 
     [Fact]
+    public async Task An_index_of_an_existing_attribute_should_not_pass_for_replicated()
+    {
+        await _node.DoAsync("""{"operation":"create_table","table":"t","primary_key":"id","attributes":[{"name":"v","type":"Int"}]}""");
+        await RefusedAsync("""{"operation":"create_attribute","table":"t","attribute":"v","indexed":true,"replicated":true}""", 400,
+            "'create_attribute' indexes an attribute that exists on this node alone: use 'create_index' with 'replicated'");
+    }
+
+    [Fact]
     public async Task A_database_should_be_made_once_and_dropped_once()
     {
         Assert.Equal("database 'dev' successfully created", await MessageAsync("""{"operation":"create_database","database":"dev"}"""));

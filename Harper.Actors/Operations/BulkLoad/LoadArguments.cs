@@ -9,6 +9,11 @@ namespace Harper.Actors.Operations.BulkLoad;
 /// <summary>The arguments that all loads share, wherever their file comes from.</summary>
 internal sealed record LoadArguments(DatabaseName Database, TableName Table, WriteMode Mode, LoadOptions Options)
 {
+    private static readonly string[] OfWrites = ["replicateTo", "replicatedConfirmation"];
+
+    /// <summary>Names the fields of the call that only single writes serve.</summary>
+    public IReadOnlyList<string> Notes { get; private init; } = [];
+
     /// <summary><c>csv_data_load</c>: the CSV is a JSON string in the call.</summary>
     public static (LoadArguments Load, Func<TextReader> Open) ParseData(OperationCall call) => Parse<Func<TextReader>>(call, check =>
     {
@@ -38,6 +43,7 @@ internal sealed record LoadArguments(DatabaseName Database, TableName Table, Wri
         };
         var options = LoadOptions.Parse(check);
         check.Throw();
-        return (new LoadArguments(new DatabaseName(database), new TableName(table), mode, options), source);
+        string[] notes = [.. OfWrites.Where(call.Fields.Has).Select(name => $"'{name}' has no effect on a load: write with 'insert' or 'upsert' to use it")];
+        return (new LoadArguments(new DatabaseName(database), new TableName(table), mode, options) { Notes = notes }, source);
     }
 }

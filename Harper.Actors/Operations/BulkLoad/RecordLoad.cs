@@ -114,6 +114,7 @@ internal sealed class RecordLoad(IDatabaseDirectory databases, ICsvReader csv, T
         var account = new LoadAccount(before.Loaded, before.Skipped, before.Refused);
         // Records are counted and not batches, because another version of the node may have cut the file into other batches.
         var (done, read) = (account.Total, 0L);
+        account.Note(arguments.Notes);
         if (input.File?.Note is { } note) account.Note([note]);
         account.Note(_check.Derived.Notes);
         if (!_check.Withholds) account.Note(file.Notes);

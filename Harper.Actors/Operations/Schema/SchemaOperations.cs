@@ -102,6 +102,8 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
         if (AttributeTypes.Problem(arguments.Attribute, type, elements) is { } unknown) throw OperationError.Bad(unknown);
         if (table.Find(arguments.Attribute) is not null && arguments.Indexed)
         {
+            if (arguments.IsReplicated)
+                throw OperationError.Bad("'create_attribute' indexes an attribute that exists on this node alone: use 'create_index' with 'replicated'");
             await EditAsync(database, new SchemaEdit.AddIndex(arguments.Table, arguments.Attribute)).ConfigureAwait(false);
             return OperationAnswer.Message($"attribute '{arguments.Database}.{arguments.Table}.{arguments.Attribute}' is indexed.");
         }
