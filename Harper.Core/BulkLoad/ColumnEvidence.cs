@@ -9,13 +9,13 @@ internal sealed class ColumnEvidence(CsvColumn column, LoadOptions options)
     public static readonly string[] NullWords = ["NULL", "null"];
 
     private readonly Dictionary<NumberMarks, CellTally> _marks = [];
-    private CellTally _numbers, _flags, _containers, _broken, _texts, _missing, _nulls, _spaced, _padded;
-    private (int Fewest, int Most) _decimals = (int.MaxValue, 0);
+    private CellTally _numbers, _flags, _containers, _broken, _texts, _missing, _nulls, _spaced, _colliding;
     private bool _hasDayFirst, _hasMonthFirst, _groupsByPoint, _groupsByComma;
 
     public CsvColumn Column { get; } = column;
 
-    public bool IsKey { get; init; }
+    /// <summary>Null: the column is not the key.</summary>
+    public KeySpellings? Keys { get; init; }
 
     /// <summary>
     /// Whether all values are numbers, however they are written. Groups such as 1.234.567 alone do not prove it, since they may be addresses.
@@ -36,9 +36,6 @@ internal sealed class ColumnEvidence(CsvColumn column, LoadOptions options)
     public bool HasMissing { get; private set; }
 
     private long Values => _numbers.Count + _flags.Count + _containers.Count + _broken.Count + _texts.Count;
-
-    /// <summary>Keys such as 1.1 and 1.10 would be one number, and one of their records would be lost.</summary>
-    private bool MayMergeKeys => _padded.Count > 0 && _decimals.Fewest != _decimals.Most;
 
     public long Nulls => _nulls.Count;
 
@@ -82,7 +79,7 @@ internal sealed class ColumnEvidence(CsvColumn column, LoadOptions options)
     public CellRules Typed(CellRules rules, FrozenSet<string> textNulls)
     {
         if (Column.Type is not (null or "Any") || Column.IsTold || (Values == 0 && !HasMissing)) return rules;
-        if (IsNumeric && Unclear(rules).Count == 0 && !MayMergeKeys) return rules with { Kind = ColumnKind.Float };
+        if (IsNumeric && Unclear(rules).Count == 0 && _colliding.Count == 0) return rules with { Kind = ColumnKind.Float };
         // Beside a few booleans or lists, words such as None are more likely names than missing values.
         var isMostlyValues = Values > _missing.Count;
         if (isMostlyValues && _flags.Count == Values) return rules with { Kind = ColumnKind.Boolean };
@@ -100,9 +97,9 @@ internal sealed class ColumnEvidence(CsvColumn column, LoadOptions options)
             var what = rules.Kind == ColumnKind.String ? "All values" : unclear.Counted("value");
             yield return $"{what} of column '{name}' stayed text, the first in line {unclear.Line}: {CellCoercion.Unclear(unclear.Cell)}";
         }
-        else if (rules.Kind == ColumnKind.String && IsNumeric && MayMergeKeys)
+        else if (rules.Kind == ColumnKind.String && IsNumeric && _colliding.Count > 0)
         {
-            yield return $"The keys in column '{name}' stayed text, because as numbers some would lose a last zero, {_padded.First}. 'types' chooses another type";
+            yield return $"The keys in column '{name}' stayed text, because as numbers some would equal others, {_colliding.First}";
         }
         else if (rules.Kind == ColumnKind.String && Misfits() is var (type, misfits) && misfits.Count > 0)
         {
@@ -127,7 +124,7 @@ internal sealed class ColumnEvidence(CsvColumn column, LoadOptions options)
     private void AddNumber(string cell, NumberMarks marks, in CsvRow row)
     {
         _numbers.Add(cell, row);
-        if (IsKey) AddKey(cell, row);
+        if (Keys?.Collides(cell, marks) == true) _colliding.Add(cell, row);
         if (marks == NumberMarks.Whole) return;
         IsOdd |= (marks & NumberMarks.Odd) != 0;
         marks &= ~NumberMarks.Odd;
@@ -136,13 +133,6 @@ internal sealed class ColumnEvidence(CsvColumn column, LoadOptions options)
         var seen = _marks.GetValueOrDefault(marks);
         seen.Add(cell, row);
         _marks[marks] = seen;
-    }
-
-    private void AddKey(string cell, in CsvRow row)
-    {
-        var decimals = cell.LastIndexOf('.') is >= 0 and var point ? cell.Length - point - 1 : 0;
-        _decimals = (Math.Min(_decimals.Fewest, decimals), Math.Max(_decimals.Most, decimals));
-        if (decimals > 0 && cell[^1] == '0') _padded.Add(cell, row);
     }
 
     private void AddOther(string cell, in CsvRow row)

@@ -22,7 +22,7 @@ public sealed class CsvSurvey
     public CsvSurvey(CsvReading first, CsvLayout layout, LoadOptions options)
     {
         (_first, _layout, _options) = (first, layout, options);
-        _evidence = [.. first.Columns.All.Select((column, i) => new ColumnEvidence(column, options) { IsKey = i == first.KeyIndex })];
+        _evidence = [.. first.Columns.All.Select((column, i) => new ColumnEvidence(column, options) { Keys = i == first.KeyIndex ? new() : null })];
     }
 
     public void Add(in CsvRow row)

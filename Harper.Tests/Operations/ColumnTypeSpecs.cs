@@ -68,11 +68,13 @@ public sealed class ColumnTypeSpecs : IDisposable
     [Theory]
     [InlineData("1.1|1.10", """["1.1","1.10"]""")]
     [InlineData("1|1.0", """["1","1.0"]""")]
-    [InlineData("1.0|2.0", "[1,2]")]
-    [InlineData("1.25|1.5|10", "[1.25,1.5,10]")]
-    public async Task Keys_that_may_be_the_same_number_should_stay_texts(string cells, string keys)
+    [InlineData("1,1|1,10", """["1,1","1,10"]""")]
+    [InlineData(".5|0.5", """[".5","0.5"]""")]
+    [InlineData("1.5|2.0|3", "[1.5,2,3]")]
+    [InlineData("1.5|1.5", "[1.5]")]
+    public async Task Keys_that_differ_but_are_the_same_number_should_stay_texts(string cells, string keys)
     {
-        var load = await _node.LoadAsync("id,v\n" + string.Concat(cells.Split('|').Select(cell => $"{cell},a\n")));
+        var load = await _node.LoadAsync("id;v\n" + string.Concat(cells.Split('|').Select(cell => $"{cell};a\n")));
         Assert.Equal(keys, new JsonArray([.. JsonNode.Parse(load.Rows)!.AsArray().Select(row => row!["id"]!.DeepClone())]).ToJsonString());
         Assert.Equal(keys[1] == '"', load.Message.Contains("stayed text", StringComparison.Ordinal));
     }
