@@ -33,12 +33,17 @@ public sealed class NestedConditionSpecs(NestedConditionSpecs.Orders orders) : I
     [InlineData("'1' < `to`->zip", "2")]
     [InlineData("`to`->zip IN ('1', 7)", "1")]
     [InlineData("`to`->`open` <> 'false'", "1")]
+    [InlineData("`to`->code <> 10", "2")]
+    [InlineData("`to`->ref = '5'", "1")]
+    [InlineData("`to`->since >= '2022'", "2")]
     public async Task A_statement_should_go_by_the_type(string condition, string ids) =>
         Assert.Equal(ids, await _node.Sql.RunAsync($"SELECT id FROM `Order` WHERE {condition}"));
 
-    [Fact]
-    public async Task A_text_that_cannot_have_the_type_should_delete_nothing() =>
-        Assert.Contains("which has the type Int", (await _node.Sql.CallAsync("DELETE FROM `Order` WHERE `to`->zip <> 'x'")).Error);
+    [Theory]
+    [InlineData("zip", "Int")]
+    [InlineData("since", "Date")]
+    public async Task A_text_that_cannot_have_the_type_should_delete_nothing(string field, string type) =>
+        Assert.Contains($"which has the type {type}", (await _node.Sql.CallAsync($"DELETE FROM `Order` WHERE `to`->{field} <> 'x'")).Error);
 
     public sealed class Orders : IAsyncLifetime
     {
@@ -49,12 +54,12 @@ public sealed class NestedConditionSpecs(NestedConditionSpecs.Orders orders) : I
             await Node.Sql.DeclareAsync("type Order @table { id: Int @primaryKey to: Any }");
             await Node.FillAsync("Order", "[{'id':3,'to':{'since':'2021-01-01T00:00:00.000Z'}}]");
             await Node.Sql.DeclareAsync("""
-                type Address { zip: Int since: Date open: Boolean }
+                type Address { zip: Int since: Date open: Boolean code: String ref: ID }
                 type Order @table { id: Int @primaryKey to: Address past: [Address] }
                 """);
             await Node.FillAsync("Order", """
-                [{'id':1,'to':{'zip':1,'since':'2021-01-01T00:00:00Z','open':true}},
-                 {'id':2,'to':{'zip':2,'since':'2022-01-01T00:00:00Z','open':false},'past':[{'since':'2019-01-01'}]}]
+                [{'id':1,'to':{'zip':1,'since':'2021-01-01T00:00:00Z','open':true,'code':'10','ref':5}},
+                 {'id':2,'to':{'zip':2,'since':'2022-01-01T00:00:00Z','open':false,'code':'11'},'past':[{'since':'2019-01-01'}]}]
                 """);
         }
 

@@ -19,6 +19,9 @@ internal sealed record SelectScope(StatementState State)
     /// <summary>This SELECT is read again for each round of a recursion.</summary>
     public bool IsInRound { get; init; }
 
+    /// <summary>A write or an IN depends on the values of this SELECT, so a misspelt column in double quotes must not pass for a text.</summary>
+    public bool ChecksWords { get; init; }
+
     /// <summary>Binds the names of a WITH, also unused ones, so that the role is asked for all that a statement names.</summary>
     public SelectScope With(List<CommonTable> tables) =>
         tables.Aggregate(this, (scope, table) => scope with { Common = scope.Common.SetItem(table.Name, new CommonRows(table, scope)) });

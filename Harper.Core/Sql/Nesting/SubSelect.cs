@@ -25,8 +25,9 @@ internal sealed class SubSelect : ILateValue
     {
         (_state, _outer, _compared) = (binder.Scope.State, new OuterValues(binder, visible), compared.Length);
         _state.CountParts(at, Parts);
-        var inner = binder.Scope with { Outer = _outer, Recurring = null };
-        _rows = SelectBinder.RowsOf(query.Query, inner, ignoresOrder: query.Kind != SubQueryKind.List, givesValues: query.Kind != SubQueryKind.Exists);
+        var checksWords = query.Kind == SubQueryKind.Any || (query.Kind != SubQueryKind.Exists && (binder.IsWrite || binder.Scope.ChecksWords));
+        var inner = binder.Scope with { Outer = _outer, Recurring = null, ChecksWords = checksWords };
+        _rows = SelectBinder.RowsOf(query.Query, inner, ignoresOrder: query.Kind != SubQueryKind.List);
         var wanted = Math.Max(1, _compared);
         if (query.Kind != SubQueryKind.Exists && _rows.Columns.Length != wanted)
             throw _state.Run.Text.Invalid(at, $"this SELECT must give {wanted} column{(wanted > 1 ? "s" : "")}, but gives {_rows.Columns.Length}");

@@ -147,7 +147,7 @@ internal sealed class ColumnBinder
     {
         var compared = Array.ConvertAll(written.Arguments, value => Bind(value, aliases, visible));
         var call = SubSelect.Bind(written.At, query, compared, this, visible ?? Tables.Length);
-        if (compared is [_] && !SubSelect.IsNeededFor(call)) CheckWords(written.Arguments[0], aliases);
+        if (IsWrite || !SubSelect.IsNeededFor(call)) Array.ForEach(written.Arguments, value => CheckWords(value, aliases));
         return call;
     }
 
@@ -161,6 +161,8 @@ internal sealed class ColumnBinder
         if (Tables.Length > 0 && QuotedWords.Compares(call) && Formulas.IsConstant(call) && QuotedWords.NameIn(written, IsWrite) is { Value: string name } word
             && !NamesColumn(name, aliases, visible ?? Tables.Length))
             Bind(new Column(word.At, [], SqlText.Short(name)), aliases, visible);
+        if (IsWrite && QuotedWords.Compares(call) && Array.Exists(written.Arguments, value => value is Call { Detail: SubQuery }))
+            Array.ForEach(written.Arguments, value => CheckWords(value, aliases));
         // In standard SQL such an aggregate belongs to the outer SELECT.
         if (Scope.Outer is not null && Aggregates.Is(call) && OuterValues.IsIn(call) && !call.Parts().Any(part => part is Field))
             throw _run.Text.Invalid(call.At, "an aggregate of only outer columns is not supported: compute it in a SELECT in FROM");

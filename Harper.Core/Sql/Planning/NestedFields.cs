@@ -1,11 +1,12 @@
 using System.Buffers;
 using Harper.Core.Schema;
+using Harper.Core.Sql.Functions;
 using Harper.Core.Sql.Syntax;
 using Harper.Core.Values;
 
 namespace Harper.Core.Sql.Planning;
 
-/// <summary>Gives a text that is compared with <c>address->zip</c> the type that the schema declares for that field.</summary>
+/// <summary>Gives a constant that is compared with <c>address->zip</c> the type that the schema declares for that field.</summary>
 internal static class NestedFields
 {
     /// <summary>The column from which an expression takes a member; null: it is no such expression.</summary>
@@ -14,23 +15,35 @@ internal static class NestedFields
     public static Call Compared(Call call, BoundTable[] tables, SqlText text)
     {
         if (!call.IsComparison || call.Arguments.Where(value => value is not Literal).ToList() is not [var member] || RootOf(member) is not { } root
-            || FieldType.NameAt(tables[root.Table].Definition, [.. PathOf(member)]) is not (("Int" or "Long" or "Float" or "BigInt" or "Boolean") and var type))
-            return call;
-        var typed = Array.ConvertAll(call.Arguments, value => value is Literal { Value: string written } literal ? Converted(literal, written) : value);
-        if (call.Name is not ("=" or "<>" or "IN")) return call with { Arguments = typed };
+            || FieldType.NameAt(tables[root.Table].Definition, [.. PathOf(member)]) is not { } type) return call;
+        var isEquality = call.Name is "=" or "<>" or "IN";
+        var typed = Array.ConvertAll(call.Arguments, value => value is Literal literal ? literal with { Value = Converted(literal) } : value);
+        if (!isEquality) return call with { Arguments = typed };
         if (typed.SequenceEqual(call.Arguments) || (call.Name == "IN" && call.Arguments[0] is Literal)) return call;
 
-        // The field may hold texts from before its type was checked.
+        // The field may hold values from before its type was checked.
         var among = new Call(call.At, "IN", [member, .. typed.Union(call.Arguments).OfType<Literal>()]);
         return call.Name == "<>" ? new Call(call.At, "NOT", [among]) : among;
 
-        Literal Converted(Literal literal, string written)
+        object? Converted(Literal literal) => (literal.Value, type) switch
         {
-            if (type == "Boolean" && Spelled.Truth(written) is { } truth) return literal with { Value = SqlValue.Of(truth) };
+            (double number, "String") => SqlValue.Text(number),
+            (double number, "ID") when isEquality => SqlValue.Text(number),
+            (string digits, "ID") when isEquality && SqlValue.Numeric(digits) is double number && SqlValue.Text(number) == digits => number,
+            (string written, "Boolean") when Spelled.Truth(written) is { } truth => SqlValue.Of(truth),
+
+            // StoredDates compares with such a text.
+            (string written, "Date") when DateFunctions.AsTime(written) is double => written,
+            (string written, "Int" or "Long" or "Float" or "BigInt" or "Date" or "Boolean") => Checked(literal.At, written),
+            _ => literal.Value,
+        };
+
+        object? Checked(int at, string written)
+        {
             var converted = new ArrayBufferWriter<byte>();
-            if (TypedValue.TryConvert(SqlCodec.Encode(written), type, converted)) return literal with { Value = SqlCodec.Decode(converted.WrittenSpan) };
-            return call.Name is "=" or "IN" || (written.Length == 0 && call.Name == "<>") ? literal : throw text.Invalid(
-                literal.At, $"'{SqlText.Short(written)}' cannot be compared with {string.Join("->", PathOf(member))}, which has the type {type}");
+            if (TypedValue.TryConvert(SqlCodec.Encode(written), type, converted)) return SqlCodec.Decode(converted.WrittenSpan);
+            return call.Name is "=" or "IN" || (written.Length == 0 && call.Name == "<>") ? written
+                : throw text.Invalid(at, $"'{SqlText.Short(written)}' cannot be compared with {string.Join("->", PathOf(member))}, which has the type {type}");
         }
     }
 

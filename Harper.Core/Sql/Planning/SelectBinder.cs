@@ -32,11 +32,10 @@ internal sealed class SelectBinder
 
     /// <summary>Binds a SELECT that stands within a statement.</summary>
     /// <param name="ignoresOrder">Its reader gives the same result for any order of the rows.</param>
-    /// <param name="givesValues">Its column stands in an expression, where a constant would hold for all records or for none.</param>
-    public static RowSource RowsOf(SelectStatement select, SelectScope scope, bool ignoresOrder = false, bool givesValues = false) => scope.State.Measure(() =>
+    public static RowSource RowsOf(SelectStatement select, SelectScope scope, bool ignoresOrder = false) => scope.State.Measure(() =>
     {
         var inner = new SelectBinder(select, scope);
-        if (givesValues && select.Items is [var only]) inner._binder.CheckWords(only.Value);
+        if (scope.ChecksWords) select.Items.ForEach(item => inner._binder.CheckWords(item.Value));
         var plan = inner.Plan(ignoresOrder && select is { Limit: null, Offset: 0 });
         scope.State.AddSteps(1 + select.From.Count + inner._windows);
         return new SelectSource(plan, [.. inner._items.Zip(plan.Names, (item, name) => inner._binder.Describe(item.Value, name))], scope.Run);
