@@ -39,10 +39,12 @@ public sealed class WholePackageSpecs(OneNode fixture) : IClassFixture<OneNode>
     public void A_plain_archive_with_a_damaged_or_blanked_header_should_be_refused()
     {
         var tar = Application.Saying("first", "x").With("web/second.txt", "y").Pack();
-        var (renamed, blanked) = (tar.ToArray(), tar.ToArray());
+        var (renamed, blanked, lastBlanked) = (tar.ToArray(), tar.ToArray(), tar.ToArray());
         renamed[4] ^= 1;
         Array.Clear(blanked, 1024, 1024);
-        Assert.All([renamed, blanked], damaged => Assert.Contains("not a whole tar", Assert.Throws<OperationError>(() => Unpack(damaged)).Message));
+        Array.Clear(lastBlanked, tar.AsSpan().LastIndexOf("ustar"u8) / 512 * 512, 512);
+        foreach (var damaged in (byte[][])[renamed, blanked, lastBlanked])
+            Assert.Contains("not a whole tar", Assert.Throws<OperationError>(() => Unpack(damaged)).Message);
     }
 
     [Theory]

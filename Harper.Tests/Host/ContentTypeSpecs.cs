@@ -4,6 +4,7 @@ using System.Text;
 using Harper.Core.Operations;
 using Harper.Host.Http.ContentTypes;
 using MessagePack;
+using Harper.Host.Http.Rest;
 using Xunit;
 
 namespace Harper.Tests.Host;
@@ -33,6 +34,13 @@ public sealed class ContentTypeSpecs
     [InlineData("application/x-www-form-urlencoded", "Unnamed")]
     [InlineData("text/csv", "Unsupported")]
     public void A_body_should_be_read_as_its_type_says(string? contentType, string read) => Assert.Equal(read, BodyTypes.Of(contentType).ToString());
+
+    [Fact]
+    public void A_form_should_be_refused_unless_its_escapes_are_utf8()
+    {
+        Assert.Equal("é 100%", (string?)System.Text.Json.Nodes.JsonNode.Parse(RecordBodies.FromForm("a=%C3%A9+100%"u8.ToArray()).Span)!["a"]);
+        Assert.Equal(400, Assert.Throws<OperationError>(() => RecordBodies.FromForm("a=%E9"u8.ToArray())).Status);
+    }
 
     [Fact]
     public void Arguments_that_are_no_data_should_become_plain_json()

@@ -172,13 +172,16 @@ internal sealed class TarEntries(Stream archive, long maxBytes)
         return bytes;
     }
 
-    /// <summary>A header behind the end mark shows that the mark is a header that was blanked. The checksum of a packed archive comes last too.</summary>
+    /// <summary>
+    /// The end mark is two empty blocks. Data after the first, or a header after both, shows a header that was blanked.
+    /// The checksum of a packed archive comes last too.
+    /// </summary>
     private ArchiveEntry? End()
     {
-        while (archive.ReadAtLeast(_header, Block, throwOnEndOfStream: false) == Block)
+        for (var isMark = true; archive.ReadAtLeast(_header, Block, throwOnEndOfStream: false) == Block; isMark = false)
         {
             if ((_read += Block) > maxBytes) throw FileTree.TooLarge;
-            if (_header.AsSpan().ContainsAnyExcept((byte)0) && IsHeader(_header)) throw new InvalidDataException("files follow its end mark");
+            if (_header.AsSpan().ContainsAnyExcept((byte)0) && (isMark || IsHeader(_header))) throw new InvalidDataException("files follow its end mark");
         }
         return null;
     }

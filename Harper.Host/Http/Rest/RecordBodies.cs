@@ -35,6 +35,8 @@ internal static class RecordBodies
     /// <summary>Reads a form. Each name becomes an attribute, and a name that occurs several times becomes a list.</summary>
     public static ReadOnlyMemory<byte> FromForm(ReadOnlyMemory<byte> body) => Write(json =>
     {
+        // The parser would keep an escape that is no UTF-8 as its letters.
+        _ = TextOf(System.Net.WebUtility.UrlDecodeToBytes(body.ToArray(), 0, body.Length));
         json.WriteStartObject();
         foreach (var (name, values) in QueryHelpers.ParseQuery(TextOf(body)))
         {
