@@ -60,7 +60,7 @@ public sealed partial class OperationDispatcher(
             if (permissions.Check(entry, call) is { } refused) throw refused;
             if (origin != CallOrigin.Socket) ReplicatedFlag.Check(entry.Name, entry.Forwardable || entry.ReadsReplicated, fields);
             deadline.CancelAfter(entry.Deadline ?? settings.Deadline);
-            if (entry.Name != "create_table" && Consistency.IsAskedIn(fields)) await CatchUpAsync(deadline.Token).ConfigureAwait(false);
+            if (entry.Name != "create_table" && Consistency.IsAskedForRead(fields)) await CatchUpAsync(deadline.Token).ConfigureAwait(false);
             var answer = await entry.Run(call, deadline.Token).ConfigureAwait(false);
             return entry.Forwardable && origin != CallOrigin.Socket && fields.Flag("replicated") && forwarding is not null
                 ? await ForwardAsync(answer, call, forwarding, deadline.Token).ConfigureAwait(false)

@@ -19,4 +19,8 @@ internal static class Consistency
 
     public static bool IsAskedIn(OperationFields fields) =>
         fields.Has(Field) && !fields.IsNull(Field) && (IsCluster(fields.Text(Field)) ?? throw OperationError.Bad(Choice));
+
+    /// <summary>An export may ask within its search.</summary>
+    public static bool IsAskedForRead(OperationFields fields) =>
+        IsAskedIn(fields) || (fields.Raw("search_operation") is { Span: [(byte)'{', ..] } search && IsAskedIn(OperationFields.ParseObject(search)));
 }

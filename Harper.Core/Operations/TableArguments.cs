@@ -48,6 +48,8 @@ public sealed record AttributeArguments(DatabaseName Database, TableName Table, 
 
     internal bool IsReplicated { get; init; }
 
+    internal bool IsUnique { get; init; }
+
     public static AttributeArguments Parse(OperationFields fields)
     {
         var check = new FieldCheck(fields);
@@ -56,6 +58,7 @@ public sealed record AttributeArguments(DatabaseName Database, TableName Table, 
         {
             Indexed = fields.Flag("indexed"),
             IsReplicated = fields.Flag(ReplicatedFlag.Name),
+            IsUnique = fields.Flag("unique"),
         };
         check.Throw();
         return arguments;

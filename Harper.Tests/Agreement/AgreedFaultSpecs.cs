@@ -32,6 +32,9 @@ public sealed class AgreedFaultSpecs(BoxOffice office) : IClassFixture<BoxOffice
                     return text.Contains("majority", StringComparison.Ordinal);
                 },
                 "the node says that it has no majority");
+            var search = new { operation = "sql", sql = "SELECT * FROM data.Seat", consistency = "cluster" };
+            var export = new { operation = "export_records", format = "json", search_operation = search };
+            Assert.Equal(503, (await Assert.ThrowsAsync<Refusal>(() => alone.DoAsync(export))).Status);
             using var client = new HarperClient(new HarperClientOptions
             {
                 Urls = [$"http://{alone.Address}:9925"],

@@ -104,14 +104,17 @@ public sealed class AgreedTableSpecs(BoxOffice office) : IClassFixture<BoxOffice
     }
 
     [Theory]
-    [InlineData("drop_table")]
-    [InlineData("drop_attribute")]
-    public async Task A_drop_on_one_node_should_be_refused_unless_it_is_asked_for_by_name(string operation)
+    [InlineData("""{"operation":"drop_table","table":"Seat"}""", "The cluster agrees on")]
+    [InlineData("""{"operation":"drop_table","table":"Seat","replicated":null}""", "The cluster agrees on")]
+    [InlineData("""{"operation":"drop_attribute","table":"Seat","attribute":"holder"}""", "The cluster agrees on")]
+    [InlineData("""{"operation":"drop_database","schema":"data","table":"Visit"}""", "The cluster agrees on")]
+    [InlineData("""{"operation":"create_attribute","table":"Seat","attribute":"phone","unique":true}""", "'unique' is not served")]
+    public async Task What_would_break_a_promise_should_be_refused_by_name(string operation, string cause)
     {
-        var refusal = await Assert.ThrowsAsync<Refusal>(() => office.Nodes[0].DoAsync(new { operation, table = "Seat", attribute = "holder" }));
+        var refusal = await Assert.ThrowsAsync<Refusal>(() => office.Nodes[0].DoAsync(System.Text.Json.JsonElement.Parse(operation)));
 
         Assert.Equal(400, refusal.Status);
-        Assert.Contains("The cluster agrees on this table", refusal.Answer);
+        Assert.Contains(cause, refusal.Answer);
     }
 
     [Fact]

@@ -83,6 +83,7 @@ public sealed class DraftSpecs : IDisposable
         Assert.Equal("RecordExists", Decide(Insert("e", ("chip", one))));
         Assert.Equal("RecordExists", Decide(Update("b", ("chip", one))));
         Assert.Equal("RecordExists", Decide(Insert("e", ("chip", 3)), Insert("f", ("chip", 3))));
+        Assert.Equal("InvalidValue", Decide(Insert("e", ("chip", new byte[] { 0x92, 1, 0x91, 2 }))));
         Assert.Equal("Written", Decide(Update("a", ("chip", one))));
         Assert.Equal("Written", Decide(Update("a", ("chip", two)), Update("b", ("chip", one))));
         Assert.Equal("Written", Decide(Delete("a"), Insert("e", ("chip", two)) with { ExpiresAt = _leader.Now + 10 }));
@@ -157,6 +158,17 @@ public sealed class DraftSpecs : IDisposable
         Assert.Equal((TestDatabase.Dogs, Other, "\"a\""), (place.Table, place.Origin, write.Key));
         Decide(Update("a", ("x", 2)));
         Assert.Equal("id=a x=2", _leader.Read("a"));
+    }
+
+    [Fact]
+    public void A_write_from_before_the_agreement_should_be_noted_if_it_brings_a_unique_value_that_is_taken()
+    {
+        Decide(Insert("a", ("chip", 1)));
+        _leader.Commit(TestDatabase.Remote(Other, _leader.Now - 2, 0, Put("free", ("chip", 2))));
+        Assert.Empty(_leader.Engine.Counts.Undecided);
+
+        _leader.Commit(TestDatabase.Remote(Other, _leader.Now - 1, null, Put("twin", ("chip", 1))));
+        Assert.Contains("\"twin\"", Assert.Single(_leader.Engine.Counts.Undecided).Value.Describe(DatabaseName.Data, TestDatabase.Dogs, Other));
     }
 
     [Fact]

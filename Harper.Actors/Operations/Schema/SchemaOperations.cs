@@ -20,7 +20,8 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
     public IEnumerable<OperationEntry> Entries =>
     [
         Entry("create_database", DatabaseArguments.Parse, arguments => Whole(arguments.Database), CreateDatabaseAsync) with { Aliases = ["create_schema"] },
-        Entry("drop_database", DatabaseArguments.ParseRequired, arguments => Whole(arguments.Database), DropDatabaseAsync) with { Aliases = ["drop_schema"], Forwardable = true },
+        Drop(Entry("drop_database", DatabaseArguments.ParseRequired, arguments => Whole(arguments.Database), DropDatabaseAsync), isWhole: true)
+            with { Aliases = ["drop_schema"] },
         Entry("create_table", CreateTableArguments.Parse, arguments => Within(arguments.Database), CreateTableAsync),
         Drop(Entry("drop_table", TableArguments.Parse, arguments => Within(arguments.Database), DropTableAsync)),
         Entry(
@@ -44,17 +45,19 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
     private static AccessDemand Described(DatabaseName database, TableName? table) => new() { Description = (database, table) };
 
     /// <summary>A node that has dropped records of an agreed table alone would give their keys and unique values away again when it leads.</summary>
-    private OperationEntry Drop(OperationEntry entry) => entry with
+    private OperationEntry Drop(OperationEntry entry, bool isWhole = false) => entry with
     {
         Forwardable = true,
-        Run = (call, cancellation) => call.Origin != CallOrigin.Socket && !call.Fields.Has(ReplicatedFlag.Name) && IsShared(call.Fields)
-            ? throw OperationError.Bad($"The cluster agrees on this table, so all its nodes must have the same records: send {entry.Name} with "
-                + "'replicated': true. Only for a node that has missed such a drop, say 'replicated': false")
+        Run = (call, cancellation) => call.Origin != CallOrigin.Socket && (!call.Fields.Has(ReplicatedFlag.Name) || call.Fields.IsNull(ReplicatedFlag.Name))
+            && IsShared(call.Fields, isWhole)
+            ? throw OperationError.Bad($"The cluster agrees on {(isWhole ? "a table of this database" : "this table")}, so all its nodes must have the same "
+                + $"records: send {entry.Name} with 'replicated': true. Only for a node that has missed such a drop, say 'replicated': false")
             : entry.Run(call, cancellation),
     };
 
-    private bool IsShared(OperationFields fields) => SharesAgreedTables() && fields.Text("table") is { } table
-        && databases.Find(new DatabaseName(fields.Text("database") ?? "data"))?.Engine.Catalog.Find(new TableName(table)) is { IsAgreed: true };
+    private bool IsShared(OperationFields fields, bool isWhole) =>
+        SharesAgreedTables() && databases.Find(new DatabaseName(fields.Text("database") ?? "data"))?.Engine.Catalog is { HasAgreedTables: true } catalog
+        && (isWhole || (fields.Text("table") is { } table && catalog.Find(new TableName(table)) is { IsAgreed: true }));
 
     private async ValueTask<OperationAnswer> CreateDatabaseAsync(DatabaseArguments arguments)
     {
@@ -100,6 +103,7 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
         if (AttributeNames.Problem(arguments.Attribute) is { } problem) throw OperationError.Bad(problem);
         var (type, elements) = AttributeTypes.Parse(arguments.Type);
         if (AttributeTypes.Problem(arguments.Attribute, type, elements) is { } unknown) throw OperationError.Bad(unknown);
+        if (arguments.IsUnique) throw OperationError.Bad("'unique' is not served for create_attribute: declare it in a schema file, or in create_table");
         if (table.Find(arguments.Attribute) is not null && arguments.Indexed)
         {
             if (arguments.IsReplicated)

@@ -9,16 +9,33 @@ namespace Harper.Core.Commit;
 /// </summary>
 /// <param name="Key">The key of its record, as JSON.</param>
 /// <param name="At">When it came here.</param>
-internal sealed record UndecidedWrite(string Key, double At)
+/// <param name="IsTwin">It was made while the table was an ordinary one, and has brought a unique value that is taken.</param>
+internal sealed record UndecidedWrite(string Key, double At, bool IsTwin)
 {
     /// <summary>Notes a change that came from another node, unless the cluster has decided it or it is older than the table's consistency.</summary>
     public static void Note(CommitGroup group, PendingRow row, Stamp stamp)
     {
         if (AgreedOrigin.Is(stamp.Origin) || stamp.Version <= row.Table.Definition.AgreedSince) return;
-        group.State.Undecided = group.State.Undecided.SetItem((row.Table.Name, stamp.Origin), new UndecidedWrite(WriteRefusals.TextOf(row.Key), group.Now));
+        Note(group, row, stamp, isTwin: false);
     }
 
-    public string Describe(DatabaseName database, TableName table, NodeName origin) =>
-        $"{origin} has written to '{database}.{table}' without the agreement of the cluster, last to the record {Key}. The write was taken, and may have "
+    /// <summary>Notes the merged changes from before the table's consistency whose unique values another record has too.</summary>
+    public static void NoteTwins(CommitGroup group, TransactionChanges changes, Stamp stamp)
+    {
+        if (AgreedOrigin.Is(stamp.Origin)) return;
+        UniqueValues? unique = null;
+        for (var i = 0; i < changes.Count; i++)
+        {
+            if (changes.Row(i) is not { Table.Definition: { HasUnique: true } table } row || stamp.Version > table.AgreedSince) continue;
+            if ((unique ??= new UniqueValues(group)).HasTwin(row)) Note(group, row, stamp, isTwin: true);
+        }
+    }
+
+    public string Describe(DatabaseName database, TableName table, NodeName origin) => IsTwin
+        ? $"{origin} wrote the record {Key} of '{database}.{table}' before the table was agreed, and another record has its unique value: change one of them"
+        : $"{origin} has written to '{database}.{table}' without the agreement of the cluster, last to the record {Key}. The write was taken, and may have "
         + "broken a condition or a unique value: check the table, and send its writes to nodes of this version only, not to originals or older nodes";
+
+    private static void Note(CommitGroup group, PendingRow row, Stamp stamp, bool isTwin) => group.State.Undecided =
+        group.State.Undecided.SetItem((row.Table.Name, stamp.Origin), new UndecidedWrite(WriteRefusals.TextOf(row.Key), group.Now, isTwin));
 }

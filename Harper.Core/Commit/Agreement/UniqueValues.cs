@@ -35,6 +35,12 @@ internal sealed class UniqueValues(CommitGroup group)
         return null;
     }
 
+    public bool HasTwin(PendingRow row)
+    {
+        Note(row);
+        return row.Table.Definition.Attributes.Any(attribute => attribute.IsUnique && Refuse(row, attribute) is { Reason: CommitRejection.RecordExists });
+    }
+
     /// <summary>The keys of two stored records that have the same value; null: there are none.</summary>
     public (RecordKey, RecordKey)? FindTwins(TableState table, AttributeDefinition attribute)
     {
@@ -56,8 +62,7 @@ internal sealed class UniqueValues(CommitGroup group)
     private CommitResult.Rejected? Refuse(PendingRow row, AttributeDefinition attribute)
     {
         var values = ValuesOf(row, attribute);
-        if (values.Count == 0 && ValueOf(row, attribute) is { IsEmpty: false } odd
-            && new ValueReader(odd.Span).Kind is not (ValueKind.Null or ValueKind.Undefined or ValueKind.Array))
+        if (ValueOf(row, attribute) is { IsEmpty: false } given && !IsComparable(given.Span, values.Count))
             return new(CommitRejection.InvalidValue, $"Property {attribute.Name} is unique, so it must be a text, a number, a date or a list of these");
         foreach (var value in values)
         {
@@ -67,6 +72,16 @@ internal sealed class UniqueValues(CommitGroup group)
         }
 
         return null;
+    }
+
+    /// <param name="keys">How many keys the index has of the value.</param>
+    private static bool IsComparable(ReadOnlySpan<byte> value, int keys)
+    {
+        var reader = new ValueReader(value);
+        if (reader.Kind != ValueKind.Array) return keys > 0 || reader.Kind is ValueKind.Null or ValueKind.Undefined;
+        for (var left = reader.ReadArray(); left > 0; left--, reader.Skip())
+            if (reader.Kind is ValueKind.Array or ValueKind.Record or ValueKind.Map) return false;
+        return true;
     }
 
     private List<PendingRow> Candidates(TableState table, AttributeDefinition attribute, RecordKey value)

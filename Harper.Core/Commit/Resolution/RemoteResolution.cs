@@ -56,9 +56,10 @@ internal static class RemoteResolution
     /// <param name="request">How the transaction came; null: out of the quarantine.</param>
     public static bool Apply(CommitGroup group, Transaction transaction, double previous, CommitRequest.Remote? request = null)
     {
-        var changes = Collect(group, transaction, request);
+        var changes = Collect(group, transaction, request, out var isAgreed);
         DynamicAttributes.Add(group, changes);
         var logged = changes.ApplyAll(transaction.Stamp, out var changed);
+        if (changed && isAgreed) UndecidedWrite.NoteTwins(group, changes, transaction.Stamp);
         if (changed && transaction.Stamp.Origin == group.State.Self) group.State.ConflictWatch.OnGivenBack(transaction.Stamp.Version);
         var inOrder = !double.IsNaN(previous);
         RepeatedChanges.OnApplied(group, changes, transaction.Stamp, request, inOrder, changed);
@@ -110,8 +111,9 @@ internal static class RemoteResolution
     /// Collects one change per key. Creates tables that were never heard of. Does not apply changes to a table that was dropped here, nor changes that were
     /// written before such a table was created again (R-NRP-05), nor those that their rows have taken and forgotten (rule 33).
     /// </summary>
-    private static TransactionChanges Collect(CommitGroup group, Transaction transaction, CommitRequest.Remote? request)
+    private static TransactionChanges Collect(CommitGroup group, Transaction transaction, CommitRequest.Remote? request, out bool isAgreed)
     {
+        isAgreed = false;
         var changes = new TransactionChanges(group, group.BeginTransaction()) { Received = transaction };
         foreach (ref readonly var change in transaction.Changes.AsSpan())
         {
@@ -123,7 +125,12 @@ internal static class RemoteResolution
             }
 
             var row = table is not null && transaction.Stamp.Version >= table.Definition.Began ? group.Find(table, change.Key) : null;
-            if (row is { Table.Definition.IsAgreed: true }) UndecidedWrite.Note(group, row, transaction.Stamp);
+            if (row is { Table.Definition.IsAgreed: true })
+            {
+                isAgreed = true;
+                UndecidedWrite.Note(group, row, transaction.Stamp);
+            }
+
             if (row is null || RepeatedChanges.WasTaken(group, row, change.Kind, transaction.Stamp, request)) changes.AddUnapplied(change);
             else if (!RepeatedChanges.IsEcho(group, changes, row, change, request)) changes.Add(row, change);
         }
