@@ -178,7 +178,8 @@ public sealed class DataSession : IDisposable, IQueryScope
         // A put would also remove attributes that the role may not write. So this becomes an upsert that clears only the attributes that the role may update.
         // A reader must also see an attribute to clear it, or writing a record back would lose what it was not shown.
         var needed = Grants.Update | (table.Permission.Granted & Grants.Read);
-        var mine = limited.Where(attribute => attribute.Value.HasFlag(needed) && attribute.Key != table.Definition.PrimaryKey).Select(attribute => attribute.Key);
+        var mine = limited.Where(attribute => attribute.Value.HasFlag(needed) && attribute.Key != table.Definition.PrimaryKey)
+            .Select(attribute => attribute.Key);
         return Writer.Add(table, WriteMode.Upsert, key, record, condition, isText, WritesTo(table), mine);
     }
 

@@ -14,7 +14,9 @@ internal static class StoredDates
     {
         if (!call.IsComparison || call.Arguments.Where(value => value is not Literal).ToList() is not [var stored] || !Array.Exists(call.Arguments, SpellsTime))
             return call;
-        if (stored is Field { Type: null or "Any" } field ? !MayHoldDates(tables[field.Table], field.Name, run) : NestedFields.RootOf(stored) is null) return call;
+        var mayHoldDates = stored is Field { Type: null or "Any" } field
+            ? MayHoldDates(tables[field.Table], field.Name, run) : NestedFields.RootOf(stored) is not null;
+        if (!mayHoldDates) return call;
         var ofTimes = call with
         {
             Arguments = Array.ConvertAll(call.Arguments, value => value is Literal text ? text with { Value = DateFunctions.AsTime(text.Value) } : value),
