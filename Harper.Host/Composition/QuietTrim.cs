@@ -35,7 +35,6 @@ internal sealed partial class QuietTrim : IDisposable
                 (plan, var trim) = plan.Next(GC.GetTotalAllocatedBytes());
                 if (!trim) continue;
                 GC.Collect(2, GCCollectionMode.Aggressive, blocking: true, compacting: true);
-                plan = plan with { Living = GC.GetTotalMemory(forceFullCollection: false) };
                 TrimNative();
             }
         }
@@ -69,18 +68,14 @@ internal sealed partial class QuietTrim : IDisposable
 internal readonly record struct QuietTrimPlan(long TrimmedAt, long Seen)
 {
     private const long WorthIt = 32 << 20;
-    /// <summary>Enough after a start, and on a node that nobody asks, where the pause of a collection delays no one.</summary>
-    private const long WorthItAtRest = 4 << 20;
+    /// <summary>Lower for the first time: a start leaves more garbage than an idle node makes in an hour.</summary>
+    private const long WorthItAtFirst = 4 << 20;
 
-    private const long Quiet = 2 << 20, AtRest = 128 << 10;
-
-    /// <summary>What the last collection left. The next one costs in proportion to it, so it must free as much.</summary>
-    public long Living { get; init; }
+    private const long Quiet = 2 << 20;
 
     public (QuietTrimPlan Plan, bool Trim) Next(long allocated)
     {
-        var worthIt = TrimmedAt == 0 || allocated - Seen < AtRest ? Math.Clamp(Living, WorthItAtRest, WorthIt) : WorthIt;
-        var trim = allocated - Seen < Quiet && allocated - TrimmedAt > worthIt;
-        return (this with { TrimmedAt = trim ? allocated : TrimmedAt, Seen = allocated }, trim);
+        var trim = allocated - Seen < Quiet && allocated - TrimmedAt > (TrimmedAt == 0 ? WorthItAtFirst : WorthIt);
+        return (new QuietTrimPlan(trim ? allocated : TrimmedAt, allocated), trim);
     }
 }

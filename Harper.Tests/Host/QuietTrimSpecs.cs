@@ -21,16 +21,6 @@ public sealed class QuietTrimSpecs
         Assert.False(Look(ref plan, 152 * Megabyte));
     }
 
-    [Theory]
-    [InlineData(3, 0, true)]
-    [InlineData(3, 1, false)]
-    [InlineData(500, 0, false)]
-    public void The_garbage_of_one_login_should_be_given_back_only_by_a_small_node_that_nobody_asks(int living, int sinceLastLook, bool trims)
-    {
-        var plan = new QuietTrimPlan(20 * Megabyte, 35 * Megabyte) { Living = living * Megabyte };
-        Assert.Equal(trims, Look(ref plan, (35 + sinceLastLook) * Megabyte));
-    }
-
     private static bool Look(ref QuietTrimPlan plan, long allocated)
     {
         (plan, var trim) = plan.Next(allocated);
