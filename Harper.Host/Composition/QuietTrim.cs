@@ -33,8 +33,9 @@ internal sealed partial class QuietTrim : IDisposable
             while (await timer.WaitForNextTickAsync(_stopping.Token).ConfigureAwait(false))
             {
                 (plan, var trim) = plan.Next(GC.GetTotalAllocatedBytes());
-                if (!trim) continue;
-                GC.Collect(2, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+                if (trim) GC.Collect(2, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+                else if (plan.LooksLeft > 0) GC.WaitForPendingFinalizers();
+                else continue;
                 TrimNative();
             }
         }
@@ -73,9 +74,13 @@ internal readonly record struct QuietTrimPlan(long TrimmedAt, long Seen)
 
     private const long Quiet = 2 << 20;
 
+    /// <summary>Some native memory is freed only seconds after a collection. So the C library is asked again at the next looks, unless work has begun.</summary>
+    public int LooksLeft { get; private init; }
+
     public (QuietTrimPlan Plan, bool Trim) Next(long allocated)
     {
-        var trim = allocated - Seen < Quiet && allocated - TrimmedAt > (TrimmedAt == 0 ? WorthItAtFirst : WorthIt);
-        return (new QuietTrimPlan(trim ? allocated : TrimmedAt, allocated), trim);
+        var isQuiet = allocated - Seen < Quiet;
+        var trim = isQuiet && allocated - TrimmedAt > (TrimmedAt == 0 ? WorthItAtFirst : WorthIt);
+        return (new QuietTrimPlan(trim ? allocated : TrimmedAt, allocated) { LooksLeft = trim ? 4 : isQuiet ? Math.Max(0, LooksLeft - 1) : 0 }, trim);
     }
 }
