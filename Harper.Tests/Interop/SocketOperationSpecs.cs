@@ -31,9 +31,13 @@ public sealed class SocketOperationSpecs(MixedPair pair) : IClassFixture<MixedPa
         var table = await pair.CreateTableAsync(caller, fromOriginal ? "again1" : "again2");
         await MixedPair.WriteAsync(caller, "insert", table, [new() { ["id"] = "old", ["name"] = "Rex" }]);
         await pair.Cluster.UntilAsync("the row has crossed", async () => await MixedCluster.CountAsync(other, "data", table) == 1);
-        await caller.CallAsync(new { operation = "drop_table", database = "data", table, replicated = true });
 
-        await pair.Original.CallAsync(new { operation = "create_table", database = "data", table, primary_key = "id" });
+        // An original makes a table anew by itself when a schema that names it crosses the drop.
+        await pair.Cluster.UntilAsync("the original has dropped the table and made it again", async () =>
+        {
+            await caller.CallAsync(new { operation = "drop_table", database = "data", table, replicated = true });
+            return (await pair.Original.RunAsync(new { operation = "create_table", database = "data", table, primary_key = "id" })).Status == 200;
+        });
         await MixedPair.WriteAsync(pair.Original, "insert", table, [new() { ["id"] = "new" }]);
         await pair.Cluster.UntilAsync("the table is back", async () => await MixedCluster.CountAsync(pair.Ours, "data", table) > 0);
         Assert.Equal("new", Assert.Single(await MixedPair.ReadAsync(pair.Ours, table))["id"]);
