@@ -174,7 +174,7 @@ internal sealed class ColumnBinder
     {
         if (!call.IsComparison || Scope.Outer is not { } outer || !OuterValues.IsIn(call)
             || !Array.TrueForAll(call.Arguments, value => value is Literal or Call { Detail: OuterValue }))
-            return StoredDates.Compared(NestedFields.Compared(WithTruths(WithNumbers(_times.Aligned(call))), Tables, _run.Text), Tables, _run);
+            return StoredDates.Compared(NestedFields.Compared(WithTruths(WithNumbers(_times.Aligned(call))), Tables, _run), Tables, _run);
         var arguments = Array.ConvertAll(call.Arguments, value => value is Call { Detail: OuterValue passed } ? outer.Arguments[passed.Place] : value);
         return outer.Pass(outer.Binder.Settle(call with { Arguments = arguments }));
     }

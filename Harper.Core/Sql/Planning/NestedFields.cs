@@ -12,16 +12,16 @@ internal static class NestedFields
     /// <summary>The column from which an expression takes a member; null: it is no such expression.</summary>
     public static Field? RootOf(Expression value) => value is Call { Name: "->", Arguments: [var whole, Literal] } ? whole as Field ?? RootOf(whole) : null;
 
-    public static Call Compared(Call call, BoundTable[] tables, SqlText text)
+    public static Call Compared(Call call, BoundTable[] tables, SqlRun run)
     {
         if (!call.IsComparison || call.Arguments.Where(value => value is not Literal).ToList() is not [var member] || RootOf(member) is not { } root
             || FieldType.NameAt(tables[root.Table].Definition, [.. PathOf(member)]) is not { } type) return call;
         var isEquality = call.Name is "=" or "<>" or "IN";
         var typed = Array.ConvertAll(call.Arguments, value => value is Literal literal ? literal with { Value = Converted(literal) } : value);
-        if (!isEquality) return call with { Arguments = typed };
         if (typed.SequenceEqual(call.Arguments) || (call.Name == "IN" && call.Arguments[0] is Literal)) return call;
 
-        // The field may hold values from before its type was checked.
+        // The field may hold values from before its type was checked. They have no order with a typed constant, so they are compared with the written one.
+        if (!isEquality) return new Call(call.At, "COALESCE", [StoredDates.Compared(call with { Arguments = typed }, tables, run), call]);
         var among = new Call(call.At, "IN", [member, .. typed.Union(call.Arguments).OfType<Literal>()]);
         return call.Name == "<>" ? new Call(call.At, "NOT", [among]) : among;
 
@@ -43,7 +43,8 @@ internal static class NestedFields
             var converted = new ArrayBufferWriter<byte>();
             if (TypedValue.TryConvert(SqlCodec.Encode(written), type, converted)) return SqlCodec.Decode(converted.WrittenSpan);
             return call.Name is "=" or "IN" || (written.Length == 0 && call.Name == "<>") ? written
-                : throw text.Invalid(at, $"'{SqlText.Short(written)}' cannot be compared with {string.Join("->", PathOf(member))}, which has the type {type}");
+                : throw run.Text.Invalid(
+                    at, $"'{SqlText.Short(written)}' cannot be compared with {string.Join("->", PathOf(member))}, which has the type {type}");
         }
     }
 
