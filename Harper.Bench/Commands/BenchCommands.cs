@@ -26,6 +26,7 @@ internal static class BenchCommands
     public static RootCommand Create()
     {
         var root = new RootCommand("Measures this system and the original side by side. Without a command: run.") { Folder, Docs, Ours, Resume, Trial };
+        root.Subcommands.Add(All());
         root.Subcommands.Add(Run());
         root.Subcommands.Add(Simple("ceilings", "The limits of this machine, each part of the way alone", CeilingsCommand.Execute));
         root.Subcommands.Add(Simple("report", "Makes the page and its plots anew from all results; measures nothing", Remake));
@@ -51,6 +52,17 @@ internal static class BenchCommands
 
     private static BenchSettings Settings(ParseResult parse) => new(
         parse.GetValue(Folder)!, parse.GetValue(Docs) is { } docs ? Path.GetFullPath(docs) : Repository.Find().Docs, parse.GetValue(Ours), parse.GetValue(Trial), parse.GetValue(Resume));
+
+    /// <summary>The page shows one build, so a comparison of two is kept with the nodes' data, unless a folder is named.</summary>
+    private static BenchSettings AsideFromPage(ParseResult parse) =>
+        parse.GetValue(Docs) is null ? Settings(parse) with { Docs = Path.Combine(parse.GetValue(Folder)!, "gate") } : Settings(parse);
+
+    private static Command All()
+    {
+        var command = AllCommand.Create();
+        command.SetAction(parse => Guard(() => AllCommand.Execute(Settings(parse), parse)));
+        return command;
+    }
 
     private static Command Run()
     {
@@ -140,7 +152,7 @@ internal static class BenchCommands
         var rounds = new Option<int>("--rounds") { Description = "How often each build is measured", DefaultValueFactory = _ => 5 };
         var command = new Command("gate", "Compares two builds in alternation and says which figures moved more than noise; exit code 1 when one became worse") { before, after, rows, rounds };
         command.SetAction(parse => Guard(() => GateCommand.Execute(
-            Settings(parse), parse.GetValue(before)!, parse.GetValue(after)!, parse.GetValue(rows) ?? [], parse.GetValue(rounds))));
+            AsideFromPage(parse), parse.GetValue(before)!, parse.GetValue(after)!, parse.GetValue(rows) ?? [], parse.GetValue(rounds))));
         return command;
     }
 

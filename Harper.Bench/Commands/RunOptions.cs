@@ -10,9 +10,13 @@ namespace Harper.Bench.Commands;
 /// <param name="Resume">Whether to go on with the last run.</param>
 internal sealed record BenchSettings(string Folder, string Docs, string? Ours, double Trial, bool Resume)
 {
+    /// <summary>A build that several commands measure; null: each makes its own.</summary>
+    public SystemUnderTest? Built { get; init; }
+
     public int Scaled(int records, int unit = 1) => Math.Max(unit, (int)(records * Trial) / unit * unit);
 
-    public SystemUnderTest Build(Action<string> say) => Ours is { } folder ? OurBuild.OfFolder("ours", folder) : OurBuild.Publish(Report.Repository.Find(), say);
+    public SystemUnderTest Build(Action<string> say) =>
+        Built ?? (Ours is { } folder ? OurBuild.OfFolder("ours", folder) : OurBuild.Publish(Report.Repository.Find(), say));
 
     public override string ToString() => Trial == 1 ? "" : $", a trial with {Trial:p0} of the records";
 }

@@ -19,7 +19,7 @@ internal static class Detail
         Durability(text, summary);
         Measured(text, summary);
         foreach (var failure in summary.Failures) text.Append("- ").Append(failure).Append('\n');
-        text.Append("\n### By row\n\nRates in records per second, CPU in microseconds per record, answers in milliseconds; *rows before* were in the table already.\n\n");
+        text.Append(text[^2] == '\n' ? "" : "\n").Append("### By row\n\nRates in records per second, CPU in microseconds per record, answers in milliseconds; *rows before* were in the table already.\n\n");
         text.Append("| Row | System | Rows before | Inserted | Replicated | Spread | CPU a | CPU b | CPU load | Other programs, cores | Answer p50 / p99 / max |\n|---|---|---|---|---|---|---|---|---|---|---|\n");
         foreach (var row in RowSpec.All)
             foreach (var system in Summary.Systems)
@@ -38,17 +38,22 @@ internal static class Detail
 
     private static void Measured(StringBuilder text, Summary summary)
     {
-        foreach (var result in summary.Facts.DistinctBy(result => result.Row))
+        var runs = summary.Facts.DistinctBy(result => result.Row).Reverse().Select(result => (Command: result.Row, Facts: result.Facts!));
+        foreach (var alike in runs.GroupBy(run => (Machine: Describe(run.Facts.Machine), Ours: run.Facts.Versions.GetValueOrDefault("ours"))))
         {
-            var (facts, machine) = (result.Facts!, result.Facts!.Machine);
-            text.Append(CultureInfo.InvariantCulture, $"- `{result.Row}` ({facts.Options}), {machine.Time}: {machine.Cores} cores of {machine.Processor}, {machine.MemoryGigabytes} GB, {machine.Kernel}, {machine.FileSystem}, {machine.Runtime}");
-            text.Append(CultureInfo.InvariantCulture, $"{string.Concat(facts.Versions.Select(pair => $"; {pair.Key} {pair.Value}"))}\n");
-            foreach (var remark in facts.Remarks) text.Append("- ").Append(remark).Append('\n');
+            var versions = alike.SelectMany(run => run.Facts.Versions).Distinct().Select(pair => $"{pair.Key} {pair.Value}");
+            text.Append(CultureInfo.InvariantCulture, $"**Measured** from {alike.First().Facts.Machine.Time} on {alike.Key.Machine}: {string.Join("; ", versions)}.\n\n");
+            foreach (var (command, facts) in alike)
+                text.Append(CultureInfo.InvariantCulture, $"- `{command}`: {string.Join(". ", facts.Remarks.Prepend(facts.Options))}\n");
+            text.Append('\n');
         }
 
         if (summary.OthersCores > Quiet)
             text.Append(CultureInfo.InvariantCulture, $"- **Not a quiet machine: other programs used {summary.OthersCores:0.0} cores in the median row. Compare CPU per record, not rates.**\n");
     }
+
+    private static string Describe(MachineFacts machine) => string.Create(CultureInfo.InvariantCulture,
+        $"{machine.Cores} cores of {machine.Processor}, {machine.MemoryGigabytes} GB, {machine.Kernel}, {machine.FileSystem}, {machine.Runtime}");
 
     private static void Line(StringBuilder text, Summary summary, RowSpec row, string system)
     {

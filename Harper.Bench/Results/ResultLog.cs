@@ -7,6 +7,8 @@ namespace Harper.Bench.Results;
 /// <summary>The file of all results. Each result is appended as soon as it is measured.</summary>
 internal sealed class ResultLog
 {
+    private const string FileName = "results.jsonl";
+
     private static readonly JsonSerializerOptions Compact = new() { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull };
     private readonly string _path;
     private readonly List<Result> _all;
@@ -19,8 +21,13 @@ internal sealed class ResultLog
     public static ResultLog Open(string folder)
     {
         Directory.CreateDirectory(folder);
-        var path = Path.Combine(folder, "results.jsonl");
+        var path = Path.Combine(folder, FileName);
         return new ResultLog(path, File.Exists(path) ? Parse(path, File.ReadAllLines(path)) : []);
+    }
+
+    public static void Clear(string folder)
+    {
+        if (Directory.Exists(folder)) File.Delete(Path.Combine(folder, FileName));
     }
 
     public void Add(Result result)
