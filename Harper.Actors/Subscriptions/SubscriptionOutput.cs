@@ -80,7 +80,7 @@ internal sealed class SubscriptionOutput(SubscriptionSource source, bool batches
         {
             var filtered = chunk.Changes.Select(copied => (
                 new LoggedChange(copied.Change, false, BlobValue.Files(copied.Change.Value) is null ? HeldKind.None : HeldKind.WithBlobs), copied.Stamp));
-            source.Changes.AppendFiltered(filtered, range, catalog, Messages);
+            source.Changes.AppendFiltered(filtered.Concat(chunk.Receipts ?? []), range, catalog, Messages);
         }
 
         foreach (var (change, stamp) in chunk.Range is null ? chunk.Changes : [])

@@ -22,7 +22,7 @@ internal static class EdgeSweep
         var removed = 0L;
         foreach (var key in KeysOf(group, table, range, isAhead ? AheadAtOnce : int.MaxValue).Where(key => !listed.Contains(key)).ToList())
         {
-            if (group.Find(table, key) is not { Current: { HasValues: true } current } row || !IsKnown(group, request, sweep, current)) continue;
+            if (group.Find(table, key) is not { Current: { HasValues: true } current } row || !IsKnown(group, request, sweep, key, current)) continue;
             if (isAhead && request.Filter.Down[range.Table].Matches(current)) continue;
             EdgeResolution.Drop(group, row);
             removed++;
@@ -50,11 +50,11 @@ internal static class EdgeSweep
     }
 
     /// <summary>The hub's vector also passes over changes that the edge did not give, and those are nowhere else.</summary>
-    private static bool IsKnown(CommitGroup group, CommitRequest.FilteredRows request, RowSweep sweep, Row row)
+    private static bool IsKnown(CommitGroup group, CommitRequest.FilteredRows request, RowSweep sweep, RecordKey key, Row row)
     {
         var isGiven = sweep.IsGiven && request.Filter.ConditionOf(sweep.Range.Table, toEdge: false)?.Matches(row) != false;
         var own = isGiven ? sweep.TakenUpTo : Math.Min(sweep.TakenUpTo, group.Positions.GivenWhole.Of(request.Via, sweep.Range.Table));
-        return row.Patched.Select(each => each.Stamp).Concat(row.OpenAdds.Select(add => add.Stamp)).Append(row.Base).All(stamp => stamp == default
-            || (stamp.Version <= sweep.Vector.GetValueOrDefault(stamp.Origin) && (stamp.Origin != group.State.Self || stamp.Version <= own)));
+        own = Math.Max(Math.Min(own, sweep.Vector.GetValueOrDefault(group.State.Self)), sweep.Receipts.GetValueOrDefault(key));
+        return row.Stamps.All(stamp => stamp.Version <= (stamp.Origin == group.State.Self ? own : sweep.Vector.GetValueOrDefault(stamp.Origin)));
     }
 }

@@ -8,7 +8,6 @@ using Harper.Core.Schema;
 using Harper.Core.Sessions;
 using Harper.Core.TransactionLog;
 using Harper.Core.Transactions;
-using Harper.Core.Values;
 
 namespace Harper.Core.Edges;
 
@@ -17,6 +16,7 @@ internal sealed class FilteredCopy(RowFilter filter, NodeName self)
 {
     private readonly bool _toEdge = filter.Edge != self;
     private (TableName Table, RecordKey? Key)? _last;
+    private List<(LoggedChange Stub, Stamp Stamp)> _receipts = [];
 
     public ICopiedRows Over(ICopiedRows rows) => new Sifted(this, rows);
 
@@ -26,9 +26,11 @@ internal sealed class FilteredCopy(RowFilter filter, NodeName self)
         if (chunk.Table is not { } table || !filter.Limits(table, _toEdge)) return chunk;
         var after = _last is { } last && last.Table == table ? last.Key : place.Table == table ? place.After : null;
         RecordKey? upTo = chunk.Changes.IsEmpty ? null : chunk.Changes[^1].Change.Key;
+        if (_receipts is [.., var (stub, _)] && !(upTo?.CompareTo(stub.Change.Key) > 0)) upTo = stub.Change.Key;
         _last = (table, upTo ?? after);
         var ends = chunk.Place?.Table != table;
-        return chunk with { Range = new RowRange(table, after, ends ? null : upTo, ends) };
+        (chunk, _receipts) = (chunk with { Range = new RowRange(table, after, ends ? null : upTo, ends), Receipts = _receipts }, []);
+        return chunk;
     }
 
     /// <summary>
@@ -43,7 +45,7 @@ internal sealed class FilteredCopy(RowFilter filter, NodeName self)
         let row = view.Catalog.Find(change.Table) is { } table ? view.ReadRow(table, change.Key) : null
         where row is not null
         let decided = filter.Down[change.Table].DecidedBy(row)
-        select (new LoggedChange(new Change(change.Table, change.Key, ChangeKind.Delete, EncodedRecord.Empty), IsStub: true), decided);
+        select (RowSifting.StubOf(change.Table, change.Key), decided);
 
     /// <summary>The changes by which an edge has given rows away. No row of its copy shows them, although the copy's vector passes over them.</summary>
     public IEnumerable<(LoggedChange Logged, Stamp Stamp)> GivenAway(IReadView view, LogStretch stretch, Membership.TableFilter copied) =>
@@ -59,11 +61,21 @@ internal sealed class FilteredCopy(RowFilter filter, NodeName self)
         ? filter.ConditionOf(table.Name, _toEdge)?.Matches(row) != false
         : !_toEdge && row.Base.Origin == self);
 
+    /// <summary>The edge cannot tell a row that it has given from one that stays with it, so the hub names the last write that it has of the edge.</summary>
+    private long AddReceipt(TableDefinition table, RecordKey key, Row row)
+    {
+        if (!_toEdge || !RowSifting.CanFilter(table)) return 0;
+        var last = row.Stamps.Where(stamp => stamp.Origin == filter.Edge).DefaultIfEmpty().Max();
+        if (last == default) return 0;
+        _receipts.Add((RowSifting.StubOf(table.Name, CopyWalk.Owned(key)), last));
+        return key.Length;
+    }
+
     private bool Limits(TableDefinition table) => filter.Limits(table.Name, _toEdge);
 
     private sealed class Sifted(FilteredCopy copy, ICopiedRows rows) : ICopiedRows
     {
         public long Add(TableDefinition table, RecordKey key, Row row, ImmutableArray<CopiedChange>.Builder changes) =>
-            !copy.Limits(table) || copy.Passes(table, row) ? rows.Add(table, key, row, changes) : 0;
+            !copy.Limits(table) || copy.Passes(table, row) ? rows.Add(table, key, row, changes) : copy.AddReceipt(table, key, row);
     }
 }

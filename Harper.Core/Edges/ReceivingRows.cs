@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
+using Harper.Core.Keys;
 using Harper.Core.Sessions;
 using Harper.Core.Transactions;
 using Harper.Core.Wire.Data;
@@ -18,10 +19,12 @@ internal static class ReceivingRows
         var context = step.Context;
         if (context.Rows is not { } filter || (section.Range is { } range && !(step.State.TakesRows && Takes(step, range.Table)))) return;
         var changes = ImmutableArray.CreateBuilder<FilteredChange>(section.Changes.Length);
+        var receipts = ImmutableDictionary.CreateBuilder<RecordKey, double>();
         foreach (ref readonly var received in section.Changes.AsSpan())
         {
             if (!Takes(step, received.Change.Table) || received.Change.Kind == ChangeKind.Message) continue;
-            if (received.Kind is ReceivedKind.Change or ReceivedKind.Blobs or ReceivedKind.Stub)
+            if (received.Kind == ReceivedKind.Stub && section.Range is not null) receipts[received.Change.Key] = received.Stamp.Version;
+            else if (received.Kind is ReceivedKind.Change or ReceivedKind.Blobs or ReceivedKind.Stub)
                 changes.Add(new FilteredChange(new CopiedChange(received.Change, received.Stamp), received.Kind == ReceivedKind.Stub));
             else
             {
@@ -31,7 +34,8 @@ internal static class ReceivingRows
         }
 
         var sweep = section.Range is { } swept && filter.Edge == context.Self && step.Copying.Cursor is { Since: null } cursor
-            ? new RowSweep(swept, cursor.Vector, step.State.Passing.WholeUpTo(context.Self, swept.Table), step.Copying.Given.Allows(swept.Table))
+            ? new RowSweep(
+                swept, cursor.Vector, step.State.Passing.WholeUpTo(context.Self, swept.Table), step.Copying.Given.Allows(swept.Table), receipts.ToImmutable())
             : null;
         step.Apply(new CommitRequest.FilteredRows(filter, context.Peer, changes.DrainToImmutable(), sweep), null, bytes);
         if (section.Range is { } copied) ReceivingCopy.OnRange(step, copied, section.Changes.Length, bytes);
@@ -47,4 +51,6 @@ internal readonly record struct FilteredChange(CopiedChange Copied, bool Leaves)
 /// <param name="Vector">The hub's, from before it read the rows.</param>
 /// <param name="TakenUpTo">Up to this version the hub has taken all changes that the edge gave of the table.</param>
 /// <param name="IsGiven">Before the copy was asked for, the hub had confirmed the rows that the edge gives under this filter.</param>
-internal sealed record RowSweep(RowRange Range, ImmutableDictionary<NodeName, double> Vector, double TakenUpTo, bool IsGiven);
+/// <param name="Receipts">For rows that are not the edge's: the version of the edge's last write that the hub's row holds.</param>
+internal sealed record RowSweep(
+    RowRange Range, ImmutableDictionary<NodeName, double> Vector, double TakenUpTo, bool IsGiven, ImmutableDictionary<RecordKey, double> Receipts);

@@ -38,6 +38,9 @@ internal sealed class RowSifting(RowFilter filter, SendPlan plan, NodeName self,
     /// <summary>Rows of these tables have values elsewhere, or may be written by the leader alone.</summary>
     public static bool CanFilter(TableDefinition table) => table.Residency is null && !table.IsAgreed;
 
+    /// <summary>Names a row to an edge that does not get it.</summary>
+    public static LoggedChange StubOf(TableName table, RecordKey key) => new(new Change(table, key, ChangeKind.Delete, EncodedRecord.Empty), IsStub: true);
+
     /// <summary>For an entry that the peer does not want or has already.</summary>
     public void Pass(LoggedTransaction entry, DatabaseCatalog catalog, ImmutableArray<LoggedTransaction>.Builder send)
     {
@@ -108,7 +111,7 @@ internal sealed class RowSifting(RowFilter filter, SendPlan plan, NodeName self,
     }
 
     private void Leave(TableDefinition table, RecordKey key, RowCondition condition, Row? now, Stamp stamp) =>
-        Add(new(new Change(table.Name, key, ChangeKind.Delete, EncodedRecord.Empty), IsStub: true), now is null ? stamp : condition.DecidedBy(now));
+        Add(StubOf(table.Name, key), now is null ? stamp : condition.DecidedBy(now));
 
     private void AddRow(TableDefinition table, RecordKey key, Row row)
     {

@@ -81,6 +81,10 @@ public sealed record Row(
         }
     }
 
+    /// <summary>The stamps of the base, of the attributes and of the adds that are not settled yet.</summary>
+    internal IEnumerable<Stamp> Stamps =>
+        Patched.Select(each => each.Stamp).Concat(OpenAdds.Select(add => add.Stamp)).Append(Base).Where(stamp => stamp != default);
+
     /// <summary>Whether the base, an attribute or an add has this stamp.</summary>
     internal bool Has(Stamp stamp)
     {

@@ -48,7 +48,7 @@ public sealed class EdgeClusterSpecs : ClusterSpecBase
         Assert.Equal("""{"orders":{"store":["lisbon"]}}""", shown.GetProperty("gets").GetRawText());
 
         await LinkAsync(edge, "update_node", "faro");
-        await HasAsync(edge, 2, 4, 5, 6);
+        await HasAsync(edge, 4, 5, 6);
         await edge.CallAsync(new { operation = "add_node", hostname = Hub });
         foreach (var node in Nodes) await HasAsync(node, 1, 2, 4, 5, 6);
     }

@@ -18,6 +18,9 @@ public readonly record struct CopyChunkRead(ImmutableArray<CopiedChange> Changes
 
     /// <summary>Null unless the table has a filter on rows.</summary>
     internal Edges.RowRange? Range { get; init; }
+
+    /// <summary>The rows in <see cref="Range"/> that an edge has written to and does not get, each as a stub with the stamp of its last write.</summary>
+    internal IReadOnlyList<(TransactionLog.LoggedChange, Stamp)>? Receipts { get; init; }
 }
 
 /// <summary>The form in which a dialect copies rows (rule 22).</summary>

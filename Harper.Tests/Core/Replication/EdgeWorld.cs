@@ -97,10 +97,13 @@ internal sealed class EdgeWorld : SimulatedNetwork
             foreach (var table in (TableName[])[Table, Whole])
             {
                 var condition = _filters.GetValueOrDefault(node)?.Down.GetValueOrDefault(table);
-                var wanted = RowsOf(_hubs[0], table).Where(row => condition?.Matches(row.Value) != false).Select(Text).ToList();
+                var all = RowsOf(_hubs[0], table);
+                var wanted = all.Where(row => condition?.Matches(row.Value) != false).Select(Text).ToList();
 
-                // An edge keeps what it wrote for a row that is not its own, because that is nowhere else.
-                var found = RowsOf(node, table).Where(row => condition?.Matches(row.Value) != false || !IsWrittenBy(row.Value, node)).Select(Text).ToList();
+                // An edge keeps a row that is not its own while the hub's row lacks its last write, because that write may be nowhere else.
+                var found = RowsOf(node, table)
+                    .Where(row => condition?.Matches(row.Value) != false || LastWrite(row.Value, node) <= LastWrite(all.GetValueOrDefault(row.Key), node))
+                    .Select(Text).ToList();
                 var (lacks, extra) = (string.Join('\n', wanted.Except(found)), string.Join('\n', found.Except(wanted)));
                 if (lacks + extra != "") return $"{node.Self} lacks in {table}\n{lacks}\nand has\n{extra}\n{condition}\n{LastNotes}";
             }
@@ -129,7 +132,8 @@ internal sealed class EdgeWorld : SimulatedNetwork
         return new RowFilter(edge.Self, condition, condition);
     }
 
-    private static bool IsWrittenBy(Row row, SimulatedNode node) => RowChanges.Of(Table, default, row).Any(change => change.Stamp.Origin == node.Self);
+    private static double LastWrite(Row? row, SimulatedNode node) => row is null ? 0
+        : RowChanges.Of(Table, default, row).Where(change => change.Stamp.Origin == node.Self).Select(change => change.Stamp.Version).DefaultIfEmpty().Max();
 
     private static string Text(KeyValuePair<RecordKey, Row> row)
     {
