@@ -54,24 +54,21 @@ internal sealed class MarkingClients : IAsyncDisposable
         if (_running.IsFaulted) await _running;
     }
 
-    /// <summary>Waits until every member shows all that has been acknowledged so far. From then on no answer may lack it.</summary>
+    /// <summary>
+    /// Waits until every member shows all that has been acknowledged so far, and the holders store it. From then on no answer may lack it. Showing is not
+    /// enough, because a node that is behind shows what it reads from a writer that may be cut off next.
+    /// </summary>
     /// <param name="all">False: only the records that were written since the last time are read.</param>
     public async Task SettleAsync(bool all)
     {
         var records = _records.Select(record => (Record: record, record.Writes)).Where(each => all || each.Writes > each.Record.Settled).ToList();
-        foreach (var (node, ofTable) in _members().SelectMany(node => records.GroupBy(each => each.Record.Table).Select(ofTable => (node, ofTable))))
+        var batches = records.GroupBy(each => each.Record.Table).SelectMany(ofTable => ofTable.Chunk(100)).ToList();
+        foreach (var (node, batch) in _members().SelectMany(node => batches.Select(batch => (node, batch))))
         {
-            var wrong = "";
+            string? wrong = null;
             await Wait.UntilAsync(
-                async () =>
-                {
-                    var read = await ByKeysAsync(node, ofTable.Key, ofTable.Select(each => each.Record), Wait.Deadline);
-                    if (!IsWhole(read, out var found)) return (wrong = $"{read}") is null;
-                    return (wrong = string.Join(
-                        '\n', ofTable.Select(each => each.Record.Violation(found[each.Record.Id].Cast<JsonElement?>().FirstOrDefault(), each.Writes))
-                        .OfType<string>().Take(5))).Length == 0;
-                },
-                $"{node.Address} shows every acknowledged write to {ofTable.Key}", seen: () => wrong);
+                async () => (wrong = await NotShownAsync(node, batch) ?? await NotStoredAsync(node, batch)) is null,
+                $"{node.Address} has every acknowledged write to {batch[0].Record.Table}", seen: () => wrong ?? "");
         }
 
         foreach (var (record, writes) in records) record.Settled = writes;
@@ -114,9 +111,32 @@ internal sealed class MarkingClients : IAsyncDisposable
         return true;
     }
 
-    private static Task<Exchange> ByKeysAsync(TestNode node, string table, IEnumerable<MarkedRecord> records, TimeSpan patience) =>
+    private static async Task<string?> NotShownAsync(TestNode node, (MarkedRecord Record, int Writes)[] batch)
+    {
+        var read = await ByKeysAsync(node, batch[0].Record.Table, batch.Select(each => each.Record), Wait.Deadline);
+        return IsWhole(read, out var found) ? FirstViolation(batch, found) : $"{read}";
+    }
+
+    private static async Task<string?> NotStoredAsync(TestNode node, (MarkedRecord Record, int Writes)[] batch)
+    {
+        var (table, records) = (batch[0].Record.Table, batch.Select(each => each.Record));
+        var places = await Exchange.OperationAsync(node, new { operation = "locate_records", table, ids = records.Select(record => record.Id) }, Wait.Deadline);
+        var read = await ByKeysAsync(node, table, records, Wait.Deadline, replicateFrom: false);
+        if (!places.IsDone || !IsWhole(read, out var here)) return $"{places}, {read}";
+        var held = places.Json.GetProperty("records").EnumerateArray()
+            .Where(place => place.GetProperty("holders").EnumerateArray().Any(holder => holder.GetString() == node.Address))
+            .Select(place => place.GetProperty("id").GetString()).ToHashSet();
+        return FirstViolation(batch.Where(each => held.Contains(each.Record.Id) || here.Contains(each.Record.Id)), here);
+    }
+
+    private static string? FirstViolation(IEnumerable<(MarkedRecord Record, int Writes)> records, ILookup<string, JsonElement> found) =>
+        records.Select(each => each.Record.Violation(found[each.Record.Id].Cast<JsonElement?>().FirstOrDefault(), each.Writes))
+            .FirstOrDefault(violation => violation is not null);
+
+    private static Task<Exchange> ByKeysAsync(TestNode node, string table, IEnumerable<MarkedRecord> records, TimeSpan patience, bool replicateFrom = true) =>
         Exchange.OperationAsync(
-            node, new { operation = "search_by_id", table, ids = records.Select(record => record.Id), get_attributes = (string[])["*"] }, patience);
+            node, new { operation = "search_by_id", table, ids = records.Select(record => record.Id), get_attributes = (string[])["*"], replicateFrom },
+            patience);
 
     private static bool IsWhole(Exchange read, out ILookup<string, JsonElement> found)
     {
