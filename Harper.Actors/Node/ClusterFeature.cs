@@ -103,7 +103,7 @@ public sealed class ClusterFeature
         _parts = parts;
         View = parts.View ?? new MembershipView(parts.Membership);
         _transport = new HubTransport(
-            parts.Transport, View, Board, leaf => _acceptor!.Peers?.Tell(new PeerProtocol.LeafArrived(leaf), Akka.Actor.ActorRefs.NoSender));
+            parts.Transport, View, Board, _sockets, leaf => _acceptor!.Peers?.Tell(new PeerProtocol.LeafArrived(leaf), Akka.Actor.ActorRefs.NoSender));
         Leaves = new ControlDoor(View, parts.Certificates?.Tls.Live);
         Leaves.Open(_transport.ServeAsync);
         if (View.Settings.IsLeaf) AddAlarms((_leaf = new LeafTroubles(View, Board)).Alarms);

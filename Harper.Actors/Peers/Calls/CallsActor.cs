@@ -15,12 +15,13 @@ internal sealed class CallSockets
 
     public void Attach(IActorRef? actor) => _actor = actor;
 
-    public void Adopt(string purpose, string peer, IPeerSocket socket) => _actor?.Tell(new OwnedSocket(purpose, peer, socket), ActorRefs.NoSender);
+    public void Adopt(string purpose, string peer, IPeerSocket socket, Task<bool>? handedOver = null) =>
+        _actor?.Tell(new OwnedSocket(purpose, peer, socket) { HandedOver = handedOver }, ActorRefs.NoSender);
 }
 
 /// <summary>
-/// Has a child for each socket on which this node runs an operation on another, or answers one. Parent: PeersActor. After a failure it is restarted, which
-/// closes those sockets and so fails their calls.
+/// Has a child for each socket on which this node runs an operation on another or answers one, and for each that a leaf keeps ready here.
+/// Parent: PeersActor. After a failure it is restarted, which closes those sockets and so fails their calls.
 /// </summary>
 internal sealed class CallsActor : DescribedActor
 {

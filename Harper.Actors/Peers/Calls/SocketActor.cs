@@ -13,12 +13,15 @@ internal sealed record OwnedSocket(string Purpose, string Peer, IPeerSocket Sock
     /// <summary>What its user has counted.</summary>
     public Func<IEnumerable<KeyValuePair<string, object?>>> Figures { get; init; } = static () => [];
 
+    /// <summary>Completes with true when another actor takes the socket over; null: none will.</summary>
+    public Task<bool>? HandedOver { get; init; }
+
     public string NameOf(long number) => $"{Purpose}-{NodePaths.Escape(Peer)}-{number}";
 }
 
 /// <summary>
-/// Lives as long as such a socket, and closes it when it is stopped. Questions and answers pass it by. Parent: CallsActor, ResidencyActor or ControlPlaneActor,
-/// which stop it when it fails.
+/// Lives as long as such a socket, and closes it when it is stopped. Questions and answers pass it by. Parent: the actor that uses such sockets, which
+/// stops it when it fails.
 /// </summary>
 internal sealed class SocketActor : DescribedActor
 {
@@ -36,10 +39,15 @@ internal sealed class SocketActor : DescribedActor
 
     protected override IEnumerable<KeyValuePair<string, object?>> DescribeFigures() => [Figure("peer", _owned.Peer), .. _owned.Figures()];
 
-    protected override void PreStart() => _owned.Socket.Ended.PipeTo(Self, success: _ => new Ended(), failure: _ => new Ended());
+    protected override void PreStart()
+    {
+        _owned.Socket.Ended.PipeTo(Self, success: _ => new Ended(), failure: _ => new Ended());
+        _owned.HandedOver?.PipeTo(Self, success: _ => new Ended(), failure: _ => new Ended());
+    }
 
     protected override void PostStop()
     {
+        if (_owned.HandedOver is { IsCompletedSuccessfully: true, Result: true }) return;
         if (!_owned.Socket.Ended.IsCompleted) _ = _owned.Socket.CloseAsync(new PeerClose(PeerClose.Normal, ""));
     }
 

@@ -14,7 +14,7 @@ namespace Harper.Actors.Peers;
 /// with any peer. Any thread may use it.
 /// </summary>
 /// <param name="arrived">Called when a leaf that was away has a socket ready.</param>
-internal sealed class HubTransport(IPeerTransport direct, MembershipView view, PeerBoard board, Action<NodeName> arrived) : IPeerTransport
+internal sealed class HubTransport(IPeerTransport direct, MembershipView view, PeerBoard board, CallSockets owner, Action<NodeName> arrived) : IPeerTransport
 {
     /// <summary>How long a dial waits for a leaf that has given no socket lately.</summary>
     private static readonly TimeSpan Moment = TimeSpan.FromSeconds(1);
@@ -48,7 +48,9 @@ internal sealed class HubTransport(IPeerTransport direct, MembershipView view, P
 
             // A socket answers pings and notices its end only while it is read.
             var leaf = _leaves.GetOrAdd(name, _ => new Leaf());
-            leaf.Lines.Writer.TryWrite(new Line(socket, LeafLine.HearsAsync(socket, LeafLine.Turn, CancellationToken.None)));
+            var line = new Line(socket, LeafLine.HearsAsync(socket, LeafLine.Turn, CancellationToken.None));
+            owner.Adopt("ready", name.Value, socket, line.Turned);
+            leaf.Lines.Writer.TryWrite(line);
             if (!leaf.HasGivenLately) arrived(name);
             await socket.Ended.ConfigureAwait(false);
             foreach (var removed in view.Current.Records.Removed) _leaves.TryRemove(removed, out _);

@@ -4,6 +4,7 @@ using Akka.Event;
 using Harper.Actors.Describe;
 using Harper.Actors.Membership;
 using Harper.Actors.Node;
+using Harper.Actors.Supervision;
 using Harper.Actors.Transport;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
@@ -52,6 +53,7 @@ internal sealed class LeafActor : DescribedActor, IWithTimers
     private readonly CancellationTokenSource _stopping = new();
     private readonly Dictionary<NodeName, int> _failures = [];
     private readonly HashSet<NodeName> _open = [];
+    private long _opened;
 
     public LeafActor(PeersServices services, PeerAcceptor acceptor, LeafTroubles troubles)
     {
@@ -63,12 +65,15 @@ internal sealed class LeafActor : DescribedActor, IWithTimers
             troubles.Reasons.TryRemove(kept.Hub, out _);
         });
         Receive<Gone>(OnGone);
+        Receive<OwnedSocket>(socket => Context.ActorOf(SocketActor.Props(socket), socket.NameOf(++_opened)));
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
     public static Props Props(PeersServices services, PeerAcceptor acceptor, LeafTroubles troubles) =>
         ActorProps.Of(() => new LeafActor(services, acceptor, troubles)).WithDeploy(Deploy.Local);
+
+    protected override SupervisorStrategy SupervisorStrategy() => SupervisionPolicies.Sockets();
 
     protected override string DescribeState() => _failures.Count == 0 && _open.Count == _services.View.Settings.Hubs.Length ? "ready" : "dialling";
 
@@ -111,7 +116,8 @@ internal sealed class LeafActor : DescribedActor, IWithTimers
             new UriBuilder(url) { Path = LeafLine.Path }.Uri, PeerDial.LocalAddressOf(_services.Self.Value), [], _services.DialDeadline, _services.Sockets)
         { Peer = hub };
         var socket = await PeerDialling.OpenAsync(_services.Transport, dial, stopping).ConfigureAwait(false);
-        var isTurned = false;
+        var turned = new TaskCompletionSource<bool>();
+        _self.Tell(new OwnedSocket("ready", hub.Value, socket) { HandedOver = turned.Task });
         try
         {
             using var late = CancellationTokenSource.CreateLinkedTokenSource(stopping);
@@ -125,7 +131,7 @@ internal sealed class LeafActor : DescribedActor, IWithTimers
                 if (await LeafLine.HearsAsync(socket, LeafLine.Turn, stopping).ConfigureAwait(false) && UrlOf(hub) is not null)
                 {
                     await LeafLine.SayAsync(socket, LeafLine.Turn, stopping).ConfigureAwait(false);
-                    isTurned = true;
+                    turned.SetResult(true);
                     _ = _acceptor.AcceptFromAsync(socket, hub, stopping);
                     return null;
                 }
@@ -135,7 +141,7 @@ internal sealed class LeafActor : DescribedActor, IWithTimers
         }
         finally
         {
-            if (!isTurned) await socket.DisposeAsync().ConfigureAwait(false);
+            if (!turned.Task.IsCompleted) await socket.DisposeAsync().ConfigureAwait(false);
         }
     }
 
