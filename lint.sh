@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Checks the format of C#, lints JavaScript and TypeScript, and checks the types of the node's scripts. A spec of the whole run calls it.
+# Checks the format of C#, lints JavaScript and TypeScript, and checks the types of the node's scripts and templates. A spec calls it.
 # It covers the files that .config/older-files.txt does not list, so it needs no history.
 #
 #   ./lint.sh          names what is wrong
@@ -39,8 +39,9 @@ dotnet format whitespace . --folder $([ $fix ] || echo --verify-no-changes) --in
 
 Harper.Console/run.sh lint -- $fix "${scripts[@]/#/$PWD/}" || wrong=1
 # The type checker reads the older scripts too, because the new ones use them. The console's own sources are checked when it is built.
-types=$(Harper.Console/run.sh script-types | sed 's|^\.\./||')
+types=$(Harper.Console/run.sh script-types | sed 's|^\.\./||') || [ -n "$types" ] || { echo "the type checker did not run"; wrong=1; }
 grep -v '^ ' <<< "$types" | awk -F '(' 'NR == FNR { older[$0]; next } $0 && !($1 in older) { print; found = 1 } END { exit found }' .config/older-files.txt - || wrong=1
+Harper.Console/run.sh template-types || wrong=1
 
 [ $wrong = 0 ] || [ $fix ] || echo "./lint.sh --fix mends the format."
 exit $wrong
