@@ -70,6 +70,8 @@ internal sealed class LentRecords
 
         var fetching = fetch(_cancellation);
         var blocks = !fetching.IsCompleted;
+        if (blocks && Commit.WritersTurn.IsCurrent)
+            throw new InvalidOperationException("A read must not wait for holders on the thread of a database's writer");
         fetching.GetAwaiter().GetResult();
         return blocks;
     }

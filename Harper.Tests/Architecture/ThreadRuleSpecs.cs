@@ -1,3 +1,6 @@
+using Harper.Actors.Commit;
+using Harper.Actors.Residency;
+using Harper.Core.Commit;
 using Harper.Tests.Support;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
@@ -11,7 +14,7 @@ public sealed class ThreadRuleSpecs
 {
     private static readonly string[] Server = ["Harper.Core/", "Harper.Actors/", "Harper.Host/", "Harper.Storage.Rocks/"];
 
-    private static readonly string[] Waits = ["Wait", "WaitOne", "WaitAll", "WaitAny", "Sleep", "SpinUntil", "RunSynchronously"];
+    private static readonly string[] Waits = ["Wait", "WaitOne", "WaitAll", "WaitAny", "WaitForPendingFinalizers", "Sleep", "SpinUntil", "RunSynchronously"];
 
     [Fact]
     public void The_classes_that_block_should_be_those_that_the_table_of_threads_names()
@@ -23,6 +26,17 @@ public sealed class ThreadRuleSpecs
             .Where(file => Server.Any(project => Repository.Relative(file).StartsWith(project, StringComparison.Ordinal)) && Blocks(File.ReadAllText(file)))
             .Select(file => Path.GetFileNameWithoutExtension(file));
         Assert.Equal(string.Join(' ', named.Distinct().Order(StringComparer.Ordinal)), string.Join(' ', blocking.Order(StringComparer.Ordinal)));
+    }
+
+    [Fact]
+    public async Task A_read_should_not_wait_for_holders_in_the_turn_of_a_writer()
+    {
+        var committed = new TaskCompletionSource<CommitResult>();
+        var reading = committed.Task.ContinueWith(
+            _ => new LentRecords().Wait(cancellation => Task.Delay(Wait.Deadline, cancellation)),
+            CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+        await Task.Run(() => WritersTurn.Answer(committed, new CommitResult.Applied(true)), TestContext.Current.CancellationToken);
+        await Assert.ThrowsAsync<InvalidOperationException>(() => reading);
     }
 
     [Theory]
