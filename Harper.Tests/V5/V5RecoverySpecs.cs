@@ -26,10 +26,12 @@ public sealed class V5RecoverySpecs : ClusterSpecBase
         var peer = new V5Node(V5) { Operation = (operation, _) => operation == "cluster_status" && received > 0 ? Status(received) : null }.Listen(Network);
         peer.Put("dog", 1, new JsonObject { ["id"] = 1 });
         var node = await StartAsync(V5);
-        await Wait.UntilAsync(() => node.Has("dog", 1) && node.Connected.Contains(V5), "the copy is here");
+
+        // The end of the copy is an entry of the log. If it came later, the log would no longer end before the lost write.
+        await Wait.UntilAsync(() => node.Has("dog", 1) && Engine(node).Positions.Copy is null && node.Connected.Contains(V5), "the copy has ended");
         await node.InsertAsync("dog", 2, "own");
 
-        var lost = peer.Put("dog", 50, new JsonObject { ["id"] = 50, ["name"] = "lost" }, origin: Here);
+        var lost = peer.Put("dog", 50, new JsonObject { ["id"] = 50, ["name"] = "lost" }, Math.Max(peer.Tick(), Engine(node).Positions.Head + 1), Here);
         await using var dialled = await DialAsync(peer);
         if (byItsStatus)
         {
