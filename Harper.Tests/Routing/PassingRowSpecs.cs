@@ -24,7 +24,7 @@ public sealed class PassingRowSpecs : IDisposable
 
     private static readonly NodeName B = new("b"), C = new("c"), D = new("d");
 
-    private readonly TestDatabase _database = new();
+    private readonly TestDatabase _database = new(settings: EngineSettings.Default with { MaxQuarantineBytes = 300 });
 
     public PassingRowSpecs() => Route(ByKey);
 
@@ -167,6 +167,22 @@ public sealed class PassingRowSpecs : IDisposable
     {
         var logged = new LoggedChange(Put("c1"), false) { Recipients = [B] };
         Assert.Equal([B, C], new[] { B, C, D }.Where(peer => RoutedShare.Includes(_database.Table, logged, peer, isOld: true)));
+    }
+
+    /// <summary>No copy brings a routed table, and the origin lets go of what its holders have confirmed.</summary>
+    [Fact]
+    public void A_share_that_comes_too_early_should_wait_with_its_sender_while_the_quarantine_is_full()
+    {
+        var (early, large) = (_database.Now + 100_000, ("x", new string('x', 500)));
+        var second = TestDatabase.Remote(B, early + 1, early, Put("a2", large));
+        _database.Receive(B, early, 0, Put("a1", large));
+        Assert.Equal(CommitRejection.Overloaded, Refusal(second));
+        Assert.Equal(CommitRejection.Gap, Refusal(TestDatabase.Remote(B, early + 2, early + 1)));
+
+        _database.Now = early;
+        _database.Commit<CommitResult.Maintained>(new CommitRequest.ReleaseQuarantine());
+        _database.Commit<CommitResult.Applied>(second);
+        Assert.Equal(["a1", "a2"], Listed());
     }
 
     private static SendPlan Plan(double from) =>

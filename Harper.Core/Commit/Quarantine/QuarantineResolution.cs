@@ -208,8 +208,8 @@ internal static class QuarantineResolution
     }
 
     /// <summary>
-    /// Stores the transaction. If the quarantine is full, stores only the names of the tables that must be copied. Returns false when there was an entry
-    /// already.
+    /// Stores the transaction. If the quarantine is full, stores only the names of the tables that must be copied. An early share of a routed
+    /// table stays whole, because the next one is refused instead. Returns false when there was an entry already.
     /// </summary>
     private static bool Put(CommitGroup group, StoredQuarantine stored, Keys.RecordKey? copiedRow)
     {
@@ -218,7 +218,8 @@ internal static class QuarantineResolution
         QuarantineCodec.WriteKey(key, stored.Entry.Transaction.Stamp, group.State.Origins, copiedRow);
         var value = new ByteBuilder(1024);
         QuarantineCodec.Write(value, stored);
-        if (group.State.Quarantine.Bytes + value.Length > group.State.Settings.MaxQuarantineBytes)
+        if (group.State.Quarantine.Bytes + value.Length > group.State.Settings.MaxQuarantineBytes
+            && !(stored.Entry.ReleaseAt is not null && RemoteResolution.HasShare(group, stored.Entry.Transaction)))
             QuarantineCodec.Write(value.Clear(), WithoutBytes(stored));
         var old = new ByteBuilder(1024);
         var isNew = !group.State.Store.TryGet(Family.Quarantine, key.Written, old);

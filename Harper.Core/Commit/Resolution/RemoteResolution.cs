@@ -32,10 +32,10 @@ internal static class RemoteResolution
             && !MayLackShare(group, transaction)) return Known(group, request);
         if (group.State.HasRoutedTables && request.Via != origin && complete) group.State.Shares = group.State.Shares.Relayed(origin, version);
 
-        // A decided version has the time of the majority, and the next decision builds on it, also on a node whose clock is behind.
-        if (version > group.Now + group.State.Settings.MaxClockAheadMs && !Agreement.AgreedOrigin.Is(origin))
-            return SetAside(group, request, $"the version is {version - group.Now:0} ms ahead of this node's clock", version - group.State.Settings.MaxClockAheadMs);
         if (complete && GapBefore(group, request) is { } gap) return gap;
+
+        // A decided version has the time of the majority, and the next decision builds on it, also on a node whose clock is behind.
+        if (version > group.Now + group.State.Settings.MaxClockAheadMs && !Agreement.AgreedOrigin.Is(origin)) return TooEarly(group, request);
 
         var changed = Apply(group, transaction, complete && version > through ? through : Unordered, request);
         MoveCursor(group, request.Via, request.IssuerPosition);
@@ -175,13 +175,26 @@ internal static class RemoteResolution
     /// <summary>Whether a relay or a copy may have brought the version without this node's whole share of a routed table.</summary>
     private static bool MayLackShare(CommitGroup group, Transaction transaction) =>
         group.State.HasRoutedTables && transaction.Stamp.Version <= group.State.Shares.Indirect.GetValueOrDefault(transaction.Stamp.Origin)
-        && transaction.Changes.Any(change => change.Kind != ChangeKind.Message
-            && group.State.Tables.GetValueOrDefault(change.Table) is { Definition.IsRouted: true });
+        && HasShare(group, transaction);
+
+    /// <summary>Whether the transaction changes rows of a routed table, which no copy brings.</summary>
+    public static bool HasShare(CommitGroup group, Transaction transaction) => transaction.Changes.Any(change =>
+        change.Kind != ChangeKind.Message && group.State.Tables.GetValueOrDefault(change.Table) is { Definition.IsRouted: true });
 
     private static CommitResult.Applied Known(CommitGroup group, CommitRequest.Remote request)
     {
         MoveCursor(group, request.Via, request.IssuerPosition);
         return new CommitResult.Applied(false);
+    }
+
+    /// <summary>Keeps a transaction until its time. The share of a routed table stays with its sender if the quarantine would have to drop it.</summary>
+    private static CommitResult TooEarly(CommitGroup group, CommitRequest.Remote request)
+    {
+        var (version, settings) = (request.Transaction.Stamp.Version, group.State.Settings);
+        var reason = $"the version is {version - group.Now:0} ms ahead of this node's clock";
+        return group.State.Quarantine.Bytes >= settings.MaxQuarantineBytes && HasShare(group, request.Transaction)
+            ? new CommitResult.Rejected(CommitRejection.Overloaded, $"{reason}, and the quarantine is full; compare the clocks of both nodes")
+            : SetAside(group, request, reason, version - settings.MaxClockAheadMs);
     }
 
     private static CommitResult.Applied SetAside(CommitGroup group, CommitRequest.Remote request, string reason, double? releaseAt)
