@@ -33,7 +33,7 @@ public sealed class ThreadRuleSpecs
     {
         var committed = new TaskCompletionSource<CommitResult>();
         var reading = committed.Task.ContinueWith(
-            _ => new LentRecords().Wait(cancellation => Task.Delay(Wait.Deadline, cancellation)),
+            _ => new LentRecords().Wait(cancellation => new TaskCompletionSource().Task.WaitAsync(Wait.Deadline, cancellation)),
             CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
         await Task.Run(() => WritersTurn.Answer(committed, new CommitResult.Applied(true)), TestContext.Current.CancellationToken);
         await Assert.ThrowsAsync<InvalidOperationException>(() => reading);

@@ -1,4 +1,3 @@
-using Akka.Actor;
 using Harper.Actors.Transport;
 using Harper.Core.Wire.Control;
 using Harper.Tests.Support;
@@ -19,9 +18,9 @@ public sealed class SocketOwnerSpecs : ScriptedPeerSpecBase
         var call = node.TryCallAsync(new { operation = "add_node", url = $"ws://{There}:9933" });
         await using var socket = await DialledAsync();
         var reading = ReadToEndAsync(socket);
-        var path = await ChildAsync(node, Calls, $"calling-{There}-");
+        var path = await node.ChildAsync(Calls, $"calling-{There}-");
 
-        new ActorSelection(node.Running.Root, path["node/".Length..]).Tell(Kill.Instance);
+        node.Kill(path);
         await reading.WaitAsync(Wait.Deadline);
         Assert.Contains("Connection closed", (await call.WaitAsync(Wait.Deadline)).Body.ToString(), StringComparison.Ordinal);
         await UntilNoCallsAsync(node);
@@ -33,7 +32,7 @@ public sealed class SocketOwnerSpecs : ScriptedPeerSpecBase
         var node = await StartAsync(Here, There);
         await using var socket = await Network.DialAsync(There, Here);
         await socket.SendAsync(new ControlFrame.OperationRequest(1, """{"operation":"node_time"}"""u8.ToArray()));
-        await ChildAsync(node, Calls, $"answering-{There}-");
+        await node.ChildAsync(Calls, $"answering-{There}-");
 
         await socket.CloseAsync(new PeerClose(PeerClose.Normal, ""));
         await UntilNoCallsAsync(node);
@@ -44,17 +43,5 @@ public sealed class SocketOwnerSpecs : ScriptedPeerSpecBase
         while (await socket.ReceiveAsync(default) is not null) { }
     }
 
-    private static async Task<string[]> ChildrenAsync(ClusterNode node, string path) =>
-        [.. (await node.Running.Admin.FindAsync(path, Wait.Deadline, default))?.Children.Select(child => child.Path) ?? []];
-
-    private static Task UntilNoCallsAsync(ClusterNode node) => Wait.UntilAsync(async () => await ChildrenAsync(node, Calls) is [], "no call is left");
-
-    private static async Task<string> ChildAsync(ClusterNode node, string parent, string name)
-    {
-        string? found = null;
-        await Wait.UntilAsync(
-            async () => (found = Array.Find(await ChildrenAsync(node, parent), path => path.Contains($"/{name}", StringComparison.Ordinal))) is not null,
-            $"{name} stands below {parent}");
-        return found!;
-    }
+    private static Task UntilNoCallsAsync(ClusterNode node) => Wait.UntilAsync(async () => await node.ChildrenAsync(Calls) is [], "no call is left");
 }

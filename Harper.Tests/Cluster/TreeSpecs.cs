@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Akka.Actor;
 using Harper.Actors.Cluster;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
@@ -24,22 +23,11 @@ public sealed class TreeSpecs : ClusterSpecBase
     public async Task The_socket_that_a_leaf_keeps_ready_should_show_on_both_nodes_and_be_replaced_when_its_actor_fails()
     {
         var (a, _, ofA, _) = await TreeAsync();
-        foreach (var (node, parent, peer) in ((ClusterNode, string, string)[])[(a, "peers/~calls", OfA), (ofA, "peers/~leaf", A)])
+        foreach (var (node, parent, peer) in ((ClusterNode, string, string)[])[(a, "node/peers/~calls", OfA), (ofA, "node/peers/~leaf", A)])
         {
-            var first = await ReadyAsync(other: null);
-            new ActorSelection(node.Running.Root, $"{parent}/{first}").Tell(Kill.Instance);
-            await ReadyAsync(other: first);
-
-            async Task<string> ReadyAsync(string? other)
-            {
-                string? name = null;
-                await Wait.UntilAsync(
-                    async () => (name = (await node.Running.Admin.FindAsync($"node/{parent}", Wait.Deadline, Cancellation))?.Children
-                        .Select(child => child.Path.Split('/')[^1]).FirstOrDefault(each => each.StartsWith($"ready-{peer}-", StringComparison.Ordinal)))
-                        is not null && name != other,
-                    $"a socket of {peer} is ready below {parent}");
-                return name!;
-            }
+            var first = await node.ChildAsync(parent, $"ready-{peer}-");
+            node.Kill(first);
+            await node.ChildAsync(parent, $"ready-{peer}-", except: first);
         }
     }
 
