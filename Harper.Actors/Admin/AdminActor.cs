@@ -12,8 +12,8 @@ namespace Harper.Actors.Admin;
 internal sealed class AdminActor : DescribedActor
 {
     private readonly AdminSettings _settings;
-    private readonly List<EventReader> _readers = [];
-    private long _questions;
+    private readonly Dictionary<EventReader, IActorRef> _readers = [];
+    private long _questions, _begun;
 
     public AdminActor(AdminSettings settings)
     {
@@ -29,7 +29,7 @@ internal sealed class AdminActor : DescribedActor
     protected override void PostStop()
     {
         Context.System.EventStream.Unsubscribe(Self);
-        foreach (var reader in _readers)
+        foreach (var reader in _readers.Keys)
         {
             reader.Complete();
             ActorEvents.Unlisten();
@@ -55,14 +55,15 @@ internal sealed class AdminActor : DescribedActor
         Sender.Tell(new AdminProtocol.Listening(accepted));
         if (!accepted) return;
         if (_readers.Count == 0) Context.System.EventStream.Subscribe(Self, typeof(ActorEvent));
-        _readers.Add(message.Reader);
         ActorEvents.Listen();
+        var actor = _readers[message.Reader] = Context.ActorOf(EventReaderActor.Props(message.Reader), $"reader-{++_begun}");
+        Context.WatchWith(actor, new AdminProtocol.Unlisten(message.Reader));
     }
 
     private void OnUnlisten(AdminProtocol.Unlisten message)
     {
-        if (!_readers.Remove(message.Reader)) return;
-        message.Reader.Complete();
+        if (!_readers.Remove(message.Reader, out var actor)) return;
+        Context.Stop(actor);
         ActorEvents.Unlisten();
         if (_readers.Count == 0) Context.System.EventStream.Unsubscribe(Self, typeof(ActorEvent));
     }
@@ -70,6 +71,6 @@ internal sealed class AdminActor : DescribedActor
     private void OnHappened(ActorEvent message)
     {
         var happened = new AdminEvent(message.At, message.Kind, message.Path, message.Text);
-        foreach (var reader in _readers) reader.Offer(happened);
+        foreach (var reader in _readers.Keys) reader.Offer(happened);
     }
 }

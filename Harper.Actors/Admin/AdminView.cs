@@ -34,10 +34,10 @@ internal sealed class AdminView(ActorSelection admin, AdminSettings settings, IR
     public async IAsyncEnumerable<AdminEvent> EventsAsync([EnumeratorCancellation] CancellationToken cancellation)
     {
         var reader = new EventReader(settings.EventBuffer);
-        var listening = await AskAsync<AdminProtocol.Listening>(new AdminProtocol.Listen(reader), Margin, cancellation).ConfigureAwait(false);
-        if (!listening.Accepted) throw new OperationError(503, $"{settings.MaxReaders} readers of events are connected already.");
         try
         {
+            var listening = await AskAsync<AdminProtocol.Listening>(new AdminProtocol.Listen(reader), Margin, cancellation).ConfigureAwait(false);
+            if (!listening.Accepted) throw new OperationError(503, $"{settings.MaxReaders} readers of events are connected already.");
             await foreach (var happened in reader.ReadAsync(cancellation).ConfigureAwait(false)) yield return happened;
         }
         finally

@@ -57,6 +57,6 @@ internal static class SupervisionPolicies
     /// <summary>Below CallsActor, ResidencyActor and ControlPlaneActor: the socket closes with its actor, and the next question dials again.</summary>
     public static SupervisorStrategy Sockets() => new KindStrategy((_, _) => Directive.Stop);
 
-    /// <summary>Below AdminActor: a failed question is not asked again.</summary>
+    /// <summary>Below AdminActor: a failed question is not asked again, and the stream of a failed reader ends.</summary>
     public static SupervisorStrategy Admin() => new KindStrategy((_, _) => Directive.Stop);
 }

@@ -50,6 +50,11 @@ internal sealed class AdminEndpoint(IAdminView view, CancellationToken stopping)
     private async Task EventsAsync(HttpContext context, LogInWatch watch)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, stopping);
+        var events = view.EventsAsync(ended.Token).GetAsyncEnumerator(ended.Token);
+        await using var reading = events.ConfigureAwait(false);
+
+        // The start of the reader's own actor is an event, so the first one comes at once. A refusal comes instead of it, in time for the status.
+        var hasNext = await events.MoveNextAsync().ConfigureAwait(false);
         context.Response.ContentType = "text/event-stream";
         context.Response.Headers.CacheControl = "no-store";
         var output = context.Response.Body;
@@ -59,10 +64,10 @@ internal sealed class AdminEndpoint(IAdminView view, CancellationToken stopping)
         var beats = BeatAsync(output, writing, ended.Token);
         try
         {
-            await foreach (var happened in view.EventsAsync(ended.Token).ConfigureAwait(false))
+            for (; hasNext; hasNext = await events.MoveNextAsync().ConfigureAwait(false))
             {
                 await watch.CheckAsync().ConfigureAwait(false);
-                await SendAsync(output, writing, Encode(happened), ended.Token).ConfigureAwait(false);
+                await SendAsync(output, writing, Encode(events.Current), ended.Token).ConfigureAwait(false);
             }
         }
         catch (Exception failure) when (failure is OperationCanceledException or OperationError)

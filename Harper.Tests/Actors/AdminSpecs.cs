@@ -83,6 +83,20 @@ public sealed class AdminSpecs : HarperTestKit
     }
 
     [Fact]
+    public async Task A_reader_should_have_an_actor_and_end_with_it()
+    {
+        var node = await StartAsync();
+        await using var events = node.Admin.EventsAsync(Cancellation).GetAsyncEnumerator(Cancellation);
+        do Assert.True(await events.MoveNextAsync().AsTask().WaitAsync(Wait.Deadline, Cancellation));
+        while (events.Current is not { Kind: "started", Path: "node/admin/reader-1" });
+        Assert.NotNull(await node.Admin.FindAsync(events.Current.Path, Deadline, Cancellation));
+
+        Sys.ActorSelection("/user/node/admin/reader-1").Tell(Kill.Instance);
+        while (await events.MoveNextAsync().AsTask().WaitAsync(Wait.Deadline, Cancellation)) { }
+        await Wait.UntilAsync(async () => await ReadsAsync(node) == 0, "the reader is forgotten");
+    }
+
+    [Fact]
     public async Task A_reader_that_is_too_slow_should_lose_the_oldest_events_and_be_told_how_many()
     {
         var reader = new EventReader(10);

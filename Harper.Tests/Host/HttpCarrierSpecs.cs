@@ -137,6 +137,15 @@ public sealed class HttpCarrierSpecs : IAsyncLifetime
         using var events = await _node.Client.SendAsync(listen, HttpCompletionOption.ResponseHeadersRead);
         using var lines = new StreamReader(await events.Content.ReadAsStreamAsync());
         Assert.StartsWith(": ", await lines.ReadLineAsync(), StringComparison.Ordinal);
+        List<HttpResponseMessage> others = [];
+        while (others.Count < 32)
+        {
+            using var more = new HttpRequestMessage(HttpMethod.Get, "admin/events") { Headers = { Authorization = listen.Headers.Authorization } };
+            others.Add(await _node.Client.SendAsync(more, HttpCompletionOption.ResponseHeadersRead));
+        }
+
+        Assert.Equal([.. Enumerable.Repeat(HttpStatusCode.OK, 31), HttpStatusCode.ServiceUnavailable], others.Select(other => other.StatusCode));
+        others.ForEach(other => other.Dispose());
         await _node.RunAsync(new { operation = "create_table", database = "seen", table = "dog", primary_key = "id" });
         using var deadline = new CancellationTokenSource(Wait.Deadline);
         while (await lines.ReadLineAsync(deadline.Token) is { } line)
