@@ -24,6 +24,8 @@ internal sealed class ControlPlaneActor : DescribedActor, IWithTimers
     /// <summary>After so many looks without news the control plane rests, and then only each such look is a thorough one.</summary>
     private const int CalmLooks = 5;
 
+    private const int MostDoublings = 3;
+
     private readonly ControlParts _parts;
     private readonly IClock _clock;
     private readonly ILoggingAdapter _log = Context.GetLogger();
@@ -32,6 +34,7 @@ internal sealed class ControlPlaneActor : DescribedActor, IWithTimers
     private double _startedAt;
     private bool _stopping;
     private long _sockets, _calm;
+    private int _tries;
     private object? _roll;
 
     public ControlPlaneActor(ControlParts parts, IClock clock)
@@ -81,7 +84,11 @@ internal sealed class ControlPlaneActor : DescribedActor, IWithTimers
         var known = _parts.View.Current;
         var gone = known.Records.Removed.Union(members.Where(member => known.Plan.Find(member) is { IsLeaf: true }));
         var state = new ControlState(_parts.Self.Node, Peers(members), gone, _system is not null, _clock.NowMs - _startedAt, members);
-        switch (ControlPolicy.Decide(state, _parts.Settings.JoinPatience.TotalMilliseconds, _parts.Settings.MergePatience.TotalMilliseconds))
+        if (_system is { IsMember: true } && _calm >= CalmLooks) _tries = 0;
+
+        // Busy nodes admit each other slowly, and to begin anew makes them busier. So each further try gets twice the time.
+        var patience = 1 << Math.Clamp(_tries - 1, 0, MostDoublings);
+        switch (ControlPolicy.Decide(state, _parts.Settings.JoinPatience.TotalMilliseconds * patience, _parts.Settings.MergePatience.TotalMilliseconds))
         {
             case ControlStep.Join join when _system is null:
                 Join(join.Seeds);
@@ -109,6 +116,7 @@ internal sealed class ControlPlaneActor : DescribedActor, IWithTimers
     private void Join(ImmutableArray<NodeName> seeds)
     {
         _startedAt = _clock.NowMs;
+        _tries++;
         _unseenSince.Clear();
         var self = Self;
         var setup = new ControlTransportSetup(_parts.Self, _parts.Door, _parts.Transport, _parts.Sockets, _parts.At)

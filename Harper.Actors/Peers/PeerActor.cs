@@ -45,7 +45,7 @@ public sealed class PeerActor : DescribedActor, IWithTimers
         Receive<Dialled>(OnDialled);
         Receive<DialFailed>(OnDialFailed);
         Receive<PeerProtocol.DialNow>(_ => DialNow());
-        Receive<RetryDue>(due => Dial(Of(due.Database)));
+        Receive<RetryDue>(due => OnRetryDue(Of(due.Database)));
         Receive<ConnectionProtocol.StatusChanged>(changed => OnStatus(changed.Status));
         Receive<ConnectionProtocol.Asked>(asked => Replace(Of(asked.Database).Asked(Sender, asked.RelayOf)));
         Receive<ConnectionProtocol.Announced>(announced =>
@@ -162,6 +162,15 @@ public sealed class PeerActor : DescribedActor, IWithTimers
         Timers.Cancel(database.Name);
     }
 
+    /// <summary>A peer that has not heard of this node yet refuses all its sockets, so the one for <c>system</c> tries for all.</summary>
+    private void OnRetryDue(PeerDatabase database)
+    {
+        var system = _databases.GetValueOrDefault(DatabaseName.System.Value);
+        if (database != system && database.Refusal is not null && database.Refusal == system?.Refusal && system.Dial.Phase != DialPhase.Idle)
+            Timers.StartSingleTimer(database.Name, new RetryDue(database.Name), database.Reconnect(_services.Reconnect).Longest);
+        else Dial(database);
+    }
+
     private void Dial(PeerDatabase database, bool now = false)
     {
         if (now) database.Dial = database.Dial.Encouraged();
@@ -248,8 +257,9 @@ public sealed class PeerActor : DescribedActor, IWithTimers
     {
         if (!_databases.TryGetValue(status.Database.Value, out var database)) return;
         database.Count(status);
-        var before = database.IsConnected;
+        var (before, refusal) = (database.IsConnected, database.Refusal);
         if (!database.Take(Sender, status)) return;
+        if (database.Name.IsSystem && refusal != database.Refusal) DialNow();
         if (!before && database.IsConnected) _log.Info("Connected to {Peer} for {Database}", _plan.Peer, database.Name);
         Show();
     }
@@ -285,7 +295,7 @@ public sealed class PeerActor : DescribedActor, IWithTimers
         }
         var (next, delay) = database.Dial.Ended(end, madeProgress, _services.Clock.NowMs, database.Reconnect(_services.Reconnect), _services.Chance());
         var again = database.LastError is { } last && last.Code == error.Code && last.Reason == error.Reason && database.Dial.Failures > 0;
-        (database.Dial, database.LastError) = (next, error);
+        (database.Dial, database.LastError, database.Refusal) = (next, error, end == DialEnd.Refused ? error.Reason : null);
         // One refusal is no news: this node's record may not have reached the peer yet.
         if (end == DialEnd.ForGood || (end == DialEnd.Refused && next.Failures == 2))
             _log.Warning("{Peer} {Says} for {Database}: {Reason}", _plan.Peer, end == DialEnd.ForGood ? "said never again" : "refuses this node", database.Name, error.Reason);

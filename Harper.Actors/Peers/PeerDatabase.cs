@@ -55,6 +55,9 @@ internal sealed class PeerDatabase(DatabaseName name)
 
     public PeerConnectionError? LastError { get; set; }
 
+    /// <summary>Why the peer refused the last socket that this node dialled; null: it did not, or has answered since.</summary>
+    public string? Refusal { get; set; }
+
     public CopiedTraffic Copied { get; private set; }
 
     public bool IsConnected => Receiving is not null && ReceivingStatus is { Connected: true };
@@ -218,6 +221,7 @@ internal sealed class PeerDatabase(DatabaseName name)
             ReceivingStatus = status;
             if (status.CopiesCompleted > Resyncing) Resyncing = null;
             if (status.Connected) Dial = Dial.Answering();
+            if (status.PeerKind != PeerKind.Unknown) Refusal = null;
             if (status.Connected && !_isPaused && LinkPause.Is(LastError)) LastError = null;
             return true;
         }
