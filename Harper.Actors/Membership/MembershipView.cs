@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Harper.Actors.Node;
 using Harper.Core.Identity;
@@ -12,9 +13,9 @@ namespace Harper.Actors.Membership;
 public sealed class MembershipView(MembershipSettings settings) : IClusterMembers
 {
     private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly ConcurrentDictionary<NodeName, MemberPresence> _presence = new();
     private volatile MembershipSnapshot _current = MembershipSnapshot.Empty(settings);
     private volatile bool _loaded;
-    private volatile StrongPresence _presence = new(ImmutableDictionary<NodeName, MemberPresence>.Empty);
 
     public MembershipSettings Settings { get; } = settings;
 
@@ -65,11 +66,10 @@ public sealed class MembershipView(MembershipSettings settings) : IClusterMember
     {
         if (!_loaded) return null;
         if (!Settings.Databases.Includes(database)) return [];
-        var presence = _presence.ByName;
         return [.. Current.Records.All
             .Where(record => record.Name != Settings.Self && !Tree.IsFar(Settings, record.Name, record.Hubs) && record.IsUsable)
             .Where(record => Current.Plan.Find(record.Name)?.Links.GetValueOrDefault(database) is not { IsApart: true })
-            .Select(record => presence.GetValueOrDefault(record.Name)?.For(database) ?? new MemberPresence(record.Name, null, false))];
+            .Select(record => _presence.GetValueOrDefault(record.Name)?.For(database) ?? new MemberPresence(record.Name, null, false))];
     }
 
     /// <summary>From the records and not from the plan, which leaves out members when there are too many.</summary>
@@ -84,9 +84,7 @@ public sealed class MembershipView(MembershipSettings settings) : IClusterMember
     /// <summary>Null until the peers have started.</summary>
     internal Func<DatabaseName, Task<bool>>? AskFar { get; set; }
 
-    internal void Report(MemberPresence presence) => _presence = new StrongPresence(_presence.ByName.SetItem(presence.Name, presence));
+    internal void Report(MemberPresence presence) => _presence[presence.Name] = presence;
 
-    internal void Forget(NodeName peer) => _presence = new StrongPresence(_presence.ByName.Remove(peer));
-
-    private sealed record StrongPresence(ImmutableDictionary<NodeName, MemberPresence> ByName);
+    internal void Forget(NodeName peer) => _presence.TryRemove(peer, out _);
 }
