@@ -24,6 +24,8 @@ public sealed class PeerActor : DescribedActor, IWithTimers
     private readonly SortedDictionary<string, PeerDatabase> _databases = new(StringComparer.Ordinal);
     private readonly CancellationTokenSource _stopping = new();
     private readonly PeerLink _link = new();
+    private ImmutableSortedDictionary<string, DatabaseConnectionStatus> _shown =
+        ImmutableSortedDictionary.Create<string, DatabaseConnectionStatus>(StringComparer.Ordinal);
     private PeerPlan _plan;
     private int _number;
     private string? _leaving;
@@ -261,7 +263,7 @@ public sealed class PeerActor : DescribedActor, IWithTimers
         if (!database.Take(Sender, status)) return;
         if (database.Name.IsSystem && refusal != database.Refusal) DialNow();
         if (!before && database.IsConnected) _log.Info("Connected to {Peer} for {Database}", _plan.Peer, database.Name);
-        Show();
+        Show(changed: database);
     }
 
     private void OnEnded(IActorRef connection, DatabaseName name, ConnectionStatus? status, ConnectionEnd end)
@@ -346,9 +348,12 @@ public sealed class PeerActor : DescribedActor, IWithTimers
         return _databases[name.Value] = new PeerDatabase(name) { MetAtMs = isKnown ? 0 : _services.Clock.NowMs };
     }
 
-    private void Show()
+    /// <param name="changed">The only database with news; null: any may have some.</param>
+    private void Show(PeerDatabase? changed = null)
     {
-        var status = new PeerStatus(_plan.Peer, _plan, _databases.ToImmutableSortedDictionary(pair => pair.Key, pair => pair.Value.Status, StringComparer.Ordinal))
+        foreach (var database in _databases.Values)
+            if (database == (changed ?? database)) _shown = _shown.SetItem(database.Name.Value, database.Status);
+        var status = new PeerStatus(_plan.Peer, _plan, _shown)
         {
             Throttled = _link.Out.Waited + _link.In.Waited,
         };

@@ -9,7 +9,6 @@ using Harper.Core.Membership;
 using Harper.Core.Operations;
 using Harper.Core.Residency;
 using Harper.Core.Routing;
-using Harper.Core.Sessions;
 using Harper.Core.Wire;
 using Harper.Core.Wire.Control;
 using Harper.Core.Wire.Dictionaries;
@@ -20,7 +19,7 @@ namespace Harper.Actors.Residency;
 internal sealed class HolderPeers(MembershipView view, ResidencySettings settings, Func<NodeName, Task<IPeerSocket>> dial) : IHolders
 {
     /// <summary>A peer is asked at every tick until so many answers in a row brought nothing new, and then once in so many intervals.</summary>
-    private const int CalmAnswers = 3, IdleIntervals = 5;
+    public const int CalmAnswers = 3, IdleIntervals = 5;
 
     private static readonly TimeSpan PollPatience = TimeSpan.FromSeconds(5), StartPatience = TimeSpan.FromSeconds(10), Look = TimeSpan.FromMilliseconds(20);
 
@@ -30,6 +29,7 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
     private readonly ConcurrentDictionary<NodeName, HolderLink<ControlFrame.HolderResponse>> _passing = new();
     private readonly ConcurrentDictionary<(NodeName Peer, SpreadTable Table), Heard> _heard = new();
     private readonly ConcurrentDictionary<(NodeName Peer, DatabaseName Database), Polling> _polls = new();
+    private long _meetings;
 
     public NodeName Self => view.Settings.Self;
 
@@ -46,6 +46,7 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
         _original[peer] = name.Announcement is null;
         _routing[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.Routed) == true;
         _capable[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.Holders) == true;
+        Interlocked.Increment(ref _meetings);
     }
 
     public bool IsPeer(NodeName node) => view.Current.Plan.Find(node) is not null;
@@ -71,12 +72,7 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
         _ => $"the table flows only one way between {Self} and {peer}",
     };
 
-    public (bool Sends, bool Receives) FlowOf(SpreadTable table, NodeName peer)
-    {
-        var catalog = table.Database.Engine.Catalog;
-        var link = view.Current.LinkWith(peer, LocalDatabase.Of(catalog));
-        return (LocalTables.MayPass(catalog, table.Name, link.Sends), link.Receives.Allows(table.Name));
-    }
+    public (bool Sends, bool Receives) FlowOf(SpreadTable table, NodeName peer) => Around(table).FlowOf(peer);
 
     /// <summary>Whether the peer exchanges the table with the same nodes as this one; null: it has not said.</summary>
     public bool? Agrees(NodeName peer, SpreadTable table) =>
@@ -113,19 +109,11 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
         return new Sharing(new HolderMap(nodes.DrainToImmutable()), obstacle);
     }
 
-    /// <summary>The peers with which the table flows both ways, and which can hold a share of it.</summary>
-    public IEnumerable<PeerPlan> PeersOf(SpreadTable table)
-    {
-        var (known, engine) = (view.Current, table.Database.Engine);
-        var local = LocalDatabase.Of(engine.Catalog);
-        return known.Plan.Peers.Values.Where(peer =>
-            (peer.Record is not null || !known.Settings.Databases.Gossips)
-            && (_capable.TryGetValue(peer.Peer, out var isCapable) ? isCapable : !engine.Positions.Cursors.ContainsKey(peer.Peer))
-            && known.LinkWith(peer.Peer, local) is var link && LocalTables.MayPass(engine.Catalog, table.Name, link.Sends) && link.Receives.Allows(table.Name));
-    }
+    /// <inheritdoc cref="TablePeers.Holders"/>
+    public IEnumerable<PeerPlan> PeersOf(SpreadTable table) => Around(table).Holders;
 
-    /// <summary>See <see cref="SharedTable.Members"/>.</summary>
-    public string MembersOf(SpreadTable table) => $"{StableHash.Of(string.Join(',', PeersOf(table).Select(peer => peer.Peer).Append(Self).Order())):x}";
+    /// <inheritdoc cref="TablePeers.Hash"/>
+    public string MembersOf(SpreadTable table) => Around(table).Hash;
 
     public async Task<ReadOnlyMemory<byte>> AskAsync(NodeName node, HolderQuestion question, TimeSpan patience, CancellationToken cancellation)
     {
@@ -166,6 +154,10 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
             frame is ControlFrame.HolderResponse reply ? new(reply.RequestId, reply, null) : null;
     }
 
+    /// <summary>No peer has had news for a while, and all have answered.</summary>
+    public bool AreCalm => _polls.All(poll =>
+        poll.Value is { Calm: >= CalmAnswers, IsUrgent: false } && _links.GetValueOrDefault(poll.Key.Peer) is { IsSound: true });
+
     /// <summary>A peer has asked this node, and has said by the way whether it has news of its own.</summary>
     public void Told(NodeName peer, DatabaseName database, ulong news)
     {
@@ -175,8 +167,8 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
     }
 
     /// <summary>Asks the peers whose turn it is, and forgets peers and tables that are gone.</summary>
-    /// <param name="isTick">False: only peers are asked that have news, or have not heard those of this node.</param>
-    public void Poll(IEnumerable<SpreadTable> tables, bool isTick, CancellationToken stopping)
+    /// <param name="ticks">How many intervals have passed. 0: only peers are asked that have news, or have not heard those of this node.</param>
+    public void Poll(IEnumerable<SpreadTable> tables, int ticks, CancellationToken stopping)
     {
         var shared = tables.SelectMany(table => PeersOf(table).Select(peer => (peer.Peer, Table: table))).ToHashSet();
         foreach (var gone in _heard.Keys.Except(shared))
@@ -196,7 +188,8 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
             if (head != polling.Head || group.Any(table => table.Routed.IsBehind)) (polling.Head, polling.Calm) = (head, 0);
             if (polling.OwnNews != news) polling.IsUrgent = true;
             var isDue = polling.IsUrgent
-                || (isTick && (polling.Calm < CalmAnswers || ++polling.Rested >= IdleIntervals || _links.GetValueOrDefault(peer) is not { IsSound: true }));
+                || (ticks > 0 && (polling.Calm < CalmAnswers || (polling.Rested += ticks) >= IdleIntervals
+                    || _links.GetValueOrDefault(peer) is not { IsSound: true }));
             if (!isDue || polling.IsAsking) continue;
             (polling.IsAsking, polling.IsUrgent, polling.OwnNews, polling.Rested) = (true, false, news, 0);
             _ = PollAsync(peer, [.. group], polling, stopping);
@@ -245,6 +238,15 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
             (_, failure) = await any.AskAsync(peer, any.Question(HolderTopic.Tables), polling.TakeTables, PollPatience, stopping).ConfigureAwait(false);
         if (failure is not null) polling.Calm = 0;
         return failure;
+    }
+
+    private TablePeers Around(SpreadTable table)
+    {
+        var (meetings, engine) = (Interlocked.Read(ref _meetings), table.Database.Engine);
+        var cursors = engine.Positions.Cursors;
+        var sources = new TablePeers.Sources(view.Current, engine.Catalog, cursors, meetings);
+        return table.Peers is { } known && known.IsOf(sources) ? known
+            : table.Peers = new TablePeers(sources, table.Name, peer => _capable.TryGetValue(peer, out var isCapable) ? isCapable : !cursors.ContainsKey(peer));
     }
 
     private Heard HeardOf(NodeName peer, SpreadTable table) =>

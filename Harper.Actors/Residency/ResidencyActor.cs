@@ -23,7 +23,8 @@ internal sealed class ResidencyActor : DescribedActor, IWithTimers
     private readonly CancellationTokenSource _stopping = new();
     private Dictionary<string, int> _alarms = [];
     private bool _isBusy, _hadTables, _isSteering, _steersAgain, _worksAgain;
-    private int _isWoken;
+    private object[] _seen = [];
+    private int _isWoken, _ticks;
     private long _sockets;
 
     public ResidencyActor(SpreadTables tables)
@@ -61,7 +62,7 @@ internal sealed class ResidencyActor : DescribedActor, IWithTimers
     protected override void PostStop()
     {
         _stopping.Cancel();
-        _tables.Peers.Poll([], isTick: false, _stopping.Token);
+        _tables.Peers.Poll([], ticks: 0, _stopping.Token);
         _tables.Referred.Keep([]);
     }
 
@@ -71,7 +72,9 @@ internal sealed class ResidencyActor : DescribedActor, IWithTimers
         var tables = _tables.All.ToList();
         if (tables.Count == 0 && !_hadTables && !_tables.Databases!.All.Any(database => _tables.Settings.ReplicateTo(database.Name) > 0)) return;
         _hadTables = tables.Count > 0;
-        _tables.Peers.Poll(tables, isTick: true, _stopping.Token);
+        if (++_ticks < HolderPeers.IdleIntervals && Rests(tables)) return;
+        _tables.Peers.Poll(tables, _ticks, _stopping.Token);
+        (_ticks, _seen) = (0, [.. StatesOf(tables)]);
         _tables.Referred.Keep(tables);
         var alarms = tables.SelectMany(ResidencyReport.AlarmsOf).Distinct().ToDictionary(alarm => alarm, alarm => _alarms.GetValueOrDefault(alarm) + 1);
         foreach (var (alarm, _) in alarms.Where(each => each.Value == TicksUntilLogged)) _log.Warning("{Alarm}", alarm);
@@ -79,6 +82,17 @@ internal sealed class ResidencyActor : DescribedActor, IWithTimers
         Steer();
         if (!_isBusy) Work();
     }
+
+    /// <summary>Routed tables that are in place and not written to are looked after only as often as their peers are polled.</summary>
+    private bool Rests(List<SpreadTable> tables) =>
+        tables.Count > 0 && _alarms.Count == 0 && _tables.Peers.AreCalm && StatesOf(tables).SequenceEqual(_seen, ReferenceEqualityComparer.Instance)
+        && tables.TrueForAll(table => table is { Definition.IsRouted: true, Routed: { IsProven: true, IsBehind: false }, Status.Waiting: 0 }
+            && table.Status.Followed >= table.Database.LogEnd && !(table.Definition is { IsStrict: true } strict && table.Scrub.IsDue(strict)));
+
+    /// <summary>Values that are replaced whenever something changes in them.</summary>
+    private IEnumerable<object> StatesOf(List<SpreadTable> tables) =>
+        tables.Select(object (table) => table.Database.Engine.Positions).Concat(_tables.Databases!.All.Select(database => database.Engine.Catalog))
+            .Append(_tables.Membership);
 
     private void OnWoken()
     {
@@ -103,7 +117,7 @@ internal sealed class ResidencyActor : DescribedActor, IWithTimers
     private void OnSteered(Steered steered)
     {
         _isSteering = false;
-        _tables.Peers.Poll(_tables.All, isTick: false, _stopping.Token);
+        _tables.Peers.Poll(_tables.All, ticks: 0, _stopping.Token);
         if (_steersAgain) Steer();
     }
 

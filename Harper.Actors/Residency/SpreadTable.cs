@@ -29,6 +29,9 @@ internal sealed class SpreadTable(
 
     public volatile KeeperStatus Status = new();
 
+    /// <summary>What <see cref="HolderPeers"/> has worked out last.</summary>
+    public volatile TablePeers? Peers;
+
     private TableKeeper? _keeper;
     private bool _wasRouted = first.IsRouted;
 

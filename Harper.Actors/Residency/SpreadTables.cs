@@ -54,6 +54,8 @@ public sealed class SpreadTables
     /// <summary>Until the node records are read, this node would take itself for the only holder.</summary>
     internal bool IsReady => _view.Ready.IsCompleted;
 
+    internal MembershipSnapshot Membership => _view.Current;
+
     internal IEnumerable<SpreadTable> All => (Databases?.All ?? []).Where(database => database.Engine.Catalog.HasSpreadTables).SelectMany(Of);
 
     internal SpreadTables Over(IDatabaseDirectory databases)

@@ -17,13 +17,15 @@ internal static class ClusterCommand
         DefaultValueFactory = _ => 30,
     };
 
+    private static readonly Option<bool> Routed = new("--routed") { Description = "The nodes idle with a routed table" };
+
     private static readonly Option<string> Network = new("--network")
     {
         Description = "The first three numbers of the nodes' loopback addresses",
         DefaultValueFactory = _ => "127.0.9",
     };
 
-    public static Command Create() => new("cluster", "Nodes join through one, and idle: CPU, bytes and memory of each") { Sizes, Hubs, Idle, Network };
+    public static Command Create() => new("cluster", "Nodes join through one, and idle: CPU, bytes and memory of each") { Sizes, Hubs, Idle, Routed, Network };
 
     public static int Execute(BenchSettings settings, ParseResult parse)
     {
@@ -36,6 +38,7 @@ internal static class ClusterCommand
         {
             using var cluster = new JoiningCluster(system, Path.Combine(settings.Folder, $"cluster-{Environment.ProcessId}"), network, size, hubs);
             var (clock, cpu) = cluster.Join();
+            if (parse.GetValue(Routed)) cluster.Route();
             var (share, bytes) = idle > TimeSpan.Zero ? cluster.Idle(idle) : (double.NaN, double.NaN);
             Console.WriteLine(string.Create(
                 CultureInfo.InvariantCulture, $"{size,5} {clock.TotalSeconds,8:n1} {cpu,12:n2} {100 * share,18:n2} {bytes,15:n0} {cluster.Megabytes,8:n0}"));

@@ -66,6 +66,19 @@ internal sealed class JoiningCluster : IDisposable
         return (watch.Elapsed, CpuPerNode - cpu);
     }
 
+    /// <summary>Gives the records of one table two copies, and waits until they are in place.</summary>
+    public void Route()
+    {
+        var table = $$""" "database":"{{Tables[0].Database}}","table":"{{Tables[0].Name}}" """;
+        _nodes[0].Client.Run($$"""{"operation":"set_residency",{{table}},"replicateTo":1}""");
+        foreach (var (node, client) in _nodes)
+        {
+            bool IsRouted() => client.Try($$"""{"operation":"residency_status",{{table}}}""").Body
+                .Contains("\"in place\",\"routed\":true", StringComparison.Ordinal);
+            Wait.Until($"{node.Name} routes the table", TimeSpan.FromMinutes(2), IsRouted, pauseMs: 250);
+        }
+    }
+
     /// <summary>Bytes are what a node sends to one peer, with the headers of TCP and IP. They are the machine's, so nothing else may run.</summary>
     public (double ShareOfCore, double BytesPerPeer) Idle(TimeSpan time)
     {
