@@ -127,6 +127,7 @@ internal static class EdgeResolution
         if (filter.ConditionOf(first.Table, isEdge) is not { } condition) return changes;
         var before = group.Find(table, first.Key).Current is { IsGoneHere: false } current ? current : null;
         var was = condition.StandingOf(before);
+        if (!isEdge && was == Standing.Foreign && ReplacesExpired(changes[0], before!, group.Now)) was = Standing.Unknown;
         if (first.Kind == ChangeKind.Message) return was == Standing.Own || (!isEdge && was == Standing.Unknown) ? changes : Refuse(changes);
         var after = changes.Aggregate(before, (row, copied) => RowMerge.Apply(row, copied.Change, copied.Stamp, table.Expiry).Row);
         var now = condition.StandingOf(after);
@@ -152,6 +153,10 @@ internal static class EdgeResolution
             return [];
         }
     }
+
+    /// <summary>An expired row is nobody's. Only a put may take its key, because a patch would bring the other's values back.</summary>
+    private static bool ReplacesExpired(in CopiedChange copied, Row row, double now) =>
+        copied.Change.Kind == ChangeKind.Put && copied.Stamp > row.Latest && row.ExpiresAt <= Math.Min(copied.Stamp.Version, now);
 
     /// <summary>The two nodes settle in their own time, so a row may bring an addition that the value here holds already (rule 33).</summary>
     private static bool IsAddedUp(CommitGroup group, in CopiedChange copied)

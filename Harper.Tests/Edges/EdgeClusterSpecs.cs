@@ -101,6 +101,22 @@ public sealed class EdgeClusterSpecs : ClusterSpecBase
         foreach (var node in Nodes) await HasAsync(node, 1, 2);
     }
 
+    [Fact]
+    public async Task An_edge_should_get_the_key_of_another_stores_record_that_has_expired()
+    {
+        var (hub, edge) = (await StartAsync(Hub), await StartAsync(Edge));
+        await hub.CallAsync(new { operation = "create_table", table = "orders", primary_key = "id", expiration = 30 });
+        await LinkAsync(edge, "add_node", "lisbon");
+        await WriteAsync(hub, "insert", """{"id":1,"store":"porto"},{"id":2,"store":"lisbon"}""");
+        await HasAsync(edge, 2);
+
+        foreach (var node in Nodes) node.MoveClock(31_000);
+        await WriteAsync(edge, "insert", """{"id":1,"store":"lisbon","n":1},{"id":3,"store":"lisbon"}""");
+        await Wait.UntilAsync(() => hub.Has("orders", 3), "the hub has the transaction");
+        Assert.DoesNotContain("may write only", (await hub.CallAsync(new { operation = "get_quarantine", database = "data" })).GetRawText());
+        Assert.Equal(1, await FigureAsync(hub, 1));
+    }
+
     private static object[] Entries(string store, string edge = Edge) =>
         [new { database = "system" }, new { database = "data", edge, where = new { orders = new { store } } }];
 
