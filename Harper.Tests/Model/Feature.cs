@@ -43,6 +43,8 @@ internal sealed record Feature(string Name, int Odds, Action<Dice> Prepare, para
         new("callers that move", 10, dice => dice.Fields.Add(Shop.Count), WriteAndMove.DrawStep) { Opening = [WriteAndMove.DrawStep] },
         new("versions", 8, Nothing, WriteIfUnchanged.DrawStep) { Opening = [WriteIfUnchanged.DrawStep] },
         new("a new node", 4000, dice => dice.Nodes += "d", _ => new Join('d')) { Ending = [_ => new Join('d')] },
+        new("open records", 50, dice => dice.Fields.Add(Shop.Open)),
+        new("paused links", 200, Nothing, Pause, dice => dice.OneIn(2) ? new Heal() : null) { Opening = [Pause] },
     ];
 
     /// <summary>Steps that follow the first writes of every history with this feature.</summary>
@@ -87,6 +89,8 @@ internal sealed record Feature(string Name, int Odds, Action<Dice> Prepare, para
     private static Stall? Stall(Dice dice) => dice.Tables.Exists(table => table.IsSpread) ? null : new();
 
     private static CutOff CutOff(Dice dice) => new(dice.Node());
+
+    private static Pause Pause(Dice dice) => new(dice.Node(), dice.Node());
 
     private static Stop Stop(Dice dice) => new(dice.Node());
 

@@ -26,6 +26,9 @@ internal enum Law
 
     /// <summary>A node has no row of a strict table that belongs to another place.</summary>
     StrictRecordsStayInside,
+
+    /// <summary>An edge has the records that its filter names, as its hubs have them, and no others.</summary>
+    EdgesHaveTheirRows,
     NoInputGives500,
 }
 

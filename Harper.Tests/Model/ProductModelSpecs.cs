@@ -15,6 +15,8 @@ public sealed class ProductModelSpecs(Searcher searcher) : IClassFixture<Searche
     [InlineData(6, "cuts", "expiry")]
     [InlineData(3, "cuts", "spread tables", "subscribers")]
     [InlineData(1, "cuts", "records that move", "subscribers")]
+    [InlineData(2, "paused links", "subscribers", "messages")]
+    [InlineData(1, "paused links", "spread tables")]
     [InlineData(3, "restarts", "expiry", "generated keys")]
     [InlineData(1, "restarts", "agreed tables", "subscribers")]
     [InlineData(4, "deployments", "expiry")]

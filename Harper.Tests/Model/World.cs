@@ -37,6 +37,8 @@ internal sealed class World(RealCluster real, int patience)
     /// <summary>No byte passes between the nodes, but no socket has broken.</summary>
     public bool IsStalled { get; set; }
 
+    public Pause? Paused { get; set; }
+
     /// <summary>Runs the steps, makes the cluster whole, compares everything, and leaves the cluster as it was before.</summary>
     /// <returns>Null: all laws held.</returns>
     public static async Task<Difference?> RunAsync(RealCluster real, IEnumerable<Step> steps, int patience)
@@ -174,7 +176,7 @@ internal sealed class World(RealCluster real, int patience)
         await real.UntilReplicatedAsync(Expected.Connected);
         if (_wasCut && Expected.IsWhole)
             foreach (var table in Expected.Tables.Where(table => table.IsSpread)) await real.UntilPlacedAsync(table);
-        _wasCut = !Expected.IsWhole;
+        _wasCut = !Expected.IsWhole || Paused is not null;
         foreach (var (node, release) in before)
             if (Expected.ReleaseAt(node) != release) await RealCluster.UntilRunsAsync(real[node], Expected.ReleaseAt(node));
 

@@ -13,6 +13,7 @@ namespace Harper.Tests.Model.Real;
 internal sealed class RealCluster(bool routes) : IAsyncDisposable
 {
     public const string FirstNodes = "abc";
+    private static readonly object Administrator = new { username = "admin", password = SecuredNode.Password };
     private readonly string _prefix = Loopback.TakePrefix();
     private readonly Dictionary<char, RealNode> _nodes = [];
 
@@ -25,6 +26,9 @@ internal sealed class RealCluster(bool routes) : IAsyncDisposable
 
     /// <summary>A history has left something behind that the next one must not meet.</summary>
     public bool IsSpent { get; set; }
+
+    /// <summary>Null: no history has added one.</summary>
+    public RealNode? Edge { get; private set; }
 
     public RealNode this[char name] => _nodes[name];
 
@@ -55,6 +59,26 @@ internal sealed class RealCluster(bool routes) : IAsyncDisposable
         else await JoinAsync(node);
         await Clerk.HireAsync(node);
     }
+
+    public async Task AddEdgeAsync()
+    {
+        var edge = Edge = new RealNode('e', $"{_prefix}.9", Clock, routes);
+        Links.Open(edge.Address);
+        await edge.StartAsync();
+        var where = Shop.Filtered.ToDictionary(table => table.Name, _ => new { open = true });
+        var excludeTables = Shop.Tables.Where(table => table.IsSpread).Select(table => table.Name);
+        object[] flow = [new { database = "system" }, new { database = "data", edge = edge.Address, where, excludeTables }];
+        foreach (var url in "ab".Select(hub => CuttableLinks.UrlOf(this[hub].Address)))
+            await edge.DoAsync(new { operation = "add_node", url, authorization = Administrator, receivesFrom = flow, sendsTo = flow });
+        await UntilRunsAsync(edge, Release.First);
+        await UntilEdgeHasAllAsync();
+    }
+
+    /// <summary>Waits until the edge has confirmed the logs of both hubs.</summary>
+    public Task UntilEdgeHasAllAsync() => Wait.UntilAsync(
+        () => Task.FromResult("ab".Select(hub => this[hub].Data!)
+            .All(data => data.Engine.Positions.Confirmed.GetValueOrDefault(new(Edge!.Address)) >= data.LogEnd)),
+        "the edge has all that is for it", ask: async () => (await Edge!.DoAsync(new { operation = "cluster_status" })).ToString());
 
     public static Task DeployAsync(RealNode node, Release release) => node.DoAsync(new Application
     {
@@ -124,7 +148,7 @@ internal sealed class RealCluster(bool routes) : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await Task.WhenAll(_nodes.Values.Select(node => node.DisposeAsync().AsTask()));
+        await Task.WhenAll(_nodes.Values.Append(Edge).OfType<RealNode>().Select(node => node.DisposeAsync().AsTask()));
         await Links.DisposeAsync();
     }
 
@@ -141,8 +165,7 @@ internal sealed class RealCluster(bool routes) : IAsyncDisposable
 
     private async Task JoinAsync(RealNode node)
     {
-        var authorization = new { username = "admin", password = SecuredNode.Password };
-        await node.DoAsync(new { operation = "add_node", url = CuttableLinks.UrlOf(this['a'].Address), authorization });
+        await node.DoAsync(new { operation = "add_node", url = CuttableLinks.UrlOf(this['a'].Address), authorization = Administrator });
         await Wait.UntilAsync(() => node.Data?.Engine.Catalog.Find(new(Shop.LooseCopy.Name)) is not null, $"{node.Name} has the tables");
         await Wait.UntilAsync(
             async () => (await node.DoAsync(new { operation = "cluster_status" })).GetProperty("connections").GetArrayLength() == _nodes.Count - 1

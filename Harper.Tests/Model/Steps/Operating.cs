@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Harper.Core.Commit;
 using Harper.Tests.Model.Expected;
 using Harper.Tests.Model.Real;
@@ -8,6 +9,8 @@ namespace Harper.Tests.Model.Steps;
 /// <summary>Breaks the sockets between a node and all others. Its users still reach it.</summary>
 internal sealed record CutOff(char Node) : StepAt(Node)
 {
+    public override bool Applies(World world) => base.Applies(world) && world.Paused is null;
+
     public override Task RunAsync(World world)
     {
         foreach (var other in world.Expected.Nodes) world.Real.Links.Cut(world.Real[Node].Address, world.Real[other].Address);
@@ -34,8 +37,29 @@ internal sealed record Stall : Step
     public override string ToString() => "the network stalls";
 }
 
+/// <summary>The third node relays meanwhile, so all nodes go on knowing the same. It must stay in reach for that.</summary>
+internal sealed record Pause(char Node, char Peer) : StepAt(Node)
+{
+    public override bool Applies(World world) =>
+        base.Applies(world) && Peer != Node && world.Expected.Runs(Peer) && world.Expected.IsWhole && world.Paused is null;
+
+    public override Task RunAsync(World world) => SendAsync(world, "pause_link", this);
+
+    public Task ResumeAsync(World world) => SendAsync(world, "resume_link", null);
+
+    public override string ToString() => $"{Node} pauses its link with {Peer}";
+
+    private Task<JsonElement> SendAsync(World world, string operation, Pause? paused)
+    {
+        world.Paused = paused;
+        return world.Real[Node].DoAsync(new { operation, hostname = world.Real[Peer].Address });
+    }
+}
+
 internal sealed record Stop(char Node) : StepAt(Node)
 {
+    public override bool Applies(World world) => base.Applies(world) && world.Paused is null;
+
     public override async Task RunAsync(World world)
     {
         foreach (var subscriber in world.Subscribers.Where(subscriber => subscriber.Node == Node)) await subscriber.DisposeAsync();
@@ -46,7 +70,7 @@ internal sealed record Stop(char Node) : StepAt(Node)
     public override string ToString() => $"{Node} stops";
 }
 
-/// <summary>Mends the network, and starts the nodes that were stopped.</summary>
+/// <summary>Mends the network, ends a pause, and starts the nodes that were stopped.</summary>
 internal sealed record Heal : Step
 {
     public override async Task RunAsync(World world)
@@ -59,6 +83,7 @@ internal sealed record Heal : Step
         world.IsStalled = false;
         foreach (var node in expected.Stopped) await real[node].StartAsync();
         expected.Stopped.Clear();
+        if (world.Paused is { } pause) await pause.ResumeAsync(world);
     }
 
     public override string ToString() => "all nodes run and reach each other";
@@ -66,7 +91,7 @@ internal sealed record Heal : Step
 
 internal sealed record Join(char Node) : Step
 {
-    public override bool Applies(World world) => world.Expected.IsWhole && !world.Expected.Runs(Node);
+    public override bool Applies(World world) => world.Expected.IsWhole && world.Paused is null && !world.Expected.Runs(Node);
 
     public override async Task RunAsync(World world)
     {
