@@ -82,6 +82,42 @@ public sealed class RoutingLifeSpecs
         await AllAnswerAsync(cluster);
     }
 
+    /// <summary>An alarm may come: nodes that have ended the routing look like nodes that were restored to a time before it began.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_node_that_was_lost_while_the_routing_ended_should_bring_back_no_deleted_record(bool isEverywhere)
+    {
+        var settings = RoutedCluster.Quick with { RepairAfter = TimeSpan.FromMilliseconds(500) };
+        await using var cluster = await RoutedCluster.StartAsync(3, new { replicateTo = 1 }, settings);
+        await InsertAsync(cluster[0]);
+        await UntilAsync(cluster, 2 * Rows);
+        var (lost, deleted) = (cluster[2], Held(cluster[2]).Take(10).ToList());
+        await cluster.StopAsync(lost);
+        await Wait.UntilAsync(() => cluster.Nodes.TrueForAll(node => Held(node).Count == Rows), "the others have taken over");
+        await cluster[0].CallAsync(new { operation = "delete", table = "dog", ids = deleted });
+        if (isEverywhere) await cluster[0].CallAsync(new { operation = "set_residency", table = "dog", replicateTo = 0 });
+        else await cluster.StartAgainAsync(cluster[1], options => options with { Residency = settings with { RouteToHolders = false } });
+        await Wait.UntilAsync(
+            () =>
+            {
+                cluster.Nodes.ForEach(node => node.MoveClock(200));
+                return cluster.Nodes.TrueForAll(node => RoutedCluster.Routed(node).Routing is null);
+            },
+            "the routing has ended");
+
+        await cluster.StartAgainAsync(lost);
+        await Wait.UntilAsync(() => cluster.Nodes.TrueForAll(node => RoutedCluster.Routed(node).Routing is not { IsRouted: true }), "it has ended again");
+        if (cluster.Nodes.Find(node => RoutedCluster.Routed(node).Routing?.Loss is not null) is { } alarmed)
+            await alarmed.CallAsync(new { operation = "set_residency", table = "dog", replicateTo = isEverywhere ? 0 : 1 });
+        await UntilAsync(cluster, 3 * Rows, (isEverywhere ? 3 : 2) * (Rows - deleted.Count));
+        foreach (var node in cluster.Nodes)
+        {
+            var found = await node.CallAsync(new { operation = "sql", sql = "SELECT id FROM data.dog ORDER BY id" });
+            Assert.Equal(Enumerable.Range(0, Rows).Except(deleted), found.EnumerateArray().Select(record => record.GetProperty("id").GetInt32()));
+        }
+    }
+
     /// <summary>Nodes are behind for some seconds whenever a peer has gone, which is when an operator removes it.</summary>
     [Fact]
     public async Task A_removal_should_wait_for_holders_that_are_catching_up()
