@@ -26,6 +26,7 @@ public sealed unsafe class RocksStore : IOrderedStore
     private readonly WriteOptions _synced = Hinted(sync: true);
     private readonly WriteOptions _syncedSmall = new WriteOptions().SetSync(true);
     private readonly WriteOptions _unsynced = Hinted(sync: false);
+    private readonly WriteOptions _unsyncedSmall = new();
     private readonly RocksUsers _users = new();
     private readonly LogPadding _padding;
     private WrittenMark _mark;
@@ -135,7 +136,11 @@ public sealed unsafe class RocksStore : IOrderedStore
 
     public IStoreBatch CreateBatch() => Interlocked.Exchange(ref _spare, null) ?? new RocksBatch(this, _families);
 
-    public void Write(IStoreBatch batch, bool sync)
+    public void Write(IStoreBatch batch, bool sync) => Write(batch, sync, showsEarly: false);
+
+    void IOrderedStore.WriteShowingEarly(IStoreBatch batch) => Write(batch, sync: true, showsEarly: batch.Bytes < SmallBatchBytes);
+
+    private void Write(IStoreBatch batch, bool sync, bool showsEarly)
     {
         _users.Enter();
         try
@@ -144,7 +149,9 @@ public sealed unsafe class RocksStore : IOrderedStore
             var durable = sync || _padding.IsAhead;
             var rocks = (RocksBatch)batch;
             if (!durable) rocks.MarkUnsynced();
-            Native.Instance.rocksdb_write(Database.Handle, (!durable ? _unsynced : rocks.Bytes < SmallBatchBytes ? _syncedSmall : _synced).Handle, rocks.Handle);
+            var options = showsEarly ? _unsyncedSmall : !durable ? _unsynced : rocks.Bytes < SmallBatchBytes ? _syncedSmall : _synced;
+            Native.Instance.rocksdb_write(Database.Handle, options.Handle, rocks.Handle);
+            if (showsEarly) Native.Instance.rocksdb_flush_wal(Database.Handle, 1);
             _mark.Set(Last, durable);
             _padding.Wrote(rocks.LoggedBytes, sync);
             Database.Deletes.Wrote(rocks.Bytes);

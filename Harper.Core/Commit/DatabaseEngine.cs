@@ -271,6 +271,17 @@ public sealed class DatabaseEngine : IDatabaseEngine
         return requests.Count > 0;
     }
 
+    /// <summary>
+    /// A peer has stored what it sends, so readers need not wait for this disk. But what a holder of a spread table shows, it vouches for (rules 31, 42).
+    /// </summary>
+    private bool MayShowEarly(CommitGroup group, IReadOnlyList<CommitRequest> requests)
+    {
+        if (group.MustSync || group.SchemaChanged || _catalog.HasSpreadTables) return false;
+        for (var i = 0; i < requests.Count; i++)
+            if (requests[i] is not CommitRequest.Remote) return false;
+        return true;
+    }
+
     private void WriteAndPublish(CommitGroup group, CommitStep step, ReplicationPositions positions, bool sync)
     {
         _writing = positions;
@@ -279,7 +290,8 @@ public sealed class DatabaseEngine : IDatabaseEngine
         if (group.Batch.Bytes > 0 || group.MustSync)
         {
             sync = group.MustSync || (sync && _state.Settings.Sync);
-            _state.Store.Write(group.Batch, sync);
+            if (sync && MayShowEarly(group, step.Requests)) _state.Store.WriteShowingEarly(group.Batch);
+            else _state.Store.Write(group.Batch, sync);
             _state.MayBeUnsynced = !sync;
         }
 

@@ -21,6 +21,9 @@ public interface IOrderedStore : IDisposable
     /// <summary>Applies the batch atomically. With <paramref name="sync"/>, it returns only when the batch would survive a power loss.</summary>
     void Write(IStoreBatch batch, bool sync);
 
+    /// <summary>Like a <see cref="Write"/> with a sync, but readers may see the batch while the disk is still at work.</summary>
+    internal void WriteShowingEarly(IStoreBatch batch) => Write(batch, sync: true);
+
     /// <summary>A cursor over the store as it is now (not as of a snapshot).</summary>
     IStoreCursor Cursor(Family family);
 
