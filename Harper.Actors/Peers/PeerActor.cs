@@ -169,7 +169,7 @@ public sealed class PeerActor : DescribedActor, IWithTimers
     {
         var system = _databases.GetValueOrDefault(DatabaseName.System.Value);
         if (database != system && database.Refusal is not null && database.Refusal == system?.Refusal && system.Dial.Phase != DialPhase.Idle)
-            Timers.StartSingleTimer(database.Name, new RetryDue(database.Name), database.Reconnect(_services.Reconnect).Longest);
+            Timers.StartSingleTimer(database.Name, new RetryDue(database.Name), _services.Reconnect.First);
         else Dial(database);
     }
 
@@ -259,9 +259,8 @@ public sealed class PeerActor : DescribedActor, IWithTimers
     {
         if (!_databases.TryGetValue(status.Database.Value, out var database)) return;
         database.Count(status);
-        var (before, refusal) = (database.IsConnected, database.Refusal);
+        var before = database.IsConnected;
         if (!database.Take(Sender, status)) return;
-        if (database.Name.IsSystem && refusal != database.Refusal) DialNow();
         if (!before && database.IsConnected) _log.Info("Connected to {Peer} for {Database}", _plan.Peer, database.Name);
         Show(changed: database);
     }

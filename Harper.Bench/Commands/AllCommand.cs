@@ -6,8 +6,6 @@ namespace Harper.Bench.Commands;
 /// <summary>Measures every table of the page anew with one build, so that all its figures can be compared with each other.</summary>
 internal static class AllCommand
 {
-    private const int LatencySeconds = 20;
-
     private static readonly Option<bool> Quick = new("--quick")
     {
         Description = "Half the records and two rounds in the main table, one round in the others, and growth to 3,000,000 rows: about an hour",
@@ -26,7 +24,7 @@ internal static class AllCommand
             RivalsCommand.Execute(settings, [], rounds),
             RestCommand.Execute(settings, rounds, oursOnly: false, scripts: false),
             RestCommand.Execute(settings, rounds, oursOnly: false, scripts: true),
-            LatencyCommand.Execute(settings, LatencySeconds),
+            LatencyCommand.Execute(settings, LatencyCommand.DefaultSeconds),
             GrowthCommand.Execute(settings, [], isQuick ? 3_000_000 : long.MaxValue),
             RunCommand.Execute(new RunOptions(settings, [], isQuick, isQuick ? 2 : 3, OursOnly: false)),
         ];

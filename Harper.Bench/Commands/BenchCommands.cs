@@ -158,7 +158,7 @@ internal static class BenchCommands
 
     private static Command Latency()
     {
-        var seconds = new Option<int>("--seconds") { Description = "How long each load lasts", DefaultValueFactory = _ => 20 };
+        var seconds = new Option<int>("--seconds") { Description = "How long each load lasts", DefaultValueFactory = _ => LatencyCommand.DefaultSeconds };
         var command = new Command("latency", "Answers and visibility at 10, 30, 60 and 90 % of the highest load") { seconds };
         command.SetAction(parse => Guard(() => LatencyCommand.Execute(Settings(parse), Math.Max(1, parse.GetValue(seconds)))));
         return command;

@@ -8,6 +8,8 @@ namespace Harper.Bench.Commands;
 /// <summary>Measures how long answers and visibility take at 10, 30, 60 and 90 % of the highest rate of single inserts that a pair takes.</summary>
 internal static class LatencyCommand
 {
+    public const int DefaultSeconds = 20;
+
     private static readonly double[] Shares = [0.1, 0.3, 0.6, 0.9];
 
     public static int Execute(BenchSettings settings, int seconds)

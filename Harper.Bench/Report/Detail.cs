@@ -19,7 +19,8 @@ internal static class Detail
         Durability(text, summary);
         Measured(text, summary);
         foreach (var failure in summary.Failures) text.Append("- ").Append(failure).Append('\n');
-        text.Append(text[^2] == '\n' ? "" : "\n").Append("### By row\n\nRates in records per second, CPU in microseconds per record, answers in milliseconds; *rows before* were in the table already.\n\n");
+        if (summary.OthersCores > Quiet || summary.Failures.Any()) text.Append('\n');
+        text.Append("### By row\n\nRates in records per second, CPU in microseconds per record, answers in milliseconds; *rows before* were in the table already.\n\n");
         text.Append("| Row | System | Rows before | Inserted | Replicated | Spread | CPU a | CPU b | CPU load | Other programs, cores | Answer p50 / p99 / max |\n|---|---|---|---|---|---|---|---|---|---|---|\n");
         foreach (var row in RowSpec.All)
             foreach (var system in Summary.Systems)

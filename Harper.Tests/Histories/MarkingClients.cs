@@ -102,9 +102,9 @@ internal sealed class MarkingClients : IAsyncDisposable
         }
         else if (IsWhole(read, out var found))
         {
-            var wrong = settled.Select(each => each.Record.Violation(found[each.Record.Id].Cast<JsonElement?>().FirstOrDefault(), each.Settled))
+            var wrong = ViolationsOf(settled, found)
                 .Concat(found.Where(same => same.Count() > 1).Select(same => $"{table}/{same.Key} is found twice"));
-            foreach (var violation in wrong.OfType<string>().Take(2))
+            foreach (var violation in wrong.Take(2))
                 Violations.Enqueue($"{read.Start:0} to {read.End:0} at {node.Address}, way {way}: {violation}");
         }
 
@@ -130,8 +130,10 @@ internal sealed class MarkingClients : IAsyncDisposable
     }
 
     private static string? FirstViolation(IEnumerable<(MarkedRecord Record, int Writes)> records, ILookup<string, JsonElement> found) =>
-        records.Select(each => each.Record.Violation(found[each.Record.Id].Cast<JsonElement?>().FirstOrDefault(), each.Writes))
-            .FirstOrDefault(violation => violation is not null);
+        ViolationsOf(records, found).FirstOrDefault();
+
+    private static IEnumerable<string> ViolationsOf(IEnumerable<(MarkedRecord Record, int Writes)> records, ILookup<string, JsonElement> found) =>
+        records.Select(each => each.Record.Violation(found[each.Record.Id].Cast<JsonElement?>().FirstOrDefault(), each.Writes)).OfType<string>();
 
     private static Task<Exchange> ByKeysAsync(TestNode node, string table, IEnumerable<MarkedRecord> records, TimeSpan patience, bool replicateFrom = true) =>
         Exchange.OperationAsync(
