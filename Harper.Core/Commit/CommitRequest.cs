@@ -76,7 +76,11 @@ public abstract record CommitRequest
     }
 
     /// <summary>Rows of a base copy, merged by their true stamps, not logged (rules 9, 21, 22). Empty when only the cursor moves.</summary>
-    public sealed record CopyChunk(ImmutableArray<CopiedChange> Changes, CopyCursor Cursor) : CommitRequest;
+    public sealed record CopyChunk(ImmutableArray<CopiedChange> Changes, CopyCursor Cursor) : CommitRequest
+    {
+        /// <summary>When this node sent the request that the copy answers.</summary>
+        internal double AskedAt { get; init; } = double.PositiveInfinity;
+    }
 
     /// <summary>Rows of a copy that refer to blobs. They are merged once the content is here, which <paramref name="Via"/> sent under its own names.</summary>
     public sealed record BlobRows(ImmutableArray<CopiedChange> Changes, NodeName Via) : CommitRequest

@@ -39,6 +39,9 @@ internal sealed class TableState(StoredTable stored, OriginTable origins)
 
     public TableName Name { get; } = stored.Definition.Name;
 
+    /// <summary>When it took the name of a dropped table; 0: never, or before this node's start.</summary>
+    public double MadeAgainAt { get; init; }
+
     public StoredTable Stored { get; private set; } = stored;
 
     public TableDefinition Definition => Stored.Definition;

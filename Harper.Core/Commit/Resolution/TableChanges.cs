@@ -49,7 +49,10 @@ internal static class TableChanges
             Began = DroppedLife.Beginning(state.Dropped.ContainsKey(spec.Name) ? spec.Born : spec.Began, group.Now, state.Settings.MaxClockAheadMs),
             Attributes = attributes,
         };
-        var table = new TableState(new StoredTable(WithOptions(definition, spec), declared, attributes.Length, [], null), state.Origins);
+        var table = new TableState(new StoredTable(WithOptions(definition, spec), declared, attributes.Length, [], null), state.Origins)
+        {
+            MadeAgainAt = state.Dropped.ContainsKey(spec.Name) ? group.Now : 0,
+        };
         state.ById[table.Id] = table;
         state.Tables.Add(spec.Name, table);
         state.NewestTable = Math.Max(state.NewestTable, spec.Born);

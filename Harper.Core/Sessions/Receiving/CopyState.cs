@@ -31,6 +31,9 @@ internal sealed record CopyState
     /// <summary>The number of the last request for a copy. A copy that begins with another number was asked for earlier, or not at all.</summary>
     public int Number { get; init; }
 
+    /// <summary>When the last request was sent, for a copy or not.</summary>
+    public double AskedAt { get; init; }
+
     /// <summary>An operator asked for it, so it is asked for again when the source does not answer.</summary>
     public bool IsResync { get; init; }
 

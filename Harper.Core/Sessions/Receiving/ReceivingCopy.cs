@@ -18,6 +18,7 @@ internal static class ReceivingCopy
     {
         Stage = copy ? CopyStage.Asked : CopyStage.None,
         Number = copy ? step.Copying.Number + 1 : step.Copying.Number,
+        AskedAt = step.Moment.Now,
         IsResync = step.Wish.IsResync,
         Since = request.Since,
         Resumes = request.Resumes,
@@ -105,7 +106,7 @@ internal static class ReceivingCopy
         var measure = step.Copying.Measure?.Seeing(new CopyBeginning(step.Moment.Now, cursor.Rows, cursor.Bytes));
         step.Copying = step.Copying with { Cursor = cursor, LastRow = last, Measure = measure };
         ReceivingFigures.OnRows(step, changes.Count, bytes, dropped, setAside);
-        step.Apply(new CommitRequest.CopyChunk(changes.DrainToImmutable(), cursor), null, bytes);
+        step.Apply(new CommitRequest.CopyChunk(changes.DrainToImmutable(), cursor) { AskedAt = step.Copying.AskedAt }, null, bytes);
     }
 
     /// <summary>Moves the cursor behind rows of a filtered table, which were handed to the writer just before.</summary>

@@ -352,6 +352,21 @@ public sealed class CopyAndPositionSpecs : IDisposable
         Assert.Equal(1, _database.Engine.Statistics.UnreadablePositions);
     }
 
+    /// <summary>Rule 20. Whoever asks for a copy afterwards wants the rows that the source still has.</summary>
+    [Fact]
+    public void A_copy_that_was_under_way_should_bring_no_former_row_into_a_table_that_was_made_again()
+    {
+        var asked = _database.Now++;
+        _database.Commit(new CommitRequest.Schema([new Harper.Core.Schema.SchemaEdit.DropTable(TestDatabase.Dogs)]));
+        _database.CreateTable(TestDatabase.Dogs);
+        var rows = new CommitRequest.CopyChunk([Copied(Old, asked, Put("k", ("x", 1))), Copied(Old, ++_database.Now, Put("l", ("x", 2)))], Cursor("l"));
+
+        _database.Commit(rows with { AskedAt = asked });
+        Assert.Equal((false, true), (_database.Read("k") is not null, _database.Read("l") is not null));
+        _database.Commit(rows with { AskedAt = _database.Now });
+        Assert.NotNull(_database.Read("k"));
+    }
+
     private static CopiedChange Copied(NodeName origin, double version, Change change) => new(change, new Stamp(version, origin));
 
     private void Chunk(string after, params CopiedChange[] changes) => _database.Commit<CommitResult.Applied>(new CommitRequest.CopyChunk([.. changes], Cursor(after)));
