@@ -45,7 +45,10 @@ public sealed class ChangeSpecs(MixedPair pair) : IClassFixture<MixedPair>
         var current = new { operation = "sql", sql = "SELECT 1", consistency = "cluster" };
         await pair.Cluster.UntilAsync("our node leads", async () => (await pair.Ours.RunAsync(current)).Status == 200);
         await pair.Cluster.UntilAsync("the original has the table", async () => await MixedCluster.CountAsync(pair.Original, "data", "seats") >= 0);
-        await ChangeAsync(pair.Ours, "insert", "seats", new { id = 1, sold = 1 }, new { id = 2 });
+
+        // The leader refuses writes while it takes a copy from the original.
+        var insert = new { operation = "insert", table = "seats", records = new object[] { new { id = 1, sold = 1 }, new { id = 2 } } };
+        await pair.Cluster.UntilAsync("our node takes the seats", async () => (await pair.Ours.RunAsync(insert)).Status == 200);
         await ChangeAsync(pair.Ours, "update", "seats", new { id = 1, sold = new { __op__ = "add", value = 2 } });
         await pair.Cluster.UntilReadsAsync(pair.Original, "data", "seats", 1, "sold", 3);
         Assert.DoesNotContain("data.seats", await AlarmsAsync());

@@ -11,11 +11,15 @@ internal sealed record CutOff(char Node) : StepAt(Node)
 {
     public override bool Applies(World world) => base.Applies(world) && world.Paused is null;
 
-    public override Task RunAsync(World world)
+    public override async Task RunAsync(World world)
     {
+        // Its client may have seen a version in which the node has no share. If the cut kept that from the node, the session would rightly get 503.
+        var known = world.Expected.ReachedBy(Node).SelectMany(each => world.Real[each].Data!.Engine.Positions.Through).ToList();
+        await Wait.UntilAsync(
+            () => known.TrueForAll(origin => world.Real[Node].Data!.Engine.Positions.Through.GetValueOrDefault(origin.Key) >= origin.Value),
+            $"{Node} has heard of all versions");
         foreach (var other in world.Expected.Nodes) world.Real.Links.Cut(world.Real[Node].Address, world.Real[other].Address);
         world.Expected.CutOff.Add(Node);
-        return Task.CompletedTask;
     }
 
     public override string ToString() => $"{Node} is cut off";
