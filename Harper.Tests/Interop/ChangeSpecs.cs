@@ -48,7 +48,12 @@ public sealed class ChangeSpecs(MixedPair pair) : IClassFixture<MixedPair>
 
         // The leader refuses writes while it takes a copy from the original.
         var insert = new { operation = "insert", table = "seats", records = new object[] { new { id = 1, sold = 1 }, new { id = 2 } } };
-        await pair.Cluster.UntilAsync("our node takes the seats", async () => (await pair.Ours.RunAsync(insert)).Status == 200);
+        await pair.Cluster.UntilAsync("our node takes the seats", async () =>
+        {
+            var (status, body) = await pair.Ours.RunAsync(insert);
+            Assert.True(status == 200 || (status == 503 && $"{body}".Contains("is still copying", StringComparison.Ordinal)), $"{status}: {body}");
+            return status == 200;
+        });
         await ChangeAsync(pair.Ours, "update", "seats", new { id = 1, sold = new { __op__ = "add", value = 2 } });
         await pair.Cluster.UntilReadsAsync(pair.Original, "data", "seats", 1, "sold", 3);
         Assert.DoesNotContain("data.seats", await AlarmsAsync());

@@ -2,8 +2,6 @@ using Harper.Core.Commit;
 using Harper.Core.Keys;
 using Harper.Core.Reading;
 using Harper.Core.Schema;
-using Harper.Core.Storage;
-using Harper.Core.Storage.Memory;
 using Harper.Core.Values;
 using Harper.Tests.Support;
 using Xunit;
@@ -177,32 +175,6 @@ public sealed class ReadingSpecs : IDisposable
         var key = new System.Buffers.ArrayBufferWriter<byte>();
         Assert.True(KeyCodec.FromValue(record.Values.Span, key));
         return key.WrittenMemory;
-    }
-
-    /// <summary>Tells when a batch has been written.</summary>
-    private sealed class WatchedStore : IOrderedStore
-    {
-        private readonly MemoryStore _store = new();
-
-        public Action? Written { get; set; }
-
-        public bool TryGet(Family family, ReadOnlySpan<byte> key, System.Buffers.IBufferWriter<byte> value) => _store.TryGet(family, key, value);
-
-        public IStoreSnapshot Snapshot() => _store.Snapshot();
-
-        public IStoreBatch CreateBatch() => _store.CreateBatch();
-
-        public void Write(IStoreBatch batch, bool sync)
-        {
-            _store.Write(batch, sync);
-            Written?.Invoke();
-        }
-
-        public IStoreCursor Cursor(Family family) => _store.Cursor(family);
-
-        public long ApproximateBytes(Family family) => _store.ApproximateBytes(family);
-
-        public void Dispose() => _store.Dispose();
     }
 
     private static byte[] Array(params int[] numbers) => [(byte)(0x90 + numbers.Length), .. numbers.Select(number => (byte)number)];
