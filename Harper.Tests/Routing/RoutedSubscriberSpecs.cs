@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Collections.Concurrent;
 using System.Text.Json;
+using Harper.Actors.Data;
 using Harper.Actors.Operations;
 using Harper.Actors.Resources;
 using Harper.Actors.Routing.Following;
@@ -51,6 +52,26 @@ public sealed class RoutedSubscriberSpecs
         var entries = await RoutedAudit.ReadAsync(RoutedCluster.Routed(cluster[2]), 0, double.MaxValue, TestContext.Current.CancellationToken)
             .ToListAsync(TestContext.Current.CancellationToken);
         Assert.Equal([12, 12, 12, 12, 1, 12, 1, 1], entries.Select(entry => entry.Changes.Length));
+    }
+
+    /// <summary>A node outside hears late how far the holder has written, so its feed begins before that publish in most rounds.</summary>
+    [Fact]
+    public async Task A_new_feed_should_not_tell_a_retained_publish_that_its_first_records_have()
+    {
+        await using var cluster = await StreamingAsync(new { nodes = (string[])["127.0.0.1"], strict = true }, nodes: 2);
+        foreach (var id in Enumerable.Range(0, 30))
+        {
+            using var session = cluster[0].Data.Open(new Caller(null, SuperUser: true));
+            var (table, key) = (session.Table(DatabaseName.Data, new TableName("dog"), Grants.Update), KeyCodec.FromNumber(id));
+            session.PutBytes(table, key, "woof"u8);
+            session.Annotate(table, key, [1]);
+            await session.CommitAsync(cancellation: TestContext.Current.CancellationToken);
+
+            using var use = new FeedUse(RoutedCluster.Routed(cluster[1]));
+            var start = use.Feed.End;
+            await use.Feed.Ready;
+            Assert.Empty(use.Feed.Read(start)!.Entries.SelectMany(entry => entry.Changes));
+        }
     }
 
     [Fact]

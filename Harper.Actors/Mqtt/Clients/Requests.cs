@@ -102,6 +102,9 @@ internal sealed class Requests(
                     filter.Topic, (byte)filter.QualityOfServiceLevel, filter.NoLocal, filter.RetainAsPublished, packet.SubscriptionIdentifier);
                 var subscription = subscriptions.Subscribe(options, (int)filter.RetainHandling, isDurable: _session.Expiry > 0);
                 if (subscription.Share is { IsTaken: false } seat) Awaited.Add(seat.TakeAsync(_session.Expiry));
+
+                // A feed that begins leaves earlier changes to the retained records, and its clock may take a change after the SUBACK for an earlier one.
+                if (subscription.Walk is null) Awaited.AddRange(subscriptions.Cursors.Select(cursor => cursor.Routed?.Ready).OfType<Task>());
                 answer.ReasonCodes.Add((MqttSubscribeReasonCode)options.Qos);
                 MustBeStored = HasSubscribed = true;
             }

@@ -300,7 +300,7 @@ internal sealed class RoutedFeed
             // The first readers get their records after this, so they need no change that was made before they came.
             var news = Ready.IsCompleted
                 ? stretch.Transactions
-                : stretch.Transactions.RemoveAll(entry => entry.Stamp.Version < _began && entry.Changes.All(logged => logged.IsApplied));
+                : stretch.Transactions.RemoveAll(entry => entry.Stamp.Version < _began && entry.Changes.All(logged => logged.IsOfRecord));
             var (entries, areShown) = await _logs.WithRowsAsync(news, static _ => true, cancellation).ConfigureAwait(false);
             if (!areShown) Doubt();
             if (entries.LastOrDefault()?.Stamp.Version != stretch.Through) entries = entries.Add(OriginStretch.Mark(node, stretch.Through));
