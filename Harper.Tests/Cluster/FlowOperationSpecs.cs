@@ -2,6 +2,7 @@ using System.Text.Json;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
+using Harper.Core.Positions;
 using Harper.Tests.Support;
 using Xunit;
 
@@ -126,6 +127,43 @@ public sealed class FlowOperationSpecs : ClusterSpecBase
         await a.WriteAsync("data", "dog", 5);
         await Wait.UntilAsync(() => b.Has("data", "dog", 5), "it goes on from there");
         Assert.Equal(0, await CopiedAsync(b));
+    }
+
+    /// <summary>A copy that is older than the last change of the stream before it does not make its table whole, so another would follow.</summary>
+    [Fact]
+    public async Task A_table_that_is_added_while_another_is_written_should_be_whole_after_one_copy()
+    {
+        var (a, b) = (await StartAsync("127.0.0.2"), await StartAsync("127.0.0.3"));
+        var tables = Enumerable.Range(0, 40).Select(number => $"cat{number}").ToList();
+        foreach (var table in tables.Append("dog")) await a.WriteAsync("data", table, 1);
+        await TakeAsync(0);
+        await Wait.UntilAsync(() => b.Has("dog", 1) && Positions().Copy is null, "the first copy has ended");
+
+        for (var taken = 1; taken <= tables.Count; taken++)
+        {
+            using var done = new CancellationTokenSource();
+            var writing = Task.Run(
+                async () =>
+                {
+                    while (!done.IsCancellationRequested)
+                        await a.CallAsync(new { operation = "upsert", table = "dog", records = new[] { new { id = 1 } } });
+                },
+                CancellationToken.None);
+            await TakeAsync(taken);
+            var added = new TableName(tables[taken - 1]);
+            await Wait.UntilAsync(() => b.Has(added.Value, 1) && Positions().Copy is null, "the table is copied");
+            await done.CancelAsync();
+            await writing;
+            Assert.True(Positions().CoveredOf(new NodeName(a.Name)).Allows(added), $"{added} is whole");
+        }
+
+        ReplicationPositions Positions() => b.Databases.Find(DatabaseName.Data)!.Engine.Positions;
+
+        Task TakeAsync(int taken) => b.CallAsync(new
+        {
+            operation = "add_node", hostname = a.Name, authorization = Credentials,
+            receivesFrom = new object[] { new { database = "data", excludeTables = tables.Skip(taken) }, new { database = "system" } },
+        });
     }
 
     /// <summary>The receiver ended between the end of a copy and its word on it, or that was lost with the connection: the sender believes still that it lacks a table.</summary>

@@ -49,6 +49,12 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
 
     /// <summary>Effects that wait until the stream that was stopped before them can no longer write to the socket.</summary>
     private readonly Queue<SendingEffect> _held = new();
+
+    /// <summary>
+    /// A request for a copy of added tables, with the frames behind it, while the stream is being stopped. A copy that is planned before the stream's last
+    /// change would not make these tables whole at the peer, which would then ask for them again.
+    /// </summary>
+    private readonly Queue<ControlFrame> _early = new();
     private readonly bool _knowsBorders;
 
     /// <summary>The tables that the directions let pass.</summary>
@@ -107,7 +113,8 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
             }
 
             if (frame.Frame is ControlFrame.LinkWished wished) _link.Hear(wished.Wish);
-            On(new SendingEvent.FrameReceived(frame.Frame));
+            if (_stopping && (_early.Count > 0 || AsksForAddedTables(frame.Frame))) _early.Enqueue(frame.Frame);
+            else On(new SendingEvent.FrameReceived(frame.Frame));
         });
         Receive<ReaderProtocol.NotDecoded>(error => End(ConnectionEndKind.Resume, PeerClose.Transient, error.Message));
         Receive<ReaderProtocol.SocketEnded>(ended => End(ConnectionEndKind.Lost, ended.Close.Code, ended.Close.Reason));
@@ -292,7 +299,11 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
         _subscription = null;
         _stopping = false;
         RunHeld();
+        while (!_stopping && _early.TryDequeue(out var frame)) On(new SendingEvent.FrameReceived(frame));
     }
+
+    private static bool AsksForAddedTables(ControlFrame frame) =>
+        frame is ControlFrame.SubscriptionRequest { Entries: [{ CopyResume.Only: not null }, ..] };
 
     private void SendOrigins(SendingEffect.SendOriginMap map)
     {
