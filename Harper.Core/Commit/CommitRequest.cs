@@ -87,6 +87,9 @@ public abstract record CommitRequest
     {
         /// <summary>The copy has ended, so others may have copied from here without these rows. They get them by the log.</summary>
         internal bool IsLate { get; init; }
+
+        /// <inheritdoc cref="CopyChunk.AskedAt"/>
+        internal double AskedAt { get; init; } = double.PositiveInfinity;
     }
 
     /// <summary>Rows of a peer that a comparison found to differ from ours. They are merged like rows of a copy, but no copy is running (rule 28).</summary>
@@ -101,7 +104,11 @@ public abstract record CommitRequest
 
     /// <summary>Rows of filtered tables that come outside transactions: they enter, leave or are copied (rules 49, 50).</summary>
     internal sealed record FilteredRows(Edges.RowFilter Filter, NodeName Via, ImmutableArray<Edges.FilteredChange> Changes, Edges.RowSweep? Sweep)
-        : CommitRequest;
+        : CommitRequest
+    {
+        /// <inheritdoc cref="CopyChunk.AskedAt"/>
+        public double AskedAt { get; init; } = double.PositiveInfinity;
+    }
 
     /// <summary>Ends a copy: <c>through</c> and the floor rise to its vector, and its cursor is removed (rule 21).</summary>
     public sealed record CopyComplete(CopyCursor Cursor, double? IssuerPosition) : CommitRequest

@@ -74,7 +74,8 @@ internal static class EdgeResolution
 
     public static CommitResult Resolve(CommitGroup group, CommitRequest.FilteredRows request)
     {
-        var (filter, changes, changed) = (request.Filter, request.Changes, 0L);
+        var (filter, changed) = (request.Filter, 0L);
+        var changes = request.Changes.RemoveAll(each => CopyResolution.IsOfFormerLife(group, each.Copied, request.AskedAt));
         if (request.Sweep is { } sweep) changed += EdgeSweep.Run(group, request, sweep);
         for (var (first, end) = (0, 1); first < changes.Length; (first, end) = (end, end + 1))
         {

@@ -37,7 +37,7 @@ internal static class ReceivingRows
             ? new RowSweep(
                 swept, cursor.Vector, step.State.Passing.WholeUpTo(context.Self, swept.Table), step.Copying.Given.Allows(swept.Table), receipts.ToImmutable())
             : null;
-        step.Apply(new CommitRequest.FilteredRows(filter, context.Peer, changes.DrainToImmutable(), sweep), null, bytes);
+        step.Apply(new CommitRequest.FilteredRows(filter, context.Peer, changes.DrainToImmutable(), sweep) { AskedAt = step.Copying.AskedAt }, null, bytes);
         if (section.Range is { } copied) ReceivingCopy.OnRange(step, copied, section.Changes.Length, bytes);
     }
 

@@ -60,6 +60,19 @@ public sealed class EdgeRuleSpecs
         Assert.Equal([1, 3], Keys(engine));
     }
 
+    /// <summary>Rule 20.</summary>
+    [Fact]
+    public void An_edge_should_take_no_former_row_into_a_table_that_was_made_again_since_it_asked()
+    {
+        var engine = Open(Edge);
+        var spec = TableSpec.Of(engine.Catalog.Tables[Table]);
+        engine.Commit([new CommitRequest.Schema([new SchemaEdit.DropTable(Table)]), new CommitRequest.Schema([new SchemaEdit.CreateTable(spec)])], Now + 10);
+        engine.Commit([new CommitRequest.FilteredRows(Filter(), Hub, [Row(1, Now + 5), Row(2, Now + 15)], null) { AskedAt = Now }], Now + 20);
+        Assert.Equal([2], Keys(engine));
+
+        static FilteredChange Row(int id, double version) => new(new CopiedChange(Put(id, store: 1), new Stamp(version, Hub)), Leaves: false);
+    }
+
     [Fact]
     public void A_hub_should_set_aside_what_its_edge_does_to_rows_of_others_and_lose_no_row_by_its_word()
     {

@@ -22,23 +22,21 @@ internal static class CopyResolution
 
         // The copy before this one was cut, and may have had another source.
         if (request is { Changes.IsEmpty: true, Cursor.Rows: 0 } && group.Positions.CopiedUpTo > 0) OriginalCopies.ChangedAny(group);
-        var changed = MergeAll(group, WithoutFormerLives(group, request), request.Cursor.Source, request.Cursor.SourceIncarnation == Incarnations.OfOriginal);
+        var rows = request.Changes.RemoveAll(copied => IsOfFormerLife(group, copied, request.AskedAt));
+        var changed = MergeAll(group, rows, request.Cursor.Source, request.Cursor.SourceIncarnation == Incarnations.OfOriginal);
         var isBehind = request.Cursor.Table is not null && group.Positions.Copy is { IsBehindClaim: true };
         group.Positions = group.Positions with { Copy = request.Cursor with { IsBehindClaim = isBehind } };
         return new CommitResult.Applied(changed > 0);
     }
 
     /// <summary>The source may have read rows just before it dropped their table. They must not enter the next table of that name (rule 20).</summary>
-    private static ImmutableArray<CopiedChange> WithoutFormerLives(CommitGroup group, CommitRequest.CopyChunk request)
-    {
-        var anew = group.State.Tables.Values.Where(table => table.MadeAgainAt > request.AskedAt)
-            .ToDictionary(table => table.Name, table => table.Definition.Began);
-        return anew.Count == 0 ? request.Changes : request.Changes.RemoveAll(copied => copied.Stamp.Version < anew.GetValueOrDefault(copied.Change.Table));
-    }
+    public static bool IsOfFormerLife(CommitGroup group, CopiedChange copied, double askedAt) =>
+        group.State.Tables.TryGetValue(copied.Change.Table, out var table) && table.MadeAgainAt > askedAt && copied.Stamp.Version < table.Definition.Began;
 
     /// <summary>Merges rows that come apart from the chunks of the copy, because they waited for the content of their blobs.</summary>
     public static CommitResult Resolve(CommitGroup group, CommitRequest.BlobRows request)
     {
+        request = request with { Changes = request.Changes.RemoveAll(copied => IsOfFormerLife(group, copied, request.AskedAt)) };
         var rows = ImmutableArray.CreateBuilder<CopiedChange>(request.Changes.Length);
         foreach (ref readonly var copied in request.Changes.AsSpan()) rows.Add(copied with { Change = group.State.Blobs.Adopt(group, request.Via, copied.Change) });
         var completed = rows.Count(copied => Complete(group, copied));

@@ -147,7 +147,7 @@ internal static class ReceivingCopy
     };
 
     public static CommitRequest.BlobRows WithBlobs(ReceivingSteps step, ReceivedTransaction row) =>
-        new([.. row.Changes.Select(change => new CopiedChange(change.Change, change.Stamp))], step.Context.Peer);
+        new([.. row.Changes.Select(change => new CopiedChange(change.Change, change.Stamp))], step.Context.Peer) { AskedAt = step.Copying.AskedAt };
 
     /// <summary>The vector of a copy that two sources served one after the other: the smaller version of each origin.</summary>
     public static ImmutableDictionary<NodeName, double> Smaller(ImmutableDictionary<NodeName, double> first, ImmutableDictionary<NodeName, double> second)

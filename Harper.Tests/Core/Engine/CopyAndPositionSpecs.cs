@@ -362,6 +362,7 @@ public sealed class CopyAndPositionSpecs : IDisposable
         var rows = new CommitRequest.CopyChunk([Copied(Old, asked, Put("k", ("x", 1))), Copied(Old, ++_database.Now, Put("l", ("x", 2)))], Cursor("l"));
 
         _database.Commit(rows with { AskedAt = asked });
+        _database.Commit(new CommitRequest.BlobRows(rows.Changes, Old) { AskedAt = asked });
         Assert.Equal((false, true), (_database.Read("k") is not null, _database.Read("l") is not null));
         _database.Commit(rows with { AskedAt = _database.Now });
         Assert.NotNull(_database.Read("k"));
