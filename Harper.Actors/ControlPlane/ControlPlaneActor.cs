@@ -24,8 +24,6 @@ internal sealed class ControlPlaneActor : DescribedActor, IWithTimers
     /// <summary>After so many looks without news the control plane rests, and then only each such look is a thorough one.</summary>
     private const int CalmLooks = 5;
 
-    private const int MostDoublings = 3;
-
     private readonly ControlParts _parts;
     private readonly IClock _clock;
     private readonly ILoggingAdapter _log = Context.GetLogger();
@@ -83,12 +81,9 @@ internal sealed class ControlPlaneActor : DescribedActor, IWithTimers
         var members = _system?.Members ?? [];
         var known = _parts.View.Current;
         var gone = known.Records.Removed.Union(members.Where(member => known.Plan.Find(member) is { IsLeaf: true }));
-        var state = new ControlState(_parts.Self.Node, Peers(members), gone, _system is not null, _clock.NowMs - _startedAt, members);
         if (_system is { IsMember: true } && _calm >= CalmLooks) _tries = 0;
-
-        // Busy nodes admit each other slowly, and to begin anew makes them busier. So each further try gets twice the time.
-        var patience = 1 << Math.Clamp(_tries - 1, 0, MostDoublings);
-        switch (ControlPolicy.Decide(state, _parts.Settings.JoinPatience.TotalMilliseconds * patience, _parts.Settings.MergePatience.TotalMilliseconds))
+        var state = new ControlState(_parts.Self.Node, Peers(members), gone, _system is not null, _clock.NowMs - _startedAt, members) { Tries = _tries };
+        switch (ControlPolicy.Decide(state, _parts.Settings.JoinPatience.TotalMilliseconds, _parts.Settings.MergePatience.TotalMilliseconds))
         {
             case ControlStep.Join join when _system is null:
                 Join(join.Seeds);

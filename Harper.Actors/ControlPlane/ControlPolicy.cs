@@ -13,7 +13,11 @@ public readonly record struct ControlPeer(NodeName Name, bool Reachable, double 
 /// <param name="RunningForMs">How long it has been running.</param>
 /// <param name="Members">Names of the members, this node included; empty before it joined.</param>
 public sealed record ControlState(
-    NodeName Self, ImmutableArray<ControlPeer> Peers, ImmutableHashSet<NodeName> Removed, bool Running, double RunningForMs, ImmutableArray<NodeName> Members);
+    NodeName Self, ImmutableArray<ControlPeer> Peers, ImmutableHashSet<NodeName> Removed, bool Running, double RunningForMs, ImmutableArray<NodeName> Members)
+{
+    /// <summary>How often this node has begun to join since it was last a calm member.</summary>
+    internal int Tries { get; init; }
+}
 
 /// <summary>What the control plane does next.</summary>
 public abstract record ControlStep
@@ -38,13 +42,18 @@ public abstract record ControlStep
 /// </summary>
 public static class ControlPolicy
 {
+    private const int MostDoublings = 3;
+
     public static ControlStep Decide(ControlState state, double joinPatienceMs, double mergePatienceMs)
     {
         var reachable = state.Peers.Where(peer => peer.Reachable).Select(peer => peer.Name).ToList();
         if (!state.Running) return reachable.Count == 0 ? new ControlStep.Nothing() : Join(state, reachable);
         var removed = state.Members.Where(member => member != state.Self && state.Removed.Contains(member)).ToImmutableArray();
         if (!removed.IsEmpty) return new ControlStep.Down(removed);
-        if (state.Members.IsEmpty) return reachable.Count > 0 && state.RunningForMs > joinPatienceMs ? Join(state, reachable) : new ControlStep.Nothing();
+
+        // Busy nodes admit each other slowly, and to begin anew makes them busier. So each further try gets twice the time.
+        var patienceMs = joinPatienceMs * (1 << Math.Clamp(state.Tries - 1, 0, MostDoublings));
+        if (state.Members.IsEmpty) return reachable.Count > 0 && state.RunningForMs > patienceMs ? Join(state, reachable) : new ControlStep.Nothing();
         var elsewhere = state.Peers.Where(peer => peer.Reachable && peer.UnseenForMs > mergePatienceMs).Select(peer => peer.Name).ToList();
         return elsewhere.Count > 0 && state.RunningForMs > mergePatienceMs && elsewhere.Min().CompareTo(state.Members.Min()) < 0
             ? new ControlStep.Join([.. elsewhere.Order()])

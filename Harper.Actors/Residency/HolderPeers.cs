@@ -18,8 +18,11 @@ namespace Harper.Actors.Residency;
 /// <summary>Knows which peers share a spread table with this node, and whether they are present, away or lost (rule 30).</summary>
 internal sealed class HolderPeers(MembershipView view, ResidencySettings settings, Func<NodeName, Task<IPeerSocket>> dial) : IHolders
 {
-    /// <summary>A peer is asked at every tick until so many answers in a row brought nothing new, and then once in so many intervals.</summary>
-    public const int CalmAnswers = 3, IdleIntervals = 5;
+    /// <summary>A calm peer is asked once in so many intervals.</summary>
+    public const int IdleIntervals = 5;
+
+    /// <summary>A peer is asked at every tick until so many answers in a row brought nothing new.</summary>
+    private const int CalmAnswers = 3;
 
     private static readonly TimeSpan PollPatience = TimeSpan.FromSeconds(5), StartPatience = TimeSpan.FromSeconds(10), Look = TimeSpan.FromMilliseconds(20);
 

@@ -34,6 +34,18 @@ public sealed class ControlPolicySpecs
         Assert.IsType<ControlStep.Nothing>(Decide(joining with { RunningForMs = 13_000, Peers = [Peer("a", reachable: false)] }));
     }
 
+    [Theory]
+    [InlineData(1, 12_000)]
+    [InlineData(2, 24_000)]
+    [InlineData(4, 96_000)]
+    [InlineData(40, 96_000)]
+    public void Each_further_try_to_join_should_get_twice_the_time_up_to_a_limit(int tries, double patienceMs)
+    {
+        var joining = Alone with { Running = true, RunningForMs = patienceMs, Peers = [Peer("c")], Tries = tries };
+        Assert.IsType<ControlStep.Nothing>(Decide(joining));
+        Assert.Equal(["b", "c"], Seeds(joining with { RunningForMs = patienceMs + 1 }));
+    }
+
     [Fact]
     public void Members_should_never_be_downed_for_being_away_but_for_being_removed()
     {
