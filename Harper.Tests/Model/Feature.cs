@@ -90,7 +90,11 @@ internal sealed record Feature(string Name, int Odds, Action<Dice> Prepare, para
 
     private static CutOff CutOff(Dice dice) => new(dice.Node());
 
-    private static Pause Pause(Dice dice) => new(dice.Node(), dice.Node());
+    private static Pause Pause(Dice dice)
+    {
+        var (node, peer) = (dice.Node(), dice.Node());
+        return new(node, peer != node ? peer : dice.Nodes.First(other => other != node));
+    }
 
     private static Stop Stop(Dice dice) => new(dice.Node());
 

@@ -107,7 +107,10 @@ public sealed class RoutingLifeSpecs
             "the routing has ended");
 
         await cluster.StartAgainAsync(lost);
-        await Wait.UntilAsync(() => cluster.Nodes.TrueForAll(node => RoutedCluster.Routed(node).Routing is not { IsRouted: true }), "it has ended again");
+
+        // A node decides on the alarm when it gives up its former layouts, which is one step after the end of its routing.
+        await Wait.UntilAsync(
+            () => cluster.Nodes.TrueForAll(node => RoutedCluster.Routed(node).Routing is null or { IsRouted: false, Relied: [_] }), "it has ended again");
         if (cluster.Nodes.Find(node => RoutedCluster.Routed(node).Routing?.Loss is not null) is { } alarmed)
             await alarmed.CallAsync(new { operation = "set_residency", table = "dog", replicateTo = isEverywhere ? 0 : 1 });
         await UntilAsync(cluster, 3 * Rows, (isEverywhere ? 3 : 2) * (Rows - deleted.Count));
