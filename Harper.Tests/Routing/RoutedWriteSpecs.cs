@@ -186,6 +186,7 @@ public sealed class RoutedWriteSpecs(RoutedWriteSpecs.Three three) : IClassFixtu
     public async Task A_write_that_its_holders_set_aside_for_its_time_should_stay_with_its_node_until_they_apply_it()
     {
         await using var cluster = await StartAsync(3, OnTheFirstTwo);
+        await cluster.UntilStreamingAsync();
         cluster[2].MoveClock(100_000);
         var insert = new { operation = "insert", table = "dog", records = new[] { new { id = 1 } }, replicatedConfirmation = 2 };
         await cluster[2].CallAsync(insert);

@@ -98,26 +98,31 @@ public sealed class RoutingLifeSpecs
         await cluster[0].CallAsync(new { operation = "delete", table = "dog", ids = deleted });
         if (isEverywhere) await cluster[0].CallAsync(new { operation = "set_residency", table = "dog", replicateTo = 0 });
         else await cluster.StartAgainAsync(cluster[1], options => options with { Residency = settings with { RouteToHolders = false } });
-        await Wait.UntilAsync(
-            () =>
-            {
-                cluster.Nodes.ForEach(node => node.MoveClock(200));
-                return cluster.Nodes.TrueForAll(node => RoutedCluster.Routed(node).Routing is null);
-            },
-            "the routing has ended");
-
+        await Wait.UntilAsync(HasEnded, "the routing has ended");
         await cluster.StartAgainAsync(lost);
 
-        // A node decides on the alarm when it gives up its former layouts, which is one step after the end of its routing.
+        // Each node may raise the false alarm, at a time of its own, and keeps its routing until the alarm is ended.
         await Wait.UntilAsync(
-            () => cluster.Nodes.TrueForAll(node => RoutedCluster.Routed(node).Routing is null or { IsRouted: false, Relied: [_] }), "it has ended again");
-        if (cluster.Nodes.Find(node => RoutedCluster.Routed(node).Routing?.Loss is not null) is { } alarmed)
-            await alarmed.CallAsync(new { operation = "set_residency", table = "dog", replicateTo = isEverywhere ? 0 : 1 });
+            async () =>
+            {
+                if (cluster.Nodes.Find(node => RoutedCluster.Routed(node).Routing is { IsRouted: false, Loss: not null }) is { } alarmed)
+                    await alarmed.CallAsync(new { operation = "set_residency", table = "dog", replicateTo = isEverywhere ? 0 : 1 });
+                return HasEnded();
+            },
+            "it has ended again");
         await UntilAsync(cluster, 3 * Rows, (isEverywhere ? 3 : 2) * (Rows - deleted.Count));
         foreach (var node in cluster.Nodes)
         {
             var found = await node.CallAsync(new { operation = "sql", sql = "SELECT id FROM data.dog ORDER BY id" });
             Assert.Equal(Enumerable.Range(0, Rows).Except(deleted), found.EnumerateArray().Select(record => record.GetProperty("id").GetInt32()));
+        }
+
+        // The clocks skip the time for which nodes still answer routed questions.
+        bool HasEnded()
+        {
+            var routings = cluster.Nodes.ConvertAll(node => RoutedCluster.Routed(node).Routing);
+            if (!routings.Exists(routing => routing is { IsRouted: true })) cluster.Nodes.ForEach(node => node.MoveClock(200));
+            return routings.TrueForAll(routing => routing is null);
         }
     }
 
