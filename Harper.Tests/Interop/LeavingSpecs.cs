@@ -29,12 +29,7 @@ public sealed class LeavingSpecs : IAsyncDisposable
         await first.CallAsync(new { operation = "remove_node", hostname = original.Address });
         await UntilOutAsync();
         await CrossAsync(10, first, second);
-        await MixedCluster.IntroduceAsync(first, original);
-        // 4.7 dials only who added it: what it gave up for the others when it was removed it takes up again at its next start.
-        await _cluster.UntilAsync("it has who added it", async () => await MixedCluster.ConnectedAsync(original, first, "data"));
-        await original.StopAsync();
-        await original.StartAgainAsync();
-        await _cluster.UntilMeshedAsync("system", "data");
+        await AddAgainAsync(first, second);
         await CrossAsync(20, first, second, original);
 
         // Away, so that nobody tells it: it comes back with records of all, and is not let in.
@@ -47,9 +42,19 @@ public sealed class LeavingSpecs : IAsyncDisposable
         await UntilOutAsync();
         Assert.Null(await MixedCluster.ReadAsync(first, "data", "dog", 30));
 
-        await MixedCluster.IntroduceAsync(second, original);
-        await _cluster.UntilMeshedAsync("system", "data");
+        await AddAgainAsync(second, first);
         await CrossAsync(50, first, second, original);
+
+        // 4.7 may dial only who added it: a node that has refused it is dialled again at its next start.
+        async Task AddAgainAsync(TestNode by, TestNode other)
+        {
+            await MixedCluster.IntroduceAsync(by, original);
+            await _cluster.UntilAsync("it has who added it", async () => await MixedCluster.ConnectedAsync(original, by, "data"));
+            await _cluster.UntilAsync("the other knows it again", async () => await MixedCluster.SocketsAsync(other, original) is not null);
+            await original.StopAsync();
+            await original.StartAgainAsync();
+            await _cluster.UntilMeshedAsync("system", "data");
+        }
 
         async Task UntilOutAsync()
         {
