@@ -47,7 +47,7 @@ internal static class EarlierEvents
         return place;
 
         bool Counts(LoggedChange logged) =>
-            query.Concerns(logged.Change) && (logged.IsMessage ? !Message.Of(logged.Change.Value).IsNote : withChanges && logged.IsApplied);
+            query.Concerns(logged.Change) && (logged.IsPublished || (withChanges && logged.IsApplied));
     }
 
     private static LogPlace Before(LogPlace place, LoggedTransaction entry)

@@ -83,8 +83,14 @@ public readonly record struct LoggedChange(Change Change, bool IsStub, HeldKind 
     /// <summary>It is a message that subscribers of this node get.</summary>
     internal bool IsMessage => IsTaken && Change.Kind == ChangeKind.Message;
 
-    /// <summary>It is an applied change, or the note with the properties of a retained publish. A reader of the record learns both.</summary>
-    internal bool IsOfRecord => IsMessage ? Messages.Message.Of(Change.Value).IsNote : IsApplied;
+    /// <summary>It is the message that holds the properties of a retained publish, and belongs to the write of that record.</summary>
+    internal bool IsNote => IsMessage && Messages.Message.Of(Change.Value).IsNote;
+
+    /// <summary>It is a message of its own, and no note.</summary>
+    internal bool IsPublished => IsMessage && !IsNote;
+
+    /// <summary>It is an applied change or its note. A reader of the record learns both.</summary>
+    internal bool IsOfRecord => IsApplied || IsNote;
 
     /// <summary>It is an applied change or a message.</summary>
     internal bool IsTaken => !IsStub && Held is HeldKind.None or HeldKind.WithBlobs;

@@ -2,7 +2,6 @@ using Harper.Actors.Databases;
 using Harper.Actors.Routing;
 using Harper.Actors.Routing.Following;
 using Harper.Core.Identity;
-using Harper.Core.Messages;
 using Harper.Core.TransactionLog;
 
 namespace Harper.Actors.Operations.Logs;
@@ -40,5 +39,5 @@ internal static class LogWalk
             .Select(transaction => new TableTransaction(transaction, [.. transaction.Changes.Where(change => IsShown(change))]))
             .Where(found => found.Changes.Count > 0);
 
-    private static bool IsShown(in LoggedChange logged) => logged.IsApplied || (logged.IsMessage && !Message.Of(logged.Change.Value).IsNote);
+    private static bool IsShown(in LoggedChange logged) => logged.IsApplied || logged.IsPublished;
 }

@@ -50,7 +50,7 @@ internal static class LatestEvents
                 {
                     var change = changes[index].Change;
                     if (!change.Key.Span.StartsWith(keys.Span) || (isExact && change.Key.Length != keys.Length)) continue;
-                    if (changes[index].IsMessage && Message.Of(change.Value).IsNote) continue;
+                    if (changes[index].IsNote) continue;
                     new StoredWriter(found).Double(entry.Stamp.Version);
                     new StoredWriter(found).Number(index);
                     count--;

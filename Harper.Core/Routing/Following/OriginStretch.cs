@@ -2,7 +2,6 @@ using System.Buffers;
 using System.Collections.Immutable;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
-using Harper.Core.Messages;
 using Harper.Core.Records;
 using Harper.Core.TransactionLog;
 using Harper.Core.Transactions;
@@ -150,7 +149,7 @@ internal sealed record OriginStretch(ImmutableArray<LoggedTransaction> Transacti
     private static LoggedTransaction Unite(LoggedTransaction first, LoggedTransaction other)
     {
         var known = first.Changes.Where(logged => !logged.IsMessage).Select(logged => logged.Change.Key).ToHashSet();
-        var further = other.Changes.Where(logged => !known.Contains(logged.Change.Key) && (!logged.IsMessage || Message.Of(logged.Change.Value).IsNote));
+        var further = other.Changes.Where(logged => !known.Contains(logged.Change.Key) && !logged.IsPublished);
         return first with { Changes = [.. first.Changes, .. further], Bytes = first.Bytes + other.Bytes };
     }
 

@@ -1,4 +1,3 @@
-using Harper.Core.Messages;
 using Harper.Core.Schema;
 using Harper.Core.TransactionLog;
 
@@ -19,6 +18,6 @@ internal static class SharedOrder
         return isMixed ? entry with { Changes = [.. entry.Changes.OrderBy(IsRouted)] } : entry;
 
         bool IsRouted(LoggedChange logged) =>
-            catalog.Find(logged.Change.Table)?.IsRouted == true && (!logged.IsMessage || Message.Of(logged.Change.Value).IsNote);
+            catalog.Find(logged.Change.Table)?.IsRouted == true && !logged.IsPublished;
     }
 }
