@@ -59,6 +59,7 @@ internal sealed class GroupWriter(IDatabaseEngine engine, CommitQueue queue, Log
         foreach (var pending in _group) _requests.Add(pending.Request);
         var started = Stopwatch.GetTimestamp();
         var missed = PeerMarks.MissesOwn(engine.Positions, services.Self);
+        DueReaders readers = default;
         try
         {
             var outcome = engine.Commit(_requests, now);
@@ -66,7 +67,7 @@ internal sealed class GroupWriter(IDatabaseEngine engine, CommitQueue queue, Log
             if (!missed && PeerMarks.MissesOwn(engine.Positions, services.Self)) handle.LocalWrites?.Hold(services.Clock.NowMs, "own writes that a peer has are fetched back");
             queue.Synced(_group, started);
             handle.Meter.Committed(_group, outcome, started);
-            tail.Append(outcome.Logged);
+            readers = tail.Append(outcome.Logged);
             for (var i = 0; i < _requests.Count; i++)
                 if (_requests[i] is CommitRequest.TrimLog trim && outcome.Results[i] is CommitResult.Maintained { Count: > 0 }) tail.DropBefore(Math.BitIncrement(trim.UpTo));
             handle.Unlogged.Committed(engine);
@@ -89,6 +90,7 @@ internal sealed class GroupWriter(IDatabaseEngine engine, CommitQueue queue, Log
         }
         finally
         {
+            AnswerFirst.Wake(readers);
             queue.Release(_group);
             _group.Clear();
             _requests.Clear();

@@ -61,15 +61,15 @@ internal sealed class LogTail
     /// <summary>Position of the oldest entry in memory; infinite when there is none. Only call it under the budget's gate.</summary>
     internal double OldestHeld => _count == 0 ? double.PositiveInfinity : _array[_first].Position;
 
-    /// <summary>Adds the entries that a commit logged, in order, and wakes the readers.</summary>
-    public void Append(ImmutableArray<LoggedTransaction> logged)
+    /// <summary>Adds the entries that a commit logged, in order. They can be read at once, and the caller must wake the readers that waited for them.</summary>
+    public DueReaders Append(ImmutableArray<LoggedTransaction> logged)
     {
-        if (logged.IsEmpty) return;
+        if (logged.IsEmpty) return default;
         TaskCompletionSource? bell;
         List<TaskCompletionSource>? rung = null;
         lock (_budget.Gate)
         {
-            if (_closed) return;
+            if (_closed) return default;
             var needed = _last - RecentMs;
             foreach (var ear in _readers) needed = Math.Min(needed, ear.After);
             DropOlder(needed);
@@ -91,8 +91,7 @@ internal sealed class LogTail
                 else if (TakeEar(i, byTime: false) is { } heard) (rung ??= []).Add(heard);
             }
         }
-        bell?.TrySetResult();
-        rung?.ForEach(static each => each.TrySetResult());
+        return new DueReaders(bell, rung);
     }
 
     /// <summary>Marks the log's current end for settlement. The tail then looks for the lowest version that is logged from here on.</summary>
@@ -194,7 +193,7 @@ internal sealed class LogTail
             }
         }
 
-        rung.ForEach(static each => each.TrySetResult());
+        new DueReaders(null, rung).Wake();
     }
 
     /// <summary>How many readers wait with a <see cref="LogEar"/>.</summary>
@@ -215,6 +214,15 @@ internal sealed class LogTail
         var ear = _ears[index];
         _ears.RemoveAt(index);
         return ear.Take(byTime);
+    }
+
+    private DueReaders TakeAllReaders()
+    {
+        (var bell, _bell) = (_bell, null);
+        var rung = new List<TaskCompletionSource>();
+        while (_ears.Count > 0)
+            if (TakeEar(_ears.Count - 1, byTime: false) is { } heard) rung.Add(heard);
+        return new DueReaders(bell, rung);
     }
 
     /// <summary>Drops the entries before a position from memory. A reader that is that far behind reads the store.</summary>
@@ -240,25 +248,20 @@ internal sealed class LogTail
     public void BeginAt(double head)
     {
         DropBefore(double.PositiveInfinity);
-        TaskCompletionSource? bell;
-        var rung = new List<TaskCompletionSource>();
+        DueReaders due;
         lock (_budget.Gate)
         {
             if (_closed) return;
             _coveredFrom = _last = Math.Max(_last, head);
-            (bell, _bell) = (_bell, null);
-            while (_ears.Count > 0)
-                if (TakeEar(_ears.Count - 1, byTime: false) is { } heard) rung.Add(heard);
+            due = TakeAllReaders();
         }
 
-        bell?.TrySetResult();
-        rung.ForEach(static each => each.TrySetResult());
+        due.Wake();
     }
 
     public void Close()
     {
-        TaskCompletionSource? bell;
-        var rung = new List<TaskCompletionSource>();
+        DueReaders due;
         lock (_budget.Gate)
         {
             if (_closed) return;
@@ -268,13 +271,9 @@ internal sealed class LogTail
             _first = _count = 0;
             _bytes = 0;
             _coveredFrom = double.PositiveInfinity;
-            bell = _bell;
-            _bell = null;
-            while (_ears.Count > 0)
-                if (TakeEar(_ears.Count - 1, byTime: false) is { } heard) rung.Add(heard);
+            due = TakeAllReaders();
         }
-        bell?.TrySetResult();
-        rung.ForEach(static each => each.TrySetResult());
+        due.Wake();
     }
 
     /// <summary>Returns the memory that became free. Only call it under the budget's gate.</summary>

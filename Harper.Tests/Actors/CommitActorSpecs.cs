@@ -1,3 +1,4 @@
+using Harper.Actors.Commit;
 using Harper.Actors.Databases;
 using Harper.Actors.Dispatch;
 using Harper.Actors.Node;
@@ -44,6 +45,32 @@ public sealed class CommitActorSpecs : HarperTestKit
             client.Join();
             await written!;
             return engine.Threads[^1] == client;
+        }, "a client's thread commits");
+    }
+
+    [Fact]
+    public async Task A_thread_that_commits_its_own_write_should_answer_before_it_wakes_the_readers_of_the_log()
+    {
+        var (database, engine) = await OpenAsync();
+        await Wait.UntilAsync(async () =>
+        {
+            var head = database.Engine.Positions.Head;
+            var bell = database.WaitForLogAsync(head, TestContext.Current.CancellationToken);
+            (Task? written, var readable, var wasRung) = (null, 0, false);
+            var client = new Thread(() =>
+            {
+                CallersThread.Mark();
+                AnswerFirst.Begin();
+                written = database.CommitAsync(Write());
+                (readable, wasRung) = (database.ReadLog(head, int.MaxValue).Transactions.Length, bell.IsCompleted);
+                AnswerFirst.End();
+            });
+            client.Start();
+            client.Join();
+            await Task.WhenAll(written!, bell).WaitAsync(Wait.Deadline, TestContext.Current.CancellationToken);
+            if (engine.Threads[^1] != client) return false;
+            Assert.Equal((1, false), (readable, wasRung));
+            return true;
         }, "a client's thread commits");
     }
 

@@ -19,7 +19,7 @@ public sealed class LogTailSpecs
     public void A_reader_that_keeps_up_should_be_served_from_memory()
     {
         var tail = new LogTail(_budget, 5);
-        tail.Append(Entries(6, 7, 8));
+        tail.Append(Entries(6, 7, 8)).Wake();
         var stretch = tail.Read(6, int.MaxValue)!;
         Assert.Equal([7, 8], stretch.Transactions.Select(entry => entry.Position));
         Assert.Equal(8, stretch.ReadThrough);
@@ -31,7 +31,7 @@ public sealed class LogTailSpecs
     public void A_reader_from_before_the_tail_should_be_sent_to_the_store()
     {
         var tail = new LogTail(_budget, 5);
-        tail.Append(Entries(6));
+        tail.Append(Entries(6)).Wake();
         Assert.Null(tail.Read(4.5, int.MaxValue));
         Assert.NotNull(tail.Read(5, int.MaxValue));
     }
@@ -40,7 +40,7 @@ public sealed class LogTailSpecs
     public void A_stretch_should_end_at_its_bytes_but_hold_one_transaction()
     {
         var tail = new LogTail(_budget, 0);
-        tail.Append(Entries(1, 2, 3));
+        tail.Append(Entries(1, 2, 3)).Wake();
         Assert.Equal(1, tail.Read(0, 1)!.ReadThrough);
         Assert.Equal(2, tail.Read(0, 250)!.ReadThrough);
     }
@@ -63,14 +63,14 @@ public sealed class LogTailSpecs
     public void A_log_that_fell_silent_should_leave_memory_and_go_on_from_there()
     {
         var tail = new LogTail(_budget, 0);
-        tail.Append(Entries(1, 2, 3));
+        tail.Append(Entries(1, 2, 3)).Wake();
         tail.DropBefore(3);
         Assert.Equal(1, tail.Held.Count);
         tail.DropBefore(10);
         Assert.Equal((0, 0L, 3d), tail.Held);
         Assert.Empty(tail.Read(3, 1)!.Transactions);
         Assert.Null(tail.Read(2, 1));
-        tail.Append(Entries(4));
+        tail.Append(Entries(4)).Wake();
         Assert.Equal(4, tail.Read(3, 1)!.ReadThrough);
     }
 
@@ -84,7 +84,7 @@ public sealed class LogTailSpecs
         var second = tail.WaitAsync(5, cancellation);
         var later = tail.WaitAsync(6, cancellation);
         Assert.False(first.IsCompleted);
-        tail.Append(Entries(6));
+        tail.Append(Entries(6)).Wake();
         await Task.WhenAll(first, second).WaitAsync(Wait.Deadline, cancellation);
         Assert.False(later.IsCompleted);
         tail.Close();
@@ -107,16 +107,16 @@ public sealed class LogTailSpecs
         var tail = new LogTail(_budget, 5);
         var ear = Ear(Timeout.InfiniteTimeSpan);
         var waiting = tail.WaitAsync(5, ear, cancellation);
-        tail.Append(Entries(6));
-        tail.Append(Entries(7));
+        tail.Append(Entries(6)).Wake();
+        tail.Append(Entries(7)).Wake();
         Assert.False(waiting.IsCompleted);
-        tail.Append([Entry(8, version: 8, "b")]);
+        tail.Append([Entry(8, version: 8, "b")]).Wake();
         Assert.True(waiting.IsCompletedSuccessfully);
         Assert.False(ear.EndedByTime);
 
         // The same of what is there already, and who is told of nothing hears of the end.
         Assert.True(tail.WaitAsync(5, ear, cancellation).IsCompletedSuccessfully);
-        tail.Append(Entries(9));
+        tail.Append(Entries(9)).Wake();
         var rest = tail.WaitAsync(8, ear, cancellation);
         Assert.False(rest.IsCompleted);
         tail.Close();
@@ -131,9 +131,9 @@ public sealed class LogTailSpecs
         var cancellation = TestContext.Current.CancellationToken;
         var tail = new LogTail(_budget, 5);
         var ear = Ear(TimeSpan.FromMilliseconds(30));
-        if (there) tail.Append(Entries(6));
+        if (there) tail.Append(Entries(6)).Wake();
         var waiting = tail.WaitAsync(5, ear, cancellation);
-        if (!there) tail.Append(Entries(6));
+        if (!there) tail.Append(Entries(6)).Wake();
         await waiting.WaitAsync(Wait.Deadline, cancellation);
         Assert.True(ear.EndedByTime);
     }
@@ -144,8 +144,8 @@ public sealed class LogTailSpecs
         var tail = new LogTail(_budget, 5);
         var ear = new LogEar(origin => origin == new NodeName("b"), Timeout.InfiniteTimeSpan) { Gathers = _ => true };
         var waiting = tail.WaitAsync(5, ear, TestContext.Current.CancellationToken);
-        tail.Append(Entries(6));
-        tail.Append([Entry(7, version: 7, "b")]);
+        tail.Append(Entries(6)).Wake();
+        tail.Append([Entry(7, version: 7, "b")]).Wake();
         await waiting.WaitAsync(Wait.Deadline, TestContext.Current.CancellationToken);
         Assert.True(ear.EndedByTime);
     }
@@ -156,7 +156,7 @@ public sealed class LogTailSpecs
         var tail = new LogTail(new TailBudget(1 << 20), 5);
         var ear = Ear(Timeout.InfiniteTimeSpan);
         var waiting = tail.WaitAsync(5, ear, TestContext.Current.CancellationToken);
-        for (var position = 6; !waiting.IsCompleted && position < 10_000; position++) tail.Append(Entries(position));
+        for (var position = 6; !waiting.IsCompleted && position < 10_000; position++) tail.Append(Entries(position)).Wake();
         Assert.True(waiting.IsCompletedSuccessfully);
         Assert.InRange(tail.Last - 5, LogEar.MaxPassedBytes / 100, (LogEar.MaxPassedBytes / 100) + 2);
         Assert.NotNull(tail.Read(5, int.MaxValue));
@@ -168,14 +168,14 @@ public sealed class LogTailSpecs
         var (tail, peer) = (new LogTail(_budget, 5), new NodeName("c"));
         var ear = new LogEar(_ => true, Timeout.InfiniteTimeSpan) { Concerns = _ => false, Peer = peer };
         var waiting = tail.WaitAsync(5, ear, TestContext.Current.CancellationToken);
-        tail.Append(Entries(6));
+        tail.Append(Entries(6)).Wake();
         tail.Hurry(new NodeName("d"));
         Assert.Equal(1, tail.Ears);
         tail.Hurry(peer);
         await waiting.WaitAsync(Wait.Deadline, TestContext.Current.CancellationToken);
 
         // The peer asks while its stream is busy.
-        tail.Append(Entries(7));
+        tail.Append(Entries(7)).Wake();
         tail.Hurry(peer);
         Assert.True(tail.WaitAsync(6, ear, TestContext.Current.CancellationToken).IsCompletedSuccessfully);
     }
@@ -201,10 +201,10 @@ public sealed class LogTailSpecs
     public void A_mark_should_remember_the_lowest_version_that_came_after_it()
     {
         var tail = new LogTail(_budget, 5);
-        tail.Append(Entries(6));
+        tail.Append(Entries(6)).Wake();
         var mark = tail.Mark();
         Assert.Equal(6, mark.Head);
-        tail.Append([Entry(7, version: 2), Entry(8, version: 8)]);
+        tail.Append([Entry(7, version: 2), Entry(8, version: 8)]).Wake();
         Assert.Equal(2, tail.Since(mark).LowestSince);
     }
 
@@ -225,15 +225,15 @@ public sealed class LogTailSpecs
     {
         var (tail, ear) = (new LogTail(_budget, 0), Ear(Timeout.InfiniteTimeSpan));
         _ = tail.WaitAsync(0, ear, TestContext.Current.CancellationToken);
-        for (var position = 100; position <= 500; position += 100) tail.Append([Entry(position, position, "b")]);
+        for (var position = 100; position <= 500; position += 100) tail.Append([Entry(position, position, "b")]).Wake();
         Assert.Equal(5, tail.Held.Count);
         _ = tail.WaitAsync(250, ear, TestContext.Current.CancellationToken);
-        tail.Append(Entries(510));
+        tail.Append(Entries(510)).Wake();
         Assert.Equal(200, tail.Held.CoveredFrom);
 
         // The stream has ended without a word.
         tail.DropBefore(251);
-        tail.Append(Entries(520));
+        tail.Append(Entries(520)).Wake();
         Assert.Equal(400, tail.Held.CoveredFrom);
     }
 

@@ -90,6 +90,20 @@ public sealed partial class RecordShortWaySpecs(RecordShortWaySpecs.Running runn
     }
 
     [Fact]
+    public async Task A_subscriber_should_hear_of_each_write_without_a_later_one()
+    {
+        using var client = await ConnectAsync();
+        await client.AskAsync(Request("PUT", "/Other/heard", """{"n":0}"""));
+        await using var events = await EventReader.OpenAsync(running.Node, "/Other/heard", after: null);
+        for (var (n, prepared) = (0, 0); prepared < 50; n++)
+        {
+            Assert.Equal(n, (int)(await events.NextAsync())["value"]!["n"]!);
+            Assert.True(n < 20_000, "the writes never took the short way");
+            if ((await client.AskAsync(Request("PUT", "/Other/heard", $$"""{"n":{{n + 1}}}"""))).IsPrepared) prepared++;
+        }
+    }
+
+    [Fact]
     public async Task A_request_within_the_body_of_a_read_should_stay_a_body()
     {
         using var client = await ConnectAsync();

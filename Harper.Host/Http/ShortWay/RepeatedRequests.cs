@@ -143,8 +143,10 @@ internal sealed class RepeatedRequests : PipeReader, IDisposable
                 try
                 {
                     using var underWay = request.Counts.Begin();
+                    AnswerFirst.Begin();
                     var running = request.Operation.TryRunAsync(list, (_answer ??= new ShortAnswer()).Begin());
                     waitedFor = running.IsCompleted ? null : request;
+                    if (waitedFor is not null) AnswerFirst.End();
                     if (!await running.ConfigureAwait(false))
                     {
                         if (named is not null) request.Ledger!.End(named, WriteOutcomeKind.Untouched, null);
@@ -160,12 +162,15 @@ internal sealed class RepeatedRequests : PipeReader, IDisposable
                 _input.AdvanceTo(read.Buffer.GetPosition(body.End.Value));
                 request.Counts.Add(request.Name, request.Method, refusal?.Status ?? record?.Answered.Status ?? 200, started);
                 var session = request.Sessions.Issue(brought, request.Scope).Utf8;
-                await SendAsync(_answer!.End(started, refusal, record, _keepAlive, session, outcome)).ConfigureAwait(false);
+                var sending = SendAsync(_answer!.End(started, refusal, record, _keepAlive, session, outcome));
+                AnswerFirst.End();
+                await sending.ConfigureAwait(false);
                 LetLargeAnswerGo();
             }
         }
         finally
         {
+            AnswerFirst.End();
             LetLargeAnswerGo();
             if (WritersTurn.IsCurrent) await Task.Yield();
         }
