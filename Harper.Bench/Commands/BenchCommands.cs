@@ -148,7 +148,7 @@ internal static class BenchCommands
     {
         var before = new Argument<string>("before") { Description = "Folder with the harper.dll of one build, or a revision of this repository" };
         var after = new Argument<string>("after") { Description = "The same of the other" };
-        var rows = new Option<string[]>("--rows") { Description = "Rows to compare; without it dynamic-1000, typed-1000, single-4 and visible", AllowMultipleArgumentsPerToken = true };
+        var rows = new Option<string[]>("--rows") { Description = $"Rows to compare; without it {string.Join(", ", GateCommand.Usual)}", AllowMultipleArgumentsPerToken = true };
         var rounds = new Option<int>("--rounds") { Description = "How often each build is measured", DefaultValueFactory = _ => 5 };
         var command = new Command("gate", "Compares two builds in alternation and says which figures moved more than noise; exit code 1 when one became worse") { before, after, rows, rounds };
         command.SetAction(parse => Guard(() => GateCommand.Execute(

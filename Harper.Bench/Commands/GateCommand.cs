@@ -11,7 +11,7 @@ namespace Harper.Bench.Commands;
 /// </summary>
 internal static class GateCommand
 {
-    private static readonly string[] Usual = ["dynamic-1000", "typed-1000", "single-4", RowNames.Visible, RowNames.Start, RowNames.MemoryIdle, RowNames.Memory200K, RowNames.Copy];
+    public static readonly string[] Usual = ["dynamic-1000", "typed-1000", "single-4", RowNames.Visible, RowNames.Start, RowNames.MemoryIdle, RowNames.Memory200K, RowNames.Copy];
 
     public static int Execute(BenchSettings settings, string before, string after, IReadOnlyList<string> names, int rounds)
     {
