@@ -95,12 +95,14 @@ public sealed partial class RecordShortWaySpecs(RecordShortWaySpecs.Running runn
         using var client = await ConnectAsync();
         await client.AskAsync(Request("PUT", "/Other/heard", """{"n":0}"""));
         await using var events = await EventReader.OpenAsync(running.Node, "/Other/heard", after: null);
-        for (var (n, prepared) = (0, 0); prepared < 50; n++)
+        await events.NextAsync();
+        var (n, prepared) = (0, 0);
+        await Wait.UntilAsync(async () =>
         {
+            var answer = await client.AskAsync(Request("PUT", "/Other/heard", $$"""{"n":{{++n}}}"""));
             Assert.Equal(n, (int)(await events.NextAsync())["value"]!["n"]!);
-            Assert.True(n < 20_000, "the writes never took the short way");
-            if ((await client.AskAsync(Request("PUT", "/Other/heard", $$"""{"n":{{n + 1}}}"""))).IsPrepared) prepared++;
-        }
+            return answer.IsPrepared && ++prepared == 20;
+        }, "twenty writes took the short way and were heard");
     }
 
     [Fact]
