@@ -139,7 +139,7 @@ public sealed class IntroductionSpecs : IAsyncLifetime
         await _b.CallAsync(new { operation = "add_node", url = _a.Url, authorization = Credentials });
         await Wait.UntilAsync(() => _a.Connected.Length == 1, "connected");
         await _b.DisposeAsync();
-        await Wait.UntilAsync(() => _a.Connected.Length == 0, "the loss was seen");
+        await Wait.UntilAsync(() => _a.IsCutOff, "the loss was seen");
         await _a.CallAsync(new { operation = "remove_node", hostname = "127.0.0.3" });
         Assert.Equal(["127.0.0.2"], _a.Members);
 

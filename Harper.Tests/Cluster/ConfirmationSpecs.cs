@@ -35,7 +35,7 @@ public sealed class ConfirmationSpecs : ClusterSpecBase
         Assert.False(a.Has("dog", 40));
 
         await b.DisposeAsync();
-        await Wait.UntilAsync(() => a.Connected.Length == 0, "the loss is seen");
+        await Wait.UntilAsync(() => a.IsCutOff, "the loss is seen");
         var watch = Stopwatch.StartNew();
         (status, text) = await TryAsync(
             a, new { operation = "insert", table = "dog", records = new[] { new { id = 41 } }, replicatedConfirmation = 1, replicatedConfirmationTimeout = 300 });

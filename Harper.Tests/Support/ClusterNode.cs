@@ -188,6 +188,9 @@ public sealed class ClusterNode : IAsyncDisposable
         .Where(peer => peer.Plan.Dialled.Any() && peer.Plan.Dialled.All(link => peer.Databases.GetValueOrDefault(link.Database.Value) is { Connected: true }))
         .Select(peer => peer.Peer.Value)];
 
+    /// <summary>No database gets anything from a peer. <see cref="Connected"/> is empty as soon as one database of each peer is cut off.</summary>
+    public bool IsCutOff => !Board.All.Any(peer => peer.Databases.Values.Any(database => database.Connected));
+
     public async ValueTask DisposeAsync()
     {
         if (_stopping.IsCancellationRequested) return;
