@@ -86,6 +86,9 @@ public sealed class FlowOperationSpecs : ClusterSpecBase
 
         await a.CallAsync(new { operation = "add_node", hostname = b.Name });
         await Wait.UntilAsync(() => b.Has("data", "cat", 1) && b.Has("data", "cat", 2), "what was held back is copied");
+
+        // A confirmation that overtakes the end of the copy does not count for it, so the sender may need the next one.
+        await a.WriteAsync("data", "dog", 4);
         await Wait.UntilAsync(() => a.Databases.Find(DatabaseName.Data)!.Engine.Positions.Given.IsEmpty, "and that is known");
     }
 
