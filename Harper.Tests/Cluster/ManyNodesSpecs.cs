@@ -52,7 +52,7 @@ public sealed class ManyNodesSpecs : ClusterSpecBase
         await RestAsync(4, a, b);
 
         await b.DisposeAsync();
-        await Wait.UntilAsync(() => a.Connected.Length == 0, "the loss is shown");
+        await Wait.UntilAsync(() => a.IsCutOff, "the loss is shown");
     }
 
     private static long SentAsData(ClusterNode from, ClusterNode to) => from.Board.Find(new(to.Name))!.Databases["data"].Sending!.Transactions;

@@ -173,8 +173,7 @@ public sealed class MembershipClusterSpecs : ClusterSpecBase
         var before = Figure((await SocketOfAsync(b))!.Value, "lastReceivedVersion");
 
         await b.DisposeAsync();
-        await Wait.UntilAsync(
-            async () => await SocketOfAsync(a) is { } socket && socket.TryGetProperty("disconnectedSince", out _), "the loss is seen on the socket of the data");
+        await Wait.UntilAsync(() => a.IsCutOff, "the loss is seen");
         for (var id = 2; id < 12; id++) await a.InsertAsync("dog", id, "while b is away");
         await Wait.UntilAsync(async () => await SocketOfAsync(a) is { } socket
             && Figure(socket, "lagMs") > 0 && Figure(socket, "pendingTransactions") is >= 1 and <= 12 && Figure(socket, "pendingBytes") > 0, "the figures grow");
