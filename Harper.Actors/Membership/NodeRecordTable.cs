@@ -59,6 +59,14 @@ internal sealed class NodeRecordTable(IDatabaseHandle system, NodeName self)
             && ToRecord(view, table, change.Key) is not { RevokedCertificates: [_, ..] };
     }
 
+    /// <summary>Whether a change removes a node that is a member again. A patch that only crossed the removal leaves no usable record.</summary>
+    public bool IsOutdatedRemoval(Change change)
+    {
+        if (change.Table != SystemTables.Nodes || change.Kind != ChangeKind.Delete) return false;
+        using var view = system.OpenView();
+        return view.Catalog.Find(SystemTables.Nodes) is { } table && ToRecord(view, table, change.Key) is { IsUsable: true };
+    }
+
     /// <summary>Writes attributes of a record; its other attributes stay as they are.</summary>
     public Task<CommitResult> WriteAsync(NodeName name, ImmutableArray<NodeField> changes) => CommitAsync(Patch(name, changes));
 

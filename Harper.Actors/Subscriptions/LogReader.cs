@@ -26,7 +26,7 @@ internal sealed class LogReader(SubscriptionSource source, SendPlan plan, Stream
     private readonly SubscriptionOutput _output = dialect.Output;
     private readonly LogSelection _selection = new(plan, source.Self)
     {
-        Withheld = dialect.Output.Withheld,
+        Withheld = dialect.Withheld,
         Peer = dialect.Holder,
         Rows = plan.Rows is not { } rows ? null : new RowSifting(rows, plan, source.Self, (table, key) =>
         {

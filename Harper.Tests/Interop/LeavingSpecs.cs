@@ -51,15 +51,8 @@ public sealed class LeavingSpecs : IAsyncDisposable
             await MixedCluster.IntroduceAsync(by, original);
             await _cluster.UntilAsync("it has who added it", async () => await MixedCluster.ConnectedAsync(original, by, "data"));
             await _cluster.UntilAsync("the other knows it again", async () => await MixedCluster.SocketsAsync(other, original) is not null);
-
-            // 4.7 may get its earlier removal once more after a start, and then closes its sockets until the next.
-            for (var start = 0; start < 3; start++)
-            {
-                await original.StopAsync();
-                await original.StartAgainAsync();
-                if (await Wait.TryUntilAsync(() => _cluster.IsMeshedAsync("system", "data"), seconds: 20)) return;
-            }
-
+            await original.StopAsync();
+            await original.StartAgainAsync();
             await _cluster.UntilMeshedAsync("system", "data");
         }
 

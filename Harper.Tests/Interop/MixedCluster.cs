@@ -45,15 +45,13 @@ internal sealed class MixedCluster : IAsyncDisposable
     });
 
     /// <summary>Everybody sees everybody, connected for every database named; the cluster starts serving from there.</summary>
-    public Task UntilMeshedAsync(params string[] databases) => UntilAsync("everybody is connected with everybody", () => IsMeshedAsync(databases));
-
-    public async Task<bool> IsMeshedAsync(params string[] databases)
+    public Task UntilMeshedAsync(params string[] databases) => UntilAsync("everybody is connected with everybody", async () =>
     {
         foreach (var node in _nodes)
             foreach (var other in _nodes.Where(other => other != node))
                 if (!await ConnectedAsync(node, other, databases)) return false;
         return true;
-    }
+    });
 
     /// <summary>What the status of a node says about another: every socket connected, those of the databases named among them.</summary>
     public static async Task<bool> ConnectedAsync(TestNode node, TestNode other, params string[] databases)

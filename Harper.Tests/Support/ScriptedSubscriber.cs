@@ -1,6 +1,7 @@
 using Harper.Actors.Transport;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
+using Harper.Core.Transactions;
 using Harper.Core.Values;
 using Harper.Core.Wire;
 using Harper.Core.Wire.Control;
@@ -21,6 +22,8 @@ internal sealed class ScriptedSubscriber(IPeerSocket socket, bool isAsked = true
     public List<ControlFrame> Frames { get; } = [];
 
     public HashSet<RecordKey> Rows { get; } = [];
+
+    public HashSet<RecordKey> Deleted { get; } = [];
 
     public List<EncodedRecord> Values { get; } = [];
 
@@ -89,6 +92,7 @@ internal sealed class ScriptedSubscriber(IPeerSocket socket, bool isAsked = true
             foreach (var change in transaction.Changes)
             {
                 Rows.Add(change.Change.Key);
+                if (change.Change.Kind == ChangeKind.Delete) Deleted.Add(change.Change.Key);
                 Values.Add(change.Change.Value);
                 Stamps.Add(change.Stamp.Version);
                 Origins.Add((change.Change.Key, change.Stamp.Origin));

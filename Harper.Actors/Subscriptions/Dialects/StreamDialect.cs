@@ -4,6 +4,7 @@ using Harper.Core.Positions;
 using Harper.Core.Reading;
 using Harper.Core.Sessions;
 using Harper.Core.TransactionLog;
+using Harper.Core.Transactions;
 using Harper.Core.Wire.Control;
 
 namespace Harper.Actors.Subscriptions;
@@ -34,6 +35,9 @@ internal abstract class StreamDialect(SubscriptionSource source, SubscriptionWor
     /// <summary>The peer, if it is one that can get just its share of a routed table.</summary>
     public virtual NodeName? Holder => null;
 
+    /// <summary>Says which changes of the log are left out although their table passes; null: none.</summary>
+    public virtual Predicate<Change>? Withheld => Output.Withheld;
+
     protected SubscriptionSource Source => source;
 
     protected SubscriptionWork Work => work;
@@ -42,7 +46,7 @@ internal abstract class StreamDialect(SubscriptionSource source, SubscriptionWor
     {
         PeerKind.Ours => new StreamToOurs(source, work),
         PeerKind.Original5 => new StreamToV5(source, work),
-        _ => new StreamToOriginal(source, work),
+        _ => new StreamToOriginal4(source, work),
     };
 
     /// <summary>Called before a read.</summary>

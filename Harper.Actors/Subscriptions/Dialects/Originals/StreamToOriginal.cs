@@ -10,10 +10,10 @@ using Harper.Core.Wire.Dictionaries;
 namespace Harper.Actors.Subscriptions;
 
 /// <summary>
-/// Streams to 4.7, and is the base for v5. An original keeps contents of blobs in memory until it has the record for them. So it gets the records first, then
-/// the contents, and last the position that says that everything is there.
+/// What streams to 4.7 and to v5 have in common. An original keeps contents of blobs in memory until it has the record for them. So it gets the records first,
+/// then the contents, and last the position that says that everything is there.
 /// </summary>
-internal class StreamToOriginal(SubscriptionSource source, SubscriptionWork work) : StreamDialect(source, work, batchesContents: false)
+internal abstract class StreamToOriginal(SubscriptionSource source, SubscriptionWork work) : StreamDialect(source, work, batchesContents: false)
 {
     public override bool SendsContentsFirst => false;
 
