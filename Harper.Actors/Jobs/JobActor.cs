@@ -155,6 +155,7 @@ internal sealed class JobActor : DescribedActor, IWithTimers
     {
         Timers.CancelAll();
         _state = "ending";
+        Context.Parent.Tell(new JobProtocol.Done());
         // Work that was done before it saw the cancellation is complete.
         _row = message.Success ? _row with { Status = JobStatus.Complete, CancelledBy = null } : _row with { Status = JobStatus.Error };
         _row = _row with { EndTime = _clock.NowMs, Message = _row.CancelledBy is null ? message.Message : Cancelled(message), Result = _progress.Result };

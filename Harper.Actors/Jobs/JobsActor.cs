@@ -25,8 +25,8 @@ internal sealed class JobsActor : DescribedActor, IWithTimers
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly List<IActorRef> _waiting = [];
     private readonly HashSet<IActorRef> _running = [];
+    private readonly HashSet<IActorRef> _alive = [];
     private readonly List<JobProtocol.Start> _early = [];
-    private int _alive;
     private long _started;
     private bool _ready;
 
@@ -40,6 +40,7 @@ internal sealed class JobsActor : DescribedActor, IWithTimers
         Receive<JobProtocol.Start>(OnStart);
         Receive<JobProtocol.Cancel>(OnCancel);
         Receive<JobProtocol.Waiting>(_ => OnWaiting());
+        Receive<JobProtocol.Done>(_ => OnEnded(Sender));
         Receive<Terminated>(message => OnEnded(message.ActorRef));
     }
 
@@ -85,7 +86,7 @@ internal sealed class JobsActor : DescribedActor, IWithTimers
 
     private void OnStart(JobProtocol.Start message)
     {
-        if (_alive + _early.Count >= _settings.MaxRunning + _settings.MaxWaiting)
+        if (_alive.Count + _early.Count >= _settings.MaxRunning + _settings.MaxWaiting)
             message.Started.TrySetException(new OperationError(503, $"{_settings.MaxWaiting} jobs are waiting already. Try again later."));
         else if (_ready) Begin(message);
         else _early.Add(message);
@@ -99,11 +100,11 @@ internal sealed class JobsActor : DescribedActor, IWithTimers
             CancelledBy = job.Id is null ? null : _table.Find(job.Id)?.CancelledBy,
         };
         // Clients of the original poll only while a job is in progress, so a job that need not wait is that from its first row on.
-        var hasPlace = _alive == _running.Count && _alive < _settings.MaxRunning;
+        var hasPlace = _alive.Count == _running.Count && _alive.Count < _settings.MaxRunning;
         if (hasPlace) row = row with { Status = JobStatus.InProgress, StartTime = row.CreatedTime };
         var child = Context.Watch(Context.ActorOf(JobActor.Props(row, job, _table, _settings, _services.Clock), row.Id));
         if (hasPlace) _running.Add(child);
-        _alive++;
+        _alive.Add(child);
         _started++;
     }
 
@@ -122,7 +123,7 @@ internal sealed class JobsActor : DescribedActor, IWithTimers
 
     private void OnEnded(IActorRef job)
     {
-        _alive--;
+        _alive.Remove(job);
         _running.Remove(job);
         _waiting.Remove(job);
         RunNext();

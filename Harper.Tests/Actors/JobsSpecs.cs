@@ -76,6 +76,17 @@ public sealed class JobsSpecs : HarperTestKit
     }
 
     [Fact]
+    public async Task A_job_whose_row_says_that_it_has_ended_should_have_given_up_its_place()
+    {
+        var node = await StartAsync(OurSettings with { Jobs = OurSettings.Jobs with { MaxRunning = 1, MaxWaiting = 0 } });
+        for (var round = 0; round < 300; round++)
+        {
+            var id = await node.Jobs.StartAsync("load", null, (_, _) => Task.FromResult("done"));
+            Assert.True(SpinWait.SpinUntil(() => Row(node, id)["status"] == JobStatus.Complete, Wait.Deadline));
+        }
+    }
+
+    [Fact]
     public async Task A_job_that_a_stop_cuts_off_should_be_cancelled_and_say_so_in_its_row()
     {
         var node = await StartAsync();
