@@ -86,9 +86,16 @@ public sealed class SessionCoordinatorActor : DescribedActor, IWithTimers
         foreach (var database in _watched) database.SchemaChanged -= _onSchema;
     }
 
-    private void Watch(IDatabaseHandle database)
+    /// <summary>
+    /// A table may have been made before this, and after a session announced the database. That session's Join may still be in the mailbox, so the news is put
+    /// behind it. Returns false when the database was watched already.
+    /// </summary>
+    private bool Watch(IDatabaseHandle database)
     {
-        if (_watched.Add(database)) database.SchemaChanged += _onSchema;
+        if (!_watched.Add(database)) return false;
+        database.SchemaChanged += _onSchema;
+        Self.Tell(new SessionProtocol.SchemaChanged(database.Name));
+        return true;
     }
 
     private void OnRests(SessionProtocol.Rests rests)
@@ -207,7 +214,7 @@ public sealed class SessionCoordinatorActor : DescribedActor, IWithTimers
     /// </summary>
     private void OnSchema(DatabaseName database)
     {
-        if (_databases.Find(database) is { } handle) Watch(handle);
+        if (_databases.Find(database) is { } handle && Watch(handle)) return;
         Tell(session => !session.Receives && (session.Database == database || session.Database.IsSystem), new SendingEvent.SchemaChanged(database));
     }
 

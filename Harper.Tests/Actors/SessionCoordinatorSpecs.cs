@@ -1,6 +1,8 @@
 using Akka.Actor;
 using Harper.Actors.Subscriptions;
+using Harper.Core.Commit;
 using Harper.Core.Identity;
+using Harper.Core.Schema;
 using Harper.Core.Sessions;
 using Harper.Tests.Support;
 using Xunit;
@@ -24,5 +26,30 @@ public sealed class SessionCoordinatorSpecs : HarperTestKit
 
         coordinator.Tell(new SessionProtocol.Join(DatabaseName.Data, Peer, Receives: false), TestActor);
         await FishForMessageAsync(message => message is SendingEvent.SchemaChanged { Database: var database } && database == DatabaseName.Data, TimeSpan.FromSeconds(10));
+    }
+
+    /// <summary>The session announced the database while that had no table, so the peer would never get it.</summary>
+    [Fact]
+    public async Task A_session_for_system_should_hear_of_a_first_table_that_was_made_while_the_coordinator_was_busy()
+    {
+        using var databases = new MemoryDatabases(new NodeName("127.0.0.2"));
+        var (busy, free) = (new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously), new TaskCompletionSource());
+        var coordinator = Sys.ActorOf(SessionCoordinatorActor.Props(databases, Members, failOver: false));
+        coordinator.Tell(new SessionProtocol.Join(DatabaseName.System, Peer, Receives: true), CreateTestProbe());
+        await busy.Task.WaitAsync(Wait.Deadline, TestContext.Current.CancellationToken);
+
+        var (data, _) = await databases.CreateAsync(DatabaseName.Data);
+        coordinator.Tell(new SessionProtocol.Join(DatabaseName.System, Peer, Receives: false), TestActor);
+        await data.CommitAsync(new CommitRequest.Schema([new SchemaEdit.EnsureTable(new TableSpec(new TableName("dog"), "id", []), Declared: true)]));
+        free.SetResult();
+
+        await FishForMessageAsync(message => message is SendingEvent.SchemaChanged { Database: var database } && database == DatabaseName.Data);
+
+        IEnumerable<NodeName> Members(DatabaseName _)
+        {
+            busy.TrySetResult();
+            free.Task.Wait(Wait.Deadline);
+            return [Peer];
+        }
     }
 }
