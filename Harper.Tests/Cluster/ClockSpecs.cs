@@ -57,6 +57,9 @@ public sealed class ClockSpecs : ClusterSpecBase
         await fast.InsertAsync("dog", 2, "from the future");
         await Wait.UntilAsync(() => right.Databases.Find(DatabaseName.Data)!.Engine.Statistics.QuarantinedTransactions > 0, "it is set aside");
 
+        // The status gives no lag while it shows a copy.
+        await Wait.UntilAsync(
+            () => right.Board.All.Single().Databases["data"] is { Connected: true, Sending.Connected: true, IsCopying: false }, "the copies have ended");
         var status = await right.CallAsync(new { operation = "cluster_status" });
         Assert.Contains(status.GetProperty("alarms").EnumerateArray(), alarm => alarm.GetString()!.StartsWith("1 transaction of 127.0.0.3 in data (dog) waits here until ", StringComparison.Ordinal));
         var socket = status.GetProperty("connections")[0].GetProperty("database_sockets").EnumerateArray().First(each => each.GetProperty("database").GetString() == "data");

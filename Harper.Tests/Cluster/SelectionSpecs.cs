@@ -61,6 +61,7 @@ public sealed class SelectionSpecs : ClusterSpecBase
         await CommitAsync(a, DatabaseName.Data, spec);
         await Wait.UntilAsync(() => Find(b)?.ExpirationSeconds == 3600, "the table is there with its options");
         Assert.True(Find(b)!.Find("name") is { Indexed: true, Nullable: false });
+        await Wait.UntilAsync(() => b.Board.All.Any(peer => peer.Databases.GetValueOrDefault("data") is { Connected: true }), "its database is dialled");
         var status = await b.CallAsync(new { operation = "cluster_status" });
         var sockets = status.GetProperty("connections").EnumerateArray().Single().GetProperty("database_sockets").EnumerateArray();
         Assert.Equal(["data", "system"], sockets.Select(socket => socket.GetProperty("database").GetString()).Order());

@@ -46,6 +46,8 @@ public sealed class V5PeerSpecs : ScriptedPeerSpecBase
         await b.InsertAsync("dog", 3, "relayed");
         await peer.UntilAsync(() => peer.Origins.Contains((Key(3), new NodeName(B))));
 
+        // A session follows an edit only once it has heard that its copy is sent.
+        await Wait.UntilAsync(() => a.Board.Find(new NodeName(V5))?.Databases["data"].Sending is { State: "streaming" }, "the session streams");
         await peer.SendAsync(new ControlFrame.SubscriptionUpdate([new NodeName(B)], []));
         // What comes after the edit is known to be after it only by an answer on the same socket.
         await peer.SendAsync(new ControlFrame.OperationRequest(9, "{\"operation\":\"system_information\"}"u8.ToArray()));

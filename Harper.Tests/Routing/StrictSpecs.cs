@@ -104,7 +104,9 @@ public sealed class StrictSpecs(StrictSpecs.Nodes nodes) : IClassFixture<StrictS
             () => Cluster.Nodes.Select(node => RoutedCluster.Stored(node, 1, "moving") is { Alive: true }).SequenceEqual([false, true, false, true]),
             "the record lies in the south alone");
         JsonElement moved = default;
-        await Wait.UntilAsync(async () => (moved = await ReadAsync(Cluster[3], "moving", 1)).TryGetProperty("later", out _), "the last patch has come");
+        await Wait.UntilAsync(
+            async () => (moved = await ReadAsync(Cluster[3], "moving", 1)).TryGetProperty("later", out var later) && later.ValueKind != JsonValueKind.Null,
+            "the last patch has come");
         Assert.Equal(("Rex", "MOVEDS"), (moved.GetProperty("name").GetString(), moved.GetProperty("later").GetString()));
         AssertOnlyIn(north: false, "MOVEDS");
         AssertOnlyIn(north: true, "MOVEDN");
