@@ -23,7 +23,7 @@ internal static class JobProtocol
     /// <summary>From a job to JobsActor: the job's row is durable, and it waits for a place to run.</summary>
     public sealed record Waiting;
 
-    /// <summary>From a job to JobsActor: its work has ended. Sent before its last row is written, so that whoever reads that row finds the place free.</summary>
+    /// <summary>From a job to JobsActor: its work has ended. Sent before its last row is written, so that a reader of that row finds the place free.</summary>
     public sealed record Done : IDeadLetterSuppression;
 
     /// <summary>To a job: begin the work.</summary>
