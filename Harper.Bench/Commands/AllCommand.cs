@@ -11,7 +11,7 @@ internal static class AllCommand
         Description = "Half the records and two rounds in the main table, one round in the others, and growth to 3,000,000 rows: about an hour",
     };
 
-    public static Command Create() => new("all", "Every table of docs/benchmarks.md, with one build; earlier results are dropped") { Quick };
+    public static Command Create() => new("all", "Every table of docs/reference/benchmarks.md, with one build; earlier results are dropped") { Quick };
 
     public static int Execute(BenchSettings settings, ParseResult parse)
     {

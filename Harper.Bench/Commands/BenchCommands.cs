@@ -14,7 +14,7 @@ internal static class BenchCommands
         Recursive = true,
     };
 
-    private static readonly Option<string?> Docs = new("--docs") { Description = "Where benchmarks.md and the folder of results and plots are written: docs of this checkout", Recursive = true };
+    private static readonly Option<string?> Docs = new("--docs") { Description = "Where benchmarks.md and the folder of results and plots are written: docs/reference of this checkout", Recursive = true };
     private static readonly Option<string?> Ours = new("--ours") { Description = "A folder with the harper.dll to be measured; without it this checkout is published, compiled ahead of time", Recursive = true };
     private static readonly Option<bool> Resume = new("--resume") { Description = "Go on with the last run of this command: what it has measured is not measured again", Recursive = true };
 
@@ -71,7 +71,7 @@ internal static class BenchCommands
         var rounds = new Option<int?>("--rounds") { Description = "How often both systems are measured, in alternation (3, quick 2)" };
         var ours = new Option<bool>("--ours-only") { Description = "Leave the original out" };
         var restarts = new Option<int?>("--restarts") { Description = "Restarts of each system; without it 100 of this one and 12 of the original" };
-        var command = new Command("run", "The main table: both systems in alternation; writes docs/benchmarks.md after every row") { names, quick, rounds, ours, restarts };
+        var command = new Command("run", "The main table: both systems in alternation; writes docs/reference/benchmarks.md after every row") { names, quick, rounds, ours, restarts };
         command.SetAction(parse => Guard(() => RunCommand.Execute(new RunOptions(
             Settings(parse), parse.GetValue(names) ?? [], parse.GetValue(quick), parse.GetValue(rounds) ?? (parse.GetValue(quick) ? 2 : 3),
             parse.GetValue(ours), parse.GetValue(restarts)))));

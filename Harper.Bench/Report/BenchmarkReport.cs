@@ -5,7 +5,7 @@ using Harper.Bench.Rows;
 namespace Harper.Bench.Report;
 
 /// <summary>
-/// Writes <c>docs/benchmarks.md</c> and its plots from all results. Only the text between the markers is replaced. The rest is written by hand.
+/// Writes <c>docs/reference/benchmarks.md</c> and its plots from all results. Only the text between the markers is replaced. The rest is written by hand.
 /// </summary>
 internal static class BenchmarkReport
 {

@@ -1,6 +1,6 @@
 namespace Harper.Bench.Report;
 
-/// <summary>Reads the explanation of a plot. It is written by hand, in a file that no command changes: <c>docs/benchmarks/explanations/NAME.md</c>.</summary>
+/// <summary>Reads the explanation of a plot. It is written by hand, in a file that no command changes: <c>docs/reference/benchmarks/explanations/NAME.md</c>.</summary>
 internal static class Explanation
 {
     public static string Of(string plots, string name)

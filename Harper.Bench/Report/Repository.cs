@@ -3,7 +3,7 @@ namespace Harper.Bench.Report;
 /// <summary>The checkout this program was built from: reports go into its docs.</summary>
 internal sealed record Repository(string Root)
 {
-    public string Docs => Path.Combine(Root, "docs");
+    public string Docs => Path.Combine(Root, "docs", "reference");
 
     public static Repository Find()
     {

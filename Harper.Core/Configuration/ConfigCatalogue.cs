@@ -5,7 +5,7 @@ namespace Harper.Core.Configuration;
 
 /// <summary>
 /// Declares every key of the configuration, in the order in which keys are printed. Types, defaults, names in the environment, checks, warnings,
-/// docs/configuration.md and the list of keys that another node may set all come from here. A new key needs one declaration here, and the code that uses its
+/// docs/reference/configuration.md and the list of keys that another node may set all come from here. A new key needs one declaration here, and the code that uses its
 /// value.
 /// </summary>
 public static class ConfigCatalogue
@@ -41,14 +41,14 @@ public static class ConfigCatalogue
     internal static readonly ConfigKey Hubs = Add(new("replication.hubs", Texts)
     {
         Says = "Makes this node a leaf: it exchanges with the nodes of these names alone, dials them, and opens no replication port "
-            + "([hubs-and-leaves.md](hubs-and-leaves.md)). A node that the list names is no leaf. Not in the original",
+            + "([hubs-and-leaves.md](../operate/hubs-and-leaves.md)). A node that the list names is no leaf. Not in the original",
     });
     public static readonly ConfigKey ReplicatedDatabases = Add(new("replication.databases", Databases) { Default = "'*'", Says = "Databases that replicate. Without `system` among them, nodes do not hear of each other" });
     public static readonly ConfigKey Shard = Add(new("replication.shard", Whole) { Max = 65_535, Says = "The number of this node's shard; databases with `sharded: true` replicate between nodes of the same number" });
-    public static readonly ConfigKey ReplicateTo = Add(new("replication.replicateTo", Whole) { Says = "How many copies each record has beside the first, in tables without a rule of their own; 0: one on every node ([sharding.md](sharding.md))" });
+    public static readonly ConfigKey ReplicateTo = Add(new("replication.replicateTo", Whole) { Says = "How many copies each record has beside the first, in tables without a rule of their own; 0: one on every node ([sharding.md](../operate/sharding.md))" });
     public static readonly ConfigKey RepairAfter = Add(new("replication.repairAfter", Duration) { Default = "5m", SetByNodes = true, Says = "How long a node may be away before the others take over its share of spread tables. Not in the original" });
     public static readonly ConfigKey RepairRate = Add(new("replication.repairRate", Whole) { Default = "10000", Min = 100, Max = 10_000_000, SetByNodes = true, Says = "How many records a node moves in a second at most: it sends those of routed tables, and fetches those of other spread tables. Not in the original" });
-    internal static readonly ConfigKey RouteToHolders = Add(new("replication.routeToHolders", Flag) { Default = "true", Says = "Changes of spread tables travel to their holders only, once all members can do that; false: to every node ([sharding.md](sharding.md)). Not in the original" });
+    internal static readonly ConfigKey RouteToHolders = Add(new("replication.routeToHolders", Flag) { Default = "true", Says = "Changes of spread tables travel to their holders only, once all members can do that; false: to every node ([sharding.md](../operate/sharding.md)). Not in the original" });
     public static readonly ConfigKey FailOver = Add(new("replication.failOver", Flag) { Default = "true", Says = "Changes of a node that cannot be reached are taken from the others; false: from that node alone. Also spelled `failover`" });
     public static readonly ConfigKey PingInterval = Add(new("replication.pingInterval", Milliseconds) { Default = "30000", Min = 100, Max = Day, SetByNodes = true, Says = "How often a quiet connection is tried" });
     public static readonly ConfigKey PingTimeout = Add(new("replication.pingTimeout", Milliseconds) { Min = 100, Max = Day, SetByNodes = true, Says = "How long a connection may be silent before it is closed; twice `replication.pingInterval` by default" });
@@ -67,12 +67,12 @@ public static class ConfigCatalogue
         Default = "auto",
         Choices = ["auto", "always", "never"],
         SetByNodes = true,
-        Says = "Whether changes are compressed between nodes of this system. `auto`: on [links](links.md) that are far or limited. Not in the original",
+        Says = "Whether changes are compressed between nodes of this system. `auto`: on [links](../operate/links.md) that are far or limited. Not in the original",
     });
     public static readonly ConfigKey MaxPayload = Add(new("replication.maxPayload", Size) { Default = "100000000", Min = 65_536, Max = 10_000_000_000, Says = "The longest message that is taken from another node" });
     public static readonly ConfigKey RecordConcurrency = Add(new("replication.recordConcurrency", Whole) { Min = 1, Max = 1_000_000, SetByNodes = true, Says = "Transactions of a peer that may wait for the writer at once, at most 1,000; what is in flight is bounded in bytes too" });
-    public static readonly ConfigKey EnableRootCas = Add(new("replication.enableRootCAs", Flag) { Default = "true", Says = "Nodes are believed whose certificates end at a public authority: [security.md](security.md)" });
-    public static readonly ConfigKey ReplicationMtls = Add(new("replication.mtls", Anything) { Below = Verification, Says = "`certificateVerification`: whether authorities are asked what they revoked: [security.md](security.md). `false` changes nothing, peers always show certificates" });
+    public static readonly ConfigKey EnableRootCas = Add(new("replication.enableRootCAs", Flag) { Default = "true", Says = "Nodes are believed whose certificates end at a public authority: [security.md](../operate/security.md)" });
+    public static readonly ConfigKey ReplicationMtls = Add(new("replication.mtls", Anything) { Below = Verification, Says = "`certificateVerification`: whether authorities are asked what they revoked: [security.md](../operate/security.md). `false` changes nothing, peers always show certificates" });
 
     public static readonly ConfigKey OperationsPort = Add(new("operationsApi.network.port", Port) { Default = "9925", Says = "Where the operations API listens" });
     public static readonly ConfigKey OperationsSecurePort = Add(new("operationsApi.network.securePort", Port) { Says = "The same with TLS; it may replace the plain one" });
@@ -83,8 +83,8 @@ public static class ConfigCatalogue
     public static readonly ConfigKey OperationsKeepAlive = Add(new("operationsApi.network.keepAliveTimeout", Milliseconds) { Default = "30000", Min = 1, Max = Day, SetByNodes = true, Says = "How long an idle connection stays open" });
     public static readonly ConfigKey OperationsTimeout = Add(new("operationsApi.network.timeout", Milliseconds) { Default = "120000", Min = 1, Max = Day, SetByNodes = true, Says = "How long an operation may take" });
     public static readonly ConfigKey DomainSocket = Add(new("operationsApi.network.domainSocket", ConfigKind.Path) { Default = RootMark + "/operations-server", Says = "The socket for commands on this machine, which asks for no password and opens to the node's user alone; null: none" });
-    public static readonly ConfigKey OperationsMtls = Add(new("operationsApi.network.mtls", Anything) { Below = ClientCertificates, Says = "true, false or a section: clients of the secure port show certificates: [security.md](security.md)" });
-    public static readonly ConfigKey WebConsole = Add(new("operationsApi.console", Flag) { Default = "true", Says = "Browsers get [the console](console.md) on the operations port" });
+    public static readonly ConfigKey OperationsMtls = Add(new("operationsApi.network.mtls", Anything) { Below = ClientCertificates, Says = "true, false or a section: clients of the secure port show certificates: [security.md](../operate/security.md)" });
+    public static readonly ConfigKey WebConsole = Add(new("operationsApi.console", Flag) { Default = "true", Says = "Browsers get [the console](../operate/console.md) on the operations port" });
     public static readonly ConfigKey OriginalSysInfo = Add(new("operationsApi.originalSysInfo", Flag) { Default = "false", Says = "`system_information` has the original's types, as [the Go SDK](clients.md#the-go-sdk) needs them" });
     public static readonly ConfigKey OperationsTls = Add(new("operationsApi.tls", Anything) { Below = CertificateFiles, Says = "As `tls`, for the operations API alone" });
 
@@ -100,7 +100,7 @@ public static class ConfigCatalogue
     public static readonly ConfigKey MaxHeaderSize = Add(new("http.maxHeaderSize", Whole) { Default = "16394", Min = 1024, Max = 1_048_576, SetByNodes = true, Says = "Bytes that the headers of a request may have" });
     public static readonly ConfigKey HttpMtls = Add(new("http.mtls", Anything) { Below = ClientCertificates, Says = "As `operationsApi.network.mtls`, for REST" });
 
-    internal static readonly ConfigKey MqttPort = Add(new("mqtt.network.port", Port) { Says = "Where [MQTT](mqtt.md) listens, usually 1883. Unlike in the original, none is open by default" });
+    internal static readonly ConfigKey MqttPort = Add(new("mqtt.network.port", Port) { Says = "Where [MQTT](../guides/mqtt.md) listens, usually 1883. Unlike in the original, none is open by default" });
     internal static readonly ConfigKey MqttSecurePort = Add(new("mqtt.network.securePort", Port) { Says = "The same with TLS, usually 8883" });
     internal static readonly ConfigKey MqttMtls = Add(new("mqtt.network.mtls", Anything) { Below = ClientCertificates, Says = "As `operationsApi.network.mtls`, for MQTT" });
     internal static readonly ConfigKey MqttWebSocket = Add(new("mqtt.webSocket", Flag) { Default = "true", Says = "The ports of REST take WebSockets with the subprotocol `mqtt`" });
@@ -145,10 +145,10 @@ public static class ConfigCatalogue
     public static readonly ConfigKey LogFailed = Add(new("logging.auditAuthEvents.logFailed", Flag) { Default = "false", SetByNodes = true, Says = "Failed log-ins are logged" });
     public static readonly ConfigKey LogSuccessful = Add(new("logging.auditAuthEvents.logSuccessful", Flag) { Default = "false", SetByNodes = true, Says = "Log-ins are logged" });
 
-    public static readonly ConfigKey AnalyticsPeriod = Add(new("analytics.aggregatePeriod", Anything) { Default = "60", Says = "Seconds that one row of `get_analytics` sums up; -1: no analytics: [monitoring.md](monitoring.md#analytics)" });
+    public static readonly ConfigKey AnalyticsPeriod = Add(new("analytics.aggregatePeriod", Anything) { Default = "60", Says = "Seconds that one row of `get_analytics` sums up; -1: no analytics: [monitoring.md](../operate/monitoring.md#analytics)" });
     public static readonly ConfigKey AnalyticsRetention = Add(new("analytics.retention", Duration) { Default = "30d", Says = "How long analytics are kept. Not in the original" });
     public static readonly ConfigKey AnalyticsMaxSize = Add(new("analytics.maxSize", Size) { Default = "1G", Min = 1L << 20, Says = "What analytics may take on the disk; beyond it the oldest days go. Not in the original" });
-    public static readonly ConfigKey TelemetryEndpoint = Add(new("telemetry.endpoint", Text) { Says = "The OpenTelemetry collector that gets traces and metrics, such as `http://collector:4318`: [monitoring.md](monitoring.md#opentelemetry). Not in the original" });
+    public static readonly ConfigKey TelemetryEndpoint = Add(new("telemetry.endpoint", Text) { Says = "The OpenTelemetry collector that gets traces and metrics, such as `http://collector:4318`: [monitoring.md](../operate/monitoring.md#opentelemetry). Not in the original" });
     public static readonly ConfigKey TraceOneIn = Add(new("telemetry.traceOneIn", Whole) { Default = "100", Says = "One in so many requests without a `traceparent` is traced; 0: none. Not in the original" });
     public static readonly ConfigKey MetricsInterval = Add(new("telemetry.metricsInterval", Milliseconds) { Default = "30000", Max = Day, Says = "How often the collector gets metrics, at most once a second; 0: never. Not in the original" });
 
@@ -158,18 +158,18 @@ public static class ConfigCatalogue
     public static readonly ConfigKey Engine = Add(new("storage.engine", Choice) { Default = "rocksdb", Choices = ["rocksdb", "lmdb"], Says = "RocksDB, whatever stands here" });
     public static readonly ConfigKey BackupPath = Add(new("storage.backupPath", ConfigKind.Path) { Default = RootMark + "/backup", Says = "Where backups go, and the previous configuration file before a change" });
 
-    public static readonly ConfigKey BackupSchedule = Add(new("storage.backupSchedule", Text) { Says = "When the node takes and checks a backup: a cron expression in UTC, such as `30 2 * * *` or `@daily`: [backups.md](backups.md). Not in the original" });
+    public static readonly ConfigKey BackupSchedule = Add(new("storage.backupSchedule", Text) { Says = "When the node takes and checks a backup: a cron expression in UTC, such as `30 2 * * *` or `@daily`: [backups.md](../operate/backups.md). Not in the original" });
     public static readonly ConfigKey BackupKeep = Add(new("storage.backupKeep", Whole) { Default = "7", Min = 1, Max = 10_000, Says = "How many scheduled backups are kept. Not in the original" });
     public static readonly ConfigKey DatabasePath = Add(new("databases.*.path", ConfigKind.Path) { Says = "The folder of one database. In the environment: `DATABASES={\"data\": {\"path\": \"/fast/data\"}}`" });
 
-    public static readonly ConfigKey LoadNetworks = Add(new("bulkLoad.allowedNetworks", Networks) { Default = "[]", Says = "Where `csv_url_load` may fetch from besides public addresses: [security.md](security.md). Not in the original" });
-    public static readonly ConfigKey ComponentsRoot = Add(new("componentsRoot", ConfigKind.Path) { Default = RootMark + "/components", Says = "The folder of the applications: [applications.md](applications.md)" });
+    public static readonly ConfigKey LoadNetworks = Add(new("bulkLoad.allowedNetworks", Networks) { Default = "[]", Says = "Where `csv_url_load` may fetch from besides public addresses: [security.md](../operate/security.md). Not in the original" });
+    public static readonly ConfigKey ComponentsRoot = Add(new("componentsRoot", ConfigKind.Path) { Default = RootMark + "/components", Says = "The folder of the applications: [applications.md](../guides/applications.md)" });
     public static readonly ConfigKey DeploymentFromPeers = Add(new("deployment.fromPeers", Choice) { Default = "sandboxed", Choices = ["none", "sandboxed", "all"], Says = "Which components other nodes may deploy here. `all` includes code for .NET and `install_command`, which can do all that the node can. Not in the original" });
     public static readonly ConfigKey KeptPayloadSize = Add(new("deployment.payloadRetention.maxSize", Size) { Default = "10M", Min = 0, SetByNodes = true, Says = "The largest payload that is kept for `get_deployment_payload`" });
     public static readonly ConfigKey RestartTimeout = Add(new("deployment.restartTimeout", Duration) { Default = "5m", SetByNodes = true, Says = "How long a rolling restart waits for a node to come back, and again for it to catch up. Not in the original" });
     public static readonly ConfigKey Tls = Add(new("tls", Anything) { Below = CertificateFiles, Says = "Certificates of your own, an object or a list of them: see above" });
 
-    public static readonly ConfigKey ScriptIsolates = Add(new("javascript.maxIsolates", Whole) { Default = "4", Min = 1, Max = 256, Says = "How many copies of one application's code may run at once: [javascript.md](javascript.md). Not in the original" });
+    public static readonly ConfigKey ScriptIsolates = Add(new("javascript.maxIsolates", Whole) { Default = "4", Min = 1, Max = 256, Says = "How many copies of one application's code may run at once: [javascript.md](../guides/javascript.md). Not in the original" });
     public static readonly ConfigKey ScriptMemory = Add(new("javascript.maxMemory", Size) { Default = "256M", Min = 32 << 20, Max = 8L << 30, Says = "The memory of each copy" });
     public static readonly ConfigKey ScriptRunTime = Add(new("javascript.maxRunTime", Milliseconds) { Default = "5s", Min = 100, Max = int.MaxValue, Says = "How long code may run without waiting" });
     public static readonly ConfigKey ScriptTimeout = Add(new("javascript.timeout", Milliseconds) { Default = "60s", Min = 1000, Max = int.MaxValue, Says = "How long code may take to answer, with its waits" });

@@ -75,7 +75,7 @@ public sealed record ConfigKey(string Path, ConfigKind Kind)
 
     public ConfigService Service { get; init; }
 
-    /// <summary>Describes the key in a sentence of Markdown, for docs/configuration.md and <c>harper config keys</c>.</summary>
+    /// <summary>Describes the key in a sentence of Markdown, for docs/reference/configuration.md and <c>harper config keys</c>.</summary>
     public string Says { get; init; } = "";
 
     /// <summary>
@@ -101,7 +101,7 @@ public sealed record ConfigKey(string Path, ConfigKind Kind)
 
     public bool HasWildcard => Path.Contains('*');
 
-    /// <summary>The values that the key can have, in words for messages and docs/configuration.md.</summary>
+    /// <summary>The values that the key can have, in words for messages and docs/reference/configuration.md.</summary>
     public string Allowed => Kind switch
     {
         ConfigKind.Text => "a text",

@@ -31,7 +31,7 @@ public enum HolderTopic : byte
     Routed,
 }
 
-/// <summary>What one node asks another about spread tables. docs/wire-protocol.md has the bytes; <see cref="HolderAnswer"/> has those of the answers.</summary>
+/// <summary>What one node asks another about spread tables. docs/internals/wire-protocol.md has the bytes; <see cref="HolderAnswer"/> has those of the answers.</summary>
 public sealed record HolderQuestion(HolderTopic Topic, DatabaseName Database, TableName Table)
 {
     /// <summary>The most keys of a question, and the most places of an answer.</summary>

@@ -6,7 +6,7 @@ namespace Harper.Core.Wire;
 /// </summary>
 public static class WireCapabilities
 {
-    /// <summary>Checksummed messages of several transactions, with positions, gap detection and stubs (docs/wire-protocol.md).</summary>
+    /// <summary>Checksummed messages of several transactions, with positions, gap detection and stubs (docs/internals/wire-protocol.md).</summary>
     public const string Batches = "batches-1";
 
     /// <summary>Messages above 1 MiB travel in parts.</summary>

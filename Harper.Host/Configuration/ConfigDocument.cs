@@ -4,7 +4,7 @@ using Harper.Core.Configuration;
 
 namespace Harper.Host.Configuration;
 
-/// <summary>Writes the catalogue of keys for people: the tables of docs/configuration.md, and the output of <c>harper config keys</c>.</summary>
+/// <summary>Writes the catalogue of keys for people: the tables of docs/reference/configuration.md, and the output of <c>harper config keys</c>.</summary>
 internal static partial class ConfigDocument
 {
     public static string Markdown()
@@ -24,7 +24,7 @@ internal static partial class ConfigDocument
         {
             var says = key.Service switch
             {
-                ConfigService.Served => Link().Replace(key.Says, "docs/$1").Replace("`", "", StringComparison.Ordinal) + ".",
+                ConfigService.Served => Link().Replace(key.Says, FromTheRoot).Replace("`", "", StringComparison.Ordinal) + ".",
                 ConfigService.NotYet => "Not served yet.",
                 _ => "Accepted, without effect.",
             };
@@ -34,6 +34,10 @@ internal static partial class ConfigDocument
             output.WriteLine($"    {key.Allowed}{(key.Default is null ? "" : $"; by default {key.Default}")}{(key.HasWildcard ? "" : $"; {key.FlatName} in the environment")}");
         }
     }
+
+    /// <summary>The links of a key are written for its page in docs/reference.</summary>
+    private static string FromTheRoot(Match link) =>
+        link.Groups[1].Value.StartsWith("../", StringComparison.Ordinal) ? "docs/" + link.Groups[1].Value[3..] : "docs/reference/" + link.Groups[1].Value;
 
     private static string Names(ConfigService service) =>
         string.Join(", ", ConfigCatalogue.Keys.Where(key => key.Service == service).Select(key => $"`{key.Path}`").Order(StringComparer.Ordinal));

@@ -4,12 +4,12 @@ using Xunit;
 
 namespace Harper.Tests.Architecture;
 
-/// <summary>docs/requirements.md says which specs prove which requirement; it must leave none out, and not speak of what is not there.</summary>
+/// <summary>docs/internals/requirements.md says which specs prove which requirement; it must leave none out, and not speak of what is not there.</summary>
 public sealed partial class RequirementTableSpecs
 {
     private static readonly (string Area, int Number, string Proof)[] Rows =
     [
-        .. File.ReadLines(Path.Combine(Repository.Root, "docs", "requirements.md")).Select(line => Row().Match(line)).Where(match => match.Success)
+        .. File.ReadLines(Path.Combine(Repository.Root, "docs", "internals", "requirements.md")).Select(line => Row().Match(line)).Where(match => match.Success)
             .Select(match => (match.Groups[1].Value, int.Parse(match.Groups[2].Value), match.Groups[3].Value)),
     ];
 

@@ -4,13 +4,13 @@ using Xunit;
 
 namespace Harper.Tests.Architecture;
 
-/// <summary>docs/rules.md says which specs prove which rule; it must not speak of what is not there.</summary>
+/// <summary>docs/internals/rules.md says which specs prove which rule; it must not speak of what is not there.</summary>
 public sealed partial class RuleTableSpecs
 {
     [Fact]
     public void Every_rule_should_name_specs_that_exist()
     {
-        var rows = File.ReadLines(Path.Combine(Repository.Root, "docs", "rules.md")).Select(line => Row().Match(line)).Where(match => match.Success).ToList();
+        var rows = File.ReadLines(Path.Combine(Repository.Root, "docs", "internals", "rules.md")).Select(line => Row().Match(line)).Where(match => match.Success).ToList();
         Assert.Equal(Enumerable.Range(1, 51), rows.Select(row => int.Parse(row.Groups[1].Value)));
         foreach (var row in rows)
         {

@@ -11,7 +11,7 @@ using Xunit;
 namespace Harper.Tests.Cluster;
 
 /// <summary>
-/// A peer that speaks as v5 does (section 5 of docs/wire-protocol.md): it dials us and we dial it. Proves rules 14, 18 and 22 with it: exclusion lists and
+/// A peer that speaks as v5 does (section 5 of docs/internals/wire-protocol.md): it dials us and we dial it. Proves rules 14, 18 and 22 with it: exclusion lists and
 /// their edits, markers of copies, true origins, the acknowledged setup, references that are read and never sent, and its closes with 1011.
 /// </summary>
 public sealed class V5PeerSpecs : ScriptedPeerSpecBase

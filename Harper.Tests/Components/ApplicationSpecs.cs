@@ -4,7 +4,7 @@ using Xunit;
 
 namespace Harper.Tests.Components;
 
-/// <summary>The application of docs/applications.md as it stands there, the template, and resources in C#.</summary>
+/// <summary>The application of docs/guides/applications.md as it stands there, the template, and resources in C#.</summary>
 public sealed partial class ApplicationSpecs(OneNode fixture) : IClassFixture<OneNode>
 {
     private const string Probe = """
@@ -35,7 +35,7 @@ public sealed partial class ApplicationSpecs(OneNode fixture) : IClassFixture<On
         }
         """;
 
-    private static readonly string Page = File.ReadAllText(Path.Combine(Repository.Root, "docs", "applications.md"));
+    private static readonly string Page = File.ReadAllText(Path.Combine(Repository.Root, "docs", "guides", "applications.md"));
 
     private readonly ComponentNode _node = fixture.Node;
 

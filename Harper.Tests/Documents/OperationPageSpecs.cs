@@ -5,10 +5,10 @@ using Xunit;
 
 namespace Harper.Tests.Documents;
 
-/// <summary>docs/operations.md names every operation for users, and its examples run as they stand.</summary>
+/// <summary>docs/reference/operations.md names every operation for users, and its examples run as they stand.</summary>
 public sealed partial class OperationPageSpecs
 {
-    private static readonly string Page = File.ReadAllText(Path.Combine(Repository.Root, "docs", "operations.md"));
+    private static readonly string Page = File.ReadAllText(Path.Combine(Repository.Root, "docs", "reference", "operations.md"));
 
     [Fact]
     public async Task The_page_should_name_every_operation_and_its_examples_should_work()

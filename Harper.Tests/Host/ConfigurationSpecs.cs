@@ -271,7 +271,7 @@ public sealed class ConfigurationSpecs : IDisposable
     [Fact]
     public void The_document_should_hold_the_catalogue()
     {
-        var file = Path.Combine(Support.Repository.Root, "docs", "configuration.md");
+        var file = Path.Combine(Support.Repository.Root, "docs", "reference", "configuration.md");
         var text = File.ReadAllText(file);
         var start = text.IndexOf('\n', text.IndexOf("<!-- keys", StringComparison.Ordinal)) + 1;
         var end = text.IndexOf("<!-- /keys", StringComparison.Ordinal);

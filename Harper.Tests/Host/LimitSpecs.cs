@@ -3,7 +3,7 @@ using Xunit;
 
 namespace Harper.Tests.Host;
 
-/// <summary>Goes past the limits of requests and names in docs/limits.md, and sees a refusal that names each.</summary>
+/// <summary>Goes past the limits of requests and names in docs/reference/limits.md, and sees a refusal that names each.</summary>
 public sealed class LimitSpecs(KennelNode kennel) : IClassFixture<KennelNode>
 {
     /// <summary>Only the length is claimed, so the refusal comes before any of the body.</summary>

@@ -81,7 +81,7 @@ public sealed partial class PackageSpecs(Packages packages) : IClassFixture<Pack
     [Fact]
     public async Task The_first_page_of_the_manual_should_be_a_true_transcript()
     {
-        var page = File.ReadAllText(Path.Combine(Repository.Root, "docs", "getting-started.md")).Replace("127.0.0.", "127.17.3.", StringComparison.Ordinal);
+        var page = File.ReadAllText(Path.Combine(Repository.Root, "docs", "start", "getting-started.md")).Replace("127.0.0.", "127.17.3.", StringComparison.Ordinal);
         var steps = Step().Matches(page);
         Assert.True(steps.Count > 8);
         await Shell.RunAsync(packages.Folder.Below("first"), $"ln -s '{Repository.Root}/Harper.Host' .\n" + """
@@ -118,7 +118,7 @@ public sealed partial class PackageSpecs(Packages packages) : IClassFixture<Pack
     public async Task A_program_should_reach_a_node_with_the_client_alone(string source)
     {
         await using var node = await SecuredNode.StartAsync("127.17.3.9");
-        var example = File.ReadAllText(Path.Combine(Repository.Root, "docs", "dotnet.md")).Split("```csharp")[1].Split("```")[0];
+        var example = File.ReadAllText(Path.Combine(Repository.Root, "docs", "guides", "dotnet.md")).Split("```csharp")[1].Split("```")[0];
         var program = example.Replace("127.0.0.2", "127.17.3.9", StringComparison.Ordinal).Replace("args[0]", $"\"{SecuredNode.Password}\"", StringComparison.Ordinal);
         Assert.Contains("Dog { Id = rex, Name = Rex, Age = 4 }", await RunProgramAsync(source, "Harper.Client", program));
     }

@@ -98,7 +98,7 @@ internal sealed class Dice(int seed)
             ("count", true) => new Filter.Comparison(table.IsDeclared && OneIn(3) ? "twice" : field.Name, ordered, Value(field)),
             ("day", true) => new Filter.Comparison(field.Name, ordered, Value(field)),
             ("open", true) => new Filter.Comparison(field.Name, Pick("eq", "ne"), Value(field)),
-            // Two bounds on a list must be met by one element (docs/differences.md), which the model does not know. So a bound on a list stands alone.
+            // Two bounds on a list must be met by one element (docs/reference/differences.md), which the model does not know. So a bound on a list stands alone.
             ("tags", true) => new Filter.Comparison(field.Name, depth == Depth ? Pick("eq", "lt", "gt") : "eq", Json.Of(Pick("a", "m"))),
             ("address", true) => new Filter.Comparison("address.zip", ordered, Json.Of(Pick(1, 2))),
             ("teamId", true) => new Filter.Comparison("team.count", ordered, Value(Shop.Count)),

@@ -5,7 +5,7 @@ using Xunit;
 
 namespace Harper.Tests.Model;
 
-/// <summary>Generated histories run against a model of the whole product and against real nodes (docs/model.md).</summary>
+/// <summary>Generated histories run against a model of the whole product and against real nodes (docs/internals/model.md).</summary>
 public sealed class ProductModelSpecs(Searcher searcher) : IClassFixture<Searcher>
 {
     private static readonly string? Seeds = Environment.GetEnvironmentVariable("HARPER_MODEL_SEEDS");

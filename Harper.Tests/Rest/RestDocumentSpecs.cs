@@ -5,14 +5,14 @@ using Xunit;
 
 namespace Harper.Tests.Rest;
 
-/// <summary>The page docs/rest.md as a new user takes it: its schema, and its lines pasted into a shell one after the other.</summary>
+/// <summary>The page docs/guides/rest.md as a new user takes it: its schema, and its lines pasted into a shell one after the other.</summary>
 [StartsProcesses]
 public sealed partial class RestDocumentSpecs
 {
     [Fact]
     public async Task The_examples_should_work_as_pasted()
     {
-        var page = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs", "rest.md"), TestContext.Current.CancellationToken);
+        var page = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs", "guides", "rest.md"), TestContext.Current.CancellationToken);
         await using var node = await RestNode.StartAsync("127.0.50.21", Schema().Match(page).Groups[1].Value);
         var lines = string.Concat(Shell().Matches(page).Select(block => block.Groups[1].Value)).Replace("localhost:", "127.0.50.21:", StringComparison.Ordinal);
         var start = new ProcessStartInfo("bash") { RedirectStandardOutput = true, RedirectStandardError = true };

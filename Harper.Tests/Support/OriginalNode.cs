@@ -55,7 +55,7 @@ internal sealed class OriginalNode : NodeProcess
     /// <summary>The folder of the installation.</summary>
     public static string Installation { get; } = Processes.InstallationOf("Original");
 
-    /// <summary>Another release that runs in its place, and the Node.js that it needs (docs/developing.md).</summary>
+    /// <summary>Another release that runs in its place, and the Node.js that it needs (docs/internals/developing.md).</summary>
     private static (string Node, string Program)? Other { get; } =
         Environment.GetEnvironmentVariable("HARPER_ORIGINAL") is { Length: > 0 } program ? (Environment.GetEnvironmentVariable("HARPER_ORIGINAL_NODE") ?? "node", program) : null;
 

@@ -3,7 +3,7 @@ using Harper.Core.Identity;
 namespace Harper.Tests.V5;
 
 /// <summary>
-/// A node of 4.7 that is played, with the habits that docs/wire-protocol.md lists: one log whose positions are times of its clock, an entry also for a change
+/// A node of 4.7 that is played, with the habits that docs/internals/wire-protocol.md lists: one log whose positions are times of its clock, an entry also for a change
 /// that it has already, and rows that a late patch makes as old as itself.
 /// </summary>
 internal sealed class Original4Node(string name) : ScriptedNode(name)

@@ -37,7 +37,7 @@ install -D -m 644 $completion/harper.bash "$tree/usr/share/bash-completion/compl
 install -D -m 644 $completion/harper.zsh "$tree/usr/share/zsh/vendor-completions/_harper"
 install -D -m 644 $completion/harper.fish "$tree/usr/share/fish/vendor_completions.d/harper.fish"
 install -D -m 644 deploy/debian/lintian-overrides "$tree/usr/share/lintian/overrides/harper-dotnet"
-install -m 644 docs/*.md "$documents"
+(cd docs && find . -name '*.md' -not -path '*/explanations/*' -exec install -D -m 644 {} "$documents/{}" \;)
 cat NOTICE - > "$documents/copyright" <<END
 
 The licence is in /usr/share/common-licenses/Apache-2.0, and those of the libraries are in /usr/lib/harper/licenses.
@@ -45,7 +45,7 @@ END
 gzip -9n > "$documents/changelog.gz" <<END
 harper-dotnet ($version) stable; urgency=medium
 
-  * Version $version. installing.md says how to upgrade.
+  * Version $version. start/installing.md says how to upgrade.
 
  -- $maintainer  $(date -R -d "@${SOURCE_DATE_EPOCH:-$(date +%s)}")
 END

@@ -1,4 +1,4 @@
-# Alert rules for Prometheus; docs/monitoring.md says how to use them.
+# Alert rules for Prometheus; docs/operate/monitoring.md says how to use them.
 groups:
   - name: harper
     rules:

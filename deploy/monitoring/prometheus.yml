@@ -1,4 +1,4 @@
-# A configuration of Prometheus for one cluster; docs/monitoring.md says how to make its user.
+# A configuration of Prometheus for one cluster; docs/operate/monitoring.md says how to make its user.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s

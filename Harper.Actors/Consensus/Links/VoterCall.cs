@@ -1,6 +1,6 @@
 namespace Harper.Actors.Consensus;
 
-/// <summary>The first byte of a message to another voter. Its number follows, which the answer repeats (docs/wire-protocol.md).</summary>
+/// <summary>The first byte of a message to another voter. Its number follows, which the answer repeats (docs/internals/wire-protocol.md).</summary>
 internal enum VoterCall : byte
 {
     Greet = 1,

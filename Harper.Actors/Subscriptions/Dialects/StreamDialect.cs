@@ -9,7 +9,7 @@ using Harper.Core.Wire.Control;
 
 namespace Harper.Actors.Subscriptions;
 
-/// <summary>What the readers of a stream do differently from one dialect to another (docs/sessions.md). Each stream has its own.</summary>
+/// <summary>What the readers of a stream do differently from one dialect to another (docs/internals/sessions.md). Each stream has its own.</summary>
 internal abstract class StreamDialect(SubscriptionSource source, SubscriptionWork work, bool batchesContents)
 {
     public SubscriptionOutput Output { get; } = new(source, batchesContents);

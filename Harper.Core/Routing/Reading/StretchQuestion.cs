@@ -7,7 +7,7 @@ using Harper.Core.Sql.Sharing;
 
 namespace Harper.Core.Routing;
 
-/// <summary>Asks a node for the next stretch of a scan of a routed table. docs/wire-protocol.md has the bytes.</summary>
+/// <summary>Asks a node for the next stretch of a scan of a routed table. docs/internals/wire-protocol.md has the bytes.</summary>
 /// <param name="Walk">With an empty attribute it goes through the keys, and its places have no value.</param>
 internal sealed record StretchQuestion(IndexWalk Walk)
 {

@@ -4,7 +4,7 @@ using Harper.Core.Wire.Control;
 namespace Harper.Core.Sessions;
 
 /// <summary>
-/// How one kind of peer speaks the protocol. The handshake chooses the dialect, and shared code asks it wherever peers differ (docs/sessions.md).
+/// How one kind of peer speaks the protocol. The handshake chooses the dialect, and shared code asks it wherever peers differ (docs/internals/sessions.md).
 /// </summary>
 internal sealed class Dialect
 {

@@ -28,7 +28,7 @@ function resolve(specifier, from, kind = 'import') {
 	const file = findFile(specifier, from ?? '/app/resources.js', kind);
 	if (/\.(node|[jt]sx)$/.test(file)) throw new Error(`${file} cannot be loaded: JSX must be compiled first, and native modules do not run here`);
 	if (file) return file;
-	const where = /^[./]/.test(specifier) ? "it is not in the application's folder" : 'it is neither in node_modules nor among the modules of Node.js that run here (docs/javascript.md)';
+	const where = /^[./]/.test(specifier) ? "it is not in the application's folder" : 'it is neither in node_modules nor among the modules of Node.js that run here (docs/guides/javascript.md)';
 	throw Object.assign(new Error(`Cannot find module '${specifier}', which ${from} needs: ${where}`), { code: 'MODULE_NOT_FOUND' });
 }
 

@@ -78,7 +78,7 @@ internal sealed class ExpectedCluster(string names)
         return isTaken;
     }
 
-    /// <summary>The node that takes a write decides what it becomes, and when the record expires (docs/schemas.md).</summary>
+    /// <summary>The node that takes a write decides what it becomes, and when the record expires (docs/guides/schemas.md).</summary>
     public void Apply(char node, Write write)
     {
         var (table, key) = (write.Table, write.Key!);

@@ -24,7 +24,7 @@ function withPlaces(error) {
 }
 
 const absent = (what) => () => {
-	throw new HarperError(501, `${what} is not available on this node (docs/javascript.md)`);
+	throw new HarperError(501, `${what} is not available on this node (docs/guides/javascript.md)`);
 };
 
 module.exports = { HarperError, fromHost, withPlaces, absent };
