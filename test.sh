@@ -26,6 +26,10 @@ install() {
   local missing=() program
   command -v "${CHROMIUM:-chromium}" >/dev/null || missing+=(chromium)
   for program in curl git npm openssl; do command -v $program >/dev/null || missing+=($program); done
+  # Specs compare with these: a bridge of MQTT, a reader of workbooks, and days and times in SQL.
+  PATH=$PATH:/usr/sbin command -v mosquitto >/dev/null || missing+=(mosquitto)
+  /usr/bin/python3 -c 'import openpyxl' 2>/dev/null || missing+=(python3-openpyxl)
+  compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null || missing+=(postgresql)
   if [ ${#missing[@]} -gt 0 ]; then
     [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null || { echo "please install: ${missing[*]}" >&2; return 1; }
     (apt-get update -qq && apt-get install -y -qq --no-install-recommends "${missing[@]}") >/dev/null || { echo "could not install ${missing[*]}" >&2; return 1; }
