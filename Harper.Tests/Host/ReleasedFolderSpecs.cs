@@ -10,12 +10,15 @@ namespace Harper.Tests.Host;
 
 /// <summary>
 /// What released builds stored opens, and gives the answers that it gave there. Each archive holds the root folder of such a node, questions to its operations
-/// API or its REST port, and what it answered.
+/// API or its REST port, and what it answered, with the status if that was a refusal.
 /// </summary>
 public sealed class ReleasedFolderSpecs
 {
     private static readonly string[] Changing =
         ["__createdtime__", "__updatedtime__", "birthtime", "db_audit_size", "db_size", "last_updated_record", "mtime", "table_size"];
+
+    /// <summary>A voter and a strict place are stored under the name of their node, so such a folder opens under that name.</summary>
+    private static readonly Dictionary<string, string> Names = new() { ["355cc100.tar.gz"] = "127.0.0.41" };
 
     private static string Folder => Path.Combine(Repository.Root, "Harper.Tests", "Storage", "Released");
 
@@ -25,7 +28,7 @@ public sealed class ReleasedFolderSpecs
     [MemberData(nameof(Archives))]
     public async Task A_folder_of_a_released_build_should_give_the_same_answers(string archive)
     {
-        await using var node = new ComponentNode($"{Loopback.TakePrefix()}.1");
+        await using var node = new ComponentNode(Names.GetValueOrDefault(archive) ?? $"{Loopback.TakePrefix()}.1");
         var root = Directory.CreateDirectory(node.Folder.Below("hdb")).FullName;
         await using (var packed = File.OpenRead(Path.Combine(Folder, archive)))
         await using (var unpacked = new GZipStream(packed, CompressionMode.Decompress))
@@ -44,7 +47,8 @@ public sealed class ReleasedFolderSpecs
             var isRest = question.TryGetProperty("path", out var asked);
             if (!isRest) asked = question.GetProperty("operation");
             var text = await (isRest ? node.AskAsync(asked.GetString()!) : node.TryAsync(asked));
-            Assert.True(text.StartsWith("200 ", StringComparison.Ordinal), $"{asked}: {text}");
+            var status = question.TryGetProperty("status", out var refused) ? refused.GetInt32() : 200;
+            Assert.True(text.StartsWith($"{status} ", StringComparison.Ordinal), $"{asked}: {text}");
             using var body = JsonDocument.Parse(text[4..]);
             var (answer, given) = (Rows(question.GetProperty("answer")), Rows(body.RootElement));
             Assert.True(answer.SequenceEqual(given), $"{asked}: {answer.Count} rows became {given.Count}\n{Some(answer, given)}\n{Some(given, answer)}");
