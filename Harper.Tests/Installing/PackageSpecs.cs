@@ -137,13 +137,22 @@ public sealed partial class PackageSpecs(Packages packages) : IClassFixture<Pack
     }
 
     /// <summary>The analyzers of the build stand for the trimmer in the usual run, which only looks at the package.</summary>
-    [Theory, InlineData("8", "PublishTrimmed"), InlineData("10", "PublishAot")]
-    public async Task The_client_should_serve_programs_without_reflection(string version, string mode)
+    [Theory, InlineData("8"), InlineData("10")]
+    public async Task The_client_should_be_marked_as_trimmable(string version)
     {
-        using (var package = ZipFile.OpenRead(Path.Combine(packages.Feed, $"Harper.Client.{Harper.Host.Version.Text}.nupkg")))
-        using (var assembly = new StreamReader(package.GetEntry($"lib/net{version}.0/Harper.Client.dll")!.Open()))
-            Assert.Contains("IsTrimmable", await assembly.ReadToEndAsync());
-        if (!LongRun.IsOn) return;
+        using var package = ZipFile.OpenRead(Path.Combine(packages.Feed, $"Harper.Client.{Harper.Host.Version.Text}.nupkg"));
+        using var assembly = new StreamReader(package.GetEntry($"lib/net{version}.0/Harper.Client.dll")!.Open());
+        Assert.Contains("IsTrimmable", await assembly.ReadToEndAsync());
+    }
+
+    [LongRunFact]
+    public Task The_client_should_serve_a_trimmed_program() => RunWithoutReflectionAsync("8", "PublishTrimmed");
+
+    [LongRunFact]
+    public Task The_client_should_serve_a_native_program() => RunWithoutReflectionAsync("10", "PublishAot");
+
+    private async Task RunWithoutReflectionAsync(string version, string mode)
+    {
         await using var node = await SecuredNode.StartAsync("127.17.3.10");
         var output = await RunProgramAsync(
             "package", "Harper.Client", Program("TrimmedProgram.txt"),
@@ -153,13 +162,17 @@ public sealed partial class PackageSpecs(Packages packages) : IClassFixture<Pack
         Assert.Contains($".NET {version}: 5, 1, Rex5, 0.3, Total {{ IsOld = False, Count = 2 }}, Small, 5, Rex, number", output);
     }
 
-    /// <summary>The usual run only starts the node as the hosting package does, because Aspire's orchestrator is a large download.</summary>
     [Fact]
-    public async Task An_app_host_should_start_a_cluster_of_three()
+    public async Task The_program_that_an_app_host_starts_should_tell_its_version()
     {
         var built = Path.Combine(AppContext.BaseDirectory, "harper-node", "harper.dll");
         Assert.Contains(Harper.Host.Version.Text, await Shell.RunAsync(packages.Folder.Path, $"dotnet '{built}' version"));
-        if (!LongRun.IsOn) return;
+    }
+
+    /// <summary>Aspire's orchestrator is too large a download for the usual run.</summary>
+    [LongRunFact]
+    public async Task An_app_host_should_start_a_cluster_of_three()
+    {
         // The orchestrator looks for a container engine, which it does not need and must not find.
         var output = await RunProgramAsync("package", "Harper.Aspire.Hosting", Program("AppHostProgram.txt"), "", "<NoWarn>ASPIRE010</NoWarn>", """
             dotnet build -o out; mkdir path; ln -s "$(command -v dotnet)" path

@@ -14,11 +14,10 @@ public sealed class StartTimeSpecs : IAsyncDisposable
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
     [Fact]
-    public async Task All_that_is_newer_should_come_and_what_is_older_only_where_an_original_asks_for_it()
-    {
-        await JoinAsync(weAdd: true);
-        if (LongRun.IsOn) await JoinAsync(weAdd: false);
-    }
+    public Task A_node_of_ours_should_get_only_what_is_newer_than_its_start_time() => JoinAsync(weAdd: true);
+
+    [LongRunFact]
+    public Task An_original_should_get_what_is_older_than_its_start_time_too() => JoinAsync(weAdd: false);
 
     private async Task JoinAsync(bool weAdd)
     {
