@@ -18,6 +18,7 @@ public sealed class RefusalLog(TimeProvider time)
     private readonly Lock _gate = new();
     private readonly Dictionary<IPAddress, Told> _told = [];
     private Told _others;
+    private long? _oldest;
 
     /// <summary>
     /// Counts a refusal. Null: write no line. Otherwise write one that says how many refusals there were since the last line, besides this one.
@@ -52,8 +53,12 @@ public sealed class RefusalLog(TimeProvider time)
 
     private void Forget(long now)
     {
+        // In a flood each refusal comes here, so the addresses are gone through only when one of them can be due.
+        if (_oldest is { } oldest && time.GetElapsedTime(oldest, now) < Quiet) return;
+        _oldest = now;
         foreach (var (address, told) in _told)
             if (time.GetElapsedTime(told.At, now) >= Quiet) _told.Remove(address);
+            else _oldest = Math.Min(_oldest.Value, told.At);
     }
 
     private readonly record struct Told(bool HasLine, long At, int Unsaid);
