@@ -308,6 +308,8 @@ public sealed class ConfigurationFormsSpecs : IDisposable
 
     private ConfigReport Load(string text)
     {
+        // ext4 writes a file to the disk when it is overwritten, and one spec loads thousands.
+        File.Delete(_folder.Below("harperdb-config.yaml"));
         File.WriteAllText(_folder.Below("harperdb-config.yaml"), text);
         return new HarperConfigLoader(_environment, []).Load();
     }
