@@ -17,6 +17,9 @@ internal sealed record RowSpec(string Name, string Title, bool Typed, int Batch,
         new("typed-1000", "typed table without indexes, batches of 1,000, 4 connections", true, 1000, 4, 130_000) { Records = 400_000, RecordsOfOriginal = 100_000 },
         new("single-1", "single inserts, 1 connection", false, 1, 1, 3_000) { Records = 12_000, RecordsOfOriginal = 3_000 },
         new("single-4", "single inserts, 4 connections", false, 1, 4, 6_000) { Records = 24_000, RecordsOfOriginal = 5_000 },
-        new("random-1000", "the same with random keys over 2,000,000 rows", false, 1000, 4, 25_000) { Records = 100_000, RecordsOfOriginal = 30_000 },
+        new("random-1000", "dynamic table, random keys over 2,000,000 rows, batches of 1,000", false, 1000, 4, 25_000)
+        {
+            Records = 100_000, RecordsOfOriginal = 30_000,
+        },
     ];
 }
