@@ -197,6 +197,8 @@ internal sealed class RaftGroup : RaftCluster<RaftVoter>
         // What has left the log was committed, so it is the same as the leader's.
         if (Log.Base is var first && before < first.Index)
             (entries, before, beforeTerm) = (entries[(int)Math.Min(entries.Length, first.Index - before)..], first.Index, first.Term);
+        // Each part of a long message has the leader's whole index, and what this log holds behind the part may be stale.
+        committed = Math.Min(committed, before + entries.Length);
         var result = await AppendEntriesAsync(
             RaftVoter.IdOf(leader), term, new LogEntryProducer<LogEntry>(entries), before, beforeTerm, committed, 0, CancellationToken.None)
             .ConfigureAwait(false);
