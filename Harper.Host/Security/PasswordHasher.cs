@@ -2,7 +2,8 @@ using System.Buffers.Binary;
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
-using Konscious.Security.Cryptography;
+using Org.BouncyCastle.Crypto.Generators;
+using Org.BouncyCastle.Crypto.Parameters;
 
 namespace Harper.Host.Security;
 
@@ -106,10 +107,12 @@ internal static class PasswordHasher
 
     private static byte[] DeriveArgon2(string password, byte[] salt, int memoryKiB, int passes, int lanes, int bytes)
     {
-        using var argon2 = new Argon2id(password.Length == 0 ? [0] : Encoding.UTF8.GetBytes(password))
-        {
-            Salt = salt, MemorySize = memoryKiB, Iterations = passes, DegreeOfParallelism = lanes,
-        };
-        return argon2.GetBytes(bytes);
+        var argon2 = new Argon2BytesGenerator();
+        argon2.Init(new Argon2Parameters.Builder(Argon2Parameters.Argon2id).WithVersion(Argon2Parameters.Version13)
+            .WithSalt(salt).WithMemoryAsKB(memoryKiB).WithIterations(passes).WithParallelism(lanes).Build());
+        var hash = new byte[bytes];
+        // Stored hashes of the empty password are those of one zero byte.
+        argon2.GenerateBytes(password.Length == 0 ? new byte[1] : Encoding.UTF8.GetBytes(password), hash);
+        return hash;
     }
 }

@@ -82,6 +82,13 @@ public sealed class AuthenticationSpecs : IDisposable
             Assert.False(PasswordHasher.Verify("secret", hostile));
     }
 
+    [Theory]
+    [InlineData("sécret", "argon2id$19456$2$1$h09Au+oTM1/UjUQAcNSKUQ==$VHbidybyCjA0WJkbX/aN6t73OIFc6ictsjnum0xk1UQ=")]
+    [InlineData("", "argon2id$19456$2$1$B6errm4dY2luc22zIqyhBg==$zCKW4jsYmdOkfIsbiuCYXiFW5AFQATl2EU9iL8fZGao=")]
+    [InlineData("secret", "argon2id$67$3$4$6otmvT2X1Q7aza19q6xlwg==$vJcAENQbYdK30X2DKvlVT6c3As4JK8x6HpRWnfP71EKnuXr++ZKJoSht5GeNRjHF")]
+    public void A_hash_that_an_earlier_version_stored_should_still_match(string password, string stored) =>
+        Assert.Equal((true, false), (PasswordHasher.Verify(password, stored), PasswordHasher.Verify(password + "x", stored)));
+
     [Fact]
     public async Task A_hash_of_another_kind_should_be_made_anew_when_its_owner_logs_in()
     {
