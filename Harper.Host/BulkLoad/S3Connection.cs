@@ -36,10 +36,10 @@ internal sealed class S3Connection : HttpClientFactory, IDisposable
             RetryMode = RequestRetryMode.Standard,
             MaxErrorRetry = MaxTries,
             HttpClientFactory = this,
-            // Servers other than Amazon's know neither the new checksums nor host names that contain the bucket.
+            // Most servers other than Amazon's know neither the new checksums nor host names that contain the bucket.
             RequestChecksumCalculation = RequestChecksumCalculation.WHEN_REQUIRED,
             ResponseChecksumValidation = ResponseChecksumValidation.WHEN_REQUIRED,
-            ForcePathStyle = !string.IsNullOrEmpty(endpoint),
+            ForcePathStyle = place.ForcePathStyle ?? !string.IsNullOrEmpty(endpoint),
         };
         if (!string.IsNullOrEmpty(endpoint)) (config.ServiceURL, config.AuthenticationRegion) = (endpoint, place.Region);
         else config.RegionEndpoint = RegionEndpoint.GetBySystemName(place.Region);

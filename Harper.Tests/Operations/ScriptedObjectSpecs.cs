@@ -138,6 +138,20 @@ public sealed class ScriptedObjectSpecs : IDisposable
         else Answer(call, 400, Error("InvalidRequest", "Content-MD5 is required."));
     }
 
+    [Theory]
+    [InlineData("", "https://objects.example.org/bucket/k")]
+    [InlineData(",\"force_path_style\":false", "https://bucket.objects.example.org/k")]
+    public void The_bucket_should_stand_in_the_host_name_when_the_call_says_so(string field, string url)
+    {
+        var s3 = """ "aws_access_key_id":"a","aws_secret_access_key":"s","bucket":"bucket","key":"x","endpoint":"https://objects.example.org" """;
+        var call = OperationFields.ParseBody(Encoding.UTF8.GetBytes($"{{\"operation\":\"import_from_s3\",\"s3\":{{{s3}{field}}}}}"));
+        var place = ObjectPlace.Parse(new FieldCheck(call)).WithKey("k");
+        using var connection = new S3Connection(place, Policy, Wait.Deadline, Wait.Deadline, Cancellation);
+        // Signing a URL shows where a request would go, and sends none.
+        var signed = connection.Client.GetPreSignedURL(new() { BucketName = place.Bucket, Key = place.Key, Expires = DateTime.UtcNow.AddHours(1) });
+        Assert.Equal(url, signed.Split('?')[0]);
+    }
+
     private static void Answer(HttpListenerContext call, int status, byte[] body)
     {
         call.Response.StatusCode = status;

@@ -17,6 +17,9 @@ public sealed class ObjectPlace
     /// <summary>The URL of a server other than Amazon's; null: Amazon's server for the region.</summary>
     public string? Endpoint { get; init; }
 
+    /// <summary>Whether the bucket stands in the path and not in the host name; null: for servers other than Amazon's.</summary>
+    internal bool? ForcePathStyle { get; init; }
+
     public required string AccessKeyId { get; init; }
 
     public required string SecretAccessKey { get; init; }
@@ -30,6 +33,7 @@ public sealed class ObjectPlace
     public ObjectPlace WithKey(string key) => new()
     {
         Bucket = Bucket, Key = key, Region = Region, Endpoint = Endpoint, AccessKeyId = AccessKeyId, SecretAccessKey = SecretAccessKey, SessionToken = SessionToken,
+        ForcePathStyle = ForcePathStyle,
     };
 
     /// <summary>Reads the field <c>s3</c>. Credentials come only from the call, never from this node's environment.</summary>
@@ -44,8 +48,11 @@ public sealed class ObjectPlace
         var endpoint = Text("endpoint", isRequired: false);
         if (endpoint is not null && !(Uri.TryCreate(endpoint, UriKind.Absolute, out var url) && url.Scheme is "http" or "https" && url.UserInfo.Length == 0))
             check.Problem("'s3.endpoint' must be a URL of http or https without credentials");
+        var style = s3.TryGetProperty("force_path_style", out var given) ? given.ValueKind : JsonValueKind.Null;
+        if (style is not (JsonValueKind.True or JsonValueKind.False or JsonValueKind.Null)) check.Problem("'s3.force_path_style' must be true or false");
         return new ObjectPlace
         {
+            ForcePathStyle = style == JsonValueKind.Null ? null : style == JsonValueKind.True,
             AccessKeyId = Text("aws_access_key_id")!, SecretAccessKey = Text("aws_secret_access_key")!, Bucket = Text("bucket")!, Key = Text("key")!,
             Region = Text("region", isRequired: endpoint is null) ?? DefaultRegion, Endpoint = endpoint, SessionToken = Text("aws_session_token", isRequired: false),
         };
