@@ -10,6 +10,9 @@ public interface IOperationForwarding
     /// <summary>The name of this node, for rows that stand beside those of others.</summary>
     internal string Self => "";
 
+    /// <summary>The names of the nodes to which an operation would be sent.</summary>
+    internal IReadOnlyList<string> Others => [];
+
     /// <summary>
     /// Returns one result per known peer. If a peer fails or cannot be reached in time, its result holds the error; the method does not throw.
     /// </summary>

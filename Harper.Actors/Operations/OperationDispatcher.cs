@@ -62,9 +62,10 @@ public sealed partial class OperationDispatcher(
             deadline.CancelAfter(entry.Deadline ?? settings.Deadline);
             if (entry.Name != "create_table" && Consistency.IsAskedForRead(fields)) await CatchUpAsync(deadline.Token).ConfigureAwait(false);
             var answer = await entry.Run(call, deadline.Token).ConfigureAwait(false);
-            return entry.Forwardable && origin != CallOrigin.Socket && fields.Flag("replicated") && forwarding is not null
+            if (origin == CallOrigin.Socket || forwarding is null) return answer;
+            return entry.Forwardable && fields.Flag("replicated")
                 ? await ForwardAsync(answer, call, forwarding, deadline.Token).ConfigureAwait(false)
-                : answer;
+                : await LocalChange.MarkAsync(answer, call, forwarding, cancellation).ConfigureAwait(false);
         }
         catch (OutOfMemoryException) when (fields.All.Values.Sum(field => (long)field.Length) > settings.Memory.Limit / LargeBodyPart)
         {

@@ -11,7 +11,7 @@ internal static class OperationEnvelope
     private const string NoOperation = "Request body must include an 'operation' property.";
 
     /// <summary>Old and alternative names of arguments. If a body has both names, the one on the right wins.</summary>
-    private static readonly FrozenDictionary<string, string> Aliases = new Dictionary<string, string>
+    internal static readonly FrozenDictionary<string, string> Aliases = new Dictionary<string, string>
     {
         ["schema"] = "database",
         ["hash_values"] = "ids",

@@ -35,5 +35,10 @@ internal static class ReplicatedFlag
             + "Nothing was done: leave it out, and send the operation to each node");
     }
 
+    /// <summary>Whether the call changes, on the node that is asked, what a user would expect to be the same on all.</summary>
+    public static bool StaysHere(string operation, OperationFields fields) =>
+        (ChangesAccounts(operation) || operation is "drop_database" or "drop_table" or "drop_attribute" or "create_index" or "drop_index")
+        && !fields.Flag(Name);
+
     public static bool ChangesAccounts(string operation) => operation is "add_user" or "alter_user" or "drop_user" or "add_role" or "alter_role" or "drop_role";
 }

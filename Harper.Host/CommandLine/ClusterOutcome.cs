@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Harper.Actors.Operations;
 using Harper.Core.Operations;
 using Harper.Host.Components.Parts;
 
@@ -15,6 +16,13 @@ internal static class ClusterOutcome
             ?? FailedPartsOf(request["operation"].ToString(), answer)) is { } failures
             // The reasons come from other nodes, and must not steer the terminal.
             ? string.Concat(failures.Select(letter => char.IsControl(letter) ? ' ' : letter))
+            : null;
+
+    /// <summary>Says that a change stayed on one node of a cluster; null: it did not, or the caller has asked for that.</summary>
+    public static string? NoteOn(Dictionary<string, JsonElement> request, JsonElement answer) =>
+        !request.ContainsKey(ReplicatedFlag.Name) && answer.Member(LocalChange.NotOn).Texts() is [_, ..] others
+            ? Terminal.Printable($"note: this was done only on {answer.Member(LocalChange.OnlyOn)}, and not on {string.Join(", ", others)}. "
+                + "--target sends it to another node, and --replicated to all at once")
             : null;
 
     /// <summary>The answer for a reader, whose first line must not report a success when nodes have failed.</summary>

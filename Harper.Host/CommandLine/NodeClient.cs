@@ -16,12 +16,15 @@ internal sealed class NodeClient : IDisposable
     private const int MostTries = 60;
 
     private readonly HttpClient _http;
-    private readonly string _where;
+    private readonly string _where, _who;
 
-    private NodeClient(HttpClient http, string where)
+    /// <param name="where">Names the node when it cannot be reached.</param>
+    /// <param name="who">Names it when it refuses.</param>
+    private NodeClient(HttpClient http, string where, string who)
     {
         _http = http;
         _where = where;
+        _who = who;
     }
 
     /// <param name="target">A URL, with or without user and password; null uses CLI_TARGET, or else the domain socket.</param>
@@ -92,13 +95,13 @@ internal sealed class NodeClient : IDisposable
     private CommandFailure Refusal(HttpResponseMessage answer, string text)
     {
         var status = (int)answer.StatusCode;
-        var body = Parse(text);
+        var body = answer.Content.Headers.ContentType?.MediaType == "text/csv" ? CsvRefusal.Read(text) : Parse(text);
         var reason = body.Member("error") is { ValueKind: not JsonValueKind.Undefined } error ? error.ToString() : text;
         if (body.Member("unauthorized_access") is { ValueKind: JsonValueKind.Array } lacking && lacking.GetArrayLength() > 0) reason += " " + lacking;
         if (body.Member("invalid_schema_items").Texts() is [_, ..] unknown) reason += " " + string.Join(". ", unknown);
         if (status == 401 && _http.DefaultRequestHeaders.Authorization is null && reason == "Must login")
             reason += $". Give --username and --password, or set {CommandTarget.UserVariable} and {CommandTarget.PasswordVariable}";
-        return new CommandFailure($"{_where} answered {status}: {reason}") { Status = status };
+        return new CommandFailure($"{_who} answered {status}: {reason}") { Status = status };
     }
 
     private async Task<HttpResponseMessage> ReachAsync(Func<Task<HttpResponseMessage>> send, CancellationToken cancellation)
@@ -157,7 +160,7 @@ internal sealed class NodeClient : IDisposable
                 return new NetworkStream(socket, ownsSocket: true);
             },
         };
-        return new NodeClient(Patient(handler, new Uri("http://localhost/")), path);
+        return new NodeClient(Patient(handler, new Uri("http://localhost/")), $"the node at {path}", "the node");
     }
 
     private static NodeClient ToUrl(Uri url, CommandTarget target)
@@ -168,6 +171,6 @@ internal sealed class NodeClient : IDisposable
         var http = Patient(handler, address);
         if (target.Username is { Length: > 0 } user)
             http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:{target.Password}")));
-        return new NodeClient(http, address.ToString());
+        return new NodeClient(http, address.ToString(), address.ToString());
     }
 }

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using Harper.Core.Operations;
 using Harper.Core.Operations.Manual;
 using Harper.Host.Configuration;
 
@@ -43,10 +44,10 @@ internal sealed class OperationArguments
             if (argument == "--") continue;
             if (argument.StartsWith("--", StringComparison.Ordinal)) i += TakeFlag(argument, i + 1 < arguments.Length ? arguments[i + 1] : null);
             else if (argument == "-" || argument.StartsWith('@')) Merge(argument.TrimStart('@'));
-            else if (argument.IndexOf('=') is > 0 and var equals) Set(argument[..equals], argument[(equals + 1)..]);
+            else if (NameIn(argument) is { } name && IsKnown(name)) Set(name, argument[(name.Length + 1)..]);
             else words.Add(argument);
         }
-        foreach (var word in words) TakeWord(word);
+        TakeWords(words);
     }
 
     public Dictionary<string, JsonElement> Body { get; } = [];
@@ -138,11 +139,37 @@ internal sealed class OperationArguments
         return hasNext ? 1 : 0;
     }
 
+    /// <summary>What stands before the first <c>=</c>; null: nothing does.</summary>
+    private static string? NameIn(string word) => word.IndexOf('=') is > 0 and var equals ? word[..equals] : null;
+
+    private static bool IsKnown(string name) => name is "json" or "target" or "rejectUnauthorized" || Names.Contains(name)
+        || OperationEnvelope.Aliases.ContainsKey(name) || Own.Any(own => own.Name == name) || OperationManual.Pages.Any(page => page.Find(name) is not null);
+
+    /// <summary>A word with <c>=</c> that names no known field is a value while a required field lacks one. Otherwise it is sent as a field.</summary>
+    private void TakeWords(List<string> words)
+    {
+        var bare = words.Count(word => NameIn(word) is null);
+        var free = (_page?.Name == "deploy_component" ? 1 : Lacking().Count()) - bare;
+        foreach (var word in words)
+        {
+            if (NameIn(word) is not { } name || (MayBeValue(word, name, bare > 0) && free-- > 0)) TakeWord(word);
+            else Set(name, word[(name.Length + 1)..]);
+        }
+    }
+
+    /// <summary>JSON, a URL and base64 may be one anywhere. What looks like a field may be one only among bare words, and not if it looks misspelt.</summary>
+    private bool MayBeValue(string word, string name, bool hasBare) =>
+        !name.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '_' or '-' or '.')
+        || (_page is { Name: not "deploy_component" } page && (word.EndsWith("==", StringComparison.Ordinal)
+            || ((hasBare || word.Length == name.Length + 1) && (name.Length <= 3 || NearestName.Find(name, page.Fields.Select(known => known.Name)) is null))));
+
+    private IEnumerable<OperationField> Lacking() => _page?.Fields.Where(field => field.IsRequired && !Body.Keys.Any(
+        name => OperationEnvelope.Aliases.GetValueOrDefault(name, name) == field.Name)) ?? [];
+
     private void TakeWord(string word)
     {
         if (_page?.Name == "deploy_component" && Folder is null) Folder = word;
-        else if (_page?.Fields.FirstOrDefault(field => field.IsRequired && !Body.ContainsKey(field.Name)) is { } field && !word.StartsWith('-'))
-            Set(field.Name, word);
+        else if (Lacking().FirstOrDefault() is { } field && !word.StartsWith('-')) Set(field.Name, word);
         else throw new CommandFailure($"'{word}' is not of the form key=value");
     }
 

@@ -24,6 +24,7 @@ internal static class OperationCommand
                 var answer = await CallAsync(client, operation, body, cancellation).ConfigureAwait(false);
                 var problem = ClusterOutcome.ProblemOf(body, answer);
                 await output.WriteLineAsync(read.Json ? Terminal.Json(answer) : ToYaml(ClusterOutcome.ForReader(answer, problem))).ConfigureAwait(false);
+                if (ClusterOutcome.NoteOn(body, answer) is { } note) await errors.WriteLineAsync(note).ConfigureAwait(false);
                 if (waits) await JobWait.UntilEndAsync(client, answer, errors, cancellation).ConfigureAwait(false);
                 return problem is null ? 0 : throw new CommandFailure(problem);
             },

@@ -38,7 +38,7 @@ internal sealed partial record NewApplication(string Folder, string Language, Se
         }
         output.WriteLine($"The application {name} is in {folder}. In that folder:");
         output.WriteLine("  harper dev .                    runs it here, and loads it anew at each save");
-        output.WriteLine($"  harper deploy replicated=true   runs it on every node of a cluster{(language == "csharp" ? ", after dotnet build" : "")}");
+        output.WriteLine($"  harper deploy --replicated      runs it on every node of a cluster{(language == "csharp" ? ", after dotnet build" : "")}");
 
         static bool Counts(string entry) => Path.GetFileName(entry) != ".git";
     }

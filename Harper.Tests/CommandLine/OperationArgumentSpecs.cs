@@ -21,6 +21,12 @@ public sealed class OperationArgumentSpecs
     [InlineData("csv_data_load data=@- --no-wait", """{"data":"{\"table\":\"dog\"}\n","wait":false}""")]
     [InlineData("describe_table - database=shelter", """{"table":"dog","database":"shelter"}""")]
     [InlineData("upload_file data=@-", """{"data":"eyJ0YWJsZSI6ImRvZyJ9Cg=="}""")]
+    [InlineData("upsert link {\"url\":\"/?a=1\"}", """{"table":"link","records":[{"url":"/?a=1"}]}""")]
+    [InlineData("search_by_id link YQ== database=shop", """{"database":"shop","table":"link","ids":["YQ=="]}""")]
+    [InlineData("search_by_id table=link YWI=", """{"table":"link","ids":["YWI="]}""")]
+    [InlineData("search_by_id link a=b", """{"table":"link","ids":["a=b"]}""")]
+    [InlineData("search_by_id link hash_values=[1] later=1", """{"hash_values":[1],"table":"link","later":1}""")]
+    [InlineData("drop_table tabel=dog", """{"tabel":"dog"}""")]
     public void Each_way_to_write_a_field_should_give_its_value(string line, string expected) =>
         Assert.Equal(expected, Terminal.JsonLine(Read(line).Body.Where(field => field.Key != "operation").ToDictionary()));
 

@@ -53,6 +53,18 @@ public sealed class TerminalCommandSpecs(CommandNode fixture) : IClassFixture<Co
     }
 
     [Fact]
+    public async Task A_refusal_should_be_the_same_sentence_when_csv_is_asked_for()
+    {
+        const string Wrong = "SELECT \"no, pe\"() FROM";
+        var asCsv = await fixture.RunAsync(async (node, said) =>
+        {
+            await new SqlCommand(node, said) { Csv = true }.RunAsync(Wrong, null, default);
+            return 0;
+        });
+        Assert.Equal((1, (await SqlAsync(Wrong, width: null)).Said), asCsv);
+    }
+
+    [Fact]
     public async Task Logs_should_follow_and_show_each_entry_once()
     {
         var path = fixture.Folder.Below("hdb.log");

@@ -53,6 +53,17 @@ public sealed class ReplicatedFlagSpecs(TwoNodes nodes) : IClassFixture<TwoNodes
     }
 
     [Fact]
+    public async Task A_drop_on_one_node_should_say_where_it_happened_and_where_not()
+    {
+        foreach (var table in (string[])["first", "second"]) await _a.DoAsync(new { operation = "create_table", database = "lone", table, primary_key = "id" });
+        var answer = await _a.DoAsync(new { operation = "drop_table", database = "lone", table = "first" });
+        Assert.Equal(
+            ("successfully deleted table 'lone.first'", _a.Address, $"[\"{_b.Address}\"]"),
+            ((string?)answer["message"], (string?)answer["only_on"], answer["not_on"]?.ToJsonString()));
+        Assert.Matches($"(?s)^0 .*note: this was done only on {_a.Address}, and not on {_b.Address}", await HarperAsync("drop_table", "second", "schema=lone"));
+    }
+
+    [Fact]
     public async Task Any_change_that_a_peer_refuses_should_fail_the_command_and_raise_an_alarm_until_the_peer_takes_one()
     {
         var said = await HarperAsync("set_configuration", "authentication_enableSessions=false", "replicated=true", "json=true");

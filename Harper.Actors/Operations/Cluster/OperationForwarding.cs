@@ -21,10 +21,14 @@ public sealed class OperationForwarding(MembershipView view, PeerCalls calls) : 
 
     string IOperationForwarding.Self => view.Settings.Self.Value;
 
+    IReadOnlyList<string> IOperationForwarding.Others => [.. Peers.Select(peer => peer.Peer.Value).Order(StringComparer.Ordinal)];
+
+    private IEnumerable<PeerPlan> Peers => view.Current.Plan.Peers.Values.Where(peer => peer.Record is not null);
+
     public async Task<IReadOnlyList<ForwardedResult>> ForwardAsync(OperationFields fields, string? user, CancellationToken cancellation)
     {
         var request = Request(fields);
-        var others = view.Current.Plan.Peers.Values.Where(peer => peer.Record is not null).ToList();
+        var others = Peers.ToList();
         var results = await Task.WhenAll(others.Select(peer => ForwardAsync(peer, request, cancellation))).ConfigureAwait(false);
         if (SubjectOf(fields) is { } subject)
             foreach (var result in results) Missed?.Note(result.Node, subject, NodeFailure.ReasonIn(result.Answer));
