@@ -51,14 +51,14 @@ public sealed class CsvBatches(TableDefinition table, int maxRecords, int maxByt
     private IEnumerable<RecordBatch> Read(IEnumerable<CsvRow> rows, Func<CsvReading> reading)
     {
         using var batch = new RecordBatchBuilder(maxRecords, maxBytes);
-        var last = 0;
+        var (last, isExplained) = (0, false);
         foreach (var row in rows)
         {
             var line = row.LastLine == last + 1 ? row.LastLine : row.Line;
             last = row.LastLine;
             // In a file with a single column, an empty line is an empty value and not a blank row, unless the column is the key, which cannot be empty.
             if (row.IsBlank && (reading().Columns.All.Length > 1 || reading().KeyIndex == 0)) continue;
-            if (ProblemOf(row, reading()) is { } problem) batch.Refuse(line, problem);
+            if (ProblemOf(row, reading(), ref isExplained) is { } problem) batch.Refuse(line, problem);
             else
             {
                 WriteRecord(batch, row, reading());
@@ -70,9 +70,13 @@ public sealed class CsvBatches(TableDefinition table, int maxRecords, int maxByt
         if (!batch.IsEmpty) yield return batch.Take();
     }
 
-    private string? ProblemOf(in CsvRow row, CsvReading reading)
+    /// <param name="isExplained">An earlier line has the remedy for a column without a name.</param>
+    private string? ProblemOf(in CsvRow row, CsvReading reading, ref bool isExplained)
     {
         var columns = reading.Columns.All;
+        if (reading.Columns.SecondLine is > 0 and var second && row.Line == second && columns.Any(column => column is { Name: null, IsLeftOut: false }))
+            return "has names for columns that the line above leaves without one, so the header seems to have two rows: make them one. "
+                + "If it is a record, name those columns";
         if (!reading.GenerateKeys && reading.KeyIndex is >= 0 and var key && (key >= row.Cells.Length || string.IsNullOrWhiteSpace(row.Cells[key])))
             return $"has no value in column '{table.PrimaryKey}', which is the table's key";
         for (var i = 0; i < row.Cells.Length; i++)
@@ -85,7 +89,11 @@ public sealed class CsvBatches(TableDefinition table, int maxRecords, int maxByt
             }
             var column = columns[i];
             if (column.Name is null && !column.IsLeftOut && !string.IsNullOrWhiteSpace(cell))
-                return $"has '{Short(cell)}' in column {i + 1}, which the header does not name: name it there or with 'columns': {{\"\": \"a name\"}}, where null leaves it out";
+            {
+                var remedy = isExplained ? "" : ": name it there or with 'columns': {\"\": \"a name\"}, where null leaves it out";
+                isExplained = true;
+                return $"has '{Short(cell)}' in column {i + 1}, which the header does not name{remedy}";
+            }
             if (column.Type is not null && CellCoercion.ProblemOf(cell, reading.Rules[i], row.Quoted?[i] ?? false) is { } problem)
                 return $"column '{column.Name}': {problem}";
         }

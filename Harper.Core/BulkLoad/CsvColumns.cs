@@ -29,14 +29,26 @@ public sealed class CsvColumns
     /// <summary>What the caller of the load should know about the columns.</summary>
     public ImmutableArray<string> Notes { get; }
 
+    /// <inheritdoc cref="UnnamedColumns.SecondLine"/>
+    internal int SecondLine { get; private init; }
+
     public IEnumerable<string> Names => All.Where(column => column.Name is not null).Select(column => column.Name!);
 
     /// <summary>Reads the columns from a header. Without a table only their names are known, which is enough to check the caller's rights.</summary>
     /// <exception cref="OperationError">400: a name breaks the name rule (R-SCH-09).</exception>
-    public static CsvColumns Read(string[] header, TableDefinition? table, LoadOptions options)
+    public static CsvColumns Read(string[] header, TableDefinition? table, LoadOptions options) => Read(header, table, options, UnnamedColumns.None);
+
+    internal static CsvColumns Read(string[] header, TableDefinition? table, LoadOptions options, UnnamedColumns unnamed)
     {
         var (columns, notes) = (ImmutableArray.CreateBuilder<CsvColumn>(header.Length), ImmutableArray.CreateBuilder<string>());
         var written = Array.ConvertAll(header, Clean);
+        foreach (var index in options.Columns.ContainsKey("") ? [] : unnamed.Labels)
+        {
+            for (written[index] = UnnamedColumns.NameOf(index); header.Contains(written[index]);) written[index] += "_";
+            if (!options.Columns.ContainsKey(written[index]))
+                notes.Add($"Column {index + 1} has no name, as in files of pandas and R, and was loaded as '{written[index]}': "
+                    + $"say 'columns': {{\"{written[index]}\": null}} to leave it out");
+        }
         foreach (var unknown in options.Columns.Keys.Where(name => !written.Contains(name)))
             throw OperationError.Bad($"'columns' names '{unknown}', which is no column of the file. It has {Listed(written)}");
         var taken = new HashSet<string>(written.Where(name => !options.Columns.ContainsKey(name)), StringComparer.Ordinal);
@@ -70,7 +82,7 @@ public sealed class CsvColumns
                 notes.Add($"Column '{name}' is a new attribute, beside the table's '{like.Name}': if they are one, say 'columns': {{\"{cell}\": \"{like.Name}\"}}");
             columns.Add(new CsvColumn(name, attribute?.Type) { Written = cell });
         }
-        return new CsvColumns(columns.DrainToImmutable(), notes.DrainToImmutable());
+        return new CsvColumns(columns.DrainToImmutable(), notes.DrainToImmutable()) { SecondLine = unnamed.SecondLine };
     }
 
     /// <summary>The columns with the types that the caller named.</summary>
@@ -80,7 +92,7 @@ public sealed class CsvColumns
         if (options.Types.Count == 0) return this;
         foreach (var unknown in options.Types.Keys.Except(Names).Except(All.Select(column => column.Written)))
             throw OperationError.Bad($"'types' names '{unknown}', which is no column of the file. It has {Listed(Names)}");
-        return new CsvColumns([.. All.Select(Typed)], Notes);
+        return new CsvColumns([.. All.Select(Typed)], Notes) { SecondLine = SecondLine };
 
         CsvColumn Typed(CsvColumn column)
         {
@@ -110,6 +122,7 @@ public sealed class CsvColumns
         var nearest = Names.Select(name => (Name: name, Distance: Distance(name, table.PrimaryKey))).Where(one => one.Distance < 3).OrderBy(one => one.Distance).FirstOrDefault().Name;
         throw OperationError.Bad(
             $"No column of the file is '{table.PrimaryKey}', the key of table '{table.Name}', so nothing was loaded. Line {line} names {Listed(Names)}. "
+            + (SecondLine == 0 ? "" : $"The header seems to have two rows, the second in line {SecondLine}: make them one. ")
             + (nearest is null ? "" : $"If '{nearest}' is the key, say so with 'columns': {{\"{nearest}\": \"{table.PrimaryKey}\"}}. ")
             + "For records with keys that are made up here, say 'generate_keys': true; loaded again they are new records");
     }

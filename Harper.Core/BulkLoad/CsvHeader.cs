@@ -11,7 +11,8 @@ public sealed record CsvHeader(CsvLayout Layout, CsvRow Row, CsvColumns Columns,
     /// <returns>Null: the text is empty.</returns>
     public static CsvHeader? Find(ICsvReader csv, string sample, bool isWhole, TableDefinition? table, LoadOptions options)
     {
-        var layout = new CsvLayoutSearch(csv, table?.PrimaryKey ?? "id", options).Find(sample, isWhole);
+        var search = new CsvLayoutSearch(csv, table?.PrimaryKey ?? "id", options);
+        var layout = search.Find(sample, isWhole);
         using var text = new StringReader(sample);
         var rows = csv.Read(text, layout with { WithQuotes = true }).Where(row => !row.IsBlank).Take(layout.RowsAbove + 1).ToList();
         if (rows.Count <= layout.RowsAbove) return null;
@@ -21,6 +22,9 @@ public sealed record CsvHeader(CsvLayout Layout, CsvRow Row, CsvColumns Columns,
         layout = layout with { WithQuotes = isQuoted || options.QuotedIsText == true, IsGuarded = options.IsGuarded ?? (isQuoted && layout.Quote == '"') };
         var names = layout.IsGuarded ? Array.ConvertAll(rows[^1].Cells, FormulaGuard.Remove) : rows[^1].Cells;
         var above = rows.Take(layout.RowsAbove).Where(row => !row.Cells[0].StartsWith("sep=", StringComparison.OrdinalIgnoreCase));
-        return new CsvHeader(layout, rows[^1], CsvColumns.Read(names, table, options), [.. above]);
+        var unnamed = Array.Exists(names, string.IsNullOrWhiteSpace)
+            ? UnnamedColumns.Of(names, [.. search.Rows(sample, isWhole, layout).Skip(layout.RowsAbove + 1)])
+            : UnnamedColumns.None;
+        return new CsvHeader(layout, rows[^1], CsvColumns.Read(names, table, options, unnamed), [.. above]);
     }
 }

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Harper.Core.Operations;
 
 namespace Harper.Core.BulkLoad;
@@ -68,7 +69,7 @@ public sealed class CsvLayoutSearch(ICsvReader csv, string key, LoadOptions opti
         return new Candidate(layout with { RowsAbove = header }, hasKey, columns, regular);
     }
 
-    private List<CsvRow> Rows(string sample, bool isWhole, CsvLayout layout)
+    internal List<CsvRow> Rows(string sample, bool isWhole, CsvLayout layout)
     {
         var rows = new List<CsvRow>();
         try
@@ -111,7 +112,8 @@ public sealed class CsvLayoutSearch(ICsvReader csv, string key, LoadOptions opti
             for (var i = first; i < rows.Count && i < first + MaxRowsAbove; i++)
             {
                 var filled = Filled(rows[i]);
-                if (filled > widest && Array.Exists(rows[i].Cells, isKey)) return (i, true);
+                var isTitle = filled == 1 && i + 1 < rows.Count && Filled(rows[i + 1]) > 1 && Array.Exists(rows[i + 1].Cells, isKey);
+                if (filled > widest && !isTitle && Array.Exists(rows[i].Cells, isKey)) return (i, true);
                 widest = Math.Max(widest, filled);
             }
         }
@@ -119,7 +121,21 @@ public sealed class CsvLayoutSearch(ICsvReader csv, string key, LoadOptions opti
         var usual = rows.Skip(first).GroupBy(Filled).MaxBy(group => group.Count())!.Key;
         if (Filled(rows[first]) != 1 || usual == 1) return (first, false);
         var below = rows.FindIndex(first, row => Filled(row) > 1);
-        return below > 0 && below < first + MaxRowsAbove && Array.TrueForAll(rows[below].Cells, IsName) ? (below, false) : (first, false);
+        return below > 0 && below < first + MaxRowsAbove && NamesColumns(rows, below) ? (below, false) : (first, false);
+    }
+
+    /// <summary>Whether a row has only names or successive years, apart from the columns before the table and those that have no value at all.</summary>
+    private static bool NamesColumns(List<CsvRow> rows, int index)
+    {
+        var cells = rows[index].Cells;
+        var start = Array.FindIndex(cells, cell => !string.IsNullOrWhiteSpace(cell));
+        return Enumerable.Range(start, cells.Length - start).All(i => string.IsNullOrWhiteSpace(cells[i])
+            ? rows.Skip(index).All(row => i >= row.Cells.Length || string.IsNullOrWhiteSpace(row.Cells[i]))
+            : IsName(cells[i]) || Follows(i) || Follows(i + 1));
+
+        bool Follows(int i) => i > 0 && i < cells.Length && YearOf(cells[i - 1]) is { } before && YearOf(cells[i]) is { } year && Math.Abs(year - before) == 1;
+
+        static int? YearOf(string cell) => int.TryParse(cell, CultureInfo.InvariantCulture, out var year) && year is >= 1900 and <= 2100 ? year : null;
     }
 
     private bool IsKey(string cell)
@@ -131,7 +147,7 @@ public sealed class CsvLayoutSearch(ICsvReader csv, string key, LoadOptions opti
     /// <summary>A cell with a separator in it is a line that was divided at the wrong one.</summary>
     private bool IsLikeKey(string cell) => !options.GenerateKeys && !cell.AsSpan().ContainsAny(Usual) && CsvColumns.AreAlike(cell, key);
 
-    private static bool IsName(string cell) => cell.Length > 0 && SpelledNumber.Read(cell) == NumberMarks.None;
+    internal static bool IsName(string cell) => cell.Length > 0 && SpelledNumber.Read(cell) == NumberMarks.None;
 
     private static int Filled(CsvRow row) => row.Cells.Count(cell => !string.IsNullOrWhiteSpace(cell));
 

@@ -69,7 +69,8 @@ internal sealed class FileColumns(string? key)
         if (_columns.TryGetValue(name, out var known)) return known;
         if (_columns.Count == MaxColumns) throw OperationError.Bad($"The records have more than {MaxColumns} different attributes");
         var isTried = key is not null ? name == key
-            : !name.StartsWith("__", StringComparison.Ordinal) && _columns.Values.Count(column => column.Seen is not null) is var tried
+            : !name.StartsWith("__", StringComparison.Ordinal) && !UnnamedColumns.IsOfLabels(name)
+                && _columns.Values.Count(column => column.Seen is not null) is var tried
                 && (tried == 0 || (tried == 1 && CsvColumns.AreAlike(name, "id")));
         return _columns[name] = new Column { Seen = isTried ? [] : null };
     }

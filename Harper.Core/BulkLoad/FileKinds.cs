@@ -13,7 +13,7 @@ public static class FileKinds
 
     private static readonly (byte[] Start, string Name, string Remedy)[] Known =
     [
-        ([0xD0, 0xCF, 0x11, 0xE0, 0xA1, 0xB1, 0x1A, 0xE1], "an old Excel workbook (.xls)", SaveAsCsv),
+        ([0xD0, 0xCF, 0x11, 0xE0, 0xA1, 0xB1, 0x1A, 0xE1], "an old Excel workbook (.xls) or one with a password", SaveAsCsv),
         ([.. "%PDF-"u8], "a PDF document", "export its table as CSV"),
         ([.. "PAR1"u8], "a Parquet file", "export it as CSV or JSON"),
         ([.. "SQLite format 3"u8], "a SQLite database", "export its table as CSV"),
@@ -54,6 +54,7 @@ public static class FileKinds
     private static OperationError OfZip(ReadOnlySpan<byte> head)
     {
         if (head.IndexOf("opendocument.spreadsheet"u8) >= 0) return Refusal("an OpenDocument spreadsheet (.ods)", SaveAsCsv);
+        if (head.IndexOf("xl/workbook.bin"u8) >= 0 || head.IndexOf("workbook.bin.rels"u8) >= 0) return Refusal("a binary Excel workbook (.xlsb)", SaveAsCsv);
         if (head.IndexOf("word/"u8) >= 0) return Refusal("a Word document (.docx)", "export its table as CSV");
         return head.IndexOf("[Content_Types].xml"u8) >= 0 || head.IndexOf("xl/"u8) >= 0
             ? Refusal("an Excel workbook (.xlsx)", SaveAsCsv)

@@ -48,6 +48,9 @@ public sealed record LoadOptions
     /// <summary>Whether texts have a <see cref="FormulaGuard"/>; null: if the file looks like an export.</summary>
     internal bool? IsGuarded { get; init; }
 
+    /// <summary>Whether a row that equals the header is a record; null: <see cref="RepeatedHeader"/> decides.</summary>
+    internal bool? KeepsRepeatedHeader { get; init; }
+
     public static LoadOptions Parse(FieldCheck check) => new()
     {
         Encoding = TextEncodings.Parse(check),
@@ -77,6 +80,12 @@ public sealed record LoadOptions
         Nulls = ParseNulls(check),
         SkipEmpty = check.Flag("skip_empty") ?? false,
         IsGuarded = check.Flag("formula_guard"),
+        KeepsRepeatedHeader = Choice<bool>(check, "repeated_header", "'keep' or 'skip'", text => text.ToLowerInvariant() switch
+        {
+            "keep" => true,
+            "skip" => false,
+            _ => null,
+        }),
     };
 
     private static FrozenSet<string>? ParseNulls(FieldCheck check)

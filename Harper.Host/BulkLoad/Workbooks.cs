@@ -1,70 +1,40 @@
-using System.Globalization;
 using System.IO.Compression;
 using System.Text;
 using System.Xml;
 using Harper.Actors.Operations.BulkLoad;
-using Harper.Core.BulkLoad;
 using Harper.Core.Operations;
-using MiniExcelLibs;
-using MiniExcelLibs.OpenXml;
+using Harper.Host.BulkLoad.Excel;
 
 namespace Harper.Host.BulkLoad;
 
-/// <summary>Reads Excel workbooks row by row with MiniExcel. A formula gives the value that was saved with it.</summary>
+/// <summary>Chooses the sheet of an Excel workbook, and saves it as CSV.</summary>
 internal sealed class Workbooks : IWorkbooks
 {
-    /// <summary>The most bytes of the parts that the library holds in memory, such as the styles.</summary>
-    private const long MaxHeldBytes = 64 << 20;
-
-    private static readonly TimeSpan From1900To1904 = TimeSpan.FromDays(1462);
-
-    public IReadOnlyList<string>? SaveAsCsv(
-        Stream file, string? sheet, Func<Stream> createCsv, string? scratch, Action<long> written, CancellationToken cancellation)
+    public SavedSheet? SaveAsCsv(
+        Stream file, SheetChoice sheet, Func<Stream> createCsv, Func<Stream> createScratch, Action<long> written, CancellationToken cancellation)
     {
-        if (!IsWorkbook(file)) return null;
+        using var zip = Open(file);
         try
         {
-            var settings = new OpenXmlConfiguration
-            {
-                EnableConvertByteArray = false,
-                TrimColumnNames = false,
-                EnableSharedStringCache = scratch is not null,
-                SharedStringCachePath = scratch,
-            };
-            var epoch = CountsFrom1904(file) ? From1900To1904 : TimeSpan.Zero;
-            file.Position = 0;
-            var sheets = file.GetSheetNames(settings);
-            if (sheet is not null && !sheets.Contains(sheet))
-                throw OperationError.Bad($"The workbook has no sheet '{sheet}'. It has {string.Join(", ", sheets.Select(name => $"'{name}'"))}");
-            file.Position = 0;
+            if (zip is null || WorkbookParts.Read(zip) is not { } book) return null;
+            var (chosen, passed) = sheet.Name is null ? First(book, cancellation) : (Named(book, sheet.Name), null);
+            using var texts = SharedTexts.Read(book, createScratch, written, cancellation);
             using var csv = new StreamWriter(createCsv(), new UTF8Encoding(false));
-            var size = 0L;
-            foreach (var row in file.Query(false, sheet ?? sheets[0], ExcelType.XLSX, "A1", settings).Cast<IDictionary<string, object?>>())
-            {
-                cancellation.ThrowIfCancellationRequested();
-                var line = row.Values.All(cell => cell is null) ? "" : string.Join(',', row.Values.Select(cell => CellOf(cell, epoch)));
-                csv.WriteLine(line);
-                written(size += line.Length + 1);
-            }
-            return sheets;
+            var notes = new SheetAsCsv(book, chosen, texts, cancellation) { KeepsZeros = sheet.KeepsZeros }.Write(csv, size => written(texts.Spooled + size));
+            return new SavedSheet(chosen.Name, [.. book.Sheets.Select(one => one.Name)], [.. notes.Prepend(passed).OfType<string>()]);
         }
-        catch (Exception failure) when (failure is not (OperationError or OperationCanceledException or OutOfMemoryException))
+        catch (Exception failure) when (failure is XmlException or InvalidDataException or FormatException or OverflowException or NotSupportedException)
         {
             throw OperationError.Bad($"The workbook cannot be read: {failure.Message.TrimEnd('.')}. Save it anew, or as 'CSV UTF-8'");
         }
     }
 
-    private static bool IsWorkbook(Stream file)
+    private static ZipArchive? Open(Stream file)
     {
-        if (file.ReadByte() != 'P' || file.ReadByte() != 'K' || file.ReadByte() != 3) return false;
+        if (file.ReadByte() != 'P' || file.ReadByte() != 'K' || file.ReadByte() != 3) return null;
         try
         {
-            using var zip = new ZipArchive(file, ZipArchiveMode.Read, leaveOpen: true);
-            if (zip.GetEntry("xl/workbook.xml") is null) return false;
-            return zip.Entries.FirstOrDefault(part =>
-                part.Length > MaxHeldBytes && part.Name is "workbook.xml" or "styles.xml" or "workbook.xml.rels") is { } large
-                ? throw OperationError.Bad($"The part {large.Name} of the workbook has more than {MaxHeldBytes >> 20} MiB: save the sheet as 'CSV UTF-8'")
-                : true;
+            return new ZipArchive(file, ZipArchiveMode.Read, leaveOpen: true);
         }
         catch (InvalidDataException)
         {
@@ -72,32 +42,26 @@ internal sealed class Workbooks : IWorkbooks
         }
     }
 
-    /// <summary>Workbooks of older Macs count their days from 1904, which the library does not notice.</summary>
-    private static bool CountsFrom1904(Stream file)
+    private static Sheet Named(WorkbookParts book, string name) => book.Sheets.Find(one => one.Name == name) switch
     {
-        using var zip = new ZipArchive(file, ZipArchiveMode.Read, leaveOpen: true);
-        using var workbook = XmlReader.Create(zip.GetEntry("xl/workbook.xml")!.Open(), new XmlReaderSettings { CloseInput = true });
-        while (workbook.Read())
-            if (workbook.LocalName == "workbookPr") return workbook.GetAttribute("date1904") is "1" or "true";
-        return false;
+        null => throw OperationError.Bad($"The workbook has no sheet '{name}'. It has {Listed(book)}"),
+        { Part: null } => throw OperationError.Bad($"Sheet '{name}' is a chart, and has no cells. The workbook has {Listed(book)}"),
+        var sheet => sheet,
+    };
+
+    /// <summary>The first sheet that is shown and has values, or else the first hidden one that has.</summary>
+    private static (Sheet Sheet, string? Note) First(WorkbookParts book, CancellationToken cancellation)
+    {
+        var chosen = book.Sheets.OrderBy(sheet => sheet.IsHidden).FirstOrDefault(HasValues)
+            ?? throw OperationError.Bad($"No sheet of the workbook has a value. It has {Listed(book)}");
+        if (chosen.IsHidden) return (chosen, $"The hidden sheet '{chosen.Name}' was read, because no other has a value");
+        if (chosen == book.Sheets[0]) return (chosen, null);
+        var why = book.Sheets[0].Part is null ? "a chart" : book.Sheets[0].IsHidden ? "hidden" : "empty";
+        return (chosen, $"Sheet '{chosen.Name}' was read, because the first is {why}: 'sheet' chooses another");
+
+        bool HasValues(Sheet sheet) =>
+            sheet.Part is not null && new SheetReader(sheet, cancellation).Cells().Any(cell => cell.Value.Length > 0 || cell.LacksValue);
     }
 
-    /// <summary>Quotes mark the texts, so that the version 1.10 or the part (12) does not become a number.</summary>
-    private static string CellOf(object? cell, TimeSpan epoch)
-    {
-        var text = cell switch
-        {
-            bool flag => flag ? "true" : "false",
-            // Excel keeps a time of day as a time on the day before its first.
-            DateTime time when time.Date == DateTime.FromOADate(0) => time.ToString("HH:mm:ss", CultureInfo.InvariantCulture),
-            DateTime time => (time + epoch).ToString(time.TimeOfDay == default ? "yyyy-MM-dd" : "yyyy-MM-dd'T'HH:mm:ss.FFF", CultureInfo.InvariantCulture),
-            _ => Convert.ToString(cell, CultureInfo.InvariantCulture) ?? "",
-        };
-        var isText = cell is not (bool or double) && text.Length > 0 && !CellCoercion.IsMissing(text) && !IsLongNumber(text);
-        return isText || text.AsSpan().ContainsAny("\r\n") ? $"\"{text.Replace("\"", "\"\"", StringComparison.Ordinal)}\"" : text;
-    }
-
-    /// <summary>Excel keeps 15 digits, so an export writes a number of 16, such as a generated key, as a text.</summary>
-    private static bool IsLongNumber(string text) =>
-        text is { Length: 16 } and [not '0', ..] && long.TryParse(text, NumberStyles.None, null, out var number) && number <= CellCoercion.MaxExact;
+    private static string Listed(WorkbookParts book) => string.Join(", ", book.Sheets.Select(sheet => $"'{sheet.Name}'"));
 }

@@ -69,7 +69,7 @@ internal static partial class ExportCommand
                 using var list = format is "csv" or "json" ? null : Scratch(beside + ".json");
                 notes = await FetchAsync(node, search, format == "csv", isGuarded, list ?? to, cancellation).ConfigureAwait(false);
                 if (format == "jsonl") await RecordFiles.WriteLinesAsync(list!, to, cancellation).ConfigureAwait(false);
-                if (format == "xlsx") await RecordFiles.WriteWorkbookAsync(list!, to, cancellation).ConfigureAwait(false);
+                if (format == "xlsx") notes = [.. notes, .. await RecordFiles.WriteWorkbookAsync(list!, to, cancellation).ConfigureAwait(false)];
             }
             if (path == "-") return notes;
             if (staysInPlace) await PourAsync(beside, path, cancellation).ConfigureAwait(false);

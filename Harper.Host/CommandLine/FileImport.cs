@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Harper.Actors.Operations;
 using Harper.Host.Components.Parts;
 
 namespace Harper.Host.CommandLine;
@@ -13,6 +14,9 @@ internal sealed partial class FileImport(NodeClient node, TextWriter output, Pro
     private static readonly TimeSpan TidyDeadline = TimeSpan.FromSeconds(8);
 
     private string? _upload, _job;
+
+    /// <summary>The table that this command has made, until its load has succeeded.</summary>
+    private TableChoice? _made;
 
     public bool Json { get; init; }
 
@@ -38,6 +42,8 @@ internal sealed partial class FileImport(NodeClient node, TextWriter output, Pro
             if (Count(found, "refused") > 0 && !IsSet(options, "skip_refused"))
                 throw new CommandFailure($"nothing was loaded, because of {Refusals(found)}. Mend the file, or load the others with --skip-refused");
             if (Count(found, "records") == 0) throw new CommandFailure("the file has no records, so nothing was loaded");
+            if (Count(found, "records") == Count(found, "refused") && found.Member("table_exists").ValueKind != JsonValueKind.True)
+                throw new CommandFailure($"nothing was loaded, because of {Refusals(found)}");
             if (options.GetValueOrDefault("action")?.ToString() == "update" && found.Member("table_exists").ValueKind != JsonValueKind.True)
                 throw new CommandFailure($"there is no table {into} to update, or the user may not write all its attributes");
             await PrepareAsync(into, found, cancellation).ConfigureAwait(false);
@@ -121,8 +127,11 @@ internal sealed partial class FileImport(NodeClient node, TextWriter output, Pro
         if (found.Member("table_exists").ValueKind == JsonValueKind.True) return;
         var key = found.Member("primary_key").Text();
         if (!IsDry)
-            await node.RunAsync(new { operation = "create_table", database = into.Database, table = into.Table, primary_key = key },
-                cancellation).ConfigureAwait(false);
+        {
+            var create = new { operation = "create_table", database = into.Database, table = into.Table, primary_key = key };
+            await node.RunAsync(create, cancellation).ConfigureAwait(false);
+            _made = into;
+        }
         var generated = found.Member("generate_keys").ValueKind == JsonValueKind.True ? ", whose values are generated" : "";
         Say($"{(IsDry ? "Would make" : "Made")} table {into} with the key {Terminal.Printable(key)}{generated}.");
     }
@@ -132,7 +141,7 @@ internal sealed partial class FileImport(NodeClient node, TextWriter output, Pro
         _job = (await node.RunAsync(call, cancellation).ConfigureAwait(false)).Member("job_id").Text()!;
         progress.Show("checking the records");
         var job = await JobWait.FollowAsync(node, _job, Show, cancellation).ConfigureAwait(false);
-        (_job, _upload) = (null, null);
+        (_job, _upload, _made) = (null, null, null);
         return job.Member("result");
 
         void Show(string message)
@@ -166,12 +175,31 @@ internal sealed partial class FileImport(NodeClient node, TextWriter output, Pro
             + (Count(found, "refused") > MaxLinesShown ? "; and more" : "");
     }
 
-    /// <summary>Ends a job that still runs, as after Ctrl-C, and frees the node's disk.</summary>
+    /// <summary>Other nodes are not asked to drop the table, because they may have records in one of that name.</summary>
+    private async Task DropIfEmptyAsync(TableChoice made, CancellationToken cancellation)
+    {
+        var (database, table) = made;
+        try
+        {
+            var described = await node.RunAsync(new { operation = "describe_table", database, table, exact_count = true }, cancellation).ConfigureAwait(false);
+            if (described.Member("record_count").ToString() != "0") return;
+            var dropped = await node.RunAsync(new { operation = "drop_table", database, table }, cancellation).ConfigureAwait(false);
+            var others = string.Join(", ", dropped.Member(LocalChange.NotOn).Texts());
+            Say($"Dropped the empty table {made} again{(others.Length == 0 ? "" : $", but not on {Terminal.Printable(others)}")}.");
+        }
+        catch (Exception failure) when (failure is CommandFailure or OperationCanceledException)
+        {
+            Say($"The new table {made} stays: {Terminal.Printable(failure.Message)}");
+        }
+    }
+
+    /// <summary>Ends a job that still runs, as after Ctrl-C, frees the node's disk, and takes back a table that got no record.</summary>
     private async Task TidyAsync()
     {
         using var deadline = new CancellationTokenSource(TidyDeadline);
         if (_job is not null) await TryAsync(new { operation = "cancel_job", id = _job }).ConfigureAwait(false);
         if (_upload is not null) await TryAsync(new { operation = "delete_upload", upload_id = _upload }).ConfigureAwait(false);
+        if (_made is { } made) await DropIfEmptyAsync(made, deadline.Token).ConfigureAwait(false);
 
         // A job that has ended refuses, and an upload that cannot be deleted goes by itself.
         async Task TryAsync(object call) => await ((Task)node.RunAsync(call, deadline.Token)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

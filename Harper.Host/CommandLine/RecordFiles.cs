@@ -1,17 +1,14 @@
 using System.Text;
 using System.Text.Json;
-using MiniExcelLibs;
-using MiniExcelLibs.OpenXml;
+using Harper.Core.BulkLoad;
+using Harper.Host.BulkLoad.Excel;
 
 namespace Harper.Host.CommandLine;
 
 /// <summary>Turns a JSON list of records, which lies in a file, into the formats that a node does not write. One record at a time is in memory.</summary>
 internal static class RecordFiles
 {
-    private const int MaxRows = 1_048_575, MaxColumns = 16_384, MaxCellLetters = 32_767;
-
-    /// <summary>Excel keeps 15 digits of a number.</summary>
-    private const double LargestExact = 1e15;
+    private const int MaxRows = 1_048_575, MaxColumns = 16_384, MaxCellLetters = 32_767, MaxNotes = 5;
 
     private static readonly JsonSerializerOptions Deep = new() { MaxDepth = 256 };
 
@@ -21,35 +18,34 @@ internal static class RecordFiles
             await to.WriteAsync(Encoding.UTF8.GetBytes(record.GetRawText() + "\n"), cancellation).ConfigureAwait(false);
     }
 
+    /// <returns>What an import of the workbook must be told.</returns>
     /// <exception cref="CommandFailure">The records do not fit into a sheet.</exception>
-    public static async Task WriteWorkbookAsync(Stream list, Stream to, CancellationToken cancellation)
+    public static async Task<string[]> WriteWorkbookAsync(Stream list, Stream to, CancellationToken cancellation)
     {
-        var (names, rows) = (new OrderedDictionary<string, object?>(), 0);
+        var (columns, rows, withJson) = (new OrderedDictionary<string, int>(), 0, new SortedSet<string>(StringComparer.Ordinal));
         await foreach (var record in Read(list, cancellation).ConfigureAwait(false))
         {
             foreach (var field in record.EnumerateObject())
             {
-                names.TryAdd(field.Name, null);
-                if (CellOf(field.Value) is string { Length: > MaxCellLetters })
+                columns.TryAdd(field.Name, columns.Count);
+                if (WorkbookWriter.TextOf(field.Value) is not { } text) continue;
+                if (text.Length > MaxCellLetters)
                     throw new CommandFailure(
                         $"'{field.Name}' of record {rows + 1} is longer than the {MaxCellLetters} characters of a cell: export CSV or JSON");
+                if (field.Value.ValueKind == JsonValueKind.String && CellCoercion.IsContainer(text)) withJson.Add(field.Name);
             }
-            if (++rows > MaxRows || names.Count > MaxColumns)
+            if (++rows > MaxRows || columns.Count > MaxColumns)
                 throw new CommandFailure($"a sheet holds {MaxRows} records of {MaxColumns} attributes: export CSV");
         }
-        var settings = new OpenXmlConfiguration { TableStyles = TableStyles.None, EnableConvertByteArray = false };
-        // The library's asynchronous writer puts an element among the rows, where the format allows none.
-        to.SaveAs(Rows().ToBlockingEnumerable(cancellation), excelType: ExcelType.XLSX, configuration: settings);
-
-        async IAsyncEnumerable<Dictionary<string, object?>> Rows()
+        using var sheet = new WorkbookWriter(to, columns.Keys, rows);
+        var values = new JsonElement[columns.Count];
+        await foreach (var record in Read(list, cancellation).ConfigureAwait(false))
         {
-            await foreach (var record in Read(list, cancellation).ConfigureAwait(false))
-            {
-                var row = new Dictionary<string, object?>(names);
-                foreach (var field in record.EnumerateObject()) row[field.Name] = CellOf(field.Value);
-                yield return row;
-            }
+            Array.Clear(values);
+            foreach (var field in record.EnumerateObject()) values[columns[field.Name]] = field.Value;
+            sheet.WriteRow(values);
         }
+        return [.. withJson.Take(MaxNotes).Select(name => $"'{name}' has texts that an import reads as JSON, unless it is told --types {name}=String")];
     }
 
     private static IAsyncEnumerable<JsonElement> Read(Stream list, CancellationToken cancellation)
@@ -57,13 +53,4 @@ internal static class RecordFiles
         list.Position = 0;
         return JsonSerializer.DeserializeAsyncEnumerable<JsonElement>(list, Deep, cancellation);
     }
-
-    private static object? CellOf(JsonElement value) => value.ValueKind switch
-    {
-        JsonValueKind.Null => null,
-        JsonValueKind.String => value.GetString(),
-        JsonValueKind.True or JsonValueKind.False => value.GetBoolean(),
-        JsonValueKind.Number when Math.Abs(value.GetDouble()) < LargestExact => value.GetDouble(),
-        _ => value.GetRawText(),
-    };
 }

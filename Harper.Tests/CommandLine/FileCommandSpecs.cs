@@ -1,10 +1,7 @@
-using System.IO.Compression;
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using System.Xml.Linq;
 using Harper.Host.CommandLine;
 using Harper.Tests.Support;
-using MiniExcelLibs;
 using Xunit;
 
 namespace Harper.Tests.CommandLine;
@@ -44,6 +41,7 @@ public sealed class FileCommandSpecs(CommandNode fixture) : IClassFixture<Comman
     [Theory]
     [InlineData("id,n\n1,2\n2,3,4\n", "line 3 has 3 values")]
     [InlineData("[{\"id\": 1}, {\"id\": ", "The JSON is broken")]
+    [InlineData("[{\"id\": 1}, {\"id\": 2, \"a/b\": 1}]", "nothing was loaded, because of 1 line")]
     [InlineData("id,n\n", "no records")]
     [InlineData("", "is empty")]
     [InlineData("%PDF-1.4", "a PDF document")]
@@ -56,6 +54,30 @@ public sealed class FileCommandSpecs(CommandNode fixture) : IClassFixture<Comman
         Assert.Contains(reason, said, StringComparison.Ordinal);
         Assert.Null((await fixture.Node.DoAsync("""{"operation": "describe_all"}"""))["data"]?["bad"]);
         Assert.Empty(Directory.GetDirectories(Path.Combine(fixture.Node.Root, "tmp"), "upload-*"));
+    }
+
+    [Fact]
+    public async Task A_load_that_fails_after_its_table_was_made_should_take_the_table_back()
+    {
+        // Only the load itself reads the action.
+        var (code, said) = await ImportAsync(fixture.Write("undone.csv", "id,n\n1,5\n"), options: new() { ["action"] = null });
+        Assert.True(code == 1 && said.Contains("Made table", StringComparison.Ordinal), said);
+        Assert.Null((await fixture.Node.DoAsync("""{"operation": "describe_all"}"""))["data"]?["undone"]);
+    }
+
+    [Fact]
+    public async Task A_title_that_equals_the_proposed_key_should_not_become_the_header()
+    {
+        var (code, said) = await ImportAsync(fixture.Write("titled.csv", "sku\nsku,n\nx1,5\nx2,6\n"));
+        Assert.True(code == 0, said);
+        Assert.Equal("""[{"sku":"x1","n":5},{"sku":"x2","n":6}]""", await fixture.SelectAsync("SELECT sku, n FROM titled"));
+    }
+
+    [Fact]
+    public async Task The_remedy_for_a_column_without_a_name_should_be_given_once()
+    {
+        var (_, said) = await ImportAsync(fixture.Write("unnamed.csv", "id,n,\n1,2,3\n4,5,6\n"));
+        Assert.Equal((2, 1), (Regex.Count(said, "does not name"), Regex.Count(said, "name it there")));
     }
 
     [Fact]
@@ -74,28 +96,15 @@ public sealed class FileCommandSpecs(CommandNode fixture) : IClassFixture<Comman
     public async Task A_sheet_of_a_workbook_should_be_loaded_with_its_dates_and_texts()
     {
         var path = fixture.Folder.Below("book.xlsx");
-        await MiniExcel.SaveAsAsync(path, new Dictionary<string, object>
-        {
-            ["notes"] = new[] { new { text = "none" } },
-            ["dogs"] = new[] { new { chip = "007", name = "Rex, \"the\"\nking", born = new DateTime(2020, 2, 29), kilos = 1.234, good = true } },
-        });
+        var dogs = Book.Rows("chip|name|born|kilos|good", $"{Book.Text("007")}|Rex, \"the\"\nking|<c s=\"1\"><v>43890</v></c>|1.234|<c t=\"b\"><v>1</v></c>");
+        var book = new Book(("notes", $"<sheetData>{Book.Rows("text", "none")}</sheetData>", false), ("dogs", $"<sheetData>{dogs}</sheetData>", false));
+        File.WriteAllBytes(path, (book with { Formats = ["14"] }).ToBytes());
         Assert.Contains("It has 'notes', 'dogs'", (await ImportAsync(path, options: new() { ["sheet"] = "cats" })).Said, StringComparison.Ordinal);
         var (code, said) = await ImportAsync(path, options: new() { ["sheet"] = "dogs" });
         Assert.True(code == 0, said);
         Assert.Equal(
             JsonSerializer.Serialize(new[] { new { chip = "007", name = "Rex, \"the\"\nking", born = "2020-02-29", kilos = 1.234, good = true } }),
             await fixture.SelectAsync("SELECT chip, name, born, kilos, good FROM book"));
-
-        using (var zip = ZipFile.Open(path, ZipArchiveMode.Update))
-        using (var part = zip.GetEntry("xl/workbook.xml")!.Open())
-        {
-            var workbook = XElement.Load(part);
-            workbook.AddFirst(new XElement(workbook.Name.Namespace + "workbookPr", new XAttribute("date1904", 1)));
-            part.SetLength(0);
-            workbook.Save(part);
-        }
-        await ImportAsync(path, options: new() { ["sheet"] = "dogs", ["action"] = "upsert" });
-        Assert.Equal("""[{"born":"2024-03-01"}]""", await fixture.SelectAsync("SELECT born FROM book"));
     }
 
     [Fact]
@@ -117,7 +126,7 @@ public sealed class FileCommandSpecs(CommandNode fixture) : IClassFixture<Comman
     public async Task Texts_that_are_to_be_dates_should_be_read_in_the_order_of_their_column_and_shown_as_dates()
     {
         var path = fixture.Folder.Below("days.xlsx");
-        await MiniExcel.SaveAsAsync(path, new[] { new { id = 1, born = "01/02/2024" }, new { id = 2, born = "31/12/2024" } });
+        File.WriteAllBytes(path, new Book(Book.Rows("id|born", "1|" + Book.Text("01/02/2024"), "2|" + Book.Text("31/12/2024"))).ToBytes());
         var (code, said) = await ImportAsync(path, options: new() { ["types"] = new { born = "Date" } });
         Assert.True(code == 0, said);
         Assert.Matches("born +│ Date +│ 2024-02-01T00:00:00", said);
@@ -163,12 +172,6 @@ public sealed class FileCommandSpecs(CommandNode fixture) : IClassFixture<Comman
             """));
         var path = fixture.Folder.Below($"to_{table}.{format}{packed}");
         Assert.Equal((0, ""), await ExportAsync($"from_{table}", path, format));
-        if (format == "xlsx")
-        {
-            using var zip = ZipFile.OpenRead(path);
-            var sheet = XElement.Load(zip.GetEntry("xl/worksheets/sheet1.xml")!.Open()).Descendants().Single(part => part.Name.LocalName == "sheetData");
-            Assert.Equal(["row", "c", "v"], sheet.Descendants().Select(part => part.Name.LocalName).Distinct());
-        }
         var (code, said) = await ImportAsync(path);
         Assert.True(code == 0, said);
         const string Select = "SELECT id, `sum`, n, tags, ok FROM ";

@@ -194,6 +194,21 @@ public sealed class FileLoadSpecs : IDisposable
         Assert.Equal("[]", load.Rows);
     }
 
+    [Theory]
+    [InlineData("id,name\nann,Ann\nid,name\n", "", 2, "Line 3 equals the header, and was loaded as a record")]
+    [InlineData("id\nid\n", "", 1, "Line 2 equals the header, and was loaded as a record")]
+    [InlineData("id,name\nann,Ann\nid,name\n", "\"repeated_header\":\"skip\"", 1, "stands again in line 3")]
+    [InlineData("id,name\nann,Ann\n\uFEFFid,name\n", "", 1, "stands again in line 3")]
+    [InlineData("id,born\nann,2024-01-31\nid,born\n", "", 1, "stands again in line 3")]
+    [InlineData("id,name\n1,Ann\nid,name\n", "\"repeated_header\":\"keep\"", 2, "Line 3 equals the header")]
+    public async Task A_line_that_equals_the_header_should_be_a_record_unless_the_file_shows_that_it_is_none(
+        string file, string options, int records, string note)
+    {
+        var load = await _node.LoadAsync(file, options);
+        Assert.Equal(records, System.Text.Json.Nodes.JsonNode.Parse(load.Rows)!.AsArray().Count);
+        Assert.Contains(note, load.Message, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Refused_lines_should_be_named_in_the_job_and_the_others_loaded_when_that_is_asked_for()
     {

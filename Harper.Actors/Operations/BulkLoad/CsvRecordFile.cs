@@ -15,9 +15,9 @@ internal sealed class CsvRecordFile : IRecordFile
     private readonly CsvHeader _header;
     private readonly Func<IEnumerable<CsvRow>, CsvReading, IEnumerable<RecordBatch>> _toBatches;
     private readonly LoadOptions _options;
+    private readonly RepeatedHeader _repeated;
     private CsvSurvey? _survey;
     private bool _isSurveyed;
-    private int _repeated;
     private CsvReading _reading;
 
     public CsvRecordFile(ICsvReader csv, LoadInput input, CsvHeader header, TableDefinition table, LoadOptions options, int maxRecords, int maxBytes)
@@ -26,11 +26,12 @@ internal sealed class CsvRecordFile : IRecordFile
         if (!options.GenerateKeys) header.Columns.RequireKey(_table, header.Row.Line);
         _reading = CsvReading.First(header.Columns.WithTypes(options), table, header.Layout, options);
         _survey = new CsvSurvey(_reading, header.Layout, options);
+        _repeated = new RepeatedHeader(header, options);
         _toBatches = new CsvBatches(table, maxRecords, maxBytes).Read;
     }
 
     public IEnumerable<string> Notes => _header.Columns.Notes.Concat(_header.Above.Select(Passed)).Concat(_reading.Notes)
-        .Concat(_repeated == 0 ? [] : [$"The header stands again in line {_repeated}, and was passed over there"]);
+        .Concat(_repeated.Notes);
 
     public IEnumerable<RecordBatch> Batches() => _toBatches(Rows(_survey), _reading);
 
@@ -45,6 +46,7 @@ internal sealed class CsvRecordFile : IRecordFile
         }
         _reading = _survey.Conclude();
         _survey = null;
+        if (_repeated.Decide(_reading.Columns)) return true;
         // The type of a column decides whether its empty cells are null, which a required attribute refuses.
         return _reading.IsSpecial || _table.Attributes.Any(attribute => attribute is { Nullable: false, IsPrimaryKey: false, Type: null or "Any" });
     }
@@ -75,12 +77,7 @@ internal sealed class CsvRecordFile : IRecordFile
                 continue;
             }
             if (isFenced && row.Cells is ["```"]) continue;
-            // Files that were joined from several repeat the header.
-            if (row.Cells[0] == _header.Row.Cells[0] && row.Cells.AsSpan().SequenceEqual(_header.Row.Cells))
-            {
-                if (_repeated == 0) _repeated = row.Line;
-                continue;
-            }
+            if (_repeated.Passes(row)) continue;
             survey?.Add(row);
             yield return row;
         }

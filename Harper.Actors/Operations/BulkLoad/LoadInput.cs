@@ -9,6 +9,9 @@ namespace Harper.Actors.Operations.BulkLoad;
 /// <param name="File">The file that the text comes from; null: the text came with the call.</param>
 internal sealed record LoadInput(Func<TextReader> OpenText, LoadedFile? File)
 {
+    /// <summary>What the caller should know about the way the text was made from a workbook.</summary>
+    public IReadOnlyList<string> Notes { get; init; } = [];
+
     public static LoadInput Of(LoadedFile file) => new(file.OpenText, file);
 
     public OperationError Undecodable(DecoderFallbackException wrong) => OperationError.Bad(

@@ -7,6 +7,7 @@ using Harper.Core.BulkLoad;
 using Harper.Core.Keys;
 using Harper.Core.Operations;
 using Harper.Core.Operations.Writes;
+using Harper.Core.Schema;
 
 namespace Harper.Actors.Operations.BulkLoad;
 
@@ -19,6 +20,9 @@ internal sealed class RecordCheck(TableWrites writes, LoadArguments arguments)
 
     /// <summary>The job's row is a file of a node outside, so it must quote nothing.</summary>
     public bool Withholds { get; init; }
+
+    /// <summary>The table, if it is still to be made.</summary>
+    public TableDefinition? Planned { get; init; }
 
     /// <summary>Returns the batch without the records that the table refuses. The account names those.</summary>
     public RecordBatch Sift(RecordBatch batch, LoadAccount account)
@@ -56,6 +60,11 @@ internal sealed class RecordCheck(TableWrites writes, LoadArguments arguments)
     {
         try
         {
+            if (Planned is not null)
+            {
+                TableEncoder.Of(Planned).Read(records, arguments.Mode, null, PlaceholderKey.Instance, writes.NewList());
+                return null;
+            }
             var (list, database) = writes.Begin(arguments.Database, 400);
             list.Derived = Derived;
             writes.Add(ToWrite(records) with { Keys = arguments.Options.GenerateKeys ? PlaceholderKey.Instance : KeyRequired.Instance }, database, list);

@@ -117,7 +117,7 @@ internal sealed class RecordLoad(IDatabaseDirectory databases, ICsvReader csv, T
         account.Note(arguments.Notes);
         if (input.File?.Note is { } note) account.Note([note]);
         account.Note(_check.Derived.Notes);
-        if (!_check.Withholds) account.Note(file.Notes);
+        if (!_check.Withholds) account.Note(input.Notes.Concat(file.Notes));
         try
         {
             foreach (var batch in file.Batches())

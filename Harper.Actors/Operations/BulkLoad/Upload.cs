@@ -15,7 +15,7 @@ internal sealed class Upload
     private readonly ITimer _expiry;
     private readonly Keystream? _key;
     private Keystream? _sheetKey;
-    private (string? Asked, IReadOnlyList<string>? All)? _sheet;
+    private (SheetChoice Asked, SavedSheet? Saved)? _sheet;
     private bool _isGone;
 
     public Upload(string id, string? user, string name, string folder, TimeProvider time, Action<Upload> forget)
@@ -34,8 +34,8 @@ internal sealed class Upload
 
     public long Size { get; private set; }
 
-    /// <summary>The sheets of the workbook that was opened last; null: the file is none.</summary>
-    public IReadOnlyList<string>? Sheets => _sheet?.All;
+    /// <summary>The sheet that was opened last; null: the file is no workbook.</summary>
+    public SavedSheet? Sheet => _sheet?.Saved;
 
     private string FilePath => Path.Combine(_folder, "file");
 
@@ -72,25 +72,28 @@ internal sealed class Upload
 
     /// <summary>Opens the file as text, within <see cref="UseAsync"/>. A sheet of a workbook is read as CSV whose texts stand in quotes.</summary>
     /// <returns>The text, and the options with which it is read.</returns>
-    public (LoadInput Input, LoadOptions Options) Open(string? sheet, LoadOptions options, IWorkbooks workbooks, ICsvReader csv, CancellationToken stopping)
+    public (LoadInput Input, LoadOptions Options) Open(SheetChoice sheet, LoadOptions options, IWorkbooks workbooks, ICsvReader csv, CancellationToken stopping)
     {
         var saved = Path.Combine(_folder, "sheet");
         if (_sheet is not { } known || known.Asked != sheet)
         {
             (_sheet, _sheetKey) = (null, _key is null ? null : new Keystream());
             using var file = SealedStream.Over(File.OpenRead(FilePath), _key);
-            var scratch = _key is null ? _folder : null;
             _sheet = (sheet,
-                workbooks.SaveAsCsv(file, sheet, () => SealedStream.Over(File.Create(saved), _sheetKey), scratch, new SpoolRoom(_folder).Watch, stopping));
+                workbooks.SaveAsCsv(file, sheet, () => SealedStream.Over(File.Create(saved), _sheetKey), Scratch, new SpoolRoom(_folder).Watch, stopping));
         }
-        if (Sheets is null && sheet is not null) throw OperationError.Bad("'sheet' is for Excel workbooks, and the file is none: leave it out");
-        if (Sheets is not null)
+        if (Sheet is null && sheet.Name is not null) throw OperationError.Bad("'sheet' is for Excel workbooks, and the file is none: leave it out");
+        if (Sheet is not null)
         {
             options = options with { Encoding = "utf-8", Separator = ',', Decimal = options.Decimal ?? '.' };
             options = options with { QuotedIsText = options.QuotedIsText ?? true, IsGuarded = options.IsGuarded ?? false };
         }
-        var (path, key) = Sheets is null ? (FilePath, _key) : (saved, _sheetKey);
-        return (LoadInput.Of(LoadedFile.Recognise(() => new StoppableStream(SealedStream.Over(File.OpenRead(path), key), stopping), options, csv)), options);
+        var (path, key) = Sheet is null ? (FilePath, _key) : (saved, _sheetKey);
+        var text = LoadedFile.Recognise(() => new StoppableStream(SealedStream.Over(File.OpenRead(path), key), stopping), options, csv);
+        return (LoadInput.Of(text) with { Notes = Sheet?.Notes ?? [] }, options);
+
+        Stream Scratch() =>
+            SealedStream.Over(File.Create(Path.Combine(_folder, "texts"), 4096, FileOptions.DeleteOnClose), _key is null ? null : new Keystream());
     }
 
     /// <summary>False: the file is still in use.</summary>

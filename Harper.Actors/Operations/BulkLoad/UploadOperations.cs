@@ -88,7 +88,7 @@ internal sealed class UploadOperations(Uploads uploads, IWorkbooks workbooks, IC
         var database = new DatabaseName(check.Database());
         TableName? name = call.Fields.Has("table") ? new TableName(check.RequiredName("table")) : null;
         var key = call.Fields.Has("primary_key") ? check.RequiredName("primary_key") : null;
-        var given = LoadOptions.Parse(check);
+        var (given, choice) = (LoadOptions.Parse(check), SheetChoice.Parse(check));
         check.Throw();
         var table = name is { } asked && MayImport(call.Caller.On(database, asked)) ? databases.Find(database)?.Engine.Catalog.Find(asked) : null;
         if (table is not null && key is not null && key != table.PrimaryKey)
@@ -97,9 +97,10 @@ internal sealed class UploadOperations(Uploads uploads, IWorkbooks workbooks, IC
 
         JsonElement Survey()
         {
-            var (input, options) = upload.Open(call.Fields.Text("sheet"), given, workbooks, csv, cancellation);
-            var found = new UploadSurvey(csv, input, options, table, key).Run();
-            if (upload.Sheets is { } sheets) (found["format"], found["sheets"]) = ("xlsx", JsonSerializer.SerializeToNode(sheets));
+            var (input, options) = upload.Open(choice, given, workbooks, csv, cancellation);
+            var found = new UploadSurvey(csv, writes, input, options, table, key).Run();
+            if (upload.Sheet is { } sheet)
+                (found["format"], found["sheet"], found["sheets"]) = ("xlsx", sheet.Name, JsonSerializer.SerializeToNode(sheet.All));
             return JsonSerializer.SerializeToElement(found);
         }
     }
@@ -111,7 +112,9 @@ internal sealed class UploadOperations(Uploads uploads, IWorkbooks workbooks, IC
             throw OperationError.Forbidden("A file is imported only by a role that may write all attributes of the table. Others load with csv_data_load");
         var upload = uploads.Require(id, call.Caller.User);
         databases.Require(load.Database, 400).Require(load.Table, 400);
-        var sheet = call.Fields.Text("sheet");
+        var check = new FieldCheck(call.Fields);
+        var sheet = SheetChoice.Parse(check);
+        check.Throw();
         return await OperationAnswer.AsJobAsync(jobs, call, async (progress, stopping) =>
         {
             var message = await upload.UseAsync(() => LoadAsync(progress, stopping), stopping).ConfigureAwait(false);

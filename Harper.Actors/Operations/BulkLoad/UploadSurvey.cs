@@ -3,18 +3,20 @@ using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Harper.Actors.Operations.Data;
 using Harper.Core.BulkLoad;
 using Harper.Core.Identity;
 using Harper.Core.Json;
 using Harper.Core.Operations;
 using Harper.Core.Schema;
+using Harper.Core.Transactions;
 
 namespace Harper.Actors.Operations.BulkLoad;
 
 /// <summary>Reads a whole file as a load would, writes nothing, and says what it holds: the answer of <c>describe_upload</c>.</summary>
 /// <param name="table">Null: the table does not exist yet.</param>
 /// <param name="key">The key that the caller wants for a new table; null: one is proposed.</param>
-internal sealed class UploadSurvey(ICsvReader csv, LoadInput input, LoadOptions options, TableDefinition? table, string? key)
+internal sealed class UploadSurvey(ICsvReader csv, TableWrites writes, LoadInput input, LoadOptions options, TableDefinition? table, string? key)
 {
     private const int PreviewRecords = 20;
 
@@ -24,14 +26,7 @@ internal sealed class UploadSurvey(ICsvReader csv, LoadInput input, LoadOptions 
     {
         try
         {
-            var planned = table ?? new TableDefinition
-            {
-                Id = 0,
-                Name = new TableName("new"),
-                PrimaryKey = key ?? "id",
-                Incarnation = Guid.Empty,
-                Attributes = CreateTableArguments.Dynamic(key ?? "id"),
-            };
+            var planned = table ?? Planned(key ?? "id");
             var file = RecordLoad.Recognise(csv, input, planned, table is null && key is null ? options with { GenerateKeys = true } : options)
                 ?? throw OperationError.Bad("The file is empty");
             var (columns, account) = Read(file);
@@ -44,11 +39,32 @@ internal sealed class UploadSurvey(ICsvReader csv, LoadInput input, LoadOptions 
         }
     }
 
+    private static TableDefinition Planned(string primaryKey) => new()
+    {
+        Id = 0,
+        Name = new TableName("new"),
+        PrimaryKey = primaryKey,
+        Incarnation = Guid.Empty,
+        Attributes = CreateTableArguments.Dynamic(primaryKey),
+    };
+
+    /// <summary>
+    /// Finds what a new table would refuse, so that no table is made for a load that fails. A key that is proposed is fit, so none of the columns is checked
+    /// as one.
+    /// </summary>
+    private RecordCheck CheckOfNewTable()
+    {
+        var planned = Planned(key ?? "__key__");
+        return new RecordCheck(writes, new LoadArguments(new DatabaseName("data"), planned.Name, WriteMode.Insert, options)) { Planned = planned };
+    }
+
     private (FileColumns Columns, LoadAccount Account) Read(IRecordFile file)
     {
         var (columns, account) = (new FileColumns(table?.PrimaryKey ?? key), new LoadAccount());
-        foreach (var batch in file.Batches())
+        var check = table is null ? CheckOfNewTable() : null;
+        foreach (var read in file.Batches())
         {
+            var batch = check?.Sift(read, account) ?? read;
             foreach (var refused in batch.Refused) account.Refuse(refused);
             if (batch.Count > 0) columns.Add(batch.Json.Span);
         }
@@ -63,7 +79,7 @@ internal sealed class UploadSurvey(ICsvReader csv, LoadInput input, LoadOptions 
         string TypeOf(string name) => types.GetValueOrDefault(name) is { } type and not "Any" ? type : table?.Find(name)?.Type ?? columns.TypeOf(name);
         var names = types.Keys.Union(columns.Names).ToList();
         var chosen = table?.PrimaryKey ?? key ?? (options.GenerateKeys ? null : columns.ProposeKey(TypeOf));
-        var notes = file.Notes.Prepend(input.File?.Note).Concat(columns.NotesOnKeys(chosen)).OfType<string>().Take(PreviewRecords);
+        var notes = input.Notes.Concat(file.Notes).Prepend(input.File?.Note).Concat(columns.NotesOnKeys(chosen)).OfType<string>().Take(PreviewRecords);
         found["encoding"] = input.File?.Encoding.WebName;
         found["records"] = columns.Records + account.Refused;
         found["columns"] = JsonSerializer.SerializeToNode(names.Select(name => new { name, type = TypeOf(name) }));

@@ -86,7 +86,7 @@ export function ImportForm({ name, upload, paused, onStart }: { name: string; up
           )}
           {found?.sheets && found.sheets.length > 1 && (
             <Field label="Sheet">
-              <Select label="Sheet" value={options.sheet ?? found.sheets[0]!} options={found.sheets}
+              <Select label="Sheet" value={options.sheet ?? found.sheet ?? found.sheets[0]!} options={found.sheets}
                 onChange={sheet => { option('sheet')(sheet); setTypes({}); setKey(undefined); }} />
             </Field>
           )}

@@ -15,6 +15,7 @@ export interface Survey {
   table_exists: boolean;
   preview: Row[];
   notes: string[];
+  sheet?: string;
   sheets?: string[];
 }
 

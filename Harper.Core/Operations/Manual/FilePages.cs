@@ -15,6 +15,7 @@ internal static class FilePages
           nulls list the texts that mean null
           skip_empty boolean true: an empty cell leaves its attribute out
           formula_guard boolean whether the apostrophe before a formula is removed
+          repeated_header text keep: a line that equals the header is a record; skip: it is passed over
           generate_keys boolean true: records without a key get one
           skip_refused boolean true: lines that cannot be loaded are left out
         +load:
@@ -27,7 +28,7 @@ internal static class FilePages
           gzip boolean true: pack the file
           formula_guard boolean false: no apostrophe before texts that look like formulas
         +s3:
-          s3! object bucket, key, region or endpoint, aws_access_key_id and aws_secret_access_key
+          s3! object bucket, key, region or endpoint, aws_access_key_id and aws_secret_access_key, and perhaps force_path_style
 
         # Files and jobs
         csv_data_load: Loads CSV that stands in the call, as a job. "harper import" sends a file of any size.
@@ -57,12 +58,14 @@ internal static class FilePages
           table text the table that it is meant for; if that exists, its key and types count
           + database
           primary_key text the key of a new table; without it, one is proposed
-          sheet text the sheet of a workbook; without it, the first
+          sheet text the sheet of a workbook; without it, the first that is shown and has values
+          leading_zeros boolean true: a number that a workbook shows as 01067 is that text
           + reading
           > {"upload_id": "..."}
         import_upload: Loads an uploaded CSV, JSON or xlsx file, as a job.
           upload_id! text from upload_file
-          sheet text the sheet of a workbook; without it, the first
+          sheet text the sheet of a workbook; without it, the first that is shown and has values
+          leading_zeros boolean true: a number that a workbook shows as 01067 is that text
           + load
           > {"upload_id": "...", "table": "dog"}
         delete_upload: Removes an uploaded file that is not to be imported.
