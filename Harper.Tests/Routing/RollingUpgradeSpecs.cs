@@ -1,82 +1,80 @@
-using System.Collections.Concurrent;
 using System.Formats.Tar;
 using System.IO.Compression;
 using System.Text.Json;
+using Harper.Tests.Releases;
 using Harper.Tests.Support;
 using Xunit;
 
 namespace Harper.Tests.Routing;
 
 /// <summary>
-/// Spread tables of an earlier release become routed. <c>HARPER_EARLIER</c> names the <c>harper.dll</c> of such a release, which then runs in processes.
-/// Without it, nodes of this version that do not route stand in.
+/// A cluster goes over to this build node by node. In the long run it begins as processes of each release, built from this repository's history. The usual
+/// run builds none: it begins with nodes of this build that do not route, and so proves only that a table becomes routed under load.
 /// </summary>
 public sealed class RollingUpgradeSpecs : IAsyncDisposable
 {
-    private static readonly string? Earlier = Environment.GetEnvironmentVariable("HARPER_EARLIER");
-    private static readonly int Rows = Earlier is null ? 100 : 5000;
+    private const string NotRouting = "this build without routing";
+
+    /// <summary>The tables that each beginning can have. Their names say their kinds.</summary>
+    private static readonly Dictionary<string, string[]> Kinds = new()
+    {
+        [NotRouting] = ["spread"], ["c4f62f0"] = ["ordinary"], ["edfe713"] = ["ordinary", "spread"], ["355cc100"] = ["ordinary", "spread", "agreed"],
+    };
 
     private readonly string _prefix = Loopback.TakePrefix();
     private readonly List<TestNode> _nodes = [];
-    private readonly ConcurrentDictionary<int, bool> _inserted = [];
-    private readonly ConcurrentQueue<string> _refusals = [];
-    private int _lastId = Rows - 1, _added, _unsure, _rounds;
+
+    /// <summary>The <c>harper.dll</c> of the release; null: there is none.</summary>
+    private string? _earlier;
+
+    public static TheoryData<string> Beginnings() => LongRun.IsOn ? [.. Kinds.Keys] : [NotRouting];
 
     public async ValueTask DisposeAsync()
     {
         foreach (var node in _nodes) await node.DisposeAsync();
     }
 
-    [Fact]
+    [Theory]
+    [MemberData(nameof(Beginnings))]
     [StartsProcesses]
-    public async Task A_cluster_should_be_upgraded_node_by_node_under_load_and_take_in_an_earlier_node_afterwards()
+    public async Task A_cluster_should_lose_nothing_while_its_nodes_are_replaced_under_load_and_one_of_the_former_kind_joins(string beginning)
     {
+        _earlier = beginning == NotRouting ? null : await ReleasedNode.BuildAsync(beginning);
+        var (tables, routedBefore) = (Kinds[beginning], beginning == "355cc100");
+        var (spreads, load) = (tables.Contains("spread"), _earlier is null ? new UpgradeLoad(tables, 100, 250) : new UpgradeLoad(tables, 5000, 10));
         while (_nodes.Count < 3) await AddEarlierAsync();
-        await _nodes[0].CallAsync(new { operation = "create_table", table = "dog", primary_key = "id", replicateTo = 1 });
-        await _nodes[0].CallAsync(new { operation = "insert", table = "dog", records = Enumerable.Range(0, Rows).Select(Dog) });
-        await UntilInPlaceAsync("data", Rows, isRouted: false);
+        await load.FillAsync(_nodes);
+        if (spreads) await UntilInPlaceAsync("data", load.Rows, routedBefore);
 
-        using var ended = new CancellationTokenSource();
-        var turns = _nodes.ConvertAll(_ => new SemaphoreSlim(1));
-        var load = Task.WhenAll(_nodes.Select((node, index) => LoadAsync(node, turns[index], new Random(index), ended.Token)));
-        try
+        await load.RunAsync([.. _nodes], async () =>
         {
-            foreach (var (node, turn) in _nodes.Zip(turns))
+            await load.UntilItHasGoneOnAsync();
+            foreach (var node in _nodes)
             {
-                await turn.WaitAsync(TestContext.Current.CancellationToken);
-                await node.StopAsync();
-                (node as HostProcess)?.Program = null;
-                node.Start("--REPLICATION_ROUTETOHOLDERS=true");
-                await node.WaitUntilAnsweringAsync();
-                turn.Release();
-                await UntilAllSayAsync("data", status => status.GetProperty("alarms").GetArrayLength() == 0, "the node is back");
-                await UntilLoadedAsync(load);
+                await load.WithoutAsync(node, async () =>
+                {
+                    await node.StopAsync();
+                    (node as HostProcess)?.Program = null;
+                    node.Start("--REPLICATION_ROUTETOHOLDERS=true");
+                    await node.WaitUntilAnsweringAsync();
+                });
+                if (spreads) await UntilAllSayAsync("data", status => status.GetProperty("alarms").GetArrayLength() == 0, "the node is back");
+                await load.UntilItHasGoneOnAsync();
             }
 
-            await UntilAllSayAsync("data", status => IsRouted(status) && !status.TryGetProperty("waits_because", out _), "the table is routed");
-            await UntilLoadedAsync(load);
+            if (spreads) await UntilAllSayAsync("data", status => IsRouted(status) && !status.TryGetProperty("waits_because", out _), "the table is routed");
+            await load.UntilItHasGoneOnAsync();
             await AddEarlierAsync();
-            await UntilAllSayAsync("data", status => !IsRouted(status) && status.GetProperty("nodes").GetPropertyCount() == 4, "the table has returned");
-            await UntilLoadedAsync(load);
-        }
-        finally
-        {
-            await ended.CancelAsync();
-            await load;
-        }
+            if (spreads)
+            {
+                await UntilAllSayAsync(
+                    "data", status => IsRouted(status) == routedBefore && status.GetProperty("nodes").GetPropertyCount() == 4, "the table has four nodes");
+            }
 
-        Console.WriteLine($"{_rounds} rounds of two writes and two reads, {_refusals.Count} refusals\n{string.Join('\n', _refusals.Distinct().Take(10))}");
-        var sum = new { operation = "sql", sql = "SELECT id, visits FROM data.dog" };
-        foreach (var node in _nodes)
-        {
-            await Wait.UntilAsync(
-                async () => await node.RunAsync(sum) is (200, var rows) && rows.EnumerateArray().ToDictionary(Id, Visits) is var found
-                    && Enumerable.Range(0, Rows).Concat(_inserted.Keys).All(found.ContainsKey)
-                    && found.Values.Sum() - _added is >= 0 and var more && more <= _unsure,
-                $"{node.Address} has every acknowledged write once");
-        }
+            await load.UntilItHasGoneOnAsync();
+        });
 
-        static int Visits(JsonElement row) => row.GetProperty("visits").GetInt32();
+        foreach (var node in _nodes) await load.UntilAllIsOnAsync(node);
     }
 
     [Fact]
@@ -101,10 +99,6 @@ public sealed class RollingUpgradeSpecs : IAsyncDisposable
         Assert.Equal(before.GetRawText(), (await second.CallAsync(all)).GetRawText());
     }
 
-    private static object Dog(int id) => new { id, name = $"dog {id}", visits = 0 };
-
-    private static int Id(JsonElement row) => row.GetProperty("id").GetInt32();
-
     private static bool IsRouted(JsonElement status) => status.TryGetProperty("routed", out var routed) && routed.GetBoolean();
 
     private static async Task<JsonElement?> StatusAsync(TestNode node, string database) =>
@@ -114,9 +108,9 @@ public sealed class RollingUpgradeSpecs : IAsyncDisposable
     private async Task AddEarlierAsync()
     {
         var address = $"{_prefix}.{_nodes.Count + 1}";
-        TestNode node = Earlier is null ? new LocalNode(address) : new HostProcess(address) { Program = Earlier };
+        TestNode node = _earlier is null ? new LocalNode(address) : new HostProcess(address) { Program = _earlier };
         _nodes.Add(node);
-        node.Start(Earlier is null ? ["--REPLICATION_ROUTETOHOLDERS=false"] : []);
+        node.Start(_earlier is null ? ["--REPLICATION_ROUTETOHOLDERS=false"] : []);
         await node.WaitUntilAnsweringAsync();
         if (_nodes.Count > 1) await JoinAsync(node);
     }
@@ -136,50 +130,5 @@ public sealed class RollingUpgradeSpecs : IAsyncDisposable
         return Wait.UntilAsync(
             async () => (said = await Task.WhenAll(_nodes.Select(node => StatusAsync(node, database)))).All(status => status is { } known && holds(known)),
             what, 3 * Wait.Seconds, () => string.Join('\n', said));
-    }
-
-    private Task UntilLoadedAsync(Task load)
-    {
-        var rounds = Volatile.Read(ref _rounds) + (Rows / 50);
-        return Wait.UntilAsync(() => Volatile.Read(ref _rounds) >= rounds || load.IsCompleted, "the load goes on", 3 * Wait.Seconds);
-    }
-
-    private async Task LoadAsync(TestNode node, SemaphoreSlim turn, Random random, CancellationToken ended)
-    {
-        while (!ended.IsCancellationRequested)
-        {
-            await Task.Delay(Earlier is null ? 250 : 10, CancellationToken.None);
-            if (!await turn.WaitAsync(0, CancellationToken.None)) continue;
-            try
-            {
-                var (id, fresh) = (random.Next(Rows), Interlocked.Increment(ref _lastId));
-                if (await TryAsync(new { operation = "insert", table = "dog", records = new[] { Dog(fresh) } }) is not null) _inserted[fresh] = true;
-                var addition = new { operation = "update", table = "dog", records = new[] { new { id, visits = new { __op__ = "add", value = 1 } } } };
-                var isAdded = await TryAsync(addition) is not null;
-                Interlocked.Increment(ref isAdded ? ref _added : ref _unsure);
-                string[] names = ["id"];
-                await FindAsync(new { operation = "search_by_id", table = "dog", ids = new[] { id }, get_attributes = names }, id);
-                await FindAsync(new { operation = "search_by_value", table = "dog", attribute = "name", value = $"dog {id}", get_attributes = names }, id);
-                Interlocked.Increment(ref _rounds);
-            }
-            finally
-            {
-                turn.Release();
-            }
-        }
-
-        async Task FindAsync(object search, int id)
-        {
-            if (await TryAsync(search) is { } found) Assert.Equal([id], found.EnumerateArray().Select(Id));
-        }
-
-        // A node that has just started may not have reached the holders yet.
-        async Task<JsonElement?> TryAsync(object operation)
-        {
-            var (status, body) = await node.RunAsync(operation);
-            Assert.True(status is 200 or 502 or 503, $"{node.Address} answered {status} {body}");
-            if (status != 200) _refusals.Enqueue($"{node.Address}: {status} {body}");
-            return status == 200 ? body : null;
-        }
     }
 }
