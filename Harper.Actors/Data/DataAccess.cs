@@ -78,7 +78,7 @@ public sealed class DataAccess(
         {
             if (wish.Holders is { } holders)
             {
-                if (!caller.SuperUser) throw OperationError.Forbidden("Only a super_user may say with 'replicateTo' where records lie");
+                if (!caller.SuperUser && !wish.IsPlacedByCode) throw OperationError.Forbidden("Only a super_user may say with 'replicateTo' where records lie");
                 DatabaseLookup.RefuseSystem(database.Name);
                 if (!holders.IsEverywhere && wish.Nodes > holders.Others)
                     throw OperationError.Bad($"Cannot confirm replication to more nodes ({wish.Nodes}) than 'replicateTo' asks for ({holders.Others})");

@@ -116,9 +116,9 @@ public sealed class DataSession : IDisposable, IQueryScope
     }
 
     /// <summary>How many records a table has, without reading them. Where the holders of a routed table cannot tell, their last word counts.</summary>
-    internal async ValueTask<long> EstimateAsync(TableAccess table, CancellationToken cancellation) =>
-        (RoutedOf(table) is { } routed ? await RoutedTally.SizeAsync(routed.Reader, cancellation).ConfigureAwait(false) : null)
-        ?? ViewOf(table).Count(DefinitionOf(table), exact: false);
+    internal async ValueTask<(long Count, bool IsOfHolders)> EstimateAsync(TableAccess table, CancellationToken cancellation) =>
+        RoutedOf(table) is { } routed && await RoutedTally.SizeAsync(routed.Reader, cancellation).ConfigureAwait(false) is { } size
+            ? (size, true) : (ViewOf(table).Count(DefinitionOf(table), exact: false), false);
 
     /// <inheritdoc cref="RoutedTally.RunAsync"/>
     internal Task<long?> TallyAsync(TableAccess table, SearchQuery query, PartialGroups? groups, CancellationToken cancellation)
@@ -212,6 +212,7 @@ public sealed class DataSession : IDisposable, IQueryScope
     public async Task<IReadOnlyDictionary<DatabaseName, WriteOutcome>> CommitAsync(ConfirmationWish confirmation = default, CancellationToken cancellation = default)
     {
         var outcomes = new Dictionary<DatabaseName, WriteOutcome>();
+        confirmation = WishOfCode?.Over(confirmation) ?? confirmation;
         var open = _writes.ToList();
         // Writes with conditions go first, so that no other database has committed when they are refused. The cluster may refuse any write that it decides.
         if (open.Count > 1) open = [.. open.OrderByDescending(one => one.Value.Writes.HasConditions || one.Value.Database.Engine.Catalog.HasAgreedTables)];
@@ -246,6 +247,9 @@ public sealed class DataSession : IDisposable, IQueryScope
 
     /// <inheritdoc cref="Caller.Seen"/>
     internal SessionReads? Seen { get; set; }
+
+    /// <summary>What an application asks of the session's commits, beside what its caller does.</summary>
+    internal ConfirmationWish? WishOfCode { get; set; }
 
     internal LentRecords Lent => field ??= new();
 

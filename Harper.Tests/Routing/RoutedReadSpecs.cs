@@ -119,6 +119,21 @@ public sealed class RoutedReadSpecs(RoutedKennel kennel) : IClassFixture<RoutedK
     }
 
     [Fact]
+    public async Task A_description_should_have_the_time_of_the_last_write_on_every_node()
+    {
+        await Cluster.CreateAsync("dated", new { copies = 1 });
+        await Cluster[0].CallAsync(new { operation = "insert", table = "dated", records = Enumerable.Range(0, 20).Select(id => new { id }) });
+        var last = await Cluster[0].CallAsync(new { operation = "update", table = "dated", records = new[] { new { id = 3, n = 1 } } });
+        foreach (var node in Cluster.Nodes)
+        {
+            await Wait.UntilAsync(
+                async () => (await node.CallAsync(new { operation = "describe_table", table = "dated" })).TryGetProperty("last_updated_record", out var time)
+                    && time.GetDouble() == last.GetProperty("txn_time").GetDouble(),
+                $"{node.Name} knows the time");
+        }
+    }
+
+    [Fact]
     public async Task A_search_that_fetches_nothing_should_give_the_share_of_its_node()
     {
         var here = await Cluster[1].CallAsync(

@@ -8,8 +8,8 @@ using Harper.Core.Search;
 
 namespace Harper.Actors.Operations.Schema;
 
-/// <summary>The numbers of records for a description. Those of routed tables are asked of their holders before the answer begins.</summary>
-internal sealed class RecordCounts(bool isExact, Dictionary<(DatabaseName, TableName), long> routed)
+/// <summary>The numbers of records for a description. Those of routed tables, and their last writes, are asked of their holders first.</summary>
+internal sealed class RecordCounts(bool isExact, Dictionary<(DatabaseName, TableName), (long Count, double? Updated)> routed)
 {
     private const int AtOnce = 8;
 
@@ -24,7 +24,7 @@ internal sealed class RecordCounts(bool isExact, Dictionary<(DatabaseName, Table
         var tables = databases.Where(database => data is not null && database.Engine.Catalog.HasRoutedTables)
             .SelectMany(database => database.Engine.Catalog.Tables.Values.Select(table => (Database: database, Table: table)))
             .Where(each => each.Table.IsRouted && isDescribed(each.Database, each.Table));
-        var counts = new Dictionary<(DatabaseName, TableName), long>();
+        var counts = new Dictionary<(DatabaseName, TableName), (long, double?)>();
         foreach (var some in tables.Chunk(AtOnce))
         {
             var counted = await Task.WhenAll(some.Select(each => CountAsync(each.Database, each.Table))).ConfigureAwait(false);
@@ -33,22 +33,41 @@ internal sealed class RecordCounts(bool isExact, Dictionary<(DatabaseName, Table
 
         return new RecordCounts(isExact, counts);
 
-        async Task<long> CountAsync(IDatabaseHandle database, TableDefinition table)
+        async Task<(long, double?)> CountAsync(IDatabaseHandle database, TableDefinition table)
         {
             using var session = data!.Open(Node with { Seen = caller.Seen });
             try
             {
                 var access = session.Table(database.Name, table.Name, Grants.Read);
-                return isExact ? await session.CountAsync(access, new SearchQuery(null), cancellation).ConfigureAwait(false)
+                var (count, isCalm) = isExact ? (await session.CountAsync(access, new SearchQuery(null), cancellation).ConfigureAwait(false), true)
                     : await session.EstimateAsync(access, cancellation).ConfigureAwait(false);
+                return (count, isCalm && count > 0 ? await LastUpdatedAsync(session, access, cancellation).ConfigureAwait(false) : null);
             }
             catch (Core.Operations.OperationError dropped) when (dropped.Status == 404)
             {
-                return 0;
+                return (0, null);
             }
         }
     }
 
     public long Of(IReadView view, TableDefinition table) =>
-        routed.TryGetValue((view.Catalog.Database, table.Name), out var count) ? count : view.Count(table, isExact);
+        routed.TryGetValue((view.Catalog.Database, table.Name), out var asked) ? asked.Count : view.Count(table, isExact);
+
+    /// <summary>When a routed table was last written; null: its holders cannot tell.</summary>
+    public double? LastUpdated(IReadView view, TableDefinition table) => routed.GetValueOrDefault((view.Catalog.Database, table.Name)).Updated;
+
+    private static async Task<double?> LastUpdatedAsync(DataSession session, TableAccess table, CancellationToken cancellation)
+    {
+        if (table.Definition.Attributes.FirstOrDefault(attribute => attribute is { Assigned: AssignedTime.Updated, Indexed: true }) is not { } time)
+            return null;
+        try
+        {
+            using var newest = session.Search(table, new SearchQuery(null) { Sort = [new SortTerm([time.Name], Descending: true)], Limit = 1 }, cancellation);
+            return await newest.MoveNextAsync().ConfigureAwait(false) ? newest.Current.Version : null;
+        }
+        catch (Core.Operations.OperationError away) when (away.Status >= 502)
+        {
+            return null;
+        }
+    }
 }

@@ -12,6 +12,13 @@ public readonly record struct ConfirmationWish(int Nodes, TimeSpan? Timeout)
     /// <summary>Which nodes shall hold the written records (<c>replicateTo</c>); null: those that their tables name.</summary>
     public HoldersWish? Holders { get; init; }
 
+    /// <summary>An application has named the holders, so its caller needs no right to do that.</summary>
+    internal bool IsPlacedByCode { get; init; }
+
+    /// <summary>This wish of an application together with that of its caller. Each gets the confirmations that it asks for.</summary>
+    internal ConfirmationWish Over(ConfirmationWish ofCaller) =>
+        new(Math.Max(Nodes, ofCaller.Nodes), Timeout ?? ofCaller.Timeout) { Holders = Holders ?? ofCaller.Holders, IsPlacedByCode = Holders is not null };
+
     /// <summary>Reads <c>X-Replicate-To</c> (R-SHD-04): the holders, <c>confirm=n</c>, or both with a semicolon between them.</summary>
     public static ConfirmationWish ParseHeader(string? header)
     {

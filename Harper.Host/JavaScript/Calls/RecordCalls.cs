@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json;
 using Harper.Actors.Data;
 using Harper.Actors.Residency;
@@ -51,6 +52,7 @@ internal sealed class RecordCalls : IHostCalls, IDisposable
         host["guard"] = Guard;
         host["version"] = Version;
         host["check"] = Check;
+        host["wish"] = Wish;
         host["noteReads"] = (in a) =>
         {
             TransactionOf(a.GetInt64(0)).Reads = new ScriptReads(_services.Data);
@@ -153,6 +155,17 @@ internal sealed class RecordCalls : IHostCalls, IDisposable
         return null;
     }
 
+    /// <summary>Notes where the transaction's writes shall go, and who must confirm them. A further argument: the fields that say so in an operation.</summary>
+    private object? Wish(in V8FastArgs a)
+    {
+        var fields = OperationFields.ParseObject(Encoding.UTF8.GetBytes(a.GetString(1)));
+        var check = new FieldCheck(fields);
+        var wish = ConfirmationWish.Parse(check, fields);
+        check.Throw();
+        TransactionOf(a.GetInt64(0)).Writes.WishOfCode = wish;
+        return null;
+    }
+
     /// <summary>Makes the transaction depend on the conditions of a request. Further arguments: the key of the record that they speak of, the request's number.</summary>
     private object? Guard(in V8FastArgs a)
     {
@@ -164,13 +177,13 @@ internal sealed class RecordCalls : IHostCalls, IDisposable
         return null;
     }
 
-    /// <summary>Further arguments: the search's number, the query, whether the code cannot wait.</summary>
+    /// <summary>Further arguments: the search's number, the query, whether the code cannot wait, whether it needs the whole records too.</summary>
     private object? Search(in V8FastArgs a)
     {
         if (_searches.Count >= MaxSearches && CloseIdle() >= MaxSearches) throw new OperationError(503, $"{MaxSearches} searches are open already: read them to their end, or give them a limit");
         using var held = Open(a, out var transaction, out var table);
         var query = QueryOf(a.GetString(5));
-        _searches[a.GetInt64(4)] = new ScriptSearch(transaction, held.Hold(), table, query, _values);
+        _searches[a.GetInt64(4)] = new ScriptSearch(transaction, held.Hold(), table, query, _values) { WithWhole = a.IsTruthy(7) };
         return Next(a.GetInt64(4), a.IsTruthy(6));
     }
 

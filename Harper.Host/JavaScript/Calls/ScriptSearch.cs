@@ -3,6 +3,7 @@ using System.Collections.Immutable;
 using System.Text.Json;
 using Harper.Actors.Data;
 using Harper.Actors.Residency;
+using Harper.Core.Json;
 using Harper.Core.Keys;
 using Harper.Core.Queries;
 using Harper.Core.Reading;
@@ -21,6 +22,9 @@ internal sealed class ScriptSearch(ScriptTransaction transaction, Snapshot snaps
     private IAsyncEnumerator<VisibleRecord>? _records;
     private SelectionWriter? _writer;
     private volatile bool _closed;
+
+    /// <summary>Each record comes as a list of two: as the query shows it, and whole, for a filter of the code.</summary>
+    public bool WithWhole { get; init; }
 
     public bool IsClosed => _closed;
 
@@ -60,7 +64,8 @@ internal sealed class ScriptSearch(ScriptTransaction transaction, Snapshot snaps
             json.WriteStartArray();
             for (var count = 1; !more && await _records.MoveNextAsync().ConfigureAwait(false); count++)
             {
-                writer.Write(_records.Current, json);
+                if (WithWhole) WriteBoth(writer, _records.Current, json);
+                else writer.Write(_records.Current, json);
                 if (transaction.Reads is { } reads)
                     await reads.NoteAsync(snapshot.Session, table, new KeyName(_records.Current.Key, default)).ConfigureAwait(false);
                 more = count == BatchRecords || json.BytesCommitted + json.BytesPending >= BatchBytes;
@@ -74,6 +79,18 @@ internal sealed class ScriptSearch(ScriptTransaction transaction, Snapshot snaps
         {
             if (!more) await CloseAsync().ConfigureAwait(false);
         }
+    }
+
+    private void WriteBoth(SelectionWriter writer, in VisibleRecord record, Utf8JsonWriter json)
+    {
+        json.WriteStartArray();
+        writer.Write(record, json);
+
+        // Not even code may see the secrets of the system's tables.
+        if (table.DatabaseName.IsSystem && table.Readable is { } names)
+            JsonRecordWriter.Write(record.Record, new JsonSelection(names, absentAsNull: false), json);
+        else JsonRecordWriter.Write(record.Record, json);
+        json.WriteEndArray();
     }
 
     private async Task<object?> ExplainAsync()

@@ -6,7 +6,7 @@ const { logger } = require('harper/logger');
 const { Resource, ADMITTED } = require('harper/resource');
 const { CONNECTION, firstElements } = require('harper/streams');
 const { when } = require('harper/turns');
-const { encode } = require('harper/values');
+const { encodeAnswer } = require('harper/values');
 const { Blob, readAll } = require('web/blob');
 const { Headers } = require('web/headers');
 
@@ -35,7 +35,7 @@ function valueOf(id, status, value, context) {
 	if (isBytes(value)) return raw(status, value, context);
 	const own = value === null ? undefined : acceptedType(context);
 	if (own) return when(serialized(own.handler, value), (content) => raw(status, content, context, own.type));
-	if (!value?.[Symbol.asyncIterator]) return { status, form: VALUE, body: encode(value) };
+	if (!value?.[Symbol.asyncIterator]) return { status, form: VALUE, body: encodeAnswer(value) };
 	return firstElements(id, value, context).then(({ text, done }) => (done ? { status, form: VALUE, body: `[${text}]` } : { status, form: ELEMENTS, body: text }));
 }
 
@@ -71,7 +71,7 @@ function sendFailure(call, error, context) {
 	const text = error instanceof Error || typeof error !== 'object' ? String(error) : String(error?.message ?? 'Error');
 	if (error instanceof HarperError) call.refuse(error);
 	else if (context[CONNECTION]) call.refuse(new HarperError(status, text));
-	else send(call, { status, form: VALUE, body: encode(text) }, context);
+	else send(call, { status, form: VALUE, body: encodeAnswer(text) }, context);
 }
 
 module.exports = { answerOf, send, sendFailure };

@@ -5,7 +5,7 @@ const { Resource } = require('harper/resource');
 const { Table, STORE } = require('harper/table');
 const { openTransaction, transact } = require('harper/transactions');
 const { when } = require('harper/turns');
-const { encode, decode } = require('harper/values');
+const { encode, encodeAnswer, decode } = require('harper/values');
 const { setTimeout } = require('web/timers');
 
 const FOLLOW_AGAIN_MS = 5000;
@@ -58,7 +58,7 @@ class Cache {
 			const isWanted = !context.noCacheStore && !context.isOutdated && (await this.#store.read(context, id))?.version === before?.version;
 			if (isWanted && (record || before)) await this.#keep(transaction, id, record, context.expiresAt);
 			await require('web/blob').unreadBlobs(record);
-			return { text: record && encode([record]), isStored: !context.noCacheStore };
+			return { text: record && encodeAnswer([record]), isStored: !context.noCacheStore };
 		}).finally(() => this.#loading.delete(key));
 		this.#loading.set(key, Object.assign(loading, { context }));
 		return loading;

@@ -1,6 +1,6 @@
 // transaction.checked: a transaction whose commit depends on what it has read, and whose code runs again when that has changed. See ScriptReads.cs.
 const { HarperError } = require('harper/errors');
-const { transact } = require('harper/transactions');
+const { inherited, transact } = require('harper/transactions');
 const { currentContext, currentScope } = require('harper/turns');
 const { setTimeout, clearTimeout } = require('web/timers');
 
@@ -20,7 +20,7 @@ class Stale extends Error {}
  * @param {(transaction: any) => unknown} action
  */
 function attempt(action) {
-	return transact({ user: currentContext()?.user }, async (/** @type {any} */ transaction) => {
+	return transact(inherited(currentContext()), async (/** @type {any} */ transaction) => {
 		const judge = async (/** @type {boolean} */ keep) => {
 			transaction.open = false;
 			const changed = await host.commitChecked(transaction.id, keep);

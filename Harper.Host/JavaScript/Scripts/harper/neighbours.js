@@ -5,9 +5,9 @@ const { logger } = require('harper/logger');
 const { classes } = require('harper/paths');
 const { Results } = require('harper/results');
 const { RequestTarget } = require('harper/target');
-const { contextOf, openTransaction, transact } = require('harper/transactions');
+const { contextOf, openTransaction, transact, wishesOf } = require('harper/transactions');
 const { beginCall } = require('harper/turns');
-const { encode, decode } = require('harper/values');
+const { encode, encodeAnswer, decode } = require('harper/values');
 const { unreadBlobs } = require('web/blob');
 const { Headers } = require('web/headers');
 
@@ -18,7 +18,7 @@ async function ask(path, method, given) {
 	const url = given[0] instanceof RequestTarget ? given[0].url : undefined;
 	const values = url === undefined ? given : given.with(0, { ...given[0], parseError: undefined });
 	await Promise.all([values, ...values].map(unreadBlobs));
-	const { result } = decode(await host.askNeighbour(path, encode({ method, url, values, user: context.user })));
+	const { result } = decode(await host.askNeighbour(path, encode({ method, url, values, user: context.user, wishes: wishesOf(context) })));
 	openTransaction(context)?.resetReadSnapshot();
 	return result;
 }
@@ -44,13 +44,13 @@ function targetWith(url, fields) {
 async function answer(id, path, question) {
 	const call = beginCall(id, `Another application's call of /${path}`);
 	try {
-		const { method, url, values, user } = decode(question);
+		const { method, url, values, user, wishes } = decode(question);
 		if (url !== undefined) values[0] = targetWith(url, values[0]);
-		call.reply(200, 0, await transact({ user, headers: new Headers(), responseHeaders: new Headers() }, async () => {
+		call.reply(200, 0, await transact({ user, ...wishes, headers: new Headers(), responseHeaders: new Headers() }, async () => {
 			const returned = await classes.get(path)[method](...values);
 			const result = returned?.[Symbol.asyncIterator] ? await Array.fromAsync(returned) : returned;
 			await Promise.all([[result], result].map(unreadBlobs));
-			return encode({ result });
+			return encodeAnswer({ result });
 		}));
 	} catch (error) {
 		const status = Number.isInteger(error?.statusCode) && error.statusCode >= 400 && error.statusCode <= 599 ? error.statusCode : 500;

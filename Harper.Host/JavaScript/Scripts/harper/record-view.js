@@ -1,5 +1,5 @@
 // Shows a record as properties of an object, and finds out what the code has assigned to them.
-const { encode, decode } = require('harper/values');
+const { fingerprint, decode } = require('harper/values');
 
 /** The original's nested objects have `set`. It is hidden from all that lists attributes, and gives way to an attribute of that name. */
 const SETTER = {
@@ -62,7 +62,7 @@ class RecordView {
 	/** Sets a value that is written already. */
 	setSaved(name, value) {
 		this.set(name, value);
-		this.#savedTexts().set(name, encode(value));
+		this.#savedTexts().set(name, fingerprint(value));
 	}
 
 	toRecord() {
@@ -77,7 +77,7 @@ class RecordView {
 		const saved = this.#savedTexts();
 		const record = this.toRecord();
 		const changes = [...new Set([...Object.keys(record), ...saved.keys()])].filter((name) => {
-			const [before, now] = [saved.get(name), encode(record[name])];
+			const [before, now] = [saved.get(name), fingerprint(record[name])];
 			saved.set(name, now);
 			return before !== now;
 		});
@@ -85,7 +85,7 @@ class RecordView {
 	}
 
 	#savedTexts() {
-		return (this.#saved ??= new Map(Object.entries(this.entry?.text ? decode(this.entry.text)[0] : {}).map(([name, value]) => [name, encode(value)])));
+		return (this.#saved ??= new Map(Object.entries(this.entry?.text ? decode(this.entry.text)[0] : {}).map(([name, value]) => [name, fingerprint(value)])));
 	}
 }
 

@@ -2,7 +2,7 @@
 const { contentTypes, warn } = require('harper/declarations');
 const { HarperError, absent } = require('harper/errors');
 const { contextOf } = require('harper/transactions');
-const { decode } = require('harper/values');
+const { decode, encodeOperation } = require('harper/values');
 
 const handlers = [];
 const textOf = (value) => (value == null ? undefined : String(value));
@@ -31,7 +31,7 @@ const server = {
 
 	async operation(body, given, authorize) {
 		const context = contextOf(given);
-		const [status, answer] = decode(await host.operation(JSON.stringify(body), authorize ? (context.user?.username ?? '') : undefined));
+		const [status, answer] = decode(await host.operation(encodeOperation(body), authorize ? (context.user?.username ?? '') : undefined));
 		context.transaction?.resetReadSnapshot();
 		if (status >= 400) throw new HarperError(status, String(answer.error));
 		return answer;

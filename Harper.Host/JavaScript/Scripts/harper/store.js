@@ -1,5 +1,6 @@
 // One table as the host has it: see RecordCalls.cs. A `reader` is the name of the user whose role limits what is read.
 const { HarperError } = require('harper/errors');
+const { filterOf, refuseFilters } = require('harper/filters');
 const { Results } = require('harper/results');
 const { isGroup } = require('harper/target');
 const { openTransaction } = require('harper/transactions');
@@ -78,6 +79,7 @@ class Store {
 		return when(unreadBlobs(record), () => {
 			if (!transaction.open) throw new HarperError(500, 'The transaction has ended before this write');
 			const expires = expiresAt == null ? this.lifeMs && Date.now() + this.lifeMs : Number(expiresAt);
+			if (Number.isNaN(expires)) throw new HarperError(400, "'expiresAt' is an invalid date: give a valid one, or milliseconds since 1970");
 			const key = id == null && mode !== 'Delete' ? undefined : encode(id);
 			const generated = host.write(transaction.id, this.database, this.name, reader, mode, key, encode(record), expires, unchecked);
 			return generated === undefined ? id : decode(generated);
@@ -107,6 +109,20 @@ class Store {
 			query.conditions = [{ attribute: this.primaryKey, comparator: 'sw', value: target.id }, ...(isGroup(query) ? [{ operator, conditions }] : conditions)];
 			query.operator = 'and';
 		}
+		const passes = filterOf(target, context);
+		if (!passes) return this.#found(context, query, reader, dress && !query.select && !query.explain ? dress : undefined);
+		if (query.explain) refuseFilters(target, 'explain', 'leave one of them out');
+		const { offset = 0, limit = Infinity } = query;
+		if (![offset, limit].every((count) => count >= 0 && Math.floor(count) === count))
+			throw new HarperError(400, "'limit' and 'offset' must be whole numbers, 0 or more");
+		// The filter judges the whole record, whatever the selection and the role leave of it, and the limit counts what passes.
+		return this.#found(context, { ...query, offset: undefined, limit: undefined }, reader, undefined, true)
+			.filter(([, whole]) => passes(this.dress(whole))).slice(offset, offset + limit)
+			.map(([shown]) => (dress && !query.select ? dress(shown) : shown));
+	}
+
+	/** @param withWhole each record comes as a list: as the query shows it, and as it is stored */
+	#found(context, query, reader, dress, withWhole = false) {
 		const text = encode(query);
 		const { database, name } = this;
 		return Results.of(function* batches(now) {
@@ -117,11 +133,11 @@ class Store {
 				const records = decode(batch);
 				more = records.pop();
 				if (more) closeIdleLater();
-				return dress && !query.select && !query.explain ? records.map(dress) : records;
+				return dress ? records.map(dress) : records;
 			};
 			transaction?.save();
 			try {
-				yield when(host.search(transaction?.id ?? 0, database, name, reader, id, text, now), take);
+				yield when(host.search(transaction?.id ?? 0, database, name, reader, id, text, now, withWhole), take);
 				while (more) yield when(host.nextRecords(id, now), take);
 			} finally {
 				if (more) host.closeSearch(id);

@@ -2,7 +2,7 @@
 const { HarperError } = require('harper/errors');
 const { logger } = require('harper/logger');
 const { beginCall, inContext } = require('harper/turns');
-const { encode, decode } = require('harper/values');
+const { encodeAnswer, decode } = require('harper/values');
 const { setTimeout, clearTimeout } = require('web/timers');
 
 const PIECE_CHARS = 64 * 1024;
@@ -15,7 +15,7 @@ async function elements(iterator) {
 	while (text.length < PIECE_CHARS) {
 		const { done, value } = await iterator.next();
 		if (done) return { text, done };
-		text += (text && ',') + encode(value);
+		text += (text && ',') + encodeAnswer(value);
 	}
 	return { text };
 }
@@ -63,7 +63,7 @@ const pull = (id, number) => serve(id, number, async (stream) => {
 		stream.stopWaiting = () => resolve({ done: true });
 		Promise.resolve(stream.iterator.next()).then(resolve, reject);
 	});
-	return done ? undefined : encode(value);
+	return done ? undefined : encodeAnswer(value);
 });
 
 /** @param bytes a text if the host has read the message in the socket's content type */

@@ -1,6 +1,7 @@
 // The changes and messages of a table as an EventQueue: see EventCalls.cs.
 const { HarperError } = require('harper/errors');
 const { EventQueue } = require('harper/event-queue');
+const { eventSieve, filterOf, refuseFilters } = require('harper/filters');
 const { logger } = require('harper/logger');
 const { queryOf } = require('harper/store');
 const { CONNECTION } = require('harper/streams');
@@ -9,7 +10,11 @@ const { decode, encode } = require('harper/values');
 
 const escape = (text) => encodeURIComponent(text).replace(/[!'()*]/g, (letter) => `%${letter.charCodeAt(0).toString(16)}`);
 
-function subscribe(store, target, reader) {
+/** @param admitted the `reader` whose role applies, and its `attributes` if it lists any */
+function subscribe(store, target, context, { reader, attributes } = {}) {
+	if (filterOf(target, context) && (target.select != null || target.limit != null || target.offset || attributes))
+		refuseFilters(target, 'A subscription with select, limit, offset or a role that lists attributes', 'use conditions');
+	const sift = eventSieve(target, context, store.dress);
 	const path = String(target.id ?? '').split('/').map(escape).join('/');
 	const previous = Number(target.previousCount ?? 0);
 	if (!Number.isInteger(previous) || previous < 0) throw new HarperError(400, 'previousCount must be a whole number');
@@ -18,7 +23,10 @@ function subscribe(store, target, reader) {
 	currentContext()?.[CONNECTION]?.push(queue);
 	inContext(undefined, async () => {
 		try {
-			for (let event; !queue.closed && (event = await host.nextEvent(number)); await queue.drained()) queue.send(decode(event));
+			for (let event; !queue.closed && (event = await host.nextEvent(number)); await queue.drained()) {
+				const heard = sift(decode(event));
+				if (heard) queue.send(heard);
+			}
 			queue.end();
 		} catch (error) {
 			logger.error(`A subscription to ${store.name} has ended:`, error);

@@ -1,6 +1,7 @@
 // The base of the classes in `tables`. In the old calling form an instance is its record; in the new one its methods take a target and return plain records.
 const { guard } = require('harper/conditions');
 const { HarperError } = require('harper/errors');
+const { filterOf, refuseFilters } = require('harper/filters');
 const { RecordView } = require('harper/record-view');
 const { Resource, LOAD, CHECK, ADMITTED, isNewForm, missingMethod } = require('harper/resource');
 const { READ, INSERT, UPDATE, DELETE, allows, keepingOthers } = require('harper/rights');
@@ -73,7 +74,7 @@ class Table extends Resource {
 		const record = typeof data?.toJSON === 'function' ? data.toJSON() : data;
 		if (typeof record !== 'object' || record === null || Array.isArray(record)) throw new HarperError(400, 'A record must be an object');
 		if (target.property) throw new HarperError(400, `Write the record, not its attribute ${target.property}`);
-		return [target, record];
+		return [refuseFilters(target, 'A write'), record];
 	}
 
 	get(given) {
@@ -81,6 +82,16 @@ class Table extends Resource {
 		const target = this.#aim(given);
 		if (target.isCollection || (target.id == null && target.conditions)) return this.search(target);
 		if (target.id == null) return target === this.#admitted?.target ? this.#describe() : undefined;
+		return when(this.#passes(target, true), (passes) => (passes ? this.#getOne(target) : undefined));
+	}
+
+	/** Whether the record that a target names is not kept back by its filters. */
+	#passes(target, asksSource) {
+		const passes = filterOf(target, this.getContext());
+		return !passes || when(this.#read(target.id, asksSource), (entry) => entry !== undefined && passes(this.#store.dress(entry.record)));
+	}
+
+	#getOne(target) {
 		const { reader, attributes } = this.#admitted ?? {};
 		const query = target.property ? { select: target.property } : target;
 		const isOwn = !isNewForm(this) && this.#isLoaded && target.id === this.getId();
@@ -153,7 +164,7 @@ class Table extends Resource {
 		// The query of a URL may be parameters for the class, so only conditions that code has written count here.
 		if (!target.isCollection && target.conditions?.length > 0 && target.search === undefined)
 			throw new HarperError(400, `delete of one record would ignore the conditions: make its ${this.#store.primaryKey} one of them`);
-		if (!target.isCollection) return this.#write('delete', 'Delete', target.id, undefined, () => true);
+		if (!target.isCollection) return when(this.#passes(target), (passes) => passes && this.#write('delete', 'Delete', target.id, undefined, () => true));
 		// An object in place of a key is mostly a mistake, which must not empty the table.
 		if (!target.conditions && target !== this.#admitted?.target) throw new HarperError(400, 'delete needs a key or conditions; { conditions: [] } means all records');
 		return writing(this.getContext(), async () => {
@@ -168,7 +179,7 @@ class Table extends Resource {
 	/** Removes a cached copy without telling the source. */
 	invalidate(given) {
 		if (!this.#store.cache) throw new HarperError(400, `${this.#store.name} has no source from which an invalidated record could come back`);
-		return this.#write(undefined, 'Delete', this.#aim(given).id, undefined, () => undefined);
+		return this.#write(undefined, 'Delete', refuseFilters(this.#aim(given), 'invalidate').id, undefined, () => undefined);
 	}
 
 	/** @param method what a source is asked to do as well */
@@ -178,7 +189,7 @@ class Table extends Resource {
 		return writing(context, (transaction) => when(content, (record) => {
 			if (shows) transaction.save(store.watchKey(id));
 			if (transaction.open) guard(transaction, store, id, admitted?.target.id === id);
-			return when(store.write(transaction, mode, id, record, options), (key) =>
+			return when(store.write(transaction.heed(context), mode, id, record, options), (key) =>
 				when(store.cache?.passOn(method, key, record, context), () =>
 					when(shows && this.#isLoaded && key === this.getId() ? this.#load() : undefined, () => result(key))));
 		}));
@@ -186,7 +197,7 @@ class Table extends Resource {
 
 	/** Returns the record as an object whose changes are written with the transaction. */
 	update(first, second) {
-		if (isNewForm(this)) return when(this.#instanceOf(this.#aim(first).id), (instance) => instance.update(second));
+		if (isNewForm(this)) return when(this.#instanceOf(refuseFilters(this.#aim(first), 'update').id), (instance) => instance.update(second));
 		if (this.getId() == null) throw new HarperError(400, `update needs the ${this.#store.primaryKey} of its record`);
 		const view = this.#view;
 		for (const [name, value] of Object.entries(first ?? {})) view.set(name, value);
@@ -230,14 +241,15 @@ class Table extends Resource {
 
 	subscribe(given) {
 		const target = { ...this.#aim(), ...(given === undefined ? {} : targetOf(given)) };
-		return require('harper/subscriptions').subscribe(this.#store, target, this.#admitted?.reader);
+		return require('harper/subscriptions').subscribe(this.#store, target, this.getContext(), this.#admitted);
 	}
 
 	/** A message may be any value, and changes no record. Without a key it goes to the table itself. */
 	publish(first, second) {
 		const [target, message] = isNewForm(this) && arguments.length > 1 ? [targetOf(first), second] : [this.#aim(), first];
 		const [store, context] = [this.#store, this.getContext()];
-		return writing(context, (transaction) => store.publish(transaction, target.id, message));
+		refuseFilters(target, 'publish');
+		return writing(context, (transaction) => store.publish(transaction.heed(context), target.id, message));
 	}
 
 	allowRead(user) { return allows(this, this.#store, user, READ); }
@@ -248,13 +260,13 @@ class Table extends Resource {
 	static async update(target, changes, given) {
 		if (changes?.transaction?.getContext || changes?.getContext) [changes, given] = [undefined, changes];
 		const context = contextOf(given);
-		const change = () => when(new this(null, context).#instanceOf(targetOf(target).id), (instance) => instance.update(changes));
+		const change = () => when(new this(null, context).#instanceOf(refuseFilters(targetOf(target), 'update').id), (instance) => instance.update(changes));
 		return changes ? writing(context, change) : change();
 	}
 
 	/** Returns { record, version }, or nothing. Both are of one snapshot. */
 	static async getVersioned(target, given) {
-		const [store, context, { id }] = [this[STORE], contextOf(given), targetOf(target)];
+		const [store, context, { id }] = [this[STORE], contextOf(given), refuseFilters(targetOf(target), 'getVersioned', 'use get')];
 		const read = async (transaction) => {
 			const versionNow = host.version(transaction.id, store.database, store.name, undefined, encode(id));
 			const [entry, version] = await Promise.all([store.read({ transaction }, id), versionNow]);

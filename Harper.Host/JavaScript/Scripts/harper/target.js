@@ -1,5 +1,6 @@
 // What a call is about: a key or a collection, with the parameters and the query of its URL.
 const { HarperError } = require('harper/errors');
+const { FILTERS } = require('harper/values');
 const { URLSearchParams } = require('web/search-params');
 
 class RequestTarget extends URLSearchParams {
@@ -67,6 +68,7 @@ function targetOf(given) {
 	else if (Array.isArray(given)) target.conditions = given.length > 0 ? given : undefined;
 	else if (given.attribute) target.conditions = [given];
 	else for (const name of Object.keys(given)) if (name === 'sort' || !(name in RequestTarget.prototype)) target[name] = given[name];
+	if (Array.isArray(given)) for (const name of FILTERS) if (name in given) target[name] = given[name];
 	if (target.id == null && !isKey(given)) target.isCollection = true;
 	return target;
 }

@@ -5,11 +5,27 @@ const { currentContext, currentScope, inContext, when } = require('harper/turns'
 let lastId = 0;
 const unfinished = new Set();
 
+/** What code says in a context about the copies of its writes, as a client does in X-Replicate-To; nothing if it says none of it. */
+function wishesOf(context) {
+	if (context?.replicateTo == null && context?.replicatedConfirmation == null) return undefined;
+	const { replicateTo, replicatedConfirmation, replicatedConfirmationTimeout } = context;
+	return { replicateTo, replicatedConfirmation, replicatedConfirmationTimeout };
+}
+
+/** The context of a transaction that code begins without naming one. */
+const inherited = (context) => ({ user: context?.user, ...wishesOf(context) });
+
+/** JSON would make null of NaN, which asks for nothing. */
+const exactly = (value) => JSON.stringify(value, (_, part) => (typeof part === 'number' && !Number.isFinite(part) ? String(part) : part));
+
 class Transaction {
 	#context;
 	#isOfRequest;
 	#pending = [];
 	#watched;
+	/** The wishes under which writes were made, by their JSON. */
+	#wishes;
+	#hasPlainWrites = false;
 	open = true;
 	failed = false;
 	/** Set by checked.js, whose commit depends on what was read. */
@@ -28,6 +44,31 @@ class Transaction {
 
 	getContext() {
 		return this.#context;
+	}
+
+	/** Notes the wishes of a write's context, which may be the options of that one call. */
+	heed(context) {
+		const wishes = wishesOf(context) ?? wishesOf(this.#context);
+		if (wishes) (this.#wishes ??= new Map()).set(exactly(wishes), wishes);
+		else this.#hasPlainWrites = true;
+		return this;
+	}
+
+	/** Tells the host what the commit must meet. What the transaction's own context says by now counts for the writes that said nothing. */
+	#tellWishes() {
+		const own = wishesOf(this.#context);
+		const ofWrites = [...(this.#wishes?.values() ?? []), ...(this.#hasPlainWrites || !this.#wishes ? [{}] : [])];
+		const hasWishes = own || this.#wishes;
+		[this.#wishes, this.#hasPlainWrites] = [undefined, false];
+		if (!hasWishes) return;
+		const places = ofWrites.map(({ replicateTo }) => replicateTo ?? own?.replicateTo);
+		if (new Set(places.map((place) => exactly(place ?? null))).size > 1)
+			throw new HarperError(400, 'All writes of a transaction need the same replicateTo: give each its own with transaction({ replicateTo }, callback)');
+		// What is no count wins, so that the host refuses it.
+		const most = (name) => [own, ...ofWrites].map((wishes) => wishes?.[name]).filter((count) => count != null)
+			.reduce((kept, count) => (kept === undefined || !(Number.isInteger(count) && count >= 0) || count > kept ? count : kept), undefined);
+		const [replicatedConfirmation, replicatedConfirmationTimeout] = ['replicatedConfirmation', 'replicatedConfirmationTimeout'].map(most);
+		host.wish(this.id, exactly({ replicateTo: places[0], replicatedConfirmation, replicatedConfirmationTimeout }));
 	}
 
 	/** A write that has to wait belongs to the transaction even if the code does not await it, and its failure fails the transaction unless the code looks at it. */
@@ -55,6 +96,7 @@ class Transaction {
 		this.save();
 		// The method that commits is pending itself, so only single writes are waited for.
 		return Promise.resolve(this.include(when(this.#complete(this.#pending.filter(({ isMethod }) => !isMethod)), () => {
+			this.#tellWishes();
 			const id = this.id;
 			this.id = --lastId;
 			return when(host.commit(id, this.id, this.#replicateTo), () => this.resetReadSnapshot());
@@ -64,7 +106,7 @@ class Transaction {
 	/** Forgets what was written until now. */
 	abort() {
 		const watched = this.#watched;
-		this.#watched = undefined;
+		[this.#watched, this.#wishes, this.#hasPlainWrites] = [undefined, undefined, false];
 		host.abort(this.id, this.open);
 		if (!this.open || !watched) return;
 		for (const { reset } of [...watched.values()].flat()) reset();
@@ -80,6 +122,7 @@ class Transaction {
 		if (this.failed) throw rolledBack();
 		this.save();
 		if (this.#pending.length > 0) return this.#complete(this.#pending).then(() => this.finish(then));
+		if (this.#wishes || wishesOf(this.#context)) this.#tellWishes();
 		this.open = false;
 		if (this.commitChecked) return this.commitChecked().then(then);
 		return this.id < 0 ? when(host.commit(this.id, null, this.#replicateTo), then) : then();
@@ -117,7 +160,7 @@ const rolledBack = () => new HarperError(500, 'The transaction has failed and wa
 function contextOf(given) {
 	const context = given?.getContext?.() ?? given;
 	const checked = checkedTransaction();
-	if (context?.transaction) return checked && checked !== context.transaction ? { user: context.user, transaction: checked } : context;
+	if (context?.transaction) return checked && checked !== context.transaction ? { ...inherited(context), transaction: checked } : context;
 	const current = currentContext();
 	return context ? { user: current?.user, ...context, transaction: current?.transaction } : (current ?? {});
 }
@@ -163,11 +206,11 @@ function writing(context, action, isMethod) {
 	const open = openTransaction(context);
 	if (open) return open.include(action(open), isMethod);
 	if (context?.transaction?.failed) throw rolledBack();
-	return transact({ user: context?.user }, action);
+	return transact(inherited(context), action);
 }
 
 function transaction(given, action) {
-	if (typeof given === 'function') return transact({ user: currentContext()?.user }, given);
+	if (typeof given === 'function') return transact(inherited(currentContext()), given);
 	const context = given?.getContext?.() ?? given ?? {};
 	return context.transaction?.open ? inContext(context, () => action(context.transaction)) : transact(context, action);
 }
@@ -175,4 +218,4 @@ transaction.checked = (action, options) => require('harper/checked').checked(act
 transaction.commit = (given) => contextOf(given).transaction.commit();
 transaction.abort = (given) => contextOf(given).transaction.abort();
 
-module.exports = { Transaction, transaction, transact, writing, contextOf, openTransaction, allFinished: () => Promise.all(unfinished) };
+module.exports = { Transaction, transaction, transact, writing, contextOf, openTransaction, inherited, wishesOf, allFinished: () => Promise.all(unfinished) };

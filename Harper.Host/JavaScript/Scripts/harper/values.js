@@ -1,4 +1,5 @@
 // Values as they cross to the host and back: see ScriptValues.cs.
+const { HarperError } = require('harper/errors');
 const { Blob, contentOf, storedBlob } = require('web/blob');
 const { Buffer } = require('node/buffer');
 const { bytesOf } = require('web/text');
@@ -7,28 +8,47 @@ const MAX_DEPTH = 200;
 const { mark } = host.facts;
 const { parse, stringify } = JSON;
 
-/** The value with marked texts for what JSON lacks. Only the objects on the way to such a value are copied. */
-function marked(value, depth) {
+const FILTERS = ['rowFilter', 'vectorFilter', 'eventFilter'];
+
+const isInvalidDate = (value) => value instanceof Date && Number.isNaN(value.getTime());
+
+/** JSON makes null of an invalid date and leaves a function out. An answer may do that, but a write or a query would then mean something else. */
+function refuseLoss(value, name) {
+	if (isInvalidDate(value)) throw new HarperError(400, `${name ? `'${name}'` : 'A value'} is an invalid date: give a valid one, or null`);
+	if (FILTERS.includes(name)) throw new HarperError(400, `${name} would be lost here: put it beside the conditions of a query that this application runs`);
+	return value;
+}
+
+const asInJson = (value) => (isInvalidDate(value) ? null : value);
+const asMarked = (value) => (isInvalidDate(value) ? `${mark}DNaN` : value);
+
+/**
+ * The value with marked texts for what JSON lacks. Only the objects on the way to such a value are copied.
+ * @param onLoss gives what stands for an invalid date or a function
+ * @param name the innermost attribute that holds the value
+ */
+function marked(value, depth, onLoss, name) {
 	if (typeof value !== 'object' || value === null) {
+		if (typeof value === 'function') return onLoss(value, name);
 		if (typeof value === 'bigint') return `${mark}I${value}`;
 		return typeof value === 'number' && !Number.isFinite(value) ? `${mark}N${value}` : value;
 	}
 	if (depth > MAX_DEPTH) throw new TypeError(`A value contains itself, or is nested deeper than ${MAX_DEPTH} levels`);
-	if (Array.isArray(value)) return value.map((element) => marked(element, depth + 1));
+	if (Array.isArray(value)) return value.map((element) => marked(element, depth + 1, onLoss, name));
 	if (value.constructor !== Object) {
-		if (value instanceof Date) return Number.isNaN(value.getTime()) ? null : `${mark}D${value.getTime()}`;
+		if (value instanceof Date) return isInvalidDate(value) ? onLoss(value, name) : `${mark}D${value.getTime()}`;
 		if (value instanceof Uint8Array || value instanceof ArrayBuffer) return `${mark}B${bytesOf(value).toBase64()}`;
 		if (value instanceof Blob) return `${mark}L${encodeURIComponent(value.type)} ${contentOf(value).toBase64()}`;
 		if (value instanceof Error) return { error: value.name, message: value.message };
 		if (value instanceof Promise) throw new TypeError('A value contains a promise: await it first');
-		if (!value.toJSON && value[Symbol.iterator]) return marked([...value], depth + 1);
+		if (!value.toJSON && value[Symbol.iterator]) return marked([...value], depth + 1, onLoss, name);
 	}
-	if (typeof value.toJSON === 'function') return marked(value.toJSON(), depth + 1);
+	if (typeof value.toJSON === 'function') return marked(value.toJSON(), depth + 1, onLoss, name);
 	let copy;
-	for (const name of Object.keys(value)) {
-		const inner = value[name];
-		const crossing = marked(inner, depth + 1);
-		if (crossing !== inner) (copy ??= { ...value })[name] = crossing;
+	for (const key of Object.keys(value)) {
+		const inner = value[key];
+		const crossing = marked(inner, depth + 1, onLoss, key);
+		if (crossing !== inner) (copy ??= { ...value })[key] = crossing;
 	}
 	return copy ?? value;
 }
@@ -49,6 +69,19 @@ function unmarked(value) {
 }
 
 module.exports = {
-	encode: (value) => stringify(marked(value, 0)) ?? 'null',
+	FILTERS,
+	/** For writes and queries. */
+	encode: (value) => stringify(marked(value, 0, refuseLoss)) ?? 'null',
+	encodeAnswer: (value) => stringify(marked(value, 0, asInJson)) ?? 'null',
+	/** A text that differs when the value does. */
+	fingerprint: (value) => stringify(marked(value, 0, asMarked)) ?? 'null',
+	/** Plain JSON, as an operation takes it. */
+	encodeOperation(body) {
+		let attribute;
+		return stringify(body, function (name, value) {
+			if (!Array.isArray(this)) attribute = name;
+			return typeof value === 'function' || isInvalidDate(this[name]) ? refuseLoss(this[name], attribute) : value;
+		});
+	},
 	decode: (text) => (text.includes(mark) ? unmarked(parse(text)) : parse(text)),
 };
