@@ -96,11 +96,13 @@ public sealed class TableWrites(IDatabaseDirectory databases, NodeName self, Ope
         var encoder = TableEncoder.Of(table.Definition);
         var first = writes.Count;
         encoder.Read(record, key, mode, _keys.For(table.Database, table.Definition), writes, condition, isText, cleared);
-        if (!writes[first].IsPartial) return writes[first].Key;
+        var putsAdditions = writes[first].HasAdds && (mode == WriteMode.Put || cleared is not null);
+        if (!writes[first].IsPartial && !putsAdditions) return writes[first].Key;
         try
         {
             using var view = table.Database.OpenView();
-            encoder.CheckNewRecords(writes, first, view);
+            if (putsAdditions) PutAdditions.BeginCounters(writes, table.Definition, view, table.MayRead);
+            if (writes[first].IsPartial) encoder.CheckNewRecords(writes, first, view);
         }
         catch (OperationError)
         {

@@ -1,0 +1,32 @@
+using Harper.Core.Reading;
+using Harper.Core.Records;
+using Harper.Core.Schema;
+using Harper.Core.Values;
+
+namespace Harper.Core.Operations.Writes;
+
+/// <summary>A put replaces its record, so an addition in it can only begin a counter. That holds too where a role's put is carried out as a patch.</summary>
+internal static class PutAdditions
+{
+    /// <summary>Turns the additions of the newest write into their amounts.</summary>
+    /// <param name="mayRead">A refusal must not tell whether a hidden attribute has a value.</param>
+    /// <exception cref="OperationError">400: an amount might take the place of a stored value.</exception>
+    public static void BeginCounters(WriteList writes, TableDefinition table, IReadView view, Func<string, bool> mayRead)
+    {
+        var last = writes.Count - 1;
+        var write = writes[last];
+        var isUnknown = table.Residency is not null || (last > 0 && writes.HasAmongFirst(last, write));
+        var exists = view.TryRead(table, writes.NameOf(last), out var stored);
+        for (var reader = new RecordReader(write.Value); reader.MoveNext();)
+        {
+            if (!Counter.TryReadAdd(reader.Value, out _)) continue;
+            if (isUnknown || (exists && (!mayRead(reader.Name) || HasValue(stored.Record, reader.Name))))
+                throw OperationError.Bad($"A put replaces the record, so it cannot add to '{reader.Name}': send a patch, or put the number itself");
+        }
+
+        writes.Replace(last, write with { Value = Counter.Begin(write.Value), HasAdds = false });
+    }
+
+    private static bool HasValue(in EncodedRecord record, string name) =>
+        RecordReader.TryFind(record, name, out var value) && new ValueReader(value).Kind is not (ValueKind.Null or ValueKind.Undefined);
+}
