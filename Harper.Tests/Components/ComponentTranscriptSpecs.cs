@@ -13,6 +13,9 @@ public sealed class ComponentTranscriptSpecs(OneNode fixture) : IClassFixture<On
         ["add_component"] = 200, ["get_component_file config.yaml of the made one"] = 200, ["get_component_file resources.js of the made one"] = 200, ["get_components now"] = 200,
         // These are mistakes of the caller.
         ["add_component bad name"] = 400, ["deploy_component broken payload"] = 400, ["deploy_component not base64"] = 400,
+        ["get_component_file missing"] = 404, ["get_component_file missing project"] = 404, ["get_component_file folder"] = 400,
+        ["package_component missing"] = 404,
+        ["deploy_component with neither payload nor package"] = 400, ["deploy_component both payload and package"] = 400,
         // A deployment runs at once.
         ["… before a restart: table"] = 200, ["… before a restart: resource"] = 200, ["get_status after a deploy"] = 200,
         // The original ignores ranges and HEAD.
@@ -47,6 +50,17 @@ public sealed class ComponentTranscriptSpecs(OneNode fixture) : IClassFixture<On
             if (Differences.TryGetValue(name, out var status) ? isAlike || status != (int)answer.StatusCode : !isAlike) wrong.Add($"{name}: {(int)answer.StatusCode} {text}");
         }
         Assert.True(wrong.Count == 0, string.Join('\n', wrong));
+    }
+
+    [Fact]
+    public async Task A_path_that_leads_through_a_file_should_be_the_mistake_of_the_caller()
+    {
+        var set = new { operation = "set_component_file", project = "through", file = "a.txt", payload = "a" };
+        await fixture.Node.DoAsync(set);
+        await fixture.Node.RefusesAsync(set with { file = "a.txt/b.txt" }, 400, "a.txt is a file");
+        await fixture.Node.RefusesAsync(new { set.operation, set.project, set.file }, 400, "a.txt is a file");
+        await fixture.Node.RefusesAsync(set with { operation = "get_component_file", file = "a.txt/b.txt" }, 404, "not found");
+        await fixture.Node.DoAsync(new { operation = "drop_component", set.project });
     }
 
     private static bool Holds(JsonNode? ours, JsonNode? recorded) => (ours, recorded) switch

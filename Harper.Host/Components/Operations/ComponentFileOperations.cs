@@ -8,7 +8,7 @@ using Harper.Host.Components.Packages;
 
 namespace Harper.Host.Components.Operations;
 
-/// <summary>Shows and edits the folders of components (R-CMP-01). Statuses and texts of errors are the original's.</summary>
+/// <summary>Shows and edits the folders of components (R-CMP-01). Texts of errors are the original's.</summary>
 internal sealed class ComponentFileOperations(Deployments deployments, ComponentStore store, PeerTrust trust) : IOperationFamily
 {
     private const int MaxFileBytes = 64 << 20;
@@ -49,6 +49,8 @@ internal sealed class ComponentFileOperations(Deployments deployments, Component
         var content = call.Fields.Has("payload") ? Decode(call.Fields.Text("payload") ?? throw OperationError.Bad("'payload' must be a string"), encoding) : null;
         await deployments.EditAsync(project, trust.Admit(call.Caller), () =>
         {
+            for (var folder = content is null ? path : Path.GetDirectoryName(path)!; !Directory.Exists(folder); folder = Path.GetDirectoryName(folder)!)
+                if (File.Exists(folder)) throw OperationError.Bad($"{Path.GetFileName(folder)} is a file, and cannot be a folder too");
             if (content is null) Directory.CreateDirectory(path);
             else Write(path, new MemoryStream(content));
         }, cancellation).ConfigureAwait(false);
@@ -59,8 +61,8 @@ internal sealed class ComponentFileOperations(Deployments deployments, Component
     {
         var (project, name, encoding) = FileOf(call);
         var file = new FileInfo(store.PathOf(project, name));
-        if (Directory.Exists(file.FullName)) throw new OperationError(500, "EISDIR: illegal operation on a directory, read");
-        if (!file.Exists) throw new OperationError(500, $"Component file not found '{project}/{name}'");
+        if (Directory.Exists(file.FullName)) throw OperationError.Bad($"EISDIR: illegal operation on a directory, read: '{project}/{name}' is a folder");
+        if (!file.Exists) throw OperationError.NotFound($"Component file not found '{project}/{name}'");
         if (file.Length > MaxFileBytes) throw new OperationError(413, $"'{project}/{name}' is larger than {MaxFileBytes >> 20} MiB");
         var content = file.Length == 0 ? [] : await File.ReadAllBytesAsync(file.FullName, cancellation).ConfigureAwait(false);
         var message = encoding switch { "hex" => Convert.ToHexStringLower(content), "base64" => Convert.ToBase64String(content), _ => LettersOf(encoding).GetString(content) };
@@ -74,7 +76,7 @@ internal sealed class ComponentFileOperations(Deployments deployments, Component
         check.Throw();
         return deployments.InTurnAsync("packing", project, () => Directory.Exists(store.FolderOf(project))
             ? Task.FromResult<object>(new { project, payload = ComponentArchive.Pack(FileTree.Of(store.FolderOf(project), followsLinks, withModules)) })
-            : throw new OperationError(500, $"Unable to locate project '{project}'"), cancellation);
+            : throw OperationError.NotFound($"Unable to locate project '{project}'"), cancellation);
     }
 
     private object List()

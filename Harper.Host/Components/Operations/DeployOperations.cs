@@ -69,7 +69,7 @@ internal sealed class DeployOperations(
         check.Throw();
         var change = ChangeOf(name, call);
         var payload = PayloadOf(call.Fields);
-        if (payload is not null && address is not null) throw new OperationError(500, "Both payload and package cannot be provided");
+        if (payload is not null && address is not null) throw OperationError.Bad("Both payload and package cannot be provided");
 
         var trail = history.Begin(RecordOf(call, name, restart));
         try
@@ -77,7 +77,7 @@ internal sealed class DeployOperations(
             if (change.IsFromPeer) payload ??= await AskSenderAsync(new NodeName(call.Caller.Node!), name, address is not null, cancellation).ConfigureAwait(false);
             using var package = stage(TimeSpan.FromMilliseconds(timeout ?? UsualInstallMs));
             if (payload is not null) package.Unpack(new MemoryStream(payload));
-            else await package.FetchAsync(address ?? throw new OperationError(500, "Either payload or package must be provided"), cancellation).ConfigureAwait(false);
+            else await package.FetchAsync(address ?? throw OperationError.Bad("Either payload or package must be provided"), cancellation).ConfigureAwait(false);
 
             trail.Loading(payload);
             if (await deployments.DeployAsync(change, package, command, change.Given is null ? null : ComesByReplication, cancellation).ConfigureAwait(false) is not { } deployed)
