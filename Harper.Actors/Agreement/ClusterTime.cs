@@ -38,6 +38,21 @@ internal sealed class ClusterTime(OtherNodes others, IClock clock)
         return reading.At + reading.Age.TotalMilliseconds + reading.CorrectionMs;
     }
 
+    /// <summary>The time, if a majority has told it; otherwise null.</summary>
+    public async Task<double?> OfMajorityAsync()
+    {
+        if (!others.Ready.IsCompleted) return null;
+        try
+        {
+            var now = await NowAsync().ConfigureAwait(false);
+            return _reading is { HasMajority: true } ? now : null;
+        }
+        catch (OperationError)
+        {
+            return null;
+        }
+    }
+
     private async Task<Reading> ReadAsync()
     {
         var (at, ticks) = (clock.NowMs, Stopwatch.GetTimestamp());
@@ -54,7 +69,10 @@ internal sealed class ClusterTime(OtherNodes others, IClock clock)
         }
 
         var isConfirmed = ClockVote.Confirms(heard, nodes);
-        return new Reading(at, ticks, isConfirmed ? 0 : ClockVote.Correction(heard), isConfirmed, IsUnheard: nodes > 1 && heard.Count == 0);
+        return new Reading(at, ticks, isConfirmed ? 0 : ClockVote.Correction(heard), isConfirmed, IsUnheard: nodes > 1 && heard.Count == 0)
+        {
+            HasMajority = 2 * (heard.Count + 1) > nodes,
+        };
     }
 
     /// <summary>Null: the peer does not answer in time.</summary>
@@ -75,6 +93,8 @@ internal sealed class ClusterTime(OtherNodes others, IClock clock)
     /// <param name="At">This node's clock when the timer stood at <paramref name="Ticks"/>.</param>
     private sealed record Reading(double At, long Ticks, double CorrectionMs, bool IsConfirmed, bool IsUnheard)
     {
+        public bool HasMajority { get; init; }
+
         public TimeSpan Age => Stopwatch.GetElapsedTime(Ticks);
     }
 }

@@ -45,7 +45,7 @@ internal sealed class DecidedChanges(DatabaseName name, IDatabaseDirectory datab
     {
         lock (_gate)
         {
-            mayBeForgotten = write.Began <= _names.Forgotten;
+            mayBeForgotten = _names.MayHaveForgotten(write);
             return _names.Find(write);
         }
     }

@@ -126,7 +126,7 @@ internal sealed partial class Rounds(ILeadership lead, DecidedChanges decided, C
         {
             if (round[i].Request.Name is not { } name) continue;
             if (decided.Recall(name, out var mayBeForgotten) is { } earlier) round[i].TrySetResult(earlier with { Last = basis });
-            else if (mayBeForgotten && name.IsInDoubt)
+            else if (mayBeForgotten)
                 round[i].TrySetException(new OperationError(503, $"The write {UndecidedException.Words}: the leader has forgotten writes of that age"));
             else if (!(names ??= []).Add(name.Text)) PutBack(round, from: i);
         }

@@ -4,6 +4,7 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using Harper.Actors.Cluster;
 using Harper.Actors.Databases;
+using Harper.Actors.Membership;
 using Harper.Actors.Operations;
 using Harper.Core.Agreement;
 using Harper.Core.Callers;
@@ -30,6 +31,17 @@ internal sealed class RepeatedWrites(RequestLedger ledger, OtherNodes others, ID
 
     public IEnumerable<OperationEntry> Entries => [new(Question, OperationAccess.Node, TellAsync)];
 
+    /// <summary>Tells the ledger from now on of each member that leaves.</summary>
+    public void Watch(MembershipView view)
+    {
+        var members = others.All;
+        view.Changed += _ =>
+        {
+            var now = others.All;
+            if (Interlocked.Exchange(ref members, now).Except(now).Any()) ledger.NoteLeaving();
+        };
+    }
+
     /// <param name="run">Must not end because its caller leaves, since the repeat needs its answer.</param>
     public async Task<NamedAnswer> RunAsync(
         RequestId id, bool isRepeat, OperationFields fields, Func<WriteName, Task<OperationAnswer>> run, CancellationToken cancellation)
@@ -50,6 +62,7 @@ internal sealed class RepeatedWrites(RequestLedger ledger, OtherNodes others, ID
             await enough.CancelAsync().ConfigureAwait(false);
             return found;
         }
+        if (ledger.MayHaveRunOnFormerMember(id)) doubt ??= "a node has left the cluster since";
         var way = doubt is null ? default : Judge(fields);
         if (doubt is not null && way == DoubtfulRepeat.Refused) return Unknown(doubt);
         return ledger.TryRun(entry, asker)
@@ -60,7 +73,7 @@ internal sealed class RepeatedWrites(RequestLedger ledger, OtherNodes others, ID
             name => run(name with { NotAfter = RequestLedger.NotAfter(began, fields.All.Values.Sum(field => field.Length)) });
     }
 
-    private static string Forgetful => "has restarted since, has forgotten the write, or never learned its outcome";
+    private static string Forgetful => "has restarted or lost a member since, has forgotten the write, or never learned its outcome";
 
     private async Task<NamedAnswer> RunAsync(RequestLedger.Entry entry, Func<WriteName, Task<OperationAnswer>> run, string? doubt, DoubtfulRepeat way)
     {
@@ -134,10 +147,11 @@ internal sealed class RepeatedWrites(RequestLedger ledger, OtherNodes others, ID
         var earlier = ledger.Bar(named with { User = call.Fields.Text("writer"), Body = (uint)checksum }, null, out var entry);
         if (earlier is not null) await ((Task)earlier.WaitAsync(RunningPatience, cancellation)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var (isRunning, kept) = earlier is { IsCompleted: true } ? (false, await earlier.ConfigureAwait(false)) : (earlier is not null, null);
+        var isInDoubt = entry.IsInDoubt || ledger.MayHaveRunOnFormerMember(named);
         return new OperationAnswer(200, json =>
         {
             json.WriteStartObject();
-            json.WriteString("outcome", isRunning ? "running" : kept is not null ? "done" : entry.IsInDoubt ? "unknown" : "none");
+            json.WriteString("outcome", isRunning ? "running" : kept is not null ? "done" : isInDoubt ? "unknown" : "none");
             if (kept is not null)
             {
                 json.WriteNumber("answered", kept.Status);

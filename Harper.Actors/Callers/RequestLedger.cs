@@ -26,6 +26,12 @@ internal sealed class RequestLedger(long mostBytes, long completeFrom)
     private long _bytes;
     private long _completeFrom = completeFrom;
 
+    /// <summary>Writes that began up to this time may have run on a node that is no member any more, and that nobody asks.</summary>
+    private long _leftAt;
+
+    /// <summary>Of the writes that began up to this time, some may have been barred and forgotten since.</summary>
+    private long _barredTo;
+
     public enum Stage
     {
         /// <summary>It has not run here, and only a repeat may still run it.</summary>
@@ -47,10 +53,21 @@ internal sealed class RequestLedger(long mostBytes, long completeFrom)
 
     public static bool IsFresh(in RequestId id) => Math.Abs(Now - id.Began) <= FreshMs;
 
-    /// <summary>Begins a first attempt; null: the write is known already.</summary>
+    /// <summary>Begins a first attempt; null: the write is known already, or may have been, so that it can only run as a repeat.</summary>
     public Entry? TryBegin(in RequestId id)
     {
-        lock (_lock) return _entries.ContainsKey(id) ? null : Add(id, Stage.Running);
+        lock (_lock) return _entries.ContainsKey(id) || id.Began <= _barredTo ? null : Add(id, Stage.Running);
+    }
+
+    /// <summary>A member has left, and what it knew of its writes has gone with it.</summary>
+    public void NoteLeaving()
+    {
+        lock (_lock) _leftAt = Now + FreshMs;
+    }
+
+    public bool MayHaveRunOnFormerMember(in RequestId id)
+    {
+        lock (_lock) return id.Began <= _leftAt;
     }
 
     /// <summary>Bars a write unless it has begun here, and with it a repeat that is still asking.</summary>
@@ -61,6 +78,7 @@ internal sealed class RequestLedger(long mostBytes, long completeFrom)
         lock (_lock)
         {
             entry = _entries.GetValueOrDefault(id) ?? Add(id, Stage.Barred);
+            entry.WasAskedFor = true;
             if (entry.Stage == Stage.Done) return Task.FromResult(entry.Answer);
             if (entry.Stage == Stage.Running) return (entry.Ended ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
             (entry.Stage, entry.Asker) = (asker is null ? Stage.Barred : Stage.Asking, asker);
@@ -116,7 +134,9 @@ internal sealed class RequestLedger(long mostBytes, long completeFrom)
         _entries.Remove(oldest.Id);
 
         // A repeat may name any time, and one far ahead must not make the ledger doubt everything until then.
-        _completeFrom = Math.Max(_completeFrom, Math.Min(oldest.Id.Began, Now + FreshMs) + 1);
+        var began = Math.Min(oldest.Id.Began, Now + FreshMs);
+        _completeFrom = Math.Max(_completeFrom, began + 1);
+        if (oldest.WasAskedFor) _barredTo = Math.Max(_barredTo, began);
     }
 
     internal sealed class Entry(RequestId id)
@@ -125,6 +145,9 @@ internal sealed class RequestLedger(long mostBytes, long completeFrom)
 
         /// <summary>The write may have run here: before this entry was made, or in an attempt whose outcome the node has not learned.</summary>
         public bool IsInDoubt { get; set; }
+
+        /// <summary>A repeat relies on what the entry says.</summary>
+        public bool WasAskedFor { get; set; }
 
         public Stage Stage { get; set; }
 

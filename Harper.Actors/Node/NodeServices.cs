@@ -53,6 +53,9 @@ public sealed record NodeServices
 
     public Metrics.NodeMeters Meters { get; init; } = new();
 
+    /// <summary>Asks for the time of most nodes, and gives null if they cannot be heard. Set when the cluster is put together.</summary>
+    internal Func<Task<double?>> ClusterTime { get; set; } = () => Task.FromResult<double?>(null);
+
     /// <summary>All open databases; filled once the node is ready.</summary>
     public DatabaseDirectory Databases { get; } = new();
 }

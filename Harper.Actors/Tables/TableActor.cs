@@ -16,6 +16,7 @@ namespace Harper.Actors.Tables;
 internal sealed class TableActor : DescribedActor, IWithTimers
 {
     private readonly DatabaseHandle _database;
+    private readonly NodeServices _services;
     private readonly TableSettings _settings;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private TableDefinition _definition;
@@ -23,11 +24,11 @@ internal sealed class TableActor : DescribedActor, IWithTimers
     private long _evicted;
     private bool _evicting;
 
-    public TableActor(DatabaseHandle database, TableDefinition definition, TableSettings settings)
+    public TableActor(DatabaseHandle database, TableDefinition definition, NodeServices services)
     {
         _database = database;
         _definition = database.Engine.Catalog.Find(definition.Name) ?? definition;
-        _settings = settings;
+        (_services, _settings) = (services, services.Settings.Tables);
         Receive<TableProtocol.DefinitionChanged>(OnDefinitionChanged);
         Receive<EvictionDue>(_ => OnEvictionDue());
         Receive<Evicted>(OnEvicted);
@@ -35,8 +36,8 @@ internal sealed class TableActor : DescribedActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static Props Props(DatabaseHandle database, TableDefinition definition, TableSettings settings) =>
-        ActorProps.Of(() => new TableActor(database, definition, settings)).WithDeploy(Deploy.Local);
+    public static Props Props(DatabaseHandle database, TableDefinition definition, NodeServices services) =>
+        ActorProps.Of(() => new TableActor(database, definition, services)).WithDeploy(Deploy.Local);
 
     protected override void PreStart() => Schedule();
 
@@ -71,7 +72,17 @@ internal sealed class TableActor : DescribedActor, IWithTimers
     {
         if (_evicting) return;
         _evicting = true;
-        _database.CommitAsync(new CommitRequest.Evict(_definition.Name, _settings.EvictRows)).PipeTo(Self, success: result => new Evicted(result));
+        EvictAsync(_definition).PipeTo(Self, success: result => new Evicted(result), failure: _ => new Evicted(new CommitResult.Maintained(0)));
+    }
+
+    /// <summary>Any node may come to lead, and one that has removed a record by a wrong clock would give its key away.</summary>
+    private async Task<CommitResult> EvictAsync(TableDefinition table)
+    {
+        var request = new CommitRequest.Evict(table.Name, _settings.EvictRows);
+        if (!table.IsAgreed) return await _database.CommitAsync(request).ConfigureAwait(false);
+        return _database.Engine.HasRowsToEvict(table, _services.Clock.NowMs) && await _services.ClusterTime().ConfigureAwait(false) is { } time
+            ? await _database.CommitAsync(request with { ClusterTime = time }).ConfigureAwait(false)
+            : new CommitResult.Maintained(0);
     }
 
     private void OnEvicted(Evicted message)

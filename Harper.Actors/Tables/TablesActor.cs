@@ -83,7 +83,7 @@ internal sealed class TablesActor : DescribedActor, IWithTimers
         var name = NodePaths.Escape(definition.Name.Value);
         // The old actor of this name is still stopping. When it has stopped, the catalog is followed again.
         if (_stopping.Contains(name)) return;
-        _tables[definition.Name] = (definition.Incarnation, Context.ActorOf(TableActor.Props(_database, definition, _services.Settings.Tables), name));
+        _tables[definition.Name] = (definition.Incarnation, Context.ActorOf(TableActor.Props(_database, definition, _services), name));
     }
 
     private void Stop(TableName name, IActorRef table)

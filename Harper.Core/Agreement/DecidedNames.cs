@@ -38,13 +38,19 @@ internal sealed class DecidedNames
     /// <summary>Of the writes that began up to this time, some verdicts may be missing here.</summary>
     public long Forgotten { get; private set; }
 
-    /// <summary>The same for a node that begins with a snapshot of this one.</summary>
+    /// <summary>The same for the verdicts on repeats, whose first attempts may still come.</summary>
+    private long ForgottenRepeats { get; set; }
+
+    /// <summary>What a node that begins with a snapshot of this one has <see cref="Forgotten"/>.</summary>
     public long Newest { get; private set; }
 
     /// <summary>What a snapshot keeps.</summary>
     public ImmutableArray<NamedVerdict> Repeats => [.. _repeats];
 
     public Verdict? Find(WriteName name) => _verdicts.TryGetValue(name.Text, out var found) ? Verdict.Read(found.Verdict.Span) : null;
+
+    /// <summary>Whether another attempt of the write may have been decided, although there is no verdict here.</summary>
+    public bool MayHaveForgotten(WriteName name) => name.Began <= (name.IsInDoubt ? Forgotten : ForgottenRepeats);
 
     public void Take(Decision decision)
     {
@@ -53,20 +59,28 @@ internal sealed class DecidedNames
         foreach (var verdict in decision.Names)
         {
             (_verdicts[verdict.Name.Text], Newest) = (verdict, Math.Max(Newest, verdict.Name.Began));
-            if (verdict.Name.IsInDoubt) Keep(verdict, _repeats, ref _repeatBytes, MostBytesOfRepeats);
-            else Keep(verdict, _firsts, ref _firstBytes, MostBytes);
+            var dropped = verdict.Name.IsInDoubt
+                ? Keep(verdict, _repeats, ref _repeatBytes, MostBytesOfRepeats) : Keep(verdict, _firsts, ref _firstBytes, MostBytes);
+            Forgotten = Math.Max(Forgotten, dropped);
+
+            // A repeat may name any time, and one far ahead must not hold back all writes until then.
+            if (verdict.Name.IsInDoubt) ForgottenRepeats = Math.Max(ForgottenRepeats, Math.Min(dropped, (long)decision.Last.Version));
         }
     }
 
-    private void Keep(NamedVerdict verdict, Queue<NamedVerdict> line, ref long bytes, long most)
+    /// <returns>When the latest of the writes began that had to make room; 0: none had to.</returns>
+    private long Keep(NamedVerdict verdict, Queue<NamedVerdict> line, ref long bytes, long most)
     {
+        var dropped = 0L;
         line.Enqueue(verdict);
         for (bytes += EntryBytes + verdict.Verdict.Length; bytes > most;)
         {
             var oldest = line.Dequeue();
             bytes -= EntryBytes + oldest.Verdict.Length;
             if (ReferenceEquals(_verdicts.GetValueOrDefault(oldest.Name.Text), oldest)) _verdicts.Remove(oldest.Name.Text);
-            Forgotten = Math.Max(Forgotten, oldest.Name.Began);
+            dropped = Math.Max(dropped, oldest.Name.Began);
         }
+
+        return dropped;
     }
 }

@@ -204,7 +204,11 @@ public abstract record CommitRequest
     }
 
     /// <summary>Takes rows that expired out of the count and the indexes, at most <paramref name="MaxRows"/> at a time (rule 10).</summary>
-    public sealed record Evict(TableName Table, int MaxRows) : CommitRequest;
+    public sealed record Evict(TableName Table, int MaxRows) : CommitRequest
+    {
+        /// <summary>The time of most nodes, which counts where this node's clock is ahead of it.</summary>
+        internal double ClusterTime { get; init; } = double.PositiveInfinity;
+    }
 
     /// <summary>
     /// Deletes rows on this node only (R-NRP-10), each only if it still has the given stamp. Like <see cref="Evict"/>, this is not logged. From then on the

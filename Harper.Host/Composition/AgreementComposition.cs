@@ -11,6 +11,7 @@ internal static class AgreementComposition
     {
         var (cluster, databases, clock) = (node.Cluster, node.Running.Databases, node.Running.Services.Clock);
         var tables = new AgreedTables(cluster.Consensus, databases, cluster.View, cluster.Others);
+        node.Running.Services.ClusterTime = new ClusterTime(cluster.Others, clock).OfMajorityAsync;
         TablesMachine? machine = null;
         cluster.Consensus.Register(
             AgreedTopic.Tables, () => machine = new TablesMachine(new AgreementParts(databases, cluster.Others, clock, loggers.CreateLogger<AgreedTables>())));

@@ -20,6 +20,7 @@ internal sealed class SessionComposition
         var completeFrom = RequestLedger.Now + (isFirstStart ? 0 : RequestLedger.FreshMs);
         var ledger = new RequestLedger(Math.Min(MostLedgerBytes, ProcessMemory.Plan.RequestBytes / 16), completeFrom);
         Writes = new RepeatedWrites(ledger, cluster.Others, databases, Tokens);
+        Writes.Watch(cluster.View);
         string?[] urls = [UrlOf("https", config.OperationsApi.SecurePort, config.NodeName), UrlOf("http", config.OperationsApi.Port, config.NodeName)];
         Families = [Writes, new MemberList([.. urls.OfType<string>()], cluster.Others, cluster.View, databases)];
     }

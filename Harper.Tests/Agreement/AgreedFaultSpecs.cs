@@ -80,6 +80,30 @@ public sealed class AgreedFaultSpecs(BoxOffice office) : IClassFixture<BoxOffice
     }
 
     [Fact]
+    public async Task A_leader_whose_clock_is_an_hour_ahead_should_free_only_the_keys_that_have_expired_for_the_others()
+    {
+        var leader = await office.LeaderAsync();
+        var other = office.Nodes.First(node => node != leader);
+        var rows = () => leader.Data!.Engine.Statistics.Rows.GetValueOrDefault(new Harper.Core.Identity.TableName("Lease"));
+        const string schema = """type Lease @table(consistency: "cluster") @export { id: ID @primaryKey  until: Float @expiresAt }""";
+        await other.DoAsync(new Components.Application { ["schema.graphql"] = schema }.Deployment("leases", replicated: true));
+        await PutAsync(leader, "/Lease/held", new { until = other.Data!.Now + 600_000 });
+        await PutAsync(leader, "/Lease/kept", new { });
+        office.ClockOf(leader).Move(TimeSpan.FromHours(1));
+        try
+        {
+            await PutAsync(other, "/Lease/over", new { until = other.Data.Now - 600_000 });
+            await ReadCurrentAsync(leader, "/Lease/kept");
+            await Wait.UntilAsync(() => rows() < 3, "the leader has removed what has expired");
+            Assert.Equal(412, await SendAsync(other, "PUT", "/Lease/held", new { }, ("If-None-Match", "*")));
+        }
+        finally
+        {
+            office.ClockOf(leader).Move(TimeSpan.FromHours(-1));
+        }
+    }
+
+    [Fact]
     public async Task A_leader_that_lacks_the_table_should_leave_the_lead_to_a_node_that_has_it()
     {
         var leader = await office.LeaderAsync();

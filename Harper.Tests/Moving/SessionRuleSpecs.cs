@@ -79,6 +79,17 @@ public sealed class SessionRuleSpecs
     }
 
     [Fact]
+    public void A_first_attempt_should_not_run_when_the_ledger_has_had_no_room_for_its_promise()
+    {
+        var (ledger, now) = (new RequestLedger(mostBytes: 3000, completeFrom: 0), RequestLedger.Now);
+        _ = ledger.Bar(Id(now - 100), null, out _);
+        for (var began = now - 99; began < now; began++) ledger.End(ledger.TryBegin(Id(began))!, WriteOutcomeKind.Ran, new KeptAnswer(200, [1]));
+
+        Assert.Null(ledger.TryBegin(Id(now - 100)));
+        Assert.NotNull(ledger.TryBegin(Id(now - 90) with { User = "a client whose clock is behind" }));
+    }
+
+    [Fact]
     public void A_snapshot_of_the_decided_names_should_keep_those_of_repeats_and_say_what_it_leaves_out()
     {
         var (stamp, names, restored) = (new Stamp(1, new NodeName("o")), new DecidedNames(), new DecidedNames());
@@ -89,6 +100,18 @@ public sealed class SessionRuleSpecs
         Assert.Equal((verdict, 0), (names.Find(first), names.Forgotten));
         restored.Take(Decision.Read((decision with { Names = names.Repeats, Forgotten = names.Newest }).With([]).Bytes));
         Assert.Equal((null, verdict, 7), (restored.Find(first), restored.Find(repeat), restored.Forgotten));
+    }
+
+    [Fact]
+    public void The_leader_should_doubt_a_first_attempt_whose_repeat_it_may_have_forgotten()
+    {
+        var (stamp, names) = (new Stamp(5000, new NodeName("o")), new DecidedNames());
+        var verdict = new Verdict(stamp, new CommitResult.Rejected(CommitRejection.ConditionFailed, "no")).Write();
+        var repeats = Enumerable.Range(1, 1000).Prepend(1_000_000).Select(began => new NamedVerdict(WriteName.Of(Id(began), isInDoubt: true), verdict));
+        names.Take(new Decision(DatabaseName.Data, stamp, stamp, "group", 0) { Names = [.. repeats] });
+
+        Assert.True(names.MayHaveForgotten(WriteName.Of(Id(1), isInDoubt: false)));
+        Assert.False(names.MayHaveForgotten(WriteName.Of(Id(5001), isInDoubt: false)));
     }
 
     [Fact]

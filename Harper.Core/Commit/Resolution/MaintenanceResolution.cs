@@ -25,12 +25,12 @@ internal static class MaintenanceResolution
     public static CommitResult Evict(CommitGroup group, CommitRequest.Evict request)
     {
         if (!group.State.Tables.TryGetValue(request.Table, out var table)) return new CommitResult.Maintained(0);
-        var grace = Eviction.GraceMs(table);
+        var (now, grace) = (Math.Min(group.Now, request.ClusterTime), Eviction.GraceMs(table));
         var evicted = 0L;
-        foreach (var key in Due(group, table, StoreKeys.ExpiryAttribute, group.Now - grace, request.MaxRows))
+        foreach (var key in Due(group, table, StoreKeys.ExpiryAttribute, now - grace, request.MaxRows))
         {
             var row = group.Find(table, key);
-            if (row.Current is not { Exists: true } current || !(current.ExpiresAt + grace <= group.Now)) continue;
+            if (row.Current is not { Exists: true } current || !(current.ExpiresAt + grace <= now)) continue;
             group.Replace(row, Eviction.Evict(group, table, current));
             evicted++;
         }
