@@ -21,6 +21,9 @@ public sealed record Caller(string? User, bool SuperUser, string? Node = null)
     /// <summary>The token with which a node asks to be let in. Such a caller may do nothing else.</summary>
     internal Actors.Cluster.JoinTokens.Issued? Joins { get; init; }
 
+    /// <summary>The address from which a caller with a token has come.</summary>
+    internal System.Net.IPAddress? JoinsFrom { get; init; }
+
     /// <summary>True: the caller acts for another user or role.</summary>
     public bool Acting { get; init; }
 

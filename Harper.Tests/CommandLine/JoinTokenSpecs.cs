@@ -47,6 +47,21 @@ public sealed class JoinTokenSpecs
     }
 
     [Fact]
+    public async Task A_token_should_give_the_name_in_a_route_only_to_the_node_at_that_address()
+    {
+        await using var one = await new LocalNode($"{_prefix}.10").StartAndWaitAsync();
+        var (routed, token) = ($"{_prefix}.11", await TokenAsync(one));
+        await one.CallAsync(new { operation = "cluster_set_routes", routes = new[] { routed } });
+
+        Assert.Contains($"a route names {routed}", (await Assert.ThrowsAsync<PeerCallException>(() => JoinFromAsync($"{_prefix}.12"))).Message);
+        Assert.Equal(one.Address, (await JoinFromAsync(routed)).GetProperty("nodeName").GetString());
+
+        Task<JsonElement> JoinFromAsync(string address) => new PeerCalls(new WebSocketTransport(), new NodeName(address), new PeerSocketSettings()).CallAsync(
+            token.Url, token.Authorization,
+            JsonSerializer.SerializeToUtf8Bytes(new { operation = "add_node_back", hostname = routed, url = $"ws://{routed}:9933" }), Wait.Deadline, default);
+    }
+
+    [Fact]
     public async Task A_token_should_serve_for_nothing_but_to_join_under_a_new_name()
     {
         await using var one = await new LocalNode($"{_prefix}.5").StartAndWaitAsync();

@@ -352,11 +352,13 @@ public sealed class V5StepSpecs : ClusterSpecBase
         Assert.Equal($"{Here} sends 'data' to {V5}, and receives nothing from it", answer.GetProperty("directions").GetString());
         Assert.Equal($$"""[{"target":"{{V5}}","database":"data"}]""", heard.GetProperty("sendsTo").GetRawText());
         Assert.Equal("[]", heard.GetProperty("receivesFrom").GetRawText());
+        Assert.Contains("the other way round", answer.GetProperty("warning").GetString(), StringComparison.Ordinal);
 
         // As v5 means it: the lists are the other node's, which shows where this node is the target.
         answer = await node.CallAsync(new { operation = "add_node", hostname = dialled, sendsTo = new[] { new { target = Here, database = "data" }, new { target = Other, database = "secret" } } });
         Assert.Equal($"{Here} sends nothing to {V5}, and receives 'data' from it", answer.GetProperty("directions").GetString());
         Assert.Equal($$"""[{"source":"{{V5}}","database":"data"}]""", heard.GetProperty("receivesFrom").GetRawText());
+        Assert.False(answer.TryGetProperty("warning", out _));
 
         answer = await node.CallAsync(new { operation = "configure_cluster", connections = new[] { new { hostname = V5, url = $"ws://{dialled}:9933", sendsTo = new[] { new { database = "data" } } } } });
         Assert.Equal($"{Here} sends 'data' to {V5}, and receives nothing from it", answer.GetProperty("connections")[0].GetProperty("directions").GetString());

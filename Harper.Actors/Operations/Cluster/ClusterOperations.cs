@@ -68,33 +68,34 @@ internal sealed class ClusterOperations(
         var leaving = removal.Peers.Where(peer => !targets.Contains(peer)).ToList();
         await removal.RefuseLastHoldersAsync(leaving, call.Body, stop).ConfigureAwait(false);
         foreach (var peer in leaving) await removal.RemoveAsync(peer, stop).ConfigureAwait(false);
-        var results = new List<(string Field, string Text, string? Directions)>();
+        var results = new List<(string Field, string Text, string? Directions, string? Warning)>();
         foreach (var connection in connections)
         {
             try
             {
                 var added = await introduction.AddAsync(connection, stop).ConfigureAwait(false);
-                results.Add(("response", added.Message, added.Directions));
+                results.Add(("response", added.Message, added.Directions, added.Warning));
             }
             catch (OperationError error)
             {
-                results.Add(("error", error.Message, null));
+                results.Add(("error", error.Message, null, null));
             }
         }
         if (results.Count > 0 && results.All(result => result.Field == "error")) throw new OperationError(500, results[0].Text);
         return new OperationAnswer(200, writer => WriteConfigured(writer, results));
     }
 
-    private static void WriteConfigured(Utf8JsonWriter writer, List<(string Field, string Text, string? Directions)> results)
+    private static void WriteConfigured(Utf8JsonWriter writer, List<(string Field, string Text, string? Directions, string? Warning)> results)
     {
         writer.WriteStartObject();
         writer.WriteString("message", "Configure cluster complete.");
         writer.WriteStartArray("connections");
-        foreach (var (field, text, directions) in results)
+        foreach (var (field, text, directions, warning) in results)
         {
             writer.WriteStartObject();
             writer.WriteString(field, text);
             if (directions is not null) writer.WriteString("directions", directions);
+            if (warning is not null) writer.WriteString("warning", warning);
             writer.WriteEndObject();
         }
         writer.WriteEndArray();

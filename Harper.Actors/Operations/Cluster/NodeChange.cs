@@ -26,6 +26,9 @@ internal sealed record NodeChange(
     /// <summary>The authority that a join token names; null: those that this node trusts anyway.</summary>
     public X509Certificate2? Authority { get; init; }
 
+    /// <summary>The call has lists of which no entry names a node, so only the rule of the node that reads them says whose side they are.</summary>
+    private bool NamesNoSide { get; init; }
+
     public bool IsSecure => Target.Url.Scheme == "wss";
 
     /// <summary>The change does not concern the other node, so that node is not called: a revocation must work while it is down.</summary>
@@ -49,6 +52,8 @@ internal sealed record NodeChange(
         {
             VerifiesTls = FlagOf(body, "verify_tls") ?? FlagOf(body, "rejectUnauthorized") ?? true,
             ForcesSigning = FlagOf(body, "force_signing") ?? false,
+            NamesNoSide = FlowRule.ParseLists(Find(body, "sendsTo"), Find(body, "receivesFrom")) is { } lists
+                && (lists.SendsTo ?? []).Concat(lists.ReceivesFrom ?? []).All(entry => entry.Peer is null),
         };
         if (change.Subscriptions is not null && EdgeLinks.EntriesOf(change.Flow).Any()) throw OperationError.Bad("'where' cannot stand beside 'subscriptions'");
         return EntryRows.ProblemOf(change.Flow, settings.Self, target.Name) is { } problem ? throw OperationError.Bad(problem) : change;
@@ -57,6 +62,12 @@ internal sealed record NodeChange(
     /// <summary>Says in words how this node understood the directions of the call; null: the call named none.</summary>
     public string? Directions(NodeName self, NodeName peer) => Subscriptions is not null || Flow is null ? null
         : $"{self} sends {Words(Flow.Sends, Flow.SendsTo, peer)} to {peer}, and receives {Words(Flow.Receives, Flow.ReceivesFrom, peer)} from it";
+
+    /// <summary>Null: version 5 of the original would read the call as this node does, or to the same effect.</summary>
+    public string? WarningBesideOriginal(NodeName self, NodeName peer) =>
+        !NamesNoSide || Subscriptions is not null || Words(false, Flow!.SendsTo, peer) == Words(false, Flow.ReceivesFrom, peer) ? null
+            : $"{Directions(self, peer)}. Version 5 of the original reads 'sendsTo' and 'receivesFrom' the other way round: "
+                + $"if you meant that, run update_node with {self} as 'target' or 'source' of each entry";
 
     private static string Words(bool flag, ImmutableArray<FlowEntry>? entries, NodeName peer)
     {

@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
+using System.Net;
+using System.Net.Sockets;
 using System.Text.Json;
 using Harper.Actors.Certificates;
 using Harper.Actors.Membership;
@@ -16,16 +18,20 @@ namespace Harper.Actors.Cluster;
 /// <param name="Directions">How this node understood the directions of the call; null: the call named none.</param>
 internal readonly record struct Introduced(string Message, string? Directions)
 {
+    /// <summary>Null: the call cannot have been meant otherwise.</summary>
+    public string? Warning { get; init; }
+
     public OperationAnswer Answer
     {
         get
         {
-            var (message, directions) = this;
+            var (message, directions, warning) = (Message, Directions, Warning);
             return directions is null ? OperationAnswer.Message(message) : new OperationAnswer(200, writer =>
             {
                 writer.WriteStartObject();
                 writer.WriteString("message", message);
                 writer.WriteString("directions", directions);
+                if (warning is not null) writer.WriteString("warning", warning);
                 writer.WriteEndObject();
             });
         }
@@ -53,8 +59,8 @@ internal sealed partial class NodeIntroduction(
         if (body.TryGetProperty(JoinToken.Field, out var token))
             return await JoinAsync(body, JoinToken.Parse(token.ToString()), cancellation).ConfigureAwait(false);
         var change = NodeChange.Parse(body, "add_node", Settings);
-        var (url, peer) = await IntroduceAsync(change, cancellation).ConfigureAwait(false);
-        return new Introduced($"Successfully added '{url}' to cluster", change.Directions(Settings.Self, peer));
+        var (url, peer, warning) = await IntroduceAsync(change, cancellation).ConfigureAwait(false);
+        return new Introduced($"Successfully added '{url}' to cluster", change.Directions(Settings.Self, peer)) { Warning = warning };
     }
 
     /// <summary>The token's secret leaves this node only after the other has shown a certificate of the token's authority.</summary>
@@ -65,7 +71,7 @@ internal sealed partial class NodeIntroduction(
         var change = NodeChange.Parse(JsonSerializer.SerializeToElement(new { url = PeerAddress.Write(token.Url) }), "add_node", Settings);
         using var authority = await JoinAuthority.FetchAsync(token, cancellation).ConfigureAwait(false);
         change = change with { Authorization = token.Authorization, Authority = authority };
-        var (url, _) = await IntroduceAsync(change, cancellation).ConfigureAwait(false);
+        var (url, _, _) = await IntroduceAsync(change, cancellation).ConfigureAwait(false);
         return new Introduced($"Successfully added '{url}' to cluster", null);
     }
 
@@ -81,8 +87,8 @@ internal sealed partial class NodeIntroduction(
             var agreed = membership.View.Current.Records.Find(Settings.Self)?.TermsWith(change.Target.Name);
             if (change.Subscriptions is null && change.Flow is null && !body.TryGetProperty("subscriptions", out _))
                 change = change with { Subscriptions = agreed?.Subscriptions, Flow = agreed?.Flow };
-            var (url, peer) = await IntroduceAsync(change, cancellation).ConfigureAwait(false);
-            return new Introduced($"Successfully updated '{url}'", change.Directions(Settings.Self, peer));
+            var (url, peer, warning) = await IntroduceAsync(change, cancellation).ConfigureAwait(false);
+            return new Introduced($"Successfully updated '{url}'", change.Directions(Settings.Self, peer)) { Warning = warning };
         }
         var fields = change.ToFields(change.Target, known, full: false, null, null);
         await membership.WriteAsync(change.Target.Name, fields, cancellation).ConfigureAwait(false);
@@ -102,6 +108,8 @@ internal sealed partial class NodeIntroduction(
         var records = membership.View.Current.Records;
         if (caller.Joins is not null && FlagOf(body, "removed") == true)
             throw new OperationError(403, $"{change.Target.Name} has removed {Settings.Self} from its cluster, and cannot join it with a token");
+        if (caller.JoinsFrom is { } source && !IsTaken(change.Target.Name, records))
+            await RefuseRoutedNameAsync(change.Target.Name, source, cancellation).ConfigureAwait(false);
         caller.Joins?.Use(change.Target.Name, TextOf(body, "csr"), isMember: IsTaken(change.Target.Name, records));
         if (records.IsRemoved(change.Target.Name) && FlagOf(body, "emptied") == false) return Rejoins();
         var emptied = FlagOf(body, "removed") == true && !records.IsRemoved(Settings.Self);
@@ -140,6 +148,25 @@ internal sealed partial class NodeIntroduction(
     private bool IsTaken(NodeName name, NodeRecords records) =>
         records.All.Where(record => record.IsUsable).Select(record => record.Name).Append(Settings.Self).Any(member => PeerAddress.IsSameHost(member, name));
 
+    /// <summary>A route lets its node in without a record, so its name is taken for all but the node to which it leads.</summary>
+    private async Task RefuseRoutedNameAsync(NodeName name, IPAddress source, CancellationToken cancellation)
+    {
+        if (membership.View.Current.Routes.Routes.FirstOrDefault(route => PeerAddress.IsSameHost(route.Peer, name)) is not { } route) return;
+        IPAddress[] addresses;
+        try
+        {
+            addresses = await Dns.GetHostAddressesAsync(route.Peer.Value, cancellation).ConfigureAwait(false);
+        }
+        catch (SocketException)
+        {
+            addresses = [];
+        }
+
+        if (Array.Exists(addresses, address => address.MapToIPv6().Equals(source.MapToIPv6()))) return;
+        throw new OperationError(403, $"a route names {name}, and the call comes from {Admission.Normalize(source)}, which is not that host: "
+            + "choose another name, or run add_node with the password of a super_user");
+    }
+
     /// <summary>
     /// Stores nothing. The caller was removed from the cluster and may not know it, so it sets its databases aside and calls again (rule 25).
     /// </summary>
@@ -162,7 +189,7 @@ internal sealed partial class NodeIntroduction(
 
     private MembershipSettings Settings => membership.View.Current.Settings;
 
-    private async Task<(string Url, NodeName Peer)> IntroduceAsync(NodeChange change, CancellationToken cancellation)
+    private async Task<(string Url, NodeName Peer, string? Warning)> IntroduceAsync(NodeChange change, CancellationToken cancellation)
     {
         var began = Stopwatch.GetTimestamp();
         while (true)
@@ -210,7 +237,7 @@ internal sealed partial class NodeIntroduction(
     }
 
     /// <exception cref="PeerCallException">The introduction failed. The message is the operation's answer.</exception>
-    private async Task<(string Url, NodeName Peer)> MeetAsync(NodeChange change, CancellationToken cancellation)
+    private async Task<(string Url, NodeName Peer, string? Warning)> MeetAsync(NodeChange change, CancellationToken cancellation)
     {
         if (Settings.Url is null) throw OperationError.Bad("replication url is missing from harperdb-config.yaml");
         if (Settings.IsLeaf && !Settings.Hubs.Contains(change.Target.Name))
@@ -264,7 +291,9 @@ internal sealed partial class NodeIntroduction(
         if (IsBridge(known) && !isBridge) fields = known!.With(fields.AsSpan()).Fields.RemoveAll(field => field.Name == SystemTables.UpdatedTime);
         await membership.IntroduceAsync(target.Name, fields, change.TermsWith(target.Name) with { IsBridge = isBridge }, cancellation).ConfigureAwait(false);
         LogAdded(target.Name, url);
-        return (url, target.Name);
+        var warning = FlagOf(answer, "emptied") is null ? change.WarningBesideOriginal(Settings.Self, target.Name) : null;
+        if (warning is not null) LogOtherWayRound(warning);
+        return (url, target.Name, warning);
 
         Task<JsonElement> CallAsync(bool emptied, NodeName? ownName = null) => calls.CallInTurnAsync(
             change.Target.Url, change.Authorization, [Request(emptied, ownName)], CallDeadline, change.VerifiesTls, cancellation, change.Authority);
@@ -352,6 +381,9 @@ internal sealed partial class NodeIntroduction(
     }
 
     private static bool HasUrl(JsonElement body) => body.TryGetProperty("url", out var url) && url.ValueKind == JsonValueKind.String;
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "{Warning}")]
+    private partial void LogOtherWayRound(string warning);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "{Node} at {Url} is a member of the cluster")]
     private partial void LogAdded(NodeName node, string url);

@@ -99,7 +99,7 @@ public sealed partial class PeerAcceptor(
         }
         if (JoinToken.SecretIn(authorization) is { } secret)
         {
-            if (Tokens?.Find(secret) is { } token) return new Caller(null, SuperUser: true) { Joins = token };
+            if (Tokens?.Find(secret) is { } token) return new Caller(null, SuperUser: true) { Joins = token, JoinsFrom = origin.Claim.Source };
             await RefuseAsync(socket, origin.Address, JoinTokens.Unknown, "Only the node that gave a token out takes it", stopping).ConfigureAwait(false);
             return null;
         }
