@@ -30,6 +30,9 @@ public sealed partial class OperationDispatcher(
     /// <summary>Waits until this node has all that the cluster has decided.</summary>
     internal Func<CancellationToken, Task> CatchUpAsync { get; init; } = _ => Task.CompletedTask;
 
+    /// <summary>Whether this node is known to have no peer.</summary>
+    internal Func<bool> IsAlone { get; init; } = () => false;
+
     /// <summary>Throws only if the caller cancels. Every other failure becomes an answer.</summary>
     public async Task<OperationAnswer> RunAsync(
         ReadOnlyMemory<byte> utf8Body, Caller caller, CallOrigin origin, CancellationToken cancellation)
@@ -58,7 +61,7 @@ public sealed partial class OperationDispatcher(
             var call = new OperationCall(entry.Name, fields.Has("impersonate") ? fields.Without("impersonate") : fields, caller, origin);
             if (log.IsEnabled(LogLevel.Information)) LogCalled(caller.User ?? caller.Node, OperationText.Of(fields));
             if (permissions.Check(entry, call) is { } refused) throw refused;
-            if (origin != CallOrigin.Socket) ReplicatedFlag.Check(entry.Name, entry.Forwardable || entry.ReadsReplicated, fields);
+            if (origin != CallOrigin.Socket) ReplicatedFlag.Check(entry.Name, entry.Forwardable || entry.ReadsReplicated || IsAlone(), fields);
             deadline.CancelAfter(entry.Deadline ?? settings.Deadline);
             if (entry.Name != "create_table" && Consistency.IsAskedForRead(fields)) await CatchUpAsync(deadline.Token).ConfigureAwait(false);
             var answer = await entry.Run(call, deadline.Token).ConfigureAwait(false);

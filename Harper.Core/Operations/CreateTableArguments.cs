@@ -97,11 +97,13 @@ public sealed record CreateTableArguments(DatabaseName Database, TableSpec Table
         { IsUnique = isUnique };
     }
 
-    /// <summary>An index with a type is one of vectors, and takes the place of the ordered one.</summary>
+    /// <summary>An index of vectors takes the place of the ordered one.</summary>
     private static AttributeDefinition WithVectors(AttributeDefinition attribute, JsonElement item, FieldCheck check, Dictionary<string, VectorMeasure> vectors)
     {
         if (Find(item, "indexed") is not { ValueKind: JsonValueKind.Object } indexed || Find(indexed, "type") is not { } type) return attribute;
-        var measure = VectorDeclarations.Read(attribute, type.ToString(), Find(indexed, "distance")?.ToString(), out var problem);
+        var distance = Find(indexed, "distance")?.ToString();
+        if (VectorDeclarations.IsOrdinary(attribute, type.ToString(), distance)) return attribute with { Indexed = true };
+        var measure = VectorDeclarations.Read(attribute, type.ToString(), distance, out var problem);
         if (measure is null) check.Problem($"attribute '{attribute.Name}' gets no index: {problem}");
         else vectors[attribute.Name] = measure.Value;
         return attribute with { Indexed = false };

@@ -11,25 +11,27 @@ internal static class ReplicatedFlag
     private static readonly FrozenSet<string> Own = FrozenSet.Create(
         StringComparer.Ordinal, "deploy_component", "drop_component", "restart", "restart_service", "get_analytics");
 
-    /// <summary>These operations work on what replicates, or on all nodes, with and without the flag.</summary>
+    /// <summary>These operations work on what replicates, on all nodes or on their own caller, with and without the flag.</summary>
     private static readonly FrozenSet<string> ForAllAnyway = FrozenSet.Create(
         StringComparer.Ordinal,
         "insert", "update", "upsert", "delete", "transaction", "sql", "csv_data_load", "csv_file_load", "csv_url_load", "import_from_s3", "import_upload",
         "search_by_id", "search_by_value", "search_by_conditions", "describe_all", "describe_database", "describe_table",
         "publish", "read_messages", "create_database", "create_table", "create_attribute", "set_residency",
         "add_node", "update_node", "remove_node", "cluster_network", "cluster_overview", "component_status", "verify_database",
-        "get_conflicts", "restore_conflict", "clear_conflicts");
+        "get_conflicts", "restore_conflict", "clear_conflicts",
+        "configure_cluster", "cluster_status", "registration_info",
+        "user_info", "get_job", "login", "logout", "create_authentication_tokens", "refresh_operation_token");
 
     /// <param name="operation">The operation's name in the catalogue.</param>
-    /// <param name="isForwardable">The operation can be sent on to the other nodes as it is.</param>
+    /// <param name="reachesAll">The operation can be sent on to the other nodes as it is, or there are none.</param>
     /// <exception cref="OperationError">400: the flag is no boolean, or asks for what the operation cannot do.</exception>
-    public static void Check(string operation, bool isForwardable, OperationFields fields)
+    public static void Check(string operation, bool reachesAll, OperationFields fields)
     {
-        if (!fields.Has(Name) || ForAllAnyway.Contains(operation)) return;
+        if (!fields.Has(Name) || ForAllAnyway.Contains(operation) || fields.Number(Name) == 0 || fields.Text(Name) == "") return;
         var check = new FieldCheck(fields);
         var isAsked = check.Flag(Name) == true;
         check.Throw();
-        if (!isAsked || isForwardable || Own.Contains(operation)) return;
+        if (!isAsked || reachesAll || Own.Contains(operation)) return;
         throw OperationError.Bad(
             $"'{Name}' is not served for {operation}, because it concerns the node that is asked. "
             + "Nothing was done: leave it out, and send the operation to each node");

@@ -20,14 +20,17 @@ public sealed class SqlStatement
     /// <summary>About what the tree of a statement takes for each byte of its text.</summary>
     private const int CostOfByte = 40;
 
+    private const int MaxRereadings = 8;
+
     private readonly SqlText _text;
+    private readonly object? _parameters;
     private readonly Statement _statement;
     private readonly long _bytes;
     private readonly bool _isAnalyzed;
 
-    private SqlStatement(string text, object? parameters, long bytes)
+    private SqlStatement(SqlText text, object? parameters, long bytes)
     {
-        (_text, _bytes) = (new SqlText(text), bytes);
+        (_text, _parameters, _bytes) = (text, parameters, bytes);
         var tokens = new SqlTokens(_text);
         IsExplained = tokens.Take("EXPLAIN");
         var at = tokens.Current.At;
@@ -56,7 +59,7 @@ public sealed class SqlStatement
         lease.Need(length * CostOfByte);
         try
         {
-            return new SqlStatement(text, parameters.IsEmpty ? null : SqlCodec.FromJson(parameters.Span), length * CostOfByte);
+            return new SqlStatement(new SqlText(text), parameters.IsEmpty ? null : SqlCodec.FromJson(parameters.Span), length * CostOfByte);
         }
         catch (JsonException error)
         {
@@ -71,7 +74,7 @@ public sealed class SqlStatement
     public Func<Utf8JsonWriter, Func<ValueTask>, ValueTask> Read(ISqlHost host)
     {
         var run = new SqlRun(host, _text, _bytes) { Notes = _isAnalyzed ? new StepNotes() : null };
-        var plan = Planned(run);
+        if (Reread(run, out var plan) is { } meant) return meant.Read(host);
         if (IsExplained && !_isAnalyzed) return (json, written) => AnswerRows.WriteAsync(PlanSteps.Columns, PlanSteps.Of(plan, Target), json, written);
         return (json, written) => AnswerRows.WriteAsync(plan!, run, json, written);
     }
@@ -80,7 +83,24 @@ public sealed class SqlStatement
     public IAsyncEnumerable<SqlWrite> Writes(ISqlHost host)
     {
         var run = new SqlRun(host, _text, _bytes);
-        return _statement is InsertStatement insert ? WriteRows.InsertsAsync(insert, Planned(run), run) : WriteRows.ChangesAsync((ChangeStatement)_statement, Planned(run)!, run);
+        if (Reread(run, out var plan) is { } meant) return meant.Writes(host);
+        return _statement is InsertStatement insert
+            ? WriteRows.InsertsAsync(insert, plan, run) : WriteRows.ChangesAsync((ChangeStatement)_statement, plan!, run);
+    }
+
+    /// <summary>Plans the statement and gives null, or parses it anew where <c>all - 1</c> has turned out to begin with a column.</summary>
+    private SqlStatement? Reread(SqlRun run, out SelectPlan? plan)
+    {
+        try
+        {
+            plan = Planned(run);
+            return null;
+        }
+        catch (OperationError) when (run.ColumnNamedAll is { } at && !_text.Columns.Contains(at) && _text.Columns.Length < MaxRereadings)
+        {
+            plan = null;
+            return new SqlStatement(_text with { Columns = [.. _text.Columns, at] }, _parameters, _bytes);
+        }
     }
 
     private SelectPlan? Planned(SqlRun run)

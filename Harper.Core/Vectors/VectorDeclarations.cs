@@ -36,6 +36,10 @@ internal static class VectorDeclarations
     public static bool MayHoldVectors(AttributeDefinition attribute) =>
         attribute is { Type: null or "Any" } or { Type: AttributeTypes.Array, Elements: null or "Any" or "Float" or "Int" or "Long" };
 
+    /// <summary>Whether an index with a type is made as an ordinary one. One that names a measure is not, since searches would go by another.</summary>
+    public static bool IsOrdinary(AttributeDefinition attribute, string type, string? distance) =>
+        distance is null && (type != Type || !MayHoldVectors(attribute) || attribute.IsPrimaryKey);
+
     /// <summary>Reads the declaration of an index with a type.</summary>
     /// <param name="problem">Says why there is no such index, if null is returned.</param>
     public static VectorMeasure? Read(AttributeDefinition attribute, string type, string? distance, out string problem)

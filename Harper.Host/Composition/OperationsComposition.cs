@@ -97,6 +97,7 @@ internal static class OperationsComposition
         dispatcher = new OperationDispatcher(catalog, permissions, node.Cluster.Forwarding, settings, loggers.CreateLogger<OperationDispatcher>())
         {
             CatchUpAsync = data.CatchUpAsync,
+            IsAlone = () => node.Cluster.View.Ready.IsCompleted && node.Cluster.View.Current.Plan.Peers.Count == 0,
         };
         node.Cluster.Attach(dispatcher);
         agreement.Tables.Watch();

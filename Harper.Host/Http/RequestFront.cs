@@ -37,7 +37,7 @@ internal sealed class RequestFront(CorsConfig cors, Authentication authenticatio
     public async ValueTask<Caller> CallerAsync(HttpContext context)
     {
         var caller = await IdentifyAsync(context).ConfigureAwait(false);
-        return caller.IsNobody ? throw new OperationError(401, "Must login") : caller;
+        return caller.IsNobody ? throw ClientCertificates.RefusalOf(context) ?? new OperationError(401, "Must login") : caller;
     }
 
     /// <summary>Finds out who calls; gives <see cref="Caller.Nobody"/> if the request holds no credentials.</summary>

@@ -46,7 +46,7 @@ internal sealed class GraphQlReview(GraphQLDocument document, Action<GraphQLLoca
             var own = field.Name.StringValue;
             if (!seen.Add(own)) problem(field.Location, $"type {name}: field {own} is declared twice");
             CheckDirectives(field, OfFields, $"type {name}: field {own}");
-            if (GraphQlTable.MeasureOf(field, out var why) is null && why.Length > 0) problem(field.Location, $"type {name}: field {own} gets no index: {why}");
+            if (GraphQlTable.MeasureOf(field, out var why) is null && why.Length > 0) problem(field.Location, $"type {name}: field {own} {why}");
             if (GraphQlDirectives.Has(field, "unique") && GraphQlDerived.Is(field))
                 problem(field.Location, $"type {name}: @unique has no effect on {own}, which records do not store");
             // The type of a relationship may be declared elsewhere, so it is not checked.

@@ -110,22 +110,28 @@ internal static class GraphQlTable
             : GraphQlDirectives.Has(field, "updatedTime") ? AssignedTime.Updated
             : GraphQlDirectives.Has(field, "expiresAt") ? AssignedTime.ExpiresAt
             : AssignedTime.None;
-        return new AttributeDefinition(
-            0, name, typeName, (isUnique || GraphQlDirectives.Has(field, "indexed")) && IndexType(field) is null,
-            GraphQlDirectives.Has(field, "primaryKey"), nullable, assigned, elements)
+        var attribute = new AttributeDefinition(
+            0, name, typeName, isUnique || GraphQlDirectives.Has(field, "indexed"), GraphQlDirectives.Has(field, "primaryKey"), nullable, assigned, elements)
         { IsUnique = isUnique };
+        return IndexType(field) is { } type && !VectorDeclarations.IsOrdinary(attribute, type, DistanceOf(field))
+            ? attribute with { Indexed = false } : attribute;
     }
 
     /// <summary>The measure of the field's index of vectors; null: it has none.</summary>
-    /// <param name="problem">Not empty: why the field does not get the index that it asks for.</param>
+    /// <param name="problem">Not empty: what the field gets in place of the index that it asks for, and why.</param>
     public static VectorMeasure? MeasureOf(GraphQLFieldDefinition field, out string problem)
     {
         problem = "";
         if (IndexType(field) is not { } type) return null;
-        var distance = GraphQlDirectives.Text(GraphQlDirectives.Find(field, "indexed")!, "distance");
-        if (Attribute(field) is { } attribute) return VectorDeclarations.Read(attribute, type, distance, out problem);
-        problem = $"an index of type {type} needs a stored field";
-        return null;
+        if (Attribute(field) is not { } attribute)
+        {
+            problem = $"gets no index: an index of type {type} needs a stored field";
+            return null;
+        }
+
+        var measure = VectorDeclarations.Read(attribute, type, DistanceOf(field), out var why);
+        if (measure is null) problem = $"gets {(attribute.Indexed ? "an ordinary" : "no")} index: {why}";
+        return measure;
     }
 
     private static Dictionary<string, VectorMeasure> VectorsOf(GraphQLObjectTypeDefinition type)
@@ -139,6 +145,8 @@ internal static class GraphQlTable
     /// <summary>The special kind of index that a field asks for, such as HNSW; null: none.</summary>
     private static string? IndexType(GraphQLFieldDefinition field) =>
         GraphQlDirectives.Find(field, "indexed") is { } indexed ? GraphQlDirectives.Text(indexed, "type") : null;
+
+    private static string? DistanceOf(GraphQLFieldDefinition field) => GraphQlDirectives.Text(GraphQlDirectives.Find(field, "indexed")!, "distance");
 
     public static (string Type, string? Elements, bool Nullable) TypeOf(GraphQLType type) => type switch
     {

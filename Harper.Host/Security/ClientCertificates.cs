@@ -19,18 +19,24 @@ internal sealed partial class ClientCertificates(
     public ClientCertificateDemand Demand => config.Required ? ClientCertificateDemand.Required : ClientCertificateDemand.Asked;
 
     /// <summary>The name of the user; null if the client showed no trusted certificate, or if certificates name no user.</summary>
-    /// <exception cref="OperationError">401: the certificate was revoked, its revocation could not be checked, or the client relies on a kind of
-    /// certificate that no authority could make good.</exception>
-    public ValueTask<string?> UserOfAsync(HttpContext context) =>
-        UserOfAsync(context.Features.Get<ShownCertificateFeature>(), IsOnlyProof(context.Request), context.RequestAborted);
+    /// <exception cref="OperationError">401: the certificate was revoked, or its revocation could not be checked.</exception>
+    public ValueTask<string?> UserOfAsync(HttpContext context)
+    {
+        // What is open to all stays open to a client with a weak certificate, so it is told only where it must log in.
+        var feature = context.Features.Get<ShownCertificateFeature>();
+        if (IsOnlyProof(context.Request) && RefusalOfWeak(feature) is { } refusal) context.Items[typeof(ClientCertificates)] = refusal;
+        return UserOfAsync(feature, isOnlyProof: false, context.RequestAborted);
+    }
+
+    /// <summary>Why the certificate of a request has logged nobody in; null: it is not for its kind.</summary>
+    public static OperationError? RefusalOf(HttpContext context) =>
+        context.Items.TryGetValue(typeof(ClientCertificates), out var refusal) ? (OperationError?)refusal : null;
 
     /// <param name="isOnlyProof">The client shows no other credentials.</param>
     public async ValueTask<string?> UserOfAsync(ShownCertificateFeature? feature, bool isOnlyProof, CancellationToken cancellation)
     {
         if (feature?.Shown is not { } shown) return null;
-        if (shown.Claim.Problem is { } problem)
-            return isOnlyProof && !config.NamesNobody && PeerCertificateRules.WeaknessOf(shown.Claim.Certificate) is not null
-                ? throw new OperationError(401, $"The client certificate does not count: {problem}") : null;
+        if (shown.Claim.Problem is not null) return isOnlyProof && RefusalOfWeak(feature) is { } weak ? throw weak : null;
         if (FaultOf(feature, shown) is { } fault)
             return config.Required ? throw new OperationError(401, $"The client certificate is not believed any more: {fault}") : null;
         if (await revocation.CheckAsync(shown, cancellation).ConfigureAwait(false) is { } refusal)
@@ -40,6 +46,11 @@ internal sealed partial class ClientCertificates(
         }
         return config.NamesNobody ? null : config.User ?? shown.Claim.Certificate.CommonName;
     }
+
+    /// <summary>Null: the certificate is of a kind that an authority could make good.</summary>
+    private OperationError? RefusalOfWeak(ShownCertificateFeature? feature) =>
+        feature?.Shown is { Claim: { Problem: { } problem } claim } && !config.NamesNobody && PeerCertificateRules.WeaknessOf(claim.Certificate) is not null
+            ? new OperationError(401, $"The client certificate does not count: {problem}") : null;
 
     private static bool IsOnlyProof(HttpRequest request) => request.Headers.Authorization.Count == 0 && SessionCookie.Read(request) is null;
 

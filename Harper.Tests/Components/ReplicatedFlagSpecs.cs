@@ -97,6 +97,14 @@ public sealed class ReplicatedFlagSpecs(TwoNodes nodes) : IClassFixture<TwoNodes
     }
 
     [Fact]
+    public async Task The_flag_should_be_taken_where_it_says_no_and_where_other_nodes_would_add_nothing()
+    {
+        foreach (var no in (object[])[0, ""]) await _a.DoAsync(new { operation = "list_users", replicated = no });
+        foreach (var operation in (string[])["user_info", "cluster_status", "registration_info"]) await _a.DoAsync(new { operation, replicated = true });
+        await _a.DoAsync(new { operation = "create_authentication_tokens", username = "admin", password = SecuredNode.Password, replicated = true });
+    }
+
+    [Fact]
     public async Task Writes_that_replicate_by_themselves_should_take_the_flag()
     {
         await _a.DoAsync(new { operation = "create_table", table = "flagged", primary_key = "id", replicated = true });

@@ -138,7 +138,7 @@ public sealed class TypedTableSpecs : IAsyncLifetime
     [InlineData("type A @table @indexed { id: ID }", "line 1: type A: @indexed belongs to a field and has no effect here")]
     [InlineData("\ntype A @table { name: String }", "line 2: type A: no field is marked @primaryKey, so the table gets the key 'id'")]
     [InlineData("type A @table { id: ID v: [Float] @indexed(type: \"IVF\") }",
-        "line 1: type A: field v gets no index: there is no index of type IVF, only HNSW")]
+        "line 1: type A: field v gets an ordinary index: there is no index of type IVF, only HNSW")]
     [InlineData("type A @table { id: ID mail: String @unique }", "line 1: type A: @unique has no effect on mail, because the table lacks consistency: \"cluster\"")]
     [InlineData("type A @table { id: ID address: Place } type Place { city: String }", null)]
     public void What_was_misspelt_should_be_said_with_its_line_and_the_nearest_word(string schema, string? said) =>

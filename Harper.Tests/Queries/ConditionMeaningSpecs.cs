@@ -120,10 +120,10 @@ public sealed class ConditionMeaningSpecs(ConditionMeaningSpecs.Pantry pantry) :
     }
 
     [Fact]
-    public async Task An_unknown_kind_of_index_should_be_refused_by_name()
+    public async Task An_unknown_kind_of_index_with_a_measure_should_be_refused_by_name()
     {
         var answer = await _node.Sql.Node.CallAsync("""
-            {"operation":"create_table","table":"doc","primary_key":"id","attributes":[{"name":"v","type":"[Float]","indexed":{"type":"IVF"}}]}
+            {"operation":"create_table","table":"doc","primary_key":"id","attributes":[{"name":"v","type":"[Float]","indexed":{"type":"IVF","distance":"cosine"}}]}
             """);
         AssertRefused("IVF", $"{answer.Status} {answer.Error}");
     }

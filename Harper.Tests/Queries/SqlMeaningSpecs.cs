@@ -44,6 +44,10 @@ public sealed class SqlMeaningSpecs(SqlMeaningSpecs.Orders orders) : IClassFixtu
     [InlineData("SELECT ALL +status, 1 IS TRUE, 0 IS FALSE, status ILIKE 'K%' FROM o WHERE id = 1", "'keep',true,true,true")]
     [InlineData("SELECT ALL - n FROM o", "-5;-1")]
     [InlineData("SELECT all FROM Visit", "1;2")]
+    [InlineData("SELECT all - 1 FROM Visit", "0;1")]
+    [InlineData("SELECT all * 2 FROM Visit", "2;4")]
+    [InlineData("SELECT ALL * FROM Tag", "1,'a'")]
+    [InlineData("SELECT SUM(all - 1), MAX(all + 1) FROM Visit", "1,3")]
     [InlineData(@"SELECT LEN('C:\'), LEN('D:\')", "3,3")]
     [InlineData($"SELECT id FROM o WHERE geoContains({Square}, at)", "1")]
     public async Task A_statement_should_find_what_it_means(string sql, string rows) => Assert.Equal(rows, await _sql.RunAsync(sql));
@@ -68,7 +72,6 @@ public sealed class SqlMeaningSpecs(SqlMeaningSpecs.Orders orders) : IClassFixtu
     [InlineData("DELETE FROM Visit WHERE at <> 'yesterday'", "Date")]
     [InlineData("DELETE FROM o WHERE day < CURRENT_DATE - 7", "DATE_SUB")]
     [InlineData("SELECT DATE_FORMAT(day, 'yyyy-MM-dd') FROM o", "YYYY-MM")]
-    [InlineData("SELECT all - 1 FROM Visit", "backticks")]
     [InlineData("SELECT Status FROM o", "status")]
     [InlineData("SELECT geoContains({type:'Point',coordinates:[null,null]}, at) FROM o", "not valid GeoJSON")]
     [InlineData("DELETE FROM o WHERE id = 1 RETURNING id", "RETURNING is not supported")]

@@ -23,7 +23,7 @@ public sealed class UnsupportedCertificateSpecs
         var address = Loopback.TakePrefix() + ".2";
         var own = new TestAuthority().Issue(address);
         var tls = new { certificate = own.Pem, privateKey = own.KeyPem };
-        var config = new { tls, operationsApi = new { network = new { mtls = true, securePort = 9943 } } };
+        var config = new { tls, operationsApi = new { network = new { mtls = true, securePort = 9943 } }, http = new { mtls = true, securePort = 9944 } };
         await using var node = await SecuredNode.StartAsync(address, ("HARPER_CONFIG", JsonSerializer.Serialize(config)));
         var authority = JsonSerializer.Serialize(await File.ReadAllTextAsync(folder.Below("ca.pem"), TestContext.Current.CancellationToken));
         await node.DoAsync($$"""{"operation":"add_certificate","is_authority":true,"uses":["client_authentication"],"certificate":{{authority}}}""");
@@ -35,5 +35,16 @@ public sealed class UnsupportedCertificateSpecs
         Assert.Contains("\"username\":\"admin\"", await AskAsync("edwards", $"-u 'admin:{SecuredNode.Password}'"), StringComparison.Ordinal);
         Assert.Contains("\"username\":\"admin\"", await AskAsync("usual"), StringComparison.Ordinal);
         await Wait.UntilAsync(async () => (await node.DoAsync("""{"operation":"read_log","filter":"Ed25519"}""")).AsArray().Count == 1, "the log says it once");
+
+        // What is open to all is open to such a client too.
+        await node.DoAsync(JsonSerializer.Serialize(new Components.Application
+        {
+            ["schema.graphql"] = "type Closed @table @export { id: ID @primaryKey }",
+            ["resources.js"] = "export class Open extends Resource { allowRead() { return true; } get() { return 7; } }",
+        }.Deployment("open")));
+        Task<string> GetAsync(string path) =>
+            Shell.RunAsync(folder.Path, $"curl -sk --noproxy '*' --cert edwards.pem --key edwards.key https://{address}:9944/{path}");
+        Assert.Equal("7", (await GetAsync("Open")).Trim());
+        Assert.Contains("does not count: certificate has a key of the kind Ed25519", await GetAsync("Closed/"), StringComparison.Ordinal);
     }
 }

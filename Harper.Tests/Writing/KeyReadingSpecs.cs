@@ -49,11 +49,13 @@ public sealed class KeyReadingSpecs(WritingNode node)
     }
 
     [Fact]
-    public async Task Operations_should_take_a_key_with_a_slash_and_refuse_an_empty_one()
+    public async Task Operations_should_take_a_key_with_a_slash_and_skip_an_empty_one_in_an_update()
     {
         Assert.StartsWith("200", await node.CallAsync("""{"operation":"insert","table":"Note","records":[{"id":"x/y"}]}"""));
         Assert.Equal("""{"id":"x/y"}""", await node.ReadAsync("/Note/x/y"));
-        Assert.StartsWith("400", await node.CallAsync("""{"operation":"update","table":"Note","records":[{"id":""}]}"""));
+        var updated = await node.CallAsync("""{"operation":"update","table":"Note","records":[{"id":""},{"id":"x/y","text":"new"}]}""");
+        Assert.Matches("^200 .*updated 1 of 2 records.*\"skipped_hashes\":\\[\"\"]", updated);
+        Assert.StartsWith("400", await node.CallAsync("""{"operation":"upsert","table":"Note","records":[{"id":""}]}"""));
     }
 
     [Fact]

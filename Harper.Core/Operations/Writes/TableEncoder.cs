@@ -122,7 +122,6 @@ public sealed class TableEncoder
             if (!write.IsPartial && !writes.HasOddKeys) continue;
             // Only the committer knows what the earlier steps of the transaction leave.
             if (view.TryRead(_table, writes.NameOf(index), out _) || (from > 0 && writes.HasAmongFirst(from, write))) continue;
-            if (write.Mode == WriteMode.Update && write.Key == EmptyKey) throw OperationError.Bad(NoKey);
             if (write.Mode != WriteMode.Upsert) continue;
             if (writes.HasOddKeys && RecordReader.TryFind(write.Value, _table.PrimaryKey, out var key) && RecordKeys.Problem(key) is { } problem)
                 writes.Replace(index, _table.IsRouted ? write with { HasOddKey = true } : throw problem);

@@ -129,8 +129,9 @@ internal sealed class ColumnBinder
     /// <summary>Refuses an ALL that may as well be a column.</summary>
     public void CheckQuantifier(SqlToken all)
     {
-        if (NamesColumn(all.Value, null, Tables.Length))
-            throw _run.Text.Invalid(all.At, $"{all.Value} is a keyword here and also a column: put the column in backticks, or leave out the keyword");
+        if (!NamesColumn(all.Value, null, Tables.Length)) return;
+        _run.ColumnNamedAll = all.At;
+        throw _run.Text.Invalid(all.At, $"{all.Value} is a keyword here and also a column: put the column in backticks, or leave out the keyword");
     }
 
     /// <summary>The column of a table, an alias, or the column of a SELECT further out; null: there is none.</summary>

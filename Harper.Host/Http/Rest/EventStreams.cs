@@ -97,7 +97,8 @@ internal static class EventStreams
     /// <summary>The first subprotocol that the client offers and that names no other format than these messages; null: it offers none.</summary>
     private static string? ProtocolOf(HttpContext context)
     {
-        if (context.Request.Headers.SecWebSocketVersion != "13")
+        // The drafts 7 and 8 have the frames of version 13, and clients that are written by hand leave the header out.
+        if (context.Request.Headers.SecWebSocketVersion.ToString() is not ("13" or "8" or "7" or ""))
         {
             context.Response.Headers.SecWebSocketVersion = "13";
             throw OperationError.Bad("This node speaks version 13 of WebSocket: send 'Sec-WebSocket-Version: 13'");

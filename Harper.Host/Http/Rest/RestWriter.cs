@@ -98,6 +98,7 @@ internal sealed class RestWriter(HttpContext context, long started, string spool
     /// <summary>Writes an error as the original does, as a text that begins with its kind, or as problem details if the client asks for them.</summary>
     public async ValueTask WriteAsync(OperationError error)
     {
+        if (error is { Status: 401, Message: "Must login" }) error = Security.ClientCertificates.RefusalOf(context) ?? error;
         context.Response.BeginAnew();
         Prepare(error.Status);
         var headers = context.Response.Headers;
