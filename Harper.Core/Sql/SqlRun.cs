@@ -6,9 +6,6 @@ namespace Harper.Core.Sql;
 /// <summary>One run of a statement: its host, the memory that its steps hold, and the patterns that it has compiled.</summary>
 internal sealed class SqlRun(ISqlHost host, SqlText text, long heldBytes)
 {
-    /// <summary>The offset of a word ALL that was taken for the keyword, although a table has such a column.</summary>
-    public int? ColumnNamedAll { get; set; }
-
     /// <summary>Each function can multiply the size of a text, so a short statement could fill any memory with one row.</summary>
     private const long MaxRowBytes = 256L << 20;
 
@@ -25,6 +22,9 @@ internal sealed class SqlRun(ISqlHost host, SqlText text, long heldBytes)
 
     /// <summary>Null: nobody asks what the steps have done.</summary>
     public Running.StepNotes? Notes { get; init; }
+
+    /// <summary>The statement is an INSERT, an UPDATE or a DELETE.</summary>
+    public bool Writes { get; init; }
 
     public long Held => _held;
 

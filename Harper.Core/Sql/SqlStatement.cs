@@ -20,22 +20,28 @@ public sealed class SqlStatement
     /// <summary>About what the tree of a statement takes for each byte of its text.</summary>
     private const int CostOfByte = 40;
 
-    private const int MaxRereadings = 8;
-
     private readonly SqlText _text;
     private readonly object? _parameters;
-    private readonly Statement _statement;
     private readonly long _bytes;
     private readonly bool _isAnalyzed;
+    private Statement _statement;
 
-    private SqlStatement(SqlText text, object? parameters, long bytes)
+    private SqlStatement(string text, object? parameters, long bytes)
     {
-        (_text, _parameters, _bytes) = (text, parameters, bytes);
+        (_text, _parameters, _bytes) = (new SqlText(text), parameters, bytes);
         var tokens = new SqlTokens(_text);
         IsExplained = tokens.Take("EXPLAIN");
         var at = tokens.Current.At;
         _isAnalyzed = IsExplained && tokens.Take("ANALYZE");
-        _statement = new StatementParser(tokens, parameters).Parse();
+        try
+        {
+            _statement = new StatementParser(tokens, parameters).Parse();
+        }
+        catch (OperationError) when (text.Contains("ALL", StringComparison.OrdinalIgnoreCase))
+        {
+            if (WithColumnAll() is not { } other) throw;
+            _statement = other;
+        }
         if (_isAnalyzed && Target is not null) throw _text.Invalid(at, "EXPLAIN ANALYZE runs its statement, so it takes only a SELECT");
     }
 
@@ -59,7 +65,7 @@ public sealed class SqlStatement
         lease.Need(length * CostOfByte);
         try
         {
-            return new SqlStatement(new SqlText(text), parameters.IsEmpty ? null : SqlCodec.FromJson(parameters.Span), length * CostOfByte);
+            return new SqlStatement(text, parameters.IsEmpty ? null : SqlCodec.FromJson(parameters.Span), length * CostOfByte);
         }
         catch (JsonException error)
         {
@@ -73,8 +79,8 @@ public sealed class SqlStatement
     /// </summary>
     public Func<Utf8JsonWriter, Func<ValueTask>, ValueTask> Read(ISqlHost host)
     {
-        var run = new SqlRun(host, _text, _bytes) { Notes = _isAnalyzed ? new StepNotes() : null };
-        if (Reread(run, out var plan) is { } meant) return meant.Read(host);
+        var run = new SqlRun(host, _text, _bytes) { Notes = _isAnalyzed ? new StepNotes() : null, Writes = _statement is WriteStatement };
+        var plan = Planned(run);
         if (IsExplained && !_isAnalyzed) return (json, written) => AnswerRows.WriteAsync(PlanSteps.Columns, PlanSteps.Of(plan, Target), json, written);
         return (json, written) => AnswerRows.WriteAsync(plan!, run, json, written);
     }
@@ -82,32 +88,41 @@ public sealed class SqlStatement
     /// <summary>The writes that an INSERT, an UPDATE or a DELETE comes to.</summary>
     public IAsyncEnumerable<SqlWrite> Writes(ISqlHost host)
     {
-        var run = new SqlRun(host, _text, _bytes);
-        if (Reread(run, out var plan) is { } meant) return meant.Writes(host);
-        return _statement is InsertStatement insert
-            ? WriteRows.InsertsAsync(insert, plan, run) : WriteRows.ChangesAsync((ChangeStatement)_statement, plan!, run);
-    }
-
-    /// <summary>Plans the statement and gives null, or parses it anew where <c>all - 1</c> has turned out to begin with a column.</summary>
-    private SqlStatement? Reread(SqlRun run, out SelectPlan? plan)
-    {
-        try
-        {
-            plan = Planned(run);
-            return null;
-        }
-        catch (OperationError) when (run.ColumnNamedAll is { } at && !_text.Columns.Contains(at) && _text.Columns.Length < MaxRereadings)
-        {
-            plan = null;
-            return new SqlStatement(_text with { Columns = [.. _text.Columns, at] }, _parameters, _bytes);
-        }
+        var run = new SqlRun(host, _text, _bytes) { Writes = true };
+        var plan = Planned(run);
+        return _statement is InsertStatement insert ? WriteRows.InsertsAsync(insert, plan, run)
+            : WriteRows.ChangesAsync((ChangeStatement)_statement, plan!, run);
     }
 
     private SelectPlan? Planned(SqlRun run)
     {
-        var plan = PlanOf(run);
+        SelectPlan? plan;
+        try
+        {
+            plan = PlanOf(run);
+        }
+        catch (ColumnAllException found)
+        {
+            _statement = WithColumnAll() ?? throw found.Refusal;
+            plan = PlanOf(run);
+        }
         run.Host.Planned(plan);
         return plan;
+    }
+
+    /// <summary>The statement with ALL as a name wherever it could be the opposite of DISTINCT; null: it cannot be read so.</summary>
+    private Statement? WithColumnAll()
+    {
+        var tokens = new SqlTokens(_text) { AllIsName = true };
+        if (tokens.Take("EXPLAIN")) tokens.Take("ANALYZE");
+        try
+        {
+            return new StatementParser(tokens, _parameters).Parse();
+        }
+        catch (OperationError)
+        {
+            return null;
+        }
     }
 
     /// <summary>How the statement reads; null: it reads nothing.</summary>

@@ -15,13 +15,19 @@ internal static class GraphQlNested
 
     /// <param name="text">Null: the definitions of the attributes say all.</param>
     /// <returns>False: the types are too large.</returns>
-    public static bool TryRead(GraphQLObjectTypeDefinition table, GraphQLDocument document, out string? text)
+    public static bool TryRead(GraphQLObjectTypeDefinition table, GraphQLDocument document, out string? text) =>
+        TryRead(Stored(table).Concat(Computed(table)), document, out text) || TryRead(Stored(table), document, out text);
+
+    /// <summary>The name within a type such as <c>[Address!]</c>.</summary>
+    public static string NameOf(GraphQLType type) => NameIn(Spell(type));
+
+    private static bool TryRead(IEnumerable<GraphQLFieldDefinition> fields, GraphQLDocument document, out string? text)
     {
         var defined = Definitions.GetValue(document, static file => file.Definitions.OfType<GraphQLTypeDefinition>()
             .Where(type => type is GraphQLObjectTypeDefinition or GraphQLEnumTypeDefinition && !AttributeTypes.IsKnown(type.Name.StringValue))
             .DistinctBy(type => type.Name.StringValue).ToDictionary(type => type.Name.StringValue, StringComparer.Ordinal));
         var (attributes, types, wanted) = (new JsonObject(), new JsonObject(), new Queue<string>());
-        foreach (var field in Stored(table))
+        foreach (var field in fields)
         {
             var spelled = Spell(field.Type).TrimEnd('!');
             if (!defined.ContainsKey(NameIn(spelled)) && spelled.Length <= NameIn(spelled).Length + "[]".Length) continue;
@@ -34,9 +40,6 @@ internal static class GraphQlNested
         text = attributes.Count == 0 ? null : new JsonObject { ["attributes"] = attributes, ["types"] = types }.ToJsonString();
         return !(text?.Length > MaxLength);
     }
-
-    /// <summary>The name within a type such as <c>[Address!]</c>.</summary>
-    public static string NameOf(GraphQLType type) => NameIn(Spell(type));
 
     private static JsonObject Describe(GraphQLTypeDefinition type, Queue<string> wanted)
     {
@@ -59,6 +62,10 @@ internal static class GraphQlNested
 
     private static IEnumerable<GraphQLFieldDefinition> Stored(GraphQLObjectTypeDefinition type) =>
         (type.Fields?.Items ?? []).Where(field => !GraphQlDerived.Is(field));
+
+    /// <summary>Their types check no write. They only say how a value is compared, so they are left out if they do not fit.</summary>
+    private static IEnumerable<GraphQLFieldDefinition> Computed(GraphQLObjectTypeDefinition type) =>
+        (type.Fields?.Items ?? []).Where(field => GraphQlDirectives.Has(field, "computed"));
 
     private static string NameIn(string spelled) => spelled.Trim('[', ']', '!');
 

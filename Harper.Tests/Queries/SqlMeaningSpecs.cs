@@ -70,7 +70,7 @@ public sealed class SqlMeaningSpecs(SqlMeaningSpecs.Orders orders) : IClassFixtu
     [InlineData("""SELECT id FROM o WHERE id NOT IN (SELECT x FROM (SELECT "di" x FROM Tag) t)""", "unknown column di")]
     [InlineData("DELETE FROM o WHERE status = 'old' OR 'new'", "no condition")]
     [InlineData("DELETE FROM Visit WHERE at <> 'yesterday'", "Date")]
-    [InlineData("DELETE FROM o WHERE day < CURRENT_DATE - 7", "DATE_SUB")]
+    [InlineData("DELETE FROM o WHERE day < GET_SERVER_TIME() - 7", "DATE_SUB")]
     [InlineData("SELECT DATE_FORMAT(day, 'yyyy-MM-dd') FROM o", "YYYY-MM")]
     [InlineData("SELECT Status FROM o", "status")]
     [InlineData("SELECT geoContains({type:'Point',coordinates:[null,null]}, at) FROM o", "not valid GeoJSON")]

@@ -33,6 +33,8 @@ public sealed class RoutedReadSpecs(RoutedKennel kennel) : IClassFixture<RoutedK
         Statement("SELECT region, AVG(weight) AS a FROM data.TABLE WHERE age BETWEEN 2 AND 9 AND name LIKE '%rex%' GROUP BY region"),
         Statement("SELECT UPPER(region) AS r, COUNT(*) AS n FROM data.TABLE WHERE age <> 1 GROUP BY UPPER(region) HAVING COUNT(*) > 80 ORDER BY n DESC, r"),
         Statement("SELECT region, RANK() OVER (ORDER BY SUM(age)) AS r FROM data.TABLE GROUP BY region"),
+        Statement("SELECT EXTRACT(DAY FROM MAX(TO_TIMESTAMP(id * 9000) - TO_TIMESTAMP(age))) AS d FROM data.TABLE WHERE TO_TIMESTAMP(id) - NOW() < '1 day'"),
+        Statement("SELECT MAX(TO_TIMESTAMP(id * 9000)::date + 7) - MIN(TO_TIMESTAMP(age * 9000)::date) AS d FROM data.TABLE"),
         Statement("SELECT MAX(LENGTH(story)) AS n FROM data.TABLE WHERE region IN ('north', 'west')"),
         Statement("SELECT COUNT(*) AS n FROM data.TABLE WHERE age = 2 OR region = 'south'"),
         Statement("SELECT COUNT(DISTINCT age) AS n FROM data.TABLE WHERE id < 100"),
@@ -44,6 +46,7 @@ public sealed class RoutedReadSpecs(RoutedKennel kennel) : IClassFixture<RoutedK
     private static readonly string[] Others =
     [
         """{"operation":"search_by_value","table":"TABLE","attribute":"id","value":"*","get_attributes":["id","story"]}""",
+        Statement("SELECT MIN(COALESCE(TO_TIMESTAMP(age), '1969-12-31')) AS t, MAX(DATE '2024-01-01' + age) AS d FROM data.TABLE"),
         """{"operation":"search_by_value","table":"TABLE","attribute":"name","value":"Rex*","get_attributes":["id"]}""",
         Search("""  "conditions":[{"attribute":"id","comparator":"between","value":[17,90]}],"sort":{"attribute":"id","descending":true} """),
         Search("""  "conditions":[{"attribute":"age","comparator":"greater_than","value":4}],"offset":70,"limit":50 """),

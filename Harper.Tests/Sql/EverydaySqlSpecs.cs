@@ -138,7 +138,7 @@ public sealed class EverydaySqlSpecs(ShopFixture shop) : IClassFixture<ShopFixtu
     [InlineData("SELECT item FROM sale GROUP BY GROUPING SETS ((item))", "GROUPING is not supported")]
     [InlineData("SELECT at AT TIME ZONE 'CET' FROM sale", "TIME ZONE is not supported")]
     [InlineData("SELECT tags[1] FROM buyer", "write tags->0")]
-    [InlineData("SELECT EXTRACT(DAY FROM NOW() - at) FROM sale", "use DATE_DIFF")]
+    [InlineData("SELECT EXTRACT(MONTH FROM NOW() - at) FROM sale", "use DATE_DIFF")]
     [InlineData("SELECT id FROM sale WHERE NOW() - at > INTERVAL '1 month'", "no fixed length")]
     [InlineData("SELECT CURRENT_DATE - since FROM buyer", "use DATE_DIFF")]
     [InlineData("SELECT NOW() - INTERVAL '3 fortnights'", "expected an interval")]

@@ -15,8 +15,7 @@ internal static class CalendarFunctions
 
     public static IEnumerable<SqlFunction> All =>
     [
-        new(Intervals.Name, 2, 2, (values, _) => Number(values[0]) == 0 ? values[1]
-            : throw new FormatException("months and years have no fixed length, so they can only be added to a time or taken from it")),
+        new(Intervals.Name, 2, 2, (values, _) => Number(values[0]) == 0 ? values[1] : throw new FormatException(Intervals.NoFixedLength)),
         new(Intervals.Shift, 3, 3, (values, _) =>
             DateFunctions.TimeOf(values[0]) is { } time && (Number(values[1]), Number(values[2])) is ({ } months, { } rest)
             ? DateOf(DateFunctions.Shifted(time.ToUnixTimeMilliseconds(), months, rest)) : null),

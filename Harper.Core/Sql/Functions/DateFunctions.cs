@@ -44,6 +44,9 @@ internal static class DateFunctions
     public static object? AsTime(object? value) =>
         value is string { Length: <= 100 } text and [>= '0' and <= '9', _, _, _, '-', ..] && TypedValue.TryDate(text, out var since) ? since : value;
 
+    /// <summary>Whether a text that spells a time has only the day.</summary>
+    public static bool IsDay(string time) => time is [_, _, _, _, '-', _, _, '-', _, _];
+
     public static DateTimeOffset? TimeOf(object? value)
     {
         var since = value is string { Length: <= 100 } text && TypedValue.TryDate(text, out var parsed) ? parsed : value is bool ? null : Number(value);

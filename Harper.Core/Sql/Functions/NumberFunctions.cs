@@ -10,7 +10,7 @@ internal static class NumberFunctions
     [
         new("+", 2, 2, (values, run) => values[0] is string || values[1] is string ? TextFunctions.Join("", values, run) : Add(values[0], values[1])),
         new("+x", 1, 1, (values, _) => Numeric(values[0]) ?? values[0]),
-        new("-", 2, 2, (values, _) => Exact(values[0], values[1], (a, b) => a - b, (a, b) => a - b)),
+        new("-", 2, 2, (values, _) => Subtract(values[0], values[1])),
         new("*", 2, 2, (values, _) => Multiply(values[0], values[1])),
         new("/", 2, 2, (values, _) => Of(Number(values[0]) / Number(values[1]))),
         new("% MOD", 2, 2, (values, _) => Number(values[1]) == 0 ? null : Exact(values[0], values[1], (a, b) => a % b, (a, b) => a % b)),
@@ -31,6 +31,19 @@ internal static class NumberFunctions
         if (Number(value) is not { } number || Number(digits) is not { } places) return null;
         var scale = Math.Pow(10, Math.Min(300, Math.Abs(Math.Truncate(places))));
         return places < 0 ? Of(Math.Floor(number / scale + 0.5) * scale) : Math.Abs(number * scale) < 1e15 ? Of(Math.Floor(number * scale + 0.5) / scale) : Numeric(value);
+    }
+
+    /// <summary>Two times give milliseconds, also as texts. Two days must give days, which nothing that reads the result would know of.</summary>
+    private static object? Subtract(object? one, object? other)
+    {
+        if (one is string or SqlDate && other is string or SqlDate
+            && (DateFunctions.AsTime(one), DateFunctions.AsTime(other)) is ((double or SqlDate) and var later, (double or SqlDate) and var earlier))
+        {
+            if (one is string first && other is string second && DateFunctions.IsDay(first) && DateFunctions.IsDay(second))
+                throw new FormatException("these texts are days: CAST both sides AS DATE, or use DATE_DIFF(later, earlier, 'days')");
+            (one, other) = (later, earlier);
+        }
+        return Exact(one, other, (a, b) => a - b, (a, b) => a - b);
     }
 
     private static SqlFunction OfOne(string names, Func<double, double> apply) => new(names, 1, 1, (values, _) => Number(values[0]) is { } number ? Of(apply(number)) : null);

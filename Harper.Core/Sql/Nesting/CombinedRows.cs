@@ -1,3 +1,4 @@
+using Harper.Core.Sql.Kinds;
 using Harper.Core.Sql.Planning;
 using Harper.Core.Sql.Running;
 using Harper.Core.Sql.Syntax;
@@ -32,11 +33,18 @@ internal sealed class CombinedRows(List<(CompoundPart Part, RowSource Rows)> par
             part.At, $"both sides of {part.Operator} need as many columns, but they have {first.Columns.Length} and {rows.Columns.Length}");
 
     /// <summary>What is known of a column that has the values of two others. It has the name of the first.</summary>
-    public static SourceColumn Merged(SourceColumn one, SourceColumn other) =>
-        new(one.Name, one.Type == other.Type ? one.Type : null,
-            one.Time == other.Time ? one.Time : IsDayOrNone(one) && IsDayOrNone(other) ? TimeKind.Day : TimeKind.Text);
+    public static SourceColumn Merged(SourceColumn one, SourceColumn other) => new(
+        one.Name, one.Type == other.Type ? one.Type : null, TimeKinds.Merged(one.Time, other.Time, ofRows: true),
+        one.Declared is { } type ? DeclaredTypes.Fits(type, other.Time, other.Declared) ? type : null
+        : other.Declared is { } later && DeclaredTypes.Fits(later, one.Time, null) ? later : null)
+    { Elements = one.Elements == other.Elements ? one.Elements : TimeKind.None };
 
-    private static bool IsDayOrNone(SourceColumn column) => column.Time is TimeKind.None or TimeKind.Day or TimeKind.Midnight;
+    /// <summary>Gives what the rows of these columns are told apart by; null: their values themselves.</summary>
+    public static Func<object?[], object?[]>? KeyOf(SourceColumn[] columns)
+    {
+        var readers = Array.ConvertAll(columns, column => Forms.ReaderOf(column.Time));
+        return Array.TrueForAll(readers, read => read is null) ? null : row => [.. readers.Zip(row, (read, value) => read is null ? value : read(value))];
+    }
 
     public override async IAsyncEnumerable<object?[]> ReadAsync()
     {
@@ -48,11 +56,12 @@ internal sealed class CombinedRows(List<(CompoundPart Part, RowSource Rows)> par
 
     private async IAsyncEnumerable<object?[]> SortedAsync()
     {
-        var (sorter, width) = (new RowSorter(new Direction[Columns.Length], keep: null, run), Columns.Length);
+        var (sorter, width, keyOf) = (new RowSorter(new Direction[Columns.Length], keep: null, run), Columns.Length, KeyOf(Columns));
         for (var part = 0; part < _sorted; part++)
         {
             object number = (double)part;
-            await foreach (var row in parts[part].Rows.ReadAsync().ConfigureAwait(false)) sorter.Add([number, .. row.AsSpan(0, width)]);
+            await foreach (var row in parts[part].Rows.ReadAsync().ConfigureAwait(false))
+                sorter.Add([number, .. row.AsSpan(0, width), .. keyOf?.Invoke(row) ?? []]);
         }
         var counts = new long[_sorted];
         object?[]? open = null;
@@ -60,9 +69,9 @@ internal sealed class CombinedRows(List<(CompoundPart Part, RowSource Rows)> par
         {
             await run.NextRowAsync().ConfigureAwait(false);
             var values = row?[1..];
-            if (open is not null && (values is null || SqlOrder.Compare(open, values) != 0))
+            if (open is not null && (values is null || SqlOrder.Compare(keyOf is null ? open : open[width..], keyOf is null ? values : values[width..]) != 0))
             {
-                for (var left = TimesOf(counts); left > 0; left--) yield return open;
+                for (var left = TimesOf(counts); left > 0; left--) yield return keyOf is null ? open : open[..width];
                 Array.Clear(counts);
                 open = null;
             }

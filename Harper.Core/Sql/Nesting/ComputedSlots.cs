@@ -23,7 +23,7 @@ internal sealed class ComputedSlots(ColumnBinder binder)
     }
 
     /// <summary>The value itself, or its slot if it needs a sub-select for each row.</summary>
-    public Expression Lift(Expression value) => SubSelect.IsNeededFor(value) ? new SlotValue(SlotOf(value)).At(value.At) : value;
+    public Expression Lift(Expression value) => SubSelect.IsNeededFor(value) ? new SlotValue(SlotOf(value)).For(value) : value;
 
     public int SlotOf(Expression value)
     {

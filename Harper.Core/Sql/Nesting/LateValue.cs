@@ -23,7 +23,7 @@ internal sealed record SlotValue(int Slot) : ILateValue
 
     public SourceColumn Column => new("");
 
-    public Call At(int at) => new(at, "(slot)", []) { Detail = this };
+    public Call For(Expression value) => new(value.At, "(slot)", []) { Detail = this, Time = value.Time };
 
     public Formula FormulaOf(Formula[] arguments) => Formulas.Slot(Slot);
 }

@@ -1,3 +1,4 @@
+using Harper.Core.Sql.Kinds;
 using Harper.Core.Sql.Planning;
 using Harper.Core.Sql.Syntax;
 
@@ -9,8 +10,11 @@ internal sealed class ListedRows(ValuesList list, SelectScope scope) : RowSource
     private readonly List<RowSource?> _computed =
         list.Rows.ConvertAll(row => row.TrueForAll(value => value is Literal) ? null : Computing(row, scope));
 
-    public override SourceColumn[] Columns => [.. list.Rows[0].Select((_, place) => new SourceColumn(
-        $"column{place + 1}", Time: _computed.Exists(row => row is not null && row.Columns[place].Time != TimeKind.None) ? TimeKind.Text : TimeKind.None))];
+    private SourceColumn[]? _columns;
+
+    public override SourceColumn[] Columns => _columns ??= [.. list.Rows[0].Select((_, place) => list.Rows
+        .Zip(_computed, (written, computed) => computed?.Columns[place] ?? new SourceColumn("", Time: written[place].Kind()))
+        .Aggregate(new SourceColumn($"column{place + 1}", Time: TimeKind.Null), CombinedRows.Merged))];
 
     public override long Estimate => list.Rows.Count;
 

@@ -31,7 +31,8 @@ internal sealed class OuterValues(ColumnBinder binder, int visible)
         Uses++;
         var place = Arguments.FindIndex(outer.IsSameAs);
         if (place < 0) Arguments.Add(outer);
-        return new Call(outer.At, "(outer)", []) { Detail = new OuterValue(this, place < 0 ? Arguments.Count - 1 : place, binder.Describe(outer, "")) };
+        var passed = new OuterValue(this, place < 0 ? Arguments.Count - 1 : place, binder.Describe(outer, ""));
+        return passed.Column.Describing(new Call(outer.At, "(outer)", []) { Detail = passed });
     }
 
     /// <summary>Makes this sub-select depend on all values of one around it, or of itself.</summary>

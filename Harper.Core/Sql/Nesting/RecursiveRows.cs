@@ -15,15 +15,30 @@ internal sealed class RecursiveRows(CommonTable table, SourceColumn[] first, Sql
     public bool IsRead { get; set; }
 
     /// <summary>Later rounds may give other kinds of values than the first.</summary>
-    public RowSource LastRound => new Rows(
-        Array.ConvertAll(first, column => CombinedRows.Merged(column, new SourceColumn(""))), 10, [], () => _last!.From(0).ToAsyncEnumerable());
+    public RowSource LastRound => new Rows(Array.ConvertAll(first, Widened), 10, [], () => _last!.From(0).ToAsyncEnumerable());
 
-    public RowSource Of(RowSource start, List<RowSource> again, bool keepsRepeats) => new Rows(
-        again.Aggregate(first, (columns, term) => [.. columns.Zip(term.Columns, CombinedRows.Merged)]), start.Estimate * 10,
-        again.Prepend(start).SelectMany(rows => rows.Steps).Append(["recur", table.Name, "until a round gives no row"]),
-        () => RoundsAsync(start, again, keepsRepeats));
+    public RowSource Of(RowSource start, List<RowSource> again, bool keepsRepeats)
+    {
+        var columns = again.Prepend(start).Aggregate(first, (known, term) => [.. known.Zip(term.Columns, CombinedRows.Merged)]);
+        return new Rows(
+            columns, start.Estimate * 10, again.Prepend(start).SelectMany(rows => rows.Steps).Append(["recur", table.Name, "until a round gives no row"]),
+            () => RoundsAsync(start, again, keepsRepeats, CombinedRows.KeyOf(columns)));
+    }
 
-    private async IAsyncEnumerable<object?[]> RoundsAsync(RowSource start, List<RowSource> again, bool keepsRepeats)
+    /// <summary>A time stays a time in later rounds, but may take another form.</summary>
+    private static SourceColumn Widened(SourceColumn column) => column with
+    {
+        Type = null,
+        Time = column.Time switch
+        {
+            TimeKind.Day or TimeKind.Midnight => TimeKind.MixedDay,
+            TimeKind.Number or TimeKind.Text or TimeKind.DateText => TimeKind.Mixed,
+            TimeKind.SpelledDay or TimeKind.SpelledTime or TimeKind.Word or TimeKind.Null => TimeKind.None,
+            var same => same,
+        },
+    };
+
+    private async IAsyncEnumerable<object?[]> RoundsAsync(RowSource start, List<RowSource> again, bool keepsRepeats, Func<object?[], object?[]>? keyOf)
     {
         var (room, seen) = (new RowRoom(run), new HashSet<object?>(SqlOrder.Equality));
         var (last, next, forSeen) = (new RowList(room), new RowList(room), new RowRoom(run));
@@ -40,7 +55,7 @@ internal sealed class RecursiveRows(CommonTable table, SourceColumn[] first, Sql
                     await foreach (var made in term.ReadAsync().ConfigureAwait(false))
                     {
                         var row = made[..first.Length];
-                        if (!keepsRepeats && !seen.Add(row)) continue;
+                        if (!keepsRepeats && !seen.Add(keyOf?.Invoke(row) ?? row)) continue;
                         if (!keepsRepeats) forSeen.Hold(SqlValue.Size(row) + 32);
                         next.Add(row);
                         yield return row;

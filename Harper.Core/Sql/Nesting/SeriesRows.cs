@@ -1,4 +1,5 @@
 using Harper.Core.Sql.Functions;
+using Harper.Core.Sql.Kinds;
 using Harper.Core.Sql.Planning;
 using Harper.Core.Sql.Syntax;
 
@@ -10,12 +11,16 @@ internal sealed class SeriesRows(int at, Series series, SelectScope scope) : Row
     private readonly RowSource _arguments = ListedRows.Computing(series.Arguments, scope);
     private readonly bool _isOfTimes = series.Arguments.Count > 3;
 
-    public override SourceColumn[] Columns => [new SourceColumn("value", Time: !_isOfTimes ? TimeKind.None : IsOfDays ? TimeKind.Midnight : TimeKind.Number)];
-
-    private bool IsOfDays => TimeComparisons.IsWholeDays(series.Arguments[^1])
-        && (_arguments.Columns[0].Time is TimeKind.Day or TimeKind.Midnight || series.Arguments[0] is Literal { Value: string { Length: 10 } });
+    public override SourceColumn[] Columns => [new SourceColumn("value", Time: KindOf(_arguments.Columns[0].Time))];
 
     public override IEnumerable<object?[]> Steps => _arguments.Steps;
+
+    private TimeKind KindOf(TimeKind first) => first switch
+    {
+        _ when _isOfTimes => first.BeginsDay() && TimeArithmetic.IsWholeDays(series.Arguments[^1]) ? TimeKind.Midnight : TimeKind.Number,
+        TimeKind.Number or TimeKind.Midnight => TimeKind.Number,
+        _ => first == TimeKind.Plain || first.IsLength() ? first : TimeKind.None,
+    };
 
     public override async IAsyncEnumerable<object?[]> ReadAsync()
     {

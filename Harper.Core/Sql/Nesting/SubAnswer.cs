@@ -12,13 +12,13 @@ internal abstract class SubAnswer(RowRoom room)
 
     public virtual long Bytes => _bytes;
 
-    /// <param name="areTimes">For each value that is compared, whether both sides are read as times.</param>
-    public static SubAnswer Begin(int at, SubQuery query, bool[] areTimes, RowRoom room) => query.Kind switch
+    /// <param name="readers">For each value that is compared, how both sides are read; null: as they are.</param>
+    public static SubAnswer Begin(int at, SubQuery query, Func<object?, object?>?[] readers, RowRoom room) => query.Kind switch
     {
         SubQueryKind.Value => new OneValue(at, room),
         SubQueryKind.Exists => new Existence(room),
         SubQueryKind.List => new Listed(room),
-        _ => query.Sign == "=" ? new ValueSet(areTimes, room) : new Extremes(query.Sign, areTimes[0], room),
+        _ => query.Sign == "=" ? new ValueSet(readers, room) : new Extremes(query.Sign, readers[0], room),
     };
 
     public virtual ValueTask FillAsync(RowSource rows, StatementState state) => state.ReadAsync(rows, Add);
@@ -78,14 +78,14 @@ internal abstract class SubAnswer(RowRoom room)
     }
 
     /// <summary>A comparison other than = holds for any value if it holds for the least or the greatest of some kind.</summary>
-    private sealed class Extremes(string sign, bool isTime, RowRoom room) : SubAnswer(room)
+    private sealed class Extremes(string sign, Func<object?, object?>? read, RowRoom room) : SubAnswer(room)
     {
         private readonly List<(object? Least, object? Greatest)> _kinds = [];
         private readonly Func<object?, object?, bool?> _compare = Operators.Comparison(sign);
 
         public override object? For(object?[] compared)
         {
-            var value = isTime ? DateFunctions.AsTime(compared[0]) : compared[0];
+            var value = read is null ? compared[0] : read(compared[0]);
             return SqlValue.Of(_kinds.Aggregate((bool?)false, (any, kind) => any | _compare(value, kind.Least) | _compare(value, kind.Greatest)));
         }
 
@@ -97,7 +97,7 @@ internal abstract class SubAnswer(RowRoom room)
 
         protected override bool Add(object?[] row)
         {
-            var value = isTime ? DateFunctions.AsTime(row[0]) : row[0];
+            var value = read is null ? row[0] : read(row[0]);
             var known = _kinds.FindIndex(kind => value is null ? kind.Least is null : SqlOrder.Between(value, kind.Least) is not null);
             if (known < 0) _kinds.Add((value, value));
             else _kinds[known] = (Operators.Less(_kinds[known].Least, value), Operators.Greater(_kinds[known].Greatest, value));

@@ -1,3 +1,4 @@
+using Harper.Core.Sql.Kinds;
 using Harper.Core.Sql.Planning;
 using Harper.Core.Sql.Syntax;
 
@@ -31,10 +32,17 @@ internal sealed class SubSelect : ILateValue
         var wanted = Math.Max(1, _compared);
         if (query.Kind != SubQueryKind.Exists && _rows.Columns.Length != wanted)
             throw _state.Run.Text.Invalid(at, $"this SELECT must give {wanted} column{(wanted > 1 ? "s" : "")}, but gives {_rows.Columns.Length}");
-        bool[] areTimes = [.. compared.Select((value, place) =>
-            binder.Describe(value, "").Time != TimeKind.None || _rows.Columns[place].Time != TimeKind.None)];
-        _begin = () => SubAnswer.Begin(at, query, areTimes, _state.Kept);
-        Column = query.Kind == SubQueryKind.Value ? _rows.Columns[0] : new SourceColumn("");
+        var readers = new Func<object?, object?>?[compared.Length];
+        for (var place = 0; place < compared.Length; place++)
+        {
+            var column = _rows.Columns[place];
+            var sought = compared[place] is Literal { Value: string text } literal && DeclaredTypes.IsNumber(column.Declared)
+                ? literal with { Value = SqlValue.Numeric(text) ?? text } : compared[place];
+            (compared[place], readers[place]) = TimeComparisons.WithRows(sought, column.Time, _state.Run.Text);
+        }
+        _begin = () => SubAnswer.Begin(at, query, readers, _state.Kept);
+        Column = query.Kind == SubQueryKind.Value ? _rows.Columns[0]
+            : new SourceColumn("") { Elements = query.Kind == SubQueryKind.List ? _rows.Columns[0].Time : TimeKind.None };
         IsForEachRow = _outer.Arguments.Exists(argument => argument.Parts().Any(part => part is Field));
     }
 
@@ -51,12 +59,12 @@ internal sealed class SubSelect : ILateValue
     public IEnumerable<object?[]> Steps =>
         _rows.Steps.Append(["sub-select", null, _outer.Arguments.Count == 0 ? "once, before the plan is chosen" : "for each outer value"]);
 
-    /// <param name="compared">They are bound.</param>
+    /// <param name="compared">They are bound, and are replaced by the form in which they are compared.</param>
     public static Call Bind(int at, SubQuery query, Expression[] compared, ColumnBinder binder, int visible)
     {
         var bound = new SubSelect(at, query, compared, binder, visible);
         binder.SubSelects.Add(bound);
-        return new Call(at, SubQuery.Name, [.. compared, .. bound._outer.Arguments]) { Detail = bound };
+        return bound.Column.Describing(new Call(at, SubQuery.Name, [.. compared, .. bound._outer.Arguments]) { Detail = bound });
     }
 
     public static bool IsNeededFor(Expression expression) => expression.Parts().Any(part => part is Call { Detail: SubSelect { IsForEachRow: true } });

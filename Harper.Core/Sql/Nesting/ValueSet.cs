@@ -1,21 +1,20 @@
-using Harper.Core.Sql.Functions;
 using Harper.Core.Sql.Keeping;
 using Harper.Core.Sql.Planning;
 
 namespace Harper.Core.Sql.Nesting;
 
 /// <summary>The rows of the sub-select after IN.</summary>
-/// <param name="areTimes">For each column, whether it is read as a time.</param>
-internal sealed class ValueSet(bool[] areTimes, RowRoom room) : SubAnswer(room)
+/// <param name="readers">For each column, how its values are read; null: as they are.</param>
+internal sealed class ValueSet(Func<object?, object?>?[] readers, RowRoom room) : SubAnswer(room)
 {
     private readonly SqlRun _run = room.Run;
-    private readonly KeyedRows _whole = new(areTimes.Length, isSet: true, room);
+    private readonly KeyedRows _whole = new(readers.Length, isSet: true, room);
     private readonly RowList _withNulls = new(room);
 
     public override long Bytes => base.Bytes + _whole.Bytes + _withNulls.Bytes;
 
     /// <summary>The values that a search can look for; null: they are more than that many, or no search finds all their spellings.</summary>
-    public IEnumerable<object?>? Values(int most) => areTimes is [false] && _whole.Count <= most ? _whole.All.Select(row => row[0]) : null;
+    public IEnumerable<object?>? Values(int most) => readers is [null] && _whole.Count <= most ? _whole.All.Select(row => row[0]) : null;
 
     public override ValueTask FillAsync(RowSource rows, StatementState state) => state.ReadAsync(rows, Add, _whole.CloseAsync);
 
@@ -52,9 +51,9 @@ internal sealed class ValueSet(bool[] areTimes, RowRoom room) : SubAnswer(room)
 
     private object?[] Aligned(object?[] row)
     {
-        var values = row[..areTimes.Length];
+        var values = row[..readers.Length];
         for (var column = 0; column < values.Length; column++)
-            if (areTimes[column]) values[column] = DateFunctions.AsTime(values[column]);
+            if (readers[column] is { } read) values[column] = read(values[column]);
         return values;
     }
 }

@@ -1,5 +1,6 @@
 using Harper.Core.Operations;
 using Harper.Core.Sql.Functions;
+using Harper.Core.Sql.Kinds;
 using Harper.Core.Sql.Nesting;
 using Harper.Core.Sql.Syntax;
 using Harper.Core.Sql.Windows;
@@ -10,15 +11,16 @@ namespace Harper.Core.Sql.Planning;
 internal sealed class ColumnBinder
 {
     private readonly SqlRun _run;
-    private readonly TimeComparisons _times;
     private readonly List<int> _aggregateSlots = [];
     private readonly UsingColumns _using = new();
+
+    /// <summary>The whole value or condition that is being bound, as it was written.</summary>
+    private Expression? _clause;
 
     /// <summary>For values that name no table.</summary>
     public ColumnBinder(SqlRun run) : this([], new SelectScope(new StatementState(run))) { }
 
-    public ColumnBinder(BoundTable[] tables, SelectScope scope) =>
-        (Tables, Scope, _run, _times) = (tables, scope, scope.Run, new TimeComparisons(tables, scope.Run.Text));
+    public ColumnBinder(BoundTable[] tables, SelectScope scope) => (Tables, Scope, _run) = (tables, scope, scope.Run);
 
     public SelectScope Scope { get; }
 
@@ -48,7 +50,8 @@ internal sealed class ColumnBinder
 
     /// <summary>What is known of a bound value as the column of a sub-select.</summary>
     public SourceColumn Describe(Expression value, string name) =>
-        new(name, value switch { Field field => field.Type, Call { Detail: ILateValue late } => late.Column.Type, _ => null }, _times.KindOf(value));
+        new(name, value switch { Field field => field.Type, Call { Detail: ILateValue late } => late.Column.Type, _ => null }, value.Kind(), value.Declared)
+        { Elements = value.Elements };
 
     /// <summary>Binds the conditions of the joins. It comes first, since USING decides what names and the asterisk mean.</summary>
     public void BindJoins()
@@ -61,7 +64,7 @@ internal sealed class ColumnBinder
             {
                 var column = new Column(at, [], name);
                 var (left, right) = (Own([.. Enumerable.Range(0, number)]), Own([number]));
-                _using.Add(name, [.. Enumerable.Range(0, number + 1).Where(owner => Has(owner, name))], table.Source.Join, left, right);
+                _using.Add(name, [.. Enumerable.Range(0, number + 1).Where(owner => Has(owner, name))], table.Source.Join, left, right, _run);
                 return Settle(new Call(at, "=", [left, right]));
 
                 Expression Own(List<int> tables) => Resolve(column, name, null, tables) ?? throw Unknown(column, name, tables);
@@ -81,6 +84,7 @@ internal sealed class ColumnBinder
     {
         if (item.Value is not Column { Name: null } all)
         {
+            if (item.Value is Literal) CheckSpelling(QuotedWords.Names([item.Value]), item.Value, needsNumbers: false, aliases: null);
             var bound = Bind(item.Value);
             return [new SelectItem(bound, bound is Field field && item.Name == $"\"{field.Name}\"" ? field.Name : item.Name)];
         }
@@ -99,10 +103,12 @@ internal sealed class ColumnBinder
     public Expression Bind(Expression expression, List<SelectItem>? aliases = null, int? visible = null)
     {
         Scope.State.CountParts(expression.At, 1);
-        return expression switch
+        var outer = _clause;
+        _clause ??= expression;
+        var bound = expression switch
         {
             Call { Name: "COUNT", Arguments: [Column { Name: null, Table: [] }], Distinct: false, Detail: null } count =>
-                count with { Arguments = [new Literal(count.At, true)] },
+                count with { Arguments = [new Literal(count.At, true)], Time = TimeKind.Plain },
             Call { Detail: SubQuery query } call => Bind(call, query, aliases, visible),
             Call call => Bind(Spellings.Plain(call, Windows, _run.Text), aliases, visible),
             Literal { MayBeName: true, Value: string word } => NamesColumn(word, aliases, visible ?? Tables.Length)
@@ -112,10 +118,14 @@ internal sealed class ColumnBinder
             Column => throw _run.Text.Invalid(expression.At, "* can only be selected or counted"),
             _ => expression,
         };
+        _clause = outer;
+        return bound;
     }
 
     /// <summary>Refuses a text where a condition belongs. It would hold for every record, as in <c>status = 'old' OR 'new'</c>.</summary>
-    public Expression CheckCondition(Expression bound) => bound is Literal { Value: string text } && _run.Text.Value[bound.At] is '\'' or '"'
+    /// <param name="isChoice">It stands beside OR. Elsewhere a text may say what it means, as in <c>WHERE '1'</c>.</param>
+    public Expression CheckCondition(Expression bound, bool isChoice = false) =>
+        bound is Literal { Value: string text } && _run.Text.Value[bound.At] is '\'' or '"' && (isChoice || text is not ("" or "1" or "true" or "TRUE"))
         ? throw _run.Text.Invalid(bound.At, $"the text '{SqlText.Short(text)}' is no condition: compare a column with it") : bound;
 
     /// <summary>Refuses a value that reads no column but has a word in double quotes, which is then a column that is misspelt.</summary>
@@ -126,12 +136,12 @@ internal sealed class ColumnBinder
             Bind(new Column(first.At, [], SqlText.Short((string)first.Value!)), aliases);
     }
 
-    /// <summary>Refuses an ALL that may as well be a column.</summary>
+    /// <summary>Gives up a statement whose keyword ALL is the name of a column.</summary>
     public void CheckQuantifier(SqlToken all)
     {
-        if (!NamesColumn(all.Value, null, Tables.Length)) return;
-        _run.ColumnNamedAll = all.At;
-        throw _run.Text.Invalid(all.At, $"{all.Value} is a keyword here and also a column: put the column in backticks, or leave out the keyword");
+        if (NamesColumn(all.Value, null, Tables.Length))
+            throw new ColumnAllException(
+                _run.Text.Invalid(all.At, $"{all.Value} is a keyword here and also a column: put the column in backticks, or leave out the keyword"));
     }
 
     /// <summary>The column of a table, an alias, or the column of a SELECT further out; null: there is none.</summary>
@@ -157,10 +167,14 @@ internal sealed class ColumnBinder
         if (written.Detail is null && !Formulas.Knows(written))
             throw _run.Text.Invalid(written.At, WindowCall.NeedsOver(written.Name) ? $"{written.Name} needs OVER (...)"
                 : Unsupported.Function(written.Name) ?? $"there is no function {written.Name}");
-        var call = written with { Arguments = Array.ConvertAll(QuotedWords.Settle(written), argument => Bind(argument, aliases, visible)) };
-        if (call.Name is "AND" or "OR") Array.ForEach(call.Arguments, argument => CheckCondition(argument));
+        var arguments = QuotedWords.Settle(written);
+        // A function of one word alone has no other value that it could label.
+        if (_run.Writes)
+            CheckSpelling(MisspeltWords.In(written, arguments), arguments is [_] ? written : _clause!, MisspeltWords.NeedsNumbers(written), aliases);
+        var call = written with { Arguments = Array.ConvertAll(arguments, argument => Bind(argument, aliases, visible)) };
+        if (call.Name is "AND" or "OR") Array.ForEach(call.Arguments, argument => CheckCondition(argument, isChoice: call.Name == "OR"));
         if (Tables.Length > 0 && QuotedWords.Compares(call) && Formulas.IsConstant(call) && QuotedWords.NameIn(written, IsWrite) is { Value: string name } word
-            && !NamesColumn(name, aliases, visible ?? Tables.Length))
+            && !NamesColumn(name, aliases, visible ?? Tables.Length) && !QuotedWords.IsShownAsText(name, written, _clause!))
             Bind(new Column(word.At, [], SqlText.Short(name)), aliases, visible);
         if (IsWrite && QuotedWords.Compares(call) && Array.Exists(written.Arguments, value => value is Call { Detail: SubQuery }))
             Array.ForEach(written.Arguments, value => CheckWords(value, aliases));
@@ -170,12 +184,39 @@ internal sealed class ColumnBinder
         return Settle(call);
     }
 
-    /// <summary>Decides how a comparison reads its sides. One of outer columns with constants is left to the SELECT that knows their types.</summary>
+    /// <summary>In a write, refuses words in double quotes that are columns but for a slip.</summary>
+    private void CheckSpelling(IEnumerable<Literal> words, Expression clause, bool needsNumbers, List<SelectItem>? aliases)
+    {
+        foreach (var word in _run.Writes && Tables.Length > 0 ? words : [])
+        {
+            var name = (string)word.Value!;
+            if (NamesColumn(name, aliases, Tables.Length)) continue;
+            _run.Host.CheckDeadline();
+            if (MisspeltWords.Meant(name, clause, [.. NamesOf(Enumerable.Range(0, Tables.Length))]) is { } meant)
+                throw _run.Text.Error(word.At, $"unknown column {SqlText.Short(name)}: there is {meant}, and a text stands in single quotes");
+            if (needsNumbers) Bind(new Column(word.At, [], SqlText.Short(name)), aliases);
+        }
+    }
+
+    /// <summary>NULLIF compares as equality does, where that reads its sides in another way than they are.</summary>
+    private Call NullIf(Call call, Expression value, Expression other)
+    {
+        var isPlain = value.Declared is { } type && other is Literal ? value.Time != TimeKind.Digits && DeclaredTypes.Fits(type, other.Kind(), null)
+            : value.Kind() is TimeKind.None or TimeKind.Plain or TimeKind.Word && other.Kind() is TimeKind.None or TimeKind.Plain or TimeKind.Word;
+        return CallKinds.Settled(isPlain || JoinConditions.IsRandom(value) ? call
+            : new Call(call.At, "CASE", [Settle(call with { Name = "=" }), new Literal(call.At, null), Again(value)]), _run);
+    }
+
+    /// <summary>
+    /// Gives a call its kind, and decides how a comparison reads its sides. One of outer columns with constants is left to the SELECT that knows their types.
+    /// </summary>
     private Expression Settle(Call call)
     {
-        if (!call.IsComparison || Scope.Outer is not { } outer || !OuterValues.IsIn(call)
+        if (call is { Name: "NULLIF", Arguments: [var kept, var other], Distinct: false }) return NullIf(call, kept, other);
+        if (!call.IsComparison) return CallKinds.Settled(call, _run);
+        if (Scope.Outer is not { } outer || !OuterValues.IsIn(call)
             || !Array.TrueForAll(call.Arguments, value => value is Literal or Call { Detail: OuterValue }))
-            return StoredDates.Compared(NestedFields.Compared(WithTruths(WithNumbers(_times.Aligned(call))), Tables, _run), Tables, _run);
+            return StoredDates.Compared(TypedComparisons.Compared(WithTruths(WithNumbers(TimeComparisons.Aligned(call, _run.Text))), this), this);
         var arguments = Array.ConvertAll(call.Arguments, value => value is Call { Detail: OuterValue passed } ? outer.Arguments[passed.Place] : value);
         return outer.Pass(outer.Binder.Settle(call with { Arguments = arguments }));
     }
@@ -221,10 +262,12 @@ internal sealed class ColumnBinder
 
     private OperationError Unknown(Column column, string name, List<int> tables)
     {
-        var meant = tables.SelectMany(table => Tables[table].Definition.Attributes.Select(attribute => attribute.Name).Where(known => Has(table, known)))
-            .FirstOrDefault(known => known.Equals(name, StringComparison.OrdinalIgnoreCase));
+        var meant = NamesOf(tables).FirstOrDefault(known => known.Equals(name, StringComparison.OrdinalIgnoreCase));
         return _run.Text.Error(column.At, $"unknown column {column}{(meant is null ? "" : $": names are case-sensitive, and there is {meant}")}");
     }
+
+    private IEnumerable<string> NamesOf(IEnumerable<int> tables) =>
+        tables.SelectMany(table => Tables[table].Definition.Attributes.Select(attribute => attribute.Name).Where(known => Has(table, known)));
 
     private List<int> TablesOf(Column column, int visible)
     {
@@ -249,6 +292,8 @@ internal sealed class ColumnBinder
     {
         if (!Tables[table].Slots.TryGetValue(name, out var slot)) Tables[table].Slots[name] = slot = NewSlot();
         var attribute = Tables[table].Definition.Find(name);
-        return new Field(at, table, slot, name, attribute?.Type) { Time = attribute is null ? default : Tables[table].Rows?.Columns[attribute.Id].Time ?? default };
+        var field = new Field(at, table, slot, name, attribute?.Type);
+        if (Tables[table].Rows is not { } rows) return DeclaredTypes.Of(field, Tables[table].Definition);
+        return attribute is null ? field : rows.Columns[attribute.Id].Describing(field);
     }
 }

@@ -1,6 +1,7 @@
 using System.Buffers;
 using Harper.Core.Schema;
 using Harper.Core.Sql.Functions;
+using Harper.Core.Sql.Kinds;
 using Harper.Core.Sql.Nesting;
 using Harper.Core.Sql.Syntax;
 using Harper.Core.Sql.Windows;
@@ -23,7 +24,8 @@ internal sealed class Formulas(SqlRun run, Func<Call, int>? aggregate = null)
 
     /// <summary>Whether there is such an operator or function.</summary>
     public static bool Knows(Call call) =>
-        call.IsComparison || call.Name is "AND" or "OR" or "CASE" or "IF" or "IIF" || Aggregates.Has(call.Name) || SqlFunction.Find(call.Name) is not null;
+        call.IsComparison || call.Name is "AND" or "OR" or "CASE" or "IF" or "IIF" or TimeSpellings.Apart || Aggregates.Has(call.Name)
+        || SqlFunction.Find(call.Name) is not null;
 
     public static bool IsRandom(Expression expression) => expression is Call { Name: "RANDOM" };
 
@@ -78,6 +80,7 @@ internal sealed class Formulas(SqlRun run, Func<Call, int>? aggregate = null)
             ("=" or "<>" or "<" or "<=" or ">" or ">=", [var left, var right]) => Comparison(Operators.Comparison(call.Name), Operand(left, right), Operand(right, left)),
             ("BETWEEN", [var value, var low, var high]) => Function(call, [Of(value), Operand(low, value), Operand(high, value)]),
             ("IN", [var value, .. var items]) => In(value, items),
+            (KindFunctions.Part, [var part, var isExtract, var value]) => Function(call, Of([part, isExtract, .. LengthParts.WithSubtracted(value)])),
             ("CASE", _) or ("IF" or "IIF", [_, _, _]) => Choice(Of(call.Arguments)),
             ("IF" or "IIF", _) => throw run.Text.Invalid(call.At, $"{call.Name} takes 3 arguments"),
             _ => Function(call, Of(call.Arguments)),
@@ -165,7 +168,7 @@ internal sealed class Formulas(SqlRun run, Func<Call, int>? aggregate = null)
             }
             catch (FormatException error)
             {
-                throw run.Text.Invalid(call.At, $"{call.Name}: {error.Message}");
+                throw run.Text.Invalid(call.At, char.IsLetter(call.Name[0]) ? $"{call.Name}: {error.Message}" : error.Message);
             }
         };
     }

@@ -36,6 +36,14 @@ internal static class QuotedWords
     public static IEnumerable<Literal> Names(Expression[] values) =>
         values.SelectMany(Words).Where(word => word.Value is string and [var first, ..] && (char.IsLetter(first) || first == '_'));
 
+    /// <summary>
+    /// Whether the statement shows that a word is a text: it is compared with the same text, or elsewhere with a column, as in a filter that may be left empty.
+    /// </summary>
+    public static bool IsShownAsText(string word, Call comparison, Expression clause) =>
+        Array.Exists(comparison.Arguments, side => side is Literal { MayBeName: false } text && word.Equals(text.Value))
+        || clause.Parts().Any(part => part is Call other && Compares(other) && other.Arguments is [var first, ..] && first.Parts().Any(inner => inner is Column)
+            && other.Arguments.Skip(1).SelectMany(Words).Any(known => word.Equals(known.Value)));
+
     private static IEnumerable<Literal> Words(Expression expression) => expression switch
     {
         Literal { MayBeName: true } word => [word],

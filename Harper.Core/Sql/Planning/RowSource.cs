@@ -1,3 +1,4 @@
+using Harper.Core.Schema;
 using Harper.Core.Sql.Syntax;
 
 namespace Harper.Core.Sql.Planning;
@@ -35,4 +36,11 @@ internal abstract class RowSource
 }
 
 /// <param name="Type">The declared type of the attribute that the column hands on; null: none.</param>
-internal sealed record SourceColumn(string Name, string? Type = null, TimeKind Time = TimeKind.None);
+internal sealed record SourceColumn(string Name, string? Type = null, TimeKind Time = TimeKind.None, FieldType? Declared = null)
+{
+    /// <inheritdoc cref="Expression.Elements"/>
+    public TimeKind Elements { get; init; }
+
+    /// <summary>An expression that gives the values of this column, with what is known of them.</summary>
+    public T Describing<T>(T value) where T : Expression => (T)((Expression)value with { Time = Time, Declared = Declared, Elements = Elements });
+}

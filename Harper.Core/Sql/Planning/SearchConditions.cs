@@ -57,7 +57,8 @@ internal sealed class SearchConditions(TableDefinition table, Formulas formulas)
         ("LIKE", [Field field, var pattern, .. var escape]) => Loose(Beginning(field, pattern, escape)),
         // Numbers and dates lie in the range, and any text may spell a time.
         (_, [Call { Name: DateFunctions.AsTimeName, Arguments: [Field field] }, .. var others]) when call.IsComparison =>
-            Loose(Any([Of(call with { Arguments = [field with { Type = null }, .. others] }), Compare(table, field, Comparator.GreaterThanEqual, "")])),
+            Loose(Any([Of(call with { Arguments = [field with { Type = null }, .. others] }),
+                Compare(field with { Type = null }, ">=", new Literal(call.At, ""))])),
         ("=" or "<" or "<=" or ">" or ">=", [var value, Call { Name: DateFunctions.AsTimeName, Arguments: [Field] } time]) =>
             Of(new Call(call.At, call.Name[0] == '<' ? call.Name.Replace('<', '>') : call.Name.Replace('>', '<'), [time, value])),
         ("=" or "<" or "<=" or ">" or ">=", [Field field, var value]) => Compare(field, call.Name, value),

@@ -1,4 +1,5 @@
 using Harper.Core.Sql.Functions;
+using Harper.Core.Sql.Kinds;
 using Harper.Core.Sql.Nesting;
 using Harper.Core.Sql.Syntax;
 using Harper.Core.Sql.Windows;
@@ -48,8 +49,8 @@ internal sealed class SelectBinder
         var where = _select.Where is null ? null : _binder.CheckCondition(_binder.Bind(_select.Where, items));
         var keys = _select.GroupBy.ConvertAll(key => ByPlace(key) ?? _binder.Bind(key, items));
         var having = _select.Having is null ? null : _binder.Bind(_select.Having, items);
-        var order = _select.OrderBy.ConvertAll(term => NearOrder.WithNullsLast(term with { Value = Term(term.Value) }));
-        var first = _select.DistinctOn is [_, ..] on ? WindowCall.IsFirst(on.ConvertAll(Term), order) : null;
+        var order = _select.OrderBy.ConvertAll(term => NearOrder.WithNullsLast(term with { Value = Comparable(Term(term.Value)) }));
+        var first = _select.DistinctOn is [_, ..] on ? WindowCall.IsFirst(on.ConvertAll(term => Comparable(Term(term))), order) : null;
         var shown = items.Select(item => item.Value).Concat(order.Select(term => term.Value)).Append(having).Append(first).OfType<Expression>().ToList();
         var calls = shown.SelectMany(value => value.Parts()).OfType<Call>().ToList();
         _windows = calls.Count(call => call.Detail is WindowCall);
@@ -58,7 +59,7 @@ internal sealed class SelectBinder
         var bound = new BoundSelect(_binder, items, where)
         {
             Names = NamesOf(items),
-            Keys = keys,
+            Keys = keys.ConvertAll(Comparable),
             Having = having,
             Order = order,
             IsGrouped = isGrouped,
@@ -132,6 +133,9 @@ internal sealed class SelectBinder
         if (_items.Find(item => item.Name == name) is { } named) return _binder.Again(named.Value);
         return ByPlace(term) ?? _binder.Bind(term is Literal && name is not null ? new Column(term.At, [], SqlText.Short(name)) : term, _items);
     }
+
+    /// <summary>A computed attribute has one form in all records, and its index may give the order.</summary>
+    private Expression Comparable(Expression term) => term is Field field && _binder.Tables[field.Table].Rows is null ? term : Forms.Comparable(term);
 
     /// <summary>Columns of the same name are numbered, as in the original: id, id1, id2.</summary>
     private static string[] NamesOf(List<SelectItem> items)

@@ -1,5 +1,7 @@
 using Harper.Core.Search;
 using Harper.Core.Sql.Functions;
+using Harper.Core.Sql.Kinds;
+using Harper.Core.Sql.Nesting;
 using Harper.Core.Sql.Syntax;
 
 namespace Harper.Core.Sql.Planning;
@@ -10,13 +12,21 @@ namespace Harper.Core.Sql.Planning;
 /// </summary>
 internal static class StoredDates
 {
-    public static Call Compared(Call call, BoundTable[] tables, SqlRun run)
+    public static Call Compared(Call call, ColumnBinder binder)
     {
         if (!call.IsComparison || call.Arguments.Where(value => value is not Literal).ToList() is not [var stored] || !Array.Exists(call.Arguments, SpellsTime))
             return call;
-        var mayHoldDates = stored is Field { Type: null or "Any" } field
-            ? MayHoldDates(tables[field.Table], field.Name, run) : NestedFields.RootOf(stored) is not null;
-        if (!mayHoldDates) return call;
+        var mayHoldDates = stored switch
+        {
+            Field { Type: null or "Any" } field => MayHoldDates(binder.Tables[field.Table], field.Name, binder.Scope.Run),
+            Call { Name: "->" } => true,
+            Call other => other.Time is TimeKind.None or TimeKind.Mixed && other.Declared?.Name != "String"
+                && (other is { Name: "JSON_EXTRACT" } or { Detail: ILateValue } || HandedValues.Hands(other)),
+            _ => false,
+        };
+        if (!mayHoldDates || JoinConditions.IsRandom(stored)) return call;
+        // The value is computed four times more, and may itself hold such a comparison.
+        if (stored is Call) binder.Scope.State.CountParts(stored.At, 4 * stored.Parts().Count());
         var ofTimes = call with
         {
             Arguments = Array.ConvertAll(call.Arguments, value => value is Literal text ? text with { Value = DateFunctions.AsTime(text.Value) } : value),

@@ -6,6 +6,9 @@ namespace Harper.Core.Sql.Planning;
 /// <summary>Rewrites the ways in which PostgreSQL, MySQL and SQLite calculate with times.</summary>
 internal static class TimeSpellings
 {
+    /// <summary>The name of a minus whose result is used as a length of time. The binder replaces it.</summary>
+    public const string Apart = "(apart)";
+
     public static Call Own(Call call, SqlText text)
     {
         var at = call.At;
@@ -23,6 +26,11 @@ internal static class TimeSpellings
                 throw text.Invalid(at, $"{call.Name} takes a unit such as 'day' first, and then its {(call.Name == "DATE_PART" ? "time" : "two values")}"),
             ("CURDATE", _) => call with { Name = "CURRENT_DATE" },
             ("DATE", [Literal { Value: "now" }] or [_, _, ..]) => Of("CAST", call with { Name = "DATETIME" }, Type("DATE")),
+            // Counts whole years by reading a length as a time, as programs in JavaScript do.
+            ("-", [Call { Name: "YEAR", Arguments: [var length] } year, Literal { Value: 1970d } first]) =>
+                Of("-", year with { Arguments = [Of("CAST", length, Type("TIMESTAMP"))] }, first),
+            ("DATE_TRUNC", [Literal { Value: string unit } word, var time]) when DateFunctions.SpanOf(unit) is not null =>
+                call with { Arguments = [QuotedWords.AsText(word), time] },
             ("EPOCH", [var span]) => call with { Arguments = [OfTimes(span)] },
             (_, var values) when call.IsComparison && Array.Exists(values, value => value is Call { Name: Intervals.Name }) =>
                 call with { Arguments = Array.ConvertAll(values, OfTimes) },
@@ -40,8 +48,5 @@ internal static class TimeSpellings
 
     private static Expression Unit(Expression word) => word is Column { Table: [], Name: var name } ? new Literal(word.At, name) : QuotedWords.AsText(word);
 
-    /// <summary>A difference that is used as a span of time is one of times, also if they are texts.</summary>
-    private static Expression OfTimes(Expression span) => span is Call { Name: "-" } difference
-        ? difference with { Arguments = Array.ConvertAll(difference.Arguments, Expression (time) => new Call(time.At, DateFunctions.AsTimeName, [time])) }
-        : span;
+    private static Expression OfTimes(Expression span) => span is Call { Name: "-" } difference ? difference with { Name = Apart } : span;
 }

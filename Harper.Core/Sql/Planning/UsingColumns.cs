@@ -1,3 +1,4 @@
+using Harper.Core.Sql.Kinds;
 using Harper.Core.Sql.Syntax;
 
 namespace Harper.Core.Sql.Planning;
@@ -13,8 +14,11 @@ internal sealed class UsingColumns
         .OrderByDescending(shared => shared.Tables[^1]).Select(shared => shared.Item);
 
     /// <param name="tables">Those that have the name, up to the one that is joined.</param>
-    public void Add(string name, List<int> tables, JoinKind kind, Expression left, Expression right) => _shared.Add((new SelectItem(
-        kind switch { JoinKind.Full => new Call(left.At, "COALESCE", [left, right]), JoinKind.Right => right, _ => left }, name), [.. tables]));
+    public void Add(string name, List<int> tables, JoinKind kind, Expression left, Expression right, SqlRun run)
+    {
+        var value = kind switch { JoinKind.Full => CallKinds.Settled(new Call(left.At, "COALESCE", [left, right]), run), JoinKind.Right => right, _ => left };
+        _shared.Add((new SelectItem(value, name), [.. tables]));
+    }
 
     public bool Covers(int table, string name) => _shared.Exists(shared => shared.Item.Name == name && shared.Tables.Contains(table));
 

@@ -1,6 +1,7 @@
 using Harper.Core.Reading;
 using Harper.Core.Search;
 using Harper.Core.Sql.Cells;
+using Harper.Core.Sql.Kinds;
 using Harper.Core.Sql.Planning;
 using Harper.Core.Sql.Sharing;
 using Harper.Core.Sql.Syntax;
@@ -37,14 +38,17 @@ internal sealed class SelectRows(SelectPlan plan, SqlRun run)
             ? Noted(Counted(table, counts, _row).Where(counts.Having, _row), "group") : Grouped();
         if (plan.AfterGroups is { } afterGroups) rows = Through(afterGroups, rows);
         rows = Projected(rows);
-        if (plan.Distinct)
-            rows = Noted(new GroupedRows([.. plan.Names.Select((_, column) => new CellFormula.Slot(column))], [], Answer, run).Of(rows), "distinct");
+        if (plan.Distinct) rows = Noted(new GroupedRows([.. plan.Names.Select((_, column) => KeyOf(column))], [], Answer, run).Of(rows), "distinct");
         var wanted = plan.Offset + plan.Limit;
         if (plan.IsSortedByFirst && wanted is { } enough) rows = UpToTies(rows, enough);
         if (plan.Sort.Length > 0)
             rows = Noted(new CellSorter(RowSorter.TermsFirst(plan.Values.Length, plan.Sort.Length), plan.Sort, wanted, run).Of(rows, Answer), "sort");
         return plan is { Limit: null, Offset: 0 } ? rows : Noted(Page(rows, plan.Offset, plan.Limit ?? long.MaxValue), "limit");
     }
+
+    /// <summary>What DISTINCT tells the values of a column apart by.</summary>
+    private CellFormula KeyOf(int column) => Forms.ReaderOf(plan.Values[column].Source.Time) is { } read
+        ? new CellFormula.Boxing(row => read(row[column]), [column]) : new CellFormula.Slot(column);
 
     /// <summary>Blocks count more quickly than a search where no index serves the condition, or a large part of the table passes it.</summary>
     private bool IsScanned(TablePlan table)

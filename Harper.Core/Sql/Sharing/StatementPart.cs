@@ -1,6 +1,7 @@
 using System.Buffers;
 using Harper.Core.Records;
 using Harper.Core.Routing;
+using Harper.Core.Sql.Functions;
 using Harper.Core.Sql.Planning;
 using Harper.Core.Sql.Syntax;
 using Harper.Core.Values;
@@ -78,14 +79,18 @@ internal sealed record StatementPart((string Name, int Slot)[] Fields, Expressio
             ? new([.. table.Table.Slots.Select(slot => (slot.Key, slot.Value))], table.Filter?.Source, table.Run.Host.Now.ToUnixTimeMilliseconds())
             : null;
 
-    /// <summary>Sub-selects, chance and shapes need what only the asker has.</summary>
-    private bool Travels(Expression expression) => expression.Depth <= MostDepth && expression.Parts().All(part => part switch
+    /// <summary>Sub-selects, chance and shapes need what only the asker has. A holder of an older release lacks some functions.</summary>
+    private bool Travels(Expression expression) => DepthOf(expression) <= MostDepth && expression.Parts().All(part => part switch
     {
-        Call call => call.Detail is null && !Formulas.IsRandom(call) && !call.Name.StartsWith("GEO", StringComparison.Ordinal),
+        Call call => call.Detail is null && !Formulas.IsRandom(call) && !call.Name.StartsWith("GEO", StringComparison.Ordinal)
+            && !KindFunctions.Has(call.Name),
         Field field => field.Slot < MostSlots && Array.IndexOf(Fields, (field.Name, field.Slot)) >= 0,
         _ => part is Literal { Value: null or double or bool or string or SqlDate } literal
             && Equals(SqlCodec.Decode(SqlCodec.Encode(literal.Value)), literal.Value),
     });
+
+    /// <summary>A call knows only the depth with which it was written, and binding may have added to that.</summary>
+    private static int DepthOf(Expression bound) => 1 + (bound is Call { Arguments: [_, ..] arguments } ? arguments.Max(DepthOf) : 0);
 
     private StatementPart? Written()
     {

@@ -83,6 +83,7 @@ internal sealed class ComparisonParser(SqlTokens tokens, ExpressionParser expres
         {
             [Call { Detail: SubQuery { Kind: SubQueryKind.Value } rows }] => Any(at, left, sign, rows),
             [Call { Name: "[]" } list] when sign == "=" => Make(at, "IN", [left, .. list.Arguments]),
+            [Call { Name: "[]", Arguments: [_, ..] items }] when left is Column => Make(at, "OR", [.. items.Select(item => Make(at, sign, left, item))]),
             [Literal { Value: object?[] }] and var list when sign == "=" => In(at, left, list),
             [not Literal { Value: string } and var list] => Make(at, "(any)", left, list, new Literal(at, sign)),
             _ => throw tokens.Source.Invalid(at, "ANY and ALL take a SELECT or one list, such as ARRAY[1, 2]"),

@@ -1,9 +1,20 @@
+using Harper.Core.Schema;
+
 namespace Harper.Core.Sql.Syntax;
 
 /// <param name="At">The offset in the statement, for errors.</param>
 internal abstract record Expression(int At)
 {
     public virtual int Depth => 1;
+
+    /// <summary>The kind of a bound value. That of a constant mostly follows from its value.</summary>
+    public TimeKind Time { get; init; }
+
+    /// <summary>The kind of the elements, if the value is a list.</summary>
+    public TimeKind Elements { get; init; }
+
+    /// <summary>The type that a schema declares for a bound value; null: none.</summary>
+    public FieldType? Declared { get; init; }
 
     /// <summary>This expression and all within it.</summary>
     public IEnumerable<Expression> Parts()
@@ -51,14 +62,7 @@ internal sealed record Column(int At, string[] Table, string? Name) : Expression
 /// <param name="Table">The number of its table in the statement.</param>
 /// <param name="Slot">The place of its value in a row.</param>
 /// <param name="Type">The declared type; null: none.</param>
-internal sealed record Field(int At, int Table, int Slot, string Name, string? Type) : Expression(At)
-{
-    /// <summary>What is known of a column that a sub-select computes.</summary>
-    public TimeKind Time { get; init; }
-}
-
-/// <summary>How an expression is known to give a time: a number or a date, one at which a day begins, a text, the text of a day, or that of DATE.</summary>
-internal enum TimeKind : byte { None, Number, Midnight, Text, Day, DateText }
+internal sealed record Field(int At, int Table, int Slot, string Name, string? Type) : Expression(At);
 
 /// <summary>A function or an operator, with its name in capitals.</summary>
 internal sealed record Call(int At, string Name, Expression[] Arguments, bool Distinct = false) : Expression(At)

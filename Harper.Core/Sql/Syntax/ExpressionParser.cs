@@ -27,14 +27,8 @@ internal sealed class ExpressionParser(SqlTokens tokens, object? parameters)
         var next = tokens.Next;
         var beginsValue = next.Kind == TokenKind.Symbol ? next.Value is "(" or "+" or "-" or "*" or "?" or "$" or ":" or "{" or "@["
             : next.Kind != TokenKind.End && !((string[])["FROM", "AS", "IS", "IN", "LIKE", "BETWEEN", "AND", "OR"]).Any(next.Is);
-        if (tokens.Current.Is("ALL") && beginsValue && !IsOperand()) Quantifiers.Add(tokens.Take());
+        if (tokens.Current.Is("ALL") && beginsValue && !tokens.AllIsName) Quantifiers.Add(tokens.Take());
         return false;
-
-        // Only the tables tell whether a sign has a column before it. A star has one if a value follows.
-        bool IsOperand() => next.Is("*")
-            ? tokens.Source.Value.AsSpan(next.End).TrimStart() is [not (',' or ')' or ';' or '/' or '-'), ..] rest
-                && !rest.StartsWith("FROM", StringComparison.OrdinalIgnoreCase)
-            : (next.Is("+") || next.Is("-")) && tokens.Source.Columns.Contains(tokens.Current.At);
     }
 
     public Expression Parse() => Nested(() => Chain("OR", () => Chain("AND", Negation)));

@@ -11,6 +11,8 @@ internal static partial class Intervals
     /// <summary>The function that adds months and milliseconds to a time.</summary>
     public const string Shift = "(shift)";
 
+    public const string NoFixedLength = "months and years have no fixed length, so they can only be added to a time or taken from it";
+
     public const string Forms = "expected an interval such as INTERVAL '1 day 2 hours' or INTERVAL 7 DAY";
 
     /// <summary>Parses what follows the word INTERVAL.</summary>

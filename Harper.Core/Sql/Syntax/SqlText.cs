@@ -5,9 +5,6 @@ namespace Harper.Core.Sql.Syntax;
 /// <summary>The text of a statement. It turns an offset into the line and column of an error.</summary>
 internal sealed record SqlText(string Value)
 {
-    /// <summary>The offsets of the words ALL that have turned out to name a column.</summary>
-    public int[] Columns { get; init; } = [];
-
     public OperationError Invalid(int at, string reason)
     {
         var (line, column) = PlaceOf(at);

@@ -44,6 +44,9 @@ internal sealed class SqlTokens
 
     public SqlText Source { get; }
 
+    /// <summary>ALL before a value is a column, and not the opposite of DISTINCT.</summary>
+    public bool AllIsName { get; init; }
+
     public SqlToken Current { get; private set; }
 
     public SqlToken Next { get; private set; }

@@ -28,7 +28,7 @@ internal sealed class WindowSteps(ColumnBinder binder, ComputedSlots inputs)
     public Expression? Lift(Expression part)
     {
         if (part is not Call { Detail: WindowCall window } call) return null;
-        if (_slots.TryGetValue(window, out var known)) return new SlotValue(known).At(call.At);
+        if (_slots.TryGetValue(window, out var known)) return new SlotValue(known).For(call);
         if (_slots.Count == MaxFunctions) throw _run.Text.Invalid(call.At, $"a SELECT has at most {MaxFunctions} window functions");
         var (slots, own) = (Array.ConvertAll(call.Arguments, inputs.SlotOf), window.Function.Arguments.Length);
         Direction[] directions = [.. new Direction[window.Partitions], .. window.Order];
@@ -36,7 +36,7 @@ internal sealed class WindowSteps(ColumnBinder binder, ComputedSlots inputs)
             one.Partitions == window.Partitions && one.Keys.SequenceEqual(slots.AsSpan(own)) && one.Directions.SequenceEqual(directions));
         if (sorting is null) _sortings.Add(sorting = new Sorting(slots[own..], window.Partitions, directions, []));
         sorting.Functions.Add(new WindowPlan(window, slots[..own], slots.LastOrDefault(), _slots[window] = binder.NewSlot()));
-        return new SlotValue(_slots[window]).At(call.At);
+        return new SlotValue(_slots[window]).For(call);
     }
 
     public IAsyncEnumerable<object?[]> Apply(IAsyncEnumerable<object?[]> rows) => _sortings.Aggregate(rows, ComputeAsync);

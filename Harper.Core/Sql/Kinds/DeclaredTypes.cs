@@ -1,0 +1,61 @@
+using System.Runtime.CompilerServices;
+using Harper.Core.Operations;
+using Harper.Core.Schema;
+using Harper.Core.Sql.Syntax;
+
+namespace Harper.Core.Sql.Kinds;
+
+/// <summary>Follows the type that a schema declares from an attribute to its members, and to whatever hands them on.</summary>
+internal static class DeclaredTypes
+{
+    private static readonly ConditionalWeakTable<TableDefinition, Dictionary<string, FieldType>> NotPlain = [];
+
+    public static bool IsNumber(FieldType? type) => type?.Name is "Int" or "Long" or "Float" or "BigInt";
+
+    /// <summary>A stored or a computed attribute, with its kind and its declared type.</summary>
+    public static Field Of(Field field, TableDefinition table)
+    {
+        var attribute = table.Find(field.Name);
+        var name = attribute is not null ? attribute.Type : table.Derived.Find(field.Name) is { } derived ? NameOf(derived) : null;
+        var type = name is null or "Any" ? null : NotPlain.GetValue(table, Read).GetValueOrDefault(field.Name) ?? new FieldType(name, false);
+        // A computed value is not converted to its type, so a time may be a text.
+        var kind = name == "Date" ? attribute is null ? TimeKind.Mixed : TimeKind.Number
+            : attribute?.Assigned is AssignedTime.Created or AssignedTime.Updated ? TimeKind.Number : name == "Int" ? TimeKind.Plain : TimeKind.None;
+        return field with { Time = kind, Declared = type };
+    }
+
+    /// <summary>A member or an element. It may be older than its type, and is then stored as it was written.</summary>
+    public static Call Member(Call call)
+    {
+        var type = (call.Name, call.Arguments[0].Declared, call.Arguments[1]) switch
+        {
+            (_, null, _) => null,
+            ("JSON_EXTRACT", var whole, Literal { Value: string and ['$', ..] path }) =>
+                path.Split(['.', '['], StringSplitOptions.RemoveEmptyEntries).Skip(1).Aggregate<string, FieldType?>(whole, Within),
+            ("->", var whole, Literal { Value: string name }) => whole.Fields?.GetValueOrDefault(name),
+            ("->", var list, _) => list.Element,
+            _ => null,
+        };
+        return call with { Declared = type, Time = IsNumber(type) ? TimeKind.Digits : type?.Name == "Date" ? TimeKind.Mixed : TimeKind.None };
+
+        static FieldType? Within(FieldType? whole, string step) => step.EndsWith(']') ? whole?.Element : whole?.Fields?.GetValueOrDefault(step.Trim('"'));
+    }
+
+    /// <summary>The type of a value that is one of these; null: they have no common one.</summary>
+    public static FieldType? Merged(Expression[] values) => Array.Find(values, value => value.Declared is not null)?.Declared is { } type
+        && Array.TrueForAll(values, value => Fits(type, value.Kind(), value.Declared)) ? type : null;
+
+    /// <summary>Whether a value of some kind and type can stand among those of a declared type.</summary>
+    public static bool Fits(FieldType type, TimeKind kind, FieldType? own) => own is not null ? AreSame(type, own) || (IsNumber(type) && IsNumber(own))
+        : kind == TimeKind.Null || (kind == TimeKind.Plain && IsNumber(type)) || (kind == TimeKind.Word && type.Name == "String");
+
+    private static bool AreSame(FieldType? one, FieldType? other) => one?.Name == other?.Name && (one?.Element is null || AreSame(one.Element, other!.Element));
+
+    private static string NameOf(DerivedAttribute derived) => derived.IsList ? AttributeTypes.Array : derived.Type;
+
+    private static Dictionary<string, FieldType> Read(TableDefinition table)
+    {
+        var computed = table.Derived.Items.Select(derived => new AttributeDefinition(-1, derived.Name, NameOf(derived), Elements: derived.Type));
+        return FieldType.Of(table with { Attributes = [.. table.Attributes, .. computed] }) ?? [];
+    }
+}
