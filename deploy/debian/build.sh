@@ -37,7 +37,7 @@ install -D -m 644 $completion/harper.bash "$tree/usr/share/bash-completion/compl
 install -D -m 644 $completion/harper.zsh "$tree/usr/share/zsh/vendor-completions/_harper"
 install -D -m 644 $completion/harper.fish "$tree/usr/share/fish/vendor_completions.d/harper.fish"
 install -D -m 644 deploy/debian/lintian-overrides "$tree/usr/share/lintian/overrides/harper-dotnet"
-(cd docs && find . -name '*.md' -not -path '*/explanations/*' -exec install -D -m 644 {} "$documents/{}" \;)
+(cd docs && find . \( -name '*.md' -o -name '*.svg' \) -not -path '*/explanations/*' -exec install -D -m 644 {} "$documents/{}" \;)
 cat NOTICE - > "$documents/copyright" <<END
 
 The licence is in /usr/share/common-licenses/Apache-2.0, and those of the libraries are in /usr/lib/harper/licenses.
