@@ -87,8 +87,9 @@ trap 'rm -rf "$work"' EXIT
 # Specs of the long run that ARGS have selected in another run get no line.
 run() {
   : > "$work/report.xml"
-  dotnet Harper.Tests/bin/Release/net10.0/Harper.Tests.dll --ansi off --results-directory "$work" --report-xunit-xml --report-xunit-xml-filename report.xml "$@" \
-    2>&1 | tee -a "$work/log"
+  # By default calls are counted only once no new method has run for 100 ms, and among specs that start all the time, hot code stays unoptimized.
+  DOTNET_TC_CallCountingDelayMs=0 dotnet Harper.Tests/bin/Release/net10.0/Harper.Tests.dll --ansi off --results-directory "$work" \
+    --report-xunit-xml --report-xunit-xml-filename report.xml "$@" 2>&1 | tee -a "$work/log"
   code=${PIPESTATUS[0]}
   awk -v RS='<' '
     function value(name) { return match($0, " " name "=\"[^\"]*") ? substr($0, RSTART + length(name) + 3, RLENGTH - length(name) - 3) : "-" }

@@ -25,7 +25,8 @@ public sealed class Packages : IAsyncLifetime
         # A key of the real length takes each node seconds to make.
         sed -i 's/key-bits = 4096/key-bits = {LongRun.Scale(2048, 4096)}/' $(find tools/ -name harper.hocon)
         # The usual run puts the same assemblies in, compiled ahead. Otherwise some thirty processes would each compile them again.
-        for file in $(find tools/ -name harper.dll -o -name Harper.Actors.dll -o -name Harper.Core.dll -o -name 'Akka*.dll'); do
+        for file in $(find tools/ -name harper.dll -o -name Harper.Actors.dll -o -name Harper.Core.dll -o -name 'Akka*.dll' -o -name 'Spectre.Console*.dll' \
+          -o -name System.CommandLine.dll -o -name YamlDotNet.dll -o -name Google.Protobuf.dll); do
           [ {LongRun.Scale(0, 1)} = 1 ] || cp '{AppContext.BaseDirectory}'"$(basename "$file")" "$file"
         done
         """);

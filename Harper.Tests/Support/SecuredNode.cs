@@ -31,6 +31,7 @@ internal sealed class SecuredNode : IAsyncDisposable
             ["OPERATIONSAPI_NETWORK_DOMAINSOCKET"] = "null", ["REPLICATION_PORT"] = "9933",
         };
         foreach (var (key, value) in settings) environment[key] = value;
+        if (settings.Any(setting => setting.Key.EndsWith("SECUREPORT", StringComparison.Ordinal))) TestNode.GiveKey(environment["ROOTPATH"]);
         var host = await HarperHost.StartAsync(new HarperConfigLoader(environment, []), TextWriter.Null, TextWriter.Null, default);
         var client = new HttpClient(new SocketsHttpHandler { UseCookies = false }) { BaseAddress = new Uri($"http://{address}:9925/"), Timeout = Wait.Deadline };
         return new SecuredNode(folder, host, client);

@@ -42,10 +42,12 @@ internal abstract class TestNode : IAsyncDisposable
         new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:{password}")));
 
     /// <summary>Either kind takes the key that it finds. Making one of the real length takes seconds.</summary>
-    public void GiveKey()
+    public void GiveKey() => GiveKey(Root);
+
+    public static void GiveKey(string root)
     {
-        Directory.CreateDirectory(Path.Combine(Root, "keys"));
-        File.WriteAllText(Path.Combine(Root, "keys", "privateKey.pem"), SecureNode.NewKey());
+        Directory.CreateDirectory(Path.Combine(root, "keys"));
+        File.WriteAllText(Path.Combine(root, "keys", "privateKey.pem"), SecureNode.NewKey());
     }
 
     public abstract void Start(params string[] arguments);
