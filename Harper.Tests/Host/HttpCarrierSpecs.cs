@@ -8,10 +8,9 @@ using Xunit;
 namespace Harper.Tests.Host;
 
 /// <summary>Proves R-OPS-01..09, 12 and the carrier's part of R-USR-01 over a real node: what an HTTP client of the operations port sees.</summary>
-[StartsProcesses]
 public sealed class HttpCarrierSpecs : IAsyncLifetime
 {
-    private readonly HostProcess _node = new("127.0.40.71");
+    private readonly LocalNode _node = new("127.0.40.71");
 
     public async ValueTask InitializeAsync() => await _node.StartAndWaitAsync();
 

@@ -37,21 +37,21 @@ public sealed class NodeProcessSpecs
     }
 
     [Fact]
-    public async Task A_terminal_that_is_closed_should_stop_a_node_as_SIGTERM_does()
+    public async Task A_node_should_hold_only_its_ports_and_keep_its_root_folder_to_itself_until_its_terminal_is_closed()
     {
-        await using var node = await new HostProcess("127.0.40.23").StartAndWaitAsync();
+        await using var node = await new HostProcess("127.0.40.12", ("HTTP_PORT", "null")).StartAndWaitAsync();
+        Assert.Equal(["127.0.40.12:9925", "127.0.40.12:9933"], ListeningOf(node.Id));
+
+        await using var second = new HostProcess("127.0.40.18", ("ROOTPATH", node.Root));
+        second.Start();
+        Assert.Equal(75, await second.EndAsync());
+        Assert.Contains($"another node runs on the root folder {node.Root} (process {node.Id})", second.Output, StringComparison.Ordinal);
+
         node.Signal("HUP");
         Assert.Equal(0, await node.EndAsync());
         Assert.False(File.Exists(Path.Combine(node.Root, "hdb.pid")));
         Assert.False(File.Exists(Path.Combine(node.Root, "operations-server")));
         Assert.Contains("Stopping", await File.ReadAllTextAsync(Path.Combine(node.Root, "log", "hdb.log")), StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public async Task A_node_should_listen_on_what_is_configured_and_on_nothing_else()
-    {
-        await using var node = await new HostProcess("127.0.40.12", ("HTTP_PORT", "null")).StartAndWaitAsync();
-        Assert.Equal(["127.0.40.12:9925", "127.0.40.12:9933"], ListeningOf(node.Id));
     }
 
     [Fact]
@@ -97,16 +97,6 @@ public sealed class NodeProcessSpecs
         node.Start();
         Assert.Equal(64, await node.EndAsync());
         Assert.Contains("HDB_ADMIN_PASSWORD", node.Output, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public async Task Two_nodes_should_not_share_a_root_folder()
-    {
-        await using var first = await new HostProcess("127.0.40.17").StartAndWaitAsync();
-        await using var second = new HostProcess("127.0.40.18", ("ROOTPATH", first.Root));
-        second.Start();
-        Assert.Equal(75, await second.EndAsync());
-        Assert.Contains($"another node runs on the root folder {first.Root} (process {first.Id})", second.Output, StringComparison.Ordinal);
     }
 
     [Fact]
