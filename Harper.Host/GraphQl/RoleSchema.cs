@@ -43,6 +43,7 @@ internal static class RoleSchema
         // Tools ask for the newer parts of introspection too.
         schema.Features.DeprecationOfInputValues = schema.Features.RepeatableDirectives = true;
         schema.Initialize();
+        Introspection.Complete(schema);
         return schema;
     }
 }

@@ -152,6 +152,23 @@ public sealed class GraphQlSpecs(Kennel kennel)
     }
 
     [Fact]
+    public async Task Introspection_should_answer_all_that_the_standard_has()
+    {
+        var answer = await AskAsync("""
+            { __schema { description
+                directives { name isRepeatable locations args(includeDeprecated: true) { ...Input } }
+                types { name specifiedByURL isOneOf inputFields(includeDeprecated: true) { ...Input } enumValues(includeDeprecated: true) { isDeprecated }
+                  fields(includeDeprecated: true) { name args(includeDeprecated: true) { ...Input } } } } }
+            fragment Input on __InputValue { name defaultValue isDeprecated deprecationReason }
+            """);
+        Assert.StartsWith("200 {'data':{'__schema':{'description':", answer, StringComparison.Ordinal);
+        Assert.Contains("{'name':'DogFilter','specifiedByURL':null,'isOneOf':false,", answer, StringComparison.Ordinal);
+        Assert.Contains("{'name':'Date','specifiedByURL':null,'isOneOf':null,", answer, StringComparison.Ordinal);
+        Assert.Contains("'args':[{'name':'if','defaultValue':null,'isDeprecated':false,'deprecationReason':null}]", answer, StringComparison.Ordinal);
+        Assert.Contains("{'name':'specifiedByURL','args':[]}", answer, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_query_beyond_a_limit_should_be_refused_with_that_limit()
     {
         var deep = "{ Dog " + string.Concat(Enumerable.Repeat("{ breed { dogs ", 10)) + "{ id " + new string('}', 22);
