@@ -16,6 +16,7 @@ using Harper.Actors.Routing;
 using Harper.Core.Identity;
 using Harper.Core.Mqtt;
 using Harper.Core.Operations;
+using Harper.Core.Operations.Writes;
 using Harper.Core.Time;
 using Microsoft.Extensions.Logging;
 
@@ -24,7 +25,7 @@ namespace Harper.Actors.Mqtt;
 /// <summary>What the clients of MQTT on one node share: who has which client id, the feeds of the databases, and the topics. Safe for any thread.</summary>
 internal sealed partial class MqttBroker : IAsyncDisposable
 {
-    private static readonly TimeSpan StopDeadline = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan StopDeadline = TimeSpan.FromSeconds(5), ConfirmDeadline = TimeSpan.FromSeconds(1);
 
     private readonly MqttParts _parts;
     private readonly Lock _gate = new();
@@ -40,7 +41,7 @@ internal sealed partial class MqttBroker : IAsyncDisposable
 
     public MqttBroker(MqttParts parts)
     {
-        (_parts, Tables, Shares) = (parts, new MqttTables(parts), new ShareGroups(this));
+        (_parts, Tables, Shares, CrossedWills) = (parts, new MqttTables(parts), new ShareGroups(this), new CrossedWills(this));
         _actor = new(() => parts.Adopt(MqttActor.Props(this), NodePaths.Mqtt));
         LargePackets = new(new ConcurrencyLimiterOptions { PermitLimit = Math.Max(parts.Limits.PacketBytes, 24 << 20) >> 10, QueueLimit = int.MaxValue });
     }
@@ -62,6 +63,10 @@ internal sealed partial class MqttBroker : IAsyncDisposable
     public MqttTables Tables { get; }
 
     public ShareGroups Shares { get; }
+
+    public CrossedWills CrossedWills { get; }
+
+    public CancellationToken Stopping => _stopping.Token;
 
     /// <summary>The kilobytes that large packets may take while they are read and stored.</summary>
     public ConcurrencyLimiter LargePackets { get; }
@@ -139,6 +144,16 @@ internal sealed partial class MqttBroker : IAsyncDisposable
 
     public bool IsConnected(string node) => Tables.Peers.Any(peer => peer.Name.Value == node && peer.AwaySinceMs is null);
 
+    public IReadOnlyList<MemberPresence> PeersOf(DatabaseName database) => _parts.Members.Of(database) ?? [];
+
+    /// <summary>Waits briefly until the nodes that are connected have what was written to a database here.</summary>
+    public async Task ConfirmedAsync(DatabaseName name)
+    {
+        if (Databases.Find(name) is not { } database) return;
+        var wish = new ConfirmationWish(_parts.ConnectedPeers(name), ConfirmDeadline);
+        await _parts.Confirmations.WaitAsync(name, database.Engine.Positions.Head, wish, default).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
     public Caller? CallerOf(StoredSession session) => _parts.CallerOf(session);
 
     /// <summary>Makes the tables of sessions if there are none, and follows what other nodes write to them.</summary>
@@ -214,6 +229,22 @@ internal sealed partial class MqttBroker : IAsyncDisposable
         if (_told.Count(IPAddress.Any) is { } unsaid) LogRefused(_parts.Log, client, fault.Message, RefusalLog.More(unsaid));
     }
 
+    /// <summary>Counts a refused publish that is acknowledged all the same. Its client learns nothing, so it has a line of its own in the log.</summary>
+    public void Dropped(string client, string topic, MqttFault fault)
+    {
+        Meter.Refused(fault.Reason);
+
+        // The rest of a topic is a key, which a strict table keeps out of the files of other nodes.
+        if (_told.Count(IPAddress.None) is { } unsaid) LogDropped(_parts.Log, client, topic.Split('/', 2)[0], fault.Message, RefusalLog.More(unsaid));
+    }
+
+    /// <summary>Ends when the work does, and never fails.</summary>
+    public async Task LoggedAsync(Task work)
+    {
+        await work.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!_stopping.IsCancellationRequested) FaultOf(work.Exception?.InnerException);
+    }
+
     /// <summary>Ends all connections, stores their sessions and publishes their wills.</summary>
     public async ValueTask DisposeAsync()
     {
@@ -226,6 +257,9 @@ internal sealed partial class MqttBroker : IAsyncDisposable
     [LoggerMessage(Level = LogLevel.Warning, Message = "MQTT client '{Client}': {Reason}{More}")]
     private static partial void LogRefused(ILogger log, string client, string reason, string more);
 
+    [LoggerMessage(Level = LogLevel.Warning, Message = "MQTT client '{Client}': a publish below '{Path}' is acknowledged and dropped. {Reason}{More}")]
+    private static partial void LogDropped(ILogger log, string client, string path, string reason, string more);
+
     [LoggerMessage(Level = LogLevel.Error, Message = "Serving MQTT failed")]
     private static partial void LogFailed(ILogger log, Exception failure);
 
@@ -236,11 +270,5 @@ internal sealed partial class MqttBroker : IAsyncDisposable
             if (_watch.Database != database || _watch.Following.IsCompleted)
                 _watch = (database, LoggedAsync(TableWatch.FollowAsync(this, database, _stopping.Token)));
         }
-    }
-
-    private async Task LoggedAsync(Task work)
-    {
-        await work.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (!_stopping.IsCancellationRequested) FaultOf(work.Exception?.InnerException);
     }
 }

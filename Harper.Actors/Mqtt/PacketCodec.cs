@@ -17,7 +17,7 @@ internal static class PacketCodec
     public static MqttProtocolVersion VersionOf(byte header, ReadOnlySpan<byte> body) => (header >> 4 == PacketRules.Connect ? body : []) switch
     {
         [0, 4, (byte)'M', (byte)'Q', (byte)'T', (byte)'T', 5, ..] => MqttProtocolVersion.V500,
-        // A bridge of Mosquitto sets the highest bit of the level.
+        // A bridge of Mosquitto sets the highest bit of the level, which the CONNECT keeps as TryPrivate.
         [0, 4, (byte)'M', (byte)'Q', (byte)'T', (byte)'T', 4 or 0x84, ..] => MqttProtocolVersion.V311,
         [0, 6, (byte)'M', (byte)'Q', (byte)'I', (byte)'s', (byte)'d', (byte)'p', 3 or 0x83, ..] => MqttProtocolVersion.V310,
         [0, _, (byte)'M', (byte)'Q', ..] => throw new MqttFault(MqttReason.UnsupportedVersion, "This node speaks MQTT 3.1, 3.1.1 and 5"),

@@ -34,6 +34,9 @@ internal sealed class MqttFault(MqttReason reason, string message) : Exception(m
 {
     public MqttReason Reason => reason;
 
+    /// <summary>The same packet would be refused again, so its client must not be left to repeat it.</summary>
+    public bool IsLasting { get; init; } = reason is not (MqttReason.ServerBusy or MqttReason.QuotaExceeded);
+
     /// <summary>The return code of a CONNACK before MQTT 5.</summary>
     public byte OldConnectCode => reason switch
     {
@@ -55,5 +58,11 @@ internal sealed class MqttFault(MqttReason reason, string message) : Exception(m
         413 or 507 => MqttReason.QuotaExceeded,
         < 500 => MqttReason.PayloadInvalid,
         _ => MqttReason.ServerBusy,
-    }, error.Message);
+    }, error.Message)
+    {
+        IsLasting = error.Status is 400 or 403 or 409 or 413 or 422,
+    };
+
+    /// <summary>The same for a publish that was refused with others, and may pass by itself.</summary>
+    public MqttFault AmongOthers() => new(reason, Message) { IsLasting = false };
 }

@@ -25,6 +25,9 @@ internal static class PacketRules
         return false;
     }
 
+    /// <summary>Whether a packet is a publish of QoS 1 or 2 that its client sends again.</summary>
+    public static bool IsRepeatedPublish(byte header) => header >> 4 == Publish && (header & 14) is 10 or 12;
+
     /// <returns>Whether the packet is a DISCONNECT that names a session expiry.</returns>
     /// <exception cref="MqttFault">The packet breaks the standard.</exception>
     public static bool Check(byte header, ReadOnlySpan<byte> body, bool isFive)

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Unicode;
@@ -24,6 +25,37 @@ internal static class Payloads
         catch (JsonException)
         {
             return false;
+        }
+    }
+
+    /// <summary>A JSON object with only the members of these names, each as it is spelled.</summary>
+    public static byte[] Only(ReadOnlySpan<byte> payload, IEnumerable<string> names)
+    {
+        var spelled = names.Select(Encoding.UTF8.GetBytes).ToList();
+        List<byte> kept = [(byte)'{'];
+        var reader = new Utf8JsonReader(payload);
+        for (reader.Read(); reader.Read() && reader.TokenType == JsonTokenType.PropertyName;)
+        {
+            var (start, isKept) = ((int)reader.TokenStartIndex, false);
+            foreach (var name in spelled) isKept |= Names(ref reader, name);
+            reader.Skip();
+            if (!isKept) continue;
+            if (kept.Count > 1) kept.Add((byte)',');
+            kept.AddRange(payload[start..(int)reader.BytesConsumed]);
+        }
+        return [.. kept, (byte)'}'];
+
+        static bool Names(ref Utf8JsonReader reader, byte[] name)
+        {
+            try
+            {
+                return reader.ValueTextEquals(name);
+            }
+            catch (InvalidOperationException)
+            {
+                // Half a surrogate pair is the name of no attribute.
+                return false;
+            }
         }
     }
 

@@ -10,6 +10,11 @@ namespace Harper.Core.Mqtt;
 /// <param name="Group">The filter, with the name of the share.</param>
 internal sealed record ShareMember(string Group, string Client, string Node, double Since)
 {
+    /// <summary>How long the row of a session that came back at the last moment may take to be known.</summary>
+    private const double ReturnMs = 500;
+
+    private const double AbandonedMs = 600_000;
+
     /// <summary>When the connection ended; null: it has not.</summary>
     public double? Until { get; init; }
 
@@ -17,6 +22,12 @@ internal sealed record ShareMember(string Group, string Client, string Node, dou
     public double? Left { get; init; }
 
     public uint ExpirySeconds { get; init; }
+
+    /// <summary>Null: a node of an earlier version wrote the row.</summary>
+    public ShareBacklog? Backlog { get; init; }
+
+    /// <summary>When its backlog goes to another member; null: not known yet.</summary>
+    public double? PassesOnAt => Left + (ExpirySeconds > 0 ? ReturnMs : 0);
 
     /// <summary>The client that gets a message: one that was connected, or else one whose session waits. Null: the group had no member.</summary>
     /// <remarks>Each member draws a lot, and the highest wins. So a reader that lacks a member's row may take too many messages, but never too few.</remarks>
@@ -33,6 +44,52 @@ internal sealed record ShareMember(string Group, string Client, string Node, dou
         }
         return chosen;
     }
+
+    /// <summary>The members that are not connected and whose backlog neither a later connection nor an heir has finished, the first to leave first.</summary>
+    public static ShareMember[] Unsettled(IEnumerable<ShareMember> members)
+    {
+        var ofClient = members.ToLookup(member => member.Client);
+        return
+        [
+            .. from rows in ofClient
+               let open = rows.Where(row => row is { Left: not null, Backlog.IsSettled: false }).ToList()
+               where open.Count > 0
+               let newest = rows.Where(row => row.Backlog is not null).GroupBy(row => row.Backlog!.From)
+                   .ToDictionary(same => same.Key, same => same.Max(row => row.Since))
+
+               // A node of an earlier version goes on with a session without saying so: its row begins where the one before it ends.
+               let unknown = rows.Where(row => row.Backlog is null).Select(row => row.Since).ToHashSet()
+               from row in open
+               where newest[row.Backlog!.From] == row.Since && !unknown.Contains(row.Left!.Value)
+               orderby row.Left
+               select row,
+        ];
+    }
+
+    /// <summary>The member that takes on backlogs: the one that has been connected longest. One that joins never takes that from another.</summary>
+    public static ShareMember? Heir(IEnumerable<ShareMember> members, double now) =>
+        members.Where(member => member is { Until: null, Backlog: not null } && member.Since <= now)
+            .OrderBy(member => member.Since).ThenBy(member => member.Client, StringComparer.Ordinal).FirstOrDefault();
+
+    /// <summary>The <see cref="ShareBacklog.From"/> of a session that goes on; null: its backlog has passed on, so it begins as a new member.</summary>
+    public static double? ResumedFrom(IEnumerable<ShareMember> members, string client, double now) =>
+        members.Where(member => member.Client == client && member.Since != member.Left).MaxBy(member => member.Since) is not { Backlog: { } backlog } last ? 0
+        : last.Left <= now ? null : backlog.From;
+
+    public bool Is(ShareMember other) => Client == other.Client && Since == other.Since;
+
+    /// <summary>Whether it has stayed away for long, and a connected member would wait for messages at least as long as it does.</summary>
+    public bool IsReplacedBy(ShareMember heir, double now) => Left > now && now - Until > AbandonedMs && heir.ExpirySeconds >= ExpirySeconds;
+
+    /// <summary>The ends of a member only move to earlier times, and its backlog to later steps. So its rows may arrive in any order.</summary>
+    public ShareMember MergedWith(ShareMember known) => this with
+    {
+        Until = Until is null || known.Until < Until ? known.Until : Until,
+        Left = Left is null || known.Left < Left ? known.Left : Left,
+        Backlog = Backlog is null || known.Backlog?.Step > Backlog.Step ? known.Backlog : Backlog,
+    };
+
+    public ShareMember After(ShareBacklog progress) => this with { Backlog = Backlog!.After(progress) };
 
     public ShareMember Disconnected(double at) => this with { Until = at, Left = at + (ExpirySeconds * 1000d) };
 

@@ -14,6 +14,9 @@ internal sealed record StoredSession(string Client, string Node, string User, do
     /// <summary>Another connection has the session now, and this row only gives it the last state.</summary>
     public bool IsHandedOver { get; init; }
 
+    /// <summary>The client has no CONNACK yet, because its node waits for the connection before it to end.</summary>
+    public bool IsOpening { get; init; }
+
     /// <summary>The connection began without the session before it.</summary>
     public bool BeganClean { get; init; }
 
@@ -26,6 +29,9 @@ internal sealed record StoredSession(string Client, string Node, string User, do
     public double? LeftAt { get; init; }
 
     public StoredWill? Will { get; init; }
+
+    /// <summary>Not null: the row is no session, and only tells other nodes of this will.</summary>
+    public SentWill? SentWill { get; init; }
 
     public SessionState State { get; init; } = new();
 
@@ -47,7 +53,14 @@ internal sealed record StoredSession(string Client, string Node, string User, do
 
     /// <summary>Whether the will is published when another connection takes the client id. A delay spares it, if the session goes on.</summary>
     public bool WillGoesOut(bool nextBeginsClean) => Will is not null && (nextBeginsClean || Will.DelaySeconds == 0 || ExpirySeconds == 0);
+
+    /// <summary>Whether a will that is published now surely comes before what this connection publishes. Its node waits twice as long.</summary>
+    public bool AwaitsWill(double now) => IsOpening && now - Generation < 1000;
 }
+
+/// <summary>A retained will that was published. A node at which the client was connected by then takes it back.</summary>
+/// <param name="Place">The place in the log before the will.</param>
+internal sealed record SentWill(string Topic, double Version, string Place);
 
 /// <param name="Packet">The will as a PUBLISH of MQTT 5.</param>
 internal sealed record StoredWill(byte[] Packet, uint DelaySeconds);

@@ -36,6 +36,9 @@ internal sealed class TopicSpace
 
     public TopicTable? Find(DatabaseName database, TableName table) => _byName.GetValueOrDefault((database, table));
 
+    /// <summary>Null: no table has the topic.</summary>
+    public TopicTable? OwnerOf(string topic) => TryFind(topic, out var table) ? table : null;
+
     /// <returns>No key if the topic is that of the table itself.</returns>
     /// <exception cref="MqttFault">The topic names no record.</exception>
     public (TopicTable Table, KeyName? Key) Resolve(string topic)

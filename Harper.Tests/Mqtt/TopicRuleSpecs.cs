@@ -63,5 +63,16 @@ public sealed class TopicRuleSpecs
         Assert.Equal(["", "a", "ab", "b", "a", ""], ((double[])[99, 100, 150, 200, 300, 1200]).Select(Chosen));
     }
 
+    [Fact]
+    public void A_backlog_should_pass_on_unless_a_later_connection_of_its_session_has_it_also_on_an_earlier_version()
+    {
+        var left = new ShareMember("g", "a", "n", 100) { Backlog = new(100) }.Ended(200);
+        var next = new ShareMember("g", "a", "m", 200);
+        Assert.Equal([left], ShareMember.Unsettled([left, next with { Backlog = new(200) }]));
+        Assert.Empty(ShareMember.Unsettled([left, next with { Backlog = new(100) }]));
+        Assert.Empty(ShareMember.Unsettled([left, next]));
+        Assert.Empty(ShareMember.Unsettled([left.MergedWith(left with { Backlog = left.Backlog!.Settled() })]));
+    }
+
     private static Gen<string> OneOf(params string[] texts) => Gen.Int[0, texts.Length - 1].Select(index => texts[index]);
 }

@@ -90,10 +90,8 @@ internal static class ClientConnection
         var will = connect.WillFlag ? WillOf(connect) : null;
 
         // A will that would be refused later is refused now, while the client can hear it.
-        if (will is not null && await Publishes.StoreOneAsync(broker, logIn.Caller, client, will, isTrial: true).ConfigureAwait(false) is { } refusal)
-            throw new MqttFault(refusal.Reason, $"The will cannot be published. {refusal.Message}");
-        if (will is not null && broker.IsStrict(broker.Space.Resolve(will.Topic).Table))
-            throw new MqttFault(MqttReason.NotAuthorized, "A will is stored on every node, so it cannot have a topic of a strict table");
+        if (will is not null && await RefusalOfAsync(broker, logIn, client, will).ConfigureAwait(false) is { } refusal)
+            will = refusal.IsLasting && Bridges.IsNotice(will.Topic) ? null : throw refusal;
         return new StoredSession(client, broker.Self.Value, logIn.Caller.User ?? "", broker.Clock.NowMs)
         {
             IsConnected = true,
@@ -102,6 +100,14 @@ internal static class ClientConnection
             ExpirySeconds = Math.Min(expiry, broker.Limits.SessionExpiry),
             Will = will is null ? null : new StoredWill(PacketCodec.Store(will), connect.WillDelayInterval),
         };
+    }
+
+    private static async Task<MqttFault?> RefusalOfAsync(MqttBroker broker, MqttLogIn logIn, string client, MqttPublishPacket will)
+    {
+        if ((await Publishes.StoreOneAsync(broker, logIn.Caller, client, will, isTrial: true).ConfigureAwait(false)).Fault is { } refusal)
+            return new MqttFault(refusal.Reason, $"The will cannot be published. {refusal.Message}") { IsLasting = refusal.IsLasting };
+        return broker.IsStrict(broker.Space.Resolve(will.Topic).Table)
+            ? new MqttFault(MqttReason.NotAuthorized, "A will is stored on every node, so it cannot have a topic of a strict table") : null;
     }
 
     private static MqttPublishPacket WillOf(MqttConnectPacket connect) => new()

@@ -9,7 +9,11 @@ namespace Harper.Actors.Mqtt.Clients;
 /// <summary>How a connection has ended.</summary>
 /// <param name="Session">With the will only if that is to be published.</param>
 /// <param name="Fault">Null: the client ended it.</param>
-internal sealed record Farewell(StoredSession Session, MqttFault? Fault, IReadOnlyList<ShareSeat> Seats);
+internal sealed record Farewell(StoredSession Session, MqttFault? Fault, IReadOnlyList<ShareSeat> Seats)
+{
+    /// <summary>What it leaves of the backlogs of others, and of subscriptions that it has ended.</summary>
+    public IReadOnlyList<ShareMember> Backlogs { get; init; } = [];
+}
 
 /// <summary>The packets of one connection after its CONNECT. Only its actor calls it, and it never waits: it asks for a turn when a task has ended.</summary>
 internal sealed class Conversation : IDisposable
@@ -45,10 +49,10 @@ internal sealed class Conversation : IDisposable
         (_broker, _logIn, _keeper, _presence, _input, _output) = (broker, logIn, keeper, keeper.Presence, input, output);
         (_session, _silenceMs, _wake) = (_presence.Session!, connect.KeepAlivePeriod * 1500L, () => _presence.Wake?.Invoke());
         _storedAt = _movedAt = _identifiedAt = Environment.TickCount64;
-        _publishes = new Publishes(broker, logIn.Caller, _session.Client);
-        _subscriptions = new Subscriptions(broker, logIn.Caller, _session.Client, _wake);
+        _publishes = new Publishes(broker, logIn.Caller, _session.Client) { IsOfBridge = Bridges.IsOne(connect) };
+        _subscriptions = new Subscriptions(broker, logIn.Caller, _session.Client, _wake) { HasBridgeMark = connect.TryPrivate };
         _deliveries = new Deliveries(broker, logIn.Caller, _session, connect, _subscriptions, output) { Wake = _wake };
-        _requests = new Requests(broker, _session, connect, _publishes, _subscriptions, output);
+        _requests = new Requests(broker, _session, connect, _publishes, _subscriptions, _deliveries.Backlogs, output);
     }
 
     public Task<Farewell> Ended => _ended.Task;
@@ -94,6 +98,7 @@ internal sealed class Conversation : IDisposable
     {
         (_presence.Wake, _presence.HasRights) = (null, null);
         _subscriptions.Dispose();
+        _deliveries.Backlogs.Dispose();
         _ended.TrySetResult(new Farewell(_presence.Session!, new MqttFault(MqttReason.Unspecified, "The session has failed"), _subscriptions.Seats));
     }
 
@@ -199,7 +204,7 @@ internal sealed class Conversation : IDisposable
                     _output.Add(MqttPingRespPacket.Instance);
                     return true;
                 case MqttPublishPacket publish:
-                    _requests.Admit(publish);
+                    _requests.Admit(publish, isUnread: incoming.Fault is not null);
                     break;
             }
         }
@@ -220,7 +225,7 @@ internal sealed class Conversation : IDisposable
         {
             if (next.Packet is MqttPublishPacket publish)
             {
-                if (!_requests.TryPublish(publish)) break;
+                if (!_requests.TryPublish(publish, next.Fault)) break;
                 (hasPublished, _publishedWeight) = (true, _publishedWeight + next.Weight);
                 continue;
             }
@@ -277,9 +282,9 @@ internal sealed class Conversation : IDisposable
             _identifiedAt = now;
             _ = IdentifyAsync(identify);
         }
-        var hasSeats = _subscriptions.KeepSeats(_session.ExpirySeconds);
+        if (_deliveries.Backlogs.Look(now, steps, _session.ExpirySeconds, _wake)) _wake();
         var identifyAt = _logIn.Identify is null ? long.MaxValue : _identifiedAt + IdentifyEveryMs;
-        _presence.DueAt = isUpToDate && !hasSeats ? Math.Min(Math.Min(silentAt, storeAt), identifyAt) : now;
+        _presence.DueAt = isUpToDate && _subscriptions.Seats.Count == 0 ? Math.Min(Math.Min(silentAt, storeAt), identifyAt) : now;
     }
 
     private async Task IdentifyAsync(Func<ValueTask<bool>> identify)
@@ -306,6 +311,6 @@ internal sealed class Conversation : IDisposable
     {
         if (_fault is not null && _output.IsFive)
             _output.Add(new MqttDisconnectPacket { ReasonCode = (MqttDisconnectReasonCode)_fault.Reason, ReasonString = _requests.ReasonOf(_fault) });
-        _ended.SetResult(new Farewell(Snapshot(), _fault, _subscriptions.Seats));
+        _ended.SetResult(new Farewell(Snapshot(), _fault, _subscriptions.Seats) { Backlogs = _deliveries.Backlogs.End() });
     }
 }

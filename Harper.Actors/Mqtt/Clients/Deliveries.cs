@@ -20,11 +20,11 @@ internal sealed class Deliveries
     private readonly MqttBroker _broker;
     private readonly Caller _caller;
     private readonly string _client;
-    private readonly bool _isDurable;
+    private readonly bool _isDurable, _isBridge;
     private readonly Subscriptions _subscriptions;
     private readonly PacketOutput _output;
     private readonly PublishWriter _writer;
-    private readonly SendWindow<Source?> _window;
+    private readonly SendWindow<DeliverySource?> _window;
 
     /// <summary>What the last connection was sent, and this one has not met in the log yet.</summary>
     private readonly List<StoredDelivery> _sentBefore;
@@ -45,10 +45,13 @@ internal sealed class Deliveries
         (_subscriptions, _output, _writer, _sentBefore) = (subscriptions, output, new PublishWriter(output, connect), [.. session.State.Sent]);
         _window = new(connect.ReceiveMaximum is > 0 and < MqttLimits.InFlight and var most
             ? most : MqttLimits.InFlight, session.State.LastId, session.State.Released);
+        (_isBridge, Backlogs) = (Bridges.IsOne(connect), new Backlogs(broker, _client, subscriptions, _window, _sentBefore));
         foreach (var id in session.State.Released) output.Add(new MqttPubRelPacket { PacketIdentifier = id });
     }
 
     public required Action Wake { get; init; }
+
+    public Backlogs Backlogs { get; }
 
     /// <summary>The output has a packet of QoS 2, which may leave only when the session is stored.</summary>
     public bool MustBeStored { get; set; }
@@ -99,6 +102,10 @@ internal sealed class Deliveries
         var cursors = _subscriptions.Cursors;
         if (_hasLetGo && IsHeldUp) return false;
         _hasLetGo = false;
+        foreach (var inherited in Backlogs.Inherited)
+        {
+            if (!Pump(inherited)) return !_output.HasRoom;
+        }
         foreach (var cursor in cursors)
         {
             if (Pump(cursor)) continue;
@@ -133,7 +140,7 @@ internal sealed class Deliveries
         var places = _subscriptions.Cursors.ToDictionary(cursor => cursor.Name, cursor => cursor.Place);
         var walks = _subscriptions.Walking.ToDictionary(each => each, each => each.Walk == _beingRead.Walk && !_reading.IsCompleted
             ? _beingRead.From : each.Walk!.Place);
-        var sent = _window.Sent.Where(each => each.Source is not null).ToList();
+        var sent = _window.Sent.Where(each => each.Source is { Inheritance: null }).ToList();
         foreach (var (source, _) in Enumerable.Reverse(sent))
         {
             if (source!.Walker is { } walker) walks[walker] = source.Walk;
@@ -159,6 +166,16 @@ internal sealed class Deliveries
 
     private static List<uint>? With(List<uint>? ids, Subscription subscription) => subscription.Options.Id == 0 ? ids : [.. ids ?? [], subscription.Options.Id];
 
+    private static Delivery Shared(Subscription subscription, Publication publication) => new(
+        Math.Min(publication.Qos, subscription.Options.Qos), subscription.Options.RetainAsPublished && publication.IsRetained, With(null, subscription),
+        subscription.Share);
+
+    private static DeliveryName NameOf(Publication publication, in Delivery delivery) =>
+        new(publication.Feed, publication.Transaction!.Stamp.Origin.Value, publication.Version, publication.Index, delivery.Seat?.Group.Filter);
+
+    private static DeliverySource SourceOf(Publication publication, in Delivery delivery) =>
+        new(NameOf(publication, delivery), publication.Before) { Seat = delivery.Seat };
+
     /// <summary>Sessions lie on every node, so the records of a strict table are sent again from the first.</summary>
     private WalkPlace? ToStore(WalkPlace? place) => place is { Key: not null } && _subscriptions.Cursors.Exists(static cursor => cursor.IsStrict)
         ? place with { Key = null }
@@ -169,9 +186,10 @@ internal sealed class Deliveries
         var walk = subscription.Walk!;
         for (; walk.Peek() is { } record; walk.Pass())
         {
+            if (subscription.Options.NoLocal && record.Properties?.Topic == _client) continue;
             var delivery = new Delivery(Math.Min(record.Qos, subscription.Options.Qos), Retain: true, With(null, subscription));
             if (!_output.HasRoom || !_window.HasRoom(delivery.Qos)) return !_output.HasRoom;
-            Send(record, delivery, _isDurable ? new Source(default, null, subscription, walk.Place) : null, 0);
+            Send(record, delivery, _isDurable ? new DeliverySource(default, null, subscription, walk.Place) : null, 0);
         }
         _beingRead = (walk, walk.Place);
         Steps++;
@@ -204,6 +222,22 @@ internal sealed class Deliveries
         return true;
     }
 
+    /// <returns>False: it had to stop before the end.</returns>
+    private bool Pump(Inheritance inherited)
+    {
+        foreach (var cursor in inherited.Cursors)
+        {
+            for (; cursor.Peek() is { } publication; cursor.Pass())
+            {
+                var delivery = Shared(inherited.Heir, publication);
+                if (cursor.Leaves.Contains(publication.Table.Name) || !inherited.Has(publication, NameOf(publication, delivery))) continue;
+                if (!_output.HasRoom || !_window.HasRoom(delivery.Qos) || (publication.NeedsReading && !HasRead(publication.ReadAsync(_broker)))) return false;
+                if (!publication.IsGone) Send(publication, delivery, SourceOf(publication, delivery) with { Inheritance = inherited }, 0);
+            }
+        }
+        return true;
+    }
+
     /// <summary>Subscriptions that overlap share one publish, with the highest of their QoS. Each shared one stands for itself.</summary>
     private void Consider(Publication publication)
     {
@@ -221,21 +255,19 @@ internal sealed class Deliveries
             var (qos, retain) = (Math.Min(publication.Qos, options.Qos), options.RetainAsPublished && publication.IsRetained);
             if (subscription.Share is null)
                 plain = new(Math.Max(qos, plain?.Qos ?? 0), retain || plain?.Retain == true, With(plain?.SubscriptionIds, subscription));
-            else if (subscription.Share.Gets(publication)) _due.Enqueue(new Delivery(qos, retain, With(null, subscription), options.Filter));
+            else if (subscription.Share.Gets(publication)) _due.Enqueue(Shared(subscription, publication));
         }
         if (plain is { } one) _due.Enqueue(one);
     }
 
     private void SendLogged(Publication publication, Delivery delivery)
     {
-        if (!_isDurable)
+        if (!_isDurable && delivery.Seat is null)
         {
             Send(publication, delivery, null, 0);
             return;
         }
-        var stamp = publication.Transaction!.Stamp;
-        var source =
-            new Source(new(publication.Feed, stamp.Origin.Value, stamp.Version, publication.Index, delivery.Group), publication.Before);
+        var source = SourceOf(publication, delivery);
         ushort? formerId = null;
         for (var index = 0; index < _sentBefore.Count && formerId is null; index++)
         {
@@ -247,10 +279,14 @@ internal sealed class Deliveries
         else Send(publication, delivery, source, formerId ?? 0);
     }
 
-    private void Send(Publication publication, in Delivery delivery, Source? source, ushort formerId)
+    private void Send(Publication publication, in Delivery delivery, DeliverySource? source, ushort formerId)
     {
         var permission = _caller.On(publication.Table.Database, publication.Table.Name);
         if (!permission.Granted.HasFlag(Grants.Read) || publication.PayloadFor(permission) is not { } payload) return;
+        var isWhole = permission.Attributes is null;
+
+        // Another broker would retain the null of a delete, and hand it in as a value.
+        if (_isBridge && publication.IsDelete) (payload, isWhole) = (ReadOnlyMemory<byte>.Empty, false);
         var secondsLeft = publication.Properties?.MessageExpiryInterval ?? 0;
         if (secondsLeft > 0)
         {
@@ -258,7 +294,7 @@ internal sealed class Deliveries
             if (waited >= secondsLeft && formerId == 0) return;
             secondsLeft = (uint)Math.Max(1, secondsLeft - waited);
         }
-        if (!_writer.TryWrite(publication, delivery, payload, permission.Attributes is null, secondsLeft, isRepeated: formerId != 0, out var idPlace))
+        if (!_writer.TryWrite(publication, delivery, payload, isWhole, secondsLeft, isRepeated: formerId != 0, out var idPlace))
         {
             _broker.Meter.Refused(MqttReason.PacketTooLarge);
             return;
@@ -270,7 +306,4 @@ internal sealed class Deliveries
         publication.Counts.CountDelivered();
         Steps++;
     }
-
-    /// <summary>Where a publish of a durable session came from: a change with the place before it, or the retained records of a subscription.</summary>
-    private sealed record Source(DeliveryName Name, LogPlace? Place, Subscription? Walker = null, WalkPlace? Walk = null);
 }

@@ -4,12 +4,13 @@ using System.Threading.RateLimiting;
 using Harper.Core.Mqtt;
 using MQTTnet.Formatter;
 using MQTTnet.Packets;
+using MQTTnet.Protocol;
 
 namespace Harper.Actors.Mqtt.Clients;
 
 /// <summary>A packet of a client, or the end of its packets.</summary>
 /// <param name="Packet">Null: no more come.</param>
-/// <param name="Fault">Why no more come; null: the connection was closed.</param>
+/// <param name="Fault">Why no more come, or why the publish was not read; null: the connection was closed, or the packet is good.</param>
 internal readonly record struct Incoming(MqttPacket? Packet, int Weight = 0, bool NamesExpiry = false, MqttFault? Fault = null);
 
 /// <summary>Reads the packets of a connection for its actor. It stops reading while the actor has too many, or the client sends too fast.</summary>
@@ -29,6 +30,9 @@ internal sealed class PacketInput(MqttBroker broker, PipeReader reader) : IDispo
 
     /// <summary>The length of the packet that is not whole yet; 0: not known.</summary>
     private int _awaited;
+
+    /// <summary>A publish that is too large, with the number of its bytes that are still to be passed over.</summary>
+    private (Incoming Publish, long Bytes)? _skipped;
 
     public MqttProtocolVersion Version { get; private set; }
 
@@ -189,15 +193,43 @@ internal sealed class PacketInput(MqttBroker broker, PipeReader reader) : IDispo
         }
     }
 
+    /// <summary>A publish with nothing but its id; null: the bytes do not reach as far as that.</summary>
+    private static Incoming? Unread(byte header, ReadOnlySequence<byte> body, MqttFault refusal)
+    {
+        var bytes = new SequenceReader<byte>(body);
+        if (!bytes.TryReadBigEndian(out short topicBytes) || !bytes.TryReadExact((ushort)topicBytes, out _) || !bytes.TryReadBigEndian(out short id))
+            return null;
+        var qos = (MqttQualityOfServiceLevel)((header >> 1) & 3);
+        var publish = new MqttPublishPacket { PacketIdentifier = (ushort)id, QualityOfServiceLevel = qos, Dup = true, Topic = "" };
+        return id == 0 ? throw refusal : new Incoming(publish, PacketOverhead, Fault: refusal);
+    }
+
+    private Incoming? Skip(ref ReadOnlySequence<byte> rest, Incoming publish, long bytes)
+    {
+        var passed = Math.Min(rest.Length, bytes);
+        rest = rest.Slice(passed);
+        _skipped = passed < bytes ? (publish, bytes - passed) : null;
+        return _skipped is null ? publish : null;
+    }
+
+    /// <remarks>A bad packet ends its connection. A publish that is sent again after that would end each one, so it is refused by itself.</remarks>
     private Incoming? Next(ref ReadOnlySequence<byte> rest, int mostBytes)
     {
+        if (_skipped is var (skipped, left)) return Skip(ref rest, skipped, left);
         Span<byte> start = stackalloc byte[(int)Math.Min(rest.Length, 5)];
         rest.Slice(0, start.Length).CopyTo(start);
         _awaited = 0;
         if (!PacketRules.TryMeasure(start, out var headerBytes, out var bodyBytes)) return null;
         var (header, length) = (start[0], headerBytes + bodyBytes);
+        var isRepeat = Version != MqttProtocolVersion.Unknown && PacketRules.IsRepeatedPublish(header);
         if (length > mostBytes)
-            throw new MqttFault(MqttReason.PacketTooLarge, $"A packet has {length} bytes, and this node takes {mostBytes} (mqtt.maxPacketSize)");
+        {
+            var refusal = new MqttFault(MqttReason.PacketTooLarge, $"A packet has {length} bytes, and this node takes {mostBytes} (mqtt.maxPacketSize)");
+            if (!isRepeat) throw refusal;
+            var begun = rest.Slice(headerBytes, Math.Min(bodyBytes, rest.Length - headerBytes));
+            if (Unread(header, begun, refusal) is { } unread) return Skip(ref rest, unread, length);
+            return rest.Length < length ? null : throw refusal;
+        }
         if (rest.Length < length)
         {
             _awaited = length;
@@ -207,7 +239,15 @@ internal sealed class PacketInput(MqttBroker broker, PipeReader reader) : IDispo
         var body = rest.Slice(headerBytes, bodyBytes).ToArray();
         rest = rest.Slice(length);
         if (Version == MqttProtocolVersion.Unknown) Version = PacketCodec.VersionOf(header, body);
-        var namesExpiry = PacketRules.Check(header, body, Version == MqttProtocolVersion.V500);
-        return new Incoming(PacketCodec.Decode(Version, header, body), length + PacketOverhead, namesExpiry);
+        try
+        {
+            var namesExpiry = PacketRules.Check(header, body, Version == MqttProtocolVersion.V500);
+            return new Incoming(PacketCodec.Decode(Version, header, body), length + PacketOverhead, namesExpiry);
+        }
+        catch (MqttFault fault) when (isRepeat)
+        {
+            if (Unread(header, new(body), new MqttFault(MqttReason.Unspecified, fault.Message)) is { } unread) return unread;
+            throw;
+        }
     }
 }

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Harper.Actors.Mqtt.Stored;
 using Harper.Actors.Mqtt.Topics;
 using Harper.Core.Mqtt;
 using MQTTnet.Packets;
@@ -6,8 +7,8 @@ using MQTTnet.Packets;
 namespace Harper.Actors.Mqtt.Clients;
 
 /// <summary>One publish to a client.</summary>
-/// <param name="Group">The filter of the shared subscription that gets it; null: the others do.</param>
-internal readonly record struct Delivery(int Qos, bool Retain, List<uint>? SubscriptionIds, string? Group = null);
+/// <param name="Seat">The shared subscription that gets it; null: the others do.</param>
+internal readonly record struct Delivery(int Qos, bool Retain, List<uint>? SubscriptionIds, ShareSeat? Seat = null);
 
 /// <summary>Encodes publishes for one connection, within what its client has asked for.</summary>
 internal sealed class PublishWriter(PacketOutput output, MqttConnectPacket connect)

@@ -1,7 +1,10 @@
 using System.Buffers;
 using Harper.Actors.Data;
 using Harper.Actors.Operations;
+using Harper.Actors.Operations.Data;
+using Harper.Core.Identity;
 using Harper.Core.Keys;
+using Harper.Core.Messages;
 using Harper.Core.Mqtt;
 using Harper.Core.Operations;
 using Harper.Core.Operations.Writes;
@@ -13,7 +16,16 @@ namespace Harper.Actors.Mqtt.Clients;
 
 /// <summary>What became of a publish.</summary>
 /// <param name="Fault">Null: it is on disk.</param>
-internal readonly record struct PublishOutcome(ushort Id, int Qos, MqttFault? Fault, TopicCounts? Counts = null);
+internal readonly record struct PublishOutcome(ushort Id, int Qos, MqttFault? Fault, TopicCounts? Counts = null)
+{
+    public string Topic { get; init; } = "";
+
+    /// <summary>The client has sent it before.</summary>
+    public bool IsRepeat { get; init; }
+
+    public static PublishOutcome Of(MqttPublishPacket packet) =>
+        new(packet.PacketIdentifier, (int)packet.QualityOfServiceLevel, null) { Topic = packet.Topic, IsRepeat = packet.Dup };
+}
 
 /// <summary>Stores the publishes of one client in their order. Those that come while a commit is under way share the next transaction.</summary>
 internal sealed class Publishes(MqttBroker broker, Caller caller, string client)
@@ -25,10 +37,13 @@ internal sealed class Publishes(MqttBroker broker, Caller caller, string client)
     /// <summary>The oldest commit whose outcome was not taken; null: none.</summary>
     public Task? Oldest => _committing.TryPeek(out var batch) ? batch.Commit : null;
 
+    public bool IsOfBridge { get; init; }
+
     /// <summary>Stores one publish by itself.</summary>
     /// <param name="isTrial">It is only checked.</param>
-    /// <returns>Why it is refused; null: it is not.</returns>
-    public static async Task<MqttFault?> StoreOneAsync(MqttBroker broker, Caller caller, string client, MqttPublishPacket packet, bool isTrial)
+    /// <returns>Why it is refused, or else the version of its transaction.</returns>
+    public static async Task<(MqttFault? Fault, double Version)> StoreOneAsync(
+        MqttBroker broker, Caller caller, string client, MqttPublishPacket packet, bool isTrial)
     {
         var publishes = new Publishes(broker, caller, client);
         publishes.TryAdd(packet);
@@ -36,17 +51,19 @@ internal sealed class Publishes(MqttBroker broker, Caller caller, string client)
         {
             using var session = publishes.Open.Session;
             session.Discard();
-            return publishes.Open.Outcomes[0].Fault;
+            return (publishes.Open.Outcomes[0].Fault, 0);
         }
+        var batch = publishes.Open;
         publishes.Commit();
         await publishes.Oldest!.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return publishes.TakeDone()![0].Fault;
+        if (publishes.TakeDone()![0].Fault is { } fault) return (fault, 0);
+        return (null, (await batch.Commit!.ConfigureAwait(false)).Values.First().Result.Stamp.Version);
     }
 
     /// <summary>False: the publish must wait until the earlier ones are stored.</summary>
     public bool TryAdd(MqttPublishPacket packet)
     {
-        var outcome = new PublishOutcome(packet.PacketIdentifier, (int)packet.QualityOfServiceLevel, null);
+        var outcome = PublishOutcome.Of(packet);
         try
         {
             var (table, key) = broker.Space.Resolve(packet.Topic);
@@ -54,7 +71,8 @@ internal sealed class Publishes(MqttBroker broker, Caller caller, string client)
 
             // The writer refuses a whole transaction for one record that the role may not create, and folds two writes of one key into one.
             // A record of an agreed table may be refused for a unique value, and shares no transaction with ordinary ones.
-            var standsAlone = packet.Retain && (!mayCreate || table.Definition.IsAgreed);
+            // A repeat may be the one for which its transaction was refused before.
+            var standsAlone = packet.Dup || (packet.Retain && (!mayCreate || table.Definition.IsAgreed));
             if (_open is { Table: { } first } open && (standsAlone || open.StandsAlone || first.DatabaseName != table.Database
                 || (packet.Retain && key is { } named && open.Keys.Contains(named.Key)) || open.HasMessages == packet.Retain))
             {
@@ -68,7 +86,12 @@ internal sealed class Publishes(MqttBroker broker, Caller caller, string client)
         }
         catch (Exception refusal) when (refusal is MqttFault or OperationError)
         {
-            outcome = outcome with { Fault = refusal as MqttFault ?? MqttFault.Of((OperationError)refusal) };
+            var fault = refusal as MqttFault ?? MqttFault.Of((OperationError)refusal);
+
+            // A transaction that has met its bounds takes nothing more, and the publish may fit into one of its own.
+            if (fault.Reason == MqttReason.QuotaExceeded && Open.Table is null) Open.Session.Discard();
+            else if (fault.Reason == MqttReason.QuotaExceeded) (fault, Open.StandsAlone) = (fault.AmongOthers(), true);
+            if (!(IsOfBridge && fault.IsLasting && Bridges.IsNotice(packet.Topic))) outcome = outcome with { Fault = fault };
         }
         Open.Outcomes.Add(outcome);
         return true;
@@ -76,6 +99,9 @@ internal sealed class Publishes(MqttBroker broker, Caller caller, string client)
 
     /// <summary>Answers a publish that is stored already, in its turn.</summary>
     public void Repeat(ushort id) => Open.Outcomes.Add(new PublishOutcome(id, 2, null));
+
+    /// <summary>Answers a publish that was not read, in its turn.</summary>
+    public void Refuse(MqttPublishPacket packet, MqttFault fault) => Open.Outcomes.Add(PublishOutcome.Of(packet) with { Fault = fault });
 
     public void Commit()
     {
@@ -92,6 +118,7 @@ internal sealed class Publishes(MqttBroker broker, Caller caller, string client)
         var batch = _committing.Dequeue();
         batch.Session.Dispose();
         var failure = commit.IsCompletedSuccessfully ? null : broker.FaultOf(commit.Exception?.InnerException);
+        if (failure is not null && batch.Outcomes.Count(outcome => outcome.Counts is not null) > 1) failure = failure.AmongOthers();
         if (failure is not null) return batch.Outcomes.ConvertAll(outcome => outcome.Counts is null ? outcome : outcome with { Fault = failure });
         foreach (var outcome in batch.Outcomes) outcome.Counts?.CountPublished();
         return batch.Outcomes;
@@ -105,23 +132,56 @@ internal sealed class Publishes(MqttBroker broker, Caller caller, string client)
         var needed = packet.Retain && payload.IsEmpty ? Grants.Delete : Grants.Update;
         var access = batch.Table is { } known && known.Definition.Name == table.Name && known.Permission.Granted.HasFlag(needed)
             ? known : session.Table(table.Database, table.Name, needed);
-        var isObject = Payloads.IsObject(payload.Span);
+        if (packet.Retain && key is null) throw new MqttFault(MqttReason.TopicInvalid, $"A retained publish is a record: name its key, as in {table.Path}/KEY");
+        var (isGeneral, isObject) = (table.Path.Length == 0, Payloads.IsObject(payload.Span));
+        try
+        {
+            // A record changes spelling, numbers and the key, so the general broker keeps the bytes of an object with its properties.
+            var properties = isGeneral && isObject ? WithPayload(packet) : PropertiesOf(packet);
+            Add(session, access, key, packet, payload, isObject ? null : Message.OctetStream, properties);
+        }
+        catch (OperationError refusal) when (refusal.Status == 400 && isGeneral && isObject && !access.Definition.Sealed)
+        {
+            // An object that can be no record is bytes, unless it breaks what the schema declares beside the key.
+            var declared = access.Definition.Attributes.Where(attribute => attribute is { IsPrimaryKey: false, Type: not null }).Select(each => each.Name);
+            MessageEncoder.Of(access.Definition).Encode(Message.TableKey, JsonBody.Check(Payloads.Only(payload.Span, declared)), default);
+            Add(session, access, key, packet, payload, "application/json", PropertiesOf(packet));
+        }
+        batch.Table = access;
+        if (packet.Retain) batch.Keys.Add(key!.Value.Key);
+    }
+
+    /// <param name="contentType">Null: the payload is a JSON object.</param>
+    private void Add(
+        DataSession session, TableAccess access, KeyName? key, MqttPublishPacket packet, ReadOnlyMemory<byte> payload, string? contentType, byte[] properties)
+    {
         if (!packet.Retain)
         {
-            if (isObject) session.Publish(access, key, JsonBody.Check(payload), PropertiesOf(packet));
-            else session.PublishBytes(access, key, payload.Span, properties: PropertiesOf(packet));
-            batch.Table = access;
+            if (contentType is null) session.Publish(access, key, JsonBody.Check(payload), properties);
+            else session.PublishBytes(access, key, payload.Span, contentType, properties);
             return;
         }
-        var record = key ?? throw new MqttFault(MqttReason.TopicInvalid, $"A retained publish is a record: name its key, as in {table.Path}/KEY");
-        var condition = access.Permission.Granted.HasFlag(Grants.Insert) ? null : WriteCondition.Known;
+        var (record, condition) = (key!.Value, access.Permission.Granted.HasFlag(Grants.Insert) ? null : WriteCondition.Known);
         if (payload.IsEmpty) session.Delete(access, record);
-        else if (isObject) session.Write(access, WriteMode.Put, record, JsonBody.Check(payload), condition);
-        else session.PutBytes(access, record, payload.Span, condition: condition);
+        else if (contentType is null) session.Write(access, WriteMode.Put, record, JsonBody.Check(payload), condition);
+        else session.PutBytes(access, record, payload.Span, contentType, condition);
         if (!payload.IsEmpty && packet.MessageExpiryInterval > 0) session.ExpireLastWrite(access, broker.Clock.NowMs + (packet.MessageExpiryInterval * 1000d));
-        session.Annotate(access, record, PropertiesOf(packet));
-        batch.Table = access;
-        batch.Keys.Add(record.Key);
+        try
+        {
+            session.Annotate(access, record, properties);
+        }
+        catch (OperationError)
+        {
+            session.WritesTo(access).RemoveLast();
+            throw;
+        }
+    }
+
+    private byte[] WithPayload(MqttPublishPacket packet)
+    {
+        var properties = PacketCodec.Forwarded(packet, client);
+        properties.Payload = packet.Payload;
+        return PacketCodec.Store(properties);
     }
 
     private byte[] PropertiesOf(MqttPublishPacket packet)
@@ -152,6 +212,6 @@ internal sealed class Publishes(MqttBroker broker, Caller caller, string client)
         /// <summary>Originals get the changes of a transaction before its messages, so the two kinds do not share one.</summary>
         public bool HasMessages { get; set; }
 
-        public Task Commit { get; set; } = Task.CompletedTask;
+        public Task<IReadOnlyDictionary<DatabaseName, WriteOutcome>>? Commit { get; set; }
     }
 }

@@ -1,4 +1,3 @@
-using Harper.Actors.Mqtt.Stored;
 using Harper.Core.Mqtt;
 using MQTTnet.Packets;
 using MQTTnet.Protocol;
@@ -7,7 +6,8 @@ namespace Harper.Actors.Mqtt.Clients;
 
 /// <summary>Carries out a client's publishes, releases, subscribes and unsubscribes, and answers them.</summary>
 internal sealed class Requests(
-    MqttBroker broker, StoredSession session, MqttConnectPacket connect, Publishes publishes, Subscriptions subscriptions, PacketOutput output)
+    MqttBroker broker, StoredSession session, MqttConnectPacket connect, Publishes publishes, Subscriptions subscriptions, Backlogs backlogs,
+    PacketOutput output)
 {
     private const int ReasonChars = 250;
 
@@ -37,23 +37,29 @@ internal sealed class Requests(
     public string? ReasonOf(MqttFault? fault) => fault is null || !_takesReasons ? null : fault.Message[..Math.Min(fault.Message.Length, ReasonChars)];
 
     /// <summary>Checks a publish when it arrives, and gives it the topic of its alias.</summary>
+    /// <param name="isUnread">Only its id is known, since it is refused anyway.</param>
     /// <exception cref="MqttFault">The publish breaks the standard.</exception>
-    public void Admit(MqttPublishPacket packet)
+    public void Admit(MqttPublishPacket packet, bool isUnread)
     {
         if (output.IsFive && packet.QualityOfServiceLevel != 0 && ++_unanswered > MqttLimits.InFlight)
             throw new MqttFault(MqttReason.ReceiveMaximumExceeded, $"At most {MqttLimits.InFlight} publishes may wait for their acknowledgement");
+        if (isUnread) return;
         if (packet.TopicAlias > MqttLimits.Aliases) throw new MqttFault(MqttReason.AliasInvalid, $"A topic alias is at most {MqttLimits.Aliases}");
         if (packet.TopicAlias != 0 && packet.Topic.Length > 0) (_aliases ??= [])[packet.TopicAlias] = packet.Topic;
         else if (packet.TopicAlias != 0)
             packet.Topic = _aliases?.GetValueOrDefault(packet.TopicAlias) ?? throw MqttFault.Protocol("The topic alias is not set");
-        if (!TopicFilter.IsTopic(packet.Topic)) throw new MqttFault(MqttReason.TopicInvalid, "A topic is not empty, and has no wildcards");
+
+        // A repeat has ended a connection already, and is refused like any other wrong topic.
+        if (!packet.Dup && !TopicFilter.IsTopic(packet.Topic)) throw new MqttFault(MqttReason.TopicInvalid, "A topic is not empty, and has no wildcards");
     }
 
     /// <summary>False: the publish must wait until the earlier ones are stored.</summary>
-    public bool TryPublish(MqttPublishPacket packet)
+    /// <param name="refusal">Not null: why it was not read.</param>
+    public bool TryPublish(MqttPublishPacket packet, MqttFault? refusal)
     {
         var isOnce = packet.QualityOfServiceLevel == MqttQualityOfServiceLevel.ExactlyOnce;
         if (isOnce && _received.Contains(packet.PacketIdentifier)) publishes.Repeat(packet.PacketIdentifier);
+        else if (refusal is not null) publishes.Refuse(packet, refusal);
         else if (!publishes.TryAdd(packet)) return false;
         if (isOnce && _received.Add(packet.PacketIdentifier)) (_beingStored ??= []).Add(packet.PacketIdentifier);
         return true;
@@ -62,15 +68,18 @@ internal sealed class Requests(
     /// <returns>Why the connection must end; null: it need not.</returns>
     public MqttFault? Answer(PublishOutcome outcome, bool isSilent)
     {
-        var (id, qos, fault, _) = outcome;
+        var (id, qos, fault) = (outcome.Id, outcome.Qos, outcome.Fault);
         if (qos == 2) _beingStored?.Remove(id);
         if (fault is not null)
         {
-            broker.Refused(_session.Client, fault);
+            // Before MQTT 5 only the end of the connection can say no, and a client may send the publish again after it. That is right while the node is
+            // busy. After a lasting refusal it would never get to the publishes behind that one.
+            var cannotBeTold = !output.IsFive && qos > 0;
+            var isDropped = cannotBeTold && fault.IsLasting && (_session.Expiry > 0 || outcome.IsRepeat || publishes.IsOfBridge);
+            if (isDropped) broker.Dropped(_session.Client, outcome.Topic, fault);
+            else broker.Refused(_session.Client, fault);
             if (qos == 2) _received.Remove(id);
-
-            // Before MQTT 5 only the end of the connection can say no. A client sends again after it, which is also right while the node is busy.
-            if (fault.Reason == MqttReason.ServerBusy || (!output.IsFive && qos > 0)) return fault;
+            if (fault.Reason == MqttReason.ServerBusy || (cannotBeTold && !isDropped)) return fault;
         }
         if (qos == 0 || isSilent) return null;
         var (code, reason) = ((int)(fault?.Reason ?? 0), _asksForReasons ? ReasonOf(fault) : null);
@@ -101,7 +110,7 @@ internal sealed class Requests(
                 var options = new StoredSubscription(
                     filter.Topic, (byte)filter.QualityOfServiceLevel, filter.NoLocal, filter.RetainAsPublished, packet.SubscriptionIdentifier);
                 var subscription = subscriptions.Subscribe(options, (int)filter.RetainHandling, isDurable: _session.Expiry > 0);
-                if (subscription.Share is { IsTaken: false } seat) Awaited.Add(seat.TakeAsync(_session.Expiry));
+                if (subscription.Share is { IsTaken: false } seat) Awaited.Add(backlogs.TakeAsync(seat, _session.Expiry));
 
                 // A feed that begins leaves earlier changes to the retained records, and its clock may take a change after the SUBACK for an earlier one.
                 if (subscription.Walk is null) Awaited.AddRange(subscriptions.Cursors.Select(cursor => cursor.Routed?.Ready).OfType<Task>());
@@ -123,8 +132,8 @@ internal sealed class Requests(
         var answer = new MqttUnsubAckPacket { PacketIdentifier = packet.PacketIdentifier, ReasonCodes = [] };
         foreach (var filter in packet.TopicFilters)
         {
+            if (subscriptions.Find(filter)?.Share is { } seat) Awaited.Add(backlogs.UnsubscribeAsync(seat));
             var ended = subscriptions.Unsubscribe(filter);
-            if (ended?.Share is ShareSeat seat) Awaited.Add(seat.LeaveAsync(expirySeconds: 0));
             answer.ReasonCodes.Add(ended is null ? MqttUnsubscribeReasonCode.NoSubscriptionExisted : MqttUnsubscribeReasonCode.Success);
             MustBeStored |= ended is not null;
         }

@@ -41,6 +41,9 @@ internal sealed class Subscriptions(MqttBroker broker, Caller caller, string cli
 
     public IReadOnlyCollection<Subscription> All => _byFilter.Values;
 
+    /// <summary>The client has announced itself as a bridge, whose protocol cannot ask for No Local and Retain As Published in another way.</summary>
+    public bool HasBridgeMark { get; init; }
+
     public List<LogCursor> Cursors { get; } = [];
 
     public List<ShareSeat> Seats { get; } = [];
@@ -58,6 +61,9 @@ internal sealed class Subscriptions(MqttBroker broker, Caller caller, string cli
         _tree.Match(topic, _found);
         return _found;
     }
+
+    /// <summary>Null: there is none.</summary>
+    public Subscription? Find(string filter) => _byFilter.GetValueOrDefault(filter);
 
     public void Resume(SessionState state)
     {
@@ -102,7 +108,7 @@ internal sealed class Subscriptions(MqttBroker broker, Caller caller, string cli
             throw new MqttFault(MqttReason.QuotaExceeded, $"A session has at most {broker.Limits.Subscriptions} subscriptions (mqtt.maxSubscriptions)");
         if (isNew && broker.Meter.Levels + filter.Weight > broker.Limits.Levels)
             throw new MqttFault(MqttReason.QuotaExceeded, "The node has no memory for more subscriptions: use wildcards, or give it more memory");
-        (subscription ??= Add(filter, options)).Options = options;
+        (subscription ??= Add(filter, options)).Options = Marked(filter, options);
         if (!filter.IsShared && (retainHandling == 0 || (retainHandling == 1 && isNew))) BeginWalk(subscription, RetainedWalk.Beginning);
         return subscription;
     }
@@ -132,17 +138,6 @@ internal sealed class Subscriptions(MqttBroker broker, Caller caller, string cli
         if (!FollowRouting() && _space == broker.Space) return;
         _space = broker.Space;
         foreach (var subscription in _byFilter.Values) Follow(subscription);
-    }
-
-    /// <summary>Takes the seats of a resumed session, and those that other nodes gave up while they could not reach this one.</summary>
-    /// <returns>Whether there are shared subscriptions.</returns>
-    public bool KeepSeats(uint expirySeconds)
-    {
-        foreach (var seat in Seats)
-        {
-            if (!seat.IsTaken) _ = seat.TakeAsync(expirySeconds);
-        }
-        return Seats.Count > 0;
     }
 
     public void Dispose()
@@ -178,16 +173,20 @@ internal sealed class Subscriptions(MqttBroker broker, Caller caller, string cli
         }
     }
 
+    /// <summary>A message that a member of a shared subscription leaves out would go to nobody.</summary>
+    private StoredSubscription Marked(TopicFilter filter, StoredSubscription options) =>
+        HasBridgeMark ? options with { NoLocal = !filter.IsShared, RetainAsPublished = true } : options;
+
     private bool MayRead(TopicTable table) => caller.On(table.Database, table.Name).Granted.HasFlag(Grants.Read);
 
     private Subscription Add(TopicFilter filter, StoredSubscription options)
     {
-        var subscription = _byFilter[filter.Text] = new Subscription(filter, options);
+        var subscription = _byFilter[filter.Text] = new Subscription(filter, Marked(filter, options));
         _tree.Add(filter, subscription);
         broker.Meter.AddSubscription(filter, 1);
         Follow(subscription);
         subscription.HasBegun = true;
-        if (filter.IsShared) Seats.Add(subscription.Share = broker.Shares.Open(filter.Text, client));
+        if (filter.IsShared) Seats.Add(subscription.Share = broker.Shares.Open(filter.Text, client, _isResuming));
         return subscription;
     }
 

@@ -28,7 +28,7 @@ internal sealed class MqttTables(MqttParts parts)
     public static readonly DatabaseName Name = new("hdb_mqtt");
     public static readonly TableName Sessions = new("session"), Shares = new("share");
 
-    private const string State = "state";
+    private const string State = "state", WillPrefix = "will/";
 
     private static readonly ShapeCache Shapes = new();
     private static readonly TimeSpan PeersDeadline = TimeSpan.FromSeconds(3);
@@ -62,6 +62,8 @@ internal sealed class MqttTables(MqttParts parts)
     public static string KeyOf(ShareMember member) =>
         string.Create(CultureInfo.InvariantCulture, $"{PrefixOf(member.Group)}{PrefixOf(member.Client)}{member.Since}/{member.Node}");
 
+    public static string KeyOfWill(StoredSession row) => $"{WillPrefix}{PrefixOf($"{row.Client}+{row.SentWill!.Topic}")}{row.Node}";
+
     public static LocalWrite Put<T>(TableName table, string key, T state, double? expiresAt)
     {
         var record = new RecordBuilder(Shapes);
@@ -90,6 +92,9 @@ internal sealed class MqttTables(MqttParts parts)
     /// <summary>The rows of one client id or group.</summary>
     public List<T> Read<T>(TableName table, string clientOrGroup)
         where T : class => Scan<T>(table, KeyCodec.FromText(PrefixOf(clientOrGroup)), static _ => true);
+
+    /// <summary>The rows that tell of published wills.</summary>
+    public List<StoredSession> ReadWills() => Scan<StoredSession>(Sessions, KeyCodec.FromText(WillPrefix), static _ => true);
 
     /// <summary>The rows that this node wrote about its own connections.</summary>
     public List<T> ReadOwn<T>(TableName table)

@@ -35,14 +35,18 @@ internal sealed class SessionKeeper(MqttBroker broker, Presence presence)
     {
         presence.Left.TrySetResult();
         var session = farewell.Session with { IsConnected = false, LeftAt = farewell.Session.LeftAt ?? broker.Clock.NowMs };
+        (StoredSession Own, StoredSession Next)? late = null;
         try
         {
+            // The next heir must know how far this one has come, before it learns that this one has left.
+            await broker.Shares.WriteAsync(farewell.Backlogs).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             var leaving = Task.WhenAll(farewell.Seats.Select(seat => seat.LeaveAsync(session.ExpirySeconds)));
             await leaving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (session.WillAt > broker.Clock.NowMs && !presence.Ending.IsCompleted) await AwaitWillAsync(session).ConfigureAwait(false);
             var next = presence.Ending.IsCompleted ? presence.Ending.Result.Next : null;
             var isDue = session.WillAt <= broker.Clock.NowMs || (next is not null && session.WillGoesOut(next.BeganClean));
-            if (isDue) await PublishAsync(session).ConfigureAwait(false);
+            if (isDue && next is not null && next.Node != session.Node && !next.AwaitsWill(broker.Clock.NowMs)) late = (session, next);
+            else if (isDue) await Wills.PublishAsync(broker, session, awaitsPeers: next?.Node != session.Node).ConfigureAwait(false);
 
             // The will that is left is that of a node that stops. Its next start goes on with it.
             if (isDue || next is not null) session = session with { Will = null };
@@ -58,6 +62,7 @@ internal sealed class SessionKeeper(MqttBroker broker, Presence presence)
         {
             broker.Release(presence);
         }
+        if (late is var (own, successor)) await broker.LoggedAsync(Wills.PublishLateAsync(broker, own, successor)).ConfigureAwait(false);
     }
 
     private async Task AwaitWillAsync(StoredSession session)
@@ -66,16 +71,6 @@ internal sealed class SessionKeeper(MqttBroker broker, Presence presence)
         while (session.WillAt - broker.Clock.NowMs is > 0 and var left && !presence.Ending.IsCompleted)
             await ((Task)presence.Ending.WaitAsync(TimeSpan.FromMilliseconds(Math.Clamp(left, 1,
                 1000)))).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-    }
-
-    /// <summary>The will has the rights that its user has now.</summary>
-    private async Task PublishAsync(StoredSession session)
-    {
-        if (PacketCodec.Load(session.Will!.Packet) is not { } will) return;
-        var fault = broker.CallerOf(session) is { } publisher
-            ? await Publishes.StoreOneAsync(broker, publisher, session.Client, will, isTrial: false).ConfigureAwait(false)
-            : new MqttFault(MqttReason.NotAuthorized, "The will is not published, because its user is gone");
-        if (fault is not null) broker.Refused(session.Client, fault);
     }
 
     private Task WriteAsync(LocalWrite[] writes, bool awaitsPeers)

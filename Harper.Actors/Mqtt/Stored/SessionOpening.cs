@@ -75,10 +75,12 @@ internal static class SessionOpening
         try
         {
             await broker.WatchTablesAsync().ConfigureAwait(false);
-            if (last is { IsConnected: true } && last.Node != session.Node && broker.IsConnected(last.Node))
+            if (last is not null && (last.IsConnected || last.WillGoesOut(session.BeganClean)) && last.Node != session.Node
+                && broker.IsConnected(last.Node))
             {
-                await keeper.StoreAsync(session with { State = session.BeganClean ? new() : last.State }, awaitsPeers: false).ConfigureAwait(false);
-                last = await HandedOverAsync(broker, last).ConfigureAwait(false);
+                var opening = session with { IsOpening = true, State = session.BeganClean ? new() : last.State };
+                await keeper.StoreAsync(opening, awaitsPeers: false).ConfigureAwait(false);
+                last = await HandedOverAsync(broker, last, session.BeganClean).ConfigureAwait(false);
             }
             var isResumed = !session.BeganClean && last is { ExpirySeconds: > 0 } && IsWhole(broker, last);
             if (isResumed) session = session with { State = last!.Interrupted().State };
@@ -103,16 +105,18 @@ internal static class SessionOpening
         return current is null || current.User == session.User ? (rows, current) : throw MqttBroker.OfAnotherUser();
     }
 
-    /// <summary>The session as the other node leaves it when it hears of the new connection; as it was stored last if that node is too slow.</summary>
-    private static async Task<StoredSession?> HandedOverAsync(MqttBroker broker, StoredSession last)
+    /// <summary>The session as the other node leaves it, with its will published; as it was stored last if that node is too slow.</summary>
+    private static async Task<StoredSession?> HandedOverAsync(MqttBroker broker, StoredSession last, bool beginsClean)
     {
         var until = Environment.TickCount64 + HandOver.TotalMilliseconds;
-        for (; last is { IsConnected: true, ExpirySeconds: > 0 } && Environment.TickCount64 < until; await Task.Delay(Pause).ConfigureAwait(false))
+        for (; IsAwaited() && Environment.TickCount64 < until; await Task.Delay(Pause).ConfigureAwait(false))
         {
             if (broker.Tables.Read<StoredSession>(MqttTables.Sessions, last.Client).Find(row => row.Node == last.Node) is not { } now) return null;
             last = now;
         }
         return last;
+
+        bool IsAwaited() => last is { IsConnected: true, ExpirySeconds: > 0 } || last.WillGoesOut(beginsClean);
     }
 
     private static bool IsWhole(MqttBroker broker, StoredSession session)

@@ -19,13 +19,13 @@ internal sealed class ShareGroups(MqttBroker broker)
     /// <summary>The time from which a change of members counts: by then every node knows it, so that all choose alike.</summary>
     public double Soon => broker.Clock.NowMs + (broker.Tables.Peers.Count == 0 ? 20 : 250);
 
-    public ShareSeat Open(string filter, string client)
+    public ShareSeat Open(string filter, string client, bool isResumed)
     {
         lock (_groups)
         {
             if (!_groups.TryGetValue(filter, out var group)) _groups[filter] = group = new ShareGroup(filter, broker.Clock);
             if (group.Seats++ == 0) group.Note(broker.Tables.Read<ShareMember>(MqttTables.Shares, filter));
-            return new ShareSeat(broker, group, client);
+            return new ShareSeat(broker, group, client, isResumed);
         }
     }
 
@@ -37,9 +37,15 @@ internal sealed class ShareGroups(MqttBroker broker)
         }
     }
 
-    public void Note(ShareMember member)
+    /// <returns>The row with all that this node knows of the member.</returns>
+    public ShareMember Note(ShareMember member)
     {
-        lock (_groups) _groups.GetValueOrDefault(member.Group)?.Note([member]);
+        lock (_groups)
+        {
+            if (!_groups.TryGetValue(member.Group, out var group)) return member;
+            group.Note([member]);
+            return group.Now(member);
+        }
     }
 
     /// <summary>Reads the groups anew, for rows that came before their table was watched.</summary>
@@ -51,12 +57,8 @@ internal sealed class ShareGroups(MqttBroker broker)
         }
     }
 
-    public Task WriteAsync(IReadOnlyList<ShareMember> members, bool awaitsPeers = false)
-    {
-        foreach (var member in members) Note(member);
-        return broker.Tables.WriteAsync(
-            [.. members.Select(member => MqttTables.Put(MqttTables.Shares, MqttTables.KeyOf(member), member, member.Left + HistoryMs))], awaitsPeers);
-    }
+    public Task WriteAsync(IReadOnlyList<ShareMember> members, bool awaitsPeers = false) => broker.Tables.WriteAsync(
+        [.. members.Select(Note).Select(member => MqttTables.Put(MqttTables.Shares, MqttTables.KeyOf(member), member, member.Left + HistoryMs))], awaitsPeers);
 
     /// <summary>Ends the shared subscriptions of a session that is not resumed.</summary>
     public Task EndAsync(StoredSession session) => WriteAsync(
@@ -107,74 +109,38 @@ internal sealed class ShareGroup(string filter, IClock clock)
     /// <summary>How many subscriptions of this node use it. Its owner guards this, and <see cref="Note"/>.</summary>
     public int Seats { get; set; }
 
+    public IEnumerable<ShareMember> All => _all.Values;
+
+    /// <summary>The rows of this list and of <see cref="Unsettled"/> may lack the latest progress, which <see cref="Now"/> has.</summary>
     public IReadOnlyList<ShareMember> Present => _recent.Item2;
+
+    /// <inheritdoc cref="ShareMember.Unsettled"/>
+    public IReadOnlyList<ShareMember> Unsettled { get; private set; } = [];
 
     public ShareMember Now(ShareMember member) => _all.GetValueOrDefault((member.Client, member.Since), member);
 
-    /// <summary>The ends of a member only move to earlier times, so the order in which its rows are noted does not matter.</summary>
     public void Note(IEnumerable<ShareMember> members)
     {
+        var hasChanged = false;
         foreach (var member in members)
         {
-            var known = Now(member);
-            _all = _all.SetItem((member.Client, member.Since), member with { Until = Min(known.Until, member.Until), Left = Min(known.Left, member.Left) });
+            var known = _all.GetValueOrDefault((member.Client, member.Since));
+            var merged = known is null ? member : member.MergedWith(known);
+            _all = _all.SetItem((member.Client, member.Since), merged);
+            hasChanged |= known is null || (known.Until, known.Left, known.Backlog?.IsSettled) != (merged.Until, merged.Left, merged.Backlog?.IsSettled);
         }
+
+        // Most rows only tell progress.
+        if (!hasChanged) return;
         var from = clock.NowMs - RecentMs;
         _all = _all.RemoveRange(_all.Where(each => each.Value.Left < from - ShareGroups.HistoryMs).Select(each => each.Key));
         _recent = new(from, [.. _all.Values.Where(member => !(member.Left <= from))]);
-
-        static double? Min(double? one, double? other) => one is null || other < one ? other : one;
+        Unsettled = ShareMember.Unsettled(_all.Values);
     }
 
     public string? Choose(Publication publication)
     {
         var (from, recent) = _recent;
         return ShareMember.Choose(publication.Version >= from ? recent : _all.Values, publication.Transaction!.Stamp, publication.Index);
-    }
-}
-
-/// <summary>The place of one connection in a shared subscription.</summary>
-internal sealed class ShareSeat(MqttBroker broker, ShareGroup group, string client)
-{
-    private ShareMember? _member;
-    private Task _writing = Task.CompletedTask;
-
-    public bool IsTaken => _member is not null && group.Now(_member).Until is null;
-
-    public bool Gets(Publication publication) => group.Choose(publication) == client;
-
-    /// <summary>Completes when messages come to this member.</summary>
-    public async Task TakeAsync(uint expirySeconds)
-    {
-        var member = _member = new ShareMember(group.Filter, client, broker.Self.Value, broker.Shares.Soon) { ExpirySeconds = expirySeconds };
-        ShareMember[] rows =
-            [.. group.Present.Where(each => each.Client == client && !(each.Left <= member.Since)).Select(each => each.Ended(member.Since)), member];
-        await (_writing = WriteAsync()).ConfigureAwait(false);
-        await Task.Delay((int)Math.Clamp(member.Since - broker.Clock.NowMs + 1, 0, 1000)).ConfigureAwait(false);
-
-        async Task WriteAsync()
-        {
-            await broker.WatchTablesAsync().ConfigureAwait(false);
-            await broker.Shares.WriteAsync(rows, awaitsPeers: true).ConfigureAwait(false);
-        }
-    }
-
-    /// <param name="expirySeconds">How long the subscription outlives the connection.</param>
-    public async Task LeaveAsync(uint expirySeconds)
-    {
-        try
-        {
-            await _writing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (_member is null) return;
-
-            // A durable member gets its share later, so it can stay until all nodes know.
-            var member = group.Now(_member) with { ExpirySeconds = expirySeconds };
-            await broker.Shares.WriteAsync([expirySeconds == 0
-                ? member.Ended(broker.Clock.NowMs) : member.Disconnected(broker.Shares.Soon)]).ConfigureAwait(false);
-        }
-        finally
-        {
-            broker.Shares.Close(group);
-        }
     }
 }

@@ -11,11 +11,12 @@ internal static class TableWatch
 {
     private static readonly TimeSpan InStepDeadline = TimeSpan.FromSeconds(10), Pause = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Follows what other nodes write: the connections that take a client id, and the members of shared subscriptions.</summary>
+    /// <summary>Follows what other nodes write: the connections that take a client id, their wills, and the members of shared subscriptions.</summary>
     public static async Task FollowAsync(MqttBroker broker, IDatabaseHandle database, CancellationToken stopping)
     {
         var after = database.Engine.Positions.Head;
         broker.Shares.Reload();
+        foreach (var row in broker.Tables.ReadWills().Where(row => row.SentWill is not null)) broker.CrossedWills.Note(row);
         while (true)
         {
             foreach (var transaction in (await LogWait.NextAsync(broker.Databases, database, after, 256 << 10, stopping).ConfigureAwait(false)).Transactions)
@@ -24,7 +25,11 @@ internal static class TableWatch
                 if (transaction.Stamp.Origin == broker.Self) continue;
                 foreach (var (change, _, _) in transaction.Changes.Where(logged => logged is { IsApplied: true, Change.Kind: ChangeKind.Put }))
                 {
-                    if (change.Table == MqttTables.Sessions && MqttTables.Parse<StoredSession>(change.Value) is { } session) broker.Notice(session);
+                    if (change.Table == MqttTables.Sessions && MqttTables.Parse<StoredSession>(change.Value) is { } session)
+                    {
+                        if (session.SentWill is null) broker.Notice(session);
+                        else broker.CrossedWills.Note(session);
+                    }
                     else if (change.Table == MqttTables.Shares && MqttTables.Parse<ShareMember>(change.Value) is { } member) broker.Shares.Note(member);
                 }
             }
@@ -37,14 +42,17 @@ internal static class TableWatch
         var startedAt = broker.Clock.NowMs;
         var left = broker.Tables.ReadOwn<StoredSession>(MqttTables.Sessions).FindAll(row => row.IsConnected || row.Will is not null);
         var seats = broker.Tables.ReadOwn<ShareMember>(MqttTables.Shares).FindAll(member => member.Until is null && member.Since < startedAt);
+
+        // The wills of other nodes may concern clients that were here before the start.
+        await broker.WatchTablesAsync().ConfigureAwait(false);
         if (left.Count + seats.Count == 0) return;
         await broker.StartAsync().ConfigureAwait(false);
-        await broker.WatchTablesAsync().ConfigureAwait(false);
 
         // The clients may be connected to other nodes by now, and then their wills are void.
         var until = Environment.TickCount64 + InStepDeadline.TotalMilliseconds;
         while (broker.Tables.Peers.Any(peer => !peer.InStep) && Environment.TickCount64 < until) await Task.Delay(Pause, stopping).ConfigureAwait(false);
-        var open = broker.Tables.ReadOwn<ShareMember>(MqttTables.Shares).Intersect(seats);
+        var open = broker.Tables.ReadOwn<ShareMember>(MqttTables.Shares).Where(member => member.Until is null)
+            .IntersectBy(seats.Select(MqttTables.KeyOf), MqttTables.KeyOf);
         await broker.Shares.WriteAsync([.. open.Select(member => member.Disconnected(broker.Shares.Soon))]).ConfigureAwait(false);
         foreach (var row in left)
         {

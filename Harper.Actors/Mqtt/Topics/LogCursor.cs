@@ -65,6 +65,12 @@ internal sealed class LogCursor : IDisposable
 
     public bool IsUpToDate => _isFed && _held.Count == 0;
 
+    /// <summary>Where the log no longer reaches back to the place, it goes on with the rest instead of failing.</summary>
+    public bool TakesWhatIsLeft { get; init; }
+
+    /// <summary>It has done so.</summary>
+    public bool HasMissed { get; private set; }
+
     public bool IsUnused => _interests.Count == 0;
 
     public bool Follows(TopicFilter filter) => _interests.ContainsKey(filter.Text);
@@ -134,7 +140,8 @@ internal sealed class LogCursor : IDisposable
     {
         var database = _feed.Database;
         var stretch = database.ReadEvents(_after, StretchBytes);
-        if (!_place.IsWithin(database.Engine.Positions)) throw TopicFeed.LogIsShort();
+        HasMissed |= !_place.IsWithin(database.Engine.Positions);
+        if (HasMissed && !TakesWhatIsLeft) throw TopicFeed.LogIsShort();
 
         // The feed knows nothing of what the subscriber has had at another node, so such a subscriber reads by itself until this node has all of that.
         if (stretch.Transactions.IsEmpty)
@@ -165,6 +172,7 @@ internal sealed class LogCursor : IDisposable
             _isAhead = _isAhead && !routed.End.Seen.Covers(_place.Seen);
             if (fetched is not null || !page.Entries.IsEmpty) Hold(page.Entries);
             else _isFed = !_isAhead && _feed.TryJoin(_listener, _after);
+            HasMissed |= page.HasGap;
             if (page.HasGap) _listener.Wake();
         }
         catch (OperationError failure)

@@ -27,6 +27,9 @@ internal sealed class Publication
     private readonly bool _isBare;
     private readonly byte[]?[] _heads = new byte[12][];
     private EncodedRecord? _record;
+
+    /// <summary>The bytes of a JSON object as they were published to the general broker; empty: the record makes the payload.</summary>
+    private ReadOnlyMemory<byte> _sent;
     private Task? _reading;
     private object? _payload;
 
@@ -34,7 +37,7 @@ internal sealed class Publication
     public Publication(MqttBroker broker, TopicTable table, string topic, EncodedRecord record, double version, ReadOnlySpan<byte> properties)
     {
         (Table, Topic, _record, Version, IsRetained, Counts) = (table, topic, record, version, true, broker.Meter.Of(table));
-        Properties = PacketCodec.Load(properties);
+        _sent = SentOf(Properties = PacketCodec.Load(properties));
     }
 
     /// <param name="before">The place before the transaction.</param>
@@ -47,11 +50,11 @@ internal sealed class Publication
         {
             var message = Message.Of(change.Value);
             (Properties, IsRetained, _isBare) = (PacketCodec.Load(message.Properties.Span), message.IsNote, message.IsBare);
-            if (!message.IsNote) _record = message.Payload;
+            if (!message.IsNote) (_record, _sent) = (message.Payload, SentOf(Properties));
             return;
         }
         IsRetained = true;
-        if (NoteAt(transaction, index + 1, change) is { } note) Properties = PacketCodec.Load(note.Span);
+        if (NoteAt(transaction, index + 1, change) is { } note) _sent = SentOf(Properties = PacketCodec.Load(note.Span));
         if (change.Kind == ChangeKind.Put && IsSelfContained(change.Value)) _record = Placement.Hide(change.Value, Shapes);
         NeedsReading = transaction.Found is not null || transaction.Stamp.Origin != broker.Self || (_record is null && change.Kind != ChangeKind.Delete);
     }
@@ -84,6 +87,9 @@ internal sealed class Publication
 
     /// <summary>The record was deleted before it could be read, and that delete follows in the log.</summary>
     public bool IsGone { get; private set; }
+
+    /// <summary>It tells that there is no record. Known after <see cref="ReadAsync"/>.</summary>
+    public bool IsDelete => _record is null && _sent.IsEmpty;
 
     public LogPlace Before => field ??= Index == 0 ? _beforeTransaction! : _beforeTransaction!.After(Transaction!, Index - 1);
 
@@ -120,6 +126,8 @@ internal sealed class Publication
     /// <summary>The payload for a role; null: the role may read nothing of it.</summary>
     public ReadOnlyMemory<byte>? PayloadFor(TablePermission permission)
     {
+        if (!_sent.IsEmpty && permission.Attributes is null) return _sent;
+
         // Clients of a general broker expect the empty payload of the standard, those of a table the original's.
         if (_record is not { } record) return Table.Path.Length == 0 ? ReadOnlyMemory<byte>.Empty : Null;
         if (permission.Attributes is null) return (ReadOnlyMemory<byte>)(_payload ??= Payloads.Of(record, _isBare));
@@ -143,6 +151,9 @@ internal sealed class Publication
         _heads[(qos * 4) + (retain
             ? 2 : 0) + (version == MqttProtocolVersion.V500 ? 1 : 0)] ??= PacketCodec.Head(version, Packet(qos, retain, payload)).ToArray();
 
+    private static ReadOnlyMemory<byte> SentOf(MqttPublishPacket? properties) =>
+        properties is null ? default : properties.Payload.IsSingleSegment ? properties.Payload.First : properties.Payload.ToArray();
+
     private static ReadOnlyMemory<byte>? NoteAt(LoggedTransaction transaction, int index, in Change of) =>
         index < transaction.Changes.Length && transaction.Changes[index] is { IsMessage: true, Change: var next } && next.Key == of.Key
             && next.Table == of.Table
@@ -156,13 +167,15 @@ internal sealed class Publication
     {
         var change = Transaction!.Changes[Index].Change;
         var found = Transaction.Found?[Index];
-        var showsOwn = IsSelfContained(change.Value) && (Transaction.Found is null
+        var isOwn = Transaction.Found is null
             ? Transaction.Stamp.Origin == broker.Self || !IsMergedLast(broker, change.Key)
-            : found is not null && (IsAlone(found) || RoutedFeed.IsPassing(found, Transaction.Stamp, Before.Seen)));
+            : found is not null && (IsAlone(found) || RoutedFeed.IsPassing(found, Transaction.Stamp, Before.Seen));
+        var showsOwn = isOwn && IsSelfContained(change.Value);
         if (showsOwn && change.Kind != ChangeKind.Patch) return;
+        if (!isOwn && Table.Path.Length == 0) _sent = SentOf((await RetainedNow.ReadAsync(broker, Table, change.Key).ConfigureAwait(false)).Properties);
         _record = found is null || !IsSelfContained(found.Value) ? await FetchAsync(broker, Table, change.Key).ConfigureAwait(false)
             : new VisibleRecords(broker.Clock.NowMs).TrySee(Table.Definition, change.Key, found, out var seen) ? seen.Record : null;
-        IsGone = _record is null && change.Kind != ChangeKind.Delete;
+        IsGone = IsDelete && change.Kind != ChangeKind.Delete;
         if (!showsOwn || _record is not { } now) return;
         var patch = Placement.Hide(change.Value, Shapes);
         var plain = RecordBuilder.Only(patch, name => RecordReader.TryFind(patch, name, out var value) && !Counter.TryReadAdd(value, out _), Shapes);

@@ -113,7 +113,7 @@ internal sealed class RetainedWalk(MqttBroker broker, Caller caller, TopicFilter
         {
             if (space.TopicOf(table, record.Key) is not { } topic || !filter.Matches(topic)) return;
             found.Add((record.Copy(), topic, view.ReadProperties(definition, record).ToArray()));
-            bytes += PartialRow.Weight(record.Record) + 256;
+            bytes += PartialRow.Weight(record.Record) + found[^1].Item3.Length + 256;
         }
     }
 }

@@ -1,0 +1,70 @@
+using System.Collections.Immutable;
+using Harper.Actors.Mqtt.Stored;
+using Harper.Actors.Mqtt.Topics;
+using Harper.Core.Identity;
+using Harper.Core.Messages;
+using Harper.Core.Mqtt;
+using Harper.Core.Rest;
+
+namespace Harper.Actors.Mqtt.Clients;
+
+/// <summary>One reading of the backlog that a member of a shared subscription has left, from its places to the end of its time.</summary>
+internal sealed class Inheritance : IDisposable
+{
+    /// <summary>How long after a member's end one of its messages may still be on its way: to the disk, or over a link that has stalled unnoticed.</summary>
+    private const double StoringMs = 2000, TravellingMs = 60_000;
+
+    private readonly HashSet<DeliveryName> _done;
+    private readonly HashSet<DeliveryName>? _only;
+
+    /// <summary>For each origin, the version after which a log has nothing of the member's time. It spares reading what was logged long after that.</summary>
+    private readonly Dictionary<LogCursor, EventId> _ends = [];
+
+    public Inheritance(MqttBroker broker, Subscription heir, ShareMember former, Action wake)
+    {
+        var backlog = former.Backlog!;
+        (Heir, Former, Unopened, _done, _only) = (heir, former, backlog.Places, [.. backlog.Done], backlog.Only?.ToHashSet());
+        var goneMs = broker.Clock.NowMs - former.Left;
+        IsLast = goneMs > (broker.Tables.Peers.Count == 0 ? StoringMs : TravellingMs);
+
+        // The log of a database sorts before its routed tables.
+        foreach (var (name, place) in backlog.Places.OrderBy(each => each.Key, StringComparer.Ordinal))
+        {
+            var parts = name.Split('/', 2);
+            var database = new DatabaseName(parts[0]);
+            if (broker.Databases.Find(database) is null) continue;
+            Unopened = Unopened.Remove(name);
+            IsLast &= broker.PeersOf(database).All(peer => peer.InStep);
+            var routed = parts.Length > 1 && broker.Space.Find(database, new TableName(parts[1])) is { } table ? broker.RoutedOf(table) : null;
+            if ((parts.Length > 1 && routed is null) || broker.Feed(database, routed) is not { } feed) continue;
+            if (routed is not null && Cursors.Find(each => each.Name == parts[0]) is { } log) log.Leaves = log.Leaves.Add(routed.Table.Name);
+            Cursors.Add(new LogCursor(broker, feed, LogPlace.Parse(place), topic => heir.Filter.Matches(topic), wake) { TakesWhatIsLeft = true });
+            Cursors[^1].Follow(heir.Filter);
+            if (routed is null && feed.Database.Engine.Positions is var positions && positions.UnorderedTo <= Cursors[^1].Place.Position)
+                _ends[Cursors[^1]] = new(positions.CopyVector.ToImmutableDictionary(each => each.Key, each => Math.Min(each.Value, former.Left!.Value)));
+        }
+        IsLast &= Unopened.IsEmpty;
+    }
+
+    public Subscription Heir { get; }
+
+    public ShareSeat Seat => Heir.Share!;
+
+    public ShareMember Former { get; }
+
+    public List<LogCursor> Cursors { get; } = [];
+
+    /// <summary>The places in databases that this node does not serve now.</summary>
+    public ImmutableDictionary<string, string> Unopened { get; }
+
+    /// <summary>This node had all messages of the member's time when the reading began, so no further one is needed.</summary>
+    public bool IsLast { get; }
+
+    public bool IsRead =>
+        Cursors.TrueForAll(cursor => cursor.IsUpToDate || (_only is null && _ends.TryGetValue(cursor, out var end) && cursor.Place.Seen.Covers(end)));
+
+    public bool Has(Publication publication, DeliveryName name) => !_done.Contains(name) && (_only?.Contains(name)
+        ?? (publication.Version >= Former.Backlog!.From && publication.Version < Former.Left && Seat.Group.Choose(publication) == Former.Client));
+
+    public void Dispose() => Cursors.ForEach(cursor => cursor.Dispose());
+}

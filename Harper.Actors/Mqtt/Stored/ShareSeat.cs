@@ -1,0 +1,90 @@
+using Harper.Actors.Mqtt.Topics;
+using Harper.Core.Mqtt;
+
+namespace Harper.Actors.Mqtt.Stored;
+
+/// <summary>The place of one connection in a shared subscription.</summary>
+/// <param name="isResumed">The session had the subscription before this connection.</param>
+internal sealed class ShareSeat(MqttBroker broker, ShareGroup group, string client, bool isResumed)
+{
+    /// <inheritdoc cref="ShareBacklog.From"/>
+    private double? _from = isResumed ? ShareMember.ResumedFrom(group.All, client, broker.Clock.NowMs) : null;
+    private ShareMember? _member;
+    private Task _writing = Task.CompletedTask;
+
+    public ShareGroup Group => group;
+
+    public bool IsTaken => _member is not null && group.Now(_member).Until is null;
+
+    /// <summary>What the connection had not acknowledged when its actor looked last.</summary>
+    public ShareBacklog Progress { get; set; } = new(0);
+
+    /// <summary>The row of a seat that was taken, with that progress.</summary>
+    public ShareMember Row => group.Now(_member!).After(Progress);
+
+    public bool Gets(Publication publication) => publication.Version >= _from && group.Choose(publication) == client;
+
+    public bool IsHeir(double now) => _member is not null && ShareMember.Heir(group.Present, now)?.Is(_member) == true;
+
+    /// <summary>Completes when messages come to this member.</summary>
+    public async Task TakeAsync(uint expirySeconds, ShareBacklog progress)
+    {
+        var since = broker.Shares.Soon;
+        Progress = progress with { From = _from ??= since };
+        var member = _member = new ShareMember(group.Filter, client, broker.Self.Value, since) { ExpirySeconds = expirySeconds, Backlog = Progress };
+        ShareMember[] rows = [member, .. group.Present.Where(each => each.Client == client && !(each.Left <= since)).Select(each => each.Ended(since))];
+        await WriteAsync(rows, awaitsPeers: true).ConfigureAwait(false);
+        await UntilAsync(since).ConfigureAwait(false);
+    }
+
+    /// <summary>Writes progress. If that fails, an heir only begins at an earlier place.</summary>
+    public void Store(ShareMember[] rows)
+    {
+        if (rows.Length > 0) _ = WriteAsync(rows, awaitsPeers: false);
+    }
+
+    /// <summary>Ends the members that this one replaces, so that their messages come to it while the log has them.</summary>
+    public void EndAbandoned(double now) =>
+        Store([.. group.Unsettled.Where(each => each.IsReplacedBy(_member!, now)).Select(each => each.Ended(now))]);
+
+    /// <summary>Completes when messages go to the other members.</summary>
+    public async Task UnsubscribeAsync()
+    {
+        await LeaveAsync(expirySeconds: 0).ConfigureAwait(false);
+        if (_member is not null) await UntilAsync(group.Now(_member).Left ?? 0).ConfigureAwait(false);
+    }
+
+    /// <param name="expirySeconds">How long the subscription outlives the connection.</param>
+    public async Task LeaveAsync(uint expirySeconds)
+    {
+        try
+        {
+            if (_member is null) return;
+
+            // A member stays until all others know of its end, since they pass over what they take for its share. That is part of its backlog.
+            var (member, now, soon) = (Row with { ExpirySeconds = expirySeconds }, broker.Clock.NowMs, broker.Shares.Soon);
+            var isAlone = !group.Present.Any(each => each.Client != client && !(each.Left <= now));
+            await WriteAsync([expirySeconds > 0 ? member.Disconnected(soon) : member.Ended(isAlone ? now : soon)], awaitsPeers: false).ConfigureAwait(false);
+        }
+        finally
+        {
+            broker.Shares.Close(group);
+        }
+    }
+
+    private Task UntilAsync(double time) => Task.Delay((int)Math.Clamp(time - broker.Clock.NowMs + 1, 0, 1000));
+
+    /// <summary>The group knows the rows at once, and the table gets them in the order of the calls.</summary>
+    private Task WriteAsync(ShareMember[] rows, bool awaitsPeers)
+    {
+        foreach (var row in rows) broker.Shares.Note(row);
+        return _writing = AfterAsync(_writing);
+
+        async Task AfterAsync(Task before)
+        {
+            await before.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await broker.WatchTablesAsync().ConfigureAwait(false);
+            await broker.Shares.WriteAsync(rows, awaitsPeers).ConfigureAwait(false);
+        }
+    }
+}

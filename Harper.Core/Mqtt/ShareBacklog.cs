@@ -1,0 +1,26 @@
+using System.Collections.Immutable;
+
+namespace Harper.Core.Mqtt;
+
+/// <summary>What a member of a shared subscription has not acknowledged, as places in the logs. Another goes on from there when it has left.</summary>
+/// <param name="From">The version from which on the session has been a member. All its connections have the same.</param>
+internal sealed record ShareBacklog(double From)
+{
+    /// <summary>Rises with each write, so that the order in which rows arrive does not matter.</summary>
+    public long Step { get; init; }
+
+    /// <summary>By database: the place in the log before which nothing is left.</summary>
+    public ImmutableDictionary<string, string> Places { get; init; } = ImmutableDictionary<string, string>.Empty;
+
+    /// <summary>What was acknowledged after those places.</summary>
+    public ImmutableArray<DeliveryName> Done { get; init; } = [];
+
+    /// <summary>Not null: no other messages are meant. They were under way to a client when it unsubscribed, and it left without acknowledging them.</summary>
+    public ImmutableArray<DeliveryName>? Only { get; init; }
+
+    public bool IsSettled => Step == long.MaxValue;
+
+    public ShareBacklog Settled() => new(From) { Step = long.MaxValue };
+
+    public ShareBacklog After(ShareBacklog progress) => IsSettled ? this : this with { Step = Step + 1, Places = progress.Places, Done = progress.Done };
+}

@@ -1,0 +1,139 @@
+using Harper.Tests.Support;
+using MQTTnet.Packets;
+using Xunit;
+using static Harper.Tests.Mqtt.MqttProbe;
+
+namespace Harper.Tests.Mqtt;
+
+/// <summary>What a connection leaves behind on one node, and what comes after it on another: wills, and the jobs of shared subscriptions.</summary>
+public sealed class TakeOverSpecs(BrokerClusterSpecs.Pair pair) : IClassFixture<BrokerClusterSpecs.Pair>
+{
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task The_will_of_a_device_that_moves_should_come_before_what_it_publishes_at_the_new_node(bool retain)
+    {
+        using var watcher = await ConnectAsync(pair.B.Address);
+        for (var round = 0; round < 5; round++)
+        {
+            var name = $"pump-{retain}-{round}";
+            await watcher.SubscribeAsync(name);
+            using var old = await DeviceAsync(pair.A, name, retain);
+            await UntilKnownAsync(name);
+            using var moved = await DeviceAsync(pair.B, name, retain);
+            await moved.PublishAsync(name, "online", retain);
+            Assert.Equal([$"{name} offline", $"{name} online"], await watcher.HearAsync(2));
+            await moved.LeaveAsync();
+        }
+    }
+
+    [Fact]
+    public async Task A_node_that_hears_late_of_a_successor_should_publish_only_the_wills_that_overwrite_nothing()
+    {
+        using var watcher = await ConnectAsync(pair.B.Address);
+        await watcher.SubscribeAsync("late/#");
+        using var talking = await DeviceAsync(pair.A, "late/talking");
+        using var silent = await DeviceAsync(pair.A, "late/silent");
+        await PauseAsync();
+        using var talkingOn = await ConnectAsync(pair.B.Address, Hello("late/talking"));
+        using var silentOn = await ConnectAsync(pair.B.Address, Hello("late/silent"));
+        await talkingOn.PublishAsync("late/talking", "online", retain: true);
+        await ResumeAsync();
+        Assert.Equal(["late/talking online", "late/silent offline"], await watcher.HearAsync(2));
+        await UntilRetainedAsync("late/talking", "online");
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_will_that_went_out_while_its_node_was_cut_off_should_give_way_to_what_the_successor_had_published(bool restarts)
+    {
+        var name = $"cut-{restarts}";
+        using var old = await DeviceAsync(pair.A, name);
+        await PauseAsync();
+        using var moved = await DeviceAsync(pair.B, name);
+        await moved.PublishAsync(name, "online", retain: true);
+        await moved.PublishAsync(name, """{"id": "busy"}""", retain: true);
+        old.Dispose();
+        await Wait.UntilAsync(async () => await RetainedAsync(pair.A, name) == "offline", "the will is out");
+        if (restarts)
+        {
+            await pair.A.StopAsync();
+            await pair.A.StartAgainAsync();
+        }
+        await ResumeAsync();
+        await UntilRetainedAsync(name, """{"id": "busy"}""");
+        await moved.LeaveAsync();
+    }
+
+    [Fact]
+    public async Task The_jobs_of_workers_whose_node_has_stopped_should_go_to_workers_of_another_node_each_once()
+    {
+        using var writer = await ConnectAsync(pair.B.Address);
+        using var clean = await ConnectAsync(pair.A.Address);
+        using var durable = await ConnectAsync(pair.A.Address, Hello("durable-worker", expiry: 1));
+        foreach (var worker in (MqttProbe[])[clean, durable]) await worker.SubscribeAsync("$share/g/rollout");
+        await writer.PublishAllAsync(Enumerable.Range(0, 60).Select(number => Message("rollout", $"{number}")));
+        List<string> heard = [.. await clean.HearAsync(5), .. await durable.HearAsync(5)];
+
+        // The answer to a ping shows that the node has the acknowledgements before it.
+        foreach (var worker in (MqttProbe[])[clean, durable])
+        {
+            await worker.SendAsync(MqttPingReqPacket.Instance);
+            await worker.NextAsync<MqttPingRespPacket>();
+        }
+        await pair.A.StopAsync();
+        await pair.A.StartAgainAsync();
+        using var heir = await ConnectAsync(pair.B.Address);
+        await heir.SubscribeAsync("$share/g/rollout");
+        heard.AddRange(await heir.HearAsync(50));
+        Assert.Equal(Enumerable.Range(0, 60).Select(number => $"rollout {number}").Order(), heard.Order());
+        await ResumeAsync();
+    }
+
+    private static Task<MqttProbe> DeviceAsync(TestNode node, string name, bool retain = true)
+    {
+        var hello = Hello(name);
+        (hello.WillFlag, hello.WillTopic, hello.WillMessage, hello.WillRetain) = (true, name, "offline"u8.ToArray(), retain);
+        return ConnectAsync(node.Address, hello);
+    }
+
+    /// <summary>Null: the topic has no retained value.</summary>
+    private static async Task<string?> RetainedAsync(TestNode node, string topic)
+    {
+        using var reader = await ConnectAsync(node.Address);
+        var end = $"{Guid.NewGuid():N}";
+        await reader.SubscribeAsync(topic);
+        await reader.SubscribeAsync(end);
+        await reader.PublishAsync(end, "");
+        return await reader.HearAsync() is var first && first.Topic == topic ? TextOf(first) : null;
+    }
+
+    private Task UntilRetainedAsync(string topic, string value) => Wait.UntilAsync(
+        async () => await RetainedAsync(pair.A, topic) == value && await RetainedAsync(pair.B, topic) == value, $"both nodes retain {value}");
+
+    private Task UntilKnownAsync(string client) => Wait.UntilAsync(
+        async () => (await pair.B.CallAsync(new { operation = "sql", sql = $"SELECT id FROM hdb_mqtt.session WHERE state LIKE '%{client}%'" }))
+            .GetArrayLength() > 0, "the other node knows the connection");
+
+    private async Task PauseAsync()
+    {
+        await pair.A.CallAsync(new { operation = "pause_link", hostname = "*" });
+        await Wait.UntilAsync(
+            async () => $"{await pair.B.CallAsync(new { operation = "cluster_status" })}".Contains("pausedBy", StringComparison.Ordinal), "the link is paused");
+    }
+
+    /// <summary>Ends when messages and sessions cross in both directions.</summary>
+    private async Task ResumeAsync()
+    {
+        await pair.A.CallAsync(new { operation = "resume_link", hostname = "*" });
+        foreach (var (from, to) in ((TestNode, TestNode)[])[(pair.A, pair.B), (pair.B, pair.A)])
+        {
+            var name = $"{Guid.NewGuid():N}";
+            using var client = await ConnectAsync(from.Address, Hello(name, expiry: 1000));
+            await client.PublishAsync(name, "1", retain: true);
+            var session = new { operation = "sql", sql = $"SELECT id FROM hdb_mqtt.session WHERE state LIKE '%{name}%'" };
+            await Wait.UntilAsync(async () => await RetainedAsync(to, name) == "1" && (await to.CallAsync(session)).GetArrayLength() > 0, "the link carries");
+        }
+    }
+}
