@@ -15,6 +15,8 @@ public sealed class ReplicationWishSpecs(Reports reports)
     [InlineData("context.replicatedConfirmation = 2; await Parcel.put('p', {}); await transaction.commit(context)")]
     [InlineData("await transaction({ replicatedConfirmation: 2 }, () => Parcel.put('p', {}))")]
     [InlineData("context.replicatedConfirmation = 2; await transaction(() => Parcel.put('p', {}))")]
+    [InlineData("context.replicatedConfirmation = 2; await server.operation({ operation: 'upsert', table: 'Parcel', records: [{ id: 'p' }] })")]
+    [InlineData("context.replicatedConfirmation = 2; await server.operation({ operation: 'sql', sql: `INSERT INTO Parcel (id) VALUES ('p')` })")]
     [InlineData("context.replicatedConfirmation = 2; await transaction.checked(() => Parcel.put('p', {}))")]
     public async Task A_confirmation_that_cannot_come_should_fail_the_write_as_that_of_the_header_does(string code)
     {

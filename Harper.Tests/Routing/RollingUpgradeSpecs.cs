@@ -21,7 +21,8 @@ public sealed class RollingUpgradeSpecs : IAsyncDisposable
         [NotRouting] = ["spread"], ["c4f62f0"] = ["ordinary"], ["edfe713"] = ["ordinary", "spread"], ["355cc100"] = ["ordinary", "spread", "agreed"],
     };
 
-    private readonly string _prefix = Loopback.TakePrefix();
+    /// <summary>The first release dials from its own address only where an original does.</summary>
+    private readonly string _prefix = LongRun.IsOn ? Loopback.TakePrefixForOriginals() : Loopback.TakePrefix();
     private readonly List<TestNode> _nodes = [];
 
     /// <summary>The <c>harper.dll</c> of the release; null: there is none.</summary>

@@ -1,8 +1,10 @@
 // `server`.
 const { contentTypes, warn } = require('harper/declarations');
 const { HarperError, absent } = require('harper/errors');
-const { contextOf } = require('harper/transactions');
+const { contextOf, wishesOf } = require('harper/transactions');
 const { decode, encodeOperation } = require('harper/values');
+
+const WRITES = ['insert', 'update', 'upsert', 'delete', 'transaction', 'sql'];
 
 const handlers = [];
 const textOf = (value) => (value == null ? undefined : String(value));
@@ -31,7 +33,8 @@ const server = {
 
 	async operation(body, given, authorize) {
 		const context = contextOf(given);
-		const [status, answer] = decode(await host.operation(encodeOperation(body), authorize ? (context.user?.username ?? '') : undefined));
+		const wished = WRITES.includes(body?.operation) && wishesOf(context) ? { ...wishesOf(context), ...body } : body;
+		const [status, answer] = decode(await host.operation(encodeOperation(wished), authorize ? (context.user?.username ?? '') : undefined));
 		context.transaction?.resetReadSnapshot();
 		if (status >= 400) throw new HarperError(status, String(answer.error));
 		return answer;
