@@ -91,6 +91,35 @@ public sealed class TakeOverSpecs(BrokerClusterSpecs.Pair pair) : IClassFixture<
         await ResumeAsync();
     }
 
+    [Fact]
+    public async Task Jobs_should_pass_on_and_a_crossed_will_should_give_way_in_a_spread_table_too()
+    {
+        await pair.A.CallAsync(new { operation = "set_residency", table = "Spread", residency = new { nodes = (string[])[pair.A.Address, pair.B.Address] } });
+        foreach (var node in (TestNode[])[pair.A, pair.B])
+        {
+            var status = new { operation = "residency_status", table = "Spread" };
+            await Wait.UntilAsync(async () => $"{await node.RunAsync(status)}".Contains("in place", StringComparison.Ordinal), "the table is routed");
+        }
+        using var first = await ConnectAsync(pair.A.Address);
+        await first.SubscribeAsync("$share/g/Spread/jobs/+");
+        await first.PublishAllAsync([Message("Spread/jobs/a", "1"), Message("Spread/jobs/b", "2", retain: true)]);
+        await first.LeaveAsync();
+        using var heir = await ConnectAsync(pair.B.Address);
+        await heir.SubscribeAsync("$share/g/Spread/jobs/+");
+        Assert.Equal(["Spread/jobs/a 1", "Spread/jobs/b 2"], (await heir.HearAsync(2)).Order());
+
+        using var old = await DeviceAsync(pair.A, "Spread/pump");
+        await PauseAsync();
+        using var moved = await DeviceAsync(pair.B, "Spread/pump");
+        await moved.PublishAsync("Spread/pump", "online", retain: true);
+        old.Dispose();
+        var told = new { operation = "sql", sql = "SELECT id FROM hdb_mqtt.session WHERE state LIKE '%sentWill%Spread/pump%'" };
+        await Wait.UntilAsync(async () => (await pair.A.CallAsync(told)).GetArrayLength() > 0, "the will is out");
+        await ResumeAsync();
+        await UntilRetainedAsync("Spread/pump", "online");
+        await moved.LeaveAsync();
+    }
+
     private static Task<MqttProbe> DeviceAsync(TestNode node, string name, bool retain = true)
     {
         var hello = Hello(name);
