@@ -27,7 +27,7 @@ public static partial class CellCoercion
     {
         var isText = isQuoted && rules.QuotedIsText;
         if (rules.IsGuarded && FormulaGuard.IsOn(cell)) (cell, isText) = (cell[1..], true);
-        else if (cell is ['=', '"', .. var formula, '"'] && !formula.Contains('"', StringComparison.Ordinal))
+        else if (!rules.IsOfSheet && cell is ['=', '"', .. var formula, '"'] && !formula.Contains('"', StringComparison.Ordinal))
         {
             // ="007": programs write a text this way so that a spreadsheet does not turn it into a number.
             if (rules.IsTold) Write(json, formula, rules with { QuotedIsText = true }, isQuoted: true);
@@ -78,7 +78,7 @@ public static partial class CellCoercion
     {
         if (rules.Type is null or "Any" or "String" or "ID" || IsNull(cell, rules, isQuoted && rules.QuotedIsText)) return null;
         if (rules.IsGuarded) cell = FormulaGuard.Remove(cell);
-        if (rules.IsTold && cell is ['=', '"', .. var formula, '"']) cell = formula;
+        if (rules.IsTold && !rules.IsOfSheet && cell is ['=', '"', .. var formula, '"']) cell = formula;
         if (rules.Type == "Date" && rules.Dates == DateOrder.Unknown && SpelledDate.IsUnclear(cell))
             return $"'{cell}' may have the day or the month first: say which with 'dates': 'dmy' or 'mdy'";
         if (ToldTypes.IsNumber(rules.Type) && SpelledNumber.Read(cell) is not NumberMarks.None and var marks && !rules.IsClear(marks)) return Unclear(cell);

@@ -40,6 +40,9 @@ public readonly record struct CellRules
     /// <summary>Texts have a <see cref="FormulaGuard"/>, which is removed.</summary>
     internal bool IsGuarded { get; init; }
 
+    /// <summary>The cells come from a workbook, where <c>="007"</c> in a text is no formula.</summary>
+    internal bool IsOfSheet { get; init; }
+
     public char DecimalMark => HasDecimalCommas ? ',' : '.';
 
     /// <summary>Whether a number with such marks can be read in one way only.</summary>

@@ -26,7 +26,10 @@ public sealed record CsvReading(CsvColumns Columns, ImmutableArray<CellRules> Ru
 
     /// <summary>How the columns are read while only the header is known.</summary>
     public static CsvReading First(CsvColumns columns, TableDefinition table, CsvLayout layout, LoadOptions options) =>
-        new(columns, [.. columns.All.Select(column => new CellRules { Type = column.Type, IsTold = column.IsTold, Nulls = options.Nulls, IsGuarded = layout.IsGuarded })])
+        new(columns, [.. columns.All.Select(column => new CellRules
+        {
+            Type = column.Type, IsTold = column.IsTold, Nulls = options.Nulls, IsGuarded = layout.IsGuarded, IsOfSheet = options.IsOfSheet,
+        })])
         {
             Separator = layout.Separator,
             GenerateKeys = options.GenerateKeys,

@@ -51,6 +51,9 @@ public sealed record LoadOptions
     /// <summary>Whether a row that equals the header is a record; null: <see cref="RepeatedHeader"/> decides.</summary>
     internal bool? KeepsRepeatedHeader { get; init; }
 
+    /// <inheritdoc cref="CellRules.IsOfSheet"/>
+    internal bool IsOfSheet { get; init; }
+
     public static LoadOptions Parse(FieldCheck check) => new()
     {
         Encoding = TextEncodings.Parse(check),

@@ -202,7 +202,7 @@ public sealed class WorkbookSpecs(CommandNode fixture) : IClassFixture<CommandNo
     {
         await ImportAsync(fixture.Write("odd.json", """
             [{"id":2652958349066240,"a":"","b":"\u001b_x0041_\r","c":"n/a","d":-4111111111111111,"e":"4111111111111111"},
-             {"id":9007199254740993,"a":null,"b":" \t","c":2,"d":1e300,"e":"NULL"}]
+             {"id":9007199254740993,"a":null,"b":" \t","c":2,"d":1e300,"e":"=\"007\""}]
             """));
         await ExportAsync("odd", fixture.Folder.Below("odd_again.xlsx"));
         await ImportAsync(fixture.Folder.Below("odd_again.xlsx"));

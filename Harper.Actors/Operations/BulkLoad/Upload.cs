@@ -85,7 +85,7 @@ internal sealed class Upload
         if (Sheet is null && sheet.Name is not null) throw OperationError.Bad("'sheet' is for Excel workbooks, and the file is none: leave it out");
         if (Sheet is not null)
         {
-            options = options with { Encoding = "utf-8", Separator = ',', Decimal = options.Decimal ?? '.' };
+            options = options with { Encoding = "utf-8", Separator = ',', Decimal = options.Decimal ?? '.', IsOfSheet = true };
             options = options with { QuotedIsText = options.QuotedIsText ?? true, IsGuarded = options.IsGuarded ?? false };
         }
         var (path, key) = Sheet is null ? (FilePath, _key) : (saved, _sheetKey);
