@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Streams;
 using Akka.Streams.Stage;
 using Harper.Actors.Databases;
+using Harper.Core;
 using Harper.Core.Commit;
 using Harper.Core.Sessions;
 
@@ -59,7 +60,8 @@ internal sealed class ApplyStage(IDatabaseHandle database, int maxInFlight, long
 
         private void Start()
         {
-            while (!_failed && _waiting.Count > 0 && _inFlight.Count < _maxInFlight && (_inFlightBytes < _maxBytes || _inFlight.Count == 0))
+            while (!_failed && _waiting.Count > 0 && !Threshold.TransactionsInFlight.IsReached(_inFlight.Count, _maxInFlight)
+                && (_inFlightBytes < _maxBytes || _inFlight.Count == 0))
             {
                 var item = _waiting.Dequeue();
                 _inFlight.Enqueue((item.Request is { } request ? _database.CommitForWritersTurnAsync(request) : null, item));

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Harper.Actors.Dispatch;
+using Harper.Core;
 using Harper.Core.Commit;
 using Harper.Core.Transactions;
 
@@ -91,7 +92,7 @@ internal sealed class CommitQueue(CommitSettings settings, LocalWriteGate? gate 
         if (gate is not null) gate.Released += () => Wake(here: false);
     }
 
-    private static bool IsSmallWrite(CommitRequest request) => request is CommitRequest.Local { Bytes: <= SmallBytes };
+    private static bool IsSmallWrite(CommitRequest request) => request is CommitRequest.Local && !Threshold.SmallWrite.IsExceeded(request.Bytes, SmallBytes);
 
     private bool IsLeftAsErrand(CommitRequest request) => request is CommitRequest.Remote && Errands.OfThread is { } errands && errands.TryAdd(_errand ??= WakeForMessage);
 
@@ -130,7 +131,8 @@ internal sealed class CommitQueue(CommitSettings settings, LocalWriteGate? gate 
         var records = 0;
         while (Next(out var local, out var next))
         {
-            if (group.Count > 0 && (weight + next.Weight > settings.MaxGroupBytes || records + next.Records > settings.MaxGroupRecords)) return;
+            if (group.Count > 0
+                && (weight + next.Weight > settings.MaxGroupBytes || Threshold.GroupRecords.IsExceeded(records + next.Records, settings.MaxGroupRecords))) return;
             (local ? _local : _remote).TryDequeue(out _);
             weight += next.Weight;
             records += next.Records;
@@ -193,7 +195,7 @@ internal sealed class CommitQueue(CommitSettings settings, LocalWriteGate? gate 
     private bool AdmitLocal(long bytes)
     {
         var waiting = Interlocked.Add(ref _localBytes, bytes);
-        if (waiting <= settings.MaxWaitingLocalBytes || waiting == bytes) return true;
+        if (waiting == bytes || !Threshold.WaitingWrites.IsExceeded(waiting, settings.MaxWaitingLocalBytes)) return true;
         Interlocked.Add(ref _localBytes, -bytes);
         Interlocked.Increment(ref _refused);
         return false;

@@ -1,3 +1,4 @@
+using Harper.Core;
 using Harper.Core.Reading;
 
 namespace Harper.Actors.Data;
@@ -44,7 +45,7 @@ internal sealed class ColumnScans(long bytes, TimeProvider time)
         public ColumnBlock? Next()
         {
             if (_half is not null && scan.Place.AsSpan().SequenceCompareTo(_half) >= 0) EndHelp();
-            if (!_hasAsked && scan is { Stored: >= BlocksBeforeHelp, IsOutOfRoom: false }) AskForHelp();
+            if (!_hasAsked && !scan.IsOutOfRoom && Threshold.BlocksBeforeSecondCore.IsReached(scan.Stored, BlocksBeforeHelp)) AskForHelp();
             if (scan.Next() is not { } block) return null;
             counts?.Read(block.Rows, block.RecordBytes);
             return block;

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Harper.Actors.Operations;
+using Harper.Core;
 using Harper.Core.Operations;
 
 namespace Harper.Actors.Data;
@@ -21,7 +22,13 @@ internal sealed class ReadSlices(OperationSettings settings, CancellationToken c
     public WatchedQuery? Query { get; set; }
 
     /// <summary>Called once per record that is looked at. True: the caller calls <see cref="PauseAsync"/> next.</summary>
-    public bool IsDue() => ++_steps % LookEvery == 0 && Stopwatch.GetTimestamp() >= _yieldAt;
+    public bool IsDue()
+    {
+        if (!Threshold.StepsBeforePause.IsReached(++_steps, LookEvery)) return false;
+        var isEarly = _steps < LookEvery;
+        _steps = 0;
+        return isEarly || Stopwatch.GetTimestamp() >= _yieldAt;
+    }
 
     /// <summary>For callers that cannot yield their thread.</summary>
     public void CheckDeadline()

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Harper.Core;
 using Harper.Core.Json;
 using Harper.Core.Queries;
 using Harper.Core.Reading;
@@ -22,5 +23,5 @@ internal static class RecordOutput
 
     /// <summary>Called after each record. Nearly always completes at once.</summary>
     public static ValueTask FlushIfFullAsync(Utf8JsonWriter json, CancellationToken cancellation) =>
-        json.BytesPending >= FlushBytes ? new ValueTask(json.FlushAsync(cancellation)) : ValueTask.CompletedTask;
+        Threshold.FlushedBytes.IsReached(json.BytesPending, FlushBytes) ? new ValueTask(json.FlushAsync(cancellation)) : ValueTask.CompletedTask;
 }

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Harper.Actors.Operations;
 using Harper.Actors.Residency;
+using Harper.Core;
 using Harper.Core.Memory;
 using Harper.Core.Operations;
 using Harper.Core.Reading;
@@ -154,7 +155,7 @@ public sealed class RecordStream : IDisposable
 
     private IRecordCursor? Sifted() =>
         _spread is null && _scans is not null && _chosen.WayOut is null && SiftedScan.AttributesOf(_plan) is { } attributes
-        && _view.StoreOf(_plan.Table) is { Rows: >= ColumnScan.LeastRows } store
+        && _view.StoreOf(_plan.Table) is { } store && ColumnScan.Pays(store.Rows)
             ? new SiftedScan(_view, _plan, attributes, (rows, names) => _scans.Open(store, rows, names, counts: null), () => Looked++) : null;
 
     private SearchSort NewSort(ImmutableArray<SortTerm> terms) =>
@@ -292,8 +293,9 @@ public sealed class RecordStream : IDisposable
         {
             _sort?.Add(_cursor!.Current);
             _order?.Add(_cursor!.Current);
-            if ((_sort?.Bytes ?? _order!.Bytes) is var bytes and > 0) (_lease ??= new MemoryLease(_memory)).Need(bytes);
-            return true;
+            var bytes = _sort?.Bytes ?? _order!.Bytes;
+            if (bytes > 0) (_lease ??= new MemoryLease(_memory)).Need(bytes);
+            return _chosen.WhenFull is null || !Threshold.SortedBytes.IsExceeded(bytes, MaxSortBytes);
         }
         catch (OperationError error) when (error.Status is 413 or 503 && _chosen.WhenFull is not null)
         {
@@ -320,7 +322,9 @@ public sealed class RecordStream : IDisposable
             if (_isPaced && cursor.Current.Key.Length == 0) continue;
             if (!_isIndexAlone) Looked++;
             if (_plan.Filter is not { } filter || filter.Matches(cursor.Current.Record)) return Step.Found;
-            if (_chosen.WayOut is var (records, other) && ++_tried > records) return GiveUp(other);
+            // Plans that may take any order differ in it, so the other plan could not tell which records were given already.
+            if (_query.AnyOrder && _returned > 0) continue;
+            if (_chosen.WayOut is var (records, other) && Threshold.RecordsBeforeWayOut.IsExceeded(++_tried, records)) return GiveUp(other);
         }
     }
 }

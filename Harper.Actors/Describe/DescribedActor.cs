@@ -15,6 +15,9 @@ public abstract class DescribedActor : ReceiveActor
     private readonly long _started = Environment.TickCount64;
     private string? _shownState;
 
+    /// <summary>Runs before each message of every actor of the process. Specs make actors slow with it, to find what relies on their speed.</summary>
+    internal static Action? BeforeMessage { get; set; }
+
     public override void AroundPreStart()
     {
         Publish("started", GetType().Name);
@@ -49,6 +52,7 @@ public abstract class DescribedActor : ReceiveActor
             Sender.Tell(Description(), Self);
             return true;
         }
+        BeforeMessage?.Invoke();
         if (!ActorEvents.Listening) return base.AroundReceive(receive, message);
         var before = _shownState ?? DescribeState();
         var handled = base.AroundReceive(receive, message);

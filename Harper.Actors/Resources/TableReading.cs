@@ -4,6 +4,7 @@ using System.Security.Cryptography;
 using System.Text.Json;
 using Harper.Actors.Data;
 using Harper.Actors.Residency;
+using Harper.Core;
 using Harper.Core.Keys;
 using Harper.Core.Operations;
 using Harper.Core.Reading;
@@ -97,7 +98,7 @@ internal static class TableReading
                 var key = new RecordKey(records.Current.Key.Bytes.ToArray());
                 var condition = access.Definition.IsAgreed && query.Condition is not null ? await AsFoundAsync(key).ConfigureAwait(false) : null;
                 request.Data.Delete(access, key, condition);
-                if (count % DeletedAtOnce != 0) continue;
+                if (!Threshold.DeletedAtOnce.IsReached(count - committed, DeletedAtOnce)) continue;
                 await request.Data.CommitAsync(default, cancellation).ConfigureAwait(false);
                 committed = count;
                 reading.RenewDeadline();

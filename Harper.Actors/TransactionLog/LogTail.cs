@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Harper.Core;
 using Harper.Core.Identity;
 using Harper.Core.TransactionLog;
 
@@ -118,13 +119,14 @@ internal sealed class LogTail
             if (after < _coveredFrom) return null;
             var index = FirstAfter(after);
             if (index == _count) return new LogStretch([], Math.Max(after, _last));
+            if (Threshold.LogTail.IsExceeded(_count - index, _count)) return null;
             var stretch = ImmutableArray.CreateBuilder<LoggedTransaction>();
             long bytes = 0;
             for (; index < _count; index++)
             {
                 var entry = At(index);
                 bytes += entry.Bytes;
-                if (stretch.Count > 0 && bytes > maxBytes) break;
+                if (stretch.Count > 0 && Threshold.LogStretch.IsExceeded(bytes, maxBytes)) break;
                 stretch.Add(entry);
             }
             return new LogStretch(stretch.DrainToImmutable(), index == _count ? _last : At(index - 1).Position);

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net.WebSockets;
 using System.Text;
+using Harper.Core;
 
 namespace Harper.Actors.Transport;
 
@@ -235,7 +236,7 @@ internal sealed class WebSocketPeerSocket : IPeerSocket
         var rest = message;
         do
         {
-            var frame = rest[..Math.Min(rest.Length, MaxFrameBytes)];
+            var frame = rest[..Threshold.SocketFrame.Piece(rest.Length, MaxFrameBytes)];
             rest = rest[frame.Length..];
             await _socket.SendAsync(frame, WebSocketMessageType.Binary, rest.IsEmpty, _stopped);
         }

@@ -93,7 +93,7 @@ internal sealed class GroupSealing
                 if (current.IsEvicted) RaiseFormat(group, MetaKeys.EvictedFormat);
                 RowCodec.WriteHead(current, current.IsPassing ? _value.Clear().Byte(RowCodec.PassingMark) : _value.Clear(), row.Table.Shapes);
                 var values = current.Value.Values.Span;
-                if (values.Length > LongValueBytes) group.Batch.Put(Family.Rows, _key.Written, _value.Written, values);
+                if (Threshold.LongValue.IsExceeded(values.Length, LongValueBytes)) group.Batch.Put(Family.Rows, _key.Written, _value.Written, values);
                 else group.Batch.Put(Family.Rows, _key.Written, _value.Bytes(values).Written);
             }
             else group.Batch.Delete(Family.Rows, _key.Written);
@@ -107,7 +107,7 @@ internal sealed class GroupSealing
             _index.Add(row);
             foreach (var declared in row.Table.Definition.Indexes)
                 (_declared ??= new(group.State.Settings.Computed)).Add(row.Table.Definition, declared, row.Key, row.Stored, row.Current, _index);
-            if (_index.Bytes > IndexBytes) _index.WriteTo(group.Batch);
+            if (Threshold.IndexBytesOfGroup.IsExceeded(_index.Bytes, IndexBytes)) _index.WriteTo(group.Batch);
         }
 
         _rows.Clear();

@@ -36,7 +36,7 @@ internal sealed class RecentKeys(ReadOnlySpan<byte> greatest)
         if (!Covers(key)) return;
         var (at, bits) = Place(key);
         _words[at] |= bits;
-        if (++_count < GenerationKeys) return;
+        if (!Threshold.RecentKeys.IsReached(++_count, GenerationKeys)) return;
         (_olderFrom, _newerFrom, _count) = (_newerFrom, greatest.ToArray(), 0);
         for (var i = 0; i < _words.Length; i += 2) (_words[i], _words[i + 1]) = (0, _words[i]);
     }

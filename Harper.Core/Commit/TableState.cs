@@ -88,7 +88,7 @@ internal sealed class TableState(StoredTable stored, OriginTable origins)
     {
         if (!_greatestKnown) FindGreatest(store);
         if (IsAboveAll(key)) return true;
-        if (_appended >= BusyRows) _recent ??= new RecentKeys(Greatest);
+        if (Threshold.BusyTable.IsReached(_appended, BusyRows)) _recent ??= new RecentKeys(Greatest);
         return _recent?.Excludes(key) == true;
     }
 

@@ -145,7 +145,8 @@ internal sealed class IndexScan : IRecordCursor
         var isList = new ValueReader(value).Kind == ValueKind.Array;
         if (!mayBeCut && !isList) return true;
         var isInRange = TryFirst(value, _range, _descending, _elements, _found, out var first);
-        if (isList && value.Length >= LongListBytes) (_firstOfLongLists ??= new(new NoteRoom())).TryAdd(record.Key, first.ToArray(), first.Length);
+        if (isList && Threshold.LongList.IsReached(value.Length, LongListBytes))
+            (_firstOfLongLists ??= new(new NoteRoom())).TryAdd(record.Key, first.ToArray(), first.Length);
         return isInRange && first.SequenceEqual(_value.Written);
     }
 

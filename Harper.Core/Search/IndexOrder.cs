@@ -95,7 +95,7 @@ internal sealed class IndexOrder(IReadView view, SearchPlan plan, WantedOrder or
 
         _run ??= new Run((isUnsure ? beginning : value).ToArray(), isUnsure) { Records = newSort() };
         _run.Records?.Add(record);
-        if (isUnsure || order.SortsTies || ++_run.Count != MostTies) return;
+        if (isUnsure || order.SortsTies || _run.Records is null || !Threshold.SortedTies.IsReached(++_run.Count, MostTies)) return;
         _run.Records = null;
         var key = SearchOperand.Of(value, null).IndexKey;
         var ties = new AccessPath.IndexScan(order.Attribute, new IndexRange(key, true, key, true));

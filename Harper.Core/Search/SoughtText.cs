@@ -11,7 +11,7 @@ internal sealed class SoughtText(byte[] text)
     private const int Short = 128;
 
     /// <summary>For each length of a partial match: how much of it still matches if the next byte differs.</summary>
-    private readonly int[]? _remains = text.Length > Short ? Remains(text) : null;
+    private readonly int[]? _remains = Threshold.LongSoughtText.IsExceeded(text.Length, Short) ? Remains(text) : null;
 
     public ReadOnlySpan<byte> Text => text;
 

@@ -8,7 +8,7 @@ internal sealed class UnionCursor(IReadView view, SearchPlan plan, AccessPath.Un
     /// <summary>Up to this number, testing a record with the earlier branches is cheaper than remembering its key.</summary>
     private const int FewBranches = 4;
 
-    private readonly KeyNotes<bool>? _returned = union.Branches.Length > FewBranches ? new(new NoteRoom()) : null;
+    private readonly KeyNotes<bool>? _returned = Threshold.UnionBranches.IsExceeded(union.Branches.Length, FewBranches) ? new(new NoteRoom()) : null;
     private IRecordCursor? _branch;
     private int _index = -1;
     private bool _isUntested;

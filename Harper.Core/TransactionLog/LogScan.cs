@@ -14,7 +14,7 @@ internal sealed class LogScan(DatabaseState state)
         var through = after;
         var bytes = 0L;
         using var cursor = state.Store.Cursor(Family.Log);
-        for (Seek(cursor, Math.BitIncrement(Math.Max(after, 0))); cursor.Valid && bytes < maxBytes; cursor.Next())
+        for (Seek(cursor, Math.BitIncrement(Math.Max(after, 0))); cursor.Valid && !Threshold.LogStretch.IsReached(bytes, maxBytes); cursor.Next())
         {
             if (!StoreKeys.IsFirstPart(cursor.Key)) continue;
             var position = StoreKeys.PositionOf(cursor.Key);

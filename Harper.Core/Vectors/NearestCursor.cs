@@ -57,6 +57,6 @@ internal sealed class NearestCursor(IReadView view, SearchPlan plan, NearSearch 
         plan.Watch?.Tick();
         if (!_read.Add(key) || !view.TryRead(plan.Table, key, out var record)) return;
         if (search.Distance.Of(record.Record) is { } distance && distance <= search.Within && distance >= _reached)
-            _measured.Enqueue(_measured.Count < MaxKept ? record : null, (distance, key));
+            _measured.Enqueue(Threshold.MeasuredRecords.IsReached(_measured.Count, MaxKept) ? null : record, (distance, key));
     }
 }

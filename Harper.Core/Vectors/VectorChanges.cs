@@ -30,7 +30,7 @@ internal sealed class VectorChanges(long since)
         lock (_changes)
         {
             _changes.Add(change);
-            if (_changes.Count < Math.Max(FewestKept, rows / 4)) return;
+            if (!Threshold.VectorChanges.IsReached(_changes.Count, Math.Max(FewestKept, rows / 4))) return;
             var forgotten = _changes.Count / 4;
             (_since, _first) = (Math.Max(_since, _changes[forgotten - 1].Commit), _first + forgotten);
             _changes.RemoveRange(0, forgotten);

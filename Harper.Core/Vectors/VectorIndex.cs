@@ -61,7 +61,7 @@ internal sealed class VectorIndex(string attribute, VectorMeasure measure, Vecto
         for (var count = 1; rows.MoveNext(); count++)
         {
             content.Sketched.Add(rows.Key, TableVectors.ValueOf(rows.Row, attribute));
-            if (count < RowsOfStep) continue;
+            if (!Threshold.VectorsOfStep.IsReached(count, RowsOfStep)) continue;
             content.BuiltTo = new RecordKey(rows.Key.Span.ToArray());
             return;
         }

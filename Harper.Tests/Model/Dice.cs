@@ -54,11 +54,11 @@ internal sealed class Dice(int seed)
         return Pick(few);
     }
 
-    public Write Write(Table table, string? key)
+    public Write Write(Table table, string? key) => Write(
+        table, key, key is null ? Pick(Verb.Insert, Verb.Upsert) : Pick(Verb.Put, Verb.Put, Verb.Upsert, Verb.Upsert, Verb.Upsert, Verb.Insert, Verb.Update, Verb.Delete));
+
+    public Write Write(Table table, string? key, Verb verb)
     {
-        var verb = key is null
-            ? Pick(Verb.Insert, Verb.Upsert)
-            : Pick(Verb.Put, Verb.Put, Verb.Upsert, Verb.Upsert, Verb.Upsert, Verb.Insert, Verb.Update, Verb.Delete);
         var values = Json.NoValues;
         foreach (var field in verb == Verb.Delete ? [] : FieldsOf(table).Where(_ => !OneIn(3)))
         {

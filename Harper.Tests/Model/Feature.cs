@@ -1,4 +1,5 @@
 using Harper.Tests.Model.Expected;
+using Harper.Tests.Model.Real;
 using Harper.Tests.Model.Roads;
 using Harper.Tests.Model.Steps;
 
@@ -10,10 +11,17 @@ namespace Harper.Tests.Model;
 /// <param name="Draws">Each draws one kind of step; null: draw again.</param>
 internal sealed record Feature(string Name, int Odds, Action<Dice> Prepare, params Func<Dice, Step?>[] Draws)
 {
+    private static readonly string[] Spreading = ["spread tables", "records that move", "strict tables"];
+
+    private static readonly string[] Members = ["a new node", "a node that is removed", "a node that is replaced"];
+
+    private static readonly Field[] Groupable = [Shop.Name, Shop.Count, Shop.Open];
+
     public static readonly Feature[] All =
     [
         new("records", 1, dice => Use(dice, dice.Pick(Shop.Item, Shop.Item, Shop.Plain, Shop.Loose), dice.Many(1, 3, () => dice.Pick(Shop.Fields))),
-            Write, Write, Write, Search, Search, dice => dice.Table() is var table ? new Read(dice.Node(), table, dice.Key(table)) : null),
+            Write, Write, Write, Search, Search, Read),
+        new("tables without types", 6, dice => Use(dice, Shop.Loose, dice.Pick(Groupable))),
         new("odd keys", 8, dice => dice.Keys.Add(dice.Pick("package.json", "some.name", "x/y", "1", "ü %"))),
         new("a second record", 2, dice => dice.Keys.AddRange("b", dice.Pick("b", "c"))),
         new("counters", 5, dice => dice.Fields.Add(Shop.Count)),
@@ -39,12 +47,34 @@ internal sealed record Feature(string Name, int Odds, Action<Dice> Prepare, para
         new("agreed tables", 12, dice => Use(dice, Shop.Seat, Shop.Name).Keys.Add("b"), Write, Transaction),
         new("cuts", 100, Nothing, CutOff, dice => dice.OneIn(2) ? new Heal() : null) { Opening = [CutOff] },
         new("deployments", 400, dice => Use(dice, Shop.Item, Shop.Name), Deploy) { Opening = [Deploy], Ending = [Deploy, Write, Write] },
+        new("new indexes", 800, dice => Use(dice, Shop.Plain, Shop.Name), Search) { Opening = [Write, dice => new Deploy(dice.Node(), Release.PlainIsIndexed)] },
         new("restarts", 400, Nothing, dice => dice.OneIn(2) ? Stop(dice) : new Heal()) { Opening = [Stop] },
         new("callers that move", 10, dice => dice.Fields.Add(Shop.Count), WriteAndMove.DrawStep) { Opening = [WriteAndMove.DrawStep] },
         new("versions", 8, Nothing, WriteIfUnchanged.DrawStep) { Opening = [WriteIfUnchanged.DrawStep] },
         new("a new node", 4000, dice => dice.Nodes += "d", _ => new Join('d')) { Ending = [_ => new Join('d')] },
         new("open records", 50, dice => dice.Fields.Add(Shop.Open)),
         new("paused links", 200, Nothing, Pause, dice => dice.OneIn(2) ? new Heal() : null) { Opening = [Pause] },
+        new("many records", 3, dice => dice.Keys.AddRange("b", "c", "d", "e", "f", "g"), Search) { Opening = [Fill] },
+        new("counts and groups", 2, dice => dice.Fields.Add(dice.Pick(Groupable)), Count, Count, Summarize),
+        new("questions after a start", 600, Nothing, AfterStart) { Ending = [AfterStart] },
+        new("questions beside writes", 6, Nothing,
+            dice => (Question(dice), dice.OneIn(3) ? Transaction(dice) : Write(dice)) is ({ } question, { } commit) ? new Meanwhile(question, commit) : null),
+        new("bursts", 15, dice => dice.Fields.Add(Shop.Count), Burst) { Opening = [Burst] },
+        new("trimmed logs", 200, Nothing, dice => new TrimLog(dice.Node()))
+        {
+            Opening = [_ => new CutOff('c'), Write, Write, _ => new TrimLog('a'), _ => new TrimLog('b'), dice => dice.OneIn(2) ? new TrimLog('c') : null],
+        },
+        new("locks", 30, Nothing, UseLock.Draw, UseLock.Draw) { Opening = [UseLock.Draw] },
+        new("a node that is removed", 5000, Nothing) { Opening = [Remove] },
+        new("a node that is replaced", 5000, Nothing) { Opening = [Remove, Write, _ => new Join('b')] },
+        new("a leaf", 25, dice => dice.Nodes += $"{RealCluster.Leaf}{RealCluster.Leaf}")
+        {
+            Without = [.. Spreading, .. Members, "an edge"],
+            Around = (_, steps) => [new LeafJoins(), .. steps],
+        },
+        new("an edge", 40, dice => dice.Fields.Add(Shop.Open)) { Without = [.. Members, "agreed tables", "locks"], Around = EdgeJoins.Among },
+        new("slow actors", 8, Nothing) { Around = (dice, steps) => [SlowActors.Draw(dice), .. steps] },
+        new("tiny thresholds", 1, Nothing) { Around = (dice, steps) => dice.OneIn(6) ? steps : [Lower.Draw(dice), .. steps] },
     ];
 
     /// <summary>Steps that follow the first writes of every history with this feature.</summary>
@@ -52,18 +82,28 @@ internal sealed record Feature(string Name, int Odds, Action<Dice> Prepare, para
 
     public Func<Dice, Step?>[] Ending { get; init; } = [];
 
+    /// <summary>Features that a history with this one does not have, because the product does not serve them together.</summary>
+    public string[] Without { get; init; } = [];
+
+    /// <summary>Adds steps before and between all others.</summary>
+    public Func<Dice, List<Step>, List<Step>> Around { get; init; } = (_, steps) => steps;
+
     /// <param name="sure">Features that the history has whatever its seed says.</param>
     public static List<Step> History(int seed, params string[] sure)
     {
         var dice = new Dice(seed);
         var chosen = All.Where(feature => dice.OneIn(feature.Odds) || sure.Contains(feature.Name)).ToList();
+        chosen.RemoveAll(feature => !sure.Contains(feature.Name) && feature.Without.Intersect(sure).Any());
+        var excluded = chosen.SelectMany(feature => feature.Without).ToList();
+        chosen.RemoveAll(feature => excluded.Contains(feature.Name));
         foreach (var feature in chosen) feature.Prepare(dice);
         var draws = chosen.SelectMany(feature => feature.Draws).ToArray();
-        return
+        List<Step> steps =
         [
             .. dice.Many(1, 3, () => Draw(Write)), .. chosen.SelectMany(feature => feature.Opening).Select(draw => draw(dice)).OfType<Step>(),
             .. dice.Many(4, 9, () => Draw(draws)), .. chosen.SelectMany(feature => feature.Ending).Select(draw => draw(dice)).OfType<Step>(),
         ];
+        return chosen.Aggregate(steps, (inner, feature) => feature.Around(dice, inner));
 
         Step Draw(params Func<Dice, Step?>[] among) => dice.Pick(among)(dice) ?? Draw(among);
     }
@@ -101,6 +141,46 @@ internal sealed record Feature(string Name, int Odds, Action<Dice> Prepare, para
     private static Deploy Deploy(Dice dice) => new(dice.Node(), dice.Pick(Enum.GetValues<Release>()));
 
     private static Search Search(Dice dice) => new(dice.Node(), dice.Query(dice.Table()));
+
+    private static Read Read(Dice dice)
+    {
+        var table = dice.Table();
+        return new(dice.Node(), table, dice.Key(table));
+    }
+
+    private static Count? Count(Dice dice) =>
+        new Count(dice.Node(), dice.Query(dice.Table()) with { SortBy = null, Limit = null }) is { Roads.Length: > 0 } count ? count : null;
+
+    private static Summarize? Summarize(Dice dice)
+    {
+        var query = dice.Query(dice.Table()) with { SortBy = null, Limit = null };
+        var by = dice.Pick([.. dice.Fields.Intersect(Groupable).DefaultIfEmpty(Shop.Name)]);
+        return Via.Sql.To(null!, 0).Expresses(query) ? new(dice.Node(), query, dice.Pick(Enum.GetValues<Summary>()), by.Name) : null;
+    }
+
+    private static Question? Question(Dice dice) => dice.Pick<Func<Dice, Question?>>(Read, Search, Search, Count, Count, Summarize, NearestIfPlaced)(dice);
+
+    private static Search? NearestIfPlaced(Dice dice) => dice.Fields.Contains(Shop.Place) ? Nearest(dice) : Search(dice);
+
+    private static AfterStart? AfterStart(Dice dice) => Question(dice) is { } question ? new(question, dice.Below(Vias.All.Length)) : null;
+
+    /// <summary>Writes most keys of a table in one transaction.</summary>
+    private static Commit? Fill(Dice dice)
+    {
+        var table = dice.Table();
+        var keys = table == Shop.Ticket ? ["1", "2", "3", "4", "5"] : dice.Keys.Distinct().Where(_ => !dice.OneIn(5));
+        var writes = keys.Select(key => dice.Write(table, key, Verb.Upsert)).Where(write => !write.IsWrong).ToArray();
+        return writes.Length > 1 ? dice.Commit(writes) : null;
+    }
+
+    private static Burst Burst(Dice dice)
+    {
+        var table = dice.Table();
+        return new(dice.Node(), table, dice.Key(table));
+    }
+
+    /// <summary>Only b has no place of the strict table to itself.</summary>
+    private static Remove Remove(Dice dice) => new('b', IsDead: dice.OneIn(2));
 
     private static Search? Nearest(Dice dice) => dice.Table() is { IsDeclared: true } table
         ? new(dice.Node(), dice.Query(table) with { SortBy = Shop.Place.Name, Descending = false, Target = [dice.Below(3), dice.Below(2)] })

@@ -29,6 +29,9 @@ internal enum Law
 
     /// <summary>An edge has the records that its filter names, as its hubs have them, and no others.</summary>
     EdgesHaveTheirRows,
+
+    /// <summary>A lock is granted exactly when it is free, and with a greater fence each time.</summary>
+    LocksHaveOneHolder,
     NoInputGives500,
 }
 

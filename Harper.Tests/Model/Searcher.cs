@@ -5,7 +5,7 @@ using Harper.Tests.Support;
 namespace Harper.Tests.Model;
 
 /// <summary>Runs histories on one cluster after another, and shrinks those that break a law.</summary>
-public sealed class Searcher : IAsyncDisposable
+public class Searcher : IAsyncDisposable
 {
     /// <summary>Seconds to wait while a history is shrunk. The shrunk history runs once more with full patience, so haste invents no fault.</summary>
     private const int ShortPatience = 3;
@@ -13,11 +13,13 @@ public sealed class Searcher : IAsyncDisposable
     /// <summary>Deleted records and logs pile up, and would make later histories slower.</summary>
     private const int HistoriesPerCluster = 4000;
 
-    private RealCluster? _cluster;
-    private int _histories;
+    /// <summary>A leaf or an edge stays with its cluster, so the histories that have one use a cluster of their own.</summary>
+    private readonly Dictionary<string, (RealCluster Cluster, int Histories)> _clusters = [];
 
     /// <summary>False: spread tables keep partial rows on every node, as beside earlier versions.</summary>
     public bool Routes { get; init; } = Environment.GetEnvironmentVariable("HARPER_MODEL_ROUTES") != "false";
+
+    protected virtual bool HasProcessToItself => false;
 
     /// <returns>The story of the shortest history that was found to break a law; null: all laws held.</returns>
     internal async Task<string?> SearchAsync(List<Step> steps)
@@ -32,8 +34,9 @@ public sealed class Searcher : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        if (_cluster is not null) await _cluster.DisposeAsync();
-        (_cluster, _histories) = (null, 0);
+        foreach (var (cluster, _) in _clusters.Values) await cluster.DisposeAsync();
+        _clusters.Clear();
+        GC.SuppressFinalize(this);
     }
 
     private static string Story(List<Step> steps, Difference difference) => $"  {string.Join("\n  ", steps)}\n  => {difference.Message}";
@@ -61,10 +64,21 @@ public sealed class Searcher : IAsyncDisposable
         }
     }
 
+    private async Task<RealCluster> ClusterForAsync(List<Step> steps)
+    {
+        var shape = steps.Find(step => step is LeafJoins or EdgeJoins)?.ToString() ?? "";
+        if (_clusters.TryGetValue(shape, out var known) && (known.Cluster.IsSpent || known.Histories == HistoriesPerCluster))
+        {
+            _clusters.Remove(shape);
+            await known.Cluster.DisposeAsync();
+            known = default;
+        }
+        return (_clusters[shape] = (known.Cluster ?? await RealCluster.StartAsync(Routes, HasProcessToItself), known.Histories + 1)).Item1;
+    }
+
     private async Task<Difference?> RunAsync(List<Step> steps, int patience)
     {
-        if (_cluster is { IsSpent: true } || _histories++ == HistoriesPerCluster) await DisposeAsync();
-        var cluster = _cluster ??= await RealCluster.StartAsync(Routes);
+        var cluster = await ClusterForAsync(steps);
         try
         {
             return await World.RunAsync(cluster, steps, patience);
@@ -77,4 +91,10 @@ public sealed class Searcher : IAsyncDisposable
             throw new InvalidOperationException(history, failure);
         }
     }
+}
+
+/// <summary>For a class that runs <see cref="Alone"/>. Only its histories lower thresholds and delay actors, since both hold for the whole process.</summary>
+public sealed class LoneSearcher : Searcher
+{
+    protected override bool HasProcessToItself => true;
 }

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text.Json;
+using Harper.Core;
 using Harper.Core.Conflicts;
 using Harper.Core.Keys;
 using Harper.Tests.Model.Expected;
@@ -39,6 +40,10 @@ internal sealed class World(RealCluster real, int patience)
 
     public Pause? Paused { get; set; }
 
+    public bool WasTrimmed { get; set; }
+
+    public NamedLock Lock { get; } = new();
+
     /// <summary>Runs the steps, makes the cluster whole, compares everything, and leaves the cluster as it was before.</summary>
     /// <returns>Null: all laws held.</returns>
     public static async Task<Difference?> RunAsync(RealCluster real, IEnumerable<Step> steps, int patience)
@@ -49,7 +54,7 @@ internal sealed class World(RealCluster real, int patience)
         {
             foreach (var step in steps.Append(new Heal()).Where(step => step.Applies(world)))
             {
-                if (step is not (Read or Search or Subscribe or SubscriberMoves) && world.Expected.IsWhole) await real.UntilRoutedAsync(Shop.Tables);
+                if (step is not (Question or Lower or SlowActors or Subscribe or SubscriberMoves) && world.Expected.IsWhole) await real.UntilRoutedAsync(Shop.Tables);
                 if (step is not StepAt { NeedsMajority: true } agreed) await step.RunAsync(world);
                 else if (world.Expected.HasMajority(agreed.Node) && !await world.TryAgreedAsync(agreed.Node, () => step.RunAsync(world))) return null;
                 await world.ReplicateAsync();
@@ -64,6 +69,14 @@ internal sealed class World(RealCluster real, int patience)
         catch (Refusal refusal)
         {
             difference = new Difference(refusal.Status >= 500 ? Law.NoInputGives500 : Law.ValidRequestsAreTaken, refusal.Message);
+        }
+        finally
+        {
+            if (real.HasProcessToItself)
+            {
+                Thresholds.Trial = null;
+                ActorDelays.Restore();
+            }
         }
         await world.TidyAsync(difference is not null);
         return difference;
@@ -99,6 +112,10 @@ internal sealed class World(RealCluster real, int patience)
             catch (Refusal refusal) when (refusal.Status == 503 && tries < SessionTries && refusal.Answer.Contains("X-Harper-Session"))
             {
                 // A holder may show the client a change of a node that is gone before a relay has told all others of it. The node has waited, and done nothing.
+            }
+            catch (Refusal refusal) when (refusal.IsCrowded && tries < SessionTries)
+            {
+                // A queue that a history has made tiny is full with one write of the node's own.
             }
         }
     }
@@ -169,11 +186,17 @@ internal sealed class World(RealCluster real, int patience)
         async Task<long> TermAsync() => (await real[node].DoAsync(new { operation = "cluster_status" })).Member("consensus").Member("term").GetInt64();
     }
 
-    private async Task ReplicateAsync()
+    public async Task UntilPlacedAsync()
+    {
+        await real.UntilRoutedAsync(Shop.Tables);
+        foreach (var table in Expected.Tables.Where(table => table.IsSpread)) await real.UntilPlacedAsync(table);
+    }
+
+    public async Task ReplicateAsync()
     {
         var before = Expected.Connected.ToDictionary(node => node, Expected.ReleaseAt);
         Expected.Replicate();
-        await real.UntilReplicatedAsync(Expected.Connected);
+        await real.UntilReplicatedAsync(Expected.Connected, logsAreWhole: !WasTrimmed);
         if (_wasCut && Expected.IsWhole)
             foreach (var table in Expected.Tables.Where(table => table.IsSpread)) await real.UntilPlacedAsync(table);
         _wasCut = !Expected.IsWhole || Paused is not null;

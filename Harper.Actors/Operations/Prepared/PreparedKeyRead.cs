@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Harper.Actors.Data;
+using Harper.Core;
 using Harper.Core.Json;
 using Harper.Core.Keys;
 using Harper.Core.Operations.Writes;
@@ -43,7 +44,7 @@ internal sealed class PreparedKeyRead(BoundTable table, JsonSelection? selection
     {
         table.Database.Meter.Of(table.Definition.Name)?.Read(record.Record);
         RecordOutput.Write(record, texts, selection, answer);
-        _isTooLong = answer.BytesCommitted + answer.BytesPending > MostAnswerBytes;
+        _isTooLong = Threshold.ShortAnswer.IsExceeded(answer.BytesCommitted + answer.BytesPending, MostAnswerBytes);
         return !_isTooLong;
     }
 }

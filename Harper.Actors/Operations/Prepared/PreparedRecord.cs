@@ -2,6 +2,7 @@ using System.Text.Json;
 using Harper.Actors.Data;
 using Harper.Actors.Operations.Data;
 using Harper.Actors.Resources;
+using Harper.Core;
 using Harper.Core.Commit;
 using Harper.Core.Json;
 using Harper.Core.Keys;
@@ -63,7 +64,8 @@ internal sealed class PreparedRecord(BoundTable table, TableAccess access, Write
 
     private bool TryShow(in VisibleRecord record, Utf8JsonWriter answer)
     {
-        if (record.Record.Values.Length > MostRecordBytes || Message.TryReadBytes(record.Record, out _, out _)) return false;
+        if (Threshold.ShortAnswer.IsExceeded(record.Record.Values.Length, MostRecordBytes)) return false;
+        if (Message.TryReadBytes(record.Record, out _, out _)) return false;
         JsonRecordWriter.Write(record.Record, answer);
         if (answer.BytesCommitted + answer.BytesPending >= PackedFrom) return false;
         access.Counts?.Read(record.Record);

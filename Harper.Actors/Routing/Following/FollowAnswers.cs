@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Harper.Actors.Residency;
+using Harper.Core;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
 using Harper.Core.Residency;
@@ -102,7 +103,8 @@ internal static class FollowAnswers
             Owed = isOwn ? Owed(routed) : ImmutableDictionary<NodeName, double>.Empty,
         };
 
-        bool IsFull() => changes >= MostChanges || bytes >= StretchBytes || (scanned >= MostScannedBytes && through > question.After);
+        bool IsFull() => Threshold.FollowedChanges.IsReached(changes, MostChanges) || bytes >= StretchBytes
+            || (scanned >= MostScannedBytes && through > question.After);
 
         void Take(LoggedTransaction entry)
         {

@@ -98,7 +98,7 @@ internal static class DeclaredIndexing
         {
             var key = new RecordKey(cursor.Key[StoreKeys.TablePrefix..].ToArray());
             made.Add(table.Definition, index, key, null, RowCodec.Read(cursor.Value.ToArray(), table.Shapes), entries);
-            if (entries.Bytes >= BatchBytes) IndexBuilding.Flush(store, entries, batch);
+            if (Threshold.IndexBytesOfBuild.IsReached(entries.Bytes, BatchBytes)) IndexBuilding.Flush(store, entries, batch);
         }
 
         IndexBuilding.Flush(store, entries, batch);

@@ -32,7 +32,7 @@ internal static class IndexBuilding
             var row = RowCodec.Read(cursor.Value.ToArray(), table.Shapes);
             if (IndexWriting.Visible(row) is not { } record || !RecordReader.TryFind(record, attribute.Name, out var value)) continue;
             entries.Add(table.Id, attribute.Id, cursor.Key[StoreKeys.TablePrefix..], value);
-            if ((bytes += value.Length + cursor.Key.Length) < BatchBytes) continue;
+            if (!Threshold.IndexBytesOfBuild.IsReached(bytes += value.Length + cursor.Key.Length, BatchBytes)) continue;
             Flush(store, entries, batch);
             bytes = 0;
         }

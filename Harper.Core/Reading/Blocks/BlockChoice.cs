@@ -15,14 +15,14 @@ internal static class BlockChoice
     public static (TableStore Store, Stretch Rows)? Of(IReadView view, SearchPlan plan, SearchQuery query)
     {
         if (query is not { Limit: null, Offset: 0, Near: null, Reverse: false } || plan is not { Survey: null, Table.Residency: null }) return null;
-        if (plan.Path is AccessPath.ByKey || view.StoreOf(plan.Table) is not { Rows: >= ColumnScan.LeastRows } store) return null;
+        if (plan.Path is AccessPath.ByKey || view.StoreOf(plan.Table) is not { } store || !ColumnScan.Pays(store.Rows)) return null;
         if (plan is { IsTableScan: true, Then: null, Path: AccessPath.KeyScan { Range: var range } } && (query.Expected is null || plan.WayOut is null))
         {
             var rows = Stretch.OfRows(plan.Table.Id, range);
-            var isLarge = range is { From: null, To: null } || plan.Estimate >= ColumnScan.LeastRows || store.Guess(rows) >= ColumnScan.LeastRows;
+            var isLarge = range is { From: null, To: null } || ColumnScan.Pays(plan.Estimate ?? 0) || ColumnScan.Pays(store.Guess(rows));
             return isLarge && !(query.Expected < LeastWanted && query.Condition is null) ? (store, rows) : null;
         }
-        if (query.Expected is not null || !(plan.Estimate >= Math.Max(ColumnScan.LeastRows / 4, store.Rows / RowsPerFetch))) return null;
+        if (query.Expected is not null || plan.Estimate is not { } found || !ColumnScan.Pays(4 * found) || found < store.Rows / RowsPerFetch) return null;
         var takesKeyOrder = query.Sort is [{ IsKey: true, Descending: false }]
             || (query.Sort.IsEmpty && (query.AnyOrder || RuleOrder.IsByKey(SearchPlanner.Plan(plan.Table, query).Path)));
         return takesKeyOrder ? (store, store.AllRows) : null;

@@ -11,7 +11,7 @@ internal sealed class ColumnScan(TableStore store, Stretch rows, string[] attrib
     public const string Keys = "/keys/";
 
     /// <summary>A smaller stretch is read as quickly record by record.</summary>
-    public const int LeastRows = 2048;
+    private const int LeastRows = 2048;
 
     /// <summary>A stored row weighs one, and one more for each 512 bytes.</summary>
     private const int BlockWeight = 1024;
@@ -38,6 +38,8 @@ internal sealed class ColumnScan(TableStore store, Stretch rows, string[] attrib
     /// <summary>The last block from the store could not be kept.</summary>
     public bool IsOutOfRoom { get; private set; }
 
+    public static bool Pays(double rows) => Threshold.RowsForBlocks.IsReached(rows, LeastRows);
+
     public ColumnBlock? Next()
     {
         if (Place is not { } first || ((ReadOnlySpan<byte>)[.. _prefix, .. first]).SequenceCompareTo(rows.To) >= 0) return null;
@@ -53,7 +55,9 @@ internal sealed class ColumnScan(TableStore store, Stretch rows, string[] attrib
     /// <summary>A scan of about the second half of what is left; null: too little is left, or the store cannot tell.</summary>
     public ColumnScan? SecondHalf(int leastRows)
     {
-        if (Place is not { } place || rows with { From = [.. _prefix, .. place] } is var left && store.Guess(left) < leastRows) return null;
+        if (Place is not { } place) return null;
+        var left = rows with { From = [.. _prefix, .. place] };
+        if (!Threshold.RowsForSecondCore.IsReached(store.Guess(left), leastRows)) return null;
         using var cursor = store.Snapshot.Cursor(Family.Rows);
         cursor.SeekForPrevious(left.To);
         if (cursor.Valid && cursor.Key.SequenceEqual(left.To)) cursor.Previous();
@@ -65,7 +69,8 @@ internal sealed class ColumnScan(TableStore store, Stretch rows, string[] attrib
             var number = low + ((high - low) / 2);
             BinaryPrimitives.WriteUInt64BigEndian(middle.AsSpan(same), number);
             var share = store.Store.ApproximateBytes(Family.Rows, left.From, middle) / all;
-            if (Math.Abs(share - 0.5) < 0.05) return new ColumnScan(store, left with { From = middle }, attributes, room, turn);
+            if (!Threshold.UnevenHalves.IsReached(100 * Math.Abs(share - 0.5), 5))
+                return new ColumnScan(store, left with { From = middle }, attributes, room, turn);
             (low, high) = share < 0.5 ? (number, high) : (low, number);
         }
         return null;
@@ -83,7 +88,7 @@ internal sealed class ColumnScan(TableStore store, Stretch rows, string[] attrib
         {
             var key = cursor.Key;
             if (key.SequenceCompareTo(limit) >= 0) break;
-            if (weight > most)
+            if (Threshold.BlockWeight.IsExceeded(weight, most))
             {
                 Place = key[StoreKeys.TablePrefix..].ToArray();
                 break;

@@ -37,7 +37,7 @@ internal sealed class KeptColumns
             var run = _runs[PlaceOf(key.Span)];
             run.ChangedIn = commit;
             Empty(run);
-            if (++_writes > LeastWrites + (WritesPerRun * _runs.Count)) Close();
+            if (Threshold.WritesBeforeColumnsGo.IsExceeded(++_writes, LeastWrites + (WritesPerRun * _runs.Count))) Close();
         }
     }
 

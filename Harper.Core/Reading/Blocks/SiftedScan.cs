@@ -58,7 +58,7 @@ internal sealed class SiftedScan(IReadView view, SearchPlan plan, string[] attri
         {
             found += plan.Filter!.Matches(records.Current.Record) ? 1 : 0;
             yield return records.Current;
-            if (read < Sample) continue;
+            if (!Threshold.RowsBeforeSifting.IsReached(read, Sample)) continue;
             if (found * FewOf * 2 < read)
             {
                 _left = _left with { From = records.Current.Key.Span.ToArray(), FromInclusive = false };
@@ -82,7 +82,7 @@ internal sealed class SiftedScan(IReadView view, SearchPlan plan, string[] attri
                 // A record without a key lets the reader pause.
                 if (left % 32 == 1) yield return default;
             }
-            if (keys.Count * FewOf > Math.Max(block.Rows, Sample))
+            if (Threshold.MatchesOfBlock.IsExceeded(keys.Count * FewOf, Math.Max(block.Rows, Sample)))
             {
                 _left = _left with { From = keys[0].Bytes, FromInclusive = true };
                 yield break;

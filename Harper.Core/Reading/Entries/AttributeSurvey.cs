@@ -127,7 +127,8 @@ internal sealed class AttributeSurvey(AttributeDefinition attribute)
         if ((kinds & (ValueKinds.Missing | ValueKinds.Others)) == 0 || _odd is null) return;
         lock (_lock)
         {
-            if (_odd?.Add(new RecordKey(key.ToArray())) == true && ((_oddBytes += key.Length) > MaxOddBytes || _odd.Count > MaxOddKeys)) _odd = null;
+            if (_odd?.Add(new RecordKey(key.ToArray())) == true
+                && ((_oddBytes += key.Length) > MaxOddBytes || Threshold.OddKeys.IsExceeded(_odd.Count, MaxOddKeys))) _odd = null;
         }
     }
 }

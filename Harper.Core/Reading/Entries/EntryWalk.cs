@@ -67,7 +67,7 @@ internal sealed class EntryWalk(IStoreCursor cursor, Stretch stretch, bool desce
         for (Step(descending); cursor.Valid && cursor.Key.StartsWith(values); Step(descending))
         {
             turned.Push(cursor.Key.ToArray());
-            if (turned.Count < FewTies) continue;
+            if (!Threshold.TurnedTies.IsReached(turned.Count, FewTies)) continue;
             turned.Clear();
             _manyTies = values.ToArray();
             if (descending) cursor.Seek(_manyTies);

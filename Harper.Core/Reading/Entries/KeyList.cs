@@ -16,7 +16,7 @@ internal sealed class KeyList
 
     public int Count => _items.Count;
 
-    public bool IsFull => _bytes.Length + ((long)ItemBytes * _items.Count) > MaxBytes;
+    public bool IsFull => Threshold.GatheredKeys.IsExceeded(_bytes.Length + ((long)ItemBytes * _items.Count), MaxBytes);
 
     public ReadOnlyMemory<byte> this[int index] => _bytes.WrittenMemory.Slice(_items[index].Start, _items[index].Length);
 

@@ -28,7 +28,7 @@ internal static class RowsByKey
     {
         var (bytes, rows, count) = (new ArrayBufferWriter<byte>(16), default(SentRows), 0);
         var to = new StoredWriter(bytes);
-        for (var from = new StoredReader(question); !from.AtEnd && count < MostKeys && bytes.WrittenCount < MostBytes;)
+        for (var from = new StoredReader(question); !from.AtEnd && !Threshold.KeysOfHolder.IsReached(count, MostKeys) && bytes.WrittenCount < MostBytes;)
         {
             count++;
             if (view.ReadRow(table, new RecordKey(from.Counted())) is not { IsGoneHere: false } row) continue;

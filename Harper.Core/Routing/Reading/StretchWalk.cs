@@ -125,7 +125,8 @@ internal sealed class StretchWalk(IReadView view, TableDefinition table, Layout 
 
     private Finding Next(bool isFull)
     {
-        if ((isFull || _looked >= MostLooked) && (_horizon = question.PlaceOf(_records.Current)) is not null) return Finding.End;
+        isFull |= Threshold.RowsOfHolder.IsReached(_looked, MostLooked);
+        if (isFull && (_horizon = question.PlaceOf(_records.Current)) is not null) return Finding.End;
         if (!_records.MoveNext()) return Finding.End;
         (_row, _looked) = (null, _looked + 1);
         var record = _records.Current;

@@ -40,12 +40,15 @@ internal static class CostPlanner
             best = Cheapest(choices.All, choice => choice.Assumed.IsEmpty)!;
         }
 
+        if (Threshold.PlansPassedOver.Piece(choices.All.Count - 1, 0) is > 0 and var passed)
+            best = choices.All.Where(choice => choice.Assumed.IsEmpty).OrderBy(choice => choice.Cost).Take(passed + 1).Last();
         return WithWaysOut(best, choices.All) with { Estimate = choices.Matches, Survey = maySurvey ? SurveyFor(store, best, choices, sources) : null };
     }
 
     /// <summary>No plan can be much cheaper than that of the rules, so the search needs no estimate.</summary>
     private static bool IsBest(SearchPlan rule, SearchQuery query) => rule.Path is AccessPath.ByKey
-        || (query is { Offset: < 32, IsCounted: false, Limit: <= 32, Condition: null or SearchCondition.Comparison }
+        || (query is { Offset: < 32, IsCounted: false, Limit: { } limit, Condition: null or SearchCondition.Comparison }
+            && !Threshold.ShortPage.IsExceeded(limit, 32)
             && rule is { SortInMemory.IsEmpty: true, TurnsTies: false }
             && (query.Condition is null || rule.Path is AccessPath.IndexScan { Range.From: not null }))
         || (query is { Condition: null, Sort.IsEmpty: true, Offset: 0, IsCounted: false });
@@ -79,7 +82,7 @@ internal static class CostPlanner
     /// <summary>A search spends at most twice as much on a survey as the survey would have saved it.</summary>
     private static IEnumerable<bool>? SurveyFor(TableStore store, PlanChoice best, PlanChoices choices, KeySources sources)
     {
-        if (best.Cost < LeastSaving) return null;
+        if (!Threshold.SavingForSurvey.IsReached(best.Cost, LeastSaving)) return null;
         foreach (var survey in choices.Surveys.Distinct())
         {
             var isAgainst = !survey.IsReadable || survey.Has(ValueKinds.Missing | ValueKinds.Others);
@@ -89,7 +92,7 @@ internal static class CostPlanner
 
         var hoped = Cheapest(choices.All, choice => !choice.Assumed.IsEmpty);
         var (attributes, saving) = sources.Unsurveyed is { } prefixed ? ([prefixed], best.Cost) : (hoped?.Assumed ?? [], best.Cost - hoped?.Cost ?? 0);
-        return saving < Math.Max(LeastSaving, best.Cost / 3) ? null
+        return attributes.IsEmpty || !Threshold.SavingForSurvey.IsReached(saving, Math.Max(LeastSaving, best.Cost / 3)) ? null
             : store.State.Surveys.Advance(store, attributes, Math.Min(MostSurveyedRows, (long)(2 * saving / Costs.Row)));
     }
 }

@@ -37,9 +37,10 @@ internal sealed class StretchSizes(TableStore store) : IDisposable
         var isKnown = _sizes.TryGetValue(stretch, out var known);
         if (isKnown && known.Probed >= probe) return known.Size;
         var (walk, counted) = (new EntryWalk(_cursors.Of(stretch), stretch), 0);
-        while (counted <= probe && walk.MoveNext()) counted++;
-        HasGuessed |= counted > probe;
-        return (_sizes[stretch] = counted <= probe ? (counted, int.MaxValue) : (Math.Max(counted, isKnown ? known.Size : store.Guess(stretch)), probe)).Item1;
+        bool isGuess;
+        while (!(isGuess = Threshold.CountedEntries.IsExceeded(counted, probe)) && walk.MoveNext()) counted++;
+        HasGuessed |= isGuess;
+        return (_sizes[stretch] = !isGuess ? (counted, int.MaxValue) : (Math.Max(counted, isKnown ? known.Size : store.Guess(stretch)), probe)).Item1;
     }
 
     private sealed class SameEntries : IEqualityComparer<Stretch>

@@ -56,7 +56,7 @@ public static partial class CopyWalk
             var row = cursor.Row;
             rows++;
             if (row.Latest.Version > since) bytes += form.Add(table, cursor.Key, row, changes);
-            if (rows < maxRows && bytes < maxBytes) continue;
+            if (!Threshold.CopiedRows.IsReached(rows, maxRows) && bytes < maxBytes) continue;
             return new CopyChunkRead(changes.DrainToImmutable(), new CopyPlace(table.Name, Owned(cursor.Key)), rows, bytes) { Table = table.Name };
         }
 

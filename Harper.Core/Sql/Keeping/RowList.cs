@@ -38,7 +38,7 @@ internal sealed class RowList(RowRoom room)
             if (_starts.Count == _blocks.Count) _starts.Add(Count);
             // The row itself is no level of its values.
             SqlCodec.Encode(row, new ValueWriter(_filling ??= new ArrayBufferWriter<byte>(2 * BlockBytes)), depth: -1);
-            if (_filling.WrittenCount >= BlockBytes) Flush();
+            if (Threshold.SpilledBlock.IsReached(_filling.WrittenCount, BlockBytes)) Flush();
         }
         Count++;
     }

@@ -14,7 +14,8 @@ internal sealed class ValueSet(Func<object?, object?>?[] readers, RowRoom room) 
     public override long Bytes => base.Bytes + _whole.Bytes + _withNulls.Bytes;
 
     /// <summary>The values that a search can look for; null: they are more than that many, or no search finds all their spellings.</summary>
-    public IEnumerable<object?>? Values(int most) => readers is [null] && _whole.Count <= most ? _whole.All.Select(row => row[0]) : null;
+    public IEnumerable<object?>? Values(int most) =>
+        readers is [null] && !Threshold.SearchedValues.IsExceeded(_whole.Count, most) ? _whole.All.Select(row => row[0]) : null;
 
     public override ValueTask FillAsync(RowSource rows, StatementState state) => state.ReadAsync(rows, Add, _whole.CloseAsync);
 

@@ -35,7 +35,7 @@ internal sealed class JoinOrder(BoundTable[] tables, TableSize[] sizes, JoinCond
         var least = CostOf(best) * Margin;
         // An inner join owns only conditions that must stay where they were written.
         var isFixed = conditions.IsFixed || conditions.Joining.Exists(condition => condition.Owner is { } owner && conditions.Kinds[owner] == JoinKind.Inner);
-        if (isFixed || least < JoinCosts.Slight) return best;
+        if (isFixed || !Threshold.CostForJoinOrder.IsReached(least, JoinCosts.Slight)) return best;
         var firsts = Enumerable.Range(0, tables.Length).Where(table => conditions.Kinds[table] == JoinKind.Inner);
         foreach (var first in firsts.OrderBy(table => table == wish.Leader ? 0 : sizes[table].Rows).Take(MaxFirsts))
             if (From(first, Cheapest) is var steps && CostOf(steps) is var cost && cost < least) (best, least) = (steps, cost);

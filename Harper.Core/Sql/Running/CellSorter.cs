@@ -30,7 +30,7 @@ internal sealed class CellSorter(int[] slots, Direction[] directions, long? keep
         if (_lastKept is not null && Compare(row, _lastKept) >= 0) return;
         Append(row);
         if (_count > (2 * keep) + 256) Shorten();
-        if (_heap.Bytes <= run.Host.StepBytes) return;
+        if (!Threshold.SpilledSort.IsExceeded(_heap.Bytes, run.Host.StepBytes)) return;
         var (part, each) = (new RowFile(slots, run), new Cell[_width]);
         foreach (var _ in Sorted(each)) part.Add(each);
         part.Close();

@@ -93,7 +93,7 @@ internal sealed class GroupedRows(CellFormula[] key, AggregatePlan[] aggregates,
         var group = key.Length == 0 ? 1 : _groups.First(hash);
         while (group != 0 && !HasKey(group)) group = _groups.Next(group);
         var isNew = group == 0;
-        if (isNew && (later[0] is not null || _groups.Bytes + _stateBytes > run.Host.StepBytes))
+        if (isNew && (later[0] is not null || (_groups.Count > 0 && Threshold.SpilledGroups.IsExceeded(_groups.Bytes + _stateBytes, run.Host.StepBytes))))
         {
             (later[0] ??= new Partitions(_slots, level, run)).Add(hash, row, turn);
             return false;

@@ -61,7 +61,7 @@ internal sealed class HashJoin(JoinedRows join, Cell[] row, SqlRun run)
         CellCodec.Write(row, join.RightSlots, _bytes.Clear());
         if (join.KeepsRight) CellCodec.Write(Cell.Of(turn), _bytes);
         _held.Append(hash, _bytes);
-        return _held.Bytes <= run.Host.StepBytes;
+        return !Threshold.SpilledJoin.IsExceeded(_held.Bytes, run.Host.StepBytes);
     }
 
     /// <returns>The turn of the row, if right rows are kept.</returns>

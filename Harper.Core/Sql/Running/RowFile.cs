@@ -20,7 +20,7 @@ internal sealed class RowFile(int[] slots, SqlRun run, long memoryBytes = 0)
     {
         CellCodec.Write(Cell.Of(number), _open ??= new ByteBuilder());
         Count++;
-        if (CellCodec.Write(row, slots, _open).Length >= BlockBytes) Flush();
+        if (Threshold.SpilledBlock.IsReached(CellCodec.Write(row, slots, _open).Length, BlockBytes)) Flush();
     }
 
     /// <summary>Ends the writing.</summary>

@@ -57,7 +57,7 @@ internal sealed class SelectRows(SelectPlan plan, SqlRun run)
         if (table.Query.Condition is not { } condition || definition is not { Residency: null, Derived.Items.IsEmpty: true }) return false;
         var view = run.Host.Scope.View(source.Database);
         var records = view.Count(definition, exact: false);
-        if (records < ColumnScan.LeastRows) return false;
+        if (!ColumnScan.Pays(records)) return false;
         return (definition.Indexes.IsEmpty && SearchPlanner.Plan(definition, table.Query).Path is AccessPath.KeyScan { Range: { From: null, To: null } })
             || SearchEstimates.Of(view, definition, condition) >= records / 5d;
     }

@@ -35,7 +35,7 @@ internal static class IndexKeys
                 return;
             case ValueKind.Array:
                 var count = reader.ReadArray();
-                HashSet<RecordKey>? seen = count > FewElements ? [] : null;
+                HashSet<RecordKey>? seen = Threshold.ManyElements.IsExceeded(count, FewElements) ? [] : null;
                 for (var i = 0; i < count; i++) AddElement(ref reader, scratch, found, seen, longText);
                 return;
             default:

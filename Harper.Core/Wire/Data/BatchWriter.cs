@@ -44,7 +44,7 @@ public sealed class BatchWriter(bool parts)
 
         entries.CopyTo(span[at..]);
         _batch.Advance(at + entries.Length);
-        if (_batch.WrittenCount >= AimedAtBytes) Flush(messages);
+        if (Threshold.Batch.IsReached(_batch.WrittenCount, AimedAtBytes)) Flush(messages);
     }
 
     /// <summary>Rows of a copy: each record carries its own stamp.</summary>
@@ -59,7 +59,7 @@ public sealed class BatchWriter(bool parts)
         span[at++] = (byte)kind;
         bytes.CopyTo(span[at..]);
         _batch.Advance(at + bytes.Length);
-        if (_batch.WrittenCount >= AimedAtBytes) Flush(messages);
+        if (Threshold.Batch.IsReached(_batch.WrittenCount, AimedAtBytes)) Flush(messages);
     }
 
     public void Flush(ICollection<byte[]> messages)

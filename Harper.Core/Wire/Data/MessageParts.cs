@@ -26,7 +26,7 @@ public sealed class MessageParts(FrameLimits limits)
     /// <summary>Adds the message, or its parts if it is long, as new arrays.</summary>
     public static void Split(ReadOnlySpan<byte> message, ICollection<byte[]> into)
     {
-        if (message.Length <= MaxPartBytes)
+        if (!Threshold.MessagePart.IsExceeded(message.Length, MaxPartBytes))
         {
             into.Add(message.ToArray());
             return;
@@ -37,11 +37,10 @@ public sealed class MessageParts(FrameLimits limits)
     /// <summary>Cuts a long message whose bytes lie in two places, without joining them first.</summary>
     public static void Split(ReadOnlySpan<byte> message, ReadOnlySpan<byte> more, ICollection<byte[]> into)
     {
-        const int Each = MaxPartBytes - HeadLength;
         var total = message.Length + more.Length;
-        for (var at = 0; at < total; at += Each)
+        for (int at = 0, length; at < total; at += length)
         {
-            var length = Math.Min(Each, total - at);
+            length = Threshold.MessagePart.Piece(total - at, MaxPartBytes - HeadLength);
             var part = new byte[HeadLength + length];
             part[0] = (byte)MessageForm.Part;
             part[1] = (byte)((at == 0 ? First : 0) | (at + length == total ? Last : 0));

@@ -161,7 +161,7 @@ public sealed class OutgoingChanges(NodeName self, bool batches, bool parts, lon
         }
 
         Entry(change, isStub: false, hasBlobs ? HeldKind.WithBlobs : HeldKind.None, stamp.Version, _dictionary.Origins.IdOf(stamp.Origin), user: null, catalog, messages);
-        if (_entries.WrittenCount >= BatchWriter.AimedAtBytes) EndCopied(messages);
+        if (Threshold.Batch.IsReached(_entries.WrittenCount, BatchWriter.AimedAtBytes)) EndCopied(messages);
     }
 
     /// <summary>The peer is one of ours that has not announced <see cref="WireCapabilities.Messages"/>.</summary>
@@ -202,7 +202,7 @@ public sealed class OutgoingChanges(NodeName self, bool batches, bool parts, lon
         Keys.RecordKey last = default;
         foreach (var (logged, stamp) in rows)
         {
-            if (range is null && _entries.WrittenCount >= BatchWriter.AimedAtBytes && logged.Change.Key != last)
+            if (range is null && Threshold.Batch.IsReached(_entries.WrittenCount, BatchWriter.AimedAtBytes) && logged.Change.Key != last)
             {
                 _batch.Section(SectionKind.FilteredRows, _entries.WrittenSpan, messages);
                 Begin();

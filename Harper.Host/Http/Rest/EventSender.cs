@@ -1,5 +1,6 @@
 using System.Buffers;
 using Harper.Actors.Resources;
+using Harper.Core;
 
 namespace Harper.Host.Http.Rest;
 
@@ -24,7 +25,7 @@ internal sealed class EventSender(Func<ReadOnlyMemory<byte>, bool, CancellationT
         {
             do
             {
-                var piece = rest[..Math.Min(PieceBytes, rest.Length)];
+                var piece = rest[..Threshold.EventPiece.Piece(rest.Length, PieceBytes)];
                 rest = rest[piece.Length..];
                 subscriber?.SendsPiece();
                 await send(piece, rest.IsEmpty, subscriber?.Ended ?? ended).ConfigureAwait(false);

@@ -3,6 +3,7 @@ using System.Collections.Immutable;
 using System.Text.Json;
 using Harper.Actors.Data;
 using Harper.Actors.Residency;
+using Harper.Core;
 using Harper.Core.Json;
 using Harper.Core.Keys;
 using Harper.Core.Queries;
@@ -68,7 +69,7 @@ internal sealed class ScriptSearch(ScriptTransaction transaction, Snapshot snaps
                 else writer.Write(_records.Current, json);
                 if (transaction.Reads is { } reads)
                     await reads.NoteAsync(snapshot.Session, table, new KeyName(_records.Current.Key, default)).ConfigureAwait(false);
-                more = count == BatchRecords || json.BytesCommitted + json.BytesPending >= BatchBytes;
+                more = Threshold.ScriptBatch.IsReached(count, BatchRecords) || json.BytesCommitted + json.BytesPending >= BatchBytes;
             }
             json.WriteBooleanValue(more);
             json.WriteEndArray();

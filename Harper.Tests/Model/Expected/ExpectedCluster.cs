@@ -10,6 +10,7 @@ internal sealed class ExpectedCluster(string names)
 {
     private readonly List<Fact> _facts = [];
     private readonly Dictionary<char, SortedSet<int>> _known = names.ToDictionary(name => name, _ => new SortedSet<int>());
+    private (char Name, string Hubs)? _leaf;
 
     /// <summary>Seconds since the history began.</summary>
     public int Now { get; set; }
@@ -22,7 +23,9 @@ internal sealed class ExpectedCluster(string names)
 
     public IEnumerable<char> Nodes => _known.Keys;
 
-    public IEnumerable<char> Connected => Nodes.Where(node => !Stopped.Contains(node) && !CutOff.Contains(node));
+    public IEnumerable<char> Connected => Nodes.Where(node => IsUp(node) && (node != _leaf?.Name || _leaf.Value.Hubs.Any(IsUp)));
+
+    public IEnumerable<char> Voters => Nodes.Where(node => node != _leaf?.Name);
 
     /// <summary>Every record that was written, whether it still exists or not.</summary>
     public IEnumerable<(Table Table, string Key)> Written => _facts.OfType<Change>().Select(change => (change.Table, change.Key)).Distinct();
@@ -36,9 +39,13 @@ internal sealed class ExpectedCluster(string names)
 
     public IEnumerable<char> ReachedBy(char node) => Connected.Contains(node) ? Connected : [node];
 
-    public bool HasMajority(char node) => Connected.Contains(node) && 2 * Connected.Count() > Nodes.Count();
+    public bool HasMajority(char node) => Voters.Where(IsUp).Contains(node) && 2 * Voters.Count(IsUp) > Voters.Count();
 
     public void Add(char node) => _known[node] = [];
+
+    public void AddLeaf(char node, string hubs) => (_known[node], _leaf) = ([], (node, hubs));
+
+    public void Remove(char node) => _known.Remove(node);
 
     public void Replicate()
     {
@@ -101,6 +108,8 @@ internal sealed class ExpectedCluster(string names)
 
     public static int? TimeInField(Table table, RecordValues values) =>
         table == Shop.Token && values.Member(Shop.Until.Name) is var time && !time.IsNull() ? time.GetInt32() : null;
+
+    private bool IsUp(char node) => !Stopped.Contains(node) && !CutOff.Contains(node);
 
     private bool IsValid(char node, Write write, bool deletesMustFind)
     {

@@ -12,10 +12,12 @@ namespace Harper.Tests.Model.Real;
 /// <param name="routes">False: spread tables that are not strict keep partial rows on every node.</param>
 internal sealed class RealCluster(bool routes) : IAsyncDisposable
 {
-    public const string FirstNodes = "abc";
+    public const string FirstNodes = "abc", Hubs = "ab";
+    public const char Leaf = 'l';
     private static readonly object Administrator = new { username = "admin", password = SecuredNode.Password };
     private readonly string _prefix = Loopback.TakePrefix();
     private readonly Dictionary<char, RealNode> _nodes = [];
+    private readonly HashSet<char> _linked = [];
 
     public MovedClock Clock { get; } = new();
 
@@ -27,14 +29,19 @@ internal sealed class RealCluster(bool routes) : IAsyncDisposable
     /// <summary>A history has left something behind that the next one must not meet.</summary>
     public bool IsSpent { get; set; }
 
+    /// <summary>No other spec runs meanwhile, so histories may change what holds for all nodes of the process.</summary>
+    public bool HasProcessToItself { get; init; }
+
     /// <summary>Null: no history has added one.</summary>
     public RealNode? Edge { get; private set; }
 
     public RealNode this[char name] => _nodes[name];
 
-    public static async Task<RealCluster> StartAsync(bool routes)
+    public bool Has(char name) => _nodes.ContainsKey(name);
+
+    public static async Task<RealCluster> StartAsync(bool routes, bool hasProcessToItself)
     {
-        var cluster = new RealCluster(routes);
+        var cluster = new RealCluster(routes) { HasProcessToItself = hasProcessToItself };
         try
         {
             foreach (var name in FirstNodes) await cluster.AddAsync(name);
@@ -52,23 +59,32 @@ internal sealed class RealCluster(bool routes) : IAsyncDisposable
     /// <summary>A later node gets tables, records and the application from the first one.</summary>
     public async Task AddAsync(char name)
     {
-        var node = _nodes[name] = new RealNode(name, $"{_prefix}.{_nodes.Count + 2}", Clock, routes);
-        Links.Open(node.Address);
+        var node = _nodes[name] = new RealNode(name, AddressOf(name), Clock, routes) { Hubs = name == Leaf ? string.Join(',', Hubs.Select(AddressOf)) : null };
+        if (_linked.Add(name)) Links.Open(node.Address);
         await node.StartAsync();
         if (_nodes.Count == 1) await FurnishAsync(node);
         else await JoinAsync(node);
         await Clerk.HireAsync(node);
     }
 
+    /// <summary>Ends a node that was removed, and waits until the others do without it.</summary>
+    public async Task ThrowAwayAsync(char name)
+    {
+        _nodes.Remove(name, out var node);
+        await node!.DisposeAsync();
+        foreach (var other in _nodes.Values) await other.UntilAllVoteAsync(_nodes.Count);
+        await UntilRoutedAsync(Shop.Tables, isProven: true);
+    }
+
     public async Task AddEdgeAsync()
     {
-        var edge = Edge = new RealNode('e', $"{_prefix}.9", Clock, routes);
+        var edge = Edge = new RealNode('e', AddressOf('e'), Clock, routes);
         Links.Open(edge.Address);
         await edge.StartAsync();
         var where = Shop.Filtered.ToDictionary(table => table.Name, _ => new { open = true });
         var excludeTables = Shop.Tables.Where(table => table.IsSpread).Select(table => table.Name);
         object[] flow = [new { database = "system" }, new { database = "data", edge = edge.Address, where, excludeTables }];
-        foreach (var url in "ab".Select(hub => CuttableLinks.UrlOf(this[hub].Address)))
+        foreach (var url in Hubs.Select(hub => CuttableLinks.UrlOf(this[hub].Address)))
             await edge.DoAsync(new { operation = "add_node", url, authorization = Administrator, receivesFrom = flow, sendsTo = flow });
         await UntilRunsAsync(edge, Release.First);
         await UntilEdgeHasAllAsync();
@@ -76,7 +92,7 @@ internal sealed class RealCluster(bool routes) : IAsyncDisposable
 
     /// <summary>Waits until the edge has confirmed the logs of both hubs.</summary>
     public Task UntilEdgeHasAllAsync() => Wait.UntilAsync(
-        () => Task.FromResult("ab".Select(hub => this[hub].Data!)
+        () => Task.FromResult(Hubs.Select(hub => this[hub].Data!)
             .All(data => data.Engine.Positions.Confirmed.GetValueOrDefault(new(Edge!.Address)) >= data.LogEnd)),
         "the edge has all that is for it", ask: async () => (await Edge!.DoAsync(new { operation = "cluster_status" })).ToString());
 
@@ -103,14 +119,15 @@ internal sealed class RealCluster(bool routes) : IAsyncDisposable
         $"{node.Name} runs {release}");
 
     /// <summary>Waits until every node knows that the holders of these tables are there. Before that it may take a write without asking them.</summary>
-    public Task UntilRoutedAsync(IEnumerable<Table> tables, bool isProven = false) => Wait.UntilAsync(
+    public Task UntilRoutedAsync(IEnumerable<Table> tables, bool isProven = false) => Has(Leaf) ? Task.CompletedTask : Wait.UntilAsync(
         () => tables.Where(table => table == Shop.Vault || (routes && table.IsSpread)).All(table => _nodes.Values.All(node => node.Routed(table) is { } routed
             && _nodes.Values.All(other => routed.IsPresent(new(other.Address)))
             && (!isProven || (routed is { IsProven: true, Routing.Filters: true } && routed.Layout.Nodes.Length == _nodes.Count)))),
         "all nodes route their spread tables");
 
     /// <summary>Waits until each of these nodes has all changes that any of them has, or its share of them.</summary>
-    public async Task UntilReplicatedAsync(IEnumerable<char> names)
+    /// <param name="logsAreWhole">False: a log was trimmed, so it cannot show that a node has no share in what it lacks.</param>
+    public async Task UntilReplicatedAsync(IEnumerable<char> names, bool logsAreWhole)
     {
         var nodes = names.Select(name => _nodes[name]).ToList();
         var wanted = nodes.SelectMany(node => node.Data!.Engine.Positions.Through).ToList();
@@ -129,7 +146,8 @@ internal sealed class RealCluster(bool routes) : IAsyncDisposable
 
         // A node hears only after a while of the versions in which it has no share.
         bool Lacks(RealNode node, NodeName origin, double version) => node.Data!.Engine.Positions.Through.GetValueOrDefault(origin) is var has && has < version
-            && (nodes.Find(other => other.Address == origin.Value)?.Data!.ReadLog(has, 1 << 20).Transactions is not [.., var last] entries || last.Position < version
+            && (!logsAreWhole
+                || nodes.Find(other => other.Address == origin.Value)?.Data!.ReadLog(has, 1 << 20).Transactions is not [.., var last] entries || last.Position < version
                 || entries.Any(entry => entry.Stamp.Origin == origin && RoutedShare.MayConcern(entry, new NodeName(node.Address))));
     }
 
@@ -163,12 +181,15 @@ internal sealed class RealCluster(bool routes) : IAsyncDisposable
         }
     }
 
+    private string AddressOf(char name) => $"{_prefix}.{name - 'a' + 2}";
+
     private async Task JoinAsync(RealNode node)
     {
+        var neighbours = node.Name == Leaf ? Hubs.Length : _nodes.Count - 1;
         await node.DoAsync(new { operation = "add_node", url = CuttableLinks.UrlOf(this['a'].Address), authorization = Administrator });
         await Wait.UntilAsync(() => node.Data?.Engine.Catalog.Find(new(Shop.LooseCopy.Name)) is not null, $"{node.Name} has the tables");
         await Wait.UntilAsync(
-            async () => (await node.DoAsync(new { operation = "cluster_status" })).GetProperty("connections").GetArrayLength() == _nodes.Count - 1
+            async () => (await node.DoAsync(new { operation = "cluster_status" })).GetProperty("connections").GetArrayLength() == neighbours
                 && (await node.DoAsync(new { operation = "restart_status" })).Member("waiting_for").IsNull(),
             $"{node.Name} is connected to all");
         await UntilRunsAsync(node, Enum.Parse<Release>(await this['a'].RestAsync("GET", "/release.txt", accept: "*/*")));

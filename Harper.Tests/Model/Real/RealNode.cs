@@ -19,6 +19,9 @@ internal sealed class Refusal(int status, string request, string answer) : Excep
     public int Status { get; } = status;
 
     public string Answer { get; } = answer;
+
+    /// <summary>The queue of writes was full, so nothing was done.</summary>
+    public bool IsCrowded => Status == 503 && Answer.Contains("more writes waiting", StringComparison.Ordinal);
 }
 
 /// <summary>A whole node in this process, asked over HTTP as its users ask it. It keeps its files over a restart.</summary>
@@ -43,6 +46,18 @@ internal sealed class RealNode(char name, string address, MovedClock clock, bool
     /// <summary>Null: the table is not routed here.</summary>
     public RoutedTable? Routed(Table table) => Data is { } data ? _host!.Data!.RoutedOf(data, new TableName(table.Name)) : null;
 
+    /// <summary>Null: it dials all nodes.</summary>
+    public string? Hubs { get; init; }
+
+    public void ForgetWhatSearchesLearnt(Table table)
+    {
+        using var view = Data!.OpenView();
+        var store = view.StoreOf(view.Catalog.Find(new(table.Name))!)!;
+        store.State.Columns.ForgetUpTo(long.MaxValue);
+        foreach (var attribute in store.Table.Attributes)
+            if (store.State.Surveys.Known(attribute, long.MaxValue) is { } survey) store.State.Surveys.Forget(survey);
+    }
+
     public async Task StartAsync()
     {
         var environment = new Dictionary<string, string>
@@ -58,6 +73,7 @@ internal sealed class RealNode(char name, string address, MovedClock clock, bool
             ["REPLICATION_ROUTETOHOLDERS"] = routes ? "true" : "false",
             ["REPLICATION_URL"] = CuttableLinks.UrlOf(address),
         };
+        if (Hubs is not null) environment["REPLICATION_HUBS"] = Hubs;
         _host = await HarperHost.StartAsync(new HarperConfigLoader(environment, []) { Clock = clock }, TextWriter.Null, TextWriter.Null, default);
         _http = new HttpClient(new SocketsHttpHandler { UseCookies = false, UseProxy = false, MaxResponseDrainSize = 0 }) { Timeout = Wait.Deadline };
         Client = new(new HarperClientOptions
@@ -133,6 +149,13 @@ internal sealed class RealNode(char name, string address, MovedClock clock, bool
     public Task<string> RestAsync(string method, string path, object? body = null, string user = "admin", string accept = "application/json") =>
         ReadAsync(Request(method, 9926, path, body, user, ("Accept", accept)), CancellationToken.None);
 
+    public async Task<int> CountAsync(string path)
+    {
+        using var request = Request("HEAD", 9926, path, null, "admin", ("Prefer", "count=exact"));
+        using var answer = await _http.SendAsync(request);
+        return answer.IsSuccessStatusCode ? (int)answer.Content.Headers.ContentRange!.Length! : throw new Refusal((int)answer.StatusCode, $"HEAD {path}", "");
+    }
+
     /// <summary>Sends a request of REST whose status is not known before.</summary>
     public async Task<(int Status, string Text, string? Tag)> TryRestAsync(string method, string path, object? body, params (string, string?)[] headers)
     {
@@ -164,11 +187,24 @@ internal sealed class RealNode(char name, string address, MovedClock clock, bool
         return request;
     }
 
+    /// <summary>A node that has begun its answer can report a failure only by breaking the connection. That counts as the 502 that it would have sent.</summary>
+    private async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellation)
+    {
+        try
+        {
+            return await _http.SendAsync(request, cancellation);
+        }
+        catch (HttpRequestException broken) when (broken.InnerException is IOException)
+        {
+            throw new Refusal(502, $"{request.Method} {request.RequestUri!.PathAndQuery}", $"and broke off: {broken.InnerException.Message}");
+        }
+    }
+
     private async Task<string> ReadAsync(HttpRequestMessage request, CancellationToken cancellation)
     {
         using (request)
         {
-            using var answer = await _http.SendAsync(request, cancellation);
+            using var answer = await SendAsync(request, cancellation);
             var text = await answer.Content.ReadAsStringAsync(cancellation);
             if (answer.IsSuccessStatusCode) return text;
             var body = request.Content is null ? "" : await request.Content.ReadAsStringAsync(cancellation);

@@ -8,7 +8,7 @@ using Harper.Tests.Model.Real;
 namespace Harper.Tests.Model.Roads;
 
 /// <summary>The C# client, with a class for the records and LINQ for the queries.</summary>
-internal sealed class ClientRoad(RealNode node, long start) : Road(node, start)
+internal sealed class ClientRoad(RealNode node, long start) : Road(node, start), ICountingRoad
 {
     private static readonly ParameterExpression Record = Expression.Parameter(typeof(Entry));
 
@@ -48,6 +48,8 @@ internal sealed class ClientRoad(RealNode node, long start) : Road(node, start)
     public override Task<JsonElement> GetAsync(Table table, string key) => RefusingAsync(async () => JsonOf(await TableOf(table).GetAsync(key)));
 
     public override Task<JsonElement> SearchAsync(Query query) => RefusingAsync(async () => JsonOf(await Linq(query).ToListAsync()));
+
+    public Task<int> CountAsync(Query query) => RefusingAsync(async () => await Linq(query).CountAsync());
 
     public override Task<Verb?> WriteBackAsync(Table table, string key) => RefusingAsync<Verb?>(async () =>
     {

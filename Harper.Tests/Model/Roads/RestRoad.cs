@@ -6,7 +6,7 @@ using Harper.Tests.Model.Real;
 namespace Harper.Tests.Model.Roads;
 
 /// <summary>The exported tables on the data port. Queries are spelt as different clients spell them.</summary>
-internal sealed class RestRoad(RealNode node, long start) : Road(node, start)
+internal sealed class RestRoad(RealNode node, long start) : Road(node, start), ICountingRoad
 {
     public override bool SortsMissingFirst => false;
 
@@ -51,6 +51,8 @@ internal sealed class RestRoad(RealNode node, long start) : Road(node, start)
     public override async Task<JsonElement> SearchAsync(Query query) => JsonElement.Parse(await (query.Spelling % 5 == 4 || query.Target is not null
         ? Node.RestAsync("QUERY", PathOf(query.Table, null), JsonQuery(query))
         : Node.RestAsync("GET", PathOf(query))));
+
+    public Task<int> CountAsync(Query query) => Node.CountAsync(PathOf(query));
 
     public override Task DeleteAsync(Query query) => Node.RestAsync("DELETE", PathOf(query));
 

@@ -110,3 +110,9 @@ internal abstract class Road(RealNode node, long start)
         _ => throw new ArgumentOutOfRangeException(nameof(filter)),
     };
 }
+
+/// <summary>A road that counts the records of a query without fetching them.</summary>
+internal interface ICountingRoad
+{
+    Task<int> CountAsync(Query query);
+}

@@ -5,7 +5,7 @@ using Harper.Tests.Model.Real;
 namespace Harper.Tests.Model.Roads;
 
 /// <summary>SQL, with names in backticks or double quotes, and values as parameters or literals.</summary>
-internal sealed class SqlRoad(RealNode node, long start) : Road(node, start)
+internal sealed class SqlRoad(RealNode node, long start) : Road(node, start), ICountingRoad
 {
     private static readonly Dictionary<string, string> Operators =
         new() { ["eq"] = "=", ["ne"] = "<>", ["lt"] = "<", ["le"] = "<=", ["gt"] = ">", ["ge"] = ">=" };
@@ -38,13 +38,16 @@ internal sealed class SqlRoad(RealNode node, long start) : Road(node, start)
     public override async Task<JsonElement> GetAsync(Table table, string key) =>
         (await RunAsync($"SELECT * FROM `{table}` WHERE id = ?", [table.Key(key)])).EnumerateArray().SingleOrDefault(Json.Null);
 
-    public override Task<JsonElement> SearchAsync(Query query) => RunAsync("SELECT *", query);
+    public override Task<JsonElement> SearchAsync(Query query) => RunAsync(query, from => "SELECT * " + from);
 
-    public override Task DeleteAsync(Query query) => RunAsync("DELETE", query);
+    public async Task<int> CountAsync(Query query) => (await RunAsync(query, from => "SELECT COUNT(*) AS n " + from))[0].GetProperty("n").GetInt32();
+
+    public override Task DeleteAsync(Query query) => RunAsync(query, from => "DELETE " + from);
 
     private Task<JsonElement> RunAsync(string sql, List<JsonElement> parameters) => Node.DoAsync(new { operation = "sql", sql, parameters });
 
-    private Task<JsonElement> RunAsync(string head, Query query)
+    /// <param name="statement">Makes the statement from the clauses of the query, which begin with FROM.</param>
+    public Task<JsonElement> RunAsync(Query query, Func<string, string> statement)
     {
         List<JsonElement> parameters = [];
         if (query.Target is not null)
@@ -52,10 +55,10 @@ internal sealed class SqlRoad(RealNode node, long start) : Road(node, start)
             var placed = new Filter.Comparison(query.SortBy!, "ne", Json.Null);
             query = query with { Filter = query.Filter is null ? placed : new Filter.Pair(query.Filter, IsAnd: true, placed) };
         }
-        var sql = $"{head} FROM `{query.Table}`{(query.Filter is null ? "" : " WHERE " + SqlNesting.Of(query, () => Spell(query.Filter)))}"
+        var from = $"FROM `{query.Table}`{(query.Filter is null ? "" : " WHERE " + SqlNesting.Of(query, () => Spell(query.Filter)))}"
             + (query.SortBy is null ? "" : $" ORDER BY {Rank(Column(query.SortBy))}{(query.Descending ? " DESC" : "")}")
             + (query.Limit is null ? "" : $" LIMIT {query.Limit}");
-        return RunAsync(sql, parameters);
+        return RunAsync(statement(from), parameters);
 
         string Spell(Filter filter) => filter switch
         {

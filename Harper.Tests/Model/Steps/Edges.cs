@@ -9,6 +9,20 @@ namespace Harper.Tests.Model.Steps;
 /// <summary>A node that gets and gives only the open records of some tables, with a and b as its hubs. It stays for later histories.</summary>
 internal sealed record EdgeJoins : Step
 {
+    /// <summary>Lets the edge read and write between the steps of a history.</summary>
+    public static List<Step> Among(Dice dice, List<Step> history)
+    {
+        var tables = dice.Tables.Intersect(Shop.Filtered).ToArray();
+        List<Step> steps = [new EdgeJoins()];
+        foreach (var step in history)
+        {
+            steps.Add(step);
+            if (tables.Length > 0 && dice.OneIn(2) && EdgeWrites.Draw(dice, dice.Pick(tables)) is { } write) steps.Add(write);
+            if (dice.OneIn(3)) steps.Add(new EdgeReads());
+        }
+        return [.. steps, new Heal(), new EdgeReads()];
+    }
+
     public override bool Applies(World world) => world.Real.Edge is null && world.Expected.IsWhole;
 
     public override Task RunAsync(World world) => world.Real.AddEdgeAsync();

@@ -16,6 +16,14 @@ internal sealed class Published
     /// <summary>For each table, a listener that goes on at any node: its place and what it has got.</summary>
     private readonly Dictionary<Table, (string Place, List<string> Names)> _moving = [];
 
+    public bool HasAny => _sent.Count > 0;
+
+    /// <summary>A node that joins under this name later gets a copy, which brings no messages.</summary>
+    public void Forget(char node)
+    {
+        foreach (var (table, (place, nodes)) in _starts.ToList()) _starts[table] = (place, [.. nodes.Where(other => other != node)]);
+    }
+
     public async Task<object> NextAsync(World world, char node, Table table)
     {
         if (!_starts.ContainsKey(table))
@@ -46,7 +54,7 @@ internal sealed class Published
             Compare("the listener that moved", table, _moving[table].Names);
             foreach (var node in nodes) Compare($"{node}", table, (await ReadAsync(world.Real[node], table, place)).Values.Select(NameOf));
             JsonElement[] seen = [];
-            await World.AttemptAsync(async () => seen = (await ReadAsync(world.Real['b'], table, place, user: Clerk.Name)).Values);
+            await World.AttemptAsync(async () => seen = (await ReadAsync(world.Real['c'], table, place, user: Clerk.Name)).Values);
             if (Json.Text(seen).Contains(Clerk.Reads(table) ? Shop.Secret : "name", StringComparison.Ordinal))
                 throw new Difference(Law.RolesLearnNothing, $"the clerk has heard {Json.Text(seen)}");
         }
@@ -75,7 +83,7 @@ internal sealed class Published
 internal sealed record Publish(char Node, Via Via, Table Table, string Key) : StepAt(Node)
 {
     /// <summary>A strict table takes no messages, since they would go to every node.</summary>
-    public override bool Applies(World world) => base.Applies(world) && Table != Shop.Vault;
+    public override bool Applies(World world) => base.Applies(world) && Table != Shop.Vault && !world.WasTrimmed;
 
     public override async Task RunAsync(World world)
     {

@@ -45,7 +45,8 @@ internal sealed record Stall : Step
 internal sealed record Pause(char Node, char Peer) : StepAt(Node)
 {
     public override bool Applies(World world) =>
-        base.Applies(world) && Peer != Node && world.Expected.Runs(Peer) && world.Expected.IsWhole && world.Paused is null;
+        base.Applies(world) && Peer != Node && world.Expected.Runs(Peer) && world.Expected.IsWhole && world.Paused is null
+        && world.Expected.Voters.Count() > 2 && Node != RealCluster.Leaf && Peer != RealCluster.Leaf;
 
     public override Task RunAsync(World world) => SendAsync(world, "pause_link", this);
 
@@ -91,20 +92,6 @@ internal sealed record Heal : Step
     }
 
     public override string ToString() => "all nodes run and reach each other";
-}
-
-internal sealed record Join(char Node) : Step
-{
-    public override bool Applies(World world) => world.Expected.IsWhole && world.Paused is null && !world.Expected.Runs(Node);
-
-    public override async Task RunAsync(World world)
-    {
-        world.Real.IsSpent = true;
-        await world.Real.AddAsync(Node);
-        world.Expected.Add(Node);
-    }
-
-    public override string ToString() => $"{Node} joins";
 }
 
 internal sealed record Deploy(char Node, Release Release) : StepAt(Node)

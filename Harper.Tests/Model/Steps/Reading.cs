@@ -5,41 +5,39 @@ using Harper.Tests.Model.Roads;
 namespace Harper.Tests.Model.Steps;
 
 /// <summary>Reads a record on every road.</summary>
-internal sealed record Read(char Node, Table Table, string Key) : StepAt(Node)
+internal sealed record Read(char Node, Table Table, string Key) : Question(Node, Table)
 {
-    public override async Task RunAsync(World world)
+    public override Via[] Roads => Vias.That(road => road.Reaches(Table));
+
+    public override Judge Expect(ExpectedCluster expected)
     {
-        var expected = world.Expected.Search(Node, new Query(Table)).Where(record => record.Key == Key).ToDictionary();
-        foreach (var via in Vias.That(road => road.Reaches(Table)))
-        {
-            var (road, answer) = (world.By(via, Node), Json.Null);
-            if (!await World.DemandAsync(async () => answer = await road.GetAsync(Table, Key), Table)) continue;
-            if (World.Compare(road, expected, answer.IsNull() ? [] : [answer]) is { } difference)
-                throw new Difference(Law.RoadsAgree, $"by {via}: {difference}");
-        }
+        var found = expected.Search(Node, new Query(Table)).Where(record => record.Key == Key).ToDictionary();
+        return (road, answer) => World.Compare(road, found, answer.IsNull() ? [] : [answer]);
     }
+
+    public override Task<JsonElement> AskAsync(Road road) => road.GetAsync(Table, Key);
 
     public override string ToString() => $"{Node}: Read {Table}/{Key}";
 }
 
 /// <summary>Searches on every road that can express the query.</summary>
-internal sealed record Search(char Node, Query Query) : StepAt(Node)
+internal sealed record Search(char Node, Query Query) : Question(Node, Query.Table)
 {
-    public override async Task RunAsync(World world)
-    {
-        var found = world.Expected.Search(Node, Query).Where(record => Query.Target is null || !record.Value.Member(Query.SortBy!).IsNull()).ToDictionary();
-        foreach (var via in Vias.That(road => road.Reaches(Query.Table) && road.Expresses(Query)))
-        {
-            var (road, answer) = (world.By(via, Node), Json.Null);
-            if (!await World.DemandAsync(async () => answer = await road.SearchAsync(Query), Query.Table)) continue;
+    public override Via[] Roads => Vias.That(road => road.Reaches(Table) && road.Expresses(Query));
 
+    public override Judge Expect(ExpectedCluster expected)
+    {
+        var found = expected.Search(Node, Query).Where(record => Query.Target is null || !record.Value.Member(Query.SortBy!).IsNull()).ToDictionary();
+        return (road, answer) =>
+        {
             // A limit may cut between records that sort alike, so the values say whether the right ones came.
             var keys = answer.EnumerateArray().Select(record => record.Member("id").ToString());
-            var expected = Query.Limit is null ? found : found.Where(record => keys.Contains(record.Key)).ToDictionary();
-            if ((World.Compare(road, expected, answer.EnumerateArray()) ?? CompareOrder(road, found.Values, answer)) is { } difference)
-                throw new Difference(Law.RoadsAgree, $"by {via}: {difference}");
-        }
+            var taken = Query.Limit is null ? found : found.Where(record => keys.Contains(record.Key)).ToDictionary();
+            return World.Compare(road, taken, answer.EnumerateArray()) ?? CompareOrder(road, found.Values, answer);
+        };
     }
+
+    public override Task<JsonElement> AskAsync(Road road) => road.SearchAsync(Query);
 
     public override IEnumerable<Step> Simpler() => Query.Simpler().Select(query => this with { Query = query });
 

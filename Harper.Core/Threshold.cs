@@ -1,0 +1,81 @@
+namespace Harper.Core;
+
+/// <summary>
+/// A size at which the code takes another path to the same answer. Its usual value stands where it is used. Tables in specs are small, so the model of the whole
+/// product gives these tiny values (docs/internals/model.md). A limit that refuses a request for good is not among them.
+/// </summary>
+internal enum Threshold
+{
+    // Planning a search.
+    ShortPage,
+    PlansPassedOver,
+    CountedEntries,
+    SavingForSurvey,
+    SurveyedRows,
+    OddKeys,
+
+    // Running a search.
+    RecordsBeforeWayOut,
+    SortedBytes,
+    StepsBeforePause,
+    UnionBranches,
+    SortedTies,
+    TurnedTies,
+    LongList,
+    GatheredKeys,
+    LongSoughtText,
+    VectorsOfStep,
+    MeasuredRecords,
+    VectorChanges,
+
+    // Scans in blocks.
+    RowsForBlocks,
+    BlockWeight,
+    RowsBeforeSifting,
+    MatchesOfBlock,
+    WritesBeforeColumnsGo,
+    BlocksBeforeSecondCore,
+    RowsForSecondCore,
+    UnevenHalves,
+
+    // SQL.
+    CostForJoinOrder,
+    SearchedValues,
+    SpilledSort,
+    SpilledGroups,
+    SpilledJoin,
+    SpilledSubSelect,
+    SpilledBlock,
+
+    // Answers.
+    FlushedBytes,
+    ShortAnswer,
+    ScriptBatch,
+    EventPiece,
+
+    // Writing.
+    WaitingWrites,
+    SmallWrite,
+    GroupRecords,
+    DeletedAtOnce,
+    BusyTable,
+    RecentKeys,
+    LongValue,
+    IndexBytesOfGroup,
+    IndexBytesOfBuild,
+    ManyElements,
+
+    // Replication.
+    LogTail,
+    LogStretch,
+    Batch,
+    MessagePart,
+    SocketFrame,
+    TransactionsInFlight,
+    CopiedRows,
+
+    // Routed tables.
+    RowsOfHolder,
+    KeysOfHolder,
+    FollowedChanges,
+}

@@ -1,0 +1,84 @@
+using System.Globalization;
+using Harper.Core;
+using Harper.Tests.Model.Real;
+using Harper.Tests.Model.Steps;
+using Harper.Tests.Support;
+using Xunit;
+using static Harper.Core.Threshold;
+
+namespace Harper.Tests.Model;
+
+/// <summary>Histories with whatever features their seeds choose, with tiny thresholds and slow actors (docs/internals/model.md).</summary>
+[Collection(typeof(Alone))]
+public sealed class AnyMixSpecs(LoneSearcher searcher) : IClassFixture<LoneSearcher>
+{
+    private const int MostStories = 5, MostHistoriesOfThreshold = 100;
+
+    private static readonly string? Seeds = Environment.GetEnvironmentVariable("HARPER_MODEL_SEEDS");
+    private static readonly string[] Sure = Environment.GetEnvironmentVariable("HARPER_MODEL_FEATURES")?.Split(',') ?? [];
+
+    /// <summary><c>HARPER_MODEL_SEEDS=FIRST,COUNT</c> runs other seeds than the usual ones.</summary>
+    [Fact]
+    public async Task Any_mix_of_features_should_keep_the_laws()
+    {
+        var asked = Seeds?.Split(',').Select(number => int.Parse(number, CultureInfo.InvariantCulture)).ToArray();
+        var (first, count) = asked is null ? (0, LongRun.Scale(200, 100_000)) : (asked[0], asked[1]);
+        var (done, stories) = (0, new List<string>());
+        while (done < count && stories.Count < MostStories)
+        {
+            var seed = first + done++;
+            var history = Feature.History(seed, Sure);
+
+            // The usual run starts one cluster here. Other classes have the histories that need a further one.
+            if (asked is null && count < 1000 && history.Exists(step => step is LeafJoins or EdgeJoins or Join or Remove)) continue;
+            if (await searcher.SearchAsync(history) is { } story)
+            {
+                // A run of hours says at once what it has found.
+                stories.Add($"Seed {seed}:\n{story}");
+                Console.WriteLine(stories[^1]);
+            }
+            if (done % 200 == 0) Console.WriteLine($"{done} histories in {Environment.CpuUsage.TotalTime.TotalSeconds:0} s of CPU, {stories.Count} break a law");
+        }
+        Assert.True(stories.Count == 0, $"Of {done} histories:\n{string.Join("\n\n", stories)}");
+    }
+
+    [Fact]
+    public async Task Every_threshold_should_be_crossed_by_a_history_that_keeps_the_laws()
+    {
+        var thresholds = Enum.GetValues<Threshold>().Where(threshold => Environment.ProcessorCount > 1 || threshold is not (RowsForSecondCore or UnevenHalves));
+        foreach (var threshold in thresholds)
+        {
+            for (var seed = 0; seed < MostHistoriesOfThreshold && !TinyThresholds.WasCrossed(threshold); seed++)
+            {
+                var history = Feature.History(seed, ["many records", .. FeaturesNear(threshold)]);
+                if (history.Exists(step => step is LeafJoins or EdgeJoins or Join or Remove)) continue;
+                var lowered = Lower.Draw(new Dice(seed) { Tables = { Expected.Shop.Item } }, [threshold, .. OnTheWayTo(threshold)]);
+                if (await searcher.SearchAsync([lowered, .. history.Where(step => step is not Lower)]) is { } story) Assert.Fail($"{threshold}:\n{story}");
+            }
+        }
+
+        Assert.Equal("", string.Join(", ", thresholds.Where(threshold => !TinyThresholds.WasCrossed(threshold))));
+    }
+
+    private static string[] FeaturesNear(Threshold threshold) => threshold switch
+    {
+        VectorsOfStep or MeasuredRecords or VectorChanges => ["near vectors"],
+        WaitingWrites or GroupRecords => ["bursts"],
+        DeletedAtOnce => ["deleting by query"],
+        EventPiece => ["subscribers"],
+        BusyTable or RecentKeys => ["generated keys"],
+        IndexBytesOfBuild => ["new indexes"],
+        CopiedRows => ["trimmed logs"],
+        SortedTies or RowsOfHolder or KeysOfHolder or FollowedChanges => ["spread tables", "subscribers"],
+        _ => ["counts and groups"],
+    };
+
+    private static Threshold[] OnTheWayTo(Threshold threshold) => threshold switch
+    {
+        >= RowsForBlocks and <= UnevenHalves => [RowsForBlocks, BlockWeight, RowsBeforeSifting, BlocksBeforeSecondCore, RowsForSecondCore],
+        RecentKeys => [BusyTable],
+        SpilledBlock => [SpilledSort],
+        < RowsForBlocks => [ShortPage, PlansPassedOver, SavingForSurvey, SurveyedRows],
+        _ => [],
+    };
+}
