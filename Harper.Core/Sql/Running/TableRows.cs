@@ -44,7 +44,9 @@ internal sealed class TableRows(TablePlan plan, Cell[] row, SqlRun run)
         // A filter that the search does not know may pass over any number of records.
         var expected = plan is { Filter: not null, Query.Condition: null, Query.Sort.IsEmpty: true } ? null : plan.Query.Expected;
         var statement = plan.Table.Definition.IsRouted ? Page ?? StatementPart.OfFilter(plan) : null;
-        return _computed.Length == 0 ? Search(plan.Query with { Needs = _names, Expected = expected, Statement = statement }) : Search(plan.Query);
+        // A search that only counts gives no record, and a count comes here where it hopes for blocks that it may not get.
+        var query = plan.Query with { IsCounted = false };
+        return Search(_computed.Length == 0 ? query with { Needs = _names, Expected = expected, Statement = statement } : query);
     }
 
     /// <summary>A query that names the attributes it needs is read in blocks of columns, if it would pass much of the table.</summary>
