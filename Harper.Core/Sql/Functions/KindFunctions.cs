@@ -53,13 +53,13 @@ internal static class KindFunctions
             ? Number(DateFunctions.AsTime(day)) + (days * Day) : null;
 
     /// <summary>
-    /// A number of less than a year that was subtracted is a length, and leaves a time. Without that value, a difference of less than 30 years is a length.
+    /// A number of less than a year that was subtracted is a length, and leaves a time. Without that value, only a difference of less than a year is a length.
     /// </summary>
     private static object? PartOf(object?[] values, SqlRun run)
     {
         var (part, isExtract, subtracted) = ((string)values[0]!, values[1] is true, values.ElementAtOrDefault(3));
         if (Number(values[2]) is not { } value) return null;
-        var isLength = subtracted is null ? Math.Abs(value) < 30 * Year
+        var isLength = subtracted is null ? Math.Abs(value) < Year
             : subtracted is SqlDate || (subtracted is string && DateFunctions.AsTime(subtracted) is double)
                 || (Math.Abs(Number(subtracted) ?? 0) >= Year && (isExtract || UnitOfLength(part) is not null));
         if (!isLength && subtracted is null && isExtract && part == "DAY")
