@@ -41,6 +41,9 @@ public sealed class HarperClient : IDisposable
     /// <summary>The declared types of keys, for the tables that were asked.</summary>
     internal ConcurrentDictionary<(string Database, string Table), string> KeyTypes => field ??= new();
 
+    /// <summary>The names of keys, for the tables that were asked.</summary>
+    internal ConcurrentDictionary<(string Database, string Table), string> KeyNames => field ??= new();
+
     /// <summary>A table that exists. Nothing is sent until it is used.</summary>
     /// <param name="name">Null: the name in the type's <c>[Table]</c>, or else that of the type.</param>
     /// <param name="database">Null: the <c>Schema</c> in the type's <c>[Table]</c>, or else the client's database.</param>

@@ -52,4 +52,12 @@ public sealed class HarperClientOptions
 
     /// <summary>How long <c>TransactAsync</c> and <c>ModifyAsync</c> run their code again while other writes change what it has read.</summary>
     public TimeSpan TransactionTimeout { get; set; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>
+    /// Is told when an operator fetches all that a query finds, and when an index cannot be made. What it throws ends that call. Null: each notice goes once
+    /// to the log of the host, or without a host to the standard error.
+    /// </summary>
+    public Action<string>? OnNotice { get; set; }
+
+    internal void Notify(string notice) => (OnNotice ?? Notices.ToConsole)(notice);
 }

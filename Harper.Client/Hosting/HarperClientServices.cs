@@ -1,6 +1,7 @@
 using Harper.Client;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
 namespace Microsoft.Extensions.DependencyInjection;
@@ -13,7 +14,12 @@ public static class HarperClientServices
     public static IServiceCollection AddHarperClient(this IServiceCollection services, Action<HarperClientOptions> configure)
     {
         services.Configure(configure);
-        services.TryAddSingleton(provider => new HarperClient(provider.GetRequiredService<IOptions<HarperClientOptions>>().Value));
+        services.TryAddSingleton(provider =>
+        {
+            var options = provider.GetRequiredService<IOptions<HarperClientOptions>>().Value;
+            if (provider.GetService<ILoggerFactory>() is { } logs) options.OnNotice ??= Notices.To(logs.CreateLogger<HarperClient>());
+            return new HarperClient(options);
+        });
         services.TryAddSingleton(typeof(ITable<>), typeof(Table<>));
         return services;
     }

@@ -1,24 +1,22 @@
+using System.ComponentModel;
+
 namespace Harper.Client;
 
-/// <summary>Elements that come from a node. An operator that would fetch them all to work on them in the program is a warning of the compiler here.</summary>
-public interface INodeSequence<T> : IAsyncEnumerable<T>;
+/// <summary>Elements that come from a node. An operator that fetches them to work on them in the program gives a notice.</summary>
+public interface INodeSequence<out T> : IAsyncEnumerable<T>;
 
-/// <summary>A query whose operators run on a node. After <c>AsAsyncEnumerable()</c> they run in the program.</summary>
-public interface INodeQuery<T> : INodeSequence<T>;
+/// <summary>Takes the operators that are given expressions. A lambda fits both kinds, and the compiler prefers those of the narrower interface.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public interface IExpressionQuery<out T> : INodeSequence<T>;
 
-/// <summary>A query whose elements are something else than the records of its table.</summary>
-internal sealed class NodeQuery<T>(Plan plan) : INodeQuery<T>, IPlanned
+/// <summary>A query whose operators run on a node where they can. After <c>AsAsyncEnumerable()</c> they run in the program.</summary>
+public interface INodeQuery<out T> : INodeSequence<T>, IExpressionQuery<T>, IOrderedAsyncEnumerable<T>
 {
-    public Plan Plan => plan;
+    IOrderedAsyncEnumerable<T> IOrderedAsyncEnumerable<T>.CreateOrderedAsyncEnumerable<TKey>(
+        Func<T, TKey> keySelector, IComparer<TKey>? comparer, bool descending) =>
+        this.Step().Sorted().CreateOrderedAsyncEnumerable(keySelector, comparer, descending);
 
-    public IAsyncEnumerator<T> GetAsyncEnumerator(CancellationToken cancellationToken = default) =>
-        Projection.Read<T>(plan).GetAsyncEnumerator(cancellationToken);
-}
-
-/// <summary>What operators make of a program's own <see cref="IQuery{T}"/>, such as a list that stands in for a table in a test.</summary>
-internal sealed class LocalQuery<T>(IAsyncEnumerable<T> elements) : INodeQuery<T>
-{
-    public IAsyncEnumerable<T> Elements => elements;
-
-    public IAsyncEnumerator<T> GetAsyncEnumerator(CancellationToken cancellationToken = default) => elements.GetAsyncEnumerator(cancellationToken);
+    IOrderedAsyncEnumerable<T> IOrderedAsyncEnumerable<T>.CreateOrderedAsyncEnumerable<TKey>(
+        Func<T, CancellationToken, ValueTask<TKey>> keySelector, IComparer<TKey>? comparer, bool descending) =>
+        this.Step().Sorted().CreateOrderedAsyncEnumerable(keySelector, comparer, descending);
 }

@@ -1,72 +1,75 @@
 using System.Linq.Expressions;
+using System.Runtime.CompilerServices;
 using Harper.Client;
 
 namespace System.Linq;
 
-/// <summary>The operators that ask a node for one result. What it cannot compute throws <see cref="NotSupportedException"/>.</summary>
+/// <summary>The operators that ask a node for one result. The program computes what the node cannot, and the client gives a notice.</summary>
 public static class NodeResults
 {
     public static ValueTask<int> CountAsync<T>(this INodeQuery<T> source, CancellationToken cancellationToken = default) =>
         Total(source, "Count", all => all.CountAsync(cancellationToken), cancellationToken);
 
-    public static ValueTask<int> CountAsync<T>(this INodeQuery<T> source, Expression<Func<T, bool>> predicate, CancellationToken cancellationToken = default) =>
+    public static ValueTask<int> CountAsync<T>(INodeQuery<T> source, Expression<Func<T, bool>> predicate, CancellationToken cancellationToken = default) =>
         source.Where(predicate).CountAsync(cancellationToken);
 
     public static ValueTask<long> LongCountAsync<T>(this INodeQuery<T> source, CancellationToken cancellationToken = default) =>
         Total(source, "Count", all => all.LongCountAsync(cancellationToken), cancellationToken);
 
     public static ValueTask<long> LongCountAsync<T>(
-        this INodeQuery<T> source, Expression<Func<T, bool>> predicate, CancellationToken cancellationToken = default) =>
+        INodeQuery<T> source, Expression<Func<T, bool>> predicate, CancellationToken cancellationToken = default) =>
         source.Where(predicate).LongCountAsync(cancellationToken);
 
     public static ValueTask<bool> AnyAsync<T>(this INodeQuery<T> source, CancellationToken cancellationToken = default) =>
-        source is IPlanned planned ? Projection.AnyAsync(planned.Plan, cancellationToken) : source.AsAsyncEnumerable().AnyAsync(cancellationToken);
+        source.Step().ResultAsync(plan => Projection.AnyAsync(plan, cancellationToken), all => all.AnyAsync(cancellationToken));
 
-    public static ValueTask<bool> AnyAsync<T>(this INodeQuery<T> source, Expression<Func<T, bool>> predicate, CancellationToken cancellationToken = default) =>
+    public static ValueTask<bool> AnyAsync<T>(INodeQuery<T> source, Expression<Func<T, bool>> predicate, CancellationToken cancellationToken = default) =>
         source.Where(predicate).AnyAsync(cancellationToken);
 
     public static async ValueTask<bool> AllAsync<T>(
-        this INodeQuery<T> source, Expression<Func<T, bool>> predicate, CancellationToken cancellationToken = default) =>
+        INodeQuery<T> source, Expression<Func<T, bool>> predicate, CancellationToken cancellationToken = default) =>
         !await source.AnyAsync(predicate.Update(Expression.Not(predicate.Body), predicate.Parameters), cancellationToken).ConfigureAwait(false);
 
     public static ValueTask<T> FirstAsync<T>(this INodeQuery<T> source, CancellationToken cancellationToken = default) =>
         source.Take(1).AsAsyncEnumerable().FirstAsync(cancellationToken);
 
-    public static ValueTask<T> FirstAsync<T>(this INodeQuery<T> source, Expression<Func<T, bool>> predicate, CancellationToken cancellationToken = default) =>
+    public static ValueTask<T> FirstAsync<T>(INodeQuery<T> source, Expression<Func<T, bool>> predicate, CancellationToken cancellationToken = default) =>
         source.Where(predicate).FirstAsync(cancellationToken);
 
     public static ValueTask<T?> FirstOrDefaultAsync<T>(this INodeQuery<T> source, CancellationToken cancellationToken = default) =>
         source.Take(1).AsAsyncEnumerable().FirstOrDefaultAsync(cancellationToken);
 
     public static ValueTask<T?> FirstOrDefaultAsync<T>(
-        this INodeQuery<T> source, Expression<Func<T, bool>> predicate, CancellationToken cancellationToken = default) =>
+        INodeQuery<T> source, Expression<Func<T, bool>> predicate, CancellationToken cancellationToken = default) =>
         source.Where(predicate).FirstOrDefaultAsync(cancellationToken);
 
     public static ValueTask<T> SingleAsync<T>(this INodeQuery<T> source, CancellationToken cancellationToken = default) =>
         source.Take(2).AsAsyncEnumerable().SingleAsync(cancellationToken);
 
-    public static ValueTask<T> SingleAsync<T>(this INodeQuery<T> source, Expression<Func<T, bool>> predicate, CancellationToken cancellationToken = default) =>
+    public static ValueTask<T> SingleAsync<T>(INodeQuery<T> source, Expression<Func<T, bool>> predicate, CancellationToken cancellationToken = default) =>
         source.Where(predicate).SingleAsync(cancellationToken);
 
     public static ValueTask<T?> SingleOrDefaultAsync<T>(this INodeQuery<T> source, CancellationToken cancellationToken = default) =>
         source.Take(2).AsAsyncEnumerable().SingleOrDefaultAsync(cancellationToken);
 
     public static ValueTask<T?> SingleOrDefaultAsync<T>(
-        this INodeQuery<T> source, Expression<Func<T, bool>> predicate, CancellationToken cancellationToken = default) =>
+        INodeQuery<T> source, Expression<Func<T, bool>> predicate, CancellationToken cancellationToken = default) =>
         source.Where(predicate).SingleOrDefaultAsync(cancellationToken);
 
     public static ValueTask<T> ElementAtAsync<T>(this INodeQuery<T> source, int index, CancellationToken cancellationToken = default) =>
         source.Skip(index).Take(index < 0 ? 0 : 1).AsAsyncEnumerable().ElementAtAsync(0, cancellationToken);
 
     public static ValueTask<T?> MinAsync<T>(this INodeQuery<T> source, CancellationToken cancellationToken = default) =>
-        Total(source, "Min", all => all.MinAsync(cancellationToken: cancellationToken), cancellationToken);
+        MayLackTimes(source) ? source.Order().FirstAsync<T?>(cancellationToken)
+        : Total(Candidates(source), "Min", all => all.MinAsync(cancellationToken: cancellationToken), cancellationToken);
 
     public static ValueTask<TValue?> MinAsync<T, TValue>(
         this INodeQuery<T> source, Expression<Func<T, TValue>> selector, CancellationToken cancellationToken = default) =>
         source.Select(selector).MinAsync(cancellationToken);
 
     public static ValueTask<T?> MaxAsync<T>(this INodeQuery<T> source, CancellationToken cancellationToken = default) =>
-        Total(source, "Max", all => all.MaxAsync(cancellationToken: cancellationToken), cancellationToken);
+        MayLackTimes(source) ? source.OrderDescending().FirstAsync<T?>(cancellationToken)
+        : Total(Candidates(source), "Max", all => all.MaxAsync(cancellationToken: cancellationToken), cancellationToken);
 
     public static ValueTask<TValue?> MaxAsync<T, TValue>(
         this INodeQuery<T> source, Expression<Func<T, TValue>> selector, CancellationToken cancellationToken = default) =>
@@ -207,7 +210,17 @@ public static class NodeResults
         this INodeQuery<T> source, Expression<Func<T, decimal?>> selector, CancellationToken cancellationToken = default) =>
         source.Select(selector).AverageAsync(cancellationToken);
 
+    /// <summary>An aggregate would pass over a record without its time, which an order puts first, as the program does.</summary>
+    private static bool MayLackTimes<T>(INodeQuery<T> source) =>
+        (typeof(T) == typeof(DateTime) || typeof(T) == typeof(DateTimeOffset)) && source is IPlanned { Plan.FollowsMemory: true };
+
+    /// <summary>Only the program knows its culture, so for the least or the greatest text the node sends each text once.</summary>
+    private static INodeQuery<T> Candidates<T>(INodeQuery<T> source, [CallerMemberName] string caller = "") =>
+        typeof(T) == typeof(string) && StoredOrder.CultureOrdersTexts && source is IPlanned { Plan.FollowsMemory: true }
+            ? NodeQuery<T>.Of(source.Distinct().Fetched(caller)) : source;
+
     private static ValueTask<TResult> Total<T, TResult>(
-        INodeQuery<T> source, string name, Func<IAsyncEnumerable<T>, ValueTask<TResult>> inProgram, CancellationToken cancellation) =>
-        source is IPlanned planned ? Projection.TotalAsync<TResult>(planned.Plan, name, cancellation) : inProgram(source.AsAsyncEnumerable());
+        INodeQuery<T> source, string name, Func<IAsyncEnumerable<T>, ValueTask<TResult>> inProgram, CancellationToken cancellation,
+        [CallerMemberName] string caller = "") =>
+        source.Step().ResultAsync(plan => Projection.TotalAsync<TResult>(plan, name, cancellation), inProgram, caller);
 }

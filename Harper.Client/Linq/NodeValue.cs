@@ -1,5 +1,6 @@
 using System.Linq.Expressions;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
 namespace Harper.Client;
@@ -24,6 +25,9 @@ internal sealed class NodeValue(SqlText sql, Type type, JsonSerializerOptions js
     /// <summary>It is a minimum, a maximum or a mean, which is null only without elements.</summary>
     public bool NeedsElements { get; init; }
 
+    /// <summary>It is a list of a sum and a count. The program divides them, because a quotient of the node has only 15 digits.</summary>
+    public bool IsFraction { get; init; }
+
     public bool IsTime => PlainType == typeof(DateTime) || PlainType == typeof(DateTimeOffset);
 
     public bool IsNumber => Type.GetTypeCode(PlainType) is >= TypeCode.SByte and <= TypeCode.Decimal;
@@ -33,14 +37,18 @@ internal sealed class NodeValue(SqlText sql, Type type, JsonSerializerOptions js
     /// <summary>No converter of the program gives it a form of its own, so the node's order and functions mean what those of C# mean.</summary>
     public bool IsPlain =>
         PlainType.IsEnum ? Write(Enum.GetValuesAsUnderlyingType(PlainType).Cast<object>().FirstOrDefault(0)).ValueKind == JsonValueKind.Number
-        : Info.Converter is RecordJson.IKeepsForm || Info.Converter.GetType().Assembly == typeof(JsonSerializer).Assembly;
+        : Info.Converter is RecordJson.IKeepsForm || (Info.Converter.GetType().Assembly == typeof(JsonSerializer).Assembly && !IsQuoted);
+
+    private bool IsQuoted => (IsNumber || PlainType == typeof(Half)) && json.NumberHandling.HasFlag(JsonNumberHandling.WriteAsString);
 
     public NodeValue As(Type other) => new(sql, other, json) { IsInner = IsInner, NeedsElements = NeedsElements };
 
     /// <summary>A constant in the form of this value.</summary>
     public JsonElement Write(object? constant) => json.ToJson(constant, type);
 
-    public object? Read(JsonElement value) => value.ValueKind is not (JsonValueKind.Null or JsonValueKind.Undefined) ? value.Deserialize(Info)
+    public object? Read(JsonElement value) => IsFraction && value.ValueKind == JsonValueKind.Array
+        ? value[1].GetInt64() is > 0 and var count ? (decimal)Read(value[0])! / count : Read(default)
+        : value.ValueKind is not (JsonValueKind.Null or JsonValueKind.Undefined) ? value.Deserialize(Info)
         : NeedsElements && RecordJson.DefaultOf(type) is not null ? throw new InvalidOperationException("Sequence contains no elements")
         : RecordJson.DefaultOf(type);
 

@@ -1,12 +1,10 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Linq.Expressions;
 
 namespace Harper.Client;
 
-/// <summary>A query of this library, as opposed to a program's own implementation of its interfaces.</summary>
-internal interface IPlanned
-{
-    Plan Plan { get; }
-}
+/// <param name="ByCulture">It is a text that LINQ in memory orders by the program's culture.</param>
+internal sealed record SortKey(Expression Value, bool Descending, bool ByCulture);
 
 /// <summary>
 /// What the operators of a query have asked for, both as a search and as SQL. A search goes first, because only it can be followed and can find near vectors.
@@ -17,6 +15,14 @@ internal sealed record Plan(TableBinding Table, ParameterExpression Record, Expr
     /// <summary>The part of the query that no search can express; null: there is none.</summary>
     public string? NoSearch { get; private init; }
 
+    /// <summary>An operator was given a delegate, so the query means what LINQ in memory does with the records as the program reads them.</summary>
+    public bool FollowsMemory { get; init; }
+
+    /// <summary>The keys by which the program sorts the answer again, because only it knows its culture. A page is chosen by the node's order.</summary>
+    public IReadOnlyList<SortKey> CultureOrder =>
+        !Search.IsPaged && SortKeys.ToList().FindLastIndex(key => key.ByCulture) is >= 0 and var last && StoredOrder.CultureOrdersTexts
+            ? [.. SortKeys.Take(last + 1)] : [];
+
     public bool IsGrouped => Keys is not null;
 
     public bool IsSql => NoSearch is not null || (HasInnerTimes && NoSql is null);
@@ -25,10 +31,10 @@ internal sealed record Plan(TableBinding Table, ParameterExpression Record, Expr
 
     public bool IsEmpty => Search.Limit <= 0 || Search.Condition == Condition.Never;
 
-    public SqlReader Reader => new(Record, Table.Client.Json) { FillsAbsent = IsGrouped };
+    public SqlReader Reader => new(Record, Table.Client.Json) { FillsAbsent = IsGrouped, FillsEveryType = FollowsMemory };
 
     /// <summary>For keys and aggregates, where null beside 0 would make two groups of one value.</summary>
-    private SqlReader FillingReader => new(Record, Table.Client.Json) { FillsAbsent = true };
+    private SqlReader FillingReader => new(Record, Table.Client.Json) { FillsAbsent = true, FillsEveryType = FollowsMemory };
 
     /// <summary>Why the query cannot be SQL; null: it can.</summary>
     private string? NoSql => NoSqlFilter ?? NoSqlOrder;
@@ -53,6 +59,13 @@ internal sealed record Plan(TableBinding Table, ParameterExpression Record, Expr
 
     private IReadOnlyList<SqlText> Order { get; init; } = [];
 
+    private IReadOnlyList<SortKey> SortKeys { get; init; } = [];
+
+    /// <summary>So many keys at the end of the order are those of an earlier OrderBy, which LINQ in memory keeps among equals.</summary>
+    private int EarlierKeys { get; init; }
+
+    private AbsentValues Absent => new(Record, Table);
+
     public static Plan Of(TableBinding table, Search search)
     {
         var record = Expression.Parameter(table.Type.Type, "record");
@@ -61,9 +74,12 @@ internal sealed record Plan(TableBinding Table, ParameterExpression Record, Expr
 
     public Plan Select(LambdaExpression selector) => this with { Shape = Inliner.Apply(selector, Shape) };
 
-    public Plan Where(LambdaExpression predicate)
+    /// <param name="holds">False: the elements of which the predicate is false.</param>
+    public Plan Where(LambdaExpression predicate, bool holds = true)
     {
-        var (plan, test) = (Unpaged(), Read(predicate));
+        var (plan, test) = (Unpaged(), Simplified(Inliner.Apply(predicate, Shape)));
+        if (FollowsMemory) test = Absent.Test(test);
+        if (!holds) test = Expression.Not(test);
         if (IsGrouped) return plan with { GroupFilters = [.. GroupFilters, Reader.Condition(test)] };
         return plan.Both(
             predicate,
@@ -73,16 +89,23 @@ internal sealed record Plan(TableBinding Table, ParameterExpression Record, Expr
     }
 
     /// <param name="isFirst">False: the key orders what the earlier ones leave equal.</param>
-    public Plan OrderBy(LambdaExpression key, bool descending, bool isFirst)
+    public Plan OrderBy(LambdaExpression key, bool descending, bool isFirst, bool byCulture = false)
     {
-        var (plan, value) = (Unpaged(), Read(key));
+        var given = Inliner.Apply(key, Shape);
+        var (plan, value) = (Unpaged(), ValueOf(given));
+        if (Effects.AreIn(given) || (value is ConstantExpression && Effects.MayBeIn(given))) throw SqlReader.Refused(given, "it has another value each time");
+        if (isFirst && FollowsMemory)
+            plan = Search.Target is null ? plan with { EarlierKeys = SortKeys.Count } : throw SqlReader.Refused(given, "the order is by distance");
         if (value is ConstantExpression) return plan;
-        if (isFirst) plan = plan with { Order = [], NoSqlOrder = null, Search = plan.Search with { Order = [], Target = null } };
-        return plan.Both(
+        if (isFirst && !FollowsMemory)
+            plan = plan with { Order = [], NoSqlOrder = null, SortKeys = [], Search = plan.Search with { Order = [], Target = null } };
+        return (plan with { SortKeys = Added(plan.SortKeys, new SortKey(given, descending, byCulture && given.Type == typeof(string))) }).Both(
             key,
-            search => search with { Order = [.. search.Order, (AttributePath.Of(value, Table.Client.Json), descending)] },
-            (before, reader) => before with { Order = [.. before.Order, $"{reader.Sortable(value).Sql}{SqlText.Words(descending ? " DESC" : "")}"] },
+            search => search with { Order = Added(search.Order, (SortablePath(value), descending)) },
+            (before, reader) => before with { Order = Added<SqlText>(before.Order, $"{reader.Sortable(value).Sql}{SqlText.Words(descending ? " DESC" : "")}") },
             (before, reason) => before with { NoSqlOrder = reason });
+
+        IReadOnlyList<T> Added<T>(IReadOnlyList<T> order, T term) => [.. order.SkipLast(plan.EarlierKeys), term, .. order.TakeLast(plan.EarlierKeys)];
     }
 
     public Plan Skip(int count) =>
@@ -97,11 +120,23 @@ internal sealed record Plan(TableBinding Table, ParameterExpression Record, Expr
     /// <summary>Groups come in the order of their first records.</summary>
     public Plan GroupBy(Type group, LambdaExpression key, LambdaExpression? element)
     {
-        var plan = Grouped(Read(key), out var keyShape);
+        var plan = Grouped(ValueOf(Inliner.Apply(key, Shape)), out var keyShape);
         return plan with { Shape = new NodeGroup(group, keyShape, element is null ? Shape : Inliner.Apply(element, Shape)) };
     }
 
-    public Plan Distinct() => Shape == Record ? this : Grouped(Simplifier.Apply(Shape), out var shape) with { Shape = shape };
+    public Plan Distinct() => Shape == Record ? this : Grouped(ValueOf(Shape), out var shape) with
+    {
+        Shape = shape,
+        SortKeys = !Search.IsPaged && SortKeys is [var first, ..] && first.Value == Shape ? [first with { Value = shape }] : [],
+    };
+
+    /// <summary>Gives each element with the keys of <see cref="CultureOrder"/> behind it.</summary>
+    [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "Every program has arrays of objects.")]
+    public Plan WithKeys(IEnumerable<SortKey> keys) => this with
+    {
+        Shape = Expression.NewArrayInit(typeof(object), keys.Select(key => key.Value).Prepend(Shape).Select(part => Expression.Convert(part, typeof(object)))),
+        SortKeys = [],
+    };
 
     /// <summary>The same elements in any order, where the order does not choose them.</summary>
     public Plan Unordered() =>
@@ -112,7 +147,8 @@ internal sealed record Plan(TableBinding Table, ParameterExpression Record, Expr
     public (SqlText Statement, NodeValue Result) Total(string name, Type type)
     {
         var (plan, reader) = ((Unordered() with { NoSearch = name }).Checked(), FillingReader);
-        var value = name == "Count" ? Expression.Constant(1) : Simplifier.Apply(Shape);
+        var value = name == "Count" ? Expression.Constant(1) : ValueOf(Shape);
+        if (name == "Average" && SqlReader.NeedsDigits(type)) name = SqlSequences.SumAndCount;
         if (!IsGrouped && !Search.IsPaged)
         {
             var total = reader.Sequences.Total(name, value, type);
@@ -135,7 +171,14 @@ internal sealed record Plan(TableBinding Table, ParameterExpression Record, Expr
             parts.Count == 0 ? SqlText.Empty : $" {SqlText.Words(word)} {SqlText.Join(separator, parts)}";
     }
 
-    private Expression Read(LambdaExpression lambda) => Simplifier.Apply(Inliner.Apply(lambda, Shape));
+    private Expression Simplified(Expression expression) => FollowsMemory && Effects.AreIn(expression)
+        ? throw SqlReader.Refused(expression, "it has another value each time") : Simplifier.Apply(expression);
+
+    private Expression ValueOf(Expression expression) => FollowsMemory ? Absent.Value(Simplified(expression)) : Simplified(expression);
+
+    private AttributePath SortablePath(Expression value) =>
+        AttributePath.Of(value, Table.Client.Json) is var path && StoredOrder.Sorts(SqlReader.Column(path.Last)) ? path
+            : throw SqlReader.Refused(value, SqlReader.OtherOrder);
 
     /// <summary>Adds an operator in each form that can express it.</summary>
     private Plan Both(LambdaExpression lambda, Func<Search, Search> search, Func<Plan, SqlReader, Plan> sql, Func<Plan, string, Plan> noSql)
@@ -166,7 +209,14 @@ internal sealed record Plan(TableBinding Table, ParameterExpression Record, Expr
     private Plan Unpaged() => !Search.IsPaged ? this
         : IsGrouped ? throw new NotSupportedException("A node filters and sorts groups and distinct values first: call Skip and Take last") : Nested();
 
-    private Plan Nested() => (this with { Source = this, Search = Search.Everything, Filters = [], NoSearch = "operators after Skip or Take" }).Checked();
+    private Plan Nested() => (this with
+    {
+        Source = this,
+        Search = Search.Everything,
+        Filters = [],
+        SortKeys = [.. SortKeys.Select(key => key with { ByCulture = false })],
+        NoSearch = "operators after Skip or Take",
+    }).Checked();
 
     private Plan Grouped(Expression key, out Expression shape)
     {
@@ -174,6 +224,7 @@ internal sealed record Plan(TableBinding Table, ParameterExpression Record, Expr
         List<SqlText> keys = [], computed = [];
         shape = Part(key);
         var plan = Search.IsPaged || Order.Count > 0 || computed.Count > 0 ? Nested() with { Computed = computed } : this;
+        plan = plan with { SortKeys = [], EarlierKeys = 0 };
         // Without a key SQL has one group even if there are no records.
         return (plan with { Keys = keys, GroupFilters = keys.Count > 0 ? [] : [$"COUNT(*) > 0"], Order = [], NoSearch = "GroupBy or Distinct" }).Checked();
 

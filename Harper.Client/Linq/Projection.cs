@@ -21,6 +21,8 @@ internal sealed class Projection : ExpressionVisitor
 
     public static IAsyncEnumerable<T> Read<T>(Plan plan)
     {
+        if (plan.CultureOrder is [_, ..] keys)
+            return Read<object?[]>(plan.WithKeys(keys)).Order(Comparer<object?[]>.Create((one, other) => Compare(keys, one, other))).Select(row => (T)row[0]!);
         if (plan.Shape == plan.Record && plan.Record.Type == typeof(T)) return Rows(plan, null, plan.Table.Client.Json.Info<T>());
         var projection = new Projection(plan);
         var body = Expression.Convert(projection.Visit(plan.Shape)!, typeof(object));
@@ -37,14 +39,14 @@ internal sealed class Projection : ExpressionVisitor
     }
 
     /// <summary>Asks for one key, or one number of a group.</summary>
-    public static ValueTask<bool> AnyAsync(Plan plan, CancellationToken cancellation) =>
-        new Projection(plan.Unordered().Take(1)).Values().AnyAsync(cancellation);
+    public static Task<bool> AnyAsync(Plan plan, CancellationToken cancellation) =>
+        new Projection(plan.Unordered().Take(1)).Values().AnyAsync(cancellation).AsTask();
 
-    public static async ValueTask<T> TotalAsync<T>(Plan plan, string name, CancellationToken cancellation)
+    public static Task<T> TotalAsync<T>(Plan plan, string name, CancellationToken cancellation)
     {
         var (statement, result) = plan.Total(name, typeof(T));
-        var row = await plan.Table.ReadAsync<JsonElement>(statement.ToRead(plan.Table.Client), cancellation).SingleAsync(cancellation).ConfigureAwait(false);
-        return (T)result.Read(row.GetProperty("v"))!;
+        return plan.Table.ReadAsync<JsonElement>(statement.ToRead(plan.Table.Client), cancellation)
+            .Select(row => (T)result.Read(row.GetProperty("v"))!).SingleAsync(cancellation).AsTask();
     }
 
     /// <summary>The records of a search for near vectors, each with its distance.</summary>
@@ -76,6 +78,18 @@ internal sealed class Projection : ExpressionVisitor
         return node;
     }
 
+    private static int Compare(IReadOnlyList<SortKey> keys, object?[] one, object?[] other)
+    {
+        for (var place = 1; place <= keys.Count; place++)
+        {
+            var (first, second) = keys[place - 1].Descending ? (other[place], one[place]) : (one[place], other[place]);
+            var order = !keys[place - 1].ByCulture && first is string text ? string.CompareOrdinal(text, second as string)
+                : Comparer<object?>.Default.Compare(first, second);
+            if (order != 0) return order;
+        }
+        return 0;
+    }
+
     /// <summary>A getter with code gives what it computes from the record, and not what was stored when the record was last written whole.</summary>
     private static bool IsReadAlone(MemberInfo member, JsonPropertyInfo property) =>
         (property.Set is not null || property.AssociatedParameter is not null) && property.NumberHandling is null
@@ -96,36 +110,14 @@ internal sealed class Projection : ExpressionVisitor
         var key = _plan.Table.Key;
         if (_columns.Count == 0)
             _columns.Add(_plan.IsGrouped ? ("c", _plan.Reader.Made($"COUNT(*)", typeof(long))) : (key.Name, SqlReader.Column(key).As(typeof(object))));
-        return NarrowRowsAsync().Select(row => _columns.Select(column => ValueOf(row, column.Name, column.Value)).ToArray());
+        return NarrowRows().Select(row => _columns.Select(column => ValueOf(row, column.Name, column.Value)).ToArray());
     }
 
     /// <summary>A node refuses to select an attribute that no record has had yet, or that the role may not read. The records are then read whole.</summary>
-    private async IAsyncEnumerable<JsonElement> NarrowRowsAsync([EnumeratorCancellation] CancellationToken cancellation = default)
-    {
-        var rows = Rows(_plan, _columns, PlainJson.Default.JsonElement).GetAsyncEnumerator(cancellation);
-        await using (rows.ConfigureAwait(false))
-        {
-            if (await TryBeginAsync().ConfigureAwait(false) is { } hasMore)
-            {
-                for (; hasMore; hasMore = await rows.MoveNextAsync().ConfigureAwait(false)) yield return rows.Current;
-                yield break;
-            }
-        }
-        await foreach (var row in Rows(_plan, null, PlainJson.Default.JsonElement).WithCancellation(cancellation).ConfigureAwait(false)) yield return row;
-
-        async Task<bool?> TryBeginAsync()
-        {
-            try
-            {
-                return await rows.MoveNextAsync().ConfigureAwait(false);
-            }
-            catch (HarperException refusal) when (!_plan.IsGrouped && (refusal.Status == 403
-                || (_plan.IsSql ? refusal.Status == 400 : refusal.Message.Contains("unknown attribute", StringComparison.Ordinal))))
-            {
-                return null;
-            }
-        }
-    }
+    private IAsyncEnumerable<JsonElement> NarrowRows() => Rows(_plan, _columns, PlainJson.Default.JsonElement).OrElse(
+        refusal => !_plan.IsGrouped
+            && (refusal.Status == 403 || (_plan.IsSql ? refusal.Status == 400 : refusal.Message.Contains("unknown attribute", StringComparison.Ordinal))),
+        () => Rows(_plan, null, PlainJson.Default.JsonElement));
 
     private object? ValueOf(JsonElement row, string name, NodeValue column)
     {

@@ -14,6 +14,8 @@ internal sealed class SqlReader(ParameterExpression record, JsonSerializerOption
 {
     public const string Remedy = "To fetch the records and go on in the program, call AsAsyncEnumerable() before this operator";
 
+    public const string OtherOrder = "its stored form has another order";
+
     private static readonly Dictionary<ExpressionType, string> Signs = new()
     {
         [LessThan] = "<",
@@ -34,6 +36,9 @@ internal sealed class SqlReader(ParameterExpression record, JsonSerializerOption
 
     /// <summary>An attribute that a record lacks has the value that the program reads for it. Otherwise it is null, as in a search.</summary>
     public bool FillsAbsent { get; init; }
+
+    /// <summary>That holds for days, GUIDs and other single values too, and not only for numbers, truth values and texts.</summary>
+    public bool FillsEveryType { get; init; }
 
     public SqlSequences Sequences => field ??= new SqlSequences(this);
 
@@ -79,11 +84,11 @@ internal sealed class SqlReader(ParameterExpression record, JsonSerializerOption
     }
 
     /// <summary>A value that has the same order on the node as in C#.</summary>
-    public NodeValue Sortable(Expression expression) => Comparable(Plain(expression)) is var value && value.PlainType != typeof(TimeSpan) ? value
-        : throw Refused(expression, "a TimeSpan is stored as a text, which has another order");
+    public NodeValue Sortable(Expression expression) =>
+        Comparable(Plain(expression)) is var value && StoredOrder.Sorts(value) ? value : throw Refused(expression, OtherOrder);
 
     public NodeValue Plain(Expression expression) => Value(expression) is { IsPlain: true } value ? value
-        : throw Refused(expression, "it is stored as a name or by a converter, so only == and != apply");
+        : throw Refused(expression, "it is stored as a name, as a text or by a converter, so only == and != apply");
 
     public SqlText Number(Expression expression) => Plain(expression) is { IsNumber: true } value ? value.Sql : throw Refused(expression, "it is no number");
 
@@ -159,7 +164,8 @@ internal sealed class SqlReader(ParameterExpression record, JsonSerializerOption
     private NodeValue Filled(JsonPropertyInfo property, JsonTypeInfo type)
     {
         var column = Column(property);
-        var isSimple = column.IsNumber || column.Type == typeof(bool) || column.Type == typeof(string);
+        var isSimple = column.IsNumber || column.Type == typeof(bool) || column.Type == typeof(string)
+            || (FillsEveryType && column is { Type.IsValueType: true, IsTime: false, Info.Kind: JsonTypeInfoKind.None } && column.Type != typeof(JsonElement));
         if (!FillsAbsent || !isSimple || property.IsSetNullable || property.Set is null || property == type.Key()) return column;
         return (SqlRows.InitialValue(type, property) ?? RecordJson.DefaultOf(column.Type)) is { } initial
             ? new NodeValue($"COALESCE({column.Sql}, {column.Write(initial)})", column.Type, column.Json) : column;

@@ -7,6 +7,9 @@ namespace Harper.Client;
 /// <summary>The operators of LINQ on a group, on a list within the record, and on a list of the program. Null stands for any other method.</summary>
 internal sealed class SqlSequences(SqlReader reader)
 {
+    /// <summary>In the place of the name Average, it asks for a <see cref="NodeValue.IsFraction">fraction</see>.</summary>
+    public const string SumAndCount = "SumAndCount";
+
     private int _lists;
 
     public bool HasSubSelects => _lists > 0;
@@ -63,18 +66,23 @@ internal sealed class SqlSequences(SqlReader reader)
         SqlText filter = source.Filter is null ? SqlText.Empty : $" FILTER (WHERE {source.Filter})";
         var distinct = SqlText.Words(source.IsDistinct ? "DISTINCT " : "");
         var extreme = name is "Min" or "Max" ? reader.Sortable(source.Element) : null;
+        // Null stands for the first time of all, which the program reads for it, and a whole group is never empty.
+        var nullIsFirst = reader.FillsEveryType && source is { From: null, Filter: null } && extreme is { IsTime: true } && extreme.Type == extreme.PlainType;
         SqlText sql = name switch
         {
+            "Min" when nullIsFirst => $"CASE WHEN COUNT({extreme!.Sql}) = COUNT(*) THEN {Of(name, extreme.Sql)} END",
             // In a list of one, null counts as a value too.
             "Count" => source.IsDistinct ? Of("COUNT", $"@[{reader.Comparable(source.Element).Sql}]") : Of("COUNT", $"*"),
             "Sum" => Of(SqlReader.NeedsDigits(type) ? "DECIMAL_SUM" : "SUM", reader.Number(source.Element)),
+            SumAndCount => $"@[{Of("DECIMAL_SUM", reader.Number(source.Element))}, {Of("COUNT", reader.Number(source.Element))}]",
             "Average" when SqlReader.NeedsDigits(type) =>
                 reader.Arithmetic(Of("DECIMAL_SUM", reader.Number(source.Element)), "/", Of("COUNT", reader.Number(source.Element)), type).Sql,
             "Average" => Of("AVG", reader.Number(source.Element)),
             _ => Of(name, extreme!.Sql),
         };
         if (source.From is not null) sql = $"(SELECT {sql} FROM {source.From})";
-        return new NodeValue(sql, type, extreme?.Json ?? reader.Json) { NeedsElements = name is not ("Count" or "Sum") };
+        var needsElements = name is not ("Count" or "Sum") && !nullIsFirst;
+        return new NodeValue(sql, type, extreme?.Json ?? reader.Json) { NeedsElements = needsElements, IsFraction = name == SumAndCount };
 
         SqlText Of(string function, SqlText value) => $"{SqlText.Words(function)}({distinct}{value}){filter}";
     }

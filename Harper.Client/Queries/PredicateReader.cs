@@ -29,6 +29,9 @@ internal sealed class PredicateReader(ParameterExpression record, JsonSerializer
         [nameof(string.Contains)] = "contains",
     };
 
+    /// <summary>Values are compared by their stored forms, whatever order these have.</summary>
+    public bool TakesAnyOrder { get; init; }
+
     /// <param name="holds">False: the condition for the records of which the expression is false.</param>
     public Condition Read(Expression expression, bool holds = true) => expression switch
     {
@@ -48,15 +51,18 @@ internal sealed class PredicateReader(ParameterExpression record, JsonSerializer
     };
 
     /// <summary>For a node, null differs from nothing and lies in no range. Where C# says otherwise, the condition asks for null too.</summary>
-    private static Condition Compare(AttributePath path, ExpressionType kind, object? value, bool holds)
+    private Condition Compare(AttributePath path, ExpressionType kind, object? value, bool holds)
     {
         if (kind == NotEqual) (kind, holds) = (Equal, !holds);
+        if (kind != Equal && !TakesAnyOrder && !StoredOrder.Compares(StoredValue(path))) throw new NotSupportedException(SqlReader.OtherOrder);
         if (value is null && kind != Equal) return holds ? Condition.Never : Condition.Always;
         var test = new Condition.Test(path, Comparators[holds ? kind : Comparators[kind].Opposite].Name, path.Last.ToJson(value));
         if (kind != Equal && path.Last.PlainType().IsEnum && test.Value.ValueKind == JsonValueKind.String)
             throw new NotSupportedException($"'{path.Last.Name}' is stored as a name, and names have another order than their numbers: compare it with == or !=");
         return holds || value is null ? test : Condition.Join(isAnd: false, test, Condition.Test.IsNull(path));
     }
+
+    private NodeValue StoredValue(AttributePath path) => SqlReader.Column(path.Last).As(path == list ? record.Type : path.Last.PropertyType);
 
     private Condition? OfText(MethodCallExpression call, bool holds)
     {
@@ -87,7 +93,7 @@ internal sealed class PredicateReader(ParameterExpression record, JsonSerializer
         if (list is not null || isNested || Simplifier.Mentions(test.Body, record)) return null;
         var path = PathOf(source);
         if (path.Last.CustomConverter is not null) return null;
-        var condition = new PredicateReader(element, json, path).Read(test.Body);
+        var condition = new PredicateReader(element, json, path) { TakesAnyOrder = TakesAnyOrder }.Read(test.Body);
         var tests = condition is Condition.Group { IsAnd: false } group ? group.Parts : [condition];
         return tests.All(part => part is Condition.Test { Comparator: not "not_equal", Value.ValueKind: not JsonValueKind.Null }) ? condition : null;
     }

@@ -87,6 +87,7 @@ internal static class RecordJson
     {
         // A node makes a key for a record that comes without one.
         if (type.Key() is { } key) key.ShouldSerialize = (_, value) => value is not null;
+        if (type.OtherKey() is { } other) other.ShouldSerialize = (_, value) => value is not null;
         foreach (var property in type.Stored().Where(property => property is { CustomConverter: null, NumberHandling: null, IsSetNullable: false }))
             if (property.PropertyType.IsValueType && property.PropertyType == property.PlainType() && property.PropertyType != typeof(JsonElement))
                 property.CustomConverter = new NullAsAbsent(property.PropertyType);

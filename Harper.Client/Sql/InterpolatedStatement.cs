@@ -31,7 +31,7 @@ internal sealed partial class InterpolatedStatement
     private static SqlText Filled(object? value, JsonSerializerOptions json)
     {
         if (value is IPlanned { Plan: var plan })
-            return plan.IsWholeTable ? SqlText.Table(plan.Table.Database, plan.Table.Name)
+            return plan is { IsWholeTable: true } ? SqlText.Table(plan.Table.Database, plan.Table.Name)
                 : throw new ArgumentException("A statement takes tables, not queries");
         // A list is written item by item, because a generated context knows few types of lists.
         var parameter = value is IEnumerable list and not (string or byte[] or IDictionary or JsonNode)

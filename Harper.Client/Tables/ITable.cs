@@ -13,7 +13,7 @@ public interface ITable<T> : IQuery<T> where T : class
     /// <summary>The records with these keys, in their order. Missing ones are left out.</summary>
     IAsyncEnumerable<T> GetManyAsync<TKey>(IEnumerable<TKey> keys, CancellationToken cancellation = default) where TKey : notnull;
 
-    /// <summary>Adds a record. One whose key is null, 0 or the empty GUID gets a new key, which is written into it if it has a setter.</summary>
+    /// <summary>Adds a record. One whose key is null or was left unset gets a new key, which is written into it if it has a setter.</summary>
     /// <exception cref="HarperException">409: the key is taken.</exception>
     Task<WriteResult> InsertAsync(T record, CancellationToken cancellation = default);
 

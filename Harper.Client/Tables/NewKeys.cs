@@ -2,10 +2,11 @@ using System.ComponentModel.DataAnnotations.Schema;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
 
 namespace Harper.Client;
 
-/// <summary>The records of an insert or an upsert, of which some may need a key. A key of null, 0 or the empty GUID counts as none.</summary>
+/// <summary>The records of an insert or an upsert, of which some may need a key.</summary>
 internal sealed class NewKeys
 {
     private readonly TableBinding _table;
@@ -17,21 +18,30 @@ internal sealed class NewKeys
     /// <summary>The keys that are sent.</summary>
     private readonly HashSet<object> _sent = [];
 
-    public NewKeys(TableBinding table, object?[] records)
+    public NewKeys(TableBinding table, object?[] records, bool isUpsert)
     {
         (_table, _records) = (table, records);
-        var isGenerated = table.Key.Mark<DatabaseGeneratedAttribute>()?.DatabaseGeneratedOption != DatabaseGeneratedOption.None;
-        // A program that declares a key as nullable has null for "none", and means 0 when it says so.
-        var hasZero = isGenerated && table.Key.PropertyType == table.Key.PlainType() && table.Key.PropertyType.IsValueType;
+        var keys = Array.ConvertAll(records, record => record is null ? null : table.Key.Get!(record));
+        var zeroIsNone = ZeroIsNone(table.Key, isUpsert, keys.Count(IsZero));
         for (var i = 0; i < records.Length; i++)
         {
-            if (records[i] is not { } record) continue;
-            var key = table.Key.Get!(record);
-            if (key is null || (hasZero && (key is 0 or 0L || Guid.Empty.Equals(key))))
-                key = _made[i] = table.Key.PlainType() == typeof(Guid) ? Guid.NewGuid() : null;
+            if (records[i] is null) continue;
+            var key = keys[i];
+            if (key is null || (zeroIsNone && IsZero(key))) key = _made[i] = table.Key.PlainType() == typeof(Guid) ? Guid.NewGuid() : null;
             if (key is not null) _sent.Add(key);
         }
     }
+
+    public static bool IsZero(object? key) => key is 0 or 0L || Guid.Empty.Equals(key);
+
+    /// <summary>
+    /// Whether 0 and the empty GUID mean "no key yet". They are keys where the program has chosen them: in an upsert, in a constructor that asks for the key,
+    /// and in a property that has null for "none". Several records of one write cannot mean the same key.
+    /// </summary>
+    private static bool ZeroIsNone(JsonPropertyInfo key, bool isUpsert, int zeros) =>
+        key.PropertyType.IsValueType && key.PropertyType == key.PlainType() && (key.Mark<DatabaseGeneratedAttribute>() is { } mark
+            ? mark.DatabaseGeneratedOption != DatabaseGeneratedOption.None
+            : zeros > 1 || !(isUpsert || key.AssociatedParameter is { HasDefaultValue: false, IsMemberInitializer: false }));
 
     public void Write<T>(Utf8JsonWriter json)
     {

@@ -1,6 +1,5 @@
 using System.Linq.Expressions;
 using System.Numerics;
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
 
@@ -26,22 +25,14 @@ public sealed class Patch<T>
         return this;
     }
 
-    /// <summary>Adds to a number. When several nodes add at the same time, all additions count.</summary>
-    /// <exception cref="NotSupportedException">The property is a decimal, and a float64 cannot hold the amount exactly, as with 0.1.</exception>
+    /// <summary>Adds to a number, in float64 if it has a fraction. When several nodes add at the same time, all additions count.</summary>
     public Patch<T> Add<TValue>(Expression<Func<T, TValue?>> property, TValue amount) where TValue : struct, INumber<TValue>
     {
         var attribute = AttributeOf(property);
-        var sent = attribute.ToJson(amount);
-        if (attribute.PlainType() == typeof(decimal) && !IsBinaryFraction(sent))
-            throw new NotSupportedException(
-                $"Nodes add in float64, which cannot hold {sent} exactly: keep '{attribute.Name}' as a long in its smallest unit, or as a double");
+        var sent = attribute.CustomConverter is null ? attribute.Options.ToJson(amount, attribute.PropertyType) : attribute.ToJson(amount);
         Attributes[attribute.Name] = new JsonObject { ["__op__"] = "add", ["value"] = sent.ToNode() };
         return this;
     }
-
-    /// <summary>A decimal has at most 28 places, so 28 doublings make it whole if any number of them does.</summary>
-    private static bool IsBinaryFraction(JsonElement amount) =>
-        amount.ValueKind != JsonValueKind.Number || !amount.TryGetDecimal(out var number) || decimal.IsInteger(number % 1 * (1 << 28));
 
     private JsonPropertyInfo AttributeOf(LambdaExpression property) =>
         AttributePath.Of(property.Body, _table.Client.Json).Steps is [var attribute] && !Attributes.ContainsKey(attribute.Name)

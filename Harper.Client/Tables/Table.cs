@@ -26,7 +26,9 @@ public sealed class Table<T>(HarperClient client, string? name = null, string? d
     public async Task<WriteResult> InsertAsync(T record, CancellationToken cancellation = default)
     {
         var result = await RunAsync(TableWrite.Insert(Binding, [record]), cancellation).ConfigureAwait(false);
-        return result.Skipped is [var taken] ? throw new HarperException(409, $"{Binding} has a record with the key '{taken}': UpsertAsync overwrites it") : result;
+        if (result.Skipped is not [var taken]) return result;
+        var remedy = NewKeys.IsZero(taken) ? ". For a new key, mark the property with [DatabaseGenerated(DatabaseGeneratedOption.Identity)]" : "";
+        throw new HarperException(409, $"{Binding} has a record with the key '{taken}': UpsertAsync overwrites it{remedy}");
     }
 
     public Task<WriteResult> InsertAsync(IEnumerable<T> records, CancellationToken cancellation = default) => RunAsync(TableWrite.Insert(Binding, records), cancellation);

@@ -6,8 +6,13 @@ using System.Text.Json.Serialization.Metadata;
 namespace Harper.Client;
 
 /// <summary>Joins a type of records with the table that holds them, and writes the parts that all operations on that table share.</summary>
-internal sealed record TableBinding(HarperClient Client, string Database, string Name, JsonTypeInfo Type, JsonPropertyInfo Key)
+internal sealed record TableBinding(HarperClient Client, string Database, string Name, JsonTypeInfo Type, JsonPropertyInfo MarkedKey)
 {
+    private readonly JsonPropertyInfo? _otherKey = Type.OtherKey();
+
+    /// <summary>Of a type with both <c>[Key]</c> and <c>Id</c>, it is the one that the table has.</summary>
+    public JsonPropertyInfo Key => _otherKey is not null && TableSchema.KeyNameOf(this) == _otherKey.Name ? _otherKey : MarkedKey;
+
     public static TableBinding Of<T>(HarperClient client, string? name, string? database)
     {
         var type = client.Json.GetTypeInfo(typeof(T));

@@ -25,10 +25,12 @@ internal static class TableSchema
     {
         if (await DescribeAsync(table, cancellation).ConfigureAwait(false) is not { } description)
         {
+            table.Client.KeyNames[(table.Database, table.Name)] = table.MarkedKey.Name;
             await CreateAsync(table, "create_table", json => WriteTable(table, json), cancellation).ConfigureAwait(false);
             return;
         }
-        if (description.GetProperty("hash_attribute").GetString() is var key && key != table.Key.Name)
+        var key = table.Client.KeyNames[(table.Database, table.Name)] = description.GetProperty("hash_attribute").GetString()!;
+        if (key != table.Key.Name)
             throw new InvalidOperationException($"The key of {table} is '{key}', and that of {table.Type.Type.Name} '{table.Key.Name}': move [PrimaryKey]");
         var known = AttributesOf(description);
         if (IsAgreed(table) && !description.TryGetProperty("consistency", out _))
@@ -45,6 +47,22 @@ internal static class TableSchema
 
         bool IsNotUniqueYet(JsonPropertyInfo property) => property != table.Key && property.Has<UniqueAttribute>()
             && !(known.TryGetValue(property.Name, out var attribute) && attribute.TryGetProperty("unique", out _));
+    }
+
+    /// <summary>Null: the table is missing. A caller may have to wait once, because queries and transactions are put together without a task.</summary>
+    public static string? KeyNameOf(TableBinding table)
+    {
+        if (table.Client.KeyNames.TryGetValue((table.Database, table.Name), out var known)) return known;
+        try
+        {
+            if (Task.Run(() => DescribeAsync(table, default)).GetAwaiter().GetResult() is not { } description) return null;
+            known = description.GetProperty("hash_attribute").GetString()!;
+        }
+        catch (HarperException refusal) when (refusal.Status == 403)
+        {
+            known = table.MarkedKey.Name;
+        }
+        return table.Client.KeyNames[(table.Database, table.Name)] = known;
     }
 
     /// <summary>The declared type of the table's key, or "Any"; null: the table is missing, or the role may not ask.</summary>
@@ -68,7 +86,8 @@ internal static class TableSchema
     private static Dictionary<string, JsonElement> AttributesOf(JsonElement description) =>
         description.GetProperty("attributes").EnumerateArray().ToDictionary(attribute => attribute.GetProperty("attribute").GetString()!, StringComparer.Ordinal);
 
-    private static Task<JsonElement> IndexAsync(TableBinding table, JsonPropertyInfo property, CancellationToken cancellation)
+    /// <summary>Queries are right without the index, so a program goes on if its role may not make one, or its node is too old.</summary>
+    private static async Task IndexAsync(TableBinding table, JsonPropertyInfo property, CancellationToken cancellation)
     {
         var body = RecordJson.Object(json =>
         {
@@ -76,7 +95,14 @@ internal static class TableSchema
             json.WriteString("attribute", property.Name);
             json.WriteBoolean("indexed", true);
         });
-        return table.Client.RunAsync(body, isRepeatable: true, cancellation);
+        try
+        {
+            await table.Client.RunAsync(body, isRepeatable: true, cancellation).ConfigureAwait(false);
+        }
+        catch (HarperException refusal) when (!refusal.IsTransient)
+        {
+            table.Client.Options.Notify($"HARPER002: '{property.Name}' of {table} stays without an index. {refusal.Message}");
+        }
     }
 
     private static async Task<JsonElement?> DescribeAsync(TableBinding table, CancellationToken cancellation)
@@ -126,10 +152,11 @@ internal static class TableSchema
         json.WriteEndArray();
     }
 
-    /// <summary>A property that the program converts by itself may have any form, and gets no type.</summary>
+    /// <summary>A property that the program converts by itself or writes in quotes may have any form, and gets no type.</summary>
     private static void WriteAttribute(string field, JsonPropertyInfo property, Utf8JsonWriter json)
     {
         json.WriteString(field, property.Name);
+        if (SqlReader.Column(property) is { IsNumber: true, IsPlain: false }) return;
         var converters = property.Options.Converters.Where(converter => converter.CanConvert(property.PlainType())).Append(property.CustomConverter);
         if (converters.All(converter => converter is null or RecordJson.IKeepsForm) && Types.TryGetValue(property.PlainType(), out var type)) json.WriteString("type", type);
     }

@@ -59,7 +59,7 @@ internal sealed record TableWrite(TableBinding Table, string Operation, string W
 
     private static TableWrite Whole<T>(TableBinding table, string operation, string writtenKeys, IEnumerable<T> records)
     {
-        var keys = new NewKeys(table, [.. records.Cast<object?>()]);
+        var keys = new NewKeys(table, [.. records.Cast<object?>()], isUpsert: operation == "upsert");
         return new TableWrite(table, operation, writtenKeys, keys.Write<T>) { NewKeys = keys };
     }
 

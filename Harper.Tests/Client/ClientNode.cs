@@ -16,6 +16,9 @@ public sealed class ClientNode : IAsyncLifetime
 
     public HarperClient Remote { get; } = new(Url, "admin", SecuredNode.Password);
 
+    /// <summary>A client in process that may fetch. The one of <see cref="By"/> fails its spec with the first notice.</summary>
+    public HarperClient Noting(List<string> notices) => new(Local, new HarperClientOptions { OnNotice = notices.Add });
+
     public IHarperConnection Local { get; private set; } = null!;
 
     public HarperClient By(Way way) => way == Way.Network ? Remote : _local;
@@ -26,7 +29,7 @@ public sealed class ClientNode : IAsyncLifetime
     {
         _node = await SecuredNode.StartAsync(new Uri(Url).Host);
         Local = new LocalConnection(_node.Operations, OperationNode.Admin, Path.Combine(_node.Root, "tmp"));
-        _local = new HarperClient(Local);
+        _local = new HarperClient(Local, new HarperClientOptions { OnNotice = notice => Assert.Fail(notice) });
     }
 
     public ValueTask DisposeAsync()

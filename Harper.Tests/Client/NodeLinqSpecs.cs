@@ -83,7 +83,9 @@ public sealed class NodeLinqSpecs(ClientNode node)
         await SameAsync("whole", () => new[] { new Pet("old", null, 0, null, 0, 0, null, default) },
             async () => await pets.Where(pet => pet.Id.Length == 3).ToListAsync());
         Assert.Equal("0 Small ", await pets.Select(pet => $"{pet.Tags.Length} {pet.Collar} {pet.Owner.City}").SingleAsync());
-        Assert.Equal((0, 1), (await pets.CountAsync(pet => pet.Age == 0), await pets.CountAsync(pet => pet.Age != 1 && !pet.Tags.Any())));
+        Assert.Equal((1, 1), (await pets.CountAsync(pet => pet.Age == 0), await pets.CountAsync(pet => pet.Age != 1 && !pet.Tags.Any())));
+        Assert.True(await pets.AllAsync(pet => pet.Age < 10 && pet.Note.Length == 0 && pet.Collar == Size.Small && pet.Age + pet.Price == 0));
+        Assert.Equal(0, await pets.Where(pet => pet.Age == 0).CountAsync());
     }
 
     [Fact]
@@ -97,9 +99,8 @@ public sealed class NodeLinqSpecs(ClientNode node)
         Assert.Equal("kept", (await rows.SingleAsync(row => row.Id.Equals(id) && row.Size * 2 == 6)).Rest!["other"].GetString());
         Assert.Equal([null], await rows.Select(row => row.Never).ToListAsync());
         Assert.Equal(["3"], await rows.Where(row => row.Size % 2 == 1).Select(row => row.Size + row.Never).ToListAsync());
-        var searched = await Record.ExceptionAsync(async () => await rows.Where(row => row.Never == null).ToListAsync());
-        var counted = await Record.ExceptionAsync(async () => await rows.CountAsync(row => row.Never == null));
-        Assert.Equal((400, 400), ((searched as HarperException)?.Status, (counted as HarperException)?.Status));
+        Assert.Equal(400, (await Assert.ThrowsAsync<HarperException>(async () => await rows.Where(row => row.Never == null).ToListAsync())).Status);
+        Assert.Equal(1, await node.Noting([]).Table<Loose>("loose").CountAsync(row => row.Never == null));
     }
 
     [Fact]
@@ -113,7 +114,7 @@ public sealed class NodeLinqSpecs(ClientNode node)
             .Select(same => ValueTuple.Create(same.Key, same.Sum(jar => jar.Lids))).ToListAsync());
         Assert.Equal((2.0, 5), (await jars.AverageAsync(jar => jar.Grams), await jars.SumAsync(jar => jar.Lids)));
         Assert.Equal(["0 g", "6 g", "0 g"], await jars.OrderBy(jar => jar.Id).Select(jar => jar.Label).ToListAsync());
-        Assert.Equal(3, await jars.OrderBy(jar => jar.Seal).AsAsyncEnumerable().CountAsync());
+        Assert.Equal(3, await node.Noting([]).Table<Jar>(jars.Name).OrderBy(jar => jar.Seal).AsAsyncEnumerable().CountAsync());
     }
 
     [Fact]
@@ -138,14 +139,15 @@ public sealed class NodeLinqSpecs(ClientNode node)
             """);
         await node.Remote.RunAsync(new { operation = "add_role", role = lines.Name, permission = rights });
         await node.Remote.RunAsync(new { operation = "add_user", role = lines.Name, username = lines.Name, password = SecuredNode.Password, active = true });
-        using var client = new HarperClient(ClientNode.Url, lines.Name, SecuredNode.Password);
+        using var client = new HarperClient(
+            new HarperClientOptions { Urls = [ClientNode.Url], Username = lines.Name, Password = SecuredNode.Password, OnNotice = _ => { } });
         var seen = client.Table<Line>(lines.Name);
         Assert.Equal([new Line("a", 0)], await seen.ToListAsync());
         Assert.Equal((1, true), (await seen.CountAsync(), await seen.AnyAsync()));
         Assert.Equal(["a0"], await seen.Select(line => line.Id + line.Total).ToListAsync());
         Assert.Equal(["a0"], await seen.Where(line => line.Id.Length == 1).Select(line => line.Id + line.Total).ToListAsync());
         await Assert.ThrowsAsync<HarperException>(async () => await seen.SumAsync(line => line.Total));
-        await Assert.ThrowsAsync<HarperException>(async () => await seen.Take(5).CountAsync(line => line.Total == 7));
+        Assert.Equal(0, await seen.Take(5).CountAsync(line => line.Total == 7));
     }
 
     [Fact]
@@ -178,21 +180,50 @@ public sealed class NodeLinqSpecs(ClientNode node)
     }
 
     [Fact]
-    public async Task What_a_node_cannot_compute_should_be_refused_before_anything_is_sent()
+    public async Task What_a_node_cannot_compute_should_be_computed_in_the_program_with_a_notice()
     {
-        var watched = new WatchedConnection(node.Local);
-        using var client = new HarperClient(watched);
-        var pets = client.Table<Pet>();
-        Func<Task>[] queries =
+        var (_, table, all) = await FillAsync(seed: 4);
+        List<string> notices = [];
+        var pets = node.Noting(notices).Table<Pet>(table.Name).OrderBy(pet => pet.Id);
+        Expression<Func<Pet, bool>> shouted = pet => Shout(pet.Id) == "007!";
+        (Func<Task<object?>> OnNode, object? OnList, string Fetching)[] queries =
         [
-            async () => await pets.CountAsync(pet => Shout(pet.Id) == ""), async () => await pets.FirstAsync(pet => pet.Label == ""),
-            async () => await pets.Select(pet => Shout(pet.Id)).Distinct().ToListAsync(), async () => await pets.MaxAsync(pet => pet.Collar),
-            async () => await pets.GroupBy(pet => pet.Age).ToListAsync(), async () => await pets.GroupBy(pet => pet.Owner).CountAsync(),
-            async () => await pets.GroupBy(pet => pet.Age).Select(group => group.First()).ToListAsync(),
-            async () => await pets.Within(pet => pet.Tags, [1.0], 0.5).CountAsync(),
+            (async () => await pets.CountAsync(shouted), 1, "Where"),
+            (async () => await pets.FirstAsync(pet => pet.Label.EndsWith('m')), all[0], "FirstAsync"),
+            (async () => await pets.Select(pet => Shout(pet.Note)).Distinct().ToListAsync(), all.Select(pet => Shout(pet.Note)).Distinct(), "Distinct"),
+            (async () => await pets.MaxAsync(pet => pet.Collar), Size.Large, "MaxAsync"),
+            (async () => await pets.GroupBy(pet => pet.Age).ToListAsync(), all.GroupBy(pet => pet.Age), "GroupBy"),
+            (async () => await pets.GroupBy(pet => pet.Owner).CountAsync(), 3, "GroupBy"),
+            (async () => await pets.Select(pet => new { pet.Id, pet.Age }).OrderBy(row => row.Age).Skip(1).ThenByDescending(row => Shout(row.Id)).ToListAsync(),
+                all.Select(pet => new { pet.Id, pet.Age }).OrderBy(row => row.Age).Skip(1).OrderBy(row => row.Age).ThenByDescending(row => row.Id),
+                "ThenByDescending"),
         ];
-        foreach (var query in queries) Assert.Contains("AsAsyncEnumerable()", (await Assert.ThrowsAsync<NotSupportedException>(query)).Message);
-        Assert.Empty(watched.Operations);
+        foreach (var (onNode, onList, fetching) in queries)
+        {
+            notices.Clear();
+            await SameAsync(fetching, () => onList, onNode);
+            Assert.StartsWith($"HARPER001: {fetching} runs in the program", Assert.Single(notices), StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public async Task A_role_without_SQL_should_count_and_add_up_in_the_program()
+    {
+        var lines = await node.NewTableAsync<Line>(Way.InProcess);
+        await lines.InsertAsync([new Line("a", 7), new Line("b", 2)]);
+        var rights = JsonElement.Parse($$"""
+            {"operations": ["search_by_value", "search_by_conditions"],
+             "data": {"tables": {"{{lines.Name}}": {"read": true, "insert": false, "update": false, "delete": false, "attribute_permissions": []} } } }
+            """);
+        await node.Remote.RunAsync(new { operation = "add_role", role = lines.Name, permission = rights });
+        await node.Remote.RunAsync(new { operation = "add_user", role = lines.Name, username = lines.Name, password = SecuredNode.Password, active = true });
+        List<string> notices = [];
+        using var client = new HarperClient(
+            new HarperClientOptions { Urls = [ClientNode.Url], Username = lines.Name, Password = SecuredNode.Password, OnNotice = notices.Add });
+        var seen = client.Table<Line>(lines.Name);
+        Assert.Equal((2, 9), (await seen.CountAsync(), await seen.Select(line => line.Total).SumAsync()));
+        Assert.Equal(2, notices.Count);
+        Assert.Equal("a", (await seen.FirstAsync(line => line.Total % 2 == 1)).Id);
     }
 
     [Fact]
@@ -327,7 +358,7 @@ public sealed class NodeLinqSpecs(ClientNode node)
             elements.ToAsyncEnumerable().GetAsyncEnumerator(cancellationToken);
     }
 
-    private sealed class WatchedConnection(IHarperConnection inner) : IHarperConnection
+    internal sealed class WatchedConnection(IHarperConnection inner) : IHarperConnection
     {
         public List<string> Operations { get; } = [];
 
