@@ -116,8 +116,13 @@ public sealed class RollingUpgradeSpecs : IAsyncDisposable
         if (_nodes.Count > 1) await JoinAsync(node);
     }
 
-    private Task<JsonElement> JoinAsync(TestNode node) => node.CallAsync(
-        new { operation = "add_node", url = $"ws://{_nodes[0].Address}:9933", authorization = new { username = "admin", password = "Abc1234!" } });
+    /// <summary>Version 0.1.0 gives up at once when the other node is busy.</summary>
+    private Task JoinAsync(TestNode node)
+    {
+        var join = new { operation = "add_node", url = $"ws://{_nodes[0].Address}:9933", authorization = new { username = "admin", password = "Abc1234!" } };
+        (int Status, JsonElement Body) answer = default;
+        return Wait.UntilAsync(async () => (answer = await node.RunAsync(join)).Status == 200, $"{node.Address} joins", seen: () => $"{answer}");
+    }
 
     private Task UntilInPlaceAsync(string database, int? rows, bool isRouted) => UntilAllSayAsync(
         database,
