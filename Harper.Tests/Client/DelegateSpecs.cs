@@ -58,7 +58,8 @@ public sealed class DelegateSpecs(ClientNode node)
         var random = new Random(5);
         string[] conditions = [.. Enumerable.Range(0, LongRun.Scale(60, 3000)).Select(_ => Condition(3))];
         var (name, all) = await FillAsync();
-        var pets = node.By(Way.InProcess).Table<Pet>(name);
+        List<string> notices = [], fetched = [];
+        var pets = node.Noting(notices).Table<Pet>(name);
         foreach (var level in Enum.GetValues<OptimizationLevel>())
         {
             var program = new Compiler { Level = level }.Build($$"""
@@ -68,11 +69,14 @@ public sealed class DelegateSpecs(ClientNode node)
             var functions = (Func<Pet, bool>[])Compiler.Load(program).GetType("All")!.GetMethod("Of")!.Invoke(null, [3, 2.0])!;
             foreach (var (function, condition) in functions.Zip(conditions))
             {
-                var count = -1;
-                var failure = await Record.ExceptionAsync(async () => count = await pets.CountAsync(function));
-                Assert.True(count == all.Count(function), $"{level}: {condition} counted {count} of {all.Count(function)}. {failure?.Message}");
+                notices.Clear();
+                var count = await pets.CountAsync(function);
+                Assert.True(count == all.Count(function), $"{level}: {condition} counted {count} of {all.Count(function)}");
+                if (notices.Count > 0) fetched.Add($"{level}: {condition}");
             }
         }
+        // Every count is right, but of thousands of tangled conditions a few are left to the program.
+        Assert.True(fetched.Count <= conditions.Length / 200, $"{fetched.Count} ran in the program:\n{string.Join('\n', fetched.OrderBy(one => one.Length))}");
 
         string Pick(params string[] choices) => choices[random.Next(choices.Length)];
 
