@@ -31,6 +31,9 @@ internal sealed class DecidedNames
 {
     private const int MostBytes = 8 << 20, MostBytesOfRepeats = 256 << 10, EntryBytes = 300;
 
+    /// <summary>In a snapshot this name stands for the repeats that were forgotten. No write has it, so earlier versions keep it without effect.</summary>
+    private const string ForgottenName = "forgotten";
+
     private readonly Dictionary<string, NamedVerdict> _verdicts = new(StringComparer.Ordinal);
     private readonly Queue<NamedVerdict> _firsts = new(), _repeats = new();
     private long _firstBytes, _repeatBytes;
@@ -45,7 +48,8 @@ internal sealed class DecidedNames
     public long Newest { get; private set; }
 
     /// <summary>What a snapshot keeps.</summary>
-    public ImmutableArray<NamedVerdict> Repeats => [.. _repeats];
+    public ImmutableArray<NamedVerdict> Repeats =>
+        ForgottenRepeats == 0 ? [.. _repeats] : [new(new WriteName(ForgottenName, ForgottenRepeats, IsInDoubt: true), default), .. _repeats];
 
     public Verdict? Find(WriteName name) => _verdicts.TryGetValue(name.Text, out var found) ? Verdict.Read(found.Verdict.Span) : null;
 
@@ -58,6 +62,12 @@ internal sealed class DecidedNames
         Newest = Math.Max(Newest, Forgotten);
         foreach (var verdict in decision.Names)
         {
+            if (verdict.Name.Text == ForgottenName)
+            {
+                ForgottenRepeats = Math.Max(ForgottenRepeats, verdict.Name.Began);
+                continue;
+            }
+
             (_verdicts[verdict.Name.Text], Newest) = (verdict, Math.Max(Newest, verdict.Name.Began));
             var dropped = verdict.Name.IsInDoubt
                 ? Keep(verdict, _repeats, ref _repeatBytes, MostBytesOfRepeats) : Keep(verdict, _firsts, ref _firstBytes, MostBytes);

@@ -112,6 +112,11 @@ public sealed class SessionRuleSpecs
 
         Assert.True(names.MayHaveForgotten(WriteName.Of(Id(1), isInDoubt: false)));
         Assert.False(names.MayHaveForgotten(WriteName.Of(Id(5001), isInDoubt: false)));
+
+        var (snapshot, restored) = (new Decision(DatabaseName.Data, stamp, stamp, "group", 0) { Names = names.Repeats }, new DecidedNames());
+        restored.Take(Decision.Read(snapshot.With([]).Bytes));
+        Assert.True(restored.MayHaveForgotten(WriteName.Of(Id(1), isInDoubt: false)));
+        Assert.False(restored.MayHaveForgotten(WriteName.Of(Id(5001), isInDoubt: false)));
     }
 
     [Fact]
