@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
-using Harper.Core.Messages;
 using Harper.Core.Records;
 using Harper.Core.Schema;
 using Harper.Core.TransactionLog;
@@ -53,7 +52,8 @@ internal static class RoutedShare
         for (var i = 0; i < all.Length; i++)
         {
             if (!ReferenceEquals(all[i].Change.Table.Value, name.Value)) table = catalog.Find(name = all[i].Change.Table);
-            if (table?.Routing is not { Filters: true } routing || Includes(table, all[Deciding(all, i)], peer, position <= routing.Since)) kept?.Add(all[i]);
+            if (table?.Routing is not { Filters: true } routing
+                || Includes(table, all[Deciding(all, i, routing.Layout.IsStrict)], peer, position <= routing.Since)) kept?.Add(all[i]);
             else if (kept is null) (kept = ImmutableArray.CreateBuilder<LoggedChange>()).AddRange(all[..i]);
         }
 
@@ -90,11 +90,13 @@ internal static class RoutedShare
     }
 
     /// <summary>The properties of a retained publish go where the write before them goes.</summary>
-    private static int Deciding(ReadOnlySpan<LoggedChange> changes, int at)
+    /// <remarks>They may hold its payload. So in a strict table they do not follow a write that has lost against one of another place.</remarks>
+    private static int Deciding(ReadOnlySpan<LoggedChange> changes, int at, bool isStrict)
     {
-        if (changes[at].Change is not { Kind: ChangeKind.Message } note || changes[at].IsStub || !new Message(note.Value).IsNote) return at;
+        if (changes[at] is not { IsStub: false, IsNote: true, Change: var note }) return at;
         for (var i = at - 1; i >= 0; i--)
-            if (changes[i].Change is { Kind: not ChangeKind.Message } write && write.Table == note.Table && write.Key == note.Key) return i;
+            if (changes[i].Change is { Kind: not ChangeKind.Message } write && write.Table == note.Table && write.Key == note.Key)
+                return isStrict && changes[i].IsStub ? at : i;
         return at;
     }
 }

@@ -169,6 +169,18 @@ public sealed class PassingRowSpecs : IDisposable
         Assert.Equal([B, C], new[] { B, C, D }.Where(peer => RoutedShare.Includes(_database.Table, logged, peer, isOld: true)));
     }
 
+    [Theory]
+    [InlineData(false, 2)]
+    [InlineData(true, 1)]
+    public void The_note_of_a_retained_publish_should_go_where_the_value_of_its_write_goes(bool hasLost, int sent)
+    {
+        Route("""{"strict":true,"by":"home","nodes":["self"],"places":[{"value":"b","nodes":["b"]},{"value":"c","nodes":["c"]}]}""");
+        var put = Put("k", ("home", "b"));
+        var note = new Change(put.Table, put.Key, ChangeKind.Message, Harper.Core.Messages.Message.NoteOn(put.Table, put.Key, [1]).Value);
+        ImmutableArray<LoggedChange> changes = [new LoggedChange(put, hasLost) { Recipients = [B] }, new LoggedChange(note, false)];
+        Assert.Equal([sent, 0], new[] { B, C }.Select(peer => RoutedShare.Of(changes, double.MaxValue, _database.Engine.Catalog, peer).Length));
+    }
+
     /// <summary>No copy brings a routed table, and the origin lets go of what its holders have confirmed.</summary>
     [Fact]
     public void A_share_that_comes_too_early_should_wait_with_its_sender_while_the_quarantine_is_full()
