@@ -19,6 +19,12 @@ public sealed class Reports : IAsyncLifetime
           allowCreate() { return true; }
           async post(code) { return (await new AsyncFunction('context', 'mine', code)(this.getContext(), ({ owner }) => owner === 'ann')) ?? null; }
         }
+        export class Allowed extends tables.Report {
+          allowRead(user, target) {
+            target.rowFilter = ({ owner }) => owner === user.username;
+            return true;
+          }
+        }
         export class Mine extends tables.Report {
           get(target) {
             target.rowFilter = ({ owner }, context) => owner === context.user.username;
@@ -82,6 +88,10 @@ public sealed class RowFilterSpecs(Reports reports)
         Assert.Equal("""200 {"id":7,"title":"t7"}""", await reports.Node.AskAsync("/Mine/7", user: "ann"));
         Assert.StartsWith("404", await reports.Node.AskAsync("/Mine/8", user: "ann"), StringComparison.Ordinal);
     }
+
+    [Fact]
+    public async Task A_filter_that_allowRead_sets_should_narrow_a_query_in_the_body_too() => Assert.Equal(
+        "200 [7,107]", await reports.Node.AskAsync("/Allowed/", "QUERY", """{"select":"id","limit":2}""", "ann"));
 
     [Fact]
     public async Task A_delete_should_leave_what_does_not_pass_its_filter() => Assert.Equal("""200 [false,["d2"]]""", await reports.RunAsync("""

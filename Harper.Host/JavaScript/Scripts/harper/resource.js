@@ -4,6 +4,7 @@ const { decoded } = require('harper/patterns');
 const { RequestTarget, targetOf, clientQuery, queryTarget, isKey } = require('harper/target');
 const { contextOf, writing } = require('harper/transactions');
 const { inContext, when } = require('harper/turns');
+const { FILTERS } = require('harper/values');
 
 /** The method by which an instance of a table reads its record before it is called. */
 const LOAD = Symbol('load');
@@ -44,7 +45,7 @@ class Resource {
 
 	static get(target, context) { return Promise.resolve(call(this, 'get', targetOf(target ?? (arguments.length ? target : {})), contextOf(context))); }
 	static search(query, context) { return call(this, 'search', queryTarget(query), contextOf(context)); }
-	static query(target, query, context) { return call(this, 'search', target, contextOf(context), undefined, clientQuery(query)); }
+	static query(target, query, context) { return call(this, 'search', target, contextOf(context), undefined, withFiltersOf(target, clientQuery(query))); }
 	static subscribe(target, context) { return Promise.resolve(call(this, 'subscribe', targetOf(target ?? {}), contextOf(context))); }
 	static connect(target, incoming, context) { return call(this, 'connect', targetOf(target), contextOf(context), [incoming]); }
 	static delete(target, context) { return change(this, 'delete', target, context); }
@@ -66,6 +67,12 @@ class Resource {
 		const text = decoded(path.slice(1));
 		return target.isCollection ? text : this.coerceId(text);
 	}
+}
+
+/** allowRead sets its filters on the target of the URL, and they hold for the query in the body too. */
+function withFiltersOf(target, query) {
+	for (const name of FILTERS) if (target[name] != null) query[name] = target[name];
+	return query;
 }
 
 function missingMethod(Class, method) {
