@@ -25,6 +25,7 @@ public sealed class SameMeaningSpecs(SameMeaningSpecs.Library library) : IClassF
     [InlineData("SELECT DAY(kept->0), DAY(ARRAY(SELECT back - out FROM loan)->1) FROM (SELECT ARRAY_AGG(back - out) AS kept FROM loan) t", "45,1")]
     [InlineData("SELECT SUM(id) OVER (ORDER BY back::date - out::date RANGE INTERVAL '1 day' PRECEDING) FROM loan", "2;1")]
     [InlineData("SELECT id FROM loan WHERE out > ALL (ARRAY['2024-01-01', '2024-05-02'])", "2")]
+    [InlineData("SELECT YEAR('9999-12-31T23:59:59.999Z'), YEAR('0001-01-01'), OFFSET_UTC('9999-12-31T23:00:00Z', 2)", "9999,1,null")]
     public async Task A_day_a_time_and_a_length_should_keep_their_kind(string sql, string rows) => Assert.Equal(rows, await library.Sql.RunAsync(sql));
 
     [Theory]
@@ -104,6 +105,8 @@ public sealed class SameMeaningSpecs(SameMeaningSpecs.Library library) : IClassF
     [InlineData("""CONCAT("Name", ": ", name)""", "'Name: Bo'")]
     [InlineData("""CASE WHEN id > 0 THEN "Active" ELSE "Gone" END""", "'Active'")]
     [InlineData("""DATE_TRUNC("month", '2024-05-11')::date""", "'2024-05-01'")]
+    [InlineData("""{"label": "Name"}->label""", "'Name'")]
+    [InlineData("""@["Name"]->0""", "'Name'")]
     public async Task A_write_should_take_a_word_for_what_it_plainly_is(string value, string stored)
     {
         await library.Sql.RunAsync($"UPDATE reader SET note = {value} WHERE id = 2");

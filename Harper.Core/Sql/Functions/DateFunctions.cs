@@ -12,8 +12,8 @@ internal static class DateFunctions
 
     private const string Iso = "YYYY-MM-DDTHH:mm:ss.SSSZZ";
 
-    /// <summary>The years 1 to 9999, less a day at each end for offsets.</summary>
-    private const double Earliest = -62_135_510_400_000, Latest = 253_402_214_400_000;
+    /// <summary>The years 1 to 9999.</summary>
+    private const double Earliest = -62_135_596_800_000, Latest = 253_402_300_799_999;
 
     private static readonly Unit[] Units =
     [
@@ -35,7 +35,7 @@ internal static class DateFunctions
         OfTime("DATE_ADD", 3, 3, (time, values) => Add(time, Number(values[1]), UnitOf(values[2]))),
         OfTime("DATE_SUB", 3, 3, (time, values) => Add(time, -Number(values[1]), UnitOf(values[2]))),
         OfTime("DATE_DIFF", 2, 3, (time, values) => TimeOf(values[1]) is { } since ? Of(Between(since, time, UnitOf(values is [_, _, var unit] ? unit : "ms"))) : null),
-        OfTime("OFFSET_UTC", 2, 2, (time, values) => DateFormat.Of(time.ToOffset(OffsetOf(Number(values[1]))), Iso)),
+        OfTime("OFFSET_UTC", 2, 2, (time, values) => AtOffset(time, OffsetOf(Number(values[1])))),
         OfTime("DAYOFWEEK", 1, 1, (time, _) => (double)time.DayOfWeek),
         .. Units.Select(unit => OfTime(unit.Name.ToUpperInvariant(), 1, 1, (time, _) => Numeric(DateFormat.Of(time, unit.Format)))),
     ];
@@ -80,6 +80,9 @@ internal static class DateFunctions
     /// <summary>Small numbers are hours and others minutes, as in the original.</summary>
     private static TimeSpan OffsetOf(double? offset) => (offset is > -16 and < 16 ? offset * 60 : offset) is { } minutes and >= -840 and <= 840
         ? TimeSpan.FromMinutes(Math.Round(minutes)) : throw new FormatException("an offset is at most 14 hours or 840 minutes");
+
+    private static string? AtOffset(DateTimeOffset time, TimeSpan offset) =>
+        time.ToUnixTimeMilliseconds() + offset.TotalMilliseconds is >= Earliest and <= Latest ? DateFormat.Of(time.ToOffset(offset), Iso) : null;
 
     private static object? Add(DateTimeOffset time, double? count, Unit unit) =>
         Of(count is not { } known ? null : unit.Months == 0 ? time.ToUnixTimeMilliseconds() + known * unit.Milliseconds : AfterMonths(time, Math.Round(known * unit.Months)));

@@ -17,6 +17,8 @@ internal static class MisspeltWords
     /// <param name="arguments">As <see cref="QuotedWords.Settle"/> gives them.</param>
     public static IEnumerable<Literal> In(Call call, Expression[] arguments)
     {
+        // JSON has its texts in double quotes.
+        if (call.Name is "{}" or "[]") return [];
         // A choice among constants assigns one of them.
         var isChoice = call.Name is "CASE" or "IF" or "IIF" && arguments.Where((_, place) => IsResult(place)).All(result => result is Literal);
         return QuotedWords.Compares(call) ? [] : QuotedWords.Names([.. arguments.Where((word, place) => word is Literal && !(isChoice && IsResult(place)))]);
