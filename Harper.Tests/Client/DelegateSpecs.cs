@@ -118,10 +118,39 @@ public sealed class DelegateSpecs(ClientNode node)
         Assert.DoesNotContain(program.GetDiagnostics(), one => one.Severity == DiagnosticSeverity.Error);
     }
 
+    [Fact]
+    public async Task A_value_that_a_lambda_keeps_should_be_made_once_and_a_range_without_a_sign_should_keep_its_lower_end()
+    {
+        var table = await node.NewTableAsync<Crate>(Way.InProcess);
+        await table.InsertAsync([new Crate("a", 1, ["x", "x"]), new Crate("b", 4, ["y"])]);
+        var (crates, tickets) = (node.Noting([]).Table<Crate>(table.Name), (ITickets)new Tickets());
+        Assert.Equal(1, await crates.CountAsync(crate => crate.Size is 3 or 4 or 5));
+        Assert.Equal(["1", "2"], await crates.Select(crate => tickets.Draw() ?? crate.Id).ToListAsync());
+        Assert.Equal(["x", "y"], await crates.Select(crate =>
+        {
+            var seen = new HashSet<string>();
+            return string.Concat(crate.Tags.Where(tag => seen.Add(tag)));
+        }).ToListAsync());
+    }
+
     private async Task<(string Name, List<Pet> All)> FillAsync()
     {
         var (table, all) = (await node.NewTableAsync<Pet>(Way.InProcess), Enumerable.Range(0, 60).Select(new Pets(new Random(7)).Next).ToList());
         await table.InsertAsync(all);
         return (table.Name, all);
+    }
+
+    private interface ITickets
+    {
+        string? Draw();
+    }
+
+    private sealed record Crate(string Id, uint Size, string[] Tags);
+
+    private sealed class Tickets : ITickets
+    {
+        private int _last;
+
+        public string? Draw() => $"{++_last}";
     }
 }

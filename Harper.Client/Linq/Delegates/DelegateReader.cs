@@ -188,5 +188,5 @@ internal sealed class DelegateReader
 
     /// <summary>An expression has no variables, so it computes a value anew wherever the code uses it.</summary>
     private static Expression Repeatable(Expression value) =>
-        value is not Placeholder && Effects.MayBeIn(value) ? throw Refused("a call whose result is kept") : value;
+        value is not Placeholder && Effects.MayDiffer(value) ? throw Refused("a call whose result is kept") : value;
 }

@@ -1,3 +1,4 @@
+using System.Collections;
 using System.Linq.Expressions;
 using System.Reflection;
 using System.Security.Cryptography;
@@ -23,6 +24,12 @@ internal sealed class Effects(Func<MethodInfo, bool> isMeant) : ExpressionVisito
     public static bool MayBeIn(Expression expression) =>
         Search(expression, method => Changes(method, depth: 0) || method.DeclaringType?.IsSubclassOf(typeof(Delegate)) == true);
 
+    /// <summary>A second evaluation may give something else: it calls an interface of the program, or makes a collection that later code can change.</summary>
+    public static bool MayDiffer(Expression value) =>
+        MayBeIn(value) || Search(value, method => method.DeclaringType is { IsInterface: true } type && !IsOfFramework(type))
+        || (value is NewExpression or ListInitExpression or MethodCallExpression { Method.Name: "ToList" or "ToHashSet" or "ToDictionary" }
+            && typeof(IEnumerable).IsAssignableFrom(value.Type));
+
     /// <summary>The compiler keeps a lambda or a list of constants in it, to make them only once.</summary>
     public static bool IsCache(FieldInfo field) =>
         field.Name.StartsWith("<>9__", StringComparison.Ordinal) || field.DeclaringType?.Name is "<>O" or "<PrivateImplementationDetails>";
@@ -44,7 +51,7 @@ internal sealed class Effects(Func<MethodInfo, bool> isMeant) : ExpressionVisito
     {
         if (method.DeclaringType is not { } type) return false;
         if (typeof(Random).IsAssignableFrom(type) || type == typeof(RandomNumberGenerator) || type == typeof(Interlocked)) return true;
-        if (type.Namespace is { } space && (space == "System" || space.StartsWith("System.", StringComparison.Ordinal)))
+        if (IsOfFramework(type))
             return Drawing.Contains(method.Name)
                 || (depth == 0 && Changing.Contains(method.Name) && !method.IsStatic && !type.IsValueType && type != typeof(string));
         return depth < DeepestCall && Array.Exists(CodeOf(method), instruction => instruction switch
@@ -55,6 +62,8 @@ internal sealed class Effects(Func<MethodInfo, bool> isMeant) : ExpressionVisito
             _ => false,
         });
     }
+
+    private static bool IsOfFramework(Type type) => type.Namespace is { } space && (space == "System" || space.StartsWith("System.", StringComparison.Ordinal));
 
     private static Instruction[] CodeOf(MethodInfo method)
     {

@@ -86,6 +86,8 @@ internal static class Operands
         if (instruction.Name is "and" or "or" && IsTruth(left) && IsTruth(right))
             return instruction.Name == "and" ? AndAlso(Truth(left), Truth(right)) : OrElse(Truth(left), Truth(right));
         (left, right) = instruction.Name is "shl" or "shr" ? (Widened(left), Widened(right)) : Alike(left, right);
+        // The compiler tests a range by letting such a difference wrap around, which it does not do on a node.
+        if (instruction.Name == "sub" && HasNoSign(left.Type)) throw Refused("a difference without a sign");
         if (instruction.IsChecked || instruction.Name is "div" or "rem" or "shr") left = Signed(left, instruction.IsUnsigned);
         return instruction.Name switch
         {
