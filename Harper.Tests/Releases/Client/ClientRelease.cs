@@ -1,11 +1,12 @@
 using System.Collections.Concurrent;
+using System.Formats.Tar;
+using System.IO.Compression;
 using Harper.Tests.Client;
-using Harper.Tests.Installing;
 using Harper.Tests.Support;
 
 namespace Harper.Tests.Releases.Client;
 
-/// <summary>The client of a release, with the specs, pages and templates that came with it, from the history of this repository.</summary>
+/// <summary>The client of a release, with the specs, pages and templates that came with it. take.sh has packed them from the history.</summary>
 internal sealed class ClientRelease
 {
     private static readonly ConcurrentDictionary<string, Lazy<Task<ClientRelease>>> Known = [];
@@ -28,15 +29,15 @@ internal sealed class ClientRelease
 
     private static async Task<ClientRelease> ReadAsync(string commit)
     {
-        using var folder = new TemporaryFolder();
-        await Shell.RunAsync(folder.Path, $$"""
-            history() { git -c safe.directory='*' -C '{{Repository.Root}}' "$@"; }
-            history cat-file -e '{{commit}}^{commit}' || { echo "This clone lacks the release {{commit}}: run git fetch --unshallow"; exit 1; }
-            history archive {{commit}} $(history ls-tree -r --name-only {{commit}} | grep -E '^Harper\.(Tests/)?Client/|\.md$|\.cs\.txt$') | tar x
-            """);
-        return new ClientRelease(new(
-            Directory.EnumerateFiles(folder.Path, "*", SearchOption.AllDirectories)
-                .ToDictionary(file => Path.GetRelativePath(folder.Path, file), File.ReadAllText),
-            StringComparer.Ordinal));
+        var archive = Path.Combine(Repository.Root, "Harper.Tests", "Releases", "Client", commit + ".tar.gz");
+        await using var entries = new TarReader(new GZipStream(File.OpenRead(archive), CompressionMode.Decompress));
+        var files = new SortedDictionary<string, string>(StringComparer.Ordinal);
+        while (await entries.GetNextEntryAsync() is { } entry)
+        {
+            if (entry is not { EntryType: TarEntryType.RegularFile, DataStream: { } content }) continue;
+            using var text = new StreamReader(content, leaveOpen: true);
+            files[entry.Name] = await text.ReadToEndAsync();
+        }
+        return new ClientRelease(files);
     }
 }

@@ -1,0 +1,11 @@
+#!/usr/bin/env bash
+# Takes the client of a release from the history, with its specs, samples and templates. The archive is committed, so that the specs need no history.
+#
+#   take.sh COMMIT
+set -euo pipefail
+here=$(cd "$(dirname "$0")" && pwd)
+cd "$here/../../.."
+{
+  git ls-tree -r --name-only "$1" | grep -E '^Harper\.(Tests/)?Client/.*\.cs$|\.cs\.txt$'
+  git grep -l '```csharp' "$1" -- '*.md' | cut -d : -f 2-
+} | xargs git archive "$1" | gzip -9n > "$here/$1.tar.gz"
