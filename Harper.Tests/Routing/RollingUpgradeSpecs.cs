@@ -18,7 +18,10 @@ public sealed class RollingUpgradeSpecs : IAsyncDisposable
     /// <summary>The tables that each beginning can have. Their names say their kinds.</summary>
     private static readonly Dictionary<string, string[]> Kinds = new()
     {
-        [NotRouting] = ["spread"], ["c4f62f0"] = ["ordinary"], ["edfe713"] = ["ordinary", "spread"], ["355cc100"] = ["ordinary", "spread", "agreed"],
+        [NotRouting] = ["spread"],
+        ["c4f62f0"] = ["ordinary"],
+        ["edfe713"] = ["ordinary", "spread"],
+        ["355cc100"] = ["ordinary", "spread", "agreed"],
     };
 
     /// <summary>The first release dials from its own address only where an original does.</summary>
