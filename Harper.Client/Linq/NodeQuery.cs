@@ -43,7 +43,8 @@ internal sealed class NodeQuery<T>(Func<Plan?> plan, Func<IAsyncEnumerable<T>> i
     {
         var asked = Plan;
         var rows = Try(asked, Projection.Read<T>);
-        return (rows is null ? inProgram() : asked!.FollowsMemory ? rows.OrElse(IsRefusal, inProgram) : rows).GetAsyncEnumerator(cancellationToken);
+        var elements = rows is null ? inProgram() : asked!.FollowsMemory ? rows.OrElse(IsRefusal, inProgram, cancellationToken) : rows;
+        return elements.GetAsyncEnumerator(cancellationToken);
     }
 
     /// <summary>Adds an operator that makes other elements.</summary>

@@ -13,6 +13,7 @@ namespace Harper.Client;
 [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = Reason)]
 [UnconditionalSuppressMessage("Trimming", "IL2072", Justification = Reason)]
 [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = Reason)]
+[UnconditionalSuppressMessage("Trimming", "IL2103", Justification = Reason)]
 [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "A program that was compiled ahead has no code to read.")]
 internal static class Calls
 {
