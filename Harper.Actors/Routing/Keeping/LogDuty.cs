@@ -85,7 +85,8 @@ internal sealed class LogDuty(RoutedTable routed, TableRouting routing, double f
         // Copies and rows that are taken move the head beyond the last entry, and only the store knows that none is on its way to the tail.
         var head = Database.Engine.Positions.Head;
         if (Followed >= head) return new Stretch([], Followed, false);
-        var stretch = Followed < Database.LogEnd ? Database.ReadLog(Followed, LogBytes) : Database.Engine.ReadLog(Followed, LogBytes);
+        var end = Database.LogEnd;
+        var stretch = Followed < end ? Database.ReadLog(Followed, LogBytes) : Database.Engine.ReadLog(Followed, LogBytes);
         if (stretch.Transactions.IsEmpty) return new Stretch([], head, false);
         var (keys, through) = (new HashSet<RecordKey>(), Followed);
         using var view = Database.OpenView();
@@ -112,7 +113,7 @@ internal sealed class LogDuty(RoutedTable routed, TableRouting routing, double f
             through = entry.Position;
         }
 
-        return new Stretch([.. keys], stretch.ReadThrough, stretch.Transactions.Sum(entry => (long)entry.Bytes) >= LogBytes / 2);
+        return new Stretch([.. keys], stretch.ReadThrough, stretch.ReadThrough < end);
 
         bool IsOfRow(LoggedChange logged) => logged.Change.Table == table.Name && logged.Change.Kind != ChangeKind.Message;
 
