@@ -83,7 +83,9 @@ public sealed class NodeLinqSpecs(ClientNode node)
         await SameAsync("whole", () => new[] { new Pet("old", null, 0, null, 0, 0, null, default) },
             async () => await pets.Where(pet => pet.Id.Length == 3).ToListAsync());
         Assert.Equal("0 Small ", await pets.Select(pet => $"{pet.Tags.Length} {pet.Collar} {pet.Owner.City}").SingleAsync());
+#pragma warning disable CA1860 // Programs write this form, so the client must read it.
         Assert.Equal((1, 1), (await pets.CountAsync(pet => pet.Age == 0), await pets.CountAsync(pet => pet.Age != 1 && !pet.Tags.Any())));
+#pragma warning restore CA1860
         Assert.True(await pets.AllAsync(pet => pet.Age < 10 && pet.Note.Length == 0 && pet.Collar == Size.Small && pet.Age + pet.Price == 0));
         Assert.Equal(0, await pets.Where(pet => pet.Age == 0).CountAsync());
     }
