@@ -1,6 +1,8 @@
 using System.Globalization;
 using Harper.Core;
+using Harper.Tests.Model.Expected;
 using Harper.Tests.Model.Real;
+using Harper.Tests.Model.Roads;
 using Harper.Tests.Model.Steps;
 using Harper.Tests.Support;
 using Xunit;
@@ -46,13 +48,23 @@ public sealed class AnyMixSpecs(LoneSearcher searcher) : IClassFixture<LoneSearc
     public async Task Every_threshold_should_be_crossed_by_a_history_that_keeps_the_laws()
     {
         var thresholds = Enum.GetValues<Threshold>().Where(threshold => Environment.ProcessorCount > 1 || threshold is not (RowsForSecondCore or UnevenHalves));
+
+        // Histories seldom have a record in the table at the moment at which it gets an index, so this one makes sure. It needs nodes that never had the index.
+        await searcher.DisposeAsync();
+        var named = new Write(Verb.Put, Shop.Plain, "a", Json.NoValues.Add(Shop.Name.Name, Shop.Name.Values[0]));
+        Assert.Null(await searcher.SearchAsync(
+        [
+            new Lower(new Dictionary<Threshold, int> { [IndexBytesOfBuild] = 1 }), new Commit('a', Via.Rest, named), new Deploy('a', Release.PlainIsIndexed),
+            new Search('b', new Query(Shop.Plain, new Filter.Comparison(Shop.Name.Name, "eq", Shop.Name.Values[0]))),
+        ]));
+        Assert.True(TinyThresholds.WasCrossed(IndexBytesOfBuild));
         foreach (var threshold in thresholds)
         {
             for (var seed = 0; seed < MostHistoriesOfThreshold && !TinyThresholds.WasCrossed(threshold); seed++)
             {
                 var history = Feature.History(seed, ["many records", .. FeaturesNear(threshold)]);
                 if (history.Exists(step => step is LeafJoins or EdgeJoins or Join or Remove)) continue;
-                var lowered = Lower.Draw(new Dice(seed) { Tables = { Expected.Shop.Item } }, [threshold, .. OnTheWayTo(threshold)]);
+                var lowered = Lower.Draw(new Dice(seed) { Tables = { Shop.Item } }, [threshold, .. OnTheWayTo(threshold)]);
                 if (await searcher.SearchAsync([lowered, .. history.Where(step => step is not Lower)]) is { } story) Assert.Fail($"{threshold}:\n{story}");
             }
         }
@@ -67,7 +79,6 @@ public sealed class AnyMixSpecs(LoneSearcher searcher) : IClassFixture<LoneSearc
         DeletedAtOnce => ["deleting by query"],
         EventPiece => ["subscribers"],
         BusyTable or RecentKeys => ["generated keys"],
-        IndexBytesOfBuild => ["new indexes"],
         CopiedRows => ["trimmed logs"],
         SortedTies or RowsOfHolder or KeysOfHolder or FollowedChanges => ["spread tables", "subscribers"],
         _ => ["counts and groups"],

@@ -19,7 +19,9 @@ public sealed class DeviceModelSpecs(Searcher searcher) : IClassFixture<Searcher
             using var device = new Device(Shop.Tables.Single(each => each.Name == table));
             var dice = new Dice(seed);
             List<Step> steps = [new DeviceSubscribes(dice.Node(), device)];
-            foreach (var step in Feature.History(seed, feature))
+
+            // The device has messages of its own, which the audit of those of the history would not know.
+            foreach (var step in Feature.History(seed, feature).Where(step => step is not Publish))
             {
                 steps.Add(step);
                 if (dice.OneIn(3)) steps.Add(DevicePublishes.Draw(dice, device));
