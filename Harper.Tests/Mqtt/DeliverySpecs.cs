@@ -177,14 +177,8 @@ public sealed class DeliverySpecs(BrokerNode broker) : IClassFixture<BrokerNode>
         await writer.PublishAllAsync(Jobs("replaced", 1, 2));
         using (var replacement = await WorkerAsync("replacement", "replaced", expiry: 100_000))
         {
-            // The node may note the time at which the worker left only now, so the clock moves until the jobs come. It stays short of the session's expiry.
-            var jobs = replacement.HearAsync(2);
-            for (var moves = 0; moves < 50 && !jobs.IsCompleted; moves++)
-            {
-                broker.Clock.Move(TimeSpan.FromMinutes(11));
-                await Wait.PassAsync(TimeSpan.FromSeconds(1), jobs);
-            }
-            Assert.Equal(["replaced 1", "replaced 2"], await jobs);
+            broker.Clock.Move(TimeSpan.FromMinutes(11));
+            Assert.Equal(["replaced 1", "replaced 2"], await replacement.HearAsync(2));
             await replacement.SendAsync(new MqttUnsubscribePacket { PacketIdentifier = 99, TopicFilters = ["$share/g/replaced"] });
             await replacement.NextAsync<MqttUnsubAckPacket>();
         }

@@ -26,8 +26,13 @@ internal sealed class ShareSeat(MqttBroker broker, ShareGroup group, string clie
 
     public bool IsHeir(double now) => _member is not null && ShareMember.Heir(group.Present, now)?.Is(_member) == true;
 
+    /// <summary>Completes when messages come to the seat that was taken last.</summary>
+    public Task Taking { get; private set; } = Task.CompletedTask;
+
     /// <summary>Completes when messages come to this member.</summary>
-    public async Task TakeAsync(uint expirySeconds, ShareBacklog progress)
+    public Task TakeAsync(uint expirySeconds, ShareBacklog progress) => Taking = JoinAsync(expirySeconds, progress);
+
+    private async Task JoinAsync(uint expirySeconds, ShareBacklog progress)
     {
         var since = broker.Shares.Soon;
         Progress = progress with { From = _from ??= since };
