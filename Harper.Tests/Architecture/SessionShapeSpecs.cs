@@ -37,13 +37,13 @@ public sealed partial class SessionShapeSpecs
 
     [Fact]
     public void Shared_code_should_ask_the_dialect_instead_of_testing_the_kind_of_a_peer() =>
-        Assert.Empty(Lines(KindTest(), file => !file.Contains("/Dialects/") && !file.Contains("/Released/"), "Harper.Core/Sessions/", "Harper.Actors/"));
+        Assert.Empty(Lines(KindTest(), file => !file.Contains("/Dialects/") && !file.Contains("/Released/"), "Harper.Core/Replication/Sessions/", "Harper.Actors/"));
 
     [Fact]
     public void The_code_by_which_ours_copy_from_each_other_should_name_no_release_of_the_original() => Assert.Empty(Lines(
         Release(), file => !file.Contains("/Dialects/") || file.Contains("/Ours/"),
-        "Harper.Core/Sessions/Receiving/", "Harper.Core/Sessions/Sending/", "Harper.Core/Sessions/Dialects/", "Harper.Actors/Subscriptions/",
-        "Harper.Actors/Apply/"));
+        "Harper.Core/Replication/Sessions/Receiving/", "Harper.Core/Replication/Sessions/Sending/", "Harper.Core/Replication/Sessions/Dialects/", "Harper.Actors/Cluster/Subscriptions/",
+        "Harper.Actors/Cluster/Apply/"));
 
     private static IEnumerable<string> Lines(Regex pattern, Func<string, bool> counts, params string[] folders) =>
         from path in Repository.Sources()

@@ -7,7 +7,7 @@ using Xunit;
 
 namespace Harper.Tests.CommandLine;
 
-/// <summary>The pages in Harper.Core/Operations/Manual are complete, and say what the catalogue serves.</summary>
+/// <summary>The pages in Harper.Core/Api/Operations/Manual are complete, and say what the catalogue serves.</summary>
 public sealed class OperationManualSpecs(CommandNode fixture) : IClassFixture<CommandNode>
 {
     [Fact]
@@ -15,7 +15,7 @@ public sealed class OperationManualSpecs(CommandNode fixture) : IClassFixture<Co
     {
         var served = fixture.Node.Operations.Catalog.Entries.Select(entry => string.Join(' ', entry.Aliases.Prepend(entry.Name))).ToList();
         var written = OperationManual.Pages.Select(page => string.Join(' ', page.Aliases.Prepend(page.Name))).ToList();
-        Assert.True(!served.Except(written).Any(), $"write a page in Harper.Core/Operations/Manual for: {string.Join(", ", served.Except(written))}");
+        Assert.True(!served.Except(written).Any(), $"write a page in Harper.Core/Api/Operations/Manual for: {string.Join(", ", served.Except(written))}");
         Assert.Equal(served.Order(), written.Order());
     }
 
