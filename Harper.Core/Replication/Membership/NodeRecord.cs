@@ -13,6 +13,7 @@ public sealed record NodeRecord(NodeName Name, ImmutableArray<NodeField> Fields)
 {
     public const string Table = "hdb_nodes";
     public const string Key = "name";
+    internal const string Leaving = "leaving";
 
     public string? Url => Text("url");
 
@@ -41,6 +42,9 @@ public sealed record NodeRecord(NodeName Name, ImmutableArray<NodeField> Fields)
 
     /// <summary>The hubs of the node that the record describes; empty when it is no leaf.</summary>
     internal ImmutableArray<NodeName> Hubs => Tree.HubsIn(Find(Tree.Field));
+
+    /// <summary>The node drains, and is removed when it has handed everything over.</summary>
+    internal bool IsLeaving => Find(Leaving) is { ValueKind: JsonValueKind.True };
 
     public string? Ca => Text("ca");
 

@@ -45,7 +45,10 @@ public static class WireCapabilities
     /// <summary>A running stream leaves out further origins when SUBSCRIPTION_UPDATE says so.</summary>
     internal const string Narrows = "narrows-1";
 
+    /// <summary>The node drains before it is removed, and gives no share of a spread table to a node that does.</summary>
+    internal const string Drain = "drain-1";
+
     /// <summary>Everything that this version announces.</summary>
     public static readonly System.Collections.Immutable.ImmutableArray<string> All =
-        [Batches, Parts, Credit, Vectors, Held, Traces, Holders, Patience, Messages, Consensus, Narrows, Routed, Links];
+        [Batches, Parts, Credit, Vectors, Held, Traces, Holders, Patience, Messages, Consensus, Narrows, Routed, Links, Drain];
 }
