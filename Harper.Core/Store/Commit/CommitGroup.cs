@@ -4,7 +4,6 @@ using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Positions;
 using Harper.Core.Records;
-using Harper.Core.Residency;
 using Harper.Core.Storage;
 using Harper.Core.Storage.Layout;
 using Harper.Core.TransactionLog;
@@ -109,32 +108,7 @@ internal sealed class CommitGroup(DatabaseState state, CommitScratch scratch, do
         return row;
     }
 
-    /// <summary>Whether the row follows <see cref="MergedRows"/>. A spread row does not, because its values are found on its holders by their stamps.</summary>
-    public bool IsBesideOriginals(PendingRow row) => (!Positions.Cursors.IsEmpty || OriginalCopies.Runs(Positions)) && row.Table.Definition.Residency is null;
-
-    public bool Apply(PendingRow row, in Change change, Stamp stamp)
-    {
-        if (row.Current is { } current && IsBesideOriginals(row))
-        {
-            if (change.Kind == ChangeKind.Patch && MergedRows.Holds(current, stamp))
-            {
-                Replace(row, MergedRows.Under(current, stamp));
-                return true;
-            }
-
-            if (change.Kind == ChangeKind.Put) stamp = MergedRows.StampOfPut(current, stamp);
-        }
-
-        var isRouted = row.Table.Definition.IsRouted;
-        var result = row.Table.Definition.Residency is null || isRouted
-            ? RowMerge.Apply(row.Current, change, stamp, row.Table.Expiry, keepsAdds: isRouted)
-            : Referral.Merge(row.Current, change, stamp, row.Table.Expiry, State.Self);
-        if (!result.Changed) return false;
-        if (isRouted) HandOverResolution.OnApplied(this, row, result.Row, stamp);
-        else if (result.Row.Adds.Length >= Counter.MaxAdds) RepeatedChanges.OnFullCounter(this, row, result.Row, stamp);
-        Replace(row, result.Row);
-        return true;
-    }
+    public bool Apply(PendingRow row, in Change change, Stamp stamp) => row.Table.Rules.Merge(this, row, change, stamp);
 
     /// <summary>The attributes by which this node sends rows of the table to some peer; default: none (rule 49).</summary>
     public ImmutableArray<string> Watched(TableName table)
@@ -150,7 +124,7 @@ internal sealed class CommitGroup(DatabaseState state, CommitScratch scratch, do
         _undoRows.Add((row, row.Current, row.Changed));
         // A new row uses the bytes of its request; a merged row has bytes of its own, which count.
         if (next is not null && row.Stored is not null) Hold(next.Value.Values.Length);
-        if (next is null && row.Table.Definition.IsRouted) State.DroppedKeys.Note(row.Table.Id, row.Key, State.Commits + 1, Now);
+        if (next is null) row.Table.Rules.OnRemoved(this, row);
         if (next?.ExpiresAt is not null) row.Table.GotTimes = true;
         row.Current = next is { IsPassing: true } ? next with { IsPassing = false } : next;
         row.Changed = true;

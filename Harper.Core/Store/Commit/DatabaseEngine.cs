@@ -66,7 +66,7 @@ public sealed class DatabaseEngine : IDatabaseEngine
     {
         var state = new DatabaseState(name, self, store, settings, newGuid);
         DatabaseLoading.Load(state);
-        state.HasBorders = state.ById.Values.Any(table => table.Definition.IsStrict);
+        StrictGuard.OnOpened(state);
         var engine = new DatabaseEngine(state);
         if (DeclaredIndexing.IsBehind(state)) engine.Commit([], now);
         if (state.HasBorders && settings.GuardsBorders && Scrubbing.AtStart(state) is { Count: > 0 } stale) engine.Commit(stale, now);
@@ -153,8 +153,7 @@ public sealed class DatabaseEngine : IDatabaseEngine
 
     void IDatabaseEngine.Compact() => _state.Store.Compact();
 
-    bool IDatabaseEngine.IsOutside(TableDefinition table) =>
-        table is { IsStrict: true, Residency.Rule: var rule } && rule.Placements.Any(place => !place.Admits(_state.Self, _state.Settings.Shard));
+    bool IDatabaseEngine.IsOutside(TableDefinition table) => StrictGuard.IsOutside(_state, table);
 
     bool IDatabaseEngine.HasRowsToEvict(TableDefinition table, double now) =>
         _state is var state && state.ById.TryGetValue(table.Id, out var found) && Eviction.IsDue(state.Store, found, now);
@@ -276,7 +275,7 @@ public sealed class DatabaseEngine : IDatabaseEngine
     /// </summary>
     private bool MayShowEarly(CommitGroup group, IReadOnlyList<CommitRequest> requests)
     {
-        if (group.MustSync || group.SchemaChanged || _catalog.HasSpreadTables) return false;
+        if (group.MustSync || group.SchemaChanged || !_catalog.Policy.Allows(TableFeature.EarlyReads)) return false;
         for (var i = 0; i < requests.Count; i++)
             if (requests[i] is not CommitRequest.Remote) return false;
         return true;
@@ -306,7 +305,7 @@ public sealed class DatabaseEngine : IDatabaseEngine
 
     private EngineStatistics Measure(bool allTables)
     {
-        _state.HasRoutedTables = _catalog.HasRoutedTables;
+        _state.Published = _catalog;
         var rows = allTables ? _state.Tables.ToImmutableDictionary(pair => pair.Key, pair => pair.Value.Rows) : _statistics.Rows;
         for (var i = 0; i < _sealing.Moved.Count; i++)
             if (_sealing.Moved[i] is { IsDropped: false } table) rows = rows.SetItem(table.Name, table.Rows);
@@ -320,7 +319,7 @@ public sealed class DatabaseEngine : IDatabaseEngine
             PartialSums = _state.PartialSums,
             Conflicts = _state.Conflicts,
             Shares = _state.Shares,
-            OwnVersion = _state.HasRoutedTables ? _state.Positions.Through.GetValueOrDefault(_state.Self) : 0,
+            OwnVersion = ShareTracking.OwnVersion(_state),
         };
     }
 }

@@ -112,8 +112,8 @@ internal sealed class DatabaseState(DatabaseName name, NodeName self, IOrderedSt
 
     public Routing.Shares Shares { get; set; } = Routing.Shares.None;
 
-    /// <summary>As of the last commit.</summary>
-    public bool HasRoutedTables { get; set; }
+    /// <summary>The catalogue as of the last commit.</summary>
+    public DatabaseCatalog Published { get => field ??= Catalog(); set; }
 
     /// <summary>Some table is strict, or has been since the start.</summary>
     public bool HasBorders { get; set; }
@@ -124,7 +124,7 @@ internal sealed class DatabaseState(DatabaseName name, NodeName self, IOrderedSt
     public DatabaseCatalog Catalog() => new(Name, Tables.ToFrozenDictionary(pair => pair.Key, pair => pair.Value.Definition))
     {
         Dropped = Dropped.ToFrozenDictionary(pair => pair.Key, pair => pair.Value.Definition),
-        OnceStrict = ById.Values.Where(table => table is { IsDropped: true, Definition.IsStrict: true }).Select(table => table.Name).ToFrozenSet(),
+        OnceStrict = StrictGuard.DroppedOf(this),
     };
 
     public LogTable LogTable(int id) =>

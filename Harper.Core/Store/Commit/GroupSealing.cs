@@ -50,9 +50,7 @@ internal sealed class GroupSealing
         if (group.State.Format >= MetaKeys.MessageFormat) group.Properties.Seal();
         foreach (var table in group.ChangedTables) WriteTable(group.Batch, table);
         foreach (var table in group.ChangedTables) table.VectorIndexes?.Begin(group.State.Commits + 1);
-        if (group.SchemaChanged && group.ChangedTables.Any(table => table.Definition.Residency is not null)) RaiseFormat(group, MetaKeys.SpreadFormat);
-        if (group.SchemaChanged && group.ChangedTables.Any(table => table.Definition.IsAgreed)) RaiseFormat(group, MetaKeys.AgreedFormat);
-        if (group.SchemaChanged && group.ChangedTables.Any(table => table.Definition is { Routing: not null } or { IsStrict: true })) RaiseFormat(group, MetaKeys.RoutedFormat);
+        if (group.SchemaChanged) RaiseFormatOfTables(group);
         if (!group.Positions.RowFilters.IsEmpty) RaiseFormat(group, MetaKeys.RoutedFormat);
         var positions = group.Positions with { Head = group.Head };
         if (positions.Skipped is (var opened, null) && group.Head > opened)
@@ -69,6 +67,15 @@ internal sealed class GroupSealing
         var key = new ByteBuilder(16);
         MetaKeys.Write(key, MetaKind.Format);
         MetaKeys.Put(batch, key.Written, new ByteBuilder(16).Byte(format));
+    }
+
+    private static void RaiseFormatOfTables(CommitGroup group)
+    {
+        foreach (var table in group.ChangedTables)
+        {
+            RaiseFormat(group, table.Rules.FormatOf(table.Definition));
+            foreach (var guard in table.Guards) RaiseFormat(group, guard.Format);
+        }
     }
 
     private static void RaiseFormat(CommitGroup group, byte format)

@@ -18,8 +18,7 @@ internal static class NamedRow
         {
             // An insert says that the record is new, so a row that shares only the rounded form of the key is another record.
             if (write.Mode == WriteMode.Insert && other.IsRounded) continue;
-            if (!table.Definition.IsRouted && !table.MayHoldKindOf(other.Key, group.State.Store)) continue;
-            var found = group.Find(table, other.Key);
+            if (table.Rules.FindOther(group, table, other.Key) is not { } found) continue;
             if ((changes.Exists(found) ?? found.IsVisible(group.Now)) && (found.Current is not { } stored || other.Fits(stored.Value, table.Definition.PrimaryKey)))
                 return (found, true);
         }

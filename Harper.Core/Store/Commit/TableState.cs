@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Records;
@@ -45,6 +46,10 @@ internal sealed class TableState(StoredTable stored, OriginTable origins)
     public StoredTable Stored { get; private set; } = stored;
 
     public TableDefinition Definition => Stored.Definition;
+
+    public RowRules Rules { get; private set; } = RowRules.Of(stored.Definition);
+
+    public ImmutableArray<WriteGuard> Guards { get; private set; } = WriteGuard.Of(stored.Definition);
 
     public bool IsDropped => Stored.DroppedAt is not null;
 
@@ -146,6 +151,7 @@ internal sealed class TableState(StoredTable stored, OriginTable origins)
     public void Become(StoredTable next)
     {
         Stored = next;
+        (Rules, Guards) = (RowRules.Of(Definition), WriteGuard.Of(Definition));
         VectorIndexes = IsDropped ? null : Vectors.TableVectors.After(VectorIndexes, Definition);
         _expiry = null;
         _plans.Clear();

@@ -34,7 +34,7 @@ internal sealed class ConflictWatch
     {
         var (self, table) = (group.State.Self, row.Table.Definition);
         if (stamp.Origin == self || group.State.Name.IsSystem || stamp.Version <= group.Positions.Through.GetValueOrDefault(stamp.Origin)) return false;
-        if (before.Has(stamp) || (group.IsBesideOriginals(row) && MergedRows.StampAt(before, stamp.Version) != default)) return false;
+        if (before.Has(stamp) || row.Table.Rules.MergedAt(group, before, stamp.Version) != default) return false;
         if (_lentTo.Count > 0 && stamp.Version <= _lentTo.GetValueOrDefault(table.Id)) return WasWonElsewhere(before, stamp, self);
         var unknownUpTo = stamp.Version > group.Positions.Seen.GetValueOrDefault(stamp.Origin) ? double.MaxValue : _aheadSince.GetValueOrDefault(stamp.Origin);
         var loss = ConflictRule.Of(table, before, change, stamp, own => own.Origin == self && own.Version > _givenBackTo && own.Version <= unknownUpTo);

@@ -22,6 +22,12 @@ public sealed record DatabaseCatalog(DatabaseName Database, FrozenDictionary<Tab
     /// <summary>The cluster decides the writes to some table (rule 39).</summary>
     internal bool HasAgreedTables { get; } = Tables.Values.Any(table => table.IsAgreed);
 
+    /// <inheritdoc cref="PlacementPolicy.Of(IEnumerable{TableDefinition})"/>
+    internal PlacementPolicy Policy { get; } = PlacementPolicy.Of(Tables.Values);
+
+    /// <summary>The tables that lack a feature.</summary>
+    internal IEnumerable<TableDefinition> Lacking(TableFeature feature) => Policy.Allows(feature) ? [] : Tables.Values.Where(table => !table.Allows(feature));
+
     public TableDefinition? Find(TableName table) => Tables.GetValueOrDefault(table);
 
     /// <summary>Finds the table that a log entry names, even if it was dropped here.</summary>

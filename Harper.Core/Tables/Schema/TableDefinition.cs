@@ -103,6 +103,13 @@ public sealed record TableDefinition
     /// <summary>This node need not have a row for a record that it does not hold.</summary>
     internal bool IsRouted => Routing is { IsRouted: true };
 
+    internal PlacementPolicy Policy => PlacementPolicy.Of(this);
+
+    internal bool Allows(TableFeature feature) => Policy.Allows(feature);
+
+    /// <inheritdoc cref="PlacementPolicy.Refuses"/>
+    internal string? Refuses(TableFeature feature) => Policy.Refuses(feature, Name);
+
     /// <summary>Assigned when the table was created here. A table that is dropped and created again gets another one.</summary>
     public required Guid Incarnation { get; init; }
 

@@ -219,7 +219,7 @@ internal static class QuarantineResolution
         var value = new ByteBuilder(1024);
         QuarantineCodec.Write(value, stored);
         if (group.State.Quarantine.Bytes + value.Length > group.State.Settings.MaxQuarantineBytes
-            && !(stored.Entry.ReleaseAt is not null && RemoteResolution.HasShare(group, stored.Entry.Transaction)))
+            && !(stored.Entry.ReleaseAt is not null && ShareTracking.HasShare(group, stored.Entry.Transaction)))
             QuarantineCodec.Write(value.Clear(), WithoutBytes(stored));
         var old = new ByteBuilder(1024);
         var isNew = !group.State.Store.TryGet(Family.Quarantine, key.Written, old);

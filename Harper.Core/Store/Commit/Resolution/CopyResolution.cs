@@ -198,7 +198,7 @@ internal static class CopyResolution
         ImmutableArray<string>.Builder? added = null;
         DynamicAttributes.Add(group, row.Table, copied.Change, ref added);
         var stamp = copied.Stamp;
-        wasHere = row.Current is { } current && group.IsBesideOriginals(row) && MergedRows.StampAt(current, stamp.Version) != default;
+        wasHere = row.Current is { } current && row.Table.Rules.MergedAt(group, current, stamp.Version) != default;
         var (before, watched) = (row.Current, group.Watched(row.Table.Name));
         var changed = group.Apply(row, copied.Change, stamp);
         group.State.Records++;

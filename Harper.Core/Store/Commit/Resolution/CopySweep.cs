@@ -39,7 +39,7 @@ internal static class CopySweep
             last = (name, at);
             if (table is null) continue;
             StoreKeys.Row(key.Clear(), table.Id, at.Span);
-            Remove(group, rows, table, key.Written, VectorOf(request.Cursor, name), setBackAt);
+            table.Rules.Sweep(group, rows, table, key.Written, VectorOf(request.Cursor, name), setBackAt);
             if (rows.Valid && rows.Key.SequenceEqual(key.Written)) rows.Next();
         }
 
@@ -67,7 +67,7 @@ internal static class CopySweep
         var key = new ByteBuilder(64);
         StoreKeys.Row(key, table.Id, last.Key.Span);
         Seek(rows, key);
-        Remove(group, rows, table, StoreKeys.After(StoreKeys.Table(table.Id)), VectorOf(cursor, last.Table), setBackAt);
+        table.Rules.Sweep(group, rows, table, StoreKeys.After(StoreKeys.Table(table.Id)), VectorOf(cursor, last.Table), setBackAt);
     }
 
     /// <summary>Moves to the first row behind the key.</summary>
@@ -75,18 +75,6 @@ internal static class CopySweep
     {
         rows.Seek(key.Written);
         if (rows.Valid && key.Length > StoreKeys.TablePrefix && rows.Key.SequenceEqual(key.Written)) rows.Next();
-    }
-
-    private static void Remove(
-        CommitGroup group, IStoreCursor rows, TableState table, ReadOnlySpan<byte> before, ImmutableDictionary<NodeName, double> vector, double setBackAt)
-    {
-        // The source of a copy has only its own share of a routed table.
-        if (table.Definition.IsRouted) return;
-        for (; rows.Valid && rows.Key.SequenceCompareTo(before) < 0; rows.Next())
-        {
-            var row = group.Find(table, new RecordKey(rows.Key[StoreKeys.TablePrefix..].ToArray()));
-            if (row.Current is { } current && SetBack.IsKnown(current, vector, setBackAt)) group.Replace(row, null);
-        }
     }
 
     /// <summary>Returns the vector without origins of which the source lacks changes to this table.</summary>

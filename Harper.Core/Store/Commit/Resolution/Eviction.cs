@@ -13,7 +13,7 @@ namespace Harper.Core.Commit;
 internal static class Eviction
 {
     /// <summary>A node whose clock is behind may still renew a record for this long. Clocks differ by a minute at most, in either direction (rule 8).</summary>
-    private const double RenewalMs = 120_000;
+    public const double RenewalMs = 120_000;
 
     /// <summary>The tombstone makes a later patch a put while other nodes, which settle in their own time, may still have the values.</summary>
     private const double TombstoneMs = 3_600_000;
@@ -22,8 +22,9 @@ internal static class Eviction
     public static Row Evict(CommitGroup group, TableState table, Row row) =>
         table.Definition.Replicate == false || LocalTables.IsLocal(group.State.Name, table.Name) ? Tombstone(row, group.Now) : row with { IsEvicted = true };
 
-    /// <summary>How long an expired row stays. One of an agreed table must outlast a clock that is ahead, or its node would give its key away early.</summary>
-    public static double GraceMs(TableState table) => Math.Max((table.Definition.EvictionSeconds ?? 0) * 1000, table.Definition.IsAgreed ? RenewalMs : 0);
+    /// <summary>How long an expired row stays.</summary>
+    public static double GraceMs(TableState table) =>
+        table.Guards.Aggregate(Math.Max(0, (table.Definition.EvictionSeconds ?? 0) * 1000), static (grace, guard) => Math.Max(grace, guard.GraceMs));
 
     /// <summary>The time up to which everything must be settled before an evicted row takes its next step.</summary>
     public static double NextStepAt(Row row) => Math.Max(row.Latest.Version, row.ExpiresAt ?? 0) + (row.HasValues ? RenewalMs : TombstoneMs);

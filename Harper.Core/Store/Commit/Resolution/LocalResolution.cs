@@ -74,10 +74,10 @@ internal static class LocalResolution
                 return WriteRefusals.Described(described);
             if (write.HasAdds) value = chosen == ChangeKind.Put ? Counter.Begin(value) : Counter.EncodeLikeBase(value, row.Current);
             if (row.Key != write.Key) value = NamedRow.WithItsKey(group, row, chosen, value);
-            if (holders is { } wish && chosen != ChangeKind.Delete && (table.Definition.Residency is not null || !request.Holders!.IsEverywhere))
-                value = RecordBuilder.Overlay(value, wish, group.Shapes);
+            if (holders is { } wish && chosen != ChangeKind.Delete) value = table.Rules.WithWish(group, value, request.Holders!, wish);
             var change = new Change(write.Table, row.Key, chosen, value, write.ExpiresAt, Operation(write.Mode));
-            if (table.Definition.IsStrict && BorderGuard.Refuse(group, row, change, changes) is { } outside) return outside;
+            foreach (var guard in table.Guards)
+                if (guard.Admit(group, row, change, changes) is { } outside) return outside;
             changes.Add(row, change);
         }
 
@@ -125,12 +125,11 @@ internal static class LocalResolution
         {
             if (!group.State.Tables.TryGetValue(write.Table, out var table))
                 return new(CommitRejection.NoSuchTable, $"Table '{write.Table}' does not exist in database '{group.State.Name}'");
-            if (table.Definition.IsAgreed && !isDraft && write.Mode is not (WriteMode.Check or WriteMode.Publish))
-                return new(CommitRejection.Overloaded, $"The cluster now decides the writes to '{write.Table}', so nothing was written: try again");
-            if (table.Definition.IsStrict && BorderGuard.Refuse(group, table.Definition, request, write) is { } crossing) return crossing;
+            foreach (var guard in table.Guards)
+                if (guard.Admit(group, request, table.Definition, write, isDraft) is { } refused) return refused;
             if (write.Value.Shape is { NamesHolders: true } or { IsReferral: true })
                 return new(CommitRejection.InvalidValue, $"The names '{Placement.Attribute}' and '{Referral.Attribute}' are reserved: say with 'replicateTo' where a record shall lie");
-            if (RoutedResolution.Refuse(group, request, table, write) is { } stale) return stale;
+            if (table.Rules.Admit(group, request, table, write) is { } stale) return stale;
             bytes += write.Key.Length + write.Value.Values.Length;
         }
 
@@ -155,8 +154,7 @@ internal static class LocalResolution
         if (!exists && !condition.MayCreate) return new(CommitRejection.MayNotCreate, "The record does not exist, and the role of this user may not create it");
         if (exists && condition.ComparesTags && Referral.Is(seen.Record))
             return new(CommitRejection.InvalidValue, $"An original has placed the record on {string.Join(", ", Referral.HoldersOf(seen.Record))}: send a write with conditions there");
-        if (exists && table.Residency is not null && condition.ComparesTags && !PartialRow.IsWhole(seen.Record))
-            return new(CommitRejection.Overloaded, "The record is changing on the nodes that hold it, so the conditions of the request cannot be judged here: try again");
+        if (exists && condition.ComparesTags && row.Table.Rules.AdmitComparison(seen.Record) is { } lacking) return lacking;
         if (condition.Holds(exists ? seen.Record : null, seen.Version)) return null;
         return condition.Refusal switch
         {

@@ -2,7 +2,7 @@ using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Membership;
 using Harper.Core.Records;
-using Harper.Core.Residency;
+using Harper.Core.Schema;
 using Harper.Core.Storage;
 using Harper.Core.Storage.Layout;
 using Harper.Core.TransactionLog;
@@ -42,18 +42,7 @@ internal static class MaintenanceResolution
     public static CommitResult DeleteHere(CommitGroup group, CommitRequest.DeleteHere request)
     {
         if (!group.State.Tables.TryGetValue(request.Table, out var table)) return new CommitResult.Maintained(0);
-        if (table.Definition.Residency is not null)
-        {
-            return new CommitResult.Rejected(CommitRejection.InvalidSchema,
-                $"Records of '{table.Name}' cannot be deleted on this node alone, because it may be their last holder: use 'delete', or give the table an expiration");
-        }
-
-        if (table.Definition.IsAgreed)
-        {
-            return new CommitResult.Rejected(CommitRejection.InvalidSchema,
-                $"Records of '{table.Name}' cannot be deleted on this node alone, because the cluster agrees on them: use 'delete', or an expiration");
-        }
-
+        if (table.Definition.Refuses(TableFeature.LocalDelete) is { } refusal) return new CommitResult.Rejected(CommitRejection.InvalidSchema, refusal);
         var deleted = 0L;
         foreach (var (key, stamp) in request.Rows)
         {
@@ -82,47 +71,11 @@ internal static class MaintenanceResolution
         {
             // Tombstones of node records stay, because a node that was away learns from them that it was removed.
             if (group.State.Name.IsSystem && table.Definition.Name == SystemTables.Nodes) continue;
-            if (table.Definition.IsRouted)
-            {
-                settled += SettleRouted(group, table, request.UpTo, quietTo, (int)(MaxSettledRows - settled));
-                continue;
-            }
-
-            var isTraced = !group.Positions.CopiedTo.IsEmpty && table.Definition.Residency is null;
-            foreach (var key in Due(group, table, StoreKeys.SettleAttribute, quietTo, (int)(MaxSettledRows - settled)))
-            {
-                var row = group.Find(table, key);
-                if (row.Current is not { } current || !(IndexWriting.SettleTime(current) <= (current.IsEvicted ? quietTo : request.UpTo))) continue;
-                if (table.Definition.Residency is not null && !PartialRow.IsWhole(current.Value)) group.State.PartialSums++;
-                if (current.Exists) group.Replace(row, isTraced ? Counter.SettleWithTraces(current, request.UpTo) : Counter.Settle(current, request.UpTo));
-                else group.Replace(row, current.IsEvicted ? Eviction.NextStep(current, group.Now) : null);
-                settled++;
-            }
-
+            settled += table.Rules.Settle(group, table, request.UpTo, quietTo, (int)(MaxSettledRows - settled));
             if (settled >= MaxSettledRows) break;
         }
 
         return new CommitResult.Maintained(settled);
-    }
-
-    /// <summary>A confirmation does not say that a node has the rows of a routed table, so its keeper sets a further limit (rule 45).</summary>
-    private static long SettleRouted(CommitGroup group, TableState table, double upTo, double quietTo, int most)
-    {
-        (upTo, quietTo) = (Math.Min(upTo, table.Keeping.SettleLimit), Math.Min(quietTo, table.Keeping.SettleLimit));
-        var (settled, forgotTo) = (0L, 0d);
-        foreach (var key in Due(group, table, StoreKeys.SettleAttribute, quietTo, most))
-        {
-            var row = group.Find(table, key);
-            if (row.Current is not { } current || !(IndexWriting.SettleTime(current) <= (current.IsEvicted ? quietTo : upTo))) continue;
-            var next = current.Exists ? Routing.CounterSums.Fold(current, upTo) : current.IsEvicted ? Eviction.NextStep(current, group.Now) : null;
-            if (ReferenceEquals(next, current)) continue;
-            if (!current.Exists) forgotTo = Math.Max(forgotTo, current.Latest.Version);
-            group.Replace(row, next);
-            settled++;
-        }
-
-        if (forgotTo > 0) Routing.ForgottenRows.Raise(group.State.Store, group.Batch, table.Id, forgotTo);
-        return settled;
     }
 
     /// <summary>Removes the old end of the log, and raises the floor to cover what is no longer there (rule 13).</summary>

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Harper.Core.Membership;
 using Harper.Core.Positions;
 using Harper.Core.Records;
@@ -29,8 +30,8 @@ internal static class RemoteResolution
         var through = group.Positions.Through.GetValueOrDefault(origin);
         var complete = IsComplete(group, request);
         if (version <= through && complete && !request.FromOriginal && !MayBeLost(group, transaction.Stamp) && !MayBeLacking(group, transaction)
-            && !MayLackShare(group, transaction)) return Known(group, request);
-        if (group.State.HasRoutedTables && request.Via != origin && complete) group.State.Shares = group.State.Shares.Relayed(origin, version);
+            && !ShareTracking.MayLack(group, transaction)) return Known(group, request);
+        if (request.Via != origin && complete) ShareTracking.OnRelayed(group.State, transaction.Stamp);
 
         if (complete && GapBefore(group, request) is { } gap) return gap;
 
@@ -44,7 +45,7 @@ internal static class RemoteResolution
 
     private static Transaction WithContents(CommitGroup group, CommitRequest.Remote request)
     {
-        var changes = System.Collections.Immutable.ImmutableArray.CreateBuilder<Change>(request.Transaction.Changes.Length);
+        var changes = ImmutableArray.CreateBuilder<Change>(request.Transaction.Changes.Length);
         foreach (ref readonly var change in request.Transaction.Changes.AsSpan()) changes.Add(group.State.Blobs.Adopt(group, request.Via, change));
         return request.Transaction with { Changes = changes.MoveToImmutable() };
     }
@@ -56,10 +57,10 @@ internal static class RemoteResolution
     /// <param name="request">How the transaction came; null: out of the quarantine.</param>
     public static bool Apply(CommitGroup group, Transaction transaction, double previous, CommitRequest.Remote? request = null)
     {
-        var changes = Collect(group, transaction, request, out var isAgreed);
+        var changes = Collect(group, transaction, request, out var guards);
         DynamicAttributes.Add(group, changes);
         var logged = changes.ApplyAll(transaction.Stamp, out var changed);
-        if (changed && isAgreed) UndecidedWrite.NoteTwins(group, changes, transaction.Stamp);
+        foreach (var guard in changed ? guards : []) guard.OnMerged(group, changes, transaction.Stamp);
         if (changed && transaction.Stamp.Origin == group.State.Self) group.State.ConflictWatch.OnGivenBack(transaction.Stamp.Version);
         var inOrder = !double.IsNaN(previous);
         RepeatedChanges.OnApplied(group, changes, transaction.Stamp, request, inOrder, changed);
@@ -111,9 +112,9 @@ internal static class RemoteResolution
     /// Collects one change per key. Creates tables that were never heard of. Does not apply changes to a table that was dropped here, nor changes that were
     /// written before such a table was created again (R-NRP-05), nor those that their rows have taken and forgotten (rule 33).
     /// </summary>
-    private static TransactionChanges Collect(CommitGroup group, Transaction transaction, CommitRequest.Remote? request, out bool isAgreed)
+    private static TransactionChanges Collect(CommitGroup group, Transaction transaction, CommitRequest.Remote? request, out ImmutableArray<WriteGuard> guards)
     {
-        isAgreed = false;
+        guards = [];
         var changes = new TransactionChanges(group, group.BeginTransaction()) { Received = transaction };
         foreach (ref readonly var change in transaction.Changes.AsSpan())
         {
@@ -125,10 +126,10 @@ internal static class RemoteResolution
             }
 
             var row = table is not null && transaction.Stamp.Version >= table.Definition.Began ? group.Find(table, change.Key) : null;
-            if (row is { Table.Definition.IsAgreed: true })
+            foreach (var guard in row?.Table.Guards ?? [])
             {
-                isAgreed = true;
-                UndecidedWrite.Note(group, row, transaction.Stamp);
+                if (!guards.Contains(guard)) guards = guards.Add(guard);
+                guard.OnReceived(group, row!, transaction.Stamp);
             }
 
             if (row is null || RepeatedChanges.WasTaken(group, row, change.Kind, transaction.Stamp, request)) changes.AddUnapplied(change);
@@ -172,15 +173,6 @@ internal static class RemoteResolution
     private static bool MayBeLacking(CommitGroup group, Transaction transaction) =>
         group.Positions.Covers.TryGetValue(transaction.Stamp.Origin, out var covered) && transaction.Changes.Any(change => !covered.Allows(change.Table));
 
-    /// <summary>Whether a relay or a copy may have brought the version without this node's whole share of a routed table.</summary>
-    private static bool MayLackShare(CommitGroup group, Transaction transaction) =>
-        group.State.HasRoutedTables && transaction.Stamp.Version <= group.State.Shares.Indirect.GetValueOrDefault(transaction.Stamp.Origin)
-        && HasShare(group, transaction);
-
-    /// <summary>Whether the transaction changes rows of a routed table, which no copy brings.</summary>
-    public static bool HasShare(CommitGroup group, Transaction transaction) => transaction.Changes.Any(change =>
-        change.Kind != ChangeKind.Message && group.State.Tables.GetValueOrDefault(change.Table) is { Definition.IsRouted: true });
-
     private static CommitResult.Applied Known(CommitGroup group, CommitRequest.Remote request)
     {
         MoveCursor(group, request.Via, request.IssuerPosition);
@@ -192,7 +184,7 @@ internal static class RemoteResolution
     {
         var (version, settings) = (request.Transaction.Stamp.Version, group.State.Settings);
         var reason = $"the version is {version - group.Now:0} ms ahead of this node's clock";
-        return group.State.Quarantine.Bytes >= settings.MaxQuarantineBytes && HasShare(group, request.Transaction)
+        return group.State.Quarantine.Bytes >= settings.MaxQuarantineBytes && ShareTracking.HasShare(group, request.Transaction)
             ? new CommitResult.Rejected(CommitRejection.Overloaded, $"{reason}, and the quarantine is full; compare the clocks of both nodes")
             : SetAside(group, request, reason, version - settings.MaxClockAheadMs);
     }

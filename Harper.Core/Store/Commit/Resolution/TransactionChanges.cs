@@ -114,10 +114,7 @@ internal sealed class TransactionChanges
             logged.Add(changed || row is null || row.Current?.Has(stamp) == true ? new LoggedChange(change, false, HeldOf(_group, change))
                 : isWanted && HeldOf(_group, change) == HeldKind.None ? new LoggedChange(change, true) { IsPassedOn = true } : Stub(change));
             if (_group.Watched(change.Table) is { IsDefault: false } watched) logged[i] = logged[i] with { Note = NoteOf(watched, i, was, stamp) };
-            if (row is not { Table.Definition: { IsRouted: true, Routing.Layout: var layout } }) continue;
-            logged[i] = Routing.RoutedShare.Noted(logged[i], layout, was, row.Current, stamp.Origin == _group.State.Self);
-            if (changed && Routing.RoutedShare.Moves(layout, row.Key, was, row.Current)) row.Table.Keeping.MovedAfter = _group.Head;
-            _group.HasRoutedChanges = true;
+            row?.Table.Rules.Log(_group, row, was, stamp, changed, logged);
         }
 
         return logged.MoveToImmutable();

@@ -1,0 +1,25 @@
+using Harper.Core.Records;
+using Harper.Core.Schema;
+using Harper.Core.Storage.Layout;
+using Harper.Core.Transactions;
+
+namespace Harper.Core.Commit;
+
+/// <summary>Lets clients write an agreed table only through a draft, and notes what other nodes have written without one.</summary>
+internal sealed class AgreedGuard : WriteGuard
+{
+    public static readonly AgreedGuard Instance = new();
+
+    public override byte Format => MetaKeys.AgreedFormat;
+
+    /// <summary>An expired row must outlast a clock that is ahead, or its node would give its key away early.</summary>
+    public override double GraceMs => Eviction.RenewalMs;
+
+    public override CommitResult.Rejected? Admit(CommitGroup group, CommitRequest.Local request, TableDefinition table, in LocalWrite write, bool isDraft) =>
+        isDraft || write.Mode is WriteMode.Check or WriteMode.Publish ? null
+        : new(CommitRejection.Overloaded, $"The cluster now decides the writes to '{write.Table}', so nothing was written: try again");
+
+    public override void OnReceived(CommitGroup group, PendingRow row, Stamp stamp) => UndecidedWrite.Note(group, row, stamp);
+
+    public override void OnMerged(CommitGroup group, TransactionChanges changes, Stamp stamp) => UndecidedWrite.NoteTwins(group, changes, stamp);
+}

@@ -1,0 +1,31 @@
+using System.Collections.Frozen;
+using Harper.Core.Identity;
+using Harper.Core.Schema;
+using Harper.Core.Storage.Layout;
+using Harper.Core.Transactions;
+
+namespace Harper.Core.Commit;
+
+/// <summary>Puts <see cref="BorderGuard"/> before the writes to a strict table, and tells the engine which borders its database has.</summary>
+internal sealed class StrictGuard : WriteGuard
+{
+    public static readonly StrictGuard Instance = new();
+
+    public override byte Format => MetaKeys.RoutedFormat;
+
+    /// <summary>Dropped tables count, because peers may still send their changes.</summary>
+    public static void OnOpened(DatabaseState state) => state.HasBorders = state.ById.Values.Any(table => table.Definition.IsStrict);
+
+    /// <inheritdoc cref="DatabaseCatalog.OnceStrict"/>
+    public static FrozenSet<TableName> DroppedOf(DatabaseState state) =>
+        state.ById.Values.Where(table => table is { IsDropped: true, Definition.IsStrict: true }).Select(table => table.Name).ToFrozenSet();
+
+    public static bool IsOutside(DatabaseState state, TableDefinition table) =>
+        table is { IsStrict: true, Residency.Rule: var rule } && rule.Placements.Any(place => !place.Admits(state.Self, state.Settings.Shard));
+
+    public override CommitResult.Rejected? Admit(CommitGroup group, CommitRequest.Local request, TableDefinition table, in LocalWrite write, bool isDraft) =>
+        BorderGuard.Refuse(group, table, request, write);
+
+    public override CommitResult.Rejected? Admit(CommitGroup group, PendingRow row, in Change change, TransactionChanges earlier) =>
+        BorderGuard.Refuse(group, row, change, earlier);
+}

@@ -1,0 +1,93 @@
+using System.Collections.Immutable;
+using Harper.Core.Identity;
+using Harper.Core.Keys;
+using Harper.Core.Positions;
+using Harper.Core.Records;
+using Harper.Core.Residency;
+using Harper.Core.Schema;
+using Harper.Core.Storage;
+using Harper.Core.Storage.Layout;
+using Harper.Core.TransactionLog;
+using Harper.Core.Transactions;
+using Harper.Core.Values;
+
+namespace Harper.Core.Commit;
+
+/// <summary>
+/// How the writer keeps the rows of a table: whole on every node, as partial rows beside the replicas, or on the replicas alone. The rules are chosen when the
+/// definition changes, and have no state.
+/// </summary>
+internal abstract class RowRules
+{
+    public static RowRules Of(TableDefinition table) =>
+        table.IsRouted ? RoutedRowRules.Instance : table.Residency is null ? WholeRowRules.Instance : PartialRowRules.Instance;
+
+    /// <summary>The lowest stored format whose programs read the table rightly.</summary>
+    public abstract byte FormatOf(TableDefinition table);
+
+    /// <summary>Refuses a client's write that cannot be judged by the rows here.</summary>
+    public virtual CommitResult.Rejected? Admit(CommitGroup group, CommitRequest.Local request, TableState table, in LocalWrite write) => null;
+
+    /// <summary>Refuses a condition that needs all values of a record.</summary>
+    public virtual CommitResult.Rejected? AdmitComparison(in EncodedRecord record) => null;
+
+    /// <summary>The row under another form of a client's key; null: there can be none.</summary>
+    public virtual PendingRow? FindOther(CommitGroup group, TableState table, RecordKey key) =>
+        table.MayHoldKindOf(key, group.State.Store) ? group.Find(table, key) : null;
+
+    /// <summary>The record with the holders that its write asks for.</summary>
+    /// <param name="stored">The wish as attributes.</param>
+    public virtual EncodedRecord WithWish(CommitGroup group, in EncodedRecord record, Placement wish, in EncodedRecord stored) =>
+        RecordBuilder.Overlay(record, stored, group.Shapes);
+
+    /// <summary>Merges a change into its row. False: it has changed nothing.</summary>
+    public abstract bool Merge(CommitGroup group, PendingRow row, in Change change, Stamp stamp);
+
+    /// <summary>The stamp under which a row has a version that an original's copy may have brought without its origin; default: none.</summary>
+    public virtual Stamp MergedAt(CommitGroup group, Row row, double version) => default;
+
+    /// <summary>Completes the last of the logged changes, which has just been merged into the row.</summary>
+    public virtual void Log(CommitGroup group, PendingRow row, Row? before, Stamp stamp, bool changed, ImmutableArray<LoggedChange>.Builder logged)
+    {
+    }
+
+    /// <summary>Called when a row goes without a tombstone.</summary>
+    public virtual void OnRemoved(CommitGroup group, PendingRow row)
+    {
+    }
+
+    /// <summary>Removes the rows up to a key, which the source of a copy lacks, as far as that source once had them.</summary>
+    public virtual void Sweep(
+        CommitGroup group, IStoreCursor rows, TableState table, ReadOnlySpan<byte> before, ImmutableDictionary<NodeName, double> vector, double setBackAt)
+    {
+        for (; rows.Valid && rows.Key.SequenceCompareTo(before) < 0; rows.Next())
+        {
+            var row = group.Find(table, new RecordKey(rows.Key[StoreKeys.TablePrefix..].ToArray()));
+            if (row.Current is { } current && SetBack.IsKnown(current, vector, setBackAt)) group.Replace(row, null);
+        }
+    }
+
+    /// <summary>Removes tombstones and evicted rows, and folds counters. Returns the number of rows.</summary>
+    public abstract long Settle(CommitGroup group, TableState table, double upTo, double quietTo, int most);
+
+    protected static IEnumerable<(PendingRow Row, Row Current)> DueToSettle(CommitGroup group, TableState table, double upTo, double quietTo, int most)
+    {
+        foreach (var key in MaintenanceResolution.Due(group, table, StoreKeys.SettleAttribute, quietTo, most))
+        {
+            var row = group.Find(table, key);
+            if (row.Current is { } current && IndexWriting.SettleTime(current) <= (current.IsEvicted ? quietTo : upTo)) yield return (row, current);
+        }
+    }
+
+    /// <summary>What settling leaves of a row without a record.</summary>
+    protected static Row? Remains(CommitGroup group, Row gone) => gone.IsEvicted ? Eviction.NextStep(gone, group.Now) : null;
+
+    /// <summary>Stores a merged row whose counters this node folds by itself.</summary>
+    protected static bool Keep(CommitGroup group, PendingRow row, MergeResult merged, Stamp stamp)
+    {
+        if (!merged.Changed) return false;
+        if (merged.Row.Adds.Length >= Counter.MaxAdds) RepeatedChanges.OnFullCounter(group, row, merged.Row, stamp);
+        group.Replace(row, merged.Row);
+        return true;
+    }
+}

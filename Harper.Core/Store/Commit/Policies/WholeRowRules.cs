@@ -1,0 +1,51 @@
+using Harper.Core.Records;
+using Harper.Core.Residency;
+using Harper.Core.Schema;
+using Harper.Core.Storage.Layout;
+using Harper.Core.Transactions;
+using Harper.Core.Values;
+
+namespace Harper.Core.Commit;
+
+/// <summary>Every node has every row whole. Only such rows follow <see cref="MergedRows"/>, because no replica looks their values up by stamps.</summary>
+internal sealed class WholeRowRules : RowRules
+{
+    public static readonly WholeRowRules Instance = new();
+
+    public override byte FormatOf(TableDefinition table) => MetaKeys.Format;
+
+    public override EncodedRecord WithWish(CommitGroup group, in EncodedRecord record, Placement wish, in EncodedRecord stored) =>
+        wish.IsEverywhere ? record : base.WithWish(group, record, wish, stored);
+
+    public override bool Merge(CommitGroup group, PendingRow row, in Change change, Stamp stamp)
+    {
+        if (row.Current is { } current && IsBesideOriginals(group))
+        {
+            if (change.Kind == ChangeKind.Patch && MergedRows.Holds(current, stamp))
+            {
+                group.Replace(row, MergedRows.Under(current, stamp));
+                return true;
+            }
+
+            if (change.Kind == ChangeKind.Put) stamp = MergedRows.StampOfPut(current, stamp);
+        }
+
+        return Keep(group, row, RowMerge.Apply(row.Current, change, stamp, row.Table.Expiry, keepsAdds: false), stamp);
+    }
+
+    public override Stamp MergedAt(CommitGroup group, Row row, double version) => IsBesideOriginals(group) ? MergedRows.StampAt(row, version) : default;
+
+    public override long Settle(CommitGroup group, TableState table, double upTo, double quietTo, int most)
+    {
+        var (settled, isTraced) = (0L, !group.Positions.CopiedTo.IsEmpty);
+        foreach (var (row, current) in DueToSettle(group, table, upTo, quietTo, most))
+        {
+            group.Replace(row, !current.Exists ? Remains(group, current) : isTraced ? Counter.SettleWithTraces(current, upTo) : Counter.Settle(current, upTo));
+            settled++;
+        }
+
+        return settled;
+    }
+
+    private static bool IsBesideOriginals(CommitGroup group) => !group.Positions.Cursors.IsEmpty || OriginalCopies.Runs(group.Positions);
+}

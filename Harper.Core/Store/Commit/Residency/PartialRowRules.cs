@@ -1,0 +1,35 @@
+using Harper.Core.Records;
+using Harper.Core.Residency;
+using Harper.Core.Schema;
+using Harper.Core.Storage.Layout;
+using Harper.Core.Transactions;
+using Harper.Core.Values;
+
+namespace Harper.Core.Commit;
+
+/// <summary>Every node has every row, but only its replicas have the values (rule 29).</summary>
+internal sealed class PartialRowRules : RowRules
+{
+    public static readonly PartialRowRules Instance = new();
+
+    public override byte FormatOf(TableDefinition table) => table.Routing is null ? MetaKeys.SpreadFormat : MetaKeys.RoutedFormat;
+
+    public override CommitResult.Rejected? AdmitComparison(in EncodedRecord record) => PartialRow.IsWhole(record) ? null : new(
+        CommitRejection.Overloaded, "The record is changing on the nodes that hold it, so the conditions of the request cannot be judged here: try again");
+
+    public override bool Merge(CommitGroup group, PendingRow row, in Change change, Stamp stamp) =>
+        Keep(group, row, Referral.Merge(row.Current, change, stamp, row.Table.Expiry, group.State.Self), stamp);
+
+    public override long Settle(CommitGroup group, TableState table, double upTo, double quietTo, int most)
+    {
+        var settled = 0L;
+        foreach (var (row, current) in DueToSettle(group, table, upTo, quietTo, most))
+        {
+            if (!PartialRow.IsWhole(current.Value)) group.State.PartialSums++;
+            group.Replace(row, current.Exists ? Counter.Settle(current, upTo) : Remains(group, current));
+            settled++;
+        }
+
+        return settled;
+    }
+}

@@ -1,0 +1,74 @@
+using System.Collections.Immutable;
+using Harper.Core.Identity;
+using Harper.Core.Keys;
+using Harper.Core.Records;
+using Harper.Core.Routing;
+using Harper.Core.Schema;
+using Harper.Core.Storage;
+using Harper.Core.Storage.Layout;
+using Harper.Core.TransactionLog;
+using Harper.Core.Transactions;
+using Harper.Core.Values;
+
+namespace Harper.Core.Commit;
+
+/// <summary>Only its replicas have a row, so a write is judged by borrowed rows, and a missing row says nothing.</summary>
+internal sealed class RoutedRowRules : RowRules
+{
+    public static readonly RoutedRowRules Instance = new();
+
+    public override byte FormatOf(TableDefinition table) => MetaKeys.RoutedFormat;
+
+    public override CommitResult.Rejected? Admit(CommitGroup group, CommitRequest.Local request, TableState table, in LocalWrite write) =>
+        RoutedResolution.Refuse(group, request, table, write);
+
+    /// <summary>Partial rows stay for a while after routing has begun.</summary>
+    public override CommitResult.Rejected? AdmitComparison(in EncodedRecord record) => PartialRowRules.Instance.AdmitComparison(record);
+
+    /// <summary>A loan may have brought a kind of key that the store lacks.</summary>
+    public override PendingRow FindOther(CommitGroup group, TableState table, RecordKey key) => group.Find(table, key);
+
+    public override bool Merge(CommitGroup group, PendingRow row, in Change change, Stamp stamp)
+    {
+        var merged = RowMerge.Apply(row.Current, change, stamp, row.Table.Expiry, keepsAdds: true);
+        if (!merged.Changed) return false;
+        HandOverResolution.OnApplied(group, row, merged.Row, stamp);
+        group.Replace(row, merged.Row);
+        return true;
+    }
+
+    public override void Log(CommitGroup group, PendingRow row, Row? before, Stamp stamp, bool changed, ImmutableArray<LoggedChange>.Builder logged)
+    {
+        var layout = row.Table.Definition.Routing!.Layout;
+        logged[^1] = RoutedShare.Noted(logged[^1], layout, before, row.Current, stamp.Origin == group.State.Self);
+        if (changed && RoutedShare.Moves(layout, row.Key, before, row.Current)) row.Table.Keeping.MovedAfter = group.Head;
+        group.HasRoutedChanges = true;
+    }
+
+    public override void OnRemoved(CommitGroup group, PendingRow row) =>
+        group.State.DroppedKeys.Note(row.Table.Id, row.Key, group.State.Commits + 1, group.Now);
+
+    /// <summary>Removes nothing, because the source of a copy has only its own share.</summary>
+    public override void Sweep(
+        CommitGroup group, IStoreCursor rows, TableState table, ReadOnlySpan<byte> before, ImmutableDictionary<NodeName, double> vector, double setBackAt)
+    {
+    }
+
+    /// <summary>A confirmation does not say that a node has the rows, so the table's keeper sets a further limit (rule 45).</summary>
+    public override long Settle(CommitGroup group, TableState table, double upTo, double quietTo, int most)
+    {
+        (upTo, quietTo) = (Math.Min(upTo, table.Keeping.SettleLimit), Math.Min(quietTo, table.Keeping.SettleLimit));
+        var (settled, forgotTo) = (0L, 0d);
+        foreach (var (row, current) in DueToSettle(group, table, upTo, quietTo, most))
+        {
+            var next = current.Exists ? CounterSums.Fold(current, upTo) : Remains(group, current);
+            if (ReferenceEquals(next, current)) continue;
+            if (!current.Exists) forgotTo = Math.Max(forgotTo, current.Latest.Version);
+            group.Replace(row, next);
+            settled++;
+        }
+
+        if (forgotTo > 0) ForgottenRows.Raise(group.State.Store, group.Batch, table.Id, forgotTo);
+        return settled;
+    }
+}
