@@ -78,6 +78,15 @@ internal sealed unsafe class RocksDatabase : IDisposable
         }
     }
 
+    public void CompactBefore(IntPtr family, ReadOnlySpan<byte> key)
+    {
+        lock (_compacting) _compactions++;
+        var options = Native.Instance.rocksdb_compactoptions_create();
+        fixed (byte* end = key) Native.Instance.rocksdb_compact_range_cf_opt(Handle, family, options, (byte*)null, 0, end, (nuint)key.Length);
+        Native.Instance.rocksdb_compactoptions_destroy(options);
+        lock (_compacting) _compactions--;
+    }
+
     /// <summary>Ends <see cref="Compact"/> early, so that closing need not wait for it.</summary>
     public void EndCompaction()
     {

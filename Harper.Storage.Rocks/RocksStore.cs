@@ -256,6 +256,28 @@ public sealed unsafe class RocksStore : IOrderedStore
         }
     }
 
+    void IOrderedStore.ReclaimFront(Family family)
+    {
+        const long worthIt = 4 << 20;
+        byte[] first;
+        using (var cursor = Cursor(family))
+        {
+            cursor.Seek([0]);
+            first = cursor.Valid ? cursor.Key.ToArray() : [byte.MaxValue];
+        }
+
+        if (((IOrderedStore)this).ApproximateBytes(family, [0], first) < worthIt) return;
+        _users.Enter();
+        try
+        {
+            Database.CompactBefore(_families[(int)family], first);
+        }
+        finally
+        {
+            _users.Leave();
+        }
+    }
+
     public void SaveTo(string folder)
     {
         _users.Enter();

@@ -20,7 +20,10 @@ public sealed class RocksStoreFactory(RocksSettings settings) : IStoreFactory, I
 
     public StoreRemains OpenRemains(string folder, string into) => RocksRemains.Open(folder, into, Settings, _memory);
 
-    public StoreRoom? RoomOf(string folder)
+    public StoreRoom? RoomOf(string folder) => Measure(folder);
+
+    /// <summary>The room on the disk of a folder; null if it cannot be told.</summary>
+    public static StoreRoom? Measure(string folder)
     {
         try
         {

@@ -165,7 +165,8 @@ internal sealed class DatabaseActor : DescribedActor, IWithTimers
         var tables = Context.ActorOf(TablesActor.Props(_handle, _services), NodePaths.Tables);
         _handle.SchemaChanged += database => tables.Tell(new TableProtocol.CatalogChanged(database.Engine.Catalog));
         _commit = Context.ActorOf(CommitActor.Props(engine, _queue, _tail, _handle, _services), NodePaths.Commit);
-        Context.ActorOf(TransactionLogActor.Props(_handle, _tail, _holds, _services), NodePaths.Log);
+        var disk = _services.Settings.Log.FollowsDisk ? new LogOnDisk(_services.Databases.RoomOf(_services.Stores, _folder), store) : null;
+        Context.ActorOf(TransactionLogActor.Props(_handle, _tail, _holds, _services, disk), NodePaths.Log);
         Timers.StartPeriodicTimer(nameof(QuarantineDue), QuarantineDue.Instance, QuarantineInterval);
         _state = "open";
         Context.Parent.Tell(new DatabaseProtocol.Opened(_name, _handle));

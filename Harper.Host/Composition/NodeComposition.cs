@@ -100,6 +100,7 @@ internal sealed class NodeComposition
             var control = ControlFeature.Create(system.Settings.Config, cluster.View, cluster.Board, transport, SocketsOf(config.Replication),
                 security.Certificates.Tls.Live);
             var settings = NodeSettings.Create(system.Settings.Config).Within(memory);
+            settings = settings with { Log = settings.Log with { FollowsDisk = !config.Values!.IsSet(ConfigCatalogue.AuditMaxSize) } };
             var engine = EngineOf(config.Storage, settings, memory) with { Shard = config.Replication.Shard };
             var services = new NodeServices
             {

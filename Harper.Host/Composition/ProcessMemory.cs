@@ -1,4 +1,5 @@
 using Harper.Core.Memory;
+using Harper.Storage.Rocks;
 
 namespace Harper.Host.Composition;
 
@@ -9,6 +10,12 @@ internal static class ProcessMemory
     private const int HighLoadTenths = 9;
 
     public static MemoryPlan Plan { get; } = Measure(GC.GetGCMemoryInfo());
+
+    public static RocksSettings Stores => new()
+    {
+        BlockCacheBytes = Plan.CacheOf(RocksSettings.Default.BlockCacheBytes),
+        WriteBuffersBytes = Plan.CacheOf(RocksSettings.Default.WriteBuffersBytes),
+    };
 
     private static MemoryPlan Measure(GCMemoryInfo memory) =>
         new(memory.TotalAvailableMemoryBytes, Math.Max(memory.TotalAvailableMemoryBytes, memory.HighMemoryLoadThresholdBytes / HighLoadTenths * 10));

@@ -41,6 +41,12 @@ internal sealed class ConfigValues(ConfigValueReader reader)
 
     public bool IsGiven(ConfigKey key) => _entries[key.Path].Source != DefaultSource;
 
+    /// <summary>Given, and not as null. Such a value holds on any machine.</summary>
+    public bool IsSet(ConfigKey key) => IsGiven(key) && _entries[key.Path].Value is not null;
+
+    /// <summary>The value that is set, or else as much of the default as fits the machine.</summary>
+    public long Fitted(ConfigKey key, long fits) => IsSet(key) ? Get<long>(key) : Math.Min(Get<long>(key), fits);
+
     public ConfigNode? NodeOf(ConfigKey key) => _entries[key.Path].Node;
 
     public string SourceOf(ConfigKey key) => _entries[key.Path].Source;

@@ -230,6 +230,9 @@ public sealed record LoggingConfig
     /// <summary>How long rotated files are kept; null if files are not rotated.</summary>
     public TimeSpan? RotationRetention { get; init; } = TimeSpan.FromDays(30);
 
+    /// <summary>Rotated files also stay within their share of the disk. False when the operator has said how long they are kept.</summary>
+    internal bool RotationFollowsDisk { get; init; }
+
     /// <summary>Rotated files are packed with gzip.</summary>
     public bool RotationCompress { get; init; }
 }

@@ -149,6 +149,7 @@ internal static class HarperConfigBuilder
             RotationBytes = rotates ? values.Get<long>(RotationMaxSize) : long.MaxValue,
             RotationInterval = rotates ? values.Get<TimeSpan?>(RotationInterval) : null,
             RotationRetention = rotates ? values.Get<TimeSpan?>(RotationRetention) : null,
+            RotationFollowsDisk = !values.IsSet(RotationRetention),
             RotationCompress = values.Get<bool>(RotationCompress),
             RotationDirectory = values.Get<string>(RotationPath) ?? directory,
         };

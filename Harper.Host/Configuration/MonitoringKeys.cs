@@ -2,7 +2,9 @@ using Harper.Actors.Analytics;
 using Harper.Actors.Backups;
 using Harper.Core.Backups;
 using Harper.Core.Configuration;
+using Harper.Core.Storage;
 using Harper.Core.Time;
+using Harper.Storage.Rocks;
 
 namespace Harper.Host.Configuration;
 
@@ -11,7 +13,7 @@ internal static class MonitoringKeys
 {
     /// <summary>Null: analytics are switched off.</summary>
     public static AnalyticsSettings? AnalyticsOf(HarperConfig config) => PeriodOf(config.Get<ConfigNode>(ConfigCatalogue.AnalyticsPeriod)) is { Ticks: > 0 } period
-        ? new AnalyticsSettings(period, config.Get<TimeSpan>(ConfigCatalogue.AnalyticsRetention), config.Get<long>(ConfigCatalogue.AnalyticsMaxSize))
+        ? new AnalyticsSettings(period, config.Get<TimeSpan>(ConfigCatalogue.AnalyticsRetention), AnalyticsBytesOf(config))
         : null;
 
     /// <summary>Null: there is no schedule.</summary>
@@ -44,6 +46,9 @@ internal static class MonitoringKeys
             errors.Add($"{key.Path} is '{text}' ({values.SourceOf(key)}); allowed is a cron expression such as '30 2 * * *' or '@daily'. {wrong.Message}");
         }
     }
+
+    private static long AnalyticsBytesOf(HarperConfig config) => config.Values!.Fitted(
+        ConfigCatalogue.AnalyticsMaxSize, RocksStoreFactory.Measure(config.RootPath) is { Total: > 0 } disk ? DiskPlan.AnalyticsBytes(disk) : long.MaxValue);
 
     private static BackupSchedule ScheduleOf(string text) => new(new CronSchedule(text).Next);
 

@@ -45,6 +45,7 @@ internal sealed class LogFile(string path, LogRotation rotation) : IDisposable
     {
         stream.Dispose();
         rotation.SetAside(path, utcNow);
+        _looked = DateTime.MinValue;
         return Open(utcNow);
     }
 }

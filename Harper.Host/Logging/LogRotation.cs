@@ -1,6 +1,8 @@
 using System.Globalization;
 using System.IO.Compression;
+using Harper.Core.Storage;
 using Harper.Host.Configuration;
+using Harper.Storage.Rocks;
 
 namespace Harper.Host.Logging;
 
@@ -11,8 +13,14 @@ internal sealed record LogRotation(string Directory, long MaxBytes, TimeSpan? Ma
 {
     private const string TimeForm = "yyyy-MM-ddTHH-mm-ss.fffZ";
 
+    /// <summary>The disk of a folder, of which rotated files take only their share; null: only their age counts.</summary>
+    public Func<string, StoreRoom?>? DiskOf { get; init; }
+
     public static LogRotation Of(LoggingConfig config) =>
-        new(config.RotationDirectory, config.RotationBytes, config.RotationInterval, config.RotationRetention, config.RotationCompress);
+        new(config.RotationDirectory, config.RotationBytes, config.RotationInterval, config.RotationRetention, config.RotationCompress)
+        {
+            DiskOf = config.RotationFollowsDisk ? RocksStoreFactory.Measure : null,
+        };
 
     public void SetAside(string path, DateTime utcNow)
     {
@@ -28,9 +36,12 @@ internal sealed record LogRotation(string Directory, long MaxBytes, TimeSpan? Ma
     {
         if (Retention is not { } retention || !System.IO.Directory.Exists(Directory)) return;
         var name = Path.GetFileNameWithoutExtension(path) + "-";
-        foreach (var file in new DirectoryInfo(Directory).EnumerateFiles("*.log*"))
+        var room = DiskOf?.Invoke(Directory) is { Total: > 0 } disk ? DiskPlan.RotatedLogBytes(disk) : long.MaxValue;
+        var rotated = new DirectoryInfo(Directory).EnumerateFiles("*.log*").Where(file => IsRotated(file.Name, name) && file.Exists);
+        foreach (var (newer, file) in rotated.OrderByDescending(file => file.LastWriteTimeUtc).Index())
         {
-            if (!IsRotated(file.Name, name) || utcNow - file.LastWriteTimeUtc <= retention) continue;
+            room -= file.Length;
+            if ((room >= 0 || newer == 0) && utcNow - file.LastWriteTimeUtc <= retention) continue;
             try
             {
                 file.Delete();

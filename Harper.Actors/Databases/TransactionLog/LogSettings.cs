@@ -13,6 +13,9 @@ namespace Harper.Actors.TransactionLog;
 public sealed record LogSettings(
     long TailBytes, TimeSpan TailAge, TimeSpan Retention, long MaxBytes, TimeSpan AwayGrace, TimeSpan CapGrace, TimeSpan RetentionInterval, TimeSpan SettleInterval)
 {
+    /// <summary>The log also stays within its share of the disk. False when the operator has set its size.</summary>
+    internal bool FollowsDisk { get; init; }
+
     public static LogSettings Create(SettingsSection section) => new(
         section.Bytes("tail-bytes"), section.Time("tail-age"), section.Time("retention"), section.Bytes("max-bytes"), section.Time("away-grace"), section.Time("cap-grace"),
         section.Time("retention-interval"), section.Time("settle-interval"));

@@ -24,6 +24,9 @@ internal sealed class TransactionLogActor : DescribedActor, IWithTimers
     private readonly NodeServices _services;
     private readonly LogSettings _settings;
     private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly LogOnDisk? _disk;
+    private LogAllowance? _allowance;
+    private double _reclaimedBefore;
     private SettlementMark _mark;
     private double _markedAt;
     private readonly HashSet<(NodeName Name, double Confirmed)> _cutOff = [];
@@ -33,8 +36,9 @@ internal sealed class TransactionLogActor : DescribedActor, IWithTimers
     private bool _trimming;
     private bool _settling;
 
-    public TransactionLogActor(DatabaseHandle database, LogTail tail, LogHolds holds, NodeServices services)
+    public TransactionLogActor(DatabaseHandle database, LogTail tail, LogHolds holds, NodeServices services, LogOnDisk? disk)
     {
+        _disk = disk;
         _database = database;
         _tail = tail;
         _holds = holds;
@@ -42,7 +46,20 @@ internal sealed class TransactionLogActor : DescribedActor, IWithTimers
         _settings = services.Settings.Log;
         (_markedAt, _mark) = (services.Clock.NowMs, tail.Mark());
         Receive<RetentionDue>(_ => OnRetentionDue());
+        Receive<LogAllowance>(allowance =>
+        {
+            // While a trim runs, the disk does not show yet what it frees.
+            // A store that cannot write may be closed, so its log cannot be read either.
+            if (_trimming || _database.Refusal.Failure is not null) return;
+            _allowance = allowance;
+            OnRetentionDue();
+        });
         Receive<Trimmed>(OnTrimmed);
+        Receive<Reclaimed>(reclaimed =>
+        {
+            _trimming = false;
+            if (reclaimed.Failure is { } failure) _log.Warning("Database [{0}] could not free the files of its trimmed log: {1}", _database.Name, failure);
+        });
         Receive<TailDue>(_ => _tail.DropBefore(_services.Clock.NowMs - _settings.TailAge.TotalMilliseconds));
         Receive<SettlementDue>(_ => OnSettlementDue());
         Receive<FarAnswered>(answered =>
@@ -55,8 +72,8 @@ internal sealed class TransactionLogActor : DescribedActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static Props Props(DatabaseHandle database, LogTail tail, LogHolds holds, NodeServices services) =>
-        ActorProps.Of(() => new TransactionLogActor(database, tail, holds, services))
+    public static Props Props(DatabaseHandle database, LogTail tail, LogHolds holds, NodeServices services, LogOnDisk? disk) =>
+        ActorProps.Of(() => new TransactionLogActor(database, tail, holds, services, disk))
             .OnDispatcher("harper.dispatchers.storage");
 
     protected override void PreStart()
@@ -64,6 +81,13 @@ internal sealed class TransactionLogActor : DescribedActor, IWithTimers
         Timers.StartPeriodicTimer(nameof(RetentionDue), RetentionDue.Instance, _settings.RetentionInterval);
         Timers.StartPeriodicTimer(nameof(TailDue), TailDue.Instance, _settings.TailAge / 2);
         Timers.StartPeriodicTimer(nameof(SettlementDue), SettlementDue.Instance, _settings.SettleInterval);
+        _disk?.Room.AddLog(Self, () => _database.Engine.Counts.LogBytes);
+    }
+
+    protected override void PostStop()
+    {
+        _disk?.Room.RemoveLog(Self);
+        base.PostStop();
     }
 
     protected override string DescribeState() => _trimming ? "trimming" : _settling ? "settling" : "keeping";
@@ -83,25 +107,52 @@ internal sealed class TransactionLogActor : DescribedActor, IWithTimers
     {
         if (_trimming || Members() is not { } members) return;
         var oldest = _database.Engine.ReadLog(0, 1).Transactions;
-        if (oldest.IsEmpty) return;
+        if (oldest.IsEmpty)
+        {
+            Reclaim(Math.BitIncrement(_tail.Last));
+            return;
+        }
+
         var confirmed = _database.Engine.Positions.Confirmed;
         var state = new LogState(
             _services.Clock.NowMs, oldest[0].Position, _tail.Last, _database.Engine.Statistics.LogBytes,
             _settings.Retention.TotalMilliseconds, _settings.MaxBytes, _settings.AwayGrace.TotalMilliseconds, _settings.CapGrace.TotalMilliseconds);
         var readers = members.Select(member => new LogReader(member.Name, Confirmed(confirmed, member.Name), member.AwaySinceMs)).ToList();
-        if (RetentionPolicy.Decide(state, readers, _holds.Positions) is not { } trim) return;
+        var forRoom = _allowance is null ? null : RetentionPolicy.MakeRoom(state, _allowance, readers, _holds.Positions);
+        if ((forRoom ?? RetentionPolicy.Decide(state, readers, _holds.Positions)) is not { } trim)
+        {
+            Reclaim(state.Oldest);
+            return;
+        }
+
+        var why = forRoom is null ? Words(trim.Cause) : $"the disk has room for {_allowance!.Cap >> 20} MiB of it (logging.auditMaxSize sets a size instead)";
         _trimming = true;
-        _database.CommitAsync(new CommitRequest.TrimLog(trim.UpTo)).PipeTo(Self, success: result => new Trimmed(trim, result));
+        _database.CommitAsync(new CommitRequest.TrimLog(trim.UpTo)).PipeTo(Self, success: result => new Trimmed(trim, why, result));
+    }
+
+    /// <summary>Ends the trims for an allowance. Where the disk has room, the store frees the files in its own time.</summary>
+    private void Reclaim(double oldest)
+    {
+        if (_allowance is null) return;
+        _allowance = null;
+        if (oldest == _reclaimedBefore) return;
+        (_trimming, _reclaimedBefore) = (true, oldest);
+        _disk!.ReclaimAsync().PipeTo(Self, success: () => new Reclaimed(null), failure: error => new Reclaimed(error.GetBaseException().Message));
     }
 
     private void OnTrimmed(Trimmed message)
     {
         _trimming = false;
-        if (message.Result is not CommitResult.Maintained { Count: var count and > 0 }) return;
+        if (message.Result is not CommitResult.Maintained { Count: var count and > 0 })
+        {
+            _allowance = null;
+            return;
+        }
+
         var trim = message.Trim;
         _trimmedTo = trim.UpTo;
         _trimmed += count;
-        var what = $"{count} transactions up to {Time(trim.UpTo)} left the log of database '{_database.Name}': {Words(trim.Cause)}";
+        var what = $"{count} transactions up to {Time(trim.UpTo)} left the log of database '{_database.Name}': {message.Why}";
         _log.Info("{What}", what);
         Publish("retention", what);
         foreach (var reader in trim.CutOff)
@@ -113,7 +164,7 @@ internal sealed class TransactionLogActor : DescribedActor, IWithTimers
             Publish("retention", who);
         }
         // One trim removes a bounded number of entries, so look again until nothing more may be removed.
-        Self.Tell(RetentionDue.Instance);
+        OnRetentionDue();
     }
 
     private string Words(TrimCause cause) => cause switch
@@ -184,7 +235,9 @@ internal sealed class TransactionLogActor : DescribedActor, IWithTimers
 
     private sealed record FarAnswered(bool HaveAll) : IDeadLetterSuppression;
 
-    private sealed record Trimmed(LogTrim Trim, CommitResult Result);
+    private sealed record Trimmed(LogTrim Trim, string Why, CommitResult Result);
+
+    private sealed record Reclaimed(string? Failure) : IDeadLetterSuppression;
 
     private sealed record Settled(CommitRequest.Settle Request, CommitResult Result);
 }

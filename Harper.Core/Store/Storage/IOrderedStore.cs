@@ -46,6 +46,11 @@ public interface IOrderedStore : IDisposable
     {
     }
 
+    /// <summary>Gives the disk back what the deleted keys before the first one of a family still take. Blocks, while reads and writes go on.</summary>
+    internal void ReclaimFront(Family family)
+    {
+    }
+
     /// <summary>Saves the store as it is now to a new folder, as files that can be opened as a store. Reads and writes go on.</summary>
     void SaveTo(string folder) => throw new NotSupportedException("this store has no files");
 

@@ -18,6 +18,11 @@ public sealed record LogState(
 /// <param name="AwaySinceMs">Null while the member is connected.</param>
 public readonly record struct LogReader(NodeName Name, double? Confirmed, double? AwaySinceMs);
 
+/// <summary>The bytes that a disk has for one log.</summary>
+/// <param name="Cap">Above it the oldest entries go, as far as the members have them.</param>
+/// <param name="Limit">Above it they go although a member lacks them.</param>
+internal sealed record LogAllowance(long Cap, long Limit);
+
 /// <summary>Why entries are removed.</summary>
 public enum TrimCause
 {
@@ -55,6 +60,23 @@ public static class RetentionPolicy
             if (!inDanger) over = WaitFor(log, readers, over, log.CapGraceMs);
             if (over > trimTo) (trimTo, cause) = (over, inDanger ? TrimCause.DiskInDanger : TrimCause.Size);
         }
+        return TrimTo(trimTo, cause, log, readers, held);
+    }
+
+    /// <summary>Decides by the room on the disk alone.</summary>
+    internal static LogTrim? MakeRoom(LogState log, LogAllowance room, IReadOnlyList<LogReader> readers, IEnumerable<double> held)
+    {
+        // Without some slack, the writes during each trim would call for the next one.
+        double? Over(long bytes) => log.LogBytes - bytes > bytes / 16 ? OverCap(log with { MaxBytes = bytes }) : null;
+        if (Over(room.Cap) is not { } over) return null;
+        var confirmed = WaitFor(log, readers, over, log.CapGraceMs);
+        return Over(room.Limit) is { } forced && forced > confirmed
+            ? TrimTo(forced, TrimCause.DiskInDanger, log, readers, held)
+            : TrimTo(confirmed, TrimCause.Size, log, readers, held);
+    }
+
+    private static LogTrim? TrimTo(double trimTo, TrimCause cause, LogState log, IReadOnlyList<LogReader> readers, IEnumerable<double> held)
+    {
         foreach (var after in held) trimTo = Math.Min(trimTo, after);
         return trimTo >= log.Oldest ? new LogTrim(trimTo, cause, [.. readers.Where(reader => reader.Confirmed < trimTo)]) : null;
     }

@@ -32,7 +32,7 @@ internal sealed class IsolatePool : IAsyncDisposable
     {
         try
         {
-            var exports = await Start(0).Loaded.WaitAsync(_settings.Timeout, cancellation).ConfigureAwait(false);
+            var exports = await Start(0)!.Loaded.WaitAsync(_settings.Timeout, cancellation).ConfigureAwait(false);
             _serves = true;
             return (string)exports.Body!;
         }
@@ -127,9 +127,12 @@ internal sealed class IsolatePool : IAsyncDisposable
         _nextStart = now + RetryAfterMs;
     }
 
-    private Isolate Start(int index)
+    /// <summary>Null: the node has no memory for a further isolate, so calls wait for those that run.</summary>
+    private Isolate? Start(int index)
     {
+        if (!_settings.Room.TryTake(isFirst: index == 0)) return null;
         var isolate = _isolates[index] = new Isolate(index, _waiting, _settings, _log, _callsOf);
+        isolate.Ended.ConfigureAwait(false).GetAwaiter().UnsafeOnCompleted(_settings.Room.GiveBack);
         isolate.Start();
         return isolate;
     }
