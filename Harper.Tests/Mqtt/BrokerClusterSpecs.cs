@@ -119,6 +119,7 @@ public sealed class BrokerClusterSpecs(BrokerClusterSpecs.Pair pair) : IClassFix
         private const string Schema = """
             type Topic @table @export(name: "") { id: ID @primaryKey }
             type Spread @table @export { id: ID @primaryKey, text: String }
+            type Decided @table(database: "decided", consistency: "cluster") @export { id: ID @primaryKey }
             type Kept @table @export { id: ID @primaryKey, text: String }
             """;
 

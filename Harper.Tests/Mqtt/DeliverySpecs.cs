@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Harper.Tests.Support;
 using MQTTnet.Formatter;
 using MQTTnet.Packets;
@@ -135,6 +136,37 @@ public sealed class DeliverySpecs(BrokerNode broker) : IClassFixture<BrokerNode>
     }
 
     [Fact]
+    public async Task A_worker_should_be_a_member_by_the_clock_when_it_gets_its_acknowledgement()
+    {
+        // A timer fires early only when something else wakes its thread.
+        using var busy = new Timer(_ => { }, null, 0, 1);
+        for (var round = 10; round < 50; round++)
+        {
+            using var worker = await WorkerAsync("", $"prompt{round}");
+            Assert.InRange(broker.Clock.NowMs, await NewestSeatAsync($"prompt{round}"), double.MaxValue);
+        }
+    }
+
+    [Fact]
+    public async Task A_resumed_worker_whose_jobs_have_passed_on_should_get_a_job_that_is_published_right_after_its_welcome()
+    {
+        using var writer = await ConnectAsync(broker.Address);
+        using (var away = await WorkerAsync("resumed", "resuming", expiry: 100_000)) await away.LeaveAsync();
+        await UntilGoneAsync("resuming");
+        await writer.PublishAllAsync(Jobs("resuming", 1));
+        using (var replacement = await WorkerAsync("stand-in", "resuming", expiry: 100_000))
+        {
+            broker.Clock.Move(TimeSpan.FromMinutes(11));
+            Assert.Equal(["resuming 1"], await replacement.HearAsync(1));
+            await replacement.SendAsync(new MqttUnsubscribePacket { PacketIdentifier = 99, TopicFilters = ["$share/g/resuming"] });
+            await replacement.NextAsync<MqttUnsubAckPacket>();
+        }
+        using var back = await ConnectAsync(broker.Address, Hello("resumed", expiry: 100_000));
+        await writer.PublishAllAsync(Jobs("resuming", 2));
+        Assert.Equal(["resuming 2"], await back.HearAsync(1));
+    }
+
+    [Fact]
     public async Task A_worker_that_unsubscribes_should_keep_the_jobs_in_its_hands_until_it_leaves()
     {
         using var writer = await ConnectAsync(broker.Address);
@@ -195,6 +227,10 @@ public sealed class DeliverySpecs(BrokerNode broker) : IClassFixture<BrokerNode>
         await worker.SubscribeAsync($"$share/g/{topic}");
         return worker;
     }
+
+    private async Task<double> NewestSeatAsync(string topic) =>
+        (await broker.Node.CallAsync(new { operation = "sql", sql = $"SELECT state FROM hdb_mqtt.share WHERE state LIKE '%{topic}%'" }))
+        .EnumerateArray().Max(row => JsonElement.Parse(row.GetProperty("state").GetString()!).GetProperty("since").GetDouble());
 
     private Task UntilGoneAsync(string topic) => Wait.UntilAsync(
         async () => (await broker.Node.CallAsync(

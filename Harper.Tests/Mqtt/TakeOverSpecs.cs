@@ -67,6 +67,47 @@ public sealed class TakeOverSpecs(BrokerClusterSpecs.Pair pair) : IClassFixture<
     }
 
     [Fact]
+    public async Task A_will_in_an_agreed_table_should_replace_only_what_its_own_connection_has_retained()
+    {
+        foreach (var node in (TestNode[])[pair.A, pair.B])
+        {
+            using var client = await ConnectAsync(node.Address);
+            await client.PublishAsync("Decided/first", "1", retain: true);
+        }
+        using var lost = await DeviceAsync(pair.A, "Decided/lost");
+        using var old = await DeviceAsync(pair.A, "Decided/moved");
+        using var cleared = await DeviceAsync(pair.A, "Decided/cleared");
+        await lost.PublishAsync("Decided/lost", "online", retain: true);
+        await cleared.PublishAsync("Decided/cleared", "online", retain: true);
+        await PauseAsync();
+        using var moved = await ConnectAsync(pair.B.Address, Hello("Decided/moved"));
+        using var clearing = await ConnectAsync(pair.B.Address, Hello("Decided/cleared"));
+        await moved.PublishAsync("Decided/moved", "online", retain: true);
+        await clearing.PublishAsync("Decided/cleared", "", retain: true);
+        foreach (var device in (MqttProbe[])[old, cleared, lost]) device.Dispose();
+        var open = new { operation = "sql", sql = "SELECT id FROM hdb_mqtt.session WHERE state LIKE '%Decided/%' AND state LIKE '%isConnected%'" };
+        await Wait.UntilAsync(async () => (await pair.A.CallAsync(open)).GetArrayLength() == 0, "the wills are settled");
+        await ResumeAsync();
+        Assert.Equal(
+            ("offline", "online", null),
+            (await RetainedAsync(pair.A, "Decided/lost"), await RetainedAsync(pair.A, "Decided/moved"), await RetainedAsync(pair.A, "Decided/cleared")));
+    }
+
+    [Fact]
+    public async Task A_worker_that_hears_late_that_another_has_left_should_get_the_jobs_that_it_took_for_the_others()
+    {
+        using var leaving = await ConnectAsync(pair.A.Address);
+        using var staying = await ConnectAsync(pair.B.Address);
+        foreach (var worker in (MqttProbe[])[leaving, staying]) await worker.SubscribeAsync("$share/g/unheard");
+        await PauseAsync();
+        await leaving.SendAsync(new MqttUnsubscribePacket { PacketIdentifier = 99, TopicFilters = ["$share/g/unheard"] });
+        await leaving.NextAsync<MqttUnsubAckPacket>();
+        await staying.PublishAllAsync(Enumerable.Range(0, 40).Select(number => Message("unheard", $"{number}")));
+        await ResumeAsync();
+        Assert.Equal(Enumerable.Range(0, 40).Select(number => $"unheard {number}").Order(), (await staying.HearAsync(40)).Order());
+    }
+
+    [Fact]
     public async Task The_jobs_of_workers_whose_node_has_stopped_should_go_to_workers_of_another_node_each_once()
     {
         using var writer = await ConnectAsync(pair.B.Address);

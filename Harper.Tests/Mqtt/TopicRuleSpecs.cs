@@ -59,7 +59,8 @@ public sealed class TopicRuleSpecs
         var a = new ShareMember("g", "a", "n", 100) { ExpirySeconds = 1 }.Disconnected(200);
         var b = new ShareMember("g", "b", "n", 150).Ended(300);
         string Chosen(double version) =>
-            string.Concat(Enumerable.Range(0, 50).Select(index => ShareMember.Choose([a, b], new Stamp(version, new NodeName("n")), index)).Distinct().Order());
+            string.Concat(Enumerable.Range(0, 50).Select(index => ShareMember.Chosen([a, b], new Stamp(version, new NodeName("n")), index)?.Client)
+                .Distinct().Order());
         Assert.Equal(["", "a", "ab", "b", "a", ""], ((double[])[99, 100, 150, 200, 300, 1200]).Select(Chosen));
     }
 

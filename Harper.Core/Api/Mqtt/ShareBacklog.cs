@@ -18,9 +18,15 @@ internal sealed record ShareBacklog(double From)
     /// <summary>Not null: no other messages are meant. They were under way to a client when it unsubscribed, and it left without acknowledging them.</summary>
     public ImmutableArray<DeliveryName>? Only { get; init; }
 
+    /// <summary>Not null: no other messages are meant.</summary>
+    public PassedMessages? Passed { get; init; }
+
     public bool IsSettled => Step == long.MaxValue;
 
     public ShareBacklog Settled() => new(From) { Step = long.MaxValue };
 
     public ShareBacklog After(ShareBacklog progress) => IsSettled ? this : this with { Step = Step + 1, Places = progress.Places, Done = progress.Done };
 }
+
+/// <summary>The versions between which a member left messages to another client, because it had not heard yet that this one had ended.</summary>
+internal sealed record PassedMessages(string To, double From, double Through);

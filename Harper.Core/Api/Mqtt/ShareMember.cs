@@ -29,18 +29,18 @@ internal sealed record ShareMember(string Group, string Client, string Node, dou
     /// <summary>When its backlog goes to another member; null: not known yet.</summary>
     public double? PassesOnAt => Left + (ExpirySeconds > 0 ? ReturnMs : 0);
 
-    /// <summary>The client that gets a message: one that was connected, or else one whose session waits. Null: the group had no member.</summary>
+    /// <summary>The member that gets a message: one that was connected, or else one whose session waits. Null: the group had no member.</summary>
     /// <remarks>Each member draws a lot, and the highest wins. So a reader that lacks a member's row may take too many messages, but never too few.</remarks>
-    public static string? Choose(IEnumerable<ShareMember> members, Stamp stamp, int index)
+    public static ShareMember? Chosen(IEnumerable<ShareMember> members, Stamp stamp, int index)
     {
         var message = StableHash.Mix(BitConverter.DoubleToUInt64Bits(stamp.Version) ^ StableHash.Of(stamp.Origin.Value)) + (ulong)index;
         (bool IsConnected, ulong Lot) best = default;
-        string? chosen = null;
+        ShareMember? chosen = null;
         foreach (var member in members)
         {
             if (stamp.Version < member.Since || stamp.Version >= member.Left) continue;
             var drawn = (!(stamp.Version >= member.Until), StableHash.Mix(StableHash.Mix(message) ^ StableHash.Of(member.Client)));
-            if (chosen is null || drawn.CompareTo(best) > 0) (best, chosen) = (drawn, member.Client);
+            if (chosen is null || drawn.CompareTo(best) > 0) (best, chosen) = (drawn, member);
         }
         return chosen;
     }
@@ -75,6 +75,21 @@ internal sealed record ShareMember(string Group, string Client, string Node, dou
     public static double? ResumedFrom(IEnumerable<ShareMember> members, string client, double now) =>
         members.Where(member => member.Client == client && member.Since != member.Left).MaxBy(member => member.Since) is not { Backlog: { } backlog } last ? 0
         : last.Left <= now ? null : backlog.From;
+
+    /// <summary>The row for what this member has left to another beyond that one's end. It is a member for no time, so it draws no message.</summary>
+    public ShareMember Reclaiming(ShareMember other, double through, double now) => new ShareMember(Group, Client, Node, now)
+    {
+        Backlog = new ShareBacklog(now)
+        {
+            Places = other.Backlog!.Places,
+            Passed = new PassedMessages(other.Client, Math.Max(other.Until!.Value, Backlog!.From), through),
+        },
+    }.Ended(now);
+
+    /// <summary>Whether a message that this member's client has drawn belongs to its backlog.</summary>
+    public bool Owes(Stamp stamp, int index) => Backlog!.Passed is not { } passed ? stamp.Version >= Backlog.From && stamp.Version < Left
+        : stamp.Version >= passed.From && stamp.Version <= passed.Through
+            && Chosen([new(Group, Client, Node, 0), new(Group, passed.To, Node, 0)], stamp, index)!.Client == passed.To;
 
     public bool Is(ShareMember other) => Client == other.Client && Since == other.Since;
 

@@ -26,7 +26,7 @@ internal sealed class Backlogs(
     public List<Inheritance> Inherited { get; } = [];
 
     /// <summary>Completes when messages come to this member.</summary>
-    public Task TakeAsync(ShareSeat seat, uint expirySeconds) => seat.TakeAsync(expirySeconds, ProgressOf(seat, keepsSent: false));
+    public Task TakeAsync(ShareSeat seat, uint expirySeconds) => seat.IsTaken ? seat.Taking : seat.TakeAsync(expirySeconds, ProgressOf(seat, keepsSent: false));
 
     /// <summary>Called before a subscription ends. What is under way stays with the client, which may still acknowledge it.</summary>
     public Task UnsubscribeAsync(ShareSeat seat)
@@ -40,13 +40,11 @@ internal sealed class Backlogs(
     /// <returns>Whether there is something new to send.</returns>
     public bool Look(long now, long steps, uint expirySeconds, Action wake)
     {
-        // These are the seats of a resumed session, and those that other nodes gave up while they could not reach this one.
-        foreach (var seat in subscriptions.Seats)
-        {
-            if (!seat.IsTaken) _ = TakeAsync(seat, expirySeconds);
-        }
+        // Other nodes give a seat up while they cannot reach this one.
+        foreach (var seat in subscriptions.Seats) _ = TakeAsync(seat, expirySeconds);
         if (subscriptions.Seats.Count == 0 || now - _lookedAt < LookEveryMs) return false;
         _lookedAt = now;
+        foreach (var seat in subscriptions.Seats) seat.ReclaimPassed();
         foreach (var inherited in Inherited.ToList()) CloseIfRead(inherited);
         if (now - _storedAt >= (steps == _storedSteps ? RenewEveryMs : StoreEveryMs)) Store(now, steps);
         var before = Inherited.Count;

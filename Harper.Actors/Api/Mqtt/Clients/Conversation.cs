@@ -109,6 +109,9 @@ internal sealed class Conversation : IDisposable
         {
             _subscriptions.Resume(_session.State);
             _hasResumed = true;
+
+            // The CONNACK promises the subscriptions of the session, so it waits until messages come to their seats.
+            _requests.Awaited.AddRange(_subscriptions.Seats.Select(seat => _deliveries.Backlogs.TakeAsync(seat, _session.ExpirySeconds)));
         }
         if (_output.IsClogged) Flush();
         if (!_logIn.HasRights()) Close(MqttFault.Of(LastingRights.Lost()));

@@ -24,6 +24,7 @@ internal sealed class Inheritance : IDisposable
     {
         var backlog = former.Backlog!;
         (Heir, Former, Unopened, _done, _only) = (heir, former, backlog.Places, [.. backlog.Done], backlog.Only?.ToHashSet());
+        var last = backlog.Passed?.Through ?? former.Left!.Value;
         var goneMs = broker.Clock.NowMs - former.Left;
         IsLast = goneMs > (broker.Tables.Peers.Count == 0 ? StoringMs : TravellingMs);
 
@@ -41,7 +42,7 @@ internal sealed class Inheritance : IDisposable
             Cursors.Add(new LogCursor(broker, feed, LogPlace.Parse(place), topic => heir.Filter.Matches(topic), wake) { TakesWhatIsLeft = true });
             Cursors[^1].Follow(heir.Filter);
             if (routed is null && feed.Database.Engine.Positions is var positions && positions.UnorderedTo <= Cursors[^1].Place.Position)
-                _ends[Cursors[^1]] = new(positions.CopyVector.ToImmutableDictionary(each => each.Key, each => Math.Min(each.Value, former.Left!.Value)));
+                _ends[Cursors[^1]] = new(positions.CopyVector.ToImmutableDictionary(each => each.Key, each => Math.Min(each.Value, last)));
         }
         IsLast &= Unopened.IsEmpty;
     }
@@ -64,7 +65,7 @@ internal sealed class Inheritance : IDisposable
         Cursors.TrueForAll(cursor => cursor.IsUpToDate || (_only is null && _ends.TryGetValue(cursor, out var end) && cursor.Place.Seen.Covers(end)));
 
     public bool Has(Publication publication, DeliveryName name) => !_done.Contains(name) && (_only?.Contains(name)
-        ?? (publication.Version >= Former.Backlog!.From && publication.Version < Former.Left && Seat.Group.Choose(publication) == Former.Client));
+        ?? (Former.Owes(publication.Transaction!.Stamp, publication.Index) && Seat.Group.Choose(publication)?.Client == Former.Client));
 
     public void Dispose() => Cursors.ForEach(cursor => cursor.Dispose());
 }

@@ -1,5 +1,6 @@
 using System.Buffers;
 using Harper.Actors.Data;
+using Harper.Actors.Mqtt.Stored;
 using Harper.Actors.Operations;
 using Harper.Actors.Operations.Data;
 using Harper.Core.Identity;
@@ -39,13 +40,16 @@ internal sealed class Publishes(MqttBroker broker, Caller caller, string client)
 
     public bool IsOfBridge { get; init; }
 
+    /// <summary>What must hold of the record that a retained publish replaces.</summary>
+    private WriteCondition? Condition { get; init; }
+
     /// <summary>Stores one publish by itself.</summary>
     /// <param name="isTrial">It is only checked.</param>
     /// <returns>Why it is refused, or else the version of its transaction.</returns>
     public static async Task<(MqttFault? Fault, double Version)> StoreOneAsync(
-        MqttBroker broker, Caller caller, string client, MqttPublishPacket packet, bool isTrial)
+        MqttBroker broker, Caller caller, string client, MqttPublishPacket packet, bool isTrial, WriteCondition? condition = null)
     {
-        var publishes = new Publishes(broker, caller, client);
+        var publishes = new Publishes(broker, caller, client) { Condition = condition };
         publishes.TryAdd(packet);
         if (isTrial)
         {
@@ -137,7 +141,7 @@ internal sealed class Publishes(MqttBroker broker, Caller caller, string client)
         try
         {
             // A record changes spelling, numbers and the key, so the general broker keeps the bytes of an object with its properties.
-            var properties = isGeneral && isObject ? WithPayload(packet) : PropertiesOf(packet);
+            var properties = PropertiesOf(packet, table, keepsPayload: isGeneral && isObject);
             Add(session, access, key, packet, payload, isObject ? null : Message.OctetStream, properties);
         }
         catch (OperationError refusal) when (refusal.Status == 400 && isGeneral && isObject && !access.Definition.Sealed)
@@ -145,7 +149,7 @@ internal sealed class Publishes(MqttBroker broker, Caller caller, string client)
             // An object that can be no record is bytes, unless it breaks what the schema declares beside the key.
             var declared = access.Definition.Attributes.Where(attribute => attribute is { IsPrimaryKey: false, Type: not null }).Select(each => each.Name);
             MessageEncoder.Of(access.Definition).Encode(Message.TableKey, JsonBody.Check(Payloads.Only(payload.Span, declared)), default);
-            Add(session, access, key, packet, payload, "application/json", PropertiesOf(packet));
+            Add(session, access, key, packet, payload, "application/json", PropertiesOf(packet, table, keepsPayload: false));
         }
         batch.Table = access;
         if (packet.Retain) batch.Keys.Add(key!.Value.Key);
@@ -161,8 +165,9 @@ internal sealed class Publishes(MqttBroker broker, Caller caller, string client)
             else session.PublishBytes(access, key, payload.Span, contentType, properties);
             return;
         }
-        var (record, condition) = (key!.Value, access.Permission.Granted.HasFlag(Grants.Insert) ? null : WriteCondition.Known);
-        if (payload.IsEmpty) session.Delete(access, record);
+        var record = key!.Value;
+        var condition = access.Permission.Granted.HasFlag(Grants.Insert) ? Condition : (Condition ?? WriteCondition.Known) with { MayCreate = false };
+        if (payload.IsEmpty) session.Delete(access, record, Condition);
         else if (contentType is null) session.Write(access, WriteMode.Put, record, JsonBody.Check(payload), condition);
         else session.PutBytes(access, record, payload.Span, contentType, condition);
         if (!payload.IsEmpty && packet.MessageExpiryInterval > 0) session.ExpireLastWrite(access, broker.Clock.NowMs + (packet.MessageExpiryInterval * 1000d));
@@ -177,22 +182,22 @@ internal sealed class Publishes(MqttBroker broker, Caller caller, string client)
         }
     }
 
-    private byte[] WithPayload(MqttPublishPacket packet)
+    private byte[] PropertiesOf(MqttPublishPacket packet, TopicTable table, bool keepsPayload)
     {
-        var properties = PacketCodec.Forwarded(packet, client);
-        properties.Payload = packet.Payload;
-        return PacketCodec.Store(properties);
-    }
-
-    private byte[] PropertiesOf(MqttPublishPacket packet)
-    {
-        var isPlain = packet is
+        var namesNode = packet.Retain && AgreedWills.AreIn(table);
+        var isPlain = !keepsPayload && !namesNode && packet is
         {
             ContentType: null, CorrelationData: null, MessageExpiryInterval: 0, PayloadFormatIndicator: 0, ResponseTopic: null, UserProperties: null,
         };
         return isPlain ? _plainProperties[(int)packet.QualityOfServiceLevel] ??= Encode() : Encode();
 
-        byte[] Encode() => PacketCodec.Store(PacketCodec.Forwarded(packet, client));
+        byte[] Encode()
+        {
+            var properties = PacketCodec.Forwarded(packet, client);
+            if (keepsPayload) properties.Payload = packet.Payload;
+            if (namesNode) properties.SubscriptionIdentifiers = [AgreedWills.MarkOf(broker.Self.Value)];
+            return PacketCodec.Store(properties);
+        }
     }
 
     private sealed class Batch(DataSession session)

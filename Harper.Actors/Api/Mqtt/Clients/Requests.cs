@@ -110,13 +110,7 @@ internal sealed class Requests(
                 var options = new StoredSubscription(
                     filter.Topic, (byte)filter.QualityOfServiceLevel, filter.NoLocal, filter.RetainAsPublished, packet.SubscriptionIdentifier);
                 var subscription = subscriptions.Subscribe(options, (int)filter.RetainHandling, isDurable: _session.Expiry > 0);
-
-                // A resumed session has taken its seat by itself, but messages come to it only a moment later.
-                if (subscription.Share is { } seat)
-                {
-                    if (!seat.IsTaken) Awaited.Add(backlogs.TakeAsync(seat, _session.Expiry));
-                    else if (!seat.Taking.IsCompleted) Awaited.Add(seat.Taking);
-                }
+                if (subscription.Share is { } seat) Awaited.Add(backlogs.TakeAsync(seat, _session.Expiry));
 
                 // A feed that begins leaves earlier changes to the retained records, and its clock may take a change after the SUBACK for an earlier one.
                 if (subscription.Walk is null) Awaited.AddRange(subscriptions.Cursors.Select(cursor => cursor.Routed?.Ready).OfType<Task>());

@@ -145,8 +145,9 @@ internal sealed class CrossedWills(MqttBroker broker)
         public StoredSession Row => row;
 
         /// <summary>The change that the record would show without the will; null: the client has retained nothing here that the will hides.</summary>
+        /// <remarks>The contents of its blobs stay as long as the log has the change, so it can refer to them again.</remarks>
         public Publication? Hidden =>
-            _isVoid && _newest!.Version < row.SentWill!.Version && Publication.IsSelfContained(_newest.Transaction!.Changes[_newest.Index].Change.Value)
+            _isVoid && _newest!.Version < row.SentWill!.Version && Publication.IsWhole(_newest.Transaction!.Changes[_newest.Index].Change.Value)
                 ? _newest : null;
 
         public void Note(Publication publication, NodeName self)

@@ -138,9 +138,9 @@ internal sealed class ShareGroup(string filter, IClock clock)
         Unsettled = ShareMember.Unsettled(_all.Values);
     }
 
-    public string? Choose(Publication publication)
+    public ShareMember? Choose(Publication publication)
     {
         var (from, recent) = _recent;
-        return ShareMember.Choose(publication.Version >= from ? recent : _all.Values, publication.Transaction!.Stamp, publication.Index);
+        return ShareMember.Chosen(publication.Version >= from ? recent : _all.Values, publication.Transaction!.Stamp, publication.Index);
     }
 }

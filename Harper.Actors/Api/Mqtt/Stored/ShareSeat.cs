@@ -7,10 +7,15 @@ namespace Harper.Actors.Mqtt.Stored;
 /// <param name="isResumed">The session had the subscription before this connection.</param>
 internal sealed class ShareSeat(MqttBroker broker, ShareGroup group, string client, bool isResumed)
 {
+    private const int LongestWaitMs = 1000;
+
     /// <inheritdoc cref="ShareBacklog.From"/>
     private double? _from = isResumed ? ShareMember.ResumedFrom(group.All, client, broker.Clock.NowMs) : null;
     private ShareMember? _member;
     private Task _writing = Task.CompletedTask;
+
+    /// <summary>The connected members to which this one has left messages, each with the newest version among them.</summary>
+    private readonly Dictionary<(string, double), (ShareMember Row, double Through)> _leftTo = [];
 
     public ShareGroup Group => group;
 
@@ -22,7 +27,29 @@ internal sealed class ShareSeat(MqttBroker broker, ShareGroup group, string clie
     /// <summary>The row of a seat that was taken, with that progress.</summary>
     public ShareMember Row => group.Now(_member!).After(Progress);
 
-    public bool Gets(Publication publication) => publication.Version >= _from && group.Choose(publication) == client;
+    public bool Gets(Publication publication)
+    {
+        if (!(publication.Version >= _from) || group.Choose(publication) is not { } chosen) return false;
+        if (chosen.Client == client) return true;
+        if (chosen.Backlog is null || publication.Version >= chosen.Until) return false;
+
+        // Once a member has ended, an heir moves its places beyond these messages.
+        var known = _leftTo.GetValueOrDefault((chosen.Client, chosen.Since));
+        var row = group.Now(chosen) is { Until: null } open ? open : known.Row ?? chosen;
+        _leftTo[(chosen.Client, chosen.Since)] = (row, Math.Max(known.Through, publication.Version));
+        return false;
+    }
+
+    /// <summary>Makes a backlog of the messages that it has left to members which, as it knows only now, had ended before them.</summary>
+    public void ReclaimPassed()
+    {
+        foreach (var (key, (row, through)) in _leftTo)
+        {
+            var other = group.Now(row);
+            if (other.Until <= through) Store([_member!.Reclaiming(row with { Until = other.Until }, through, broker.Clock.NowMs)]);
+            if (other.Until <= through || (other.Until is not null && !group.Unsettled.Any(other.Is))) _leftTo.Remove(key);
+        }
+    }
 
     public bool IsHeir(double now) => _member is not null && ShareMember.Heir(group.Present, now)?.Is(_member) == true;
 
@@ -65,6 +92,7 @@ internal sealed class ShareSeat(MqttBroker broker, ShareGroup group, string clie
         try
         {
             if (_member is null) return;
+            ReclaimPassed();
 
             // A member stays until all others know of its end, since they pass over what they take for its share. That is part of its backlog.
             var (member, now, soon) = (Row with { ExpirySeconds = expirySeconds }, broker.Clock.NowMs, broker.Shares.Soon);
@@ -77,7 +105,13 @@ internal sealed class ShareSeat(MqttBroker broker, ShareGroup group, string clie
         }
     }
 
-    private Task UntilAsync(double time) => Task.Delay((int)Math.Clamp(time - broker.Clock.NowMs + 1, 0, 1000));
+    /// <summary>Timers count in ticks of several milliseconds and may fire early, so only the clock tells. One that was set back is not waited for.</summary>
+    private async Task UntilAsync(double time)
+    {
+        var deadline = Environment.TickCount64 + LongestWaitMs;
+        while (time - broker.Clock.NowMs is >= 0 and var left && Environment.TickCount64 < deadline)
+            await Task.Delay((int)Math.Min(left + 1, LongestWaitMs)).ConfigureAwait(false);
+    }
 
     /// <summary>The group knows the rows at once, and the table gets them in the order of the calls.</summary>
     private Task WriteAsync(ShareMember[] rows, bool awaitsPeers)

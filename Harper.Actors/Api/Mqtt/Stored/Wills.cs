@@ -5,6 +5,7 @@ using Harper.Core.Keys;
 using Harper.Core.Messages;
 using Harper.Core.Mqtt;
 using Harper.Core.Records;
+using MQTTnet.Packets;
 
 namespace Harper.Actors.Mqtt.Stored;
 
@@ -30,11 +31,16 @@ internal static class Wills
             var publisher = broker.CallerOf(session) ?? throw new MqttFault(MqttReason.NotAuthorized, "The will is not published, because its user is gone");
             var (table, key) = broker.Space.Resolve(will.Topic);
             var hasPeers = broker.PeersOf(table.Database).Count > 0;
+            if (will.Retain && key is { } named && AgreedWills.AreIn(table))
+            {
+                await AgreedWills.PublishAsync(broker, publisher, session, will, table, named.Key).ConfigureAwait(false);
+                return;
+            }
 
             // The place is taken before the look at the record, so that no change falls between the two.
             var place = hasPeers && will.Retain && key is not null && broker.Databases.Find(table.Database) is { } database
                 ? LogPlace.AtEnd(database.Engine.Positions) : null;
-            if (place is not null && IsOfSuccessor(broker, session, table, key!.Value.Key)) return;
+            if (place is not null && IsOfSuccessor(broker, session, table, key!.Value.Key, out _)) return;
             var (fault, version) = await Publishes.StoreOneAsync(broker, publisher, session.Client, will, isTrial: false).ConfigureAwait(false);
             if (fault is not null) throw fault;
             if (place is not null && broker.Space.TopicOf(table, key!.Value.Key) is { } topic)
@@ -77,12 +83,22 @@ internal static class Wills
         return broker.Tables.WriteAsync([MqttTables.Put(MqttTables.Sessions, MqttTables.KeyOfWill(row), row, expiresAt)]);
     }
 
-    private static bool IsOfSuccessor(MqttBroker broker, StoredSession session, TopicTable table, RecordKey key)
+    /// <summary>Whether the client has made the last change of a record, on a newer connection to another node.</summary>
+    /// <param name="version">That of the record; null: there is none.</param>
+    public static bool IsOfSuccessor(MqttBroker broker, StoredSession session, TopicTable table, RecordKey key, out double? version)
     {
+        version = null;
         using var view = broker.Databases.Find(table.Database)?.OpenView();
-        return view?.Catalog.Find(table.Name) is { } definition && view.ReadRow(definition, key) is { Latest: var latest }
-            && latest.Origin != broker.Self && !AgreedOrigin.Is(latest.Origin) && latest.Version > session.Generation
-            && view.TryRead(definition, key, out var record) && PacketCodec.Load(view.ReadProperties(definition, record).Span)?.Topic == session.Client;
+        if (view?.Catalog.Find(table.Name) is not { } definition || view.ReadRow(definition, key) is not { Latest: var latest }) return false;
+        if (view.TryRead(definition, key, out var record)) version = record.Version;
+        if (latest.Origin == broker.Self || latest.Version <= session.Generation) return false;
+
+        // A deleted record keeps no properties, but the log has them.
+        return version is not null ? IsOfClient(PacketCodec.Load(view.ReadProperties(definition, record).Span))
+            : LogHas(broker, table, key, latest.Version - SkewMs, stamp => stamp == latest, IsOfClient) == true;
+
+        bool IsOfClient(MqttPublishPacket? publish) => publish?.Topic == session.Client
+            && !(AgreedOrigin.Is(latest.Origin) && publish.SubscriptionIdentifiers?.Contains(AgreedWills.MarkOf(session.Node)) == true);
     }
 
     private static bool IsLater(MqttBroker broker, StoredSession session, Stamp stamp, double since) =>
@@ -95,16 +111,20 @@ internal static class Wills
         return view?.Catalog.Find(table.Name) is { } definition && view.ReadRow(definition, key) is { } row && IsLater(broker, session, row.Latest, since);
     }
 
-    /// <summary>Null: too much was logged since then to look through.</summary>
-    private static bool? HasPublished(MqttBroker broker, StoredSession session, TopicTable table, RecordKey key, double since)
+    private static bool? HasPublished(MqttBroker broker, StoredSession session, TopicTable table, RecordKey key, double since) =>
+        LogHas(broker, table, key, since, stamp => IsLater(broker, session, stamp, since), publish => publish?.Topic == session.Client);
+
+    /// <summary>Looks for a publish to a key. Null: too much was logged since then to look through.</summary>
+    private static bool? LogHas(
+        MqttBroker broker, TopicTable table, RecordKey key, double since, Func<Stamp, bool> isInTime, Func<MqttPublishPacket?, bool> isMeant)
     {
         var (database, after) = (broker.Databases.Find(table.Database), since);
         for (var read = 0; database?.ReadEvents(after, StretchBytes) is { Transactions.IsEmpty: false } stretch; read++)
         {
             if (read == MostStretches) return null;
-            var messages = stretch.Transactions.Where(each => IsLater(broker, session, each.Stamp, since)).SelectMany(each => each.Changes)
+            var messages = stretch.Transactions.Where(each => isInTime(each.Stamp)).SelectMany(each => each.Changes)
                 .Where(logged => logged.IsMessage && logged.Change.Table == table.Name && logged.Change.Key == key);
-            if (messages.Any(logged => PacketCodec.Load(Message.Of(logged.Change.Value).Properties.Span)?.Topic == session.Client)) return true;
+            if (messages.Any(logged => isMeant(PacketCodec.Load(Message.Of(logged.Change.Value).Properties.Span)))) return true;
             after = stretch.ReadThrough;
         }
         return false;

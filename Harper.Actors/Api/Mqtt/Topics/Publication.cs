@@ -104,7 +104,9 @@ internal sealed class Publication
         return index == 0 || transaction.Changes[index - 1].Change is not { Kind: not ChangeKind.Message } write || NoteAt(transaction, index, write) is null;
     }
 
-    public static bool IsSelfContained(in EncodedRecord record) => PartialRow.IsWhole(record) && !Referral.Is(record) && BlobValue.Files(record) is null;
+    public static bool IsWhole(in EncodedRecord record) => PartialRow.IsWhole(record) && !Referral.Is(record);
+
+    public static bool IsSelfContained(in EncodedRecord record) => IsWhole(record) && BlobValue.Files(record) is null;
 
     /// <summary>Reads a record as it is now, from its holder if need be. Null: there is none.</summary>
     public static async ValueTask<EncodedRecord?> FetchAsync(MqttBroker broker, TopicTable table, RecordKey key)
