@@ -4,8 +4,8 @@
 #   HARPER_ADMIN_PASSWORD=... docker compose up --build
 
 x-node: &node
+  # Each service gets an image name of its own, because builds that run at once cannot share one. The layers are built once.
   build: .
-  image: harper-dotnet
   restart: unless-stopped
   stop_grace_period: 60s
   read_only: true
@@ -27,6 +27,8 @@ x-environment: &environment
   MQTT_NETWORK_PORT: "1883"
   REPLICATION_PORT: "9933"
   REPLICATION_SECUREPORT: "null"
+  REPLICATION_USERSFROMPEERS: "true"
+  REPLICATION_USERSTOPEERS: "true"
   LOGGING_STDSTREAMS: "true"
 
 services:

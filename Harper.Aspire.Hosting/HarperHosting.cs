@@ -69,11 +69,13 @@ public static class HarperHosting
             variables["ROOTPATH"] = Path.Combine(resource.DataFolder ?? services.GetRequiredService<TemporaryData>().Path, name);
             (variables["NODE_HOSTNAME"], variables["LOGGING_STDSTREAMS"]) = (address, "true");
             (variables["HDB_ADMIN_USERNAME"], variables["HDB_ADMIN_PASSWORD"]) = (HarperClusterResource.Username, resource.Password);
+            (variables["REPLICATION_USERSFROMPEERS"], variables["REPLICATION_USERSTOPEERS"]) = ("true", "true");
             if (number == 1) return;
             variables["HDB_LEADER_URL"] = $"wss://{network}.1:9933";
             (variables["HDB_LEADER_USERNAME"], variables["HDB_LEADER_PASSWORD"]) = (HarperClusterResource.Username, resource.Password);
         });
-        if (number > 1) node.WaitFor(builder.CreateResourceBuilder(resource.Nodes[0]));
+
+        // No node waits for the first to be healthy: a new one tries again by itself, and the first may need the others to finish a copy.
         resource.Add(node.Resource);
     }
 

@@ -12,6 +12,8 @@ internal sealed class CloneAvailability(IDatabaseDirectory databases, PeerBoard 
 
     private readonly NodeStatus _status = new(databases);
 
+    public bool IsCopying => _status.IsCopying;
+
     /// <summary>Called before a clone joins its leader, and before it answers anybody.</summary>
     public Task BeginAsync() => _status.Read(NodeStatus.Availability) is null ? TryAsync(_status.SetCopyingAsync()) : Task.CompletedTask;
 

@@ -9,6 +9,7 @@ using Harper.Actors.Membership;
 using Harper.Actors.Operations;
 using Harper.Actors.Resources;
 using Harper.Core.Configuration;
+using Harper.Core.Membership;
 using Harper.Core.Metrics;
 using Harper.Host.Configuration;
 using Harper.Host.Http;
@@ -52,6 +53,7 @@ internal sealed partial class HarperHost : IAsyncDisposable
     private readonly MqttComposition _mqtt;
     private ComponentsComposition? _components;
     private SessionComposition? _sessions;
+    private Func<SeedState>? _asSeed;
 
     private HarperHost(HarperConfig config) => (Config, _mqtt) = (config, new MqttComposition(config));
 
@@ -184,7 +186,7 @@ internal sealed partial class HarperHost : IAsyncDisposable
 
         _sessions = new SessionComposition(Config, node, isFirstStart: hashing is not null);
         var (operations, data) = OperationsComposition.Create(
-            Config, loader, node, security, users, tokens, sessions, _sessions, loggers, out var resumable, out var components);
+            Config, loader, node, security, users, tokens, sessions, _sessions, loggers, out var resumable, out var components, out var accounts);
         Data = data;
         _components = components;
         node.Cluster.Consensus.Attach(node.Running, ConsensusFolder.In(Config.RootPath));
@@ -193,10 +195,13 @@ internal sealed partial class HarperHost : IAsyncDisposable
         Operations = operations;
         var leader = Leader.Of(loader, Config, []);
         var availability = new CloneAvailability(node.Running.Databases, node.Cluster.Board);
+        _asSeed = () => Seeds.AnswerOf(security.Membership, _started is null ? leader?.Seeds : null, serves: _started is not null && !availability.IsCopying);
+        if (leader is not null) await security.Membership.Ready.WaitAsync(cancellation).ConfigureAwait(false);
         if (leader?.IsKnownTo(security.Membership) is false) await availability.BeginAsync().ConfigureAwait(false);
         Serve(node, operations, authentication, users, security, loggers);
         LogPhase(log, "serving");
         if (leader is not null) await JoinAsync(leader, loader, operations, security.Membership, hashing is null ? null : users, username!, log, output, cancellation).ConfigureAwait(false);
+        await accounts.FetchAsync(cancellation).ConfigureAwait(false);
         var watching = availability.WatchAsync(_stopping.Token);
         _undo.Push(() => new ValueTask(WhetherOrNotAsync(watching)));
         if (loader.Embedding is null) root.WritePid();
@@ -293,6 +298,7 @@ internal sealed partial class HarperHost : IAsyncDisposable
             Voters = node.Cluster.Consensus.Acceptor,
             Leaves = node.Cluster.Leaves,
             Authority = node.Cluster.JoinTokens.AuthorityPem,
+            Seed = _asSeed!,
         };
         _replication.Use(replication.HandleAsync);
         var front = new RequestFront(Config.Http.Cors, authentication, security.RestClients) { Sessions = _sessions!.Tokens };

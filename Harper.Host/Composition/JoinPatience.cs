@@ -8,6 +8,9 @@ internal static class JoinPatience
     /// <summary>A node on a starved machine may take minutes for its first key.</summary>
     public static readonly TimeSpan ForBusyNode = TimeSpan.FromMinutes(5);
 
+    /// <summary>Seeds may wait for a machine or an image. A node that gives up is started again, with the seeds that there are by then.</summary>
+    public static readonly TimeSpan ForSeeds = TimeSpan.FromMinutes(15);
+
     /// <summary>Nodes that start together may have to wait for each other.</summary>
     private static readonly TimeSpan ForAbsentNode = TimeSpan.FromMinutes(1);
 

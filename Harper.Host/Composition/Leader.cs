@@ -22,11 +22,15 @@ internal sealed record Leader(Uri Url, object Authorization)
     /// <summary>The authorization is a join token.</summary>
     private bool HasToken { get; init; }
 
+    /// <summary>Not null: the leader is whichever of these is in a cluster.</summary>
+    public Seeds? Seeds { get; private init; }
+
     /// <summary>The leader to join; null if none is named, if this node has joined it before, or if the variables have errors.</summary>
     public static Leader? Of(HarperConfigLoader loader, HarperConfig config, List<string> errors)
     {
         if (loader.JoinToken is { } joinToken) return config.Get<bool>(ConfigCatalogue.Cloned) ? null : OfToken(joinToken, loader, config, errors);
-        if (loader.Variable(StartVariables.LeaderUrl) is not { } written || config.Get<bool>(ConfigCatalogue.Cloned)) return null;
+        if (loader.Variable(StartVariables.LeaderUrl) is not { } written) return OfSeeds(loader, config, errors);
+        if (config.Get<bool>(ConfigCatalogue.Cloned)) return null;
         var before = errors.Count;
         if (!Uri.TryCreate(written, UriKind.Absolute, out var url) || url.Scheme is not ("http" or "https" or "ws" or "wss") || !PeerAddress.IsNodeName(PeerAddress.Unbracketed(url.Host)))
             errors.Add($"{StartVariables.LeaderUrl} is '{written}'; allowed is the URL of the leader's operations API, such as http://server-one:9925");
@@ -49,6 +53,25 @@ internal sealed record Leader(Uri Url, object Authorization)
         return errors.Count > before ? null : new Leader(token!.Url, written) { HasToken = true };
     }
 
+    private static Leader? OfSeeds(HarperConfigLoader loader, HarperConfig config, List<string> errors)
+    {
+        if (loader.Variable(StartVariables.Seeds) is not { } written) return null;
+        var (before, wasMember) = (errors.Count, config.Get<bool>(ConfigCatalogue.Cloned));
+        var names = written.Split([',', ' '], StringSplitOptions.RemoveEmptyEntries);
+        if (names.Length == 0 || !names.All(name => PeerAddress.IsNodeName(name) && Uri.CheckHostName(name) != UriHostNameType.Unknown))
+            errors.Add($"{StartVariables.Seeds} is '{written}'; allowed are names of nodes without ports, such as server-one,server-two,server-three");
+        var (username, password) = loader.FirstAdministrator;
+        if (password is null && wasMember) return null;
+        if (password is null)
+            errors.Add($"{StartVariables.Seeds} needs {StartVariables.AdministratorName} and {StartVariables.AdministratorPassword}, with which a seed lets this node in");
+        if (!HasName(config) || config.Replication is { Port: null, SecurePort: null })
+            errors.Add($"{StartVariables.Seeds} needs a replication port, and a name that the others reach this node by: set NODE_HOSTNAME");
+        return errors.Count > before ? null : new Leader(new UriBuilder("http", names[0]).Uri, new { username, password })
+        {
+            Seeds = new Seeds([.. names.Distinct().Select(name => new NodeName(name))], wasMember),
+        };
+    }
+
     private static bool HasName(HarperConfig config) =>
         (config.Values!.Get<string>(ConfigCatalogue.NodeHostname) ?? config.Values.Get<string>(ConfigCatalogue.Hostname)) is not null;
 
@@ -66,7 +89,9 @@ internal sealed record Leader(Uri Url, object Authorization)
     }
 
     /// <summary>An earlier start may have joined without being able to write <c>cloned</c> into the file; the leader's node record then shows that it did.</summary>
-    public bool IsKnownTo(MembershipView members) => members.Current.Records.Find(new NodeName(PeerAddress.Unbracketed(Url.Host))) is { IsUsable: true };
+    public bool IsKnownTo(MembershipView members) => Seeds is not null
+        ? Seeds.OwnState(members) == SeedState.Member
+        : members.Current.Records.Find(new NodeName(PeerAddress.Unbracketed(Url.Host))) is { IsUsable: true };
 
     /// <exception cref="HostStartException">The leader cannot be reached or refuses this node. The start fails then, because the operator asked for a clone and
     /// not for an empty node.</exception>
@@ -74,6 +99,52 @@ internal sealed record Leader(Uri Url, object Authorization)
         OperationDispatcher operations, MembershipView members, ConfigurationStore configuration, ILogger log, TextWriter output, CancellationToken cancellation)
     {
         if (IsKnownTo(members)) return;
+        var joined = Seeds is null
+            ? await JoinNamedAsync(operations, output, cancellation).ConfigureAwait(false)
+            : await JoinSeedAsync(operations, members, output, cancellation).ConfigureAwait(false);
+        try
+        {
+            configuration.Set([KeyValuePair.Create(ConfigCatalogue.Cloned.Path, JsonSerializer.SerializeToElement(true))]);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            log.LogWarning("The configuration file does not take 'cloned: true': {Reason}", failure.Message);
+        }
+        if (joined is null)
+        {
+            log.Log(LogLevel.Information, LogSeverity.Notify, "Founded the cluster, because all seeds are new");
+            return;
+        }
+        log.Log(LogLevel.Information, LogSeverity.Notify, "Joined the cluster of {Leader}; its databases are copied to here", joined);
+        await output.WriteLineAsync($"Joined the cluster of {joined}; its databases are copied to here: harper status shows how far.").ConfigureAwait(false);
+    }
+
+    /// <returns>The seed that let this node in; null: this node founds the cluster.</returns>
+    private async Task<string?> JoinSeedAsync(OperationDispatcher operations, MembershipView members, TextWriter output, CancellationToken cancellation)
+    {
+        var began = Stopwatch.GetTimestamp();
+        for (string? said = null; ; await Task.Delay(JoinPatience.Pause, cancellation).ConfigureAwait(false))
+        {
+            var (member, awaited) = await Seeds!.AskAsync(members, cancellation).ConfigureAwait(false);
+            var isRefused = false;
+            if (member is { Value: var hostname })
+            {
+                var call = JsonSerializer.SerializeToUtf8Bytes(new { operation = "add_node", hostname, verify_tls = false, authorization = Authorization });
+                var (status, message) = await RunAsync(operations, call, cancellation).ConfigureAwait(false);
+                if (status == 200) return hostname;
+                (awaited, isRefused) = ($"{hostname} did not let this node in: {message}", JoinPatience.Of(status, message) == TimeSpan.Zero);
+            }
+            if (awaited is null) return null;
+            var remedy = isRefused ? $"{StartVariables.AdministratorPassword} must be that of a super_user there"
+                : $"Start all of {StartVariables.Seeds}, or leave out those whose data is gone for good";
+            if (isRefused || Stopwatch.GetElapsedTime(began) >= JoinPatience.ForSeeds)
+                throw new HostStartException($"this node is in no cluster: {awaited}. {remedy}", HostStartException.NoLeader);
+            if (awaited != said) await output.WriteLineAsync($"Waiting for the seeds: {said = awaited}. {remedy}").ConfigureAwait(false);
+        }
+    }
+
+    private async Task<string> JoinNamedAsync(OperationDispatcher operations, TextWriter output, CancellationToken cancellation)
+    {
         // A URL of the operations API gives only the host; port and encryption come from this node's own replication settings.
         object call = HasToken ? new { operation = "add_node", join_token = Authorization }
             : Url.Scheme is "ws" or "wss"
@@ -83,7 +154,7 @@ internal sealed record Leader(Uri Url, object Authorization)
         for (var isFirst = true; ; isFirst = false)
         {
             var (status, message) = await RunAsync(operations, JsonSerializer.SerializeToUtf8Bytes(call), cancellation).ConfigureAwait(false);
-            if (status == 200) break;
+            if (status == 200) return Url.Host;
             var givesUp = Stopwatch.GetElapsedTime(began) >= JoinPatience.Of(status, message);
             if (givesUp && HasToken) throw new HostStartException($"this node cannot join {Url.Host}: {message}", HostStartException.NoLeader);
             if (givesUp)
@@ -91,16 +162,6 @@ internal sealed record Leader(Uri Url, object Authorization)
             if (isFirst) await output.WriteLineAsync($"Waiting for {Url.Host}, and trying again: {message}").ConfigureAwait(false);
             await Task.Delay(JoinPatience.Pause, cancellation).ConfigureAwait(false);
         }
-        try
-        {
-            configuration.Set([KeyValuePair.Create(ConfigCatalogue.Cloned.Path, JsonSerializer.SerializeToElement(true))]);
-        }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
-        {
-            log.LogWarning("The configuration file does not take 'cloned: true': {Reason}", failure.Message);
-        }
-        log.Log(LogLevel.Information, LogSeverity.Notify, "Joined the cluster of {Leader}; its databases are copied to here", Url.Host);
-        await output.WriteLineAsync($"Joined the cluster of {Url.Host}; its databases are copied to here: harper status shows how far.").ConfigureAwait(false);
     }
 
     private static async Task<(int Status, string Message)> RunAsync(OperationDispatcher operations, byte[] body, CancellationToken cancellation)

@@ -36,7 +36,8 @@ internal static class OperationsComposition
 
     public static (OperationDispatcher Operations, DataAccess Data) Create(
         HarperConfig config, HarperConfigLoader loader, NodeComposition node, SecurityComposition security, UserStore users, ITokenIssuer tokens,
-        ISessions sessions, SessionComposition moving, ILoggerFactory loggers, out ResumableJobs resumable, out ComponentsComposition components)
+        ISessions sessions, SessionComposition moving, ILoggerFactory loggers, out ResumableJobs resumable, out ComponentsComposition components,
+        out AccountSharing sharing)
     {
         var databases = node.Running.Databases;
         var self = new NodeName(config.NodeName);
@@ -65,7 +66,10 @@ internal static class OperationsComposition
         var nodeParts = PartsOfNode.Of(config, node);
         OperationDispatcher? dispatcher = null;
         components = new ComponentsComposition(config, loader, node, data, users, nodeParts, () => dispatcher!, loggers);
-        var sharing = new AccountSharing(node, parts, config.Get<bool>(ConfigCatalogue.UsersFromPeers), loggers);
+        sharing = new AccountSharing(node, parts, config.Get<bool>(ConfigCatalogue.UsersFromPeers), loggers)
+        {
+            IsDefault = config.Get<bool>(ConfigCatalogue.ReplicateUsers),
+        };
         var catalog = composed = new OperationCatalog(
         [
             .. DataFamilies.Create(databases, data),

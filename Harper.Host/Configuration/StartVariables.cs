@@ -16,6 +16,7 @@ internal static class StartVariables
     public const string LeaderPassword = "HDB_LEADER_PASSWORD";
     public const string LeaderToken = "HDB_LEADER_TOKEN";
     public const string JoinToken = "HDB_JOIN_TOKEN";
+    public const string Seeds = "HDB_SEEDS";
 
     /// <summary>The short flag for <see cref="JoinToken"/>. It is no variable, because other programs may use such a plain name.</summary>
     public const string JoinFlag = "join";
@@ -24,7 +25,7 @@ internal static class StartVariables
     [
         AdministratorName, AdministratorPassword, DefaultsMode, LeaderUrl, LeaderUsername, LeaderPassword, LeaderToken, "TC_AGREEMENT", "HDB_CLONE_OVERTOP", "CLONE_KEYS", "CLONE_USING_WS",
         "CLONE_SSH_KEYS", "NO_START", "HDB_CLONE_SYNC_TIMEOUT", "HDB_CLONE_CHECK_INTERVAL", "CLONE_NODE_UPDATE_STATUS", "HDB_FETCH",
-        JoinToken, JoinFlag,
+        JoinToken, JoinFlag, Seeds,
     ], StringComparer.OrdinalIgnoreCase);
 
     public static bool Has(string name) => All.Contains(name);

@@ -3,6 +3,8 @@ using Harper.Actors.Consensus;
 using Harper.Actors.ControlPlane;
 using Harper.Actors.Peers;
 using Harper.Actors.Transport;
+using Harper.Core.Membership;
+using Harper.Host.Composition;
 using Microsoft.AspNetCore.Http;
 
 namespace Harper.Host.Http;
@@ -27,6 +29,9 @@ internal sealed class ReplicationEndpoint(
     /// <summary>The certificate of this node's authority; null: it has none of its own.</summary>
     public Func<string?> Authority { get; init; } = () => null;
 
+    /// <summary>What this node answers to those that have it as a seed.</summary>
+    public Func<SeedState> Seed { get; init; } = () => SeedState.Member;
+
     public async Task HandleAsync(HttpContext context)
     {
         context.Response.Headers.Server = "Harper";
@@ -34,6 +39,11 @@ internal sealed class ReplicationEndpoint(
         {
             context.Response.ContentType = "application/x-pem-file";
             await context.Response.WriteAsync(authority).ConfigureAwait(false);
+            return;
+        }
+        if (context.Request.Path == Seeds.Path)
+        {
+            await context.Response.WriteAsync(Bootstrap.WordOf(Seed())).ConfigureAwait(false);
             return;
         }
         if (!WebSocketTransport.IsPeerRequest(context))

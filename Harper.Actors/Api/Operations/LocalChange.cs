@@ -17,7 +17,10 @@ internal static class LocalChange
         var writer = new Utf8JsonWriter(buffer);
         await using (writer.ConfigureAwait(false)) await answer.WriteToAsync(writer, cancellation).ConfigureAwait(false);
         var local = JsonElement.Parse(buffer.WrittenSpan);
-        return answer with { Stream = null, Write = local.ValueKind == JsonValueKind.Object ? Write : local.WriteTo };
+
+        // A node may replicate without being asked to, and its answer then lists the others.
+        var isLocal = local.ValueKind == JsonValueKind.Object && !local.TryGetProperty(ReplicatedFlag.Name, out _);
+        return answer with { Stream = null, Write = isLocal ? Write : local.WriteTo };
 
         void Write(Utf8JsonWriter output)
         {

@@ -62,6 +62,11 @@ public static class ConfigCatalogue
         Says = "This node takes users and roles that are changed on another with `replicated: true`. A super_user of any member can then become one here. "
             + "Not in the original",
     });
+    internal static readonly ConfigKey ReplicateUsers = Add(new("replication.usersToPeers", Flag)
+    {
+        Default = "false",
+        Says = "Changes of users and roles on this node are for all nodes, unless they say `replicated: false`. Not in the original",
+    });
     internal static readonly ConfigKey LinkCompression = Add(new("replication.compression", Choice)
     {
         Default = "auto",

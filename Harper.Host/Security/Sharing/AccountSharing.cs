@@ -3,6 +3,7 @@ using Harper.Actors.Node;
 using Harper.Actors.Operations;
 using Harper.Actors.Operations.Users;
 using Harper.Actors.Users;
+using Harper.Core.Identity;
 using Harper.Core.Operations;
 using Harper.Host.Composition;
 
@@ -13,6 +14,11 @@ namespace Harper.Host.Security.Sharing;
 /// </summary>
 internal sealed class AccountSharing : IOperationFamily
 {
+    private const string AsksForOffer = "fetch";
+
+    private static readonly TimeSpan FetchDeadline = TimeSpan.FromSeconds(10), HeadStart = TimeSpan.FromSeconds(1);
+
+    private readonly bool _isAllowed;
     private readonly NodeComposition _node;
     private readonly UserParts _parts;
     private readonly SharedAccountTable _table;
@@ -23,7 +29,7 @@ internal sealed class AccountSharing : IOperationFamily
     /// <param name="isAllowed">This node takes users and roles from others.</param>
     public AccountSharing(NodeComposition node, UserParts parts, bool isAllowed, ILoggerFactory loggers)
     {
-        (_node, _parts) = (node, parts);
+        (_node, _parts, _isAllowed) = (node, parts, isAllowed);
         _table = new SharedAccountTable(node.Running.Databases, node.Running.Services.Clock);
         _offers = new AccountOffers(_table, node.Cluster.Others, node.Cluster.Missed);
         _intake = new AccountIntake(isAllowed, parts.Users, parts.Changes, _table, node.Running.Services.Clock, loggers.CreateLogger<AccountIntake>());
@@ -31,7 +37,29 @@ internal sealed class AccountSharing : IOperationFamily
         if (_table.Exists) StartCatchUp();
     }
 
-    public IEnumerable<OperationEntry> Entries => [new(AccountIntake.Operation, OperationAccess.Node, _intake.AnswerAsync)];
+    public IEnumerable<OperationEntry> Entries => [new(AccountIntake.Operation, OperationAccess.Node, AnswerAsync)];
+
+    /// <summary>A change is for all nodes unless its call says otherwise.</summary>
+    public bool IsDefault { get; init; }
+
+    /// <summary>
+    /// Lets a peer offer its accounts now, so that a node that starts knows all users before it is ready. Peers that are away offer theirs when they return.
+    /// </summary>
+    public async Task FetchAsync(CancellationToken cancellation)
+    {
+        if (!IsDefault || !_isAllowed) return;
+        var others = _node.Cluster.Others;
+        await others.Ready.WaitAsync(cancellation).ConfigureAwait(false);
+        using var ends = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        ends.CancelAfter(FetchDeadline);
+        var request = new Dictionary<string, object> { ["operation"] = AccountIntake.Operation, [ReplicatedFlag.Name] = false, [AsksForOffer] = true };
+        await Task.WhenAll(others.All.Select(async (peer, place) =>
+        {
+            await Task.Delay(place * HeadStart, ends.Token).ConfigureAwait(false);
+            await others.CallAsync(peer, request, FetchDeadline, ends.Token).ConfigureAwait(false);
+            await ends.CancelAsync().ConfigureAwait(false);
+        })).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
 
     /// <summary>Returns any other family as it is.</summary>
     public IOperationFamily Around(IOperationFamily family) =>
@@ -40,8 +68,19 @@ internal sealed class AccountSharing : IOperationFamily
     private OperationEntry Around(OperationEntry entry) => !ReplicatedFlag.ChangesAccounts(entry.Name) ? entry : entry with
     {
         ReadsReplicated = true,
-        Run = (call, cancellation) => call.Fields.Flag(ReplicatedFlag.Name) ? RunOnAllAsync(call, cancellation) : entry.Run(call, cancellation),
+        Run = (call, cancellation) => IsForAll(call.Fields) ? RunOnAllAsync(call, cancellation) : entry.Run(call, cancellation),
     };
+
+    private bool IsForAll(OperationFields fields) =>
+        fields.Has(ReplicatedFlag.Name) && !fields.IsNull(ReplicatedFlag.Name) ? fields.Flag(ReplicatedFlag.Name) : IsDefault;
+
+    private async ValueTask<OperationAnswer> AnswerAsync(OperationCall call, CancellationToken cancellation)
+    {
+        if (call.Fields.Flag(AsksForOffer) && call.Caller.Node is { } peer && _table.Exists
+            && !await _offers.OfferAsync(new NodeName(peer), cancellation).ConfigureAwait(false))
+            throw new OperationError(502, $"{peer} did not take all users and roles");
+        return await _intake.AnswerAsync(call, cancellation).ConfigureAwait(false);
+    }
 
     private async ValueTask<OperationAnswer> RunOnAllAsync(OperationCall call, CancellationToken cancellation)
     {

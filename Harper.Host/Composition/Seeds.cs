@@ -1,0 +1,65 @@
+using System.Net;
+using Harper.Actors.Certificates.X509;
+using Harper.Actors.Membership;
+using Harper.Core.Identity;
+using Harper.Core.Membership;
+
+namespace Harper.Host.Composition;
+
+/// <summary>The nodes of <c>HDB_SEEDS</c>, which are asked on their replication ports whether they are in a cluster.</summary>
+/// <param name="wasMember">The configuration says that this node has joined or founded a cluster.</param>
+internal sealed class Seeds(IReadOnlyList<NodeName> names, bool wasMember)
+{
+    public const string Path = "/seed";
+
+    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(5);
+
+    /// <summary>What this node is before it has asked anybody. The founder of an earlier version is known only by its node records.</summary>
+    public SeedState OwnState(MembershipView members)
+    {
+        if (!members.Ready.IsCompleted) return SeedState.Starting;
+        var (records, self) = (members.Current.Records, members.Settings.Self);
+        return records.IsRemoved(self) ? SeedState.Removed
+            : wasMember || !records.Removed.IsEmpty || records.All.Any(record => record.Name != self) ? SeedState.Member
+            : SeedState.New;
+    }
+
+    /// <summary>What any node answers when it is asked as a seed.</summary>
+    /// <param name="serves">Its start has ended, and its first copy is whole.</param>
+    public static SeedState AnswerOf(MembershipView members, Seeds? searching, bool serves) =>
+        members.Current.Records.IsRemoved(members.Settings.Self) ? SeedState.Removed
+        : searching?.OwnState(members) == SeedState.New ? SeedState.New
+        : serves ? SeedState.Member : SeedState.Starting;
+
+    /// <summary>All seeds listen on the same port as this node, and with TLS if it does.</summary>
+    public async Task<BootstrapStep> AskAsync(MembershipView members, CancellationToken cancellation)
+    {
+        var (self, own) = (members.Settings.Self, new Uri(members.Settings.Url!));
+        using var handler = new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false };
+#pragma warning disable CA5359 // A node that is in no cluster knows no authority yet, and the question carries no secret.
+        handler.SslOptions.RemoteCertificateValidationCallback = (_, _, _, _) => true;
+#pragma warning restore CA5359
+        handler.SslOptions.CertificateChainPolicy = ChainVerdict.PolicyOf([]);
+        using var http = new HttpClient(handler) { Timeout = Deadline, MaxResponseContentBufferSize = 1024 };
+        Uri UrlOf(NodeName seed) => new UriBuilder(own.Scheme == "wss" ? "https" : "http", seed.Value, own.Port, Path).Uri;
+        var asked = names.Select(async seed => (seed, seed == self ? OwnState(members) : await AskAsync(http, UrlOf(seed), cancellation).ConfigureAwait(false)));
+        return Bootstrap.Decide(self, await Task.WhenAll(asked).ConfigureAwait(false));
+    }
+
+    private static async Task<SeedState> AskAsync(HttpClient http, Uri url, CancellationToken cancellation)
+    {
+        try
+        {
+            using var answer = await http.GetAsync(url, cancellation).ConfigureAwait(false);
+
+            // An earlier version knows no such question, and has not waited for anybody to found its cluster.
+            return answer.StatusCode == HttpStatusCode.UpgradeRequired
+                ? SeedState.Member
+                : Bootstrap.StateOf(await answer.Content.ReadAsStringAsync(cancellation).ConfigureAwait(false));
+        }
+        catch (Exception failure) when (failure is HttpRequestException or OperationCanceledException && !cancellation.IsCancellationRequested)
+        {
+            return SeedState.Silent;
+        }
+    }
+}

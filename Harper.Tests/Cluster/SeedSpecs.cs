@@ -1,0 +1,80 @@
+using Harper.Core.Identity;
+using Harper.Core.Membership;
+using Harper.Host.Configuration;
+using Harper.Tests.Support;
+using Xunit;
+
+namespace Harper.Tests.Cluster;
+
+/// <summary>Nodes with the same settings become one cluster with the same users, in any order of starts and lost disks.</summary>
+public sealed class SeedSpecs
+{
+    [Fact]
+    public void Only_the_first_seed_should_found_a_cluster_and_only_when_all_are_new()
+    {
+        NodeName[] names = [new("a"), new("b"), new("c")];
+        var states = Enum.GetValues<SeedState>();
+        var founders = from a in states
+                       from b in states
+                       from c in states
+                       from self in names.Append(new NodeName("d"))
+                       where Bootstrap.Decide(self, [.. names.Zip([a, b, c])]) is (null, null)
+                       select $"{self} {a} {b} {c}";
+        Assert.Equal(["a New New New"], founders);
+        Assert.Equal(names[2], Bootstrap.Decide(names[0], [.. names.Zip([SeedState.New, SeedState.Starting, SeedState.Member])]).Join);
+        Assert.Equal(SeedState.Silent, Bootstrap.StateOf("Bad Gateway"));
+    }
+
+    [Theory]
+    [InlineData("one:9933,two", "secret", "without ports")]
+    [InlineData(",", "secret", "without ports")]
+    [InlineData("one,two", "", "HDB_ADMIN_PASSWORD")]
+    public void Seeds_that_cannot_be_joined_should_stop_the_start(string seeds, string password, string said)
+    {
+        using var folder = new TemporaryFolder();
+        string[] flags = ["--ROOTPATH", folder.Path, "--NODE_HOSTNAME", "one", "--HDB_ADMIN_USERNAME", "admin", "--HDB_SEEDS", seeds];
+        Assert.Contains(said, new HarperConfigLoader(new Dictionary<string, string> { ["HDB_ADMIN_PASSWORD"] = password }, flags).Load().ErrorMessage);
+    }
+
+    [Fact]
+    public async Task Two_of_three_with_new_disks_should_wait_for_the_third_and_get_its_records_and_users()
+    {
+        var prefix = Loopback.TakePrefix();
+        LocalNode Start(int number)
+        {
+            var node = new LocalNode(
+                $"{prefix}.{number}", ("HDB_SEEDS", $"{prefix}.1,{prefix}.2,{prefix}.3"), ("REPLICATION_PORT", ""), ("REPLICATION_USERSFROMPEERS", "true"),
+                ("REPLICATION_USERSTOPEERS", "true"));
+            node.GiveKey();
+            node.Start();
+            return node;
+        }
+
+        await using var third = Start(3);
+        await using (LocalNode second = Start(2), first = Start(1))
+        {
+            foreach (var node in (LocalNode[])[first, second, third]) await node.WaitUntilAnsweringAsync();
+            await third.CallAsync(new { operation = "create_table", table = "dog", primary_key = "id" });
+            await third.CallAsync(new { operation = "insert", table = "dog", records = new[] { new { id = 1 } } });
+            var added = await third.CallAsync(new { operation = "add_user", username = "ann", password = "hers", role = "super_user", active = true });
+            Assert.False(added.TryGetProperty("only_on", out _), $"{added}");
+            await third.CallAsync(new { operation = "add_user", username = "bob", password = "his", role = "super_user", active = true, replicated = false });
+            Assert.Equal(200, (await first.RunAsync(new { operation = "user_info" }, "ann", "hers")).Status);
+            Assert.Equal(401, (await first.RunAsync(new { operation = "user_info" }, "bob", "his")).Status);
+            await third.StopAsync();
+        }
+
+        await using LocalNode one = Start(1), two = Start(2);
+        await one.UntilLoggedAsync($"a cluster may exist, because {third.Address} is silent.");
+        using var ready = await one.Client.GetAsync(new Uri("ready", UriKind.Relative));
+        third.Start();
+        Assert.Equal(503, (int)ready.StatusCode);
+        foreach (var node in (LocalNode[])[one, two])
+        {
+            await node.WaitUntilAnsweringAsync();
+            Assert.Equal(200, (await node.RunAsync(new { operation = "user_info" }, "ann", "hers")).Status);
+            await Wait.UntilAsync(
+                async () => $"{(await node.RunAsync(new { operation = "sql", sql = "SELECT id FROM data.dog" })).Body}" == """[{"id":1}]""", "the record is copied");
+        }
+    }
+}
