@@ -16,6 +16,7 @@ public static class NodePaths
     public const string Backups = "backups";
     public const string Jobs = "jobs";
     internal const string Subscribers = "subscribers";
+    internal const string Comparison = "~comparison";
     internal const string Consensus = "consensus";
     internal const string Mqtt = "mqtt";
     public const string Admin = "admin";

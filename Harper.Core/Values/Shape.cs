@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
-using Harper.Core.Residency;
 using Harper.Core.Wire.Records;
 
 namespace Harper.Core.Values;
@@ -13,6 +12,8 @@ namespace Harper.Core.Values;
 /// </summary>
 public sealed class Shape : IEquatable<Shape>
 {
+    internal const string HoldersAttribute = "__harper_holders__", ReferralAttribute = "__harper_held_by__";
+
     public static readonly Shape Empty = new([]);
 
     private const int SearchesBeforeIndex = 8;
@@ -34,18 +35,18 @@ public sealed class Shape : IEquatable<Shape>
         var hash = new HashCode();
         foreach (var name in names) hash.Add(name, StringComparer.Ordinal);
         _hash = hash.ToHashCode();
-        NamesHolders = names.Contains(Placement.Attribute);
-        IsReferral = names.Contains(Referral.Attribute);
+        NamesHolders = names.Contains(HoldersAttribute);
+        IsReferral = names.Contains(ReferralAttribute);
     }
 
     public ImmutableArray<string> Names { get; }
 
     public int Count => Names.Length;
 
-    /// <summary>The hidden attribute of a <see cref="Placement"/> is among the names.</summary>
+    /// <summary>The hidden attribute of a <see cref="Residency.Placement"/> is among the names.</summary>
     internal bool NamesHolders { get; }
 
-    /// <summary>The attribute of a <see cref="Referral"/> is among the names.</summary>
+    /// <summary>The attribute of a <see cref="Residency.Referral"/> is among the names.</summary>
     internal bool IsReferral { get; }
 
     private Shape Renamed(Func<string, string> rename)

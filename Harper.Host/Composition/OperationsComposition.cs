@@ -1,3 +1,4 @@
+using Harper.Actors.Cluster;
 using Harper.Actors.Commit;
 using Harper.Actors.Data;
 using Harper.Actors.Jobs;
@@ -86,7 +87,7 @@ internal static class OperationsComposition
             new FormerOperations(databases),
             new SshKeyOperations(new KeyFolder(RootFolder.SshOf(config), "*.key"), RootFolder.SshOf(config), SshKeys.Generate),
             node.Cluster.CreateOperations(databases, configuration),
-            node.Cluster.JoinTokens,
+            new JoinTokenOperations(node.Cluster.JoinTokens),
             node.Cluster.CreateVerification(databases),
             new ConflictOperations(databases, data, new ConflictLists(databases, node.Cluster.View, node.Cluster.Others), node.Running.Services.Clock),
             new ConsensusOperations(node.Cluster.Consensus),

@@ -3,7 +3,6 @@ using Harper.Core.Identity;
 using Harper.Core.Messages;
 using Harper.Core.TransactionLog;
 using Harper.Core.Transactions;
-using Harper.Core.Wire.Control;
 using Harper.Tests.Support;
 using Xunit;
 using static Harper.Tests.Messages.MessageScenes;
@@ -154,7 +153,7 @@ public sealed class RepeatedMessageSpecs : IDisposable
         Assert.Equal([4], Read(_here, ref place));
     }
 
-    private static MessageRun Run(bool isUnversioned, NodeName origin, double start) => new(isUnversioned, [new SubscriptionEntry(origin, start, true, [])]);
+    private static MessageRun Run(bool isUnversioned, NodeName origin, double start) => new(isUnversioned, [(origin, start)]);
 
     private static void Direct(TestDatabase to, MessageRun run, double? position, params int[] numbers) =>
         to.Commit(TestDatabase.FromOriginal(Old, Old, OfRecord, position, [.. numbers.Select(number => Says("k", number))]) with { Run = run });

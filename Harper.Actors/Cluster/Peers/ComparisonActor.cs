@@ -12,8 +12,6 @@ namespace Harper.Actors.Peers;
 /// </summary>
 internal sealed class ComparisonActor : DescribedActor, IWithTimers
 {
-    public const string ActorName = "~comparison";
-
     private readonly DatabaseComparison _comparison;
     private readonly TimeSpan _interval;
     private readonly ILoggingAdapter _log = Context.GetLogger();

@@ -38,7 +38,7 @@ public sealed class PeersActor : DescribedActor
         _services = services;
         _coordinator = services.Coordinator is { } props ? Context.ActorOf(props, SessionCoordinatorActor.ActorName) : ActorRefs.Nobody;
         _connections = services.Connections(_coordinator);
-        if (services.Comparison is { } comparison) Context.ActorOf(comparison, ComparisonActor.ActorName);
+        if (services.Comparison is { } comparison) Context.ActorOf(comparison, NodePaths.Comparison);
         if (services.Clocks is { } clocks) Context.ActorOf(clocks, ClocksActor.ActorName);
         if (services.Residency is { } residency) Context.ActorOf(residency, ResidencyActor.ActorName);
         if (services.Calls is { } calls) Context.ActorOf(calls, CallsActor.ActorName);

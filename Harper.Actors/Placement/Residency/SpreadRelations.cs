@@ -16,7 +16,6 @@ namespace Harper.Actors.Residency;
 /// <summary>Fetches the records of spread tables that a query reaches through relationships: those that a page names by key in one batch.</summary>
 internal sealed class SpreadRelations(DataSession session, TableAccess table, ImmutableArray<QueryReach> reach, SelectionWriter? writer)
 {
-    public const int PageRecords = 256;
     public const long PageBytes = 1 << 20;
 
     private const int MostKeys = 10_000;
@@ -48,7 +47,8 @@ internal sealed class SpreadRelations(DataSession session, TableAccess table, Im
         for (var hasMore = true; hasMore;)
         {
             var page = new List<VisibleRecord>();
-            for (var bytes = 0L; page.Count < PageRecords && bytes < PageBytes && (hasMore = await source.MoveNextAsync().ConfigureAwait(false));)
+            for (var bytes = 0L; page.Count < SpreadView.PageRecords && bytes < PageBytes
+                && (hasMore = await source.MoveNextAsync().ConfigureAwait(false));)
             {
                 page.Add(source.Current.Copy());
                 bytes += source.Current.Record.Values.Length;

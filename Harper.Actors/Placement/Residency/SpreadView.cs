@@ -21,6 +21,9 @@ namespace Harper.Actors.Residency;
 /// <param name="shared">What the views of one session have fetched; null: this view keeps its own.</param>
 internal sealed class SpreadView(IReadView local, IDatabaseHandle database, SpreadTables? tables, LentRecords? shared = null) : IReadView
 {
+    /// <summary>How many records are fetched from their holders at a time.</summary>
+    public const int PageRecords = 256;
+
     private readonly Dictionary<int, VisibleRecords> _visible = [];
     private Dictionary<int, RoutedView>? _routed;
 

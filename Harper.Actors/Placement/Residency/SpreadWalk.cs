@@ -78,7 +78,7 @@ internal sealed class SpreadWalk
 
         public bool MoveNext()
         {
-            if (_isFetched && _page.Count == 0) (_isFetched, _bytes, _size) = (false, 0, Math.Min(_size * 4, SpreadRelations.PageRecords));
+            if (_isFetched && _page.Count == 0) (_isFetched, _bytes, _size) = (false, 0, Math.Min(_size * 4, SpreadView.PageRecords));
             if (!_isFetched)
             {
                 while (_page.Count < _size && _bytes < SpreadRelations.PageBytes && !(_hasEnded = _hasEnded || !records.MoveNext()))

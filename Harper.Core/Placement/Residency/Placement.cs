@@ -13,7 +13,7 @@ namespace Harper.Core.Residency;
 public sealed class Placement
 {
     /// <summary>The hidden attribute that carries the placement which a write asked for. So the wish replicates and merges like any value.</summary>
-    public const string Attribute = "__harper_holders__";
+    public const string Attribute = Shape.HoldersAttribute;
 
     public const int MaxCopies = 10_000, MaxShard = 65_535;
 

@@ -22,7 +22,7 @@ public sealed record ReferredRecord(EncodedRecord Value, double Version)
 public static class Referral
 {
     /// <summary>The attribute that names the holders.</summary>
-    public const string Attribute = "__harper_held_by__";
+    public const string Attribute = Shape.ReferralAttribute;
 
     /// <summary>How long the record is taken to be, which bounds what a batch will fetch.</summary>
     internal const int AssumedBytes = 16 * 1024;

@@ -14,8 +14,12 @@ internal static class ForgottenRows
         return store.TryGet(Family.Index, KeyOf(table), stored) && stored.Length == 8 ? BinaryPrimitives.ReadDoubleBigEndian(stored.Written) : 0;
     }
 
-    public static void Raise(IOrderedStore store, IStoreBatch batch, int table, double version) =>
-        batch.Put(Family.Index, KeyOf(table), HandOver.WriteVersions(Math.Max(version, Read(store, table))).Span);
+    public static void Raise(IOrderedStore store, IStoreBatch batch, int table, double version)
+    {
+        Span<byte> newest = stackalloc byte[8];
+        BinaryPrimitives.WriteDoubleBigEndian(newest, Math.Max(version, Read(store, table)));
+        batch.Put(Family.Index, KeyOf(table), newest);
+    }
 
     private static byte[] KeyOf(int table) => [.. KeeperCursor.KeyOf(table), 0];
 }

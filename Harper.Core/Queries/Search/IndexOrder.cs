@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Harper.Core.Keys;
 using Harper.Core.Reading;
 using Harper.Core.Schema;
 using Harper.Core.Values;
@@ -108,7 +109,7 @@ internal sealed class IndexOrder(IReadView view, SearchPlan plan, WantedOrder or
         var reader = new ValueReader(value);
         var text = reader.Kind == ValueKind.Text ? reader.ReadText() : default;
         var beginning = text[..Math.Min(text.Length, AttributeSurvey.SureTextBytes)];
-        var control = ValueRanges.FirstEscaped(beginning);
+        var control = OrderedText.FirstEscaped(beginning);
         isUnsure = control >= 0 || beginning.Length == AttributeSurvey.SureTextBytes;
         return control >= 0 ? beginning[..control] : beginning;
     }

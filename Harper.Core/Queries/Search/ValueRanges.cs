@@ -35,17 +35,11 @@ internal static class ValueRanges
         };
     }
 
-    /// <summary>
-    /// Where a text has its first control character that keys escape; -1: it has none. Only short texts are escaped, so from there on the order of keys need
-    /// not be that of the texts.
-    /// </summary>
-    public static int FirstEscaped(ReadOnlySpan<byte> text) => text.IndexOfAnyInRange((byte)0, OrderedText.Escape);
-
-    private static IndexRange Above(IndexRange range, SearchOperand low, bool inclusive) => FirstEscaped(low.Text) is var at and >= 0
+    private static IndexRange Above(IndexRange range, SearchOperand low, bool inclusive) => OrderedText.FirstEscaped(low.Text) is var at and >= 0
         ? range with { From = KeyOf(low.Text[..at]), FromInclusive = true }
         : range with { From = low.IndexKey, FromInclusive = inclusive };
 
-    private static IndexRange Below(IndexRange range, SearchOperand high, bool inclusive) => FirstEscaped(high.Text) is var at and >= 0
+    private static IndexRange Below(IndexRange range, SearchOperand high, bool inclusive) => OrderedText.FirstEscaped(high.Text) is var at and >= 0
         ? range with { To = KeyOf([.. high.Text[..at], OrderedText.Escape + 1]), ToInclusive = false }
         : range with { To = high.IndexKey, ToInclusive = inclusive };
 

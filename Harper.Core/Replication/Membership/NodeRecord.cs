@@ -11,8 +11,8 @@ namespace Harper.Core.Membership;
 /// </summary>
 public sealed record NodeRecord(NodeName Name, ImmutableArray<NodeField> Fields)
 {
-    public const string Table = "hdb_nodes";
-    public const string Key = "name";
+    public const string Table = SystemTables.NodesName;
+    public const string Key = SystemTables.NodesKey;
     internal const string Leaving = "leaving";
 
     public string? Url => Text("url");

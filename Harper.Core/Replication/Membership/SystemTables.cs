@@ -10,16 +10,17 @@ namespace Harper.Core.Membership;
 public static class SystemTables
 {
     public const string UpdatedTime = "__updatedtime__";
+    internal const string NodesName = "hdb_nodes", NodesKey = "name";
     private const string CreatedTime = "__createdtime__";
 
-    public static readonly TableName Nodes = new(NodeRecord.Table);
+    public static readonly TableName Nodes = new(NodesName);
 
     /// <summary>Originals store these attributes of node records without declaring them, and log an error for each that a peer announces.</summary>
     internal static readonly ImmutableArray<string> UndeclaredOnOriginals = ["shard", "start_time", "replicateByDefault", "isLeader"];
 
     public static readonly ImmutableArray<TableSpec> All =
     [
-        Table(NodeRecord.Table, NodeRecord.Key, replicate: null,
+        Table(NodesName, NodesKey, replicate: null,
             "url", "replicates", "subscriptions", "revoked_certificates", "shard", "start_time", "ca", "ca_info", "routes", "system_info",
             "replicateByDefault", "isLeader", UpdatedTime),
         Table("hdb_user", "username", false, "password", "role", "active", "hash_function", "refresh_token", CreatedTime, UpdatedTime),

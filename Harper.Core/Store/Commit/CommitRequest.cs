@@ -258,9 +258,6 @@ public abstract record CommitRequest
     public sealed record Sync : CommitRequest;
 }
 
-/// <summary>One change of a copied row, with its own stamp. The base comes first, then its patches in ascending order (rule 22).</summary>
-public readonly record struct CopiedChange(Change Change, Stamp Stamp);
-
 /// <summary>A position that moves without data.</summary>
 public abstract record PositionUpdate
 {

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Harper.Core.Identity;
-using Harper.Core.Wire.Control;
 
 namespace Harper.Core.Messages;
 
@@ -9,12 +8,12 @@ namespace Harper.Core.Messages;
 /// same only if they are one object.
 /// </summary>
 /// <param name="isUnversioned">The peer is an original of 4.7, which gives a message the version of its record.</param>
-internal sealed class MessageRun(bool isUnversioned, ImmutableArray<SubscriptionEntry> asked)
+internal sealed class MessageRun(bool isUnversioned, ImmutableArray<(NodeName Origin, double Start)> asked)
 {
     public bool IsUnversioned => isUnversioned;
 
     /// <summary>The position in the peer's log after which the origin's changes were asked for.</summary>
-    public double StartOf(NodeName origin) => asked.FirstOrDefault(entry => entry.Name == origin)?.StartTime ?? 0;
+    public double StartOf(NodeName origin) => asked.FirstOrDefault(entry => entry.Origin == origin).Start;
 
     /// <summary>Another run that answers the same request.</summary>
     public MessageRun Again() => new(isUnversioned, asked);

@@ -12,6 +12,12 @@ internal static class OrderedText
     private const int EscapedBelowUnits = 64;
     private const byte FirstUnprefixed = 28;
 
+    /// <summary>
+    /// Where a text has its first control character that keys escape; -1: it has none. Only short texts are escaped, so from there on the order of keys need
+    /// not be that of the texts.
+    /// </summary>
+    public static int FirstEscaped(ReadOnlySpan<byte> text) => text.IndexOfAnyInRange((byte)0, Escape);
+
     public static bool NeedsPrefix(ReadOnlySpan<byte> utf8) => utf8.IsEmpty || utf8[0] < FirstUnprefixed;
 
     public static bool NeedsEscapes(ReadOnlySpan<byte> utf8) => utf8.ContainsAnyInRange((byte)0, Escape) && IsShort(utf8);

@@ -4,7 +4,6 @@ using System.Text;
 using System.Text.Json;
 using Harper.Actors.Certificates;
 using Harper.Actors.Membership;
-using Harper.Actors.Operations;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
 using Harper.Core.Operations;
@@ -15,7 +14,7 @@ namespace Harper.Actors.Cluster;
 /// <summary>
 /// <c>create_join_token</c>, and the tokens that it gave out. They are kept in memory only, so that a restart, a backup or a copy of the disk lets nobody in.
 /// </summary>
-internal sealed class JoinTokens(MembershipView members, CertificateView? certificates, IClock clock) : IOperationFamily
+internal sealed class JoinTokens(MembershipView members, CertificateView? certificates, IClock clock)
 {
     public const string Unknown = "the join token has expired, was used, or is older than the node's last start: 'harper token' gives a new one";
     public const string OnlyToJoin = "a join token serves only to join";
@@ -30,8 +29,6 @@ internal sealed class JoinTokens(MembershipView members, CertificateView? certif
 
     private readonly Dictionary<string, Issued> _open = [];
 
-    public IEnumerable<OperationEntry> Entries => [new("create_join_token", OperationAccess.SuperUser, CreateAsync)];
-
     /// <summary>Null: the secret lets nobody in.</summary>
     public Issued? Find(string secret)
     {
@@ -43,9 +40,9 @@ internal sealed class JoinTokens(MembershipView members, CertificateView? certif
 
     private DateTimeOffset Now => DateTimeOffset.FromUnixTimeMilliseconds((long)clock.NowMs);
 
-    private async ValueTask<OperationAnswer> CreateAsync(OperationCall call, CancellationToken cancellation)
+    public async Task<JsonElement> CreateAsync(OperationFields fields, CancellationToken cancellation)
     {
-        var check = new FieldCheck(call.Fields);
+        var check = new FieldCheck(fields);
         var seconds = check.Seconds("expires_in") ?? UsualSeconds;
         if (seconds > MaxSeconds) check.Problem($"'expires_in' must be {MaxSeconds} seconds at most");
         check.Throw();
@@ -63,13 +60,13 @@ internal sealed class JoinTokens(MembershipView members, CertificateView? certif
             if (_open.Count >= MaxOpen) throw new OperationError(429, $"{MaxOpen} join tokens are open: use them, or wait until they expire");
             _open[HashOf(token.Secret)] = new Issued(clock, end.ToUnixTimeMilliseconds());
         }
-        return OperationAnswer.Json(JsonSerializer.SerializeToElement(new Dictionary<string, string?>
+        return JsonSerializer.SerializeToElement(new Dictionary<string, string?>
         {
             ["token"] = token.Text,
             ["url"] = own,
             ["authority_fingerprint"] = fingerprint,
             ["expires_at"] = end.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture),
-        }));
+        });
     }
 
     private async Task<string?> FingerprintAsync(CancellationToken cancellation) =>

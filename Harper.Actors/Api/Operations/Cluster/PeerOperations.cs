@@ -74,7 +74,7 @@ public sealed class PeerOperations : IPeerOperations, IPeerCallOperations
     private Task<ReadOnlyMemory<byte>>? AsHubAsync(NodeName caller, OperationFields fields, OperationCatalog catalog, CancellationToken cancellation) =>
         fields.Text("operation") switch
         {
-            RelayedCalls.Operation => Relay?.PassOnAsync(caller, fields, catalog, cancellation),
+            RelayedCalls.Operation => Relay?.PassOnAsync(caller, fields, relayed => catalog.Has(relayed) && catalog.Find(relayed).Forwardable, cancellation),
             TreeSettlement.Operation => Settlement?.AnswerAsync(caller, fields.Text("database"), cancellation),
             _ => null,
         };

@@ -4,7 +4,6 @@ using System.Globalization;
 using System.Text.Json;
 using Harper.Actors.Cluster;
 using Harper.Actors.Membership;
-using Harper.Actors.Operations;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
 using Harper.Core.Operations;
@@ -42,12 +41,13 @@ internal sealed class RelayedCalls(MembershipView view, PeerBoard board, PeerCal
 
     /// <summary>Answers <see cref="Operation"/> of a neighbour.</summary>
     /// <exception cref="PeerCallException">Its message is the answer.</exception>
-    public async Task<ReadOnlyMemory<byte>> PassOnAsync(NodeName caller, OperationFields fields, OperationCatalog catalog, CancellationToken cancellation)
+    public async Task<ReadOnlyMemory<byte>> PassOnAsync(
+        NodeName caller, OperationFields fields, Func<string, bool> isForwardable, CancellationToken cancellation)
     {
         var (plan, name, operation) = (view.Current.Plan, new NodeName(fields.Text(To) ?? "?"), fields.Text(Carried) ?? "");
         if (plan.Find(caller) is not { IsFar: false } from || plan.Find(name) is not { Url: { } url } to || view.Settings.IsLeaf || !Joins(from, to))
             throw new PeerCallException($"{NotDelivered}{view.Settings.Self} knows no way to that node");
-        if (!Passes(operation, fields, from, name, catalog))
+        if (!Passes(operation, fields, from, name, isForwardable))
             throw new PeerCallException($"Hubs do not pass this operation on from {caller}: run it on a neighbour of {name}");
 
         // The caller must still be listening when this node gives up.
@@ -71,14 +71,14 @@ internal sealed class RelayedCalls(MembershipView view, PeerBoard board, PeerCal
     /// </summary>
     private static bool Joins(PeerPlan from, PeerPlan to) => to.IsFar ? from.IsLeaf : (from.IsLeaf || to.IsLeaf) && !to.SendsFor(DatabaseName.System).IsNone;
 
-    private bool Passes(string operation, OperationFields fields, PeerPlan from, NodeName to, OperationCatalog catalog) => operation switch
+    private bool Passes(string operation, OperationFields fields, PeerPlan from, NodeName to, Func<string, bool> isForwardable) => operation switch
     {
         "remove_node_back" => NodeValidation.RemovedName(JsonSerializer.Deserialize<JsonElement>(Json(fields).Span)) == to,
 
         // Conflicts hold values, which the far node would give as far as they may flow to this one.
         "kept_conflicts" => view.Current.Plan.Peers.Values.Where(peer => peer.Peer == to || peer.Hubs.IsEmpty).SelectMany(peer => peer.Links.Keys)
             .All(database => from.SendsFor(database) == TableFilter.All),
-        _ => Passing.Contains(operation) || (catalog.Has(operation) && catalog.Find(operation).Forwardable),
+        _ => Passing.Contains(operation) || isForwardable(operation),
     };
 
     private async Task<JsonElement> ThroughHubAsync(PeerPlan far, OperationFields wrapped, TimeSpan deadline, CancellationToken cancellation)

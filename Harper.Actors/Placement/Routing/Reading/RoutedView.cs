@@ -61,7 +61,7 @@ internal sealed class RoutedView(SpreadView view, RoutedReader reader, SearchPla
             }
 
             return (records, (done += batch.Count) == keys.Count);
-        }, SpreadRelations.PageRecords);
+        }, SpreadView.PageRecords);
     }
 
     public long Count(bool exact)

@@ -126,7 +126,7 @@ internal static class ReceivingRequests
     {
         WasSent = true,
         Run = step.Asked.Run,
-        NextRun = new MessageRun(!step.Dialect.VersionsMessages, request.Entries),
+        NextRun = new MessageRun(!step.Dialect.VersionsMessages, [.. request.Entries.Select(entry => (entry.Name, entry.StartTime))]),
         Origins = [.. request.Entries.Select(entry => entry.Name)],
         Excluded = [.. request.ExcludedNodes],
         NarrowedAt = 0,

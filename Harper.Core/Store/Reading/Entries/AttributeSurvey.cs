@@ -91,7 +91,7 @@ internal sealed class AttributeSurvey(AttributeDefinition attribute)
         };
     }
 
-    public static bool IsSure(ReadOnlySpan<byte> text) => text.Length < SureTextBytes && ValueRanges.FirstEscaped(text) < 0;
+    public static bool IsSure(ReadOnlySpan<byte> text) => text.Length < SureTextBytes && OrderedText.FirstEscaped(text) < 0;
 
     /// <summary>The keys of the records that may have no single value; null: there are too many to keep.</summary>
     public RecordKey[]? OddKeys()
