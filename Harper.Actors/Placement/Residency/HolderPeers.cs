@@ -27,7 +27,7 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
     private static readonly TimeSpan PollPatience = TimeSpan.FromSeconds(5), StartPatience = TimeSpan.FromSeconds(10), Look = TimeSpan.FromMilliseconds(20);
 
     private readonly long _started = Stopwatch.GetTimestamp();
-    private readonly ConcurrentDictionary<NodeName, bool> _capable = new(), _original = new(), _routing = new();
+    private readonly ConcurrentDictionary<NodeName, bool> _capable = new(), _original = new(), _routing = new(), _draining = new();
     private readonly ConcurrentDictionary<NodeName, HolderLink<ReadOnlyMemory<byte>>> _links = new();
     private readonly ConcurrentDictionary<NodeName, HolderLink<ControlFrame.HolderResponse>> _passing = new();
     private readonly ConcurrentDictionary<(NodeName Peer, SpreadTable Table), Heard> _heard = new();
@@ -48,6 +48,7 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
         if (view.Current.Plan.Find(peer) is null) return;
         _original[peer] = name.Announcement is null;
         _routing[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.Routed) == true;
+        _draining[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.Drain) == true;
         _capable[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.Holders) == true;
         Interlocked.Increment(ref _meetings);
     }
@@ -59,6 +60,11 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
     public bool IsRouting(NodeName peer) => _routing.GetValueOrDefault(peer);
 
     public bool MayRoute(NodeName peer) => _routing.GetValueOrDefault(peer, true);
+
+    /// <summary>Whether the peer knows how a node drains; null: it has not been connected since this node started.</summary>
+    public bool? KnowsDraining(NodeName peer) => _draining.TryGetValue(peer, out var knows) ? knows : null;
+
+    public bool HandsOver(SpreadTable table) => view.Current.Records.Find(Self) is { IsDrained: true } && LeavingReplica.CanMove(table, this);
 
     public void Wake() => Woken();
 

@@ -17,6 +17,9 @@ internal interface IHolders
 
     Sharing SharingOf(SpreadTable table);
 
+    /// <inheritdoc cref="SpreadTable.IsHandedOver"/>
+    bool HandsOver(SpreadTable table) => false;
+
     /// <summary>False: the peer is known to be of a version that cannot route tables.</summary>
     bool MayRoute(NodeName peer) => true;
 

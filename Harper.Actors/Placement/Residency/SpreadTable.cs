@@ -48,6 +48,9 @@ internal sealed class SpreadTable(
     /// <inheritdoc cref="ResidencySettings.RouteToHolders"/>
     public bool Routes { get; init; }
 
+    /// <summary>This node leaves the cluster, and gives its share to the others.</summary>
+    public bool IsHandedOver => holders.HandsOver(this);
+
     public IHolders Holders => holders;
 
     public Placement Configured => configured;
@@ -87,7 +90,14 @@ internal sealed class SpreadTable(
         return isRouted ? Routed.StepAsync(cancellation) : Keeper.StepAsync(cancellation);
     }
 
-    public Sharing Share() => holders.SharingOf(this);
+    public Sharing Share()
+    {
+        var sharing = holders.SharingOf(this);
+        return !sharing.Map.Nodes.Any(Leaves) ? sharing
+            : sharing with { Map = new HolderMap([.. sharing.Map.Nodes.Select(node => Leaves(node) ? node with { TakesNoShare = true } : node)]) };
+
+        bool Leaves(HolderNode node) => node.Name == Self ? IsHandedOver : Routed.Reports.GetValueOrDefault(node.Name) is { IsLeaving: true };
+    }
 
     public HolderQuestion Question(HolderTopic topic) => new(topic, database.Name, Name);
 

@@ -11,7 +11,8 @@ internal sealed class RoutedStatus(RoutedTable routed, TableRouting routing)
     private readonly KeeperStatus _keeper = routed.Table.Status;
 
     /// <summary>Some records may have fewer copies than were asked for, because a node has lost its share or its place in the layout.</summary>
-    public bool IsRepairing => !routed.IsProven && routing.Relied.Any(earlier => earlier.Nodes.Any(node => !routing.Layout.Has(node.Name, node.Life)));
+    public bool IsRepairing => !routed.IsProven && routing.Relied.Any(earlier => earlier.Nodes.Any(node => !routing.Layout.Has(node.Name, node.Life)
+        && !_now.Members.Any(member => member.Name == node.Name && member is { TakesNoShare: true, State: HolderState.Present })));
 
     public bool IsMoving => !routed.IsProven || !routing.Filters || routing.Relied is not [_] || routed.IsBehind || _keeper.IsBehind || _keeper.Waiting > 0
         || routing.Layout.Rule.Json != routed.Table.Definition?.Residency?.Rule.Json || _now.Heard.Any(report => report.IsBehind)

@@ -129,6 +129,7 @@ internal sealed class RoutedSteering(RoutedTable routed)
         var members = MembersOf(sharing, definition?.Routing?.Layout);
         var own = Report(new RoutingReport(Table.Name, "")
         {
+            IsLeaving = Table.IsHandedOver,
             Refusal = RefusalOf(rule, sharing, status),
             Away = [.. members.Where(node => node.State != HolderState.Present).Select(node => node.Name).Order()],
         });

@@ -24,6 +24,11 @@ public sealed record HolderNode(NodeName Name, int? Shard, HolderState State, st
     /// <summary>The node answers, and exchanges the table with other nodes than this one does.</summary>
     internal bool Disagrees { get; init; }
 
+    /// <summary>The node answers and hands its rows over, but gets none, as when it leaves the cluster.</summary>
+    internal bool TakesNoShare { get; init; }
+
+    internal bool HasShare => State != HolderState.Lost && !TakesNoShare;
+
     internal ulong Hash { get; } = StableHash.Of(Name.Value);
 }
 
@@ -43,7 +48,7 @@ public sealed class HolderMap(ImmutableArray<HolderNode> nodes)
     public ImmutableArray<HolderNode> Nodes { get; } = nodes;
 
     /// <summary>The nodes that have a share.</summary>
-    public ImmutableArray<HolderNode> Counted { get; } = nodes.RemoveAll(node => node.State == HolderState.Lost);
+    public ImmutableArray<HolderNode> Counted { get; } = nodes.RemoveAll(node => !node.HasShare);
 
     private HolderState? StateOf(NodeName name)
     {
@@ -63,13 +68,13 @@ public sealed class HolderMap(ImmutableArray<HolderNode> nodes)
     public HolderChoice Choose(Placement placement, ulong seed)
     {
         if (placement.IsEverywhere) return new HolderChoice(Counted);
-        var named = placement.Shard is { } shard ? Nodes.Count(node => node.Shard == shard) : placement.Nodes.Length;
+        var named = placement.Shard is { } shard ? Nodes.Count(node => node.Shard == shard && !node.TakesNoShare) : placement.Nodes.Length;
         if (placement is { IsStrict: true, NamesNodes: true }) return ChooseInside(placement, seed, placement.Copies ?? Math.Max(named, 1));
         if (placement.Shard is not null && named == 0)
             return new HolderChoice(Counted, $"Shard {placement.Shard} is not defined, so its records stay on every node: give a node that 'replication.shard'");
 
         var wanted = placement.Copies ?? named;
-        var ranked = Rank(placement, seed).RemoveAll(node => node.State == HolderState.Lost);
+        var ranked = Rank(placement, seed).RemoveAll(node => !node.HasShare);
         if (wanted > ranked.Length)
             return new HolderChoice(ranked, $"{wanted} copies are asked for, but only {ranked.Length} can be held: add a node, or ask for fewer");
         var stranger = placement.Nodes.FirstOrDefault(name => StateOf(name) is null);
@@ -78,7 +83,7 @@ public sealed class HolderMap(ImmutableArray<HolderNode> nodes)
 
     private HolderChoice ChooseInside(Placement placement, ulong seed, int wanted)
     {
-        var inside = Rank(placement, seed).RemoveAll(node => node.State == HolderState.Lost || !placement.Admits(node.Name, node.Shard));
+        var inside = Rank(placement, seed).RemoveAll(node => !node.HasShare || !placement.Admits(node.Name, node.Shard));
         return inside.Length >= wanted ? new HolderChoice(inside[..wanted]) : new HolderChoice(inside, Border.TooFew(placement, wanted, inside.Length));
     }
 

@@ -14,10 +14,15 @@ internal static class LayoutChoice
         var routings = heard.Prepend(now.Own).Select(report => report.Routing).OfType<TableRouting>().ToList();
         var layouts = routings.Select(routing => routing.Layout).Distinct().ToList();
         List<LayoutNode> nodes = [], lost = [], leaving = [];
+
+        // When routing ends, each node takes its own rows for the whole table, so none may go without.
+        var mayGoWithout = !isEverywhere && now.Members.Any(member => !member.TakesNoShare && now.ReportOfPresent(member) is not null);
         foreach (var member in now.Members)
         {
-            // A peer that has yet to enter a routed table gets a new life when it does.
             var report = now.ReportOfPresent(member);
+            if (report is not null && member.TakesNoShare && mayGoWithout) continue;
+
+            // A peer that has yet to enter a routed table gets a new life when it does.
             if (report is not null && (report.Routing is not null || member.Name == now.Self || !routings.Exists(routing => routing.IsRouted)))
             {
                 nodes.Add(new LayoutNode(member.Name, member.Shard, report.Life));

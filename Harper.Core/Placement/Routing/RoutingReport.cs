@@ -32,6 +32,9 @@ internal sealed record RoutingReport(TableName Table, string Life)
     /// <summary>The node may lack changes to its share.</summary>
     public bool IsBehind { get; init; }
 
+    /// <summary>The node leaves the cluster, and asks for a layout without it.</summary>
+    public bool IsLeaving { get; init; }
+
     /// <summary>The version up to which all changes that the node has are on their holders.</summary>
     public double PlacedTo { get; init; }
 
@@ -54,6 +57,7 @@ internal sealed record RoutingReport(TableName Table, string Life)
             Routing = routing.IsEmpty ? null : TableRouting.Read(routing),
             Walked = (flags & 1) != 0,
             IsBehind = (flags & 2) != 0,
+            IsLeaving = (flags & 4) != 0,
             Away = RoutingBytes.ReadNames(ref from),
             Offer = RoutingBytes.ReadId(ref from),
             Refusal = from.Text() is { Length: > 0 } refusal ? refusal : null,
@@ -70,7 +74,7 @@ internal sealed record RoutingReport(TableName Table, string Life)
         to.Text(Table.Value);
         to.Text(Life);
         to.Counted(Routing is null ? [] : Routing.Write().Span);
-        to.Number((Walked ? 1 : 0) | (IsBehind ? 2 : 0));
+        to.Number((Walked ? 1 : 0) | (IsBehind ? 2 : 0) | (IsLeaving ? 4 : 0));
         RoutingBytes.Write(to, Away);
         RoutingBytes.WriteId(to, Offer);
         to.Text(Refusal ?? "");

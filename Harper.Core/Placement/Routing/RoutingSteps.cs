@@ -82,6 +82,15 @@ internal static class RoutingSteps
             .All(layout => !layout.Nodes.Any(node => leaving.Contains(node.Name)) || layout.IsCoveredBy(node => staying.Contains((node.Name, node.Life))));
     }
 
+    /// <summary>Whether this node may go: it has handed over every row, and no holder would still look for one here.</summary>
+    public static bool HasHandedOver(RoutingSituation now)
+    {
+        return now.Own is { Walked: true, Routing.Layout: var layout } && now.Heard.Prepend(now.Own).All(DoesWithout)
+            && layout.Nodes.All(node => now.Reports.GetValueOrDefault(node.Name) is { IsBehind: false } report && DoesWithout(report));
+
+        bool DoesWithout(RoutingReport report) => report.Routing is { Relied: [_, ..] relied } && relied.All(each => each.IndexOf(now.Self) < 0);
+    }
+
     private static bool IsGone(RoutingSituation now, LayoutNode node) =>
         now.Members.FirstOrDefault(member => member.Name == node.Name) is not { } member
             || (now.ReportOfPresent(member) is { } report && report.Life != node.Life);

@@ -13,7 +13,7 @@ public sealed record NodeRecord(NodeName Name, ImmutableArray<NodeField> Fields)
 {
     public const string Table = SystemTables.NodesName;
     public const string Key = SystemTables.NodesKey;
-    internal const string Leaving = "leaving";
+    internal const string Leaving = "leaving", Drained = "drained";
 
     public string? Url => Text("url");
 
@@ -45,6 +45,9 @@ public sealed record NodeRecord(NodeName Name, ImmutableArray<NodeField> Fields)
 
     /// <summary>The node drains, and is removed when it has handed everything over.</summary>
     internal bool IsLeaving => Find(Leaving) is { ValueKind: JsonValueKind.True };
+
+    /// <summary>The leaving node takes no more writes and its peers have those that it took, so its rows and its vote may go.</summary>
+    internal bool IsDrained => IsLeaving && Find(Drained) is { ValueKind: JsonValueKind.True };
 
     public string? Ca => Text("ca");
 

@@ -20,7 +20,11 @@ namespace Harper.Tests.Core.Replication;
 /// <param name="Rules">The table begins with one of these, and gets others on any node.</param>
 /// <param name="Settles">Minutes pass, and nodes forget tombstones and add counters up.</param>
 /// <param name="Counts">One counter gets so many additions that their origins sum them early.</param>
-internal sealed record RoutedTraits(string[] Rules, bool Settles = false, bool Loses = false, bool Counts = false);
+internal sealed record RoutedTraits(string[] Rules, bool Settles = false, bool Loses = false, bool Counts = false)
+{
+    /// <summary>Nodes drain, and go for good as soon as the rules let them.</summary>
+    public bool Drains { get; init; }
+}
 
 /// <summary>A cluster with a routed table in virtual time, from a seed. Engine, sessions, steering, keepers, writers and readers are the real ones.</summary>
 internal sealed class RoutedWorld : SimulatedNetwork
@@ -40,6 +44,7 @@ internal sealed class RoutedWorld : SimulatedNetwork
     private readonly List<Task> _watched = [];
     private NodeName? _gone;
     private bool _isHealed = true;
+    private SimulatedNode? _leaving;
 
     public RoutedWorld(int seed, RoutedTraits traits) : base(seed)
     {
@@ -56,7 +61,10 @@ internal sealed class RoutedWorld : SimulatedNetwork
     /// <summary>How many reads were answered, and how many rows the slow path has handed over.</summary>
     public (int Reads, long Handed) Done { get; private set; }
 
-    public override bool IsGone(NodeName name) => name == _gone;
+    /// <summary>The nodes whose peers have all their writes, and which hand their rows over or have left.</summary>
+    public HashSet<NodeName> Drained { get; } = [];
+
+    public override bool IsGone(NodeName name) => name == _gone || (Drained.Contains(name) && name != _leaving?.Self);
 
     public override void Logged(SimulatedNode node, ImmutableArray<LoggedTransaction> logged)
     {
@@ -102,6 +110,7 @@ internal sealed class RoutedWorld : SimulatedNetwork
         _isHealed = false;
         for (var i = 0; i < steps; i++) Happen();
         if (_traits.Loses) Lose();
+        if (_traits.Drains && Drained.Count == 0) _leaving ??= Any();
         _cut.Clear();
         _isHealed = true;
         ComeToRest();
@@ -125,8 +134,9 @@ internal sealed class RoutedWorld : SimulatedNetwork
             case 79 or 80 when Sessions.Count > 0: Sessions[Chance.Next(Sessions.Count)].Close("cut"); break;
             case 81 when node.Engine.ReadLog(0, int.MaxValue).Transactions is { Length: > 3 } log: node.Trim(log[Chance.Next(log.Length)].Position); break;
             case 82 when Chance.Next(2) == 0: node.Enqueue(new CommitRequest.Schema([NextRule()]), _ => { }); break;
-            case 83 when _nodes.Count < 5 && Chance.Next(2) == 0: Join(); break;
+            case 83 when _nodes.Count + Drained.Count < 5 && Chance.Next(2) == 0: Join(); break;
             case 84 or 85: Time += _traits.Settles ? 100_000 : 8_000; break;
+            case 86 or 87 or 88 when _traits.Drains && _nodes.Count > 2: _leaving ??= node; break;
             case > 85 when _traits.Settles: node.Enqueue(new CommitRequest.Settle(Everywhere()), _ => { }); break;
         }
     }
@@ -134,6 +144,7 @@ internal sealed class RoutedWorld : SimulatedNetwork
     private void Move()
     {
         Time += Chance.Next(5);
+        if (_leaving is { } leaving && Chance.Next(20) == 0) Drain(leaving);
         var (receiver, sender) = (Any(), Any());
         if (receiver.HasCommits && Chance.Next(2) == 0) receiver.CommitSome(Chance.Next(1, 5));
         if (Chance.Next(5) == 0) HolderOf(sender)?.Work(Chance);
@@ -192,12 +203,13 @@ internal sealed class RoutedWorld : SimulatedNetwork
 
     private void Write(SimulatedNode node, ImmutableArray<LocalWrite> writes)
     {
-        if (HolderOf(node) is { } holder) Watch(WriteAsync(holder));
+        if (node != _leaving && HolderOf(node) is { } holder) Watch(WriteAsync(holder));
 
         async Task WriteAsync(SimulatedHolder at)
         {
             var result = await new RoutedWrites((_, _) => at.Table)
-                .CommitAsync(node, new CommitRequest.Local(writes, "HDB_ADMIN"), tellsHolders: false, node.CommitAsync, default).ConfigureAwait(false);
+                .CommitAsync(node, new CommitRequest.Local(writes, "HDB_ADMIN"), tellsHolders: false, lent => CommitAsync(node, lent), default)
+                .ConfigureAwait(false);
             if (result is not CommitResult.Written written || _isHealed || at.Table.Definition is not { IsRouted: true }) return;
             foreach (var (write, isDone) in writes.Zip(written.Done))
                 Assert.True(isDone || write.Key.CompareTo(KeyCodec.FromNumber(FirstLasting)) < 0, $"{node.Self} skipped the update of {write.Key}");
@@ -239,9 +251,27 @@ internal sealed class RoutedWorld : SimulatedNetwork
 
     private void Join()
     {
-        _nodes.Add(new SimulatedNode(this, _nodes.Count, Chance.Next(-20, 20), sync: true));
+        _nodes.Add(new SimulatedNode(this, _nodes.Count + Drained.Count(IsGone), Chance.Next(-20, 20), sync: true));
         Known.Add(_nodes[^1]);
         Note($"{_nodes[^1].Self} joins");
+    }
+
+    /// <summary>The fence of a leaving node also stops the writes that were still borrowing rows.</summary>
+    private Task<CommitResult> CommitAsync(SimulatedNode node, CommitRequest request) =>
+        node == _leaving ? Task.FromResult<CommitResult>(new CommitResult.Rejected(CommitRejection.Stopping, "it drains")) : node.CommitAsync(request);
+
+    private void Drain(SimulatedNode node)
+    {
+        var written = node.Engine.Positions.Through.GetValueOrDefault(node.Self);
+        var reached = _nodes.FindAll(other => other != node && IsLinked(other, node));
+        if (node.HasCommits || reached.Count == 0 || reached.Exists(other => other.Engine.Positions.Through.GetValueOrDefault(node.Self) < written)) return;
+        if (Drained.Add(node.Self)) Note($"{node.Self} hands its rows over");
+        if (HolderOf(node)?.Table is not { Status.Waiting: 0 } table || !RoutingSteps.HasHandedOver(table.Routed.Steering.Look().Situation)) return;
+        Kill(node);
+        _nodes.Remove(node);
+        Known.Remove(node);
+        _leaving = null;
+        Note($"{node.Self} has left");
     }
 
     private void Lose()
@@ -293,6 +323,8 @@ internal sealed class RoutedWorld : SimulatedNetwork
     {
         if (_nodes.Find(node => HolderOf(node)?.Table.Routed is not { IsProven: true, IsBehind: false, Routing.Filters: true }) is { } busy)
             return $"{busy.Self} is not calm";
+        if (_leaving is not null) return $"{_leaving.Self} has not left";
+        if (_traits.Drains && _holders.Values.Any(holder => holder.Table.Routed.Routing!.Loss is not null)) return "a loss is reported";
         if (_holders.Values.DistinctBy(holder => holder.Table.Routed.Layout.Id).Count() > 1) return "the layouts differ";
         var layout = _holders[_nodes[0]].Table.Routed.Layout;
         foreach (var key in _ledger.Keys)

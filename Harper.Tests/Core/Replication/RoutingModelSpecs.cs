@@ -34,6 +34,9 @@ public sealed class RoutingModelSpecs
     public Task Two_copies_should_survive_a_node_that_is_gone_for_good() => CheckAsync(new([.. ByKey, .. ByValue], Loses: true));
 
     [Fact]
+    public Task A_node_that_drains_should_take_no_record_along_even_with_a_single_copy() => CheckAsync(new(Single) { Drains = true });
+
+    [Fact]
     public Task Settlement_should_revive_no_record_and_count_each_addition_once() => CheckAsync(new([.. ByKey, .. ByValue], Settles: true));
 
     [Fact]

@@ -35,6 +35,8 @@ internal sealed class SimulatedHolder : IHolders, IClock
 
     public bool IsPeer(NodeName node) => node != Self;
 
+    public bool HandsOver(SpreadTable table) => _world.Drained.Contains(Self);
+
     public Sharing SharingOf(SpreadTable table) => new(new HolderMap([.. _world.Known.Select(member => new HolderNode(
         member.Self, member.Index % 2, StateOf(member.Self), member == Node ? Table.Life : Table.Routed.Reports.GetValueOrDefault(member.Self)?.Life ?? ""))]));
 
