@@ -28,6 +28,7 @@ internal sealed class LogReader(SubscriptionSource source, SendPlan plan, Stream
     {
         Withheld = dialect.Withheld,
         Peer = dialect.Holder,
+        IsEdge = origin => source.Database.Engine.Positions.FilterOfEdge(origin) is not null,
         Rows = plan.Rows is not { } rows ? null : new RowSifting(rows, plan, source.Self, (table, key) =>
         {
             using var view = source.Database.OpenView();
@@ -137,7 +138,10 @@ internal sealed class LogReader(SubscriptionSource source, SendPlan plan, Stream
 
         // Read the positions after the entries, so that they show everything that the entries lack. If missing changes were copied here since, the floor has
         // risen, which the checks below find.
-        var floor = dialect.Floor(_database.Engine.Positions);
+        var positions = _database.Engine.Positions;
+        if (positions.TrimmedTo > Math.Max(After, plan.RowsAfter) && !_selection.Plan.ByPosition(positions).IsNone)
+            throw new LogGapException($"the log begins after {positions.TrimmedTo:R} now, it was read up to {After:R}", null);
+        var floor = dialect.Floor(positions);
         var selected = _selection.Select(stretch, catalog, floor, drained);
         var lost = selected.Gap ?? _selection.LostBelow(floor, dialect.OwnSentTo(After, selected.Passed));
         if (lost is not null) throw new LogGapException(lost, selected.OwnSeen);

@@ -55,6 +55,8 @@ internal static class EdgeResolution
     private static ReplicationPositions EndEdge(CommitGroup group, ReplicationPositions positions)
     {
         var self = group.State.Self;
+        if (positions.RowFilters.IsEmpty)
+            foreach (var table in group.State.Tables.Values) group.RemoveRange(Storage.Family.Index, GivenMarks.PrefixOf(table.Id));
         if (!positions.Through.ContainsKey(self) || PeerMarks.RecoversOwn(positions, self)) return positions;
         group.Head = group.NextVersion;
         return positions with { Through = positions.Through.SetItem(self, group.Head), Floor = positions.Floor.SetItem(self, group.Head) };
@@ -88,7 +90,7 @@ internal static class EdgeResolution
 
             while (end < changes.Length && changes[end] is { Leaves: false, Copied.Change: var next } && next.Key == change.Key && next.Table == change.Table)
                 end++;
-            var taken = Taken(group, filter, request.Via, [.. changes[first..end].Select(each => Adopted(group, request.Via, each.Copied))]);
+            var taken = Taken(group, filter, request.Via, [.. changes[first..end].Select(each => Adopted(group, request.Via, each.Copied))], isRow: true);
             taken.RemoveAll(copied => IsAddedUp(group, copied));
 
             // A hub logs all, because its peers hear of these rows by no copy.
@@ -96,6 +98,35 @@ internal static class EdgeResolution
         }
 
         return new CommitResult.Applied(changed > 0);
+    }
+
+    /// <summary>Comes after the last request of a group.</summary>
+    public static void Finish(CommitGroup group)
+    {
+        group.Bound(null);
+        if (group.Positions.RowFilters.Values.FirstOrDefault()?.Edge == group.State.Self) GivenMarks.Write(group);
+        else EdgeRefusals.Revise(group);
+        group.Keep();
+    }
+
+    /// <param name="isRow">The changes are those of a row of the edge, which it may have made and given away since this hub last heard of it.</param>
+    public static bool HubTakes(RowCondition condition, TableState table, Row? before, List<CopiedChange> changes, double time, bool isRow = false)
+    {
+        var (was, first) = (condition.StandingOf(before), changes[0]);
+        if (was == Standing.Foreign && ReplacesExpired(first, before!, time)) was = Standing.Unknown;
+        if (first.Change.Kind == ChangeKind.Message) return was != Standing.Foreign;
+
+        // What the edge wrote before it gave the row away may come after that, by a copy.
+        if (was == Standing.Foreign)
+            return condition.DecidedBy(before!) is var given && changes.TrueForAll(copied => copied.Stamp.Origin == given.Origin && copied.Stamp <= given)
+                && !ReferenceEquals(Merged(table, before, changes), before);
+        if (was == Standing.Own) return true;
+
+        // The edge has not heard of the delete. A copied row that loses against it would leave nothing in the log that tells the edge.
+        if (before is not null && changes.TrueForAll(copied => copied.Stamp < before.Base)) return false;
+
+        // A hub that has no row may only be behind another hub.
+        return condition.StandingOf(Merged(table, before, changes)) != Standing.Foreign || (isRow && first.Change.Kind == ChangeKind.Put);
     }
 
     /// <summary>Removes a row from the edge. That is no delete, so it leaves neither a tombstone nor an entry of the log.</summary>
@@ -113,47 +144,46 @@ internal static class EdgeResolution
         if (filter.Edge != group.State.Self || !group.State.Tables.TryGetValue(change.Table, out var table)) return false;
         if (!RowSifting.CanFilter(table.Definition) || group.Find(table, change.Key) is not { Current: { } current } row) return false;
 
-        // Another hub has given the row back since.
+        // Another hub has given the row back since. A write that this hub has refused must go all the same.
         var condition = filter.Down[change.Table];
-        if (condition.Matches(current) && condition.DecidedBy(current) is var decided && decided > stamp && decided.Origin != group.State.Self) return false;
+        var isBack = condition.Matches(current) && condition.DecidedBy(current) is var decided && decided > stamp && decided.Origin != group.State.Self;
+        if (isBack && !(stamp.Origin == group.State.Self && current.Has(stamp))) return false;
         Drop(group, row);
         return true;
     }
 
     /// <summary>Judges the changes of one row together, and returns all of them or none.</summary>
-    private static List<CopiedChange> Taken(CommitGroup group, RowFilter filter, NodeName via, List<CopiedChange> changes)
+    private static List<CopiedChange> Taken(CommitGroup group, RowFilter filter, NodeName via, List<CopiedChange> changes, bool isRow = false)
     {
         var (first, isEdge) = (changes[0].Change, filter.Edge == group.State.Self);
         if (TableChanges.FindOrMake(group, first.Table) is not { } table || !RowSifting.CanFilter(table.Definition)) return [];
         if (filter.ConditionOf(first.Table, isEdge) is not { } condition) return changes;
         var before = group.Find(table, first.Key).Current is { IsGoneHere: false } current ? current : null;
-        var was = condition.StandingOf(before);
-        if (!isEdge && was == Standing.Foreign && ReplacesExpired(changes[0], before!, group.Now)) was = Standing.Unknown;
-        if (first.Kind == ChangeKind.Message) return was == Standing.Own || (!isEdge && was == Standing.Unknown) ? changes : Refuse(changes);
-        var after = changes.Aggregate(before, (row, copied) => RowMerge.Apply(row, copied.Change, copied.Stamp, table.Expiry).Row);
-        var now = condition.StandingOf(after);
-        var staysHere = before is not null && (now == Standing.Unknown || now == was);
-        if (isEdge) return now == Standing.Own || !after!.HasValues || staysHere ? changes : [];
-
-        // The edge has not heard of the delete. A copied row that loses against it would leave nothing in the log that tells the edge.
-        if (was == Standing.Unknown && now == was && before is not null && changes.TrueForAll(copied => copied.Stamp < before.Base)) return Refuse(changes);
-
-        // A hub that has no row may only be behind another hub.
-        return was == Standing.Own || (was == Standing.Unknown && now != Standing.Foreign) ? changes : Refuse(changes);
-
-        List<CopiedChange> Refuse(List<CopiedChange> refused)
+        if (isEdge) return EdgeTakes(condition, table, before, changes) ? changes : [];
+        if (HubTakes(condition, table, before, changes, group.Now, isRow)) return changes;
+        foreach (var copied in changes.Where(copied => copied.Stamp.Origin == via))
         {
-            foreach (var copied in refused.Where(copied => !isEdge && copied.Stamp.Origin == via))
-            {
-                var isNews = copied.Change.Kind == ChangeKind.Message || RowMerge.Apply(before, copied.Change, copied.Stamp, table.Expiry).Changed;
-                if (isNews) QuarantineResolution.SetRefusedAside(group, copied, via, $"{via} may write only records of '{table.Name}' whose {condition}");
-                if (copied.Change.Kind == ChangeKind.Message) continue;
-                group.Log(copied.Stamp, RemoteResolution.Unordered, null, [TransactionChanges.Stub(copied.Change) with { Note = RowNote.Refusal }]);
-            }
-
-            return [];
+            // A copy to the edge passes over the stub below. Only the quarantine then tells it of a write that the vector does not have yet.
+            var isAhead = isRow && copied.Stamp.Version > group.Positions.Through.GetValueOrDefault(via) && before?.Has(copied.Stamp) != true;
+            var isMessage = copied.Change.Kind == ChangeKind.Message;
+            if (isMessage || isAhead || RowMerge.Apply(before, copied.Change, copied.Stamp, table.Expiry).Changed) EdgeRefusals.Add(group, filter, copied);
+            if (!isMessage) group.Log(copied.Stamp, RemoteResolution.Unordered, null, [TransactionChanges.Stub(copied.Change) with { Note = RowNote.Refusal }]);
         }
+
+        return [];
     }
+
+    private static bool EdgeTakes(RowCondition condition, TableState table, Row? before, List<CopiedChange> changes)
+    {
+        var was = condition.StandingOf(before);
+        if (changes[0].Change.Kind == ChangeKind.Message) return was == Standing.Own;
+        var after = Merged(table, before, changes);
+        var now = condition.StandingOf(after);
+        return now == Standing.Own || !after.HasValues || (before is not null && (now == Standing.Unknown || now == was));
+    }
+
+    private static Row Merged(TableState table, Row? before, List<CopiedChange> changes) =>
+        changes.Aggregate(before, (row, copied) => RowMerge.Apply(row, copied.Change, copied.Stamp, table.Expiry).Row)!;
 
     /// <summary>An expired row is nobody's. Only a put may take its key, because a patch would bring the other's values back.</summary>
     private static bool ReplacesExpired(in CopiedChange copied, Row row, double now) =>

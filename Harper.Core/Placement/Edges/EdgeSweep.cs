@@ -22,7 +22,7 @@ internal static class EdgeSweep
         var removed = 0L;
         foreach (var key in KeysOf(group, table, range, isAhead ? AheadAtOnce : int.MaxValue).Where(key => !listed.Contains(key)).ToList())
         {
-            if (group.Find(table, key) is not { Current: { HasValues: true } current } row || !IsKnown(group, request, sweep, key, current)) continue;
+            if (group.Find(table, key) is not { Current: { HasValues: true } current } row || !IsKnown(group, request, sweep, row)) continue;
             if (isAhead && request.Filter.Down[range.Table].Matches(current)) continue;
             EdgeResolution.Drop(group, row);
             removed++;
@@ -50,10 +50,12 @@ internal static class EdgeSweep
     }
 
     /// <summary>The hub's vector also passes over changes that the edge did not give, and those are nowhere else.</summary>
-    private static bool IsKnown(CommitGroup group, CommitRequest.FilteredRows request, RowSweep sweep, RecordKey key, Row row)
+    private static bool IsKnown(CommitGroup group, CommitRequest.FilteredRows request, RowSweep sweep, PendingRow pending)
     {
+        var (key, row) = (pending.Key, pending.Current!);
         var isGiven = sweep.IsGiven && request.Filter.ConditionOf(sweep.Range.Table, toEdge: false)?.Matches(row) != false;
-        var own = isGiven ? sweep.TakenUpTo : Math.Min(sweep.TakenUpTo, group.Positions.GivenWhole.Of(request.Via, sweep.Range.Table));
+        var givenTo = Math.Max(GivenMarks.Of(group.State.Store, pending.Table.Id, key), group.Positions.GivenWhole.Of(request.Via, sweep.Range.Table));
+        var own = isGiven ? sweep.TakenUpTo : Math.Min(sweep.TakenUpTo, givenTo);
         own = Math.Max(Math.Min(own, sweep.Vector.GetValueOrDefault(group.State.Self)), sweep.Receipts.GetValueOrDefault(key));
         return row.Stamps.All(stamp => stamp.Version <= (stamp.Origin == group.State.Self ? own : sweep.Vector.GetValueOrDefault(stamp.Origin)));
     }

@@ -12,13 +12,14 @@ using Harper.Core.Transactions;
 namespace Harper.Core.Edges;
 
 /// <summary>Leaves the rows out of one copy that are not the edge's, and says which keys each chunk stands for (rule 50).</summary>
-internal sealed class FilteredCopy(RowFilter filter, NodeName self)
+/// <param name="givesAway">An edge also gives the rows that it has given away, because no stream will bring their changes.</param>
+internal sealed class FilteredCopy(RowFilter filter, NodeName self, bool givesAway)
 {
     private readonly bool _toEdge = filter.Edge != self;
     private (TableName Table, RecordKey? Key)? _last;
     private List<(LoggedChange Stub, Stamp Stamp)> _receipts = [];
 
-    public ICopiedRows Over(ICopiedRows rows) => new Sifted(this, rows);
+    public ICopiedRows Over(ICopiedRows rows, IReadView view) => new Sifted(this, rows, view);
 
     /// <param name="place">Where the chunk began.</param>
     public CopyChunkRead Bounded(CopyChunkRead chunk, CopyPlace place)
@@ -44,16 +45,18 @@ internal sealed class FilteredCopy(RowFilter filter, NodeName self)
         where change.Kind != ChangeKind.Message && filter.Down.ContainsKey(change.Table) && copied.Allows(change.Table)
         let row = view.Catalog.Find(change.Table) is { } table ? view.ReadRow(table, change.Key) : null
         where row is not null
-        let decided = filter.Down[change.Table].DecidedBy(row)
-        select (RowSifting.StubOf(change.Table, change.Key), decided);
+        from stamp in new[] { filter.Down[change.Table].DecidedBy(row), transaction.Stamp }
+        select (RowSifting.StubOf(change.Table, change.Key), stamp);
 
-    /// <summary>The changes by which an edge has given rows away. No row of its copy shows them, although the copy's vector passes over them.</summary>
+    /// <summary>The changes by which an edge has given rows away, as far as no row of its copy shows them. The copy's vector passes over them.</summary>
     public IEnumerable<(LoggedChange Logged, Stamp Stamp)> GivenAway(IReadView view, LogStretch stretch, Membership.TableFilter copied) =>
         from entry in stretch.Transactions
         from logged in entry.Changes
         where logged is { IsApplied: true, Note.Kind: var kind } && kind.HasFlag(RowNoteKind.Given) && copied.Allows(logged.Change.Table)
         let table = view.Catalog.Find(logged.Change.Table)
-        where table is not null && filter.Up.GetValueOrDefault(table.Name)?.Matches(view.ReadRow(table, logged.Change.Key)) == false
+        where table is not null
+        let row = view.ReadRow(table, logged.Change.Key)
+        where filter.Up.GetValueOrDefault(table.Name)?.Matches(row) == false && GivenTo(view, table, logged.Change.Key, row) is null
         select (logged, entry.Stamp);
 
     /// <summary>A tombstone does not say whose its row was. An edge gives those of its own deletes, and learns of the hub's by what the copy lacks.</summary>
@@ -71,11 +74,22 @@ internal sealed class FilteredCopy(RowFilter filter, NodeName self)
         return key.Length;
     }
 
+    /// <summary>The last change that the edge gives of a row which is no longer its own; null: the copy brings nothing of the row.</summary>
+    private Stamp? GivenTo(IReadView view, TableDefinition table, RecordKey key, Row? row) => givesAway && row is { HasValues: true }
+        && new Stamp(GivenMarks.Of(view, table, key), self) is var given && given.Version > 0 && row.Has(given) ? given : null;
+
     private bool Limits(TableDefinition table) => filter.Limits(table.Name, _toEdge);
 
-    private sealed class Sifted(FilteredCopy copy, ICopiedRows rows) : ICopiedRows
+    private sealed class Sifted(FilteredCopy copy, ICopiedRows rows, IReadView view) : ICopiedRows
     {
-        public long Add(TableDefinition table, RecordKey key, Row row, ImmutableArray<CopiedChange>.Builder changes) =>
-            !copy.Limits(table) || copy.Passes(table, row) ? rows.Add(table, key, row, changes) : copy.AddReceipt(table, key, row);
+        public long Add(TableDefinition table, RecordKey key, Row row, ImmutableArray<CopiedChange>.Builder changes)
+        {
+            if (!copy.Limits(table) || copy.Passes(table, row)) return rows.Add(table, key, row, changes);
+            if (!RowSifting.CanFilter(table) || copy.GivenTo(view, table, key, row) is not { } given) return copy.AddReceipt(table, key, row);
+            var all = ImmutableArray.CreateBuilder<CopiedChange>();
+            var bytes = rows.Add(table, key, row, all);
+            changes.AddRange(all.Where(each => each.Stamp.Origin == given.Origin && each.Stamp <= given));
+            return bytes;
+        }
     }
 }

@@ -2,7 +2,6 @@ using System.Buffers;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Records;
-using Harper.Core.Wire;
 
 namespace Harper.Core.Edges;
 
@@ -27,22 +26,15 @@ internal sealed record RowRange(TableName Table, RecordKey? After, RecordKey? Up
         if (range.UpTo is { } upTo) to.Counted(upTo.Span);
     }
 
-    /// <exception cref="FrameError">The head is cut off.</exception>
+    /// <exception cref="InvalidDataException">The head is cut off.</exception>
     public static RowRange? Read(ReadOnlyMemory<byte> section, out ReadOnlyMemory<byte> entries)
     {
-        try
-        {
-            var from = new StoredReader(section);
-            var flags = from.Byte();
-            var range = (flags & IsRange) == 0 ? null
-                : new RowRange(new TableName(from.Text()), Key(ref from, flags & HasAfter), Key(ref from, flags & HasUpTo), (flags & IsEnd) != 0);
-            entries = from.Rest();
-            return range;
-        }
-        catch (InvalidDataException)
-        {
-            throw FrameError.Truncated("the head of filtered rows");
-        }
+        var from = new StoredReader(section);
+        var flags = from.Byte();
+        var range = (flags & IsRange) == 0 ? null
+            : new RowRange(new TableName(from.Text()), Key(ref from, flags & HasAfter), Key(ref from, flags & HasUpTo), (flags & IsEnd) != 0);
+        entries = from.Rest();
+        return range;
 
         static RecordKey? Key(ref StoredReader from, int flag) => flag == 0 ? null : new RecordKey(from.Counted().ToArray());
     }

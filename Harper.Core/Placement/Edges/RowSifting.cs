@@ -78,12 +78,11 @@ internal sealed class RowSifting(RowFilter filter, SendPlan plan, NodeName self,
         var (was, stays) = (condition.IsAmong(note.Before), condition.IsAmong(note.After));
 
         // A write of the edge was refused, or has met a row or a delete of which the edge knows nothing.
-        var isAstray = _toEdge && !was && entry.Stamp.Origin == filter.Edge
-            && (logged.IsStub || (!stays && read(table, change.Key) is { } met && met.Base != default));
-        if (isAstray) Replace(table, change.Key, condition, entry.Stamp);
+        var mayBeAstray = _toEdge && !was && !stays && entry.Stamp.Origin == filter.Edge;
+        if (mayBeAstray && IsAstray(logged, entry.Stamp, read(table, change.Key), condition)) Replace(table, change.Key, condition, entry.Stamp);
         if (!logged.IsTaken) return false;
         if (!was && !stays) return !_toEdge && note.Kind.HasFlag(RowNoteKind.Given);
-        if (!was) return note.Kind.HasFlag(RowNoteKind.Whole) || Enter(table, change.Key, condition);
+        if (!was) return note.Kind.HasFlag(RowNoteKind.Whole) || Enter(table, change.Key, condition, note.Kind.HasFlag(RowNoteKind.Given));
         var isMissed = _missed.Count > 0 && (stays ? _missed.Contains((table.Name, change.Key)) : _missed.Remove((table.Name, change.Key)));
         if (stays || !_toEdge) return !isMissed;
 
@@ -94,10 +93,17 @@ internal sealed class RowSifting(RowFilter filter, SendPlan plan, NodeName self,
         return isDelete;
     }
 
+    /// <summary>A row that is the edge's by now, with this change, must not be replaced: the edge would lose the writes that it has not sent yet.</summary>
+    private static bool IsAstray(in LoggedChange logged, Stamp stamp, Row? row, RowCondition condition) =>
+        condition.Matches(row) ? logged.IsStub && !row!.Has(stamp) && stamp > row.Base : logged.IsStub || (row is not null && row.Base != default);
+
     /// <summary>Returns false, because the row holds the change.</summary>
-    private bool Enter(TableDefinition table, RecordKey key, RowCondition condition)
+    /// <param name="isGiven">An edge has made the row its own, so its hub gets it even if it has been given away since.</param>
+    private bool Enter(TableDefinition table, RecordKey key, RowCondition condition, bool isGiven)
     {
-        if (read(table, key) is { } row && condition.Matches(row)) AddRow(table, key, row);
+        var row = read(table, key);
+        if (condition.Matches(row)) AddRow(table, key, row!);
+        else if (isGiven && row is not null) AddRow(table, key, row, upTo: condition.DecidedBy(row));
         else _missed.Add((table.Name, CopyWalk.Owned(key)));
         return false;
     }
@@ -107,15 +113,16 @@ internal sealed class RowSifting(RowFilter filter, SendPlan plan, NodeName self,
     {
         var row = read(table, key);
         Leave(table, key, condition, row, stamp);
+        if (row?.Has(stamp) == false) Add(StubOf(table.Name, key), stamp);
         if (condition.Matches(row)) AddRow(table, key, row!);
     }
 
     private void Leave(TableDefinition table, RecordKey key, RowCondition condition, Row? now, Stamp stamp) =>
         Add(StubOf(table.Name, key), now is null ? stamp : condition.DecidedBy(now));
 
-    private void AddRow(TableDefinition table, RecordKey key, Row row)
+    private void AddRow(TableDefinition table, RecordKey key, Row row, Stamp? upTo = null)
     {
-        foreach (var (change, stamp) in RowChanges.Of(table.Name, key, row))
+        foreach (var (change, stamp) in RowChanges.Of(table.Name, key, row).Where(each => !(each.Stamp > upTo)))
             Add(new LoggedChange(change, IsStub: false, BlobValue.Files(change.Value) is null ? HeldKind.None : HeldKind.WithBlobs), stamp);
     }
 

@@ -62,6 +62,9 @@ internal sealed class CommitGroup(DatabaseState state, CommitScratch scratch, do
     /// <summary>Tables whose definition differs from the stored one.</summary>
     public HashSet<TableState> ChangedTables { get; } = [];
 
+    /// <summary>The changes of edges that this group has refused; null: none.</summary>
+    public List<(Edges.RowFilter Filter, CopiedChange Copied)>? Refused { get; set; }
+
     public ShapeCache Shapes { get; } = scratch.Shapes;
 
     /// <summary>The version of the next local write: not before the wall clock, and above everything that this database has taken in (rules 8, 11).</summary>

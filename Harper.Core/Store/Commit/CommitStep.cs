@@ -28,6 +28,8 @@ internal sealed class CommitStep(IReadOnlyList<CommitRequest> requests, int coun
         {
             // The requests before this one are committed. This one comes next, alone.
         }
+
+        if (group.Refused is not null || !group.Positions.RowFilters.IsEmpty) Edges.EdgeResolution.Finish(group);
     }
 
     public void Sealed(CommitGroup group) => (_logged, _schemaChanged) = ([.. group.Logged], group.SchemaChanged);

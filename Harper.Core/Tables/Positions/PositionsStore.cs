@@ -23,6 +23,7 @@ internal static class PositionsStore
         if (before?.SetBackAt != after.SetBackAt) Put(batch, MetaKind.SetBack, key, value, to => to.Double(after.SetBackAt ?? 0));
         if (before?.Since != after.Since) Put(batch, MetaKind.Since, key, value, to => to.Double(after.Since ?? 0));
         if ((before?.SettledTo ?? 0) != after.SettledTo) Put(batch, MetaKind.SettledTo, key, value, to => to.Double(after.SettledTo));
+        if ((before?.TrimmedTo ?? 0) != after.TrimmedTo) Put(batch, MetaKind.TrimmedTo, key, value, to => to.Double(after.TrimmedTo));
         WriteEach(batch, MetaKind.Settled, before?.Settled, after.Settled, origins, static (to, settled) => to.Double(settled.Through).Double(settled.Cursor).Double(settled.Aged));
         WriteEach(batch, MetaKind.Through, before?.Through, after.Through, origins, static (to, position) => to.Double(position));
         WriteEach(batch, MetaKind.Floor, before?.Floor, after.Floor, origins, static (to, position) => to.Double(position));
@@ -55,6 +56,7 @@ internal static class PositionsStore
             MetaKind.SetBack => positions with { SetBackAt = parser.Double() is > 0 and var setBack ? setBack : null },
             MetaKind.Since => positions with { Since = parser.Double() is > 0 and var since ? since : null },
             MetaKind.SettledTo => positions with { SettledTo = parser.Double() },
+            MetaKind.TrimmedTo => positions with { TrimmedTo = parser.Double() },
             MetaKind.Settled => positions with { Settled = positions.Settled.SetItem(origins.Name(origin), new(parser.Double(), parser.Double(), parser.Double())) },
             MetaKind.Through => positions with { Through = positions.Through.SetItem(origins.Name(origin), parser.Double()) },
             MetaKind.Floor => positions with { Floor = positions.Floor.SetItem(origins.Name(origin), parser.Double()) },

@@ -162,6 +162,15 @@ public sealed record ReplicationPositions
     /// <summary>Hub → table → the version up to which this node gave all its changes, before a filter on rows limited that (rule 50).</summary>
     internal ImmutableDictionary<NodeName, ImmutableDictionary<TableName, double>> GivenWhole { get; init; } = OriginParts.None;
 
+    /// <summary>On a node with a filter on rows: the last position that has left the log. The floor tells only versions, which may be far older.</summary>
+    internal double TrimmedTo { get; init; }
+
+    /// <summary>The filters with the edges of this node.</summary>
+    internal IEnumerable<Edges.RowFilter> FiltersOfEdges => RowFilters.Where(each => each.Value.Edge == each.Key).Select(each => each.Value);
+
+    /// <summary>Null: the node is no edge of this one.</summary>
+    internal Edges.RowFilter? FilterOfEdge(NodeName node) => RowFilters.GetValueOrDefault(node) is { } filter && filter.Edge == node ? filter : null;
+
     /// <summary>The copy under way, or null.</summary>
     public CopyCursor? Copy { get; init; }
 

@@ -13,17 +13,20 @@ public sealed class EdgeModelSpecs
     [InlineData(2, true)]
     public void Edges_should_end_with_exactly_their_rows_and_never_hear_of_others(int hubsOfEdges, bool changesFilters)
     {
-        var count = int.TryParse(Environment.GetEnvironmentVariable("HARPER_SEEDS"), out var many) ? many : LongRun.Scale(3, 25);
-        var seeds = int.TryParse(Environment.GetEnvironmentVariable("HARPER_SEED"), out var only) ? [only] : Enumerable.Range(0, count).ToList();
-        var (rows, refused) = (0, 0L);
+        var count = int.TryParse(Environment.GetEnvironmentVariable("HARPER_SEEDS"), out var many) ? many : LongRun.Scale(6, 300);
+        var named = Environment.GetEnvironmentVariable("HARPER_SEED")?.Split(' ').Select(seed => int.Parse(seed, null));
+        var seeds = (named ?? Enumerable.Range(0, count)).ToList();
+        var (rows, refused, failures) = (0, 0L, new List<string>());
         foreach (var seed in seeds)
         {
+            if (ReplicationTrace.IsOn) Console.WriteLine($"seed {seed} with {hubsOfEdges} hubs, {changesFilters}");
             var world = new EdgeWorld(seed, hubsOfEdges);
             for (var round = 0; round < 2; round++)
             {
                 world.Run(new Random(seed).Next(50, 400), changesFilters);
-                var wrong = world.Differences(compares: hubsOfEdges > 1);
-                Assert.True(wrong is null, $"seed {seed}, round {round}: {wrong}");
+                var wrong = world.Differences();
+                if (wrong is not null) failures.Add($"seed {seed}, round {round}: {wrong}");
+                if (wrong is not null) break;
                 world.AssertNoEdgePassesForWhole();
                 world.SettleSome();
             }
@@ -31,6 +34,8 @@ public sealed class EdgeModelSpecs
             (rows, refused) = (rows + world.RowsOnEdges, refused + world.Refused);
         }
 
+        var heads = failures.Select(failure => string.Join(" | ", failure.Split('\n').Take(4)));
+        Assert.True(failures.Count == 0, $"{string.Join('\n', heads)}\n\n{failures.FirstOrDefault()}");
         Assert.True(seeds.Count == 1 || (rows > 0 && refused > 0), $"edges had {rows} rows, and hubs refused {refused} writes");
     }
 }

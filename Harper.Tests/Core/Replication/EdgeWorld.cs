@@ -7,7 +7,6 @@ using Harper.Core.Records;
 using Harper.Core.Schema;
 using Harper.Core.Sessions;
 using Harper.Core.Transactions;
-using Harper.Core.Verification;
 using Harper.Tests.Core.Convergence;
 using Xunit;
 
@@ -30,6 +29,9 @@ internal sealed class EdgeWorld : SimulatedNetwork
     private readonly List<SimulatedNode> _hubs, _nodes;
     private readonly Dictionary<SimulatedMember, RowFilter> _filters = [];
     private readonly Dictionary<(int, int), bool> _links = [];
+
+    /// <summary>The records that only their edge writes, as it last wrote them.</summary>
+    private readonly Dictionary<RecordKey, string> _undisputed = [];
     private int _written;
 
     public EdgeWorld(int seed, int hubsOfEdges) : base(seed)
@@ -76,22 +78,18 @@ internal sealed class EdgeWorld : SimulatedNetwork
                 case < 450: Trim(node); break;
                 case < 470 when Sessions.Count > 0: Sessions[Chance.Next(Sessions.Count)].Close("cut"); break;
                 case < 480 when changesFilters && _filters.ContainsKey(node): ChangeFilter(node); break;
+                case >= 900 when !changesFilters && _filters.ContainsKey(node): WriteUndisputed(node); break;
             }
         }
     }
 
     /// <summary>Mends all links and waits. Returns what is wrong then, or null.</summary>
-    /// <param name="compares">The hubs may need a comparison, because they judge the same write of an edge each by its own rows.</param>
-    public string? Differences(bool compares)
+    public string? Differences()
     {
         foreach (var link in _links.Keys.ToList()) _links[link] = true;
         if (!ComesToRest()) return $"the sessions do not come to rest\n{string.Join('\n', Sessions)}\n{LastNotes}";
-        for (var round = 0; compares && round < 2; round++)
-        {
-            foreach (var (to, from) in _hubs.Zip(Enumerable.Reverse(_hubs))) to.Enqueue(new CommitRequest.MergeRows(ChangesOf(from), from.Self), _ => { });
-            ComesToRest();
-        }
-
+        var atHub = RowsOf(_hubs[0], Table).Select(Text).ToList();
+        if (_undisputed.Values.FirstOrDefault(text => !atHub.Contains(text)) is { } lost) return $"the hubs lack what an edge wrote: {lost}\n{LastNotes}";
         foreach (var node in _nodes)
         {
             foreach (var table in (TableName[])[Table, Whole])
@@ -99,11 +97,7 @@ internal sealed class EdgeWorld : SimulatedNetwork
                 var condition = _filters.GetValueOrDefault(node)?.Down.GetValueOrDefault(table);
                 var all = RowsOf(_hubs[0], table);
                 var wanted = all.Where(row => condition?.Matches(row.Value) != false).Select(Text).ToList();
-
-                // An edge keeps a row that is not its own while the hub's row lacks its last write, because that write may be nowhere else.
-                var found = RowsOf(node, table)
-                    .Where(row => condition?.Matches(row.Value) != false || LastWrite(row.Value, node) <= LastWrite(all.GetValueOrDefault(row.Key), node))
-                    .Select(Text).ToList();
+                var found = RowsOf(node, table).Select(Text).ToList();
                 var (lacks, extra) = (string.Join('\n', wanted.Except(found)), string.Join('\n', found.Except(wanted)));
                 if (lacks + extra != "") return $"{node.Self} lacks in {table}\n{lacks}\nand has\n{extra}\n{condition}\n{LastNotes}";
             }
@@ -132,9 +126,6 @@ internal sealed class EdgeWorld : SimulatedNetwork
         return new RowFilter(edge.Self, condition, condition);
     }
 
-    private static double LastWrite(Row? row, SimulatedNode node) => row is null ? 0
-        : RowChanges.Of(Table, default, row).Where(change => change.Stamp.Origin == node.Self).Select(change => change.Stamp.Version).DefaultIfEmpty().Max();
-
     private static string Text(KeyValuePair<RecordKey, Row> row)
     {
         var visible = Counter.Visible(row.Value);
@@ -155,12 +146,6 @@ internal sealed class EdgeWorld : SimulatedNetwork
         }
 
         return rows;
-    }
-
-    private static ImmutableArray<CopiedChange> ChangesOf(SimulatedNode node)
-    {
-        using var view = node.OpenView();
-        return RowExchangeCodec.Read(Table, RowExchangeCodec.Write(view, view.Catalog.Find(Table)!, null, null, int.MaxValue));
     }
 
     private bool ComesToRest()
@@ -214,6 +199,29 @@ internal sealed class EdgeWorld : SimulatedNetwork
         node.CommitSome(int.MaxValue);
     }
 
+    /// <summary>Makes a record, patches it, or gives it away. A draft stays on the edge until a patch makes it the edge's own.</summary>
+    private void WriteUndisputed(SimulatedNode edge)
+    {
+        if (edge.Engine.Catalog.Tables.Count < 2) return;
+        edge.CommitSome(int.MaxValue);
+        var (own, store) = (_filters[edge].Up[Table], edge.Index - 2);
+        var open = RowsOf(edge, Table).Where(row => _undisputed.ContainsKey(row.Key) && own.Matches(row.Value)).ToList();
+        var key = open is [var first, ..] ? first.Key : KeyCodec.FromNumber(_written++);
+        var isDraft = open.Count == 0 && Chance.Next(3) == 0;
+        if (isDraft) Set(WriteMode.Put, "draft", 1);
+        if (open.Count == 0) Set(isDraft ? WriteMode.Update : WriteMode.Put, "store", store);
+        else if (Chance.Next(2) == 0) Set(WriteMode.Update, $"a{Chance.Next(3)}", Chance.Next(30));
+        else Set(Chance.Next(3) == 0 ? WriteMode.Put : WriteMode.Update, "store", Stores);
+        _undisputed[key] = Text(new(key, RowsOf(edge, Table)[key]));
+
+        void Set(WriteMode mode, string name, int value)
+        {
+            var write = new LocalWrite(Table, key, mode, Support.Records.Record((name, (byte[])[(byte)value])));
+            edge.Enqueue(new CommitRequest.Local([write], "HDB_ADMIN"), _ => { });
+            edge.CommitSome(int.MaxValue);
+        }
+    }
+
     private void Toggle()
     {
         var link = _links.Keys.ElementAt(Chance.Next(_links.Count));
@@ -229,13 +237,10 @@ internal sealed class EdgeWorld : SimulatedNetwork
         node.Kill(0);
     }
 
-    /// <summary>An edge gives a row away only by its log, so it keeps the log until its hubs have read it, as it does for a week.</summary>
     private void Trim(SimulatedNode node)
     {
-        var upTo = !_filters.ContainsKey(node) ? double.MaxValue
-            : _hubs.Where(hub => _links.ContainsKey((hub.Index, node.Index))).Min(hub => node.Engine.Positions.Confirmed.GetValueOrDefault(hub.Self));
         var log = node.Engine.ReadLog(0, int.MaxValue).Transactions;
-        if (log.Length > 3) node.Trim(Math.Min(upTo, log[Chance.Next(log.Length - 1)].Position));
+        if (log.Length > 3) node.Trim(log[Chance.Next(log.Length - 1)].Position);
     }
 
     private void ChangeFilter(SimulatedNode edge)

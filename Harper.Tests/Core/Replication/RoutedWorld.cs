@@ -20,7 +20,8 @@ namespace Harper.Tests.Core.Replication;
 /// <param name="Rules">The table begins with one of these, and gets others on any node.</param>
 /// <param name="Settles">Minutes pass, and nodes forget tombstones and add counters up.</param>
 /// <param name="Counts">One counter gets so many additions that their origins sum them early.</param>
-internal sealed record RoutedTraits(string[] Rules, bool Settles = false, bool Loses = false, bool Counts = false)
+/// <param name="Syncs">False: only the first node syncs, and it takes all writes. The others lose power when they are killed.</param>
+internal sealed record RoutedTraits(string[] Rules, bool Settles = false, bool Loses = false, bool Counts = false, bool Syncs = true)
 {
     /// <summary>Nodes drain, and go for good as soon as the rules let them.</summary>
     public bool Drains { get; init; }
@@ -203,6 +204,7 @@ internal sealed class RoutedWorld : SimulatedNetwork
 
     private void Write(SimulatedNode node, ImmutableArray<LocalWrite> writes)
     {
+        if (!_traits.Syncs) node = _nodes[0];
         if (node != _leaving && HolderOf(node) is { } holder) Watch(WriteAsync(holder));
 
         async Task WriteAsync(SimulatedHolder at)
@@ -251,7 +253,7 @@ internal sealed class RoutedWorld : SimulatedNetwork
 
     private void Join()
     {
-        _nodes.Add(new SimulatedNode(this, _nodes.Count + Drained.Count(IsGone), Chance.Next(-20, 20), sync: true));
+        _nodes.Add(new SimulatedNode(this, _nodes.Count + Drained.Count(IsGone), Chance.Next(-20, 20), sync: _traits.Syncs || _nodes.Count == 0));
         Known.Add(_nodes[^1]);
         Note($"{_nodes[^1].Self} joins");
     }

@@ -45,6 +45,9 @@ public sealed class RoutingModelSpecs
     [Fact]
     public Task Early_sums_of_a_hot_counter_should_count_each_addition_once() => CheckAsync(new([.. ByKey, .. Single], Settles: true, Counts: true));
 
+    [Fact]
+    public Task A_synced_write_should_survive_holders_that_do_not_sync_and_lose_power() => CheckAsync(new([.. ByKey, .. Single], Syncs: false));
+
     /// <summary>Runs without a synchronization context, so that all code goes on in the very step that answers it.</summary>
     private static Task CheckAsync(RoutedTraits traits) => Task.Run(() =>
     {

@@ -34,6 +34,8 @@ public sealed record ReceivingConnection(
 
     internal Core.Edges.RowFilter? Rows { get; init; }
 
+    internal bool IsFromLeaf { get; init; }
+
     /// <summary>Makes the connection that the plan wants. There is never a start time for <c>system</c> (R-SYN-07).</summary>
     public static ReceivingConnection Of(PeerPlan plan, DatabaseLink link, IDatabaseHandle database, int number, IPeerSocket socket)
     {
@@ -41,6 +43,7 @@ public sealed record ReceivingConnection(
         return new ReceivingConnection(plan.Peer, database, link.SessionReceives, isData ? plan.StartTime : null, number, socket)
         {
             Rows = link.Rows?.Filter,
+            IsFromLeaf = plan.IsLeaf,
             FirstStartTime = isData ? plan.FirstStartTime : null,
         };
     }
@@ -87,7 +90,7 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
                 settings.NameDeadline.TotalMilliseconds, settings.ProgressDeadline.TotalMilliseconds,
                 settings.ProgressDeadlineOfOriginals.TotalMilliseconds, settings.SilentCopy.TotalMilliseconds, Copy: settings.CopyTimeout.TotalMilliseconds, Blobs: settings.BlobTimeout.TotalMilliseconds))
         {
-            FirstStartTime = connection.FirstStartTime, Before = connection.Before, Rows = connection.Rows,
+            FirstStartTime = connection.FirstStartTime, Before = connection.Before, Rows = connection.Rows, IsFromLeaf = connection.IsFromLeaf,
         });
         Receive<ReaderProtocol.DataArrived>(data =>
         {

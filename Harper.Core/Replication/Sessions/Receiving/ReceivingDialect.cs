@@ -64,6 +64,9 @@ internal abstract class ReceivingDialect
     /// <summary>Called for what looks like the answer to a request for the log. False: the stream does not begin with it.</summary>
     public virtual bool TakesAnswer(ReceivingSteps step) => true;
 
+    /// <summary>The origins whose changes should not come from this peer.</summary>
+    public virtual ImmutableHashSet<Identity.NodeName> Unwanted(ReceivingSteps step) => step.Relay.Unwanted;
+
     /// <summary>Other nodes than before send directly, while the session streams.</summary>
     public virtual void OnDirect(ReceivingSteps step) => ReceivingRequests.FollowExcluded(step);
 

@@ -77,7 +77,7 @@ internal static class ReceivingRequests
     /// <summary>Asks again when other nodes than before send directly.</summary>
     public static void FollowExcluded(ReceivingSteps step)
     {
-        if (!Excluded(step.Context.Self, step.Context.Peer, step.Relay.Unwanted).SetEquals(step.Asked.Excluded)) Send(step, copy: false);
+        if (!Excluded(step.Context.Self, step.Context.Peer, step.Dialect.Unwanted(step)).SetEquals(step.Asked.Excluded)) Send(step, copy: false);
     }
 
     /// <summary>
@@ -86,7 +86,7 @@ internal static class ReceivingRequests
     /// <returns>False: a node is wanted again, which takes a new request.</returns>
     public static bool ExcludesMore(ReceivingSteps step)
     {
-        var (told, wanted) = (step.Asked.Excluded, Excluded(step.Context.Self, step.Context.Peer, step.Relay.Unwanted));
+        var (told, wanted) = (step.Asked.Excluded, Excluded(step.Context.Self, step.Context.Peer, step.Dialect.Unwanted(step)));
         ImmutableArray<NodeName> come = [.. wanted.Where(node => !told.Contains(node)).Order()];
         if (told.Count + come.Length != wanted.Count) return false;
         if (come.IsEmpty) return true;

@@ -44,6 +44,9 @@ public sealed class LogSelection(SendPlan plan, NodeName self)
     /// <summary>Null: whole tables pass.</summary>
     internal Edges.RowSifting? Rows { get; init; }
 
+    /// <summary>Tells the edges of this node, of whose changes the peer may have got fewer from another hub (rule 51); null: there are none.</summary>
+    internal Predicate<NodeName>? IsEdge { get; init; }
+
     /// <summary>Leaves these origins out too, from the next stretch on. An origin that was left out once never comes back, since its chain has a gap.</summary>
     internal void Narrow(ImmutableHashSet<NodeName> excluded)
     {
@@ -149,6 +152,8 @@ public sealed class LogSelection(SendPlan plan, NodeName self)
     {
         var origin = Plan.AskedAs(entry.Stamp.Origin);
         var start = Plan.Starts.GetValueOrDefault(origin);
+        if (entry.Stamp.Version <= start && Plan is { ByVersion: true, Rows: null } && entry.Position > Plan.RowsAfter && IsEdge?.Invoke(origin) == true)
+            return true;
 
         // A transaction that came without order promises nothing by its version. But a peer that has passed it by position too may have settled it since.
         if (Plan.ByVersion) return entry.Stamp.Version > start || (double.IsNaN(entry.Previous) && entry.Position > Plan.Passed);

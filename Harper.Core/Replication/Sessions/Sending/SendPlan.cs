@@ -41,11 +41,19 @@ public sealed record SendPlan(
     /// <summary>With a filter on rows: the version up to which the peer had this node's changes before any copy.</summary>
     internal double OwnStart { get; init; }
 
-    /// <summary>Up to this position an edge has its rows already, by what it has confirmed or by the copy before this stream.</summary>
+    /// <summary>Up to this position the peer has the rows of filtered tables, by what it has confirmed or by the copy before this stream.</summary>
     internal double RowsAfter { get; init; }
 
     public bool Wants(NodeName origin) =>
         !Excluded.Contains(origin) && (OnlyOrigin is null || OnlyOrigin == origin) && (!OnlyStarts || Starts.ContainsKey(AskedAs(origin)));
+
+    /// <summary>
+    /// The tables that the peer follows by position, because no vector tells what this hub has of them: an edge its rows, and any other node what this hub
+    /// has taken from edges (rules 49, 51).
+    /// </summary>
+    internal TableFilter ByPosition(ReplicationPositions positions) => !ByVersion || OnlyOrigin is not null ? TableFilter.None
+        : (Rows?.Limited(toEdge: true) ?? TableFilter.Only(positions.FiltersOfEdges.Where(rows => Wants(rows.Edge)).SelectMany(rows => rows.Tables).Distinct()))
+            .And(Filter);
 
     /// <summary>The name under which a request asks for the changes of an origin.</summary>
     internal NodeName AskedAs(NodeName origin) => Carrier is { } carrier && AgreedOrigin.Is(origin) ? carrier : origin;

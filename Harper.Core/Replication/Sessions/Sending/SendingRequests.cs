@@ -92,7 +92,7 @@ internal static class SendingRequests
         // Messages that the stream had made may be lost, and with them a map of origins.
         step.Add(new SendingEffect.SendOriginMap(step.Asked.Origins, plan.Filter));
         var confirmed = step.Confirmations.Position;
-        if (plan.Rows is not null) plan = plan with { RowsAfter = Math.Max(plan.RowsAfter, confirmed ?? 0) };
+        plan = plan with { RowsAfter = Math.Max(plan.RowsAfter, confirmed ?? 0) };
         step.Add(new SendingEffect.Stream(isMore || confirmed <= step.Asked.IncludedAt ? plan : plan with { After = Math.Max(plan.After, confirmed ?? 0) }));
     }
 

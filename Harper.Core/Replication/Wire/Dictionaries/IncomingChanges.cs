@@ -121,7 +121,7 @@ public sealed class IncomingChanges(FrameLimits limits, ShapeCache? shapes = nul
 
             if (section.Kind == SectionKind.FilteredRows)
             {
-                var range = Edges.RowRange.Read(section.Entries, out var filtered);
+                var range = RangeOf(section.Entries, out var filtered);
                 var rows = ImmutableArray.CreateBuilder<ReceivedChange>();
                 for (var each = new EntryEnumerator(filtered); each.MoveNext();) rows.Add(decoder.Decode(each.Record));
                 _read.Add(new ReceivedTransaction(default, null, null, null, false, rows.DrainToImmutable()) { IsFiltered = true, Range = range });
@@ -160,5 +160,17 @@ public sealed class IncomingChanges(FrameLimits limits, ShapeCache? shapes = nul
         return new ReceivedTransaction(
             new Stamp(section.Version, _dictionary.Origin(section.OriginId)), _user.Read(section.User.Span), section.Previous, isPiece ? null : section.Position, false,
             changes.DrainToImmutable()) { IsPiece = isPiece };
+    }
+
+    private static Edges.RowRange? RangeOf(ReadOnlyMemory<byte> section, out ReadOnlyMemory<byte> entries)
+    {
+        try
+        {
+            return Edges.RowRange.Read(section, out entries);
+        }
+        catch (InvalidDataException)
+        {
+            throw FrameError.Truncated("the head of filtered rows");
+        }
     }
 }

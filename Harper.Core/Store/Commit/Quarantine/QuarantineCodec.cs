@@ -30,6 +30,9 @@ internal static class QuarantineCodec
         if (copiedRow is { } row) to.Bytes(row.Span);
     }
 
+    /// <summary>The key of the row in a key of the quarantine; empty: the entry is a whole transaction.</summary>
+    public static RecordKey RowOf(ReadOnlySpan<byte> key) => new(key[(sizeof(double) + sizeof(uint))..].ToArray());
+
     public static void Write(ByteBuilder to, StoredQuarantine stored)
     {
         var entry = stored.Entry;

@@ -103,7 +103,7 @@ internal static class MaintenanceResolution
         if (end is null) return new CommitResult.Maintained(0);
         group.Batch.DeleteRange(Family.Log, start, StoreKeys.After(end));
         group.State.LogBytes -= bytes;
-        group.Positions = group.Positions with { Floor = floor };
+        group.Positions = group.Positions with { Floor = floor, TrimmedTo = group.Positions.RowFilters.IsEmpty ? 0 : StoreKeys.PositionOf(end) };
         return new CommitResult.Maintained(trimmed);
     }
 

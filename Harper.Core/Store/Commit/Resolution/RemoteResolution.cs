@@ -176,7 +176,7 @@ internal static class RemoteResolution
     private static CommitResult.Applied Known(CommitGroup group, CommitRequest.Remote request)
     {
         MoveCursor(group, request.Via, request.IssuerPosition);
-        return new CommitResult.Applied(false);
+        return new CommitResult.Applied(Edges.EdgeRefusals.TakeFromPeer(group, request));
     }
 
     /// <summary>Keeps a transaction until its time. The share of a routed table stays with its sender if the quarantine would have to drop it.</summary>

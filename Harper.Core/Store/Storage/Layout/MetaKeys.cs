@@ -35,6 +35,7 @@ internal enum MetaKind : byte
     Settled,
     RowFilter = 40,
     GivenWhole,
+    TrimmedTo,
 }
 
 /// <summary>Keys of the meta family, and the checksum around its values.</summary>

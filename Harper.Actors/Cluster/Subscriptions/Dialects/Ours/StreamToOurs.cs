@@ -19,7 +19,7 @@ internal sealed class StreamToOurs(SubscriptionSource source, SubscriptionWork w
 {
     private readonly IDatabaseHandle _database = source.Database;
     private readonly OutgoingChanges _changes = source.Changes;
-    private readonly FilteredCopy? _filtered = work.Plan.Rows is { } rows ? new FilteredCopy(rows, source.Self) : null;
+    private readonly FilteredCopy? _filtered = work.Plan.Rows is { } rows ? new FilteredCopy(rows, source.Self, GivenAfter(work) is not null) : null;
 
     /// <summary>After which key the quarantine is read on; null once all of it was sent.</summary>
     private ReadOnlyMemory<byte>? _held = ReadOnlyMemory<byte>.Empty;
@@ -28,7 +28,7 @@ internal sealed class StreamToOurs(SubscriptionSource source, SubscriptionWork w
     private DatabaseCatalog _written = source.Database.Engine.Catalog;
 
     /// <summary>After which position an edge looks for rows that it has given away; null: it need not, or has done so.</summary>
-    private double? _givenAfter = work is { Plan.OnlyOrigin: not null, Copy.Only: null } ? work.Plan.OwnStart : null;
+    private double? _givenAfter = GivenAfter(work);
 
     public override bool SendsContentsFirst => true;
 
@@ -74,7 +74,7 @@ internal sealed class StreamToOurs(SubscriptionSource source, SubscriptionWork w
     public override CopyChunkRead ChunkOf(IReadView view, CopyPlace place, CopyPlan plan)
     {
         var (form, tables, settings) = (new RowsForOurs(view), RoutedShare.Copied(plan.Filter, view.Catalog), Source.Settings);
-        var chunk = CopyWalk.Next(view, place, tables, _filtered?.Over(form) ?? form, settings.CopyChunkRows, settings.CopyChunkBytes, plan.Since);
+        var chunk = CopyWalk.Next(view, place, tables, _filtered?.Over(form, view) ?? form, settings.CopyChunkRows, settings.CopyChunkBytes, plan.Since);
         return _filtered?.Bounded(chunk, place) ?? chunk;
     }
 
@@ -125,6 +125,8 @@ internal sealed class StreamToOurs(SubscriptionSource source, SubscriptionWork w
         var tables = SchemaAnnouncement.Of(catalog, Work.Plan.Filter, withOptions: true).RemoveAll(table => !grown.Exists(each => each.Name == table.Table));
         if (!tables.IsEmpty) Output.Add(new ControlFrame.DbSchema(tables, _database.Name));
     }
+
+    private static double? GivenAfter(SubscriptionWork work) => work is { Plan.OnlyOrigin: not null, Copy.Only: null } ? work.Plan.OwnStart : null;
 
     private bool ReadGivenAway(IReadView view, CopyPlan plan, double after)
     {

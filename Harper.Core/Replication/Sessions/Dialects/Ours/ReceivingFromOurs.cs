@@ -1,4 +1,6 @@
+using System.Collections.Immutable;
 using Harper.Core.Commit;
+using Harper.Core.Identity;
 using Harper.Core.Positions;
 using Harper.Core.Wire;
 using Harper.Core.Wire.Control;
@@ -48,9 +50,14 @@ internal sealed class ReceivingFromOurs : ReceivingDialect
             ? OurRequests.OnlyAdded(context.Self, context.Peer, theirs, positions, context.Filter, wish.WidenedFrom) : null;
         var since = mayTakeLess ? resumed?.Since ?? OurRequests.CopySince(context, positions) : null;
         var stated = LocalTables.Stated(step.Moment.Catalog, context.Filter);
-        var request = OurRequests.Of(context.Self, context.Peer, positions, stated, step.Relay.Unwanted, resumed, copy, since, only, step.Copying.Number + 1);
+        var request = OurRequests.Of(context.Self, context.Peer, positions, stated, Unwanted(step), resumed, copy, since, only, step.Copying.Number + 1);
         return new PlannedRequest(request, resumed, since);
     }
+
+    /// <summary>The peer may be another hub of this node's edges, and have taken a change that was refused here (rule 51).</summary>
+    public override ImmutableHashSet<NodeName> Unwanted(ReceivingSteps step) =>
+        step.Moment.Positions.RowFilters.IsEmpty || step.Context is not { Rows: null, IsFromLeaf: false } ? step.Relay.Unwanted
+        : step.Relay.Direct.Except(step.Moment.Positions.FiltersOfEdges.Select(rows => rows.Edge)).Union(step.Relay.Distrusted);
 
     public override void OnDirect(ReceivingSteps step)
     {
@@ -93,6 +100,8 @@ internal sealed class ReceivingFromOurs : ReceivingDialect
             return;
         }
 
+        if (!step.Moment.Positions.RowFilters.IsEmpty && IsNarrowerWay(step, transaction.Stamp.Origin))
+            transaction = transaction with { Previous = RemoteResolution.Unordered };
         var intake = ReceivingData.Examine(step, transaction);
         var files = intake.HasBlobs || intake.Problem is not null ? ReceivingData.FilesOf(transaction) : [];
         ReceivingData.Commit(step, transaction, intake, files.IsEmpty ? null : files, position, cursor: null, bytes);
@@ -122,6 +131,11 @@ internal sealed class ReceivingFromOurs : ReceivingDialect
     public override bool Rests(ReceivingState state, double now) => AwaitsDatabase(state) || (state.IsFlowing && CoveredOrigins.Rests(state, now));
 
     public override double ProgressDeadline(SessionDeadlines deadlines) => deadlines.Progress;
+
+    /// <summary>The vector must not follow a peer that overtakes an edge with fewer of its tables, or the others would have to be copied.</summary>
+    private static bool IsNarrowerWay(ReceivingSteps step, NodeName origin) => step.Relay.Direct.Contains(origin)
+        && step.Moment.Positions.FilterOfEdge(origin) is not null
+        && step.State.Passing.Under(origin)?.Includes(step.Moment.Positions.CoveredOf(origin)) == false;
 
     /// <summary>Checks the peer's incarnation, and whether it has more writes of this node than are here (rules 16, 17).</summary>
     private static void Compare(ReceivingSteps step, PeerAnnouncement theirs)

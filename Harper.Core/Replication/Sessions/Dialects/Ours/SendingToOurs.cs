@@ -55,17 +55,16 @@ internal sealed class SendingToOurs : SendingDialect
         var plan = new SendPlan(0, starts, ByVersion: true, OnlyStarts: false, SendingRequests.Excluded(request), Ends: [], filter);
         var since = resume?.Since ?? 0;
         var confirmed = positions.Confirmed.GetValueOrDefault(peer, positions.Head);
-        if (context.Rows is { } rows)
-        {
-            plan = plan with { Rows = rows, RowsAfter = positions.Head };
-            if (rows.Edge == self) plan = plan with { OnlyOrigin = self, OwnStart = starts.GetValueOrDefault(self) };
+        plan = plan with { Rows = context.Rows, RowsAfter = positions.Head };
 
-            // An edge follows this log by position. It misses what was trimmed, and what lies before a copy that it confirms (rule 49).
-            if (rows.Edge != self) confirmed = positions.Confirmed.GetValueOrDefault(peer);
-            var misses = added is not null || resume is not null || positions.Floor.Values.Any(floor => Math.Min(floor, positions.Head) > confirmed);
-            if (rows.Edge != self && misses && rows.Limited(toEdge: true).And(filter) is { IsNone: false } limited)
-                added = limited.Or(added ?? TableFilter.None);
-        }
+        // The vector of a copy that goes on passes over what the rest of that copy must bring.
+        var ownStart = Math.Min(starts.GetValueOrDefault(self), resume?.StartTime > 0 ? positions.Confirmed.GetValueOrDefault(peer) : double.MaxValue);
+        if (context.Rows?.Edge == self) plan = plan with { OnlyOrigin = self, OwnStart = ownStart };
+        else if (context.Rows is not null) confirmed = positions.Confirmed.GetValueOrDefault(peer);
+
+        // A peer that follows this log by position misses what was trimmed, and what lies before a copy that it confirms (rule 49).
+        if (plan.ByPosition(positions) is { IsNone: false } followed && (added is not null || resume is not null || HasMissed(plan, positions, peer)))
+            added = followed.Or(added ?? TableFilter.None);
 
         if ((resume is null ? added : resume.Only?.Or(added ?? TableFilter.None)) is { } only && !BelowFloor(plan, positions, out _))
         {
@@ -83,7 +82,7 @@ internal sealed class SendingToOurs : SendingDialect
             var onwards = plan with { Starts = ReceivingCopy.Smaller(starts, positions.CopyVector) };
             if (!BelowFloor(onwards, positions, out _))
             {
-                onwards = onwards with { After = ScanStart(onwards, positions, resume.StartTime), RowsAfter = plan.Rows is null ? 0 : resume.StartTime };
+                onwards = onwards with { After = ScanStart(onwards, positions, resume.StartTime), RowsAfter = resume.StartTime };
                 var place = new CopyPlace(resume.Table, resume.After);
                 return new SendAnswer.Copy(
                     new CopyPlan(place, positions.CopyVector, resume.StartTime, onwards, onwards.After) { Since = since }, "it goes on where it was cut");
@@ -93,9 +92,14 @@ internal sealed class SendingToOurs : SendingDialect
         if (resume is not null) return FullCopy(plan, positions, "the peer asked for it", self, since);
         if (BelowFloor(plan, positions, out var origin))
             return FullCopy(plan, positions, $"the log of {origin} does not reach back to {starts.GetValueOrDefault(origin):R}", self, since: 0);
-        plan = plan with { RowsAfter = plan.Rows is null ? 0 : confirmed };
+        plan = plan with { RowsAfter = confirmed };
         return new SendAnswer.Stream(plan with { After = ScanStart(plan, positions, confirmed), Passed = positions.Confirmed.GetValueOrDefault(peer) });
     }
+
+    private static bool HasMissed(SendPlan plan, ReplicationPositions positions, NodeName peer) =>
+        positions.Confirmed.GetValueOrDefault(peer) is var confirmed && (positions.TrimmedTo > confirmed || (plan.Rows is null
+            ? confirmed == 0 && positions.FiltersOfEdges.Any(rows => plan.Starts.GetValueOrDefault(rows.Edge) > 0)
+            : positions.Floor.Values.Any(floor => Math.Min(floor, positions.Head) > confirmed)));
 
     private static SendAnswer.Copy FullCopy(SendPlan plan, ReplicationPositions positions, string reason, NodeName self, double since)
     {
@@ -128,7 +132,7 @@ internal sealed class SendingToOurs : SendingDialect
     {
         // The peer has confirmed past the entries of an original that it then read itself, and may have lost that original since.
         if (positions.Cursors.Keys.Any(plan.Wants)) passed = Math.Max(0, passed - OriginalRequests.RelayOverlapMs);
-        var after = passed < positions.UnorderedTo || plan is { Rows: not null, OnlyOrigin: null } ? Math.Min(passed, positions.Head) : positions.Head;
+        var after = passed < positions.UnorderedTo || !plan.ByPosition(positions).IsNone ? Math.Min(passed, positions.Head) : positions.Head;
         foreach (var (origin, through) in positions.Through)
         {
             if (!plan.Wants(origin)) continue;

@@ -1,0 +1,84 @@
+using Harper.Core.Commit;
+using Harper.Core.Storage;
+using Harper.Core.Storage.Layout;
+using Harper.Core.Transactions;
+using Harper.Core.Values;
+
+namespace Harper.Core.Edges;
+
+/// <summary>
+/// Keeps and revises what a hub has refused of its edges (rule 51). Each hub judges by its own rows, which may be behind those of another. So a refusal ends
+/// when another hub has taken the change, or when an older change arrives after which it would have been taken.
+/// </summary>
+internal static class EdgeRefusals
+{
+    /// <summary>Stored entries of the quarantine have no kind, so these words tell a refusal from a change that cannot be read.</summary>
+    private const string Because = "may write only records of";
+
+    /// <summary>A change of a row enters the quarantine at the end of the group, because the rest of the group could not find it there.</summary>
+    public static void Add(CommitGroup group, RowFilter filter, in CopiedChange copied)
+    {
+        if (copied.Change.Kind == ChangeKind.Message)
+        {
+            SetAside(group, filter, copied);
+            return;
+        }
+
+        var refused = group.Refused ??= [];
+        refused.Add((filter, copied));
+        group.OnUndo(() => refused.RemoveAt(refused.Count - 1));
+    }
+
+    /// <summary>Merges what a peer has taken of a transaction of an edge that is here already. Returns whether a row has changed.</summary>
+    public static bool TakeFromPeer(CommitGroup group, CommitRequest.Remote request)
+    {
+        var (transaction, stamp) = (request.Transaction, request.Transaction.Stamp);
+        if (request.Rows is not null || group.Positions.FilterOfEdge(stamp.Origin) is not { } filter || RepeatedChanges.IsSetAside(group, stamp)) return false;
+        var lacking = transaction.Changes.RemoveAll(change => change.Kind == ChangeKind.Message || !filter.Limits(change.Table, toEdge: false)
+            || !group.State.Tables.TryGetValue(change.Table, out var table) || group.Find(table, change.Key).Current?.Has(stamp) == true);
+        return !lacking.IsEmpty && RemoteResolution.Apply(group, transaction with { Changes = lacking }, RemoteResolution.Unordered, request);
+    }
+
+    /// <summary>Comes after the last request of a group.</summary>
+    public static void Revise(CommitGroup group)
+    {
+        // The store still shows the entries that this group has removed.
+        if (group.Logged.Count > 0 && group.QuarantineBefore.Transactions is > 0 and var kept && group.State.Quarantine.Transactions >= kept)
+            ReviseStored(group);
+        foreach (var (filter, copied) in group.Refused?.DistinctBy(each => (each.Copied.Stamp, each.Copied.Change.Table, each.Copied.Change.Key)) ?? [])
+            if (!Ends(group, filter, copied)) SetAside(group, filter, copied);
+    }
+
+    /// <summary>Only a change that is not newer than a refused one can end its refusal, so most groups read no entry.</summary>
+    private static void ReviseStored(CommitGroup group)
+    {
+        using var cursor = group.State.Store.Cursor(Family.Quarantine);
+        var oldest = new ByteBuilder(8).Double(group.Logged.Min(entry => entry.Stamp.Version));
+        HashSet<Keys.RecordKey>? changed = null;
+        for (cursor.Seek(oldest.Written); cursor.Valid && !HeldBlobCodec.IsPiece(cursor.Key); cursor.Next())
+        {
+            changed ??= [.. group.Touched.Where(row => row.Changed).Select(row => row.Key)];
+            if (!changed.Contains(QuarantineCodec.RowOf(cursor.Key))) continue;
+            if (QuarantineCodec.Read(cursor.Value).Entry is not { ReleaseAt: null, Transaction: { Changes: [var change], Stamp: var stamp } } entry) continue;
+            if (!entry.Reason.Contains(Because, StringComparison.Ordinal) || group.Positions.FilterOfEdge(stamp.Origin) is not { } filter) continue;
+            if (!Ends(group, filter, new CopiedChange(change, stamp))) continue;
+            group.Batch.Delete(Family.Quarantine, cursor.Key);
+            QuarantineResolution.Count(group, -1, -cursor.Value.Length);
+        }
+    }
+
+    /// <summary>The contents of blobs are not kept with a refused change, so only another hub can bring such a one.</summary>
+    private static bool Ends(CommitGroup group, RowFilter filter, CopiedChange copied)
+    {
+        var (change, stamp) = copied;
+        if (!group.State.Tables.TryGetValue(change.Table, out var table) || group.Find(table, change.Key) is not { Changed: true, Current: { } row })
+            return false;
+        if (row.Has(stamp)) return true;
+        if (filter.ConditionOf(change.Table, toEdge: false) is not { } condition || condition.DecidedBy(row) > stamp) return false;
+        if (BlobValue.Files(change.Value) is not null || !EdgeResolution.HubTakes(condition, table, row, [copied], group.Now)) return false;
+        return RemoteResolution.Apply(group, new Transaction(stamp, null, [change]), RemoteResolution.Unordered);
+    }
+
+    private static void SetAside(CommitGroup group, RowFilter filter, in CopiedChange copied) => QuarantineResolution.SetRefusedAside(
+        group, copied, filter.Edge, $"{filter.Edge} {Because} '{copied.Change.Table}' whose {filter.ConditionOf(copied.Change.Table, toEdge: false)}");
+}
