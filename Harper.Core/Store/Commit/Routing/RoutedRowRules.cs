@@ -43,6 +43,9 @@ internal sealed class RoutedRowRules : RowRules
         logged[^1] = RoutedShare.Noted(logged[^1], layout, before, row.Current, stamp.Origin == group.State.Self);
         if (changed && RoutedShare.Moves(layout, row.Key, before, row.Current)) row.Table.Keeping.MovedAfter = group.Head;
         group.HasRoutedChanges = true;
+
+        // The origin gives up its row once this node has confirmed the change.
+        group.MustSync |= stamp.Origin != group.State.Self;
     }
 
     public override void OnRemoved(CommitGroup group, PendingRow row) =>

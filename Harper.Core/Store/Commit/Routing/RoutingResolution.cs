@@ -23,6 +23,9 @@ internal static class RoutingResolution
         if (next is { IsRouted: true } && before is not { IsRouted: true }) HandOverResolution.Begin(group, table);
         if (next == before || table.Definition.Residency is null) return;
         TableChanges.Become(group, table, table.Stored with { Definition = table.Definition with { Routing = next } });
+
+        // Peers drop rows on the word that this node is under a layout.
+        group.MustSync = true;
         if (before is not { IsRouted: true } || next is { IsRouted: true }) return;
 
         // The log lacks the changes of other origins that did not concern this node, so a peer that needs all of them must copy.
