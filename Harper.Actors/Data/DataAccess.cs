@@ -24,6 +24,7 @@ public sealed class DataAccess(
     IDatabaseDirectory databases, OperationSettings settings, TableWrites? writes = null, IComputedValues? computed = null, SpreadTables? spread = null)
 {
     private readonly RoleChecks _roles = new(databases);
+    private readonly TableWrites? _writes = Joined(writes, spread);
 
     internal SubscriberRoom Subscribers { get; init; } = new(settings.Memory);
 
@@ -35,7 +36,7 @@ public sealed class DataAccess(
 
     internal Core.Memory.MemoryBudget Memory => settings.Memory;
 
-    internal TableWrites Writes => writes ?? throw new InvalidOperationException("This session only reads.");
+    internal TableWrites Writes => _writes ?? throw new InvalidOperationException("This session only reads.");
 
     /// <summary>Null: the table is not routed now.</summary>
     internal Routing.RoutedTable? RoutedOf(IDatabaseHandle database, TableName name) => spread?.RoutedOf(database, name);
@@ -46,53 +47,44 @@ public sealed class DataAccess(
 
     /// <summary>The same access under other limits, such as the longer deadline of a job.</summary>
     public DataAccess With(OperationSettings other) =>
-        new(databases, other, writes, computed, spread) { Scans = Scans, Subscribers = Subscribers, Vectors = Vectors };
+        new(databases, other, _writes, computed, spread) { Scans = Scans, Subscribers = Subscribers, Vectors = Vectors };
 
     /// <summary>Lets a function say where the records of a table lie, until the result is disposed. Of several for one table, the newest counts.</summary>
     public Task<IDisposable> SetResidencyAsync(DatabaseName database, TableName table, ResidencyFunction function) => Spread.SetFunctionAsync(database, table, function);
 
     /// <inheritdoc cref="Agreement.AgreedTables.CatchUpAsync(CancellationToken)"/>
-    internal Task CatchUpAsync(CancellationToken cancellation) => writes?.Agreed?.CatchUpAsync(cancellation) ?? Task.CompletedTask;
+    internal Task CatchUpAsync(CancellationToken cancellation) => _writes?.Agreed?.CatchUpAsync(cancellation) ?? Task.CompletedTask;
 
     /// <inheritdoc cref="Agreement.AgreedTables.IsShared"/>
-    internal bool SharesAgreedTables() => writes?.Agreed?.IsShared == true;
+    internal bool SharesAgreedTables() => _writes?.Agreed?.IsShared == true;
 
     /// <summary>Comes before a search whose result is written, so that in an agreed table it misses no record that was decided before.</summary>
     internal Task CatchUpAsync(DatabaseName name, TableName table, CancellationToken cancellation) =>
-        databases.Find(name) is { } database && database.Engine.Catalog.Find(table) is { IsAgreed: true } && writes?.Agreed is { } agreed
-            ? agreed.CatchUpAsync(database, cancellation)
-            : Task.CompletedTask;
+        _writes?.Agreed?.CatchUpAsync(name, table, cancellation) ?? Task.CompletedTask;
 
     /// <inheritdoc cref="BoundTable.Find"/>
     internal BoundTable? Bind(DatabaseName database, TableName table) => BoundTable.Find(databases, database, table);
 
     /// <summary>Commits the writes of an operation or a session as one transaction.</summary>
-    internal Task<CommitResult.Written> CommitAsync(Caller caller, IDatabaseHandle database, WriteList list, ConfirmationWish wish, CancellationToken cancellation) =>
-        database.Engine.Catalog.HasSpreadTables || wish.Holders is { IsEverywhere: false }
-            ? CommitSpreadAsync(caller, database, list, wish, cancellation)
-            : Writes.CommitAsync(database, list, caller.User, wish, cancellation);
-
-    private async Task<CommitResult.Written> CommitSpreadAsync(Caller caller, IDatabaseHandle database, WriteList list, ConfirmationWish wish, CancellationToken cancellation)
+    internal Task<CommitResult.Written> CommitAsync(Caller caller, IDatabaseHandle database, WriteList list, ConfirmationWish wish, CancellationToken cancellation)
     {
         try
         {
-            if (wish.Holders is { } holders)
-            {
-                if (!caller.SuperUser && !wish.IsPlacedByCode) throw OperationError.Forbidden("Only a super_user may say with 'replicateTo' where records lie");
-                DatabaseLookup.RefuseSystem(database.Name);
-                if (!holders.IsEverywhere && wish.Nodes > holders.Others)
-                    throw OperationError.Bad($"Cannot confirm replication to more nodes ({wish.Nodes}) than 'replicateTo' asks for ({holders.Others})");
-                list.Holders = Spread.PlacementOf(holders);
-            }
-
-            list.Lent = await SpreadWrites.BorrowAsync(Spread, database, list, cancellation).ConfigureAwait(false);
+            if (wish.Holders is not null) list.Holders = SpreadWrites.PlacementOf(database, wish, caller.SuperUser, () => Spread);
         }
-        catch
+        catch (OperationError)
         {
             list.Release();
             throw;
         }
 
-        return await Writes.CommitAsync(database, list, caller.User, wish, cancellation).ConfigureAwait(false);
+        return Writes.CommitAsync(database, list, caller.User, wish, cancellation);
+    }
+
+    /// <summary>A program that puts a node together can name the spread tables only here, and its writes need them too.</summary>
+    private static TableWrites? Joined(TableWrites? writes, SpreadTables? spread)
+    {
+        writes?.Spread ??= spread;
+        return writes;
     }
 }

@@ -32,22 +32,7 @@ internal static class DatabaseLookup
     public static TResult OrThrow<TResult>(CommitResult result) where TResult : CommitResult => result switch
     {
         TResult expected => expected,
-        CommitResult.Rejected rejected => throw Refusal(rejected),
+        CommitResult.Rejected rejected => throw WriteResult.ErrorOf(rejected),
         _ => throw new InvalidOperationException($"The commit answered {result.GetType().Name} instead of {typeof(TResult).Name}."),
-    };
-
-    private static OperationError Refusal(CommitResult.Rejected rejected) => rejected.Reason switch
-    {
-        CommitRejection.Overloaded or CommitRejection.KeyTaken or CommitRejection.StaleLoan =>
-            new OperationError(503, rejected.Message) { RetryAfterSeconds = 1 },
-        CommitRejection.Stopping => new OperationError(503, rejected.Message) { RetryAfterSeconds = 5 },
-        CommitRejection.Late => new OperationError(408, rejected.Message),
-        CommitRejection.TooLarge => new OperationError(413, rejected.Message),
-        CommitRejection.NoRoom => new OperationError(507, rejected.Message) { RetryAfterSeconds = 10 },
-        CommitRejection.ConditionFailed => new OperationError(412, rejected.Message),
-        CommitRejection.RecordExists or CommitRejection.Skipped => new OperationError(409, rejected.Message),
-        CommitRejection.MayNotCreate => OperationError.Forbidden(rejected.Message),
-        CommitRejection.StoreFailed => new OperationError(500, rejected.Message),
-        _ => OperationError.Bad(rejected.Message),
     };
 }

@@ -2,10 +2,9 @@ using Harper.Actors.Agreement;
 using Harper.Actors.Borders;
 using Harper.Actors.Data;
 using Harper.Actors.Databases;
-using Harper.Actors.Peers;
 using Harper.Actors.Residency;
 using Harper.Actors.Routing;
-using Harper.Core.Agreement;
+using Harper.Actors.Writing;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
@@ -22,23 +21,35 @@ namespace Harper.Actors.Operations.Data;
 /// </summary>
 public sealed class TableWrites(IDatabaseDirectory databases, NodeName self, OperationSettings settings, IWriteConfirmation? confirmation = null)
 {
-    /// <summary>How often a transaction gets other keys when concurrent writes have taken the generated ones.</summary>
-    private const int MaxKeyMoves = 8;
-
-    private readonly IWriteConfirmation _confirmation = confirmation ?? NoConfirmation.Instance;
     private readonly GeneratedKeys _keys = new(databases, self);
 
-    /// <summary>Null: the node is part of no cluster, and the writer refuses writes to agreed tables.</summary>
-    internal AgreedTables? Agreed { get; init; }
+    internal WritePipeline Pipeline => field ??= new WritePipeline(self, _keys, confirmation ?? NoConfirmation.Instance, settings.Memory);
 
-    /// <summary>Null: the node is part of no cluster, and the writer refuses writes to routed tables.</summary>
+    /// <summary>Null: the node is part of no cluster, and the writer refuses writes to agreed tables.</summary>
+    internal AgreedTables? Agreed
+    {
+        get;
+        init
+        {
+            if ((field = value) is { } agreed) Pipeline.Add(agreed);
+        }
+    }
+
+    /// <summary>Null: the node is part of no cluster, and the writer refuses writes to routed tables. It is set once, while the node is put together.</summary>
     internal SpreadTables? Spread
     {
         get;
-        init => (field = value)?.Strict = new StrictWrites(value!, this);
+        set
+        {
+            if ((field = value) is not { } tables) return;
+            var routed = new RoutedWrites(tables.Of, _keys);
+            Pipeline.Add(routed);
+            Pipeline.Add(new SpreadWrites(tables));
+            Pipeline.Add(new StrictWrites(tables, routed));
+            Pipeline.Forwarding = new WriteForwarding(tables);
+            tables.Forwarded ??= new ForwardedWrites(tables, Pipeline, _keys, NewList);
+        }
     }
-
-    private RoutedWrites Routed => field ??= new RoutedWrites(Spread!.Of) { KnowsGreatestKey = _keys.KnowsGreatest, Memory = settings.Memory };
 
     /// <summary>Writes the records of a JSON array, or deletes the records whose keys it lists, as one transaction.</summary>
     public async Task<WriteOutcome> WriteAsync(WriteArguments arguments, string? user, CancellationToken cancellation = default)
@@ -54,11 +65,29 @@ public sealed class TableWrites(IDatabaseDirectory databases, NodeName self, Ope
     {
         var (writes, database) = Begin(arguments.Database, MissingStatus(arguments.Mode));
         (writes.Derived, writes.MaySplit) = (derived, true);
-        Add(arguments, database, writes);
-        return (writes, database);
+        try
+        {
+            Add(arguments, database, writes);
+            return (writes, database);
+        }
+        catch (OperationError error)
+        {
+            writes.Release();
+            throw error.Unwritten();
+        }
     }
 
-    public (WriteList Writes, IDatabaseHandle Database) Begin(DatabaseName name, int missing) => (NewList(), databases.Require(name, missing));
+    public (WriteList Writes, IDatabaseHandle Database) Begin(DatabaseName name, int missing)
+    {
+        try
+        {
+            return (NewList(), databases.Require(name, missing));
+        }
+        catch (OperationError error)
+        {
+            throw error.Unwritten();
+        }
+    }
 
     internal WriteList NewList() => new(settings.MaxTransactionRecords, settings.MaxTransactionBytes, settings.Memory);
 
@@ -115,121 +144,7 @@ public sealed class TableWrites(IDatabaseDirectory databases, NodeName self, Ope
     /// <summary>Returns at once when there is nothing to write. Waits for other nodes if the caller wishes it.</summary>
     public Task<CommitResult.Written> CommitAsync(
         IDatabaseHandle database, WriteList writes, string? user, ConfirmationWish wish, CancellationToken cancellation) =>
-        database.Engine.Catalog is { HasStrictTables: true } catalog && Spread?.Strict is { } strict && StrictWrites.StrictIn(writes, catalog).Count > 0
-            ? strict.CommitAsync(database, writes, user, wish, cancellation)
-            : CommitHereAsync(database, writes, user, wish, cancellation);
-
-    /// <summary>Commits with this node as the origin.</summary>
-    internal async Task<CommitResult.Written> CommitHereAsync(
-        IDatabaseHandle database, WriteList writes, string? user, ConfirmationWish wish, CancellationToken cancellation)
-    {
-        _confirmation.Check(database.Name, wish);
-        if (writes.Count == 0) return new CommitResult.Written(default, [], []);
-        CommitResult.Written written;
-        try
-        {
-            if (writes.MixesKeys) MoveTakenKeys(database, writes);
-            if (writes.HasCountedKeys && database.Engine.Catalog.HasRoutedTables)
-                await MoveKeysOfHoldersAsync(database, writes, isTaken: false, cancellation).ConfigureAwait(false);
-            var result = await SendAsync(database, writes.ToRequest(user), wish, cancellation).ConfigureAwait(false);
-
-            // The table has become routed while the write waited.
-            if (result is CommitResult.Rejected { Reason: CommitRejection.StaleLoan })
-                result = await SendAsync(database, writes.ToRequest(user), wish, cancellation).ConfigureAwait(false);
-            for (var moves = 0; result is CommitResult.Rejected { Reason: CommitRejection.KeyTaken } && moves < MaxKeyMoves; moves++)
-            {
-                var hasMoved = await MoveKeysOfHoldersAsync(database, writes, isTaken: true, cancellation).ConfigureAwait(false);
-                if (!MoveTakenKeys(database, writes) && !hasMoved) break;
-                result = await SendAsync(database, writes.ToRequest(user), wish, cancellation).ConfigureAwait(false);
-            }
-
-            written = DatabaseLookup.OrThrow<CommitResult.Written>(result);
-        }
-        finally
-        {
-            writes.Release();
-        }
-        await ConfirmAsync(database, written, wish, cancellation).ConfigureAwait(false);
-        return written;
-    }
-
-    /// <summary>Waits for as many other nodes as the caller wishes.</summary>
-    internal Task ConfirmAsync(IDatabaseHandle database, CommitResult.Written written, ConfirmationWish wish, CancellationToken cancellation)
-    {
-        if (!written.Holders.IsDefault && _confirmation is PeerConfirmations peers)
-            return peers.WaitForHoldersAsync(database, written, wish, holder => IsPlacedOn(holder, database, written.Stamp.Version), cancellation);
-
-        // A local write's version is its position in the log, and positions are what peers confirm. A decided write lies anywhere before the head.
-        var position = wish.Nodes > 0 && AgreedOrigin.Is(written.Stamp.Origin) ? database.Engine.Positions.Head : written.Stamp.Version;
-        return _confirmation.WaitAsync(database.Name, position, wish, cancellation);
-    }
-
-    /// <summary>The one gate for the writes of clients.</summary>
-    internal Task<CommitResult> SendAsync(IDatabaseHandle database, CommitRequest.Local request, ConfirmationWish wish, CancellationToken cancellation) =>
-        Spread is not null && database.Engine.Catalog.HasRoutedTables
-            ? BorrowAndJudgeAsync(database, request, wish, cancellation)
-            : JudgeAsync(database, request, cancellation);
-
-    /// <summary>Under a later layout the node may hold nothing of the write, so its share would prove nothing.</summary>
-    private bool IsPlacedOn(NodeName holder, IDatabaseHandle database, double version) =>
-        Spread is { } spread && database.Engine.Catalog is { HasRoutedTables: true } catalog && catalog.Tables.Values.All(table =>
-            table.Routing is not { IsRouted: true } routing
-            || (routing.Since < version && spread.Of(database, table).Routed.Keeper.PlacedOn(holder, routing) >= version));
-
-    private Task<CommitResult> BorrowAndJudgeAsync(IDatabaseHandle database, CommitRequest.Local request, ConfirmationWish wish, CancellationToken token) =>
-        Routed.CommitAsync(database, request, wish.Nodes > 0, lent => JudgeAsync(database, lent, token), token);
-
-    /// <summary>
-    /// Replaces the counted keys of routed tables that other nodes may hold. Those are asked before the first write, and after a key was taken. False: no key
-    /// was replaced.
-    /// </summary>
-    internal async Task<bool> MoveKeysOfHoldersAsync(IDatabaseHandle database, WriteList writes, bool isTaken, CancellationToken cancellation)
-    {
-        var hasMoved = false;
-        foreach (var table in database.Engine.Catalog.Tables.Values)
-        {
-            if (Spread is null || !table.IsRouted || (!isTaken && _keys.KnowsGreatest(table))) continue;
-            var counted = Enumerable.Range(0, writes.Count)
-                .Where(index => writes[index].KeyOrigin != KeyOrigin.Given && writes[index].Table == table.Name).ToList();
-            if (counted.Count == 0) continue;
-            var free = await _keys.AskForGreatestAsync(Spread.Of(database, table).Routed, table, cancellation).ConfigureAwait(false);
-            if (!isTaken && GeneratedKeys.NumberOf(writes[counted[0]].Key) >= free) continue;
-            foreach (var index in counted.Where(index => writes[index].KeyOrigin == KeyOrigin.Counted))
-            {
-                writes.Replace(index, TableEncoder.Of(table).WithKey(writes[index], KeysOf(database, table).Next()));
-                hasMoved = true;
-            }
-        }
-
-        return hasMoved;
-    }
-
-    private Task<CommitResult> JudgeAsync(IDatabaseHandle database, CommitRequest.Local request, CancellationToken cancellation) =>
-        database.Engine.Catalog.HasAgreedTables && Agreed is { } agreed ? agreed.CommitAsync(database, request, cancellation) : database.CommitAsync(request);
-
-    /// <summary>Replaces the counted keys that a stored row has, or that another write of the list names. False: there were none.</summary>
-    private bool MoveTakenKeys(IDatabaseHandle database, WriteList writes)
-    {
-        var places = Enumerable.Range(0, writes.Count).ToLookup(index => writes[index].KeyOrigin == KeyOrigin.Counted);
-        var named = places[false].Select(index => (writes[index].Table, writes[index].Key)).ToHashSet();
-        var hasMoved = false;
-        using var view = database.OpenView();
-        foreach (var ofTable in places[true].GroupBy(index => writes[index].Table))
-        {
-            if (view.Catalog.Find(ofTable.Key) is not { } table) continue;
-            var keys = KeysOf(database, table);
-            (keys as ICountedKeys)?.LookAgain();
-            foreach (var index in ofTable)
-            {
-                var key = writes[index].Key;
-                while (named.Contains((table.Name, key)) || view.ReadRow(table, key) is not null) key = keys.Next();
-                if (key == writes[index].Key) continue;
-                writes.Replace(index, TableEncoder.Of(table).WithKey(writes[index], key));
-                hasMoved = true;
-            }
-        }
-        return hasMoved;
-    }
+        Pipeline.CommitAsync(database, writes, user, wish, cancellation);
 
     private static int MissingStatus(WriteMode mode) => mode == WriteMode.Delete ? 404 : 400;
 

@@ -34,6 +34,10 @@ internal sealed class DatabaseHandle(EngineGuard engine, CommitQueue queue, LogT
 
     public Borders.PassedVersions Passed { get; } = new();
 
+    public CommitBell Commits { get; } = new();
+
+    public Task NextCommit => Commits.Next;
+
     public Task NextUnloggedChange => Unlogged.Next;
 
     public double Now => clock.NowMs;

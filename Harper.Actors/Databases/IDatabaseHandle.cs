@@ -43,6 +43,9 @@ public interface IDatabaseHandle
     /// <summary>Null: the database passes no writes on.</summary>
     internal Borders.PassedVersions? Passed => null;
 
+    /// <inheritdoc cref="CommitBell.Next"/>
+    internal Task NextCommit => Task.Delay(10);
+
     /// <inheritdoc cref="UnloggedBell.Next"/>
     internal Task NextUnloggedChange => Task.Delay(TimeSpan.FromSeconds(1));
 

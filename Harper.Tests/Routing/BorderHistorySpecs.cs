@@ -5,6 +5,7 @@ using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Membership;
+using Harper.Core.Operations;
 using Harper.Core.Residency;
 using Harper.Core.Routing;
 using Harper.Core.Schema;
@@ -81,8 +82,8 @@ public sealed class BorderHistorySpecs
     {
         var cause = $"No node answers. {BlindWrites.Remedy(new LocalWrite(TestDatabase.Dogs, KeyCodec.FromNumber(2), WriteMode.Update, EncodedRecord.Empty))}";
         var error = new PartlyWritten([true, false], [], [1], cause).ToError();
-        Assert.Equal(WriteOutcomeKind.Untouched, RepeatRules.OutcomeOf(502, Encoding.UTF8.GetBytes(cause)));
-        Assert.Equal(WriteOutcomeKind.Ran, RepeatRules.OutcomeOf(error.Status, Encoding.UTF8.GetBytes(error.Message)));
+        Assert.Equal(WriteOutcomeKind.Untouched, RepeatRules.OutcomeOf(502, EarlierAnswers.CaseOf(502, cause)));
+        Assert.Equal(WriteOutcomeKind.Ran, RepeatRules.OutcomeOf(error.Status, error.Case));
     }
 
     [Fact]

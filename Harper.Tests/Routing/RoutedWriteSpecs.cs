@@ -62,10 +62,11 @@ public sealed class RoutedWriteSpecs(RoutedWriteSpecs.Three three) : IClassFixtu
         Assert.Equal(504, (await first.TryCallAsync(confirmed)).Status);
         await cluster.StopAsync(first);
 
-        var (status, refusal) = await writer.TryCallAsync(new { operation = "insert", table = "dog", records = new[] { new { id = 1, age = 2 } } });
+        var insert = new { operation = "insert", table = "dog", records = new[] { new { id = 1, age = 2 } } };
+        var (status, refusal) = await writer.TryCallAsync(insert);
         Assert.Equal(502, status);
         Assert.Contains("'upsert'", refusal.GetProperty("error").GetString(), StringComparison.Ordinal);
-        Assert.Equal(WriteOutcomeKind.Untouched, RepeatRules.OutcomeOf(status, Encoding.UTF8.GetBytes(refusal.GetRawText())));
+        Assert.Equal(WriteOutcomeKind.Untouched, RepeatRules.OutcomeOf(status, (await writer.AnswerAsync(insert)).Case));
         await writer.CallAsync(new { operation = "upsert", table = "dog", records = new[] { new { id = 1, name = "Rex" } } });
         await writer.CallAsync(new { operation = "delete", table = "dog", ids = new[] { 2 } });
 

@@ -145,6 +145,7 @@ public sealed class StrictSpecs(StrictSpecs.Nodes nodes) : IClassFixture<StrictS
         var (status, refusal) = await South.TryCallAsync(Write("insert", "few", new { id = "FEW-2" }, new { id = "NONE-1" }));
         Assert.Equal(502, status);
         Assert.Contains("No node of the strict place (shard 7) of 'few' answers, so nothing was written", refusal.GetProperty("error").GetString());
+        Assert.Equal(WriteCase.Unavailable, (await South.AnswerAsync(Write("insert", "few", new { id = "NONE-1" }))).Case);
         Assert.Equal([true, false, false, false], Cluster.Nodes.Select(node => Traces.In(nodes.StoreOf(node), "FEW-").Count > 0));
         Assert.Empty(Traces.In(nodes.StoreOf(North), "FEW-2"));
         await Wait.UntilAsync(

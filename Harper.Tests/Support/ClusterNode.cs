@@ -112,10 +112,12 @@ public sealed class ClusterNode : IAsyncDisposable
         return body;
     }
 
+    public Task<OperationAnswer> AnswerAsync(object operation) => _dispatcher.RunAsync(
+        Encoding.UTF8.GetBytes(operation as string ?? JsonSerializer.Serialize(operation)), new Caller(Administrator, true), CallOrigin.Http, default);
+
     public async Task<(int Status, JsonElement Body)> TryCallAsync(object operation)
     {
-        var json = operation as string ?? JsonSerializer.Serialize(operation);
-        var answer = await _dispatcher.RunAsync(Encoding.UTF8.GetBytes(json), new Caller(Administrator, true), CallOrigin.Http, default);
+        var answer = await AnswerAsync(operation);
         using var stream = new MemoryStream();
         await using (var writer = new Utf8JsonWriter(stream)) await answer.WriteToAsync(writer, default);
         using var document = JsonDocument.Parse(stream.ToArray());

@@ -30,6 +30,9 @@ public sealed record OperationAnswer(int Status, Action<Utf8JsonWriter> Write)
     /// <summary>Sent as the Retry-After header.</summary>
     public int? RetryAfterSeconds { get; init; }
 
+    /// <summary>What a failure means for a write.</summary>
+    internal WriteCase Case { get; init; }
+
     /// <summary>
     /// Writes the body, however it is made. The carrier passes a writer over the response's stream. If this throws before the writer has committed a byte, the
     /// carrier may still answer with an error. Otherwise it cuts the connection, so that no client takes half an answer for a whole one.
@@ -74,7 +77,7 @@ public sealed record OperationAnswer(int Status, Action<Utf8JsonWriter> Write)
         error.Details?.Invoke(writer);
         writer.WriteEndObject();
     })
-    { RetryAfterSeconds = error.RetryAfterSeconds };
+    { RetryAfterSeconds = error.RetryAfterSeconds, Case = error.Case };
 }
 
 /// <summary>The records that a search finds, then their changes.</summary>

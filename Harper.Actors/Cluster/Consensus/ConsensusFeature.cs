@@ -143,7 +143,8 @@ internal sealed class ConsensusFeature : IConsensus
                     + $"({string.Join(", ", _view.Settings.Hubs)})");
             }
 
-            if (_stopping is not null || _place is not var (node, folder)) throw new OperationError(503, "The node starts or stops, and nothing was changed");
+            if (_stopping is not null || _place is not var (node, folder))
+                throw new OperationError(503, "The node starts or stops, and nothing was changed").Unwritten();
             var parts = new ConsensusParts
             {
                 View = _view,

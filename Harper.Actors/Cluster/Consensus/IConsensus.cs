@@ -26,7 +26,7 @@ internal interface IConsensus
     /// Has <see cref="IAgreedMachine.AnswerAsync"/> run at the leader, and founds the group if there is none. A request is sent again only while it is certain
     /// that it changed nothing. An <see cref="OperationError"/> of the machine arrives with its status and message.
     /// </summary>
-    /// <exception cref="OperationError">503. It has the words of <see cref="UndecidedException.Words"/> if the request may have taken effect.</exception>
+    /// <exception cref="OperationError">503. Its case is <see cref="WriteCase.Unknown"/> if the request may have taken effect.</exception>
     Task<ReadOnlyMemory<byte>> AskLeaderAsync(AgreedTopic topic, ReadOnlyMemory<byte> request, CancellationToken cancellation);
 }
 

@@ -82,7 +82,8 @@ internal sealed class LeaderRequests(SeatKeeper keeper)
         }
         catch (OperationError error)
         {
-            Committed().Flag(false).Int(error.Status).Text(error.Message).Int(error.RetryAfterSeconds ?? 0).Text(error.Kind ?? "").Flag(error.IsTransient);
+            Committed().Flag(false).Int(error.Status).Text(error.Message).Int(error.RetryAfterSeconds ?? 0).Text(error.Kind ?? "").Flag(error.IsTransient)
+                .Byte((byte)error.Case);
         }
         catch (NotLeadingException)
         {
@@ -97,7 +98,7 @@ internal sealed class LeaderRequests(SeatKeeper keeper)
     }
 
     private static OperationError Unavailable(string reason) =>
-        new(503, $"The cluster cannot decide now, and nothing was changed: {reason}") { RetryAfterSeconds = 1 };
+        new(503, $"The cluster cannot decide now, and nothing was changed: {reason}") { RetryAfterSeconds = 1, Case = WriteCase.Unavailable };
 
     private async Task<ReadOnlyMemory<byte>> SendAsync(RaftGroup raft, NodeName leader, byte topic, ReadOnlyMemory<byte> request, CancellationToken deadline)
     {
@@ -108,11 +109,13 @@ internal sealed class LeaderRequests(SeatKeeper keeper)
         raft.Log.Learn(committed, answer.Long());
         if (!answer.Flag())
         {
-            throw new OperationError(answer.Int(), answer.Text())
+            var (status, words) = (answer.Int(), answer.Text());
+            throw new OperationError(status, words)
             {
                 RetryAfterSeconds = answer.Int() is > 0 and var seconds ? seconds : null,
                 Kind = answer.Text() is { Length: > 0 } kind ? kind : null,
                 IsTransient = answer.Flag(),
+                Case = EarlierAnswers.CaseOf(status, words, answer.Rest().Span),
             };
         }
 

@@ -88,7 +88,7 @@ internal sealed class RepeatedWrites(RequestLedger ledger, OtherNodes others, ID
                 return new NamedAnswer(answer, WriteOutcomeKind.Ran);
             }
             var own = Keep(answer);
-            kept = (RepeatRules.OutcomeOf(own.Status, own.Json), own);
+            kept = (RepeatRules.OutcomeOf(own.Status, answer.Case), own);
             if (doubt is null || kept.Kind != WriteOutcomeKind.Ran || HoldsForAllAttempts(own, way)) return new NamedAnswer(answer, kept.Kind);
             kept.Kind = WriteOutcomeKind.Undecided;
             return Unknown(doubt);

@@ -21,7 +21,7 @@ internal readonly record struct SessionScope(DatabaseName? Database, bool IsAll 
 /// <summary>Gives out the tokens of <c>X-Harper-Session</c>, and lets a request wait until this node has what its token names.</summary>
 internal sealed class SessionTokens(IDatabaseDirectory databases, MembershipView members, IClock clock)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2), NextLook = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
     /// <summary>A table may be kept from a node for good, so it does not stay in a token.</summary>
     private const double TableMarkMs = 60_000;
@@ -92,34 +92,27 @@ internal sealed class SessionTokens(IDatabaseDirectory databases, MembershipView
     /// <returns>Null: this node has what the token names. Otherwise the refusal, which says what it lacks.</returns>
     public async Task<OperationError?> WaitAsync(SessionToken token, CancellationToken cancellation)
     {
-        var started = Stopwatch.GetTimestamp();
-        using var over = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        try
+        for (var started = Stopwatch.GetTimestamp(); ;)
         {
-            Task bell = Task.CompletedTask;
-            SessionMark asked = default;
-            while (Lacking(token, out var database) is { } mark)
+            // A database that is opened or dropped changes what is waited for.
+            var changed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            databases.Changed += OnChanged;
+            try
             {
-                if (Stopwatch.GetElapsedTime(started) > Patience) return Refusal(mark, database);
-                if (mark != asked && database is not null) AskOrigin(database, asked = mark);
-                if (bell.IsCompleted && database is not null)
-                {
-                    // The bell is set before the look that it follows, so that no change falls between the two.
-                    bell = database.WaitForLogAsync(database.LogEnd, over.Token);
-                    if (!bell.IsCompleted) continue;
-                }
-                var pause = Task.Delay(NextLook, over.Token);
-                await Task.WhenAny(bell.IsCompleted ? pause : bell, pause).ConfigureAwait(false);
-
-                // The log wakes its readers on the writer's thread, which must not run the request.
-                await Task.Yield();
+                if (Lacking(token, out var database) is not { } mark) return null;
+                var left = Patience - Stopwatch.GetElapsedTime(started);
+                if (left.TotalMilliseconds < 1) return Refusal(mark, database);
+                if (database is not null) AskOrigin(database, mark);
+                var waiting = database?.WaitUntilAsync(() => Has(database, mark), left, cancellation).AsTask() ?? Task.Delay(left, cancellation);
+                await Task.WhenAny(waiting, changed.Task).ConfigureAwait(false);
                 cancellation.ThrowIfCancellationRequested();
             }
-            return null;
-        }
-        finally
-        {
-            await over.CancelAsync().ConfigureAwait(false);
+            finally
+            {
+                databases.Changed -= OnChanged;
+            }
+
+            void OnChanged(DatabaseName name, IDatabaseHandle? opened) => changed.TrySetResult();
         }
     }
 

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json;
+using Harper.Actors.Databases;
 using Harper.Actors.Routing.Following;
 using Harper.Actors.Subscribers;
 using Harper.Core.Commit;
@@ -256,12 +257,8 @@ internal sealed class FollowedResult : IDisposable
     {
         if (!place.IsWithin(Engine.Positions)) return LogIsShort;
         if (ChangeFeed.IsOwn(place, Engine.Positions)) return Unlogged != 0 && Unlogged != place.Marks!.Unlogged ? NotLogged : null;
-        for (var started = Stopwatch.GetTimestamp(); !place.IsReachedBy(Engine.Positions); await Task.Delay(10, _cancellation).ConfigureAwait(false))
-        {
-            if (Stopwatch.GetElapsedTime(started) > CatchUp) return "This node lacks changes that were seen at another";
-        }
-
-        return null;
+        var isReached = await _query.Table.Database.WaitUntilAsync(() => place.IsReachedBy(Engine.Positions), CatchUp, _cancellation).ConfigureAwait(false);
+        return isReached ? null : "This node lacks changes that were seen at another";
     }
 
     private string? WhyChangesFail()

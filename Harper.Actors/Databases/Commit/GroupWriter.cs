@@ -71,6 +71,7 @@ internal sealed class GroupWriter(IDatabaseEngine engine, CommitQueue queue, Log
             for (var i = 0; i < _requests.Count; i++)
                 if (_requests[i] is CommitRequest.TrimLog trim && outcome.Results[i] is CommitResult.Maintained { Count: > 0 }) tail.DropBefore(Math.BitIncrement(trim.UpTo));
             handle.Unlogged.Committed(engine);
+            handle.Commits.Ring();
             if (outcome.SchemaChanged) handle.RaiseSchemaChanged();
 
             // Nodes without a share of a write must learn its new attributes too, since they read the record from its holders.
@@ -114,7 +115,8 @@ internal sealed class GroupWriter(IDatabaseEngine engine, CommitQueue queue, Log
         log.Error(failure, "Database [{0}] takes no writes: a commit group of {1} requests could not be written", engine.Name, _group.Count);
         handle.Refusal.Failure = failure.Message.TrimEnd('.');
         var rejected = new CommitResult.Rejected(
-            CommitRejection.NoRoom, $"Database '{engine.Name}' takes no writes: {failure.Message.TrimEnd('.')}. It is not known yet whether this one is kept; reads go on.");
+            CommitRejection.NoRoom, $"Database '{engine.Name}' takes no writes: {failure.Message.TrimEnd('.')}. It is not known yet whether this one is kept; reads go on.")
+        { Case = Core.Operations.WriteCase.Unknown };
         foreach (var pending in _group) WritersTurn.Answer(pending, rejected);
     }
 
@@ -125,6 +127,7 @@ internal sealed class GroupWriter(IDatabaseEngine engine, CommitQueue queue, Log
         if (!engine.TryRecover()) return false;
         handle.Refusal.Failure = null;
         tail.BeginAt(engine.Positions.Head);
+        handle.Commits.Ring();
         log.Warning("Database [{0}] takes writes again", engine.Name);
         handle.RaiseWritesAgain();
         return true;

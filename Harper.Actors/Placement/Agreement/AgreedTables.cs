@@ -2,11 +2,14 @@ using Harper.Actors.Cluster;
 using Harper.Actors.Consensus;
 using Harper.Actors.Databases;
 using Harper.Actors.Membership;
+using Harper.Actors.Operations.Data;
+using Harper.Actors.Writing;
 using Harper.Core.Agreement;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
 using Harper.Core.Operations;
+using Harper.Core.Operations.Writes;
 using Harper.Core.Schema;
 using Harper.Core.Transactions;
 
@@ -14,9 +17,9 @@ namespace Harper.Actors.Agreement;
 
 /// <summary>
 /// Takes the writes of this node's clients to agreed tables to the leader, and answers when this node has what was decided. Every road comes here through
-/// <see cref="Operations.Data.TableWrites"/>. Any thread may use it.
+/// the <see cref="WritePipeline"/>. Any thread may use it.
 /// </summary>
-internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory databases, MembershipView view, OtherNodes others)
+internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory databases, MembershipView view, OtherNodes others) : WritePolicy
 {
     /// <summary>How long the alarm of a write that nobody agreed on stays after the last one.</summary>
     private const double AlarmMs = 86_400_000;
@@ -30,11 +33,25 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
         foreach (var database in databases.All) Watch(database);
     }
 
-    /// <summary>Commits a transaction of a database that has agreed tables: here if it names none of them, else by the cluster.</summary>
-    public Task<CommitResult> CommitAsync(IDatabaseHandle database, CommitRequest.Local request, CancellationToken cancellation) =>
-        database.Engine.Catalog is var catalog && WriteSplit.Of(catalog, request) is { } split
-            ? CommitAsync(database, catalog, split, cancellation)
-            : database.CommitAsync(request);
+    public override bool Concerns(IDatabaseHandle database, WriteList writes) =>
+        database.Engine.Catalog is { HasAgreedTables: true } catalog && writes.Names(catalog, static table => table.IsAgreed);
+
+    public override Task<CommitResult>? DecideAsync(PendingWrite write, CommitRequest.Local request) =>
+        write.Database.Engine.Catalog is var catalog && WriteSplit.Of(catalog, request) is { } split
+            ? CommitAsync(write.Database, catalog, split, write.Cancellation)
+            : null;
+
+    /// <summary>Peers confirm positions, and a decided write lies anywhere before the head of the log.</summary>
+    public override Task? ConfirmAsync(PendingWrite write, CommitResult.Written written, IWriteConfirmation confirmation) =>
+        AgreedOrigin.Is(written.Stamp.Origin)
+            ? confirmation.WaitAsync(write.Database.Name, write.Database.Engine.Positions.Head, write.Wish, write.Cancellation)
+            : null;
+
+    /// <summary>Returns when this node has all that was decided for a table, and at once if the table is not agreed.</summary>
+    public Task CatchUpAsync(DatabaseName name, TableName table, CancellationToken cancellation) =>
+        databases.Find(name) is { } database && database.Engine.Catalog.Find(table) is { IsAgreed: true }
+            ? CatchUpAsync(database, cancellation)
+            : Task.CompletedTask;
 
     /// <summary>Returns when this node has everything that was decided before the call, in all databases.</summary>
     public Task CatchUpAsync(CancellationToken cancellation) =>
@@ -90,19 +107,19 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
         }
         catch (OperationError error) when (error.Status == 503)
         {
-            throw Unavailable(onlyReads && error.Message.Contains(UndecidedException.Words, StringComparison.Ordinal)
-                ? "The leader was lost before it could say what is current: try again"
-                : error.Message);
+            throw error.Case != WriteCase.Unknown ? Unavailable(error.Message)
+                : onlyReads ? Unavailable("The leader was lost before it could say what is current: try again")
+                : Unavailable(error.Message).As(WriteCase.Unknown);
         }
 
         // A refusal waits too, so that a caller who reads again finds what made it fail.
-        var hasArrived = await Arrival.WaitAsync(database, verdict.Last, ArrivalDeadline, cancellation).ConfigureAwait(false);
+        var hasArrived = await database.WaitForVersionAsync(verdict.Last, ArrivalDeadline, cancellation).ConfigureAwait(false);
         if (verdict.Result is CommitResult.Rejected { Reason: CommitRejection.Overloaded } busy) throw Unavailable(busy.Message);
         if (hasArrived || verdict.Result is CommitResult.Rejected) return verdict.Result;
         var behind = $"This node has not received all that the cluster has decided for database '{database.Name}'";
-        throw Unavailable(onlyReads
-            ? $"{behind}: try again, or ask another node"
-            : $"{behind}, so the write {UndecidedException.Words}: read on another node before you repeat it");
+        throw onlyReads
+            ? Unavailable($"{behind}: try again, or ask another node")
+            : Unavailable($"{behind}, so the write {UndecidedException.Words}: read on another node before you repeat it").As(WriteCase.Unknown);
     }
 
     /// <summary>Any node of ours may lead, and the leader needs every record.</summary>
@@ -127,5 +144,5 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
 
     private static bool Passes(DatabaseLink? link, TableName table) => link is not null && link.Sends.Allows(table) && link.Receives.Allows(table);
 
-    private static OperationError Unavailable(string reason) => new(503, reason) { RetryAfterSeconds = 1, LacksAgreement = true };
+    private static OperationError Unavailable(string reason) => new(503, reason) { RetryAfterSeconds = 1, LacksAgreement = true, Case = WriteCase.Unavailable };
 }

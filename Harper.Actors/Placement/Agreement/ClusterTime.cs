@@ -30,7 +30,9 @@ internal sealed class ClusterTime(OtherNodes others, IClock clock)
         var reading = await ReadAsync().ConfigureAwait(false);
         if (reading.IsUnheard && known is { IsUnheard: false })
         {
-            if (hasJumped) throw new OperationError(503, $"Nothing was written, because the clock of {others.Self} has jumped and no member tells it the time");
+            if (hasJumped)
+                throw new OperationError(503, $"Nothing was written, because the clock of {others.Self} has jumped and no member tells it the time")
+                    .Unwritten();
             reading = reading with { CorrectionMs = known.CorrectionMs, IsUnheard = false };
         }
 

@@ -85,7 +85,7 @@ internal sealed class DecidedChanges(DatabaseName name, IDatabaseDirectory datab
             _isAskedAgain = _isApplying;
             if (_isApplying || _waiting.Count == 0 || databases.Find(name) is not { } database) return;
             ForgetApplied(database);
-            var through = _waiting.TryPeek(out var first) ? Arrival.VersionOf(database, first.Last) : 0;
+            var through = _waiting.TryPeek(out var first) ? database.VersionOf(first.Last.Origin) : 0;
             foreach (var decision in _waiting)
             {
                 if (decision.Previous > through || decision.CommitsFor(database.Engine.Catalog, through) is not { } requests) break;
@@ -132,7 +132,7 @@ internal sealed class DecidedChanges(DatabaseName name, IDatabaseDirectory datab
 
     private void ForgetApplied(IDatabaseHandle? database)
     {
-        while (database is not null && _waiting.TryPeek(out var oldest) && Arrival.VersionOf(database, oldest.Last) >= oldest.Last.Version)
+        while (database is not null && _waiting.TryPeek(out var oldest) && database.VersionOf(oldest.Last.Origin) >= oldest.Last.Version)
             _waitingBytes -= _waiting.Dequeue().Bytes.Length;
     }
 }

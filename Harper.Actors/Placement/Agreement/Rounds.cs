@@ -30,7 +30,7 @@ internal sealed partial class Rounds(ILeadership lead, DecidedChanges decided, C
     private bool _isRunning;
 
     public static OperationError Refusal(AgreementParts parts, string reason) =>
-        new(503, $"Nothing was written, because {parts.Others.Self} leads the cluster and {reason}") { RetryAfterSeconds = 1 };
+        new(503, $"Nothing was written, because {parts.Others.Self} leads the cluster and {reason}") { RetryAfterSeconds = 1, Case = WriteCase.Unavailable };
 
     /// <summary>The refusal for what another node may not lack, so that one should lead.</summary>
     public static OperationError Resign(ILeadership lead, AgreementParts parts, string reason)
@@ -87,7 +87,8 @@ internal sealed partial class Rounds(ILeadership lead, DecidedChanges decided, C
         var result = round.TrueForAll(waiting => waiting.Request.Writes.IsEmpty)
             ? new CommitResult.Drafted([.. round.Select(_ => new CommitResult.Written(default, [], []))], [], 0)
             : await database.CommitAsync(draft).ConfigureAwait(false);
-        if (result is CommitResult.Rejected { Reason: CommitRejection.TooLarge } large) throw new OperationError(round.Count == 1 ? 413 : 503, large.Message);
+        if (result is CommitResult.Rejected { Reason: CommitRejection.TooLarge } large)
+            throw new OperationError(round.Count == 1 ? 413 : 503, large.Message).Unwritten();
 
         // The database has moved on by itself if another node leads by now, and that one can judge the writes.
         if (result is CommitResult.Rejected { Reason: CommitRejection.Gap }) await lead.ConfirmAsync().ConfigureAwait(false);
@@ -164,9 +165,9 @@ internal sealed partial class Rounds(ILeadership lead, DecidedChanges decided, C
             var last = decided.Last;
             var isOfGroup = last?.Group == _group;
             decided.Apply();
-            if (isOfGroup && await Arrival.WaitAsync(database, last!.Last, BeforeAskingMembers, default).ConfigureAwait(false))
+            if (isOfGroup && await database.WaitForVersionAsync(last!.Last, BeforeAskingMembers, default).ConfigureAwait(false))
             {
-                if (Arrival.VersionOf(database, last.Last) == last.Last.Version) return database;
+                if (database.VersionOf(last.Last.Origin) == last.Last.Version) return database;
 
                 // The database has more than this node has decided, so most likely another one leads.
                 await lead.ConfirmAsync().ConfigureAwait(false);
@@ -174,7 +175,7 @@ internal sealed partial class Rounds(ILeadership lead, DecidedChanges decided, C
             }
 
             var obstacle = await MemberPositions.WhyNotAnewAsync(parts.Others, database, decided, mustHearAll: isOfGroup).ConfigureAwait(false);
-            if (obstacle is null && (!isOfGroup || Arrival.VersionOf(database, last!.Last) != last.Last.Version))
+            if (obstacle is null && (!isOfGroup || database.VersionOf(last!.Last.Origin) != last.Last.Version))
             {
                 if (isOfGroup) LogAnew(parts.Log, decided.Name.Value);
                 await BeginOriginAsync(last?.Last ?? default).ConfigureAwait(false);

@@ -19,7 +19,7 @@ internal static class BorderAnswers
     public static async Task<ReadOnlyMemory<byte>> AnswerAsync(RoutedTable table, RoutedQuestion question, CancellationToken cancellation) =>
         (question.Topic, table.Table.Tables) switch
         {
-            (StrictWrites.Topic, { Strict: { } writes }) => await writes.AnswerAsync(table, question, cancellation).ConfigureAwait(false),
+            (EarlierPassing.Topic, { Forwarded: { } writes }) => await EarlierPassing.AnswerAsync(writes, table, question, cancellation).ConfigureAwait(false),
             (BorderFindings.Topic, { } tables) => BorderFindings.Write(
                 await BorderFindings.OfAsync(tables, table.Table, Encoding.UTF8.GetString(question.Body.Span), cancellation).ConfigureAwait(false)),
             (Copies, _) => CopiesOf(table, question.Body.Span),

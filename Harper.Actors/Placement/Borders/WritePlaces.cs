@@ -32,13 +32,15 @@ internal sealed class WritePlaces(SpreadTables tables, IDatabaseHandle database,
         {
             var writes = Enumerable.Range(0, _places.Length).Where(at => request.Writes[at].Table == table.Name).ToList();
             foreach (var at in writes)
-                if (Border.Refusal(table, request, request.Writes[at]) is { } refusal) throw OperationError.Bad(refusal);
+                if (Border.Refusal(table, request.Holders, request.Writes[at]) is { } refusal) throw Refusal(refusal);
             writes.RemoveAll(at => request.Writes[at].Mode is WriteMode.Check or WriteMode.Publish);
             await FindAsync(tables.Of(database, table), table, writes, cancellation).ConfigureAwait(false);
         }
 
         return _places;
     }
+
+    private static OperationError Refusal(string reason) => new(400, reason) { QuotesNoRecord = true };
 
     private static Placement? ToldBy(ResidencyRule rule, in LocalWrite write) => Border.PlaceOf(rule, new Change(write.Table, write.Key, write.Mode switch
     {
@@ -59,7 +61,7 @@ internal sealed class WritePlaces(SpreadTables tables, IDatabaseHandle database,
             var (before, row) = (earlier.GetValueOrDefault(write.Key), rows.GetValueOrDefault(write.Key));
             var placement = ToldBy(rule, write) ?? before ?? (row is null ? null : Border.PlaceOf(rule, write.Key, row, out _));
             if (placement is null && write.Mode is WriteMode.Update or WriteMode.Delete) continue;
-            placement ??= rule.RefusesUnplaced ? throw OperationError.Bad(Border.Unplaced(table)) : rule.Otherwise!;
+            placement ??= rule.RefusesUnplaced ? throw Refusal(Border.Unplaced(table)) : rule.Otherwise!;
             MovesTwice |= before is not null && before != placement;
             if (rule.By is not null) earlier[write.Key] = placement;
             _places[at] = _known.GetValueOrDefault((table.Name, placement))

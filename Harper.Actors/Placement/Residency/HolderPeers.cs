@@ -27,7 +27,7 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
     private static readonly TimeSpan PollPatience = TimeSpan.FromSeconds(5), StartPatience = TimeSpan.FromSeconds(10), Look = TimeSpan.FromMilliseconds(20);
 
     private readonly long _started = Stopwatch.GetTimestamp();
-    private readonly ConcurrentDictionary<NodeName, bool> _capable = new(), _original = new(), _routing = new(), _draining = new();
+    private readonly ConcurrentDictionary<NodeName, bool> _capable = new(), _original = new(), _routing = new(), _draining = new(), _writing = new();
     private readonly ConcurrentDictionary<NodeName, HolderLink<ReadOnlyMemory<byte>>> _links = new();
     private readonly ConcurrentDictionary<NodeName, HolderLink<ControlFrame.HolderResponse>> _passing = new();
     private readonly ConcurrentDictionary<(NodeName Peer, SpreadTable Table), Heard> _heard = new();
@@ -49,6 +49,7 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
         _original[peer] = name.Announcement is null;
         _routing[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.Routed) == true;
         _draining[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.Drain) == true;
+        _writing[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.Writes) == true;
         _capable[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.Holders) == true;
         Interlocked.Increment(ref _meetings);
     }
@@ -65,6 +66,9 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
     public bool? KnowsDraining(NodeName peer) => _draining.TryGetValue(peer, out var knows) ? knows : null;
 
     public bool HandsOver(SpreadTable table) => view.Current.Records.Find(Self) is { IsDrained: true } && LeavingReplica.CanMove(table, this);
+
+    /// <summary>Whether the peer has announced <see cref="WireCapabilities.Writes"/>; null: it has not been met.</summary>
+    public bool? TakesWrites(NodeName peer) => _writing.TryGetValue(peer, out var takes) ? takes : null;
 
     public void Wake() => Woken();
 
@@ -184,7 +188,7 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
             if (_heard.TryRemove(gone, out _)) gone.Table.Routed.Hear(gone.Peer, null);
         foreach (var gone in _links.Keys.Except(shared.Select(each => each.Peer)))
             if (_links.TryRemove(gone, out var link)) link.Close();
-        foreach (var gone in _passing.Keys.Except(shared.Select(each => each.Peer)))
+        foreach (var gone in _passing.Keys.Where(peer => !IsPeer(peer)))
             if (_passing.TryRemove(gone, out var link)) link.Close();
         foreach (var gone in _polls.Keys.Except(shared.Select(each => (each.Peer, each.Table.Database.Name)))) _polls.TryRemove(gone, out _);
 

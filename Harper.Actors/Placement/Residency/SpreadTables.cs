@@ -43,7 +43,7 @@ public sealed class SpreadTables
     internal ReferredHolders Referred { get; }
 
     /// <summary>Null until the node takes writes.</summary>
-    internal Borders.StrictWrites? Strict { get; set; }
+    internal Writing.ForwardedWrites? Forwarded { get; set; }
 
     /// <summary>How often a thread has waited for a holder, as that of a copy does.</summary>
     internal long BlockedReads => Interlocked.Read(ref _blockedReads);
@@ -140,16 +140,6 @@ public sealed class SpreadTables
     internal bool NeedsWholeRows(IDatabaseHandle database, NodeName peer, TableFilter copied) => database.Engine.Catalog.HasSpreadTables
         && Of(database).Any(table => copied.Allows(table.Name) && !(Peers.IsCapable(peer) && Peers.PeersOf(table).Any(sharing => sharing.Peer == peer)));
 
-    /// <summary>The table of a write that a peer passes on.</summary>
-    /// <exception cref="OperationError">The table is not here, or the directions keep the peer's changes of it out.</exception>
-    internal TableDefinition TakenFrom(NodeName peer, IDatabaseHandle database, TableName table)
-    {
-        var (found, catalog) = (database.Require(table, 404), database.Engine.Catalog);
-        return LocalTables.MayPass(catalog, table, _view.Current.LinkWith(peer, LocalDatabase.Of(catalog)).Receives) ? found
-            : throw OperationError.Bad(
-                $"The transaction belongs inside a strict place, where {Peers.Self} takes no changes of '{table}' from {peer}: write the tables apart");
-    }
-
     /// <summary>Answers a peer. It learns nothing about tables that may not be sent to it.</summary>
     internal async Task<ControlFrame> AnswerAsync(Caller caller, ControlFrame.HolderRequest request, CancellationToken cancellation)
     {
@@ -159,6 +149,12 @@ public sealed class SpreadTables
             var database = (Databases ?? throw new OperationError(503, "it is starting")).Require(question.Database, 404);
             var (known, catalog, peer) = (_view.Current, database.Engine.Catalog, new NodeName(caller.Node ?? ""));
             if (caller.Node is not null && known.Plan.Find(peer) is null) throw new OperationError(403, "it does not know this node as a member");
+            if (question.Topic == HolderTopic.Write)
+            {
+                var taking = (Forwarded ?? throw new OperationError(503, "it is starting")).AnswerAsync(database, caller.Node, question.Body, cancellation);
+                return new ControlFrame.HolderResponse(request.RequestId, await taking.ConfigureAwait(false));
+            }
+
             var sends = known.LinkWith(peer, LocalDatabase.Of(catalog)).Sends;
             if (question.Topic is HolderTopic.Tables or HolderTopic.Reports)
             {

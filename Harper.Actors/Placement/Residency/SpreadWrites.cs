@@ -1,6 +1,9 @@
 using System.Collections.Immutable;
+using Harper.Actors.Data;
 using Harper.Actors.Databases;
+using Harper.Actors.Writing;
 using Harper.Core.Commit;
+using Harper.Core.Operations;
 using Harper.Core.Operations.Writes;
 using Harper.Core.Reading;
 using Harper.Core.Residency;
@@ -13,14 +16,32 @@ namespace Harper.Actors.Residency;
 /// Fetches what the writer needs to judge writes to partial rows: the record for a condition on its tag, a blob that is written back, and the value of a
 /// counter whose type has a range. All other writes merge by their stamps, and need no holder (R-SHD-11).
 /// </summary>
-internal static class SpreadWrites
+internal sealed class SpreadWrites(SpreadTables tables) : WritePolicy
 {
+    /// <summary>Where the records of a write with <c>replicateTo</c> shall lie; null: on all nodes, as they do anyway.</summary>
+    /// <exception cref="OperationError">The wish cannot be met, or the caller may not have one.</exception>
+    public static Placement? PlacementOf(IDatabaseHandle database, ConfirmationWish wish, bool isSuperUser, Func<SpreadTables> tables)
+    {
+        if (wish.Holders is not { } holders || (holders.IsEverywhere && !database.Engine.Catalog.HasSpreadTables)) return null;
+        if (!isSuperUser && !wish.IsPlacedByCode) throw OperationError.Forbidden("Only a super_user may say with 'replicateTo' where records lie");
+        DatabaseLookup.RefuseSystem(database.Name);
+        if (!holders.IsEverywhere && wish.Nodes > holders.Others)
+            throw OperationError.Bad($"Cannot confirm replication to more nodes ({wish.Nodes}) than 'replicateTo' asks for ({holders.Others})");
+        return tables().PlacementOf(holders);
+    }
+
+    public override bool Concerns(IDatabaseHandle database, WriteList writes) =>
+        database.Engine.Catalog is { HasSpreadTables: true } catalog
+        && writes.Names(catalog, static table => table is { Residency: not null, IsRouted: false });
+
+    public override async ValueTask<CommitRequest.Local> FetchAsync(PendingWrite write, CommitRequest.Local request, FetchRoom room) =>
+        await BorrowAsync(write.Database, write.Writes, write.Cancellation).ConfigureAwait(false) is { } lent ? request with { Lent = lent } : request;
+
     /// <returns>Null: nothing is needed.</returns>
-    /// <exception cref="Core.Operations.OperationError">502: no holder answers.</exception>
-    public static async Task<CommitRequest.FillValues?> BorrowAsync(SpreadTables tables, IDatabaseHandle database, WriteList writes, CancellationToken cancellation)
+    /// <exception cref="OperationError">502: no holder answers.</exception>
+    private async Task<CommitRequest.FillValues?> BorrowAsync(IDatabaseHandle database, WriteList writes, CancellationToken cancellation)
     {
         var catalog = database.Engine.Catalog;
-        if (catalog.Tables.Values.All(table => table.Residency is null || table.IsRouted)) return null;
         var needy = Enumerable.Range(0, writes.Count).Where(index => NeedsValues(writes[index], catalog)).ToList();
         if (needy.Count == 0) return null;
 

@@ -1,11 +1,14 @@
 using System.Collections.Immutable;
 using Harper.Actors.Databases;
+using Harper.Actors.Operations.Data;
+using Harper.Actors.Peers;
 using Harper.Actors.Residency;
+using Harper.Actors.Writing;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
-using Harper.Core.Memory;
 using Harper.Core.Operations;
+using Harper.Core.Operations.Writes;
 using Harper.Core.Routing;
 using Harper.Core.Schema;
 using Harper.Core.Transactions;
@@ -14,39 +17,62 @@ namespace Harper.Actors.Routing;
 
 /// <summary>Borrows the rows that a transaction writes in routed tables from their holders, so that the writer here can judge it as any other.</summary>
 /// <param name="tableOf">Finds the spread table of a definition.</param>
-internal sealed class RoutedWrites(Func<IDatabaseHandle, TableDefinition, SpreadTable> tableOf)
+internal sealed class RoutedWrites(Func<IDatabaseHandle, TableDefinition, SpreadTable> tableOf, GeneratedKeys generated) : WritePolicy
 {
-    /// <summary>How often a transaction borrows again because rows have moved meanwhile.</summary>
-    private const int MostAttempts = 8;
-
     /// <summary>How long a write waits for silent holders if it can do without them.</summary>
     private static readonly TimeSpan BlindPatience = TimeSpan.FromSeconds(2);
 
-    /// <summary>Whether this node knows the greatest of its counted keys of a table in the whole cluster; null: it knows none.</summary>
-    public Func<TableDefinition, bool>? KnowsGreatestKey { get; init; }
+    public override bool Concerns(IDatabaseHandle database, WriteList writes) =>
+        database.Engine.Catalog is { HasRoutedTables: true } catalog && writes.Names(catalog, static table => table.IsRouted);
 
-    /// <summary>What the borrowed rows of a transaction take their memory from.</summary>
-    public MemoryBudget Memory { get; init; } = MemoryBudget.Unbounded;
-
-    /// <param name="tellsHolders">The result shall name the holders of what was written.</param>
     /// <exception cref="OperationError">502: a write depends on a record whose holders do not answer.</exception>
-    public async Task<CommitResult> CommitAsync(
-        IDatabaseHandle database, CommitRequest.Local request, bool tellsHolders, Func<CommitRequest.Local, Task<CommitResult>> send,
-        CancellationToken cancellation)
+    public override async ValueTask<CommitRequest.Local> FetchAsync(PendingWrite write, CommitRequest.Local request, FetchRoom room)
     {
-        for (var attempt = 1; ; attempt++)
-        {
-            using var room = new Room(Memory);
-            var borrowing = new List<Task<TableLoan>>(1);
-            foreach (var table in RoutedIn(request, database.Engine.Catalog))
-                borrowing.Add(BorrowAsync(tableOf(database, table), table, request, tellsHolders, room, cancellation));
-            var loans = borrowing.Count == 0 ? default : ImmutableArray.Create(await Task.WhenAll(borrowing).ConfigureAwait(false));
-            var result = await send(request with { Loans = loans }).ConfigureAwait(false);
-            if (result is not CommitResult.Rejected { Reason: CommitRejection.StaleLoan } || attempt == MostAttempts) return result;
-        }
+        // The request shares its writes with the list, so it gets the new keys too.
+        if (write.Writes.HasCountedKeys) await PassKeysOfHoldersAsync(write, isTaken: false).ConfigureAwait(false);
+        var borrowing = new List<Task<TableLoan>>(1);
+        foreach (var table in RoutedIn(request, write.Database.Engine.Catalog))
+            borrowing.Add(BorrowAsync(tableOf(write.Database, table), table, request, write.Wish.Nodes > 0, room, write.Cancellation));
+        return borrowing.Count == 0 ? request : request with { Loans = ImmutableArray.Create(await Task.WhenAll(borrowing).ConfigureAwait(false)) };
     }
 
-    public static List<TableDefinition> RoutedIn(CommitRequest.Local request, DatabaseCatalog catalog)
+    public override ValueTask<bool> ReplaceKeysAsync(PendingWrite write) => PassKeysOfHoldersAsync(write, isTaken: true);
+
+    public override Task? ConfirmAsync(PendingWrite write, CommitResult.Written written, IWriteConfirmation confirmation) =>
+        written.Holders.IsDefault ? null : (confirmation as PeerConfirmations)?.WaitForHoldersAsync(
+            write.Database, written, write.Wish, holder => IsPlacedOn(holder, write.Database, written.Stamp.Version), write.Cancellation);
+
+    /// <summary>
+    /// Replaces the counted keys that other nodes may hold. Those are asked before the first write, and after a key was taken. False: no key was replaced.
+    /// </summary>
+    public async ValueTask<bool> PassKeysOfHoldersAsync(PendingWrite write, bool isTaken)
+    {
+        var (database, writes, hasMoved) = (write.Database, write.Writes, false);
+        foreach (var table in database.Engine.Catalog.Tables.Values)
+        {
+            if (!table.IsRouted || (!isTaken && generated.KnowsGreatest(table))) continue;
+            var counted = Enumerable.Range(0, writes.Count)
+                .Where(index => writes[index].KeyOrigin != KeyOrigin.Given && writes[index].Table == table.Name).ToList();
+            if (counted.Count == 0) continue;
+            var free = await generated.AskForGreatestAsync(tableOf(database, table).Routed, table, write.Cancellation).ConfigureAwait(false);
+            if (!isTaken && GeneratedKeys.NumberOf(writes[counted[0]].Key) >= free) continue;
+            foreach (var index in counted.Where(index => writes[index].KeyOrigin == KeyOrigin.Counted))
+            {
+                writes.Replace(index, TableEncoder.Of(table).WithKey(writes[index], generated.For(database, table).Next()));
+                hasMoved = true;
+            }
+        }
+
+        return hasMoved;
+    }
+
+    /// <summary>Under a later layout the node may hold nothing of the write, so its share would prove nothing.</summary>
+    private bool IsPlacedOn(NodeName holder, IDatabaseHandle database, double version) =>
+        database.Engine.Catalog is { HasRoutedTables: true } catalog && catalog.Tables.Values.All(table =>
+            table.Routing is not { IsRouted: true } routing
+            || (routing.Since < version && tableOf(database, table).Routed.Keeper.PlacedOn(holder, routing) >= version));
+
+    private static List<TableDefinition> RoutedIn(CommitRequest.Local request, DatabaseCatalog catalog)
     {
         var (tables, last) = (new List<TableDefinition>(1), default(TableName));
         foreach (ref readonly var write in request.Writes.AsSpan())
@@ -59,13 +85,13 @@ internal sealed class RoutedWrites(Func<IDatabaseHandle, TableDefinition, Spread
     }
 
     private async Task<TableLoan> BorrowAsync(
-        SpreadTable spread, TableDefinition table, CommitRequest.Local request, bool tellsHolders, Room room, CancellationToken cancellation)
+        SpreadTable spread, TableDefinition table, CommitRequest.Local request, bool tellsHolders, FetchRoom room, CancellationToken cancellation)
     {
         var layout = table.Routing!.Layout;
         var loan = new TableLoan(table.Name, layout.Id, spread.Database.Engine.Counts.Commits, spread.Database.Now) { TellsHolders = tellsHolders };
         var (keys, writes) = KeysToBorrow(spread.Routed, table, request);
         if (keys.Count == 0) return loan;
-        var areCountedFree = KnowsGreatestKey?.Invoke(table) == true;
+        var areCountedFree = generated.KnowsGreatest(table);
         bool MayBeBlind(int write) => BlindWrites.MayBeBlind(request.Writes.ItemRef(write), table, areCountedFree);
         var options = new LookupOptions { OthersOnly = true, Patience = writes.TrueForAll(MayBeBlind) ? BlindPatience : null, Takes = room.Take };
         var found = await RoutedLookup.FindAsync(spread, keys, options, cancellation).ConfigureAwait(false);
@@ -113,27 +139,5 @@ internal sealed class RoutedWrites(Func<IDatabaseHandle, TableDefinition, Spread
             keys.Add(key);
             writes.Add(write);
         }
-    }
-
-    /// <summary>A short list of keys may borrow many long records.</summary>
-    private sealed class Room(MemoryBudget budget) : IDisposable
-    {
-        private const int FreeBytes = 1 << 20;
-
-        private readonly Lock _lock = new();
-        private MemoryLease? _lease;
-        private long _bytes;
-
-        /// <exception cref="OperationError">413 or 503: the node has no memory for them.</exception>
-        public void Take(int bytes)
-        {
-            lock (_lock)
-            {
-                // The writer makes a changed row beside each borrowed one.
-                if ((_bytes += 2L * bytes) > FreeBytes) (_lease ??= new MemoryLease(budget)).Need(_bytes);
-            }
-        }
-
-        public void Dispose() => _lease?.Dispose();
     }
 }

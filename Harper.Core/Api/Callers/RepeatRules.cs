@@ -47,9 +47,6 @@ internal static class RepeatRules
 
     private static readonly JsonDocumentOptions Deep = new() { MaxDepth = OperationFields.MaxDepth };
 
-    /// <summary>The words of a write to a routed table whose holders did not answer (<see cref="Routing.BlindWrites.Remedy"/>).</summary>
-    private static ReadOnlySpan<byte> NothingWritten => ". Nothing was written, because "u8;
-
     public static bool Serves(string? operation) => operation is "insert" or "update" or "upsert" or "delete" or "transaction" or "publish" or "sql";
 
     /// <param name="find">Null: there is no such table.</param>
@@ -78,13 +75,14 @@ internal static class RepeatRules
         (answer.TryGetProperty("skipped_hashes", out var skipped) && skipped.GetArrayLength() > 0)
         || (answer.TryGetProperty("results", out var results) && results.EnumerateArray().Any(HasSkips));
 
-    /// <summary>What an answer says of its attempt. Only its words tell whether a node that could not take the write has kept something of it.</summary>
-    public static WriteOutcomeKind OutcomeOf(int status, ReadOnlySpan<byte> answer) =>
-        status == 408 ? WriteOutcomeKind.Late
-        : status == 502 && answer.IndexOf(NothingWritten) >= 0 ? WriteOutcomeKind.Untouched
-        : status is not (503 or 507) ? WriteOutcomeKind.Ran
-        : answer.IndexOf("may or may not"u8) >= 0 || answer.IndexOf("is not known"u8) >= 0 ? WriteOutcomeKind.Undecided
-        : WriteOutcomeKind.Untouched;
+    /// <summary>What an answer says of its attempt. A fault of the node (500) and a missed deadline (504) are final, so a repeat gets them again.</summary>
+    public static WriteOutcomeKind OutcomeOf(int status, WriteCase outcome) => outcome switch
+    {
+        WriteCase.Refused when status == 408 => WriteOutcomeKind.Late,
+        WriteCase.Unavailable or WriteCase.Replan => WriteOutcomeKind.Untouched,
+        WriteCase.Unknown when status is 502 or 503 or 507 => WriteOutcomeKind.Undecided,
+        _ => WriteOutcomeKind.Ran,
+    };
 
     /// <summary>Each attempt would generate other keys.</summary>
     private static bool HasKeys(WriteArguments step, TableDefinition table) => step.Mode is WriteMode.Publish or WriteMode.Check or WriteMode.Delete

@@ -11,7 +11,19 @@ namespace Harper.Core.Operations;
 /// <param name="message">What is wrong and, where it is not obvious, what to do.</param>
 public sealed class OperationError(int status, string message) : Exception(message)
 {
+    private WriteCase? _case;
+
     public int Status { get; } = status;
+
+    /// <summary>What this error means for a write. Unless somebody has said so, a failure of the node leaves the outcome unknown.</summary>
+    internal WriteCase Case
+    {
+        get => _case ?? (Status < 500 ? WriteCase.Refused : WriteCase.Unknown);
+        init => _case = value;
+    }
+
+    /// <summary>The message has no key and no value of a record, so any node may store it.</summary>
+    internal bool QuotesNoRecord { get; init; }
 
     /// <summary>Seconds after which the same call may succeed; sent as Retry-After.</summary>
     public int? RetryAfterSeconds { get; init; }
@@ -34,4 +46,19 @@ public sealed class OperationError(int status, string message) : Exception(messa
 
     /// <summary>The original's answer to a missing permission, with a text that says what is not allowed.</summary>
     public static OperationError Forbidden(string what) => new AccessRefusal { Texts = [what] }.ToError();
+
+    /// <summary>This error as that of a step which stores nothing. A case that was stated stays.</summary>
+    internal OperationError Unwritten() => _case is null && Status is 502 or 503 or 507 ? As(WriteCase.Unavailable) : this;
+
+    /// <summary>A copy, because several requests may have been given the same error.</summary>
+    internal OperationError As(WriteCase outcome) => _case == outcome ? this : new(Status, Message)
+    {
+        Case = outcome,
+        RetryAfterSeconds = RetryAfterSeconds,
+        IsTransient = IsTransient,
+        LacksAgreement = LacksAgreement,
+        QuotesNoRecord = QuotesNoRecord,
+        Kind = Kind,
+        Details = Details,
+    };
 }

@@ -1,4 +1,3 @@
-using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Messages;
@@ -12,8 +11,6 @@ namespace Harper.Core.Residency;
 /// <summary>Says which nodes may have a record of a strict table in their files. Only the rule counts: no wish, no blob and no state of a node does.</summary>
 internal static class Border
 {
-    private const string NotHere = "may not be stored on", NoPlace = "No place of the strict rule";
-
     /// <summary>Stands for a record of which only the key is known.</summary>
     public static readonly Row NoRow = new(default, false, EncodedRecord.Empty, [], [], null);
 
@@ -44,10 +41,10 @@ internal static class Border
     public static bool IsLaidOut(TableDefinition table) => table.Routing is { Filters: true } routing && routing.Layout.Rule.Json == table.Residency!.Rule.Json;
 
     /// <summary>Why no node takes a write to a strict table; null: one inside its place does.</summary>
-    public static string? Refusal(TableDefinition table, CommitRequest.Local request, in LocalWrite write)
+    public static string? Refusal(TableDefinition table, Placement? wished, in LocalWrite write)
     {
         var rule = table.Residency!.Rule;
-        if (request.Holders is not null) return $"The rule of '{table.Name}' is strict, so a write cannot say where its records lie: leave 'replicateTo' out";
+        if (wished is not null) return $"The rule of '{table.Name}' is strict, so a write cannot say where its records lie: leave 'replicateTo' out";
         if (write.Mode == WriteMode.Publish)
             return Message.Of(write.Value).IsNote
                 ? null : $"The rule of '{table.Name}' is strict, and messages go to every node: publish them in another table";
@@ -63,18 +60,13 @@ internal static class Border
         return decides && rule.RefusesUnplaced && rule.TryPlace(write.Key, write.Value, out _, out _, out var isTaken) && !isTaken ? Unplaced(table) : null;
     }
 
-    public static bool IsUnplaced(string refusal) => refusal.StartsWith(NoPlace, StringComparison.Ordinal);
-
     public static string Unplaced(TableDefinition table) =>
-        $"{NoPlace} of '{table.Name}' takes a record by its {(table.Residency!.Rule.By is { } by ? $"'{by}'" : "key")}, "
+        $"No place of the strict rule of '{table.Name}' takes a record by its {(table.Residency!.Rule.By is { } by ? $"'{by}'" : "key")}, "
         + "so nothing was written: correct the record, or give the rule a place for it, or 'nodes' or a 'shard' for all others";
 
     /// <summary>The writer's refusal of a record that has just moved, or whose rule has just changed.</summary>
-    public static string Outside(TableName table, NodeName node) => $"A record of '{table}' {NotHere} {node} now, so nothing was written: try again";
-
-    /// <summary>Only its words tell that refusal, also when another node has given it.</summary>
-    public static bool IsOutside(string refusal) =>
-        refusal.StartsWith("A record of '", StringComparison.Ordinal) && refusal.Contains(NotHere, StringComparison.Ordinal);
+    public static string Outside(TableName table, NodeName node) =>
+        $"A record of '{table}' may not be stored on {node} now, so nothing was written: try again";
 
     public static string TooFew(Placement placement, int wanted, int inside) => inside == 0
         ? $"The strict place ({placement.Where}) has no node, so its records can be neither written nor read: add a node to it"

@@ -7,18 +7,13 @@ namespace Harper.Core.Residency;
 /// <summary>The place of some writes, with those of its nodes that answer, the fittest first.</summary>
 internal sealed record WritePlace(TableName Table, Placement Placement, ImmutableArray<NodeName> Nodes);
 
-/// <summary>Writes that one node can take as one transaction.</summary>
-/// <param name="Writes">Their numbers in the request.</param>
-/// <param name="Nodes">The nodes to try, in this order.</param>
-internal sealed record BorderPart(List<int> Writes, ImmutableArray<NodeName> Nodes);
-
 /// <summary>Says which nodes take which writes of a request that names strict tables.</summary>
 internal static class BorderParts
 {
     /// <param name="places">For each write; null: any node may take it.</param>
     /// <param name="maySplit">The caller has not asked for one transaction.</param>
     /// <exception cref="OperationError">502: no node of a place answers. 400: the transaction crosses a border.</exception>
-    public static List<BorderPart> Of(WritePlace?[] places, NodeName self, bool maySplit)
+    public static List<WritePart> Of(WritePlace?[] places, NodeName self, bool maySplit)
     {
         var all = places.OfType<WritePlace>().Distinct<WritePlace>(ReferenceEqualityComparer.Instance).ToList();
         if (all.Find(place => place.Nodes.IsEmpty) is { } away)
@@ -28,32 +23,19 @@ internal static class BorderParts
         }
 
         var common = all.Count == 0 ? [self] : all[0].Nodes.RemoveAll(node => !all.TrueForAll(place => place.Nodes.Contains(node)));
-        if (!common.IsEmpty) return [new BorderPart([.. Enumerable.Range(0, places.Length)], common.Contains(self) ? [self] : common)];
+        if (!common.IsEmpty) return [new WritePart([.. Enumerable.Range(0, places.Length)], common.Contains(self) ? [self] : common)];
         if (!maySplit)
         {
             throw OperationError.Bad($"One transaction cannot write to several strict places ({string.Join("; ", all.Take(3).Select(Named))}), "
                 + "so nothing was written: send one for each place");
         }
 
-        var parts = new Dictionary<WritePlace, BorderPart>(ReferenceEqualityComparer.Instance);
-        var here = new BorderPart([], [self]);
-        foreach (var place in all) parts[place] = place.Nodes.Contains(self) ? here : new BorderPart([], place.Nodes);
+        var parts = new Dictionary<WritePlace, WritePart>(ReferenceEqualityComparer.Instance);
+        var here = new WritePart([], [self]);
+        foreach (var place in all) parts[place] = place.Nodes.Contains(self) ? here : new WritePart([], place.Nodes);
         for (var i = 0; i < places.Length; i++) parts[places[i] ?? all[0]].Writes.Add(i);
-        return [.. all.Select(place => parts[place]).Distinct<BorderPart>(ReferenceEqualityComparer.Instance)];
+        return [.. all.Select(place => parts[place]).Distinct<WritePart>(ReferenceEqualityComparer.Instance)];
 
         static string Named(WritePlace place) => $"'{place.Table}' on {place.Placement.Where}";
-    }
-
-    /// <summary>The numbers of writes, counted from 0, with runs as ranges.</summary>
-    public static string Numbers(IEnumerable<int> writes)
-    {
-        var runs = new List<(int First, int Last)>();
-        foreach (var write in writes.Order())
-        {
-            if (runs.Count > 0 && runs[^1].Last == write - 1) runs[^1] = (runs[^1].First, write);
-            else runs.Add((write, write));
-        }
-
-        return runs.Count == 0 ? "none" : string.Join(", ", runs.Select(run => run.First == run.Last ? $"{run.First}" : $"{run.First}-{run.Last}"));
     }
 }

@@ -29,6 +29,9 @@ public enum HolderTopic : byte
 
     /// <summary>A question about a routed table, which has a topic of its own.</summary>
     Routed,
+
+    /// <summary>A client's write that the asker passes on. It may name tables of any kind.</summary>
+    Write = 16,
 }
 
 /// <summary>What one node asks another about spread tables. docs/internals/wire-protocol.md has the bytes; <see cref="HolderAnswer"/> has those of the answers.</summary>
@@ -45,7 +48,7 @@ public sealed record HolderQuestion(HolderTopic Topic, DatabaseName Database, Ta
 
     public int Limit { get; init; }
 
-    /// <summary>A <see cref="Routing.RoutingPoll"/> or a <see cref="Routing.RoutedQuestion"/>.</summary>
+    /// <summary>A <see cref="Routing.RoutingPoll"/>, a <see cref="Routing.RoutedQuestion"/> or a write.</summary>
     internal ReadOnlyMemory<byte> Body { get; init; }
 
     /// <exception cref="InvalidDataException">The bytes are no question.</exception>
@@ -53,7 +56,7 @@ public sealed record HolderQuestion(HolderTopic Topic, DatabaseName Database, Ta
     {
         var from = new StoredReader(bytes);
         var question = new HolderQuestion((HolderTopic)from.Byte(), new DatabaseName(from.Text()), new TableName(from.Text()));
-        if (question.Topic is HolderTopic.Reports or HolderTopic.Routed) return question with { Body = from.Rest() };
+        if (question.Topic is HolderTopic.Reports or HolderTopic.Routed or HolderTopic.Write) return question with { Body = from.Rest() };
         var keys = new RecordKey[Bounded(from.Count())];
         for (var i = 0; i < keys.Length; i++) keys[i] = new RecordKey(from.Counted());
         if (question.Topic is not (HolderTopic.Index or HolderTopic.IndexAndCoverage)) return question with { Keys = keys, Sieve = question.Topic == HolderTopic.Misfits ? Sieve.Read(from.Rest()) : null };
@@ -71,7 +74,7 @@ public sealed record HolderQuestion(HolderTopic Topic, DatabaseName Database, Ta
         to.Byte((byte)Topic);
         to.Text(Database.Value);
         to.Text(Table.Value);
-        if (Topic is HolderTopic.Reports or HolderTopic.Routed)
+        if (Topic is HolderTopic.Reports or HolderTopic.Routed or HolderTopic.Write)
         {
             to.Bytes(Body.Span);
             return bytes.WrittenMemory;

@@ -48,7 +48,10 @@ public static class WireCapabilities
     /// <summary>The node drains before it is removed, and gives no share of a spread table to a node that does.</summary>
     internal const string Drain = "drain-1";
 
+    /// <summary>The node takes writes that a peer passes on, and states the case of each result.</summary>
+    internal const string Writes = "writes-1";
+
     /// <summary>Everything that this version announces.</summary>
     public static readonly System.Collections.Immutable.ImmutableArray<string> All =
-        [Batches, Parts, Credit, Vectors, Held, Traces, Holders, Patience, Messages, Consensus, Narrows, Routed, Links, Drain];
+        [Batches, Parts, Credit, Vectors, Held, Traces, Holders, Patience, Messages, Consensus, Narrows, Routed, Links, Writes, Drain];
 }

@@ -44,7 +44,11 @@ public abstract record CommitResult
     /// <param name="Position">How far the log is done.</param>
     internal sealed record Scrubbed(double Position) : CommitResult;
 
-    public sealed record Rejected(CommitRejection Reason, string Message) : CommitResult;
+    public sealed record Rejected(CommitRejection Reason, string Message) : CommitResult
+    {
+        /// <summary>What the rejection means for a client's write; null: what its reason usually means (<see cref="WriteResult"/>).</summary>
+        internal Operations.WriteCase? Case { get; init; }
+    }
 }
 
 public enum CommitRejection

@@ -191,7 +191,7 @@ internal sealed class RepeatedRequests : PipeReader, IDisposable
     {
         var answer = (_answer ??= new ShortAnswer()).EndBody(refusal);
         if (named is null) return WriteOutcomeKind.Ran;
-        var outcome = RepeatRules.OutcomeOf(refusal?.Status ?? 200, answer);
+        var outcome = refusal is null ? WriteOutcomeKind.Ran : RepeatRules.OutcomeOf(refusal.Status, refusal.Case);
         request.Ledger!.End(named, outcome, new KeptAnswer(refusal?.Status ?? 200, answer.ToArray()));
         return outcome;
     }

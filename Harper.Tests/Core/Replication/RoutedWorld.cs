@@ -1,10 +1,15 @@
 using System.Collections.Immutable;
 using System.Text.Json;
+using Harper.Actors.Databases;
+using Harper.Actors.Operations.Data;
 using Harper.Actors.Routing;
+using Harper.Actors.Writing;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
+using Harper.Core.Memory;
 using Harper.Core.Operations;
+using Harper.Core.Operations.Writes;
 using Harper.Core.Records;
 using Harper.Core.Residency;
 using Harper.Core.Routing;
@@ -12,6 +17,7 @@ using Harper.Core.Schema;
 using Harper.Core.TransactionLog;
 using Harper.Core.Transactions;
 using Harper.Tests.Core.Convergence;
+using Harper.Tests.Support;
 using Xunit;
 
 namespace Harper.Tests.Core.Replication;
@@ -209,10 +215,17 @@ internal sealed class RoutedWorld : SimulatedNetwork
 
         async Task WriteAsync(SimulatedHolder at)
         {
-            var result = await new RoutedWrites((_, _) => at.Table)
-                .CommitAsync(node, new CommitRequest.Local(writes, "HDB_ADMIN"), tellsHolders: false, lent => CommitAsync(node, lent), default)
-                .ConfigureAwait(false);
-            if (result is not CommitResult.Written written || _isHealed || at.Table.Definition is not { IsRouted: true }) return;
+            var (keys, list) = (new GeneratedKeys(new MemoryDatabases(node.Self), node.Self), new WriteList(int.MaxValue, long.MaxValue));
+            var pipeline = new WritePipeline(node.Self, keys, NoConfirmation.Instance, MemoryBudget.Unbounded)
+            {
+                Now = () => at.Table.Now,
+                PauseAsync = at.Table.Holders.PauseAsync,
+            };
+            pipeline.Add(new RoutedWrites((_, _) => at.Table, keys));
+            pipeline.Add(new Fence(this));
+            foreach (var write in writes) list.Add(write);
+            var result = await pipeline.RunAsync(new PendingWrite(node, list, "HDB_ADMIN", default, default)).ConfigureAwait(false);
+            if (result.Written is not { } written || _isHealed || at.Table.Definition is not { IsRouted: true }) return;
             foreach (var (write, isDone) in writes.Zip(written.Done))
                 Assert.True(isDone || write.Key.CompareTo(KeyCodec.FromNumber(FirstLasting)) < 0, $"{node.Self} skipped the update of {write.Key}");
         }
@@ -257,10 +270,6 @@ internal sealed class RoutedWorld : SimulatedNetwork
         Known.Add(_nodes[^1]);
         Note($"{_nodes[^1].Self} joins");
     }
-
-    /// <summary>The fence of a leaving node also stops the writes that were still borrowing rows.</summary>
-    private Task<CommitResult> CommitAsync(SimulatedNode node, CommitRequest request) =>
-        node == _leaving ? Task.FromResult<CommitResult>(new CommitResult.Rejected(CommitRejection.Stopping, "it drains")) : node.CommitAsync(request);
 
     private void Drain(SimulatedNode node)
     {
@@ -356,4 +365,13 @@ internal sealed class RoutedWorld : SimulatedNetwork
         $"{routed.Self} {routed.Routing?.Mode} {routed.Layout.Id % 1000} {routed.Layout.Rule.Json} of {routed.Layout.Nodes.Length}, "
         + $"relies on {string.Join(' ', routed.Relied.Select(layout => layout.Id % 1000))}, walked {routed.Walked % 1000}, proven {routed.IsProven}, "
         + $"behind {routed.IsBehind}, waiting {routed.Table.Status.Waiting} {routed.Table.Status.Halted}")) + $"\n{LastNotes}";
+
+    /// <summary>The fence of a leaving node also stops the writes that were still borrowing rows.</summary>
+    private sealed class Fence(RoutedWorld world) : WritePolicy
+    {
+        public override bool Concerns(IDatabaseHandle database, WriteList writes) => true;
+
+        public override Task<CommitResult>? DecideAsync(PendingWrite write, CommitRequest.Local request) =>
+            write.Database == world._leaving ? Task.FromResult<CommitResult>(new CommitResult.Rejected(CommitRejection.Stopping, "it drains")) : null;
+    }
 }

@@ -70,7 +70,7 @@ internal sealed class RecordCheck(TableWrites writes, LoadArguments arguments)
             writes.Add(ToWrite(records) with { Keys = arguments.Options.GenerateKeys ? PlaceholderKey.Instance : KeyRequired.Instance }, database, list);
             if (database.Engine.Catalog.Find(arguments.Table) is not { IsStrict: true } table) return null;
             var request = list.ToRequest(null);
-            return request.Writes.Select(write => Core.Residency.Border.Refusal(table, request, write)).FirstOrDefault(refusal => refusal is not null);
+            return request.Writes.Select(write => Core.Residency.Border.Refusal(table, request.Holders, write)).FirstOrDefault(refusal => refusal is not null);
         }
         catch (OperationError refused) when (refused.Status is 400 or 413)
         {

@@ -133,7 +133,7 @@ internal sealed class RecordLoad(IDatabaseDirectory databases, ICsvReader csv, T
                 progress.Report($"loaded {account.Total} of {total} records");
             }
         }
-        catch (OperationError partly) when (PartlyWritten.Is(partly))
+        catch (OperationError partly) when (partly.Case == WriteCase.Partial)
         {
             throw new OperationError(partly.Status, $"{account.Loaded} of {total} records were loaded, up to line {account.LastLine}. Of the batch below it: "
                 + $"{partly.Message}. To load the rest, load the file again with 'action': 'upsert'");
@@ -165,7 +165,7 @@ internal sealed class RecordLoad(IDatabaseDirectory databases, ICsvReader csv, T
                 }
                 return;
             }
-            catch (OperationError busy) when (busy is { Status: 503, LacksAgreement: false })
+            catch (OperationError busy) when (busy is { Status: 503, Case: WriteCase.Unavailable, LacksAgreement: false })
             {
                 // The writer's queue is full of other clients' writes. A bulk load can wait best.
                 await Task.Delay(100, stopping).ConfigureAwait(false);
@@ -175,7 +175,7 @@ internal sealed class RecordLoad(IDatabaseDirectory databases, ICsvReader csv, T
                 // Either the caller wants refused records left out, or the table has changed since the check.
                 var before = account.Refused;
                 batch = _check.Sift(batch, account);
-                if (account.Refused == before && _check.Withholds && !Core.Residency.Border.IsUnplaced(refused.Message))
+                if (account.Refused == before && _check.Withholds && !refused.QuotesNoRecord)
                     throw new OperationError(refused.Status, $"A record {RecordCheck.Withheld}");
                 if (account.Refused == before) throw;
             }

@@ -13,6 +13,6 @@ internal sealed record BoundTable(DatabaseHandle Database, DatabaseCatalog Catal
     /// <summary>Null: there is no such table, or its records may lie on other nodes, or it is one of <c>system</c>.</summary>
     public static BoundTable? Find(IDatabaseDirectory databases, DatabaseName database, TableName table) =>
         !database.IsSystem && databases.Find(database) is DatabaseHandle { Engine.Catalog: var catalog } open
-        && catalog.Find(table) is { Residency: null } definition
+        && catalog.Find(table) is { } definition && definition.Allows(TableFeature.ShortWay)
             ? new BoundTable(open, catalog, definition) : null;
 }

@@ -11,6 +11,7 @@ using Harper.Core.Operations;
 using Harper.Core.Permissions;
 using Harper.Core.Reading;
 using Harper.Core.Rest;
+using Harper.Core.Schema;
 using Harper.Core.Transactions;
 using Harper.Core.Values;
 
@@ -44,7 +45,7 @@ internal sealed class PreparedRecord(BoundTable table, TableAccess access, Write
         var access = new TableAccess(table.Database, table.Definition, caller.On(resource.Database, resource.Table.Name));
         var isAllowed = mode is null
             ? access.Permission.Granted.HasFlag(Grants.Read)
-            : access.Permission.Granted.HasFlag(Grants.Insert | Grants.Update) && !table.Definition.IsAgreed;
+            : access.Permission.Granted.HasFlag(Grants.Insert | Grants.Update) && table.Definition.Allows(TableFeature.ShortRestWrite);
         return isAllowed && access.Readable is null ? new PreparedRecord(table, access, mode, data.Writes, caller.User) : null;
     }
 
@@ -87,7 +88,9 @@ internal sealed class PreparedRecord(BoundTable table, TableAccess access, Write
                 return false;
             }
 
-            DatabaseLookup.OrThrow<CommitResult.Written>(await table.Database.CommitForWritersTurnAsync(writes.ToRequest(user)).ConfigureAwait(false));
+            var result = WriteResult.Of(await writing.Pipeline.CommitForWritersTurnAsync(table.Database, writes, user).ConfigureAwait(false));
+            if (result.Case == WriteCase.Replan) return false;
+            result.OrThrow();
             Answered = (204, null, null);
             return true;
         }

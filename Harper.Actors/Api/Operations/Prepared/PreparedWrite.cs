@@ -1,10 +1,10 @@
 using System.Text.Json;
 using Harper.Actors.Callers;
-using Harper.Actors.Data;
 using Harper.Actors.Operations.Data;
 using Harper.Core.Agreement;
 using Harper.Core.Callers;
 using Harper.Core.Commit;
+using Harper.Core.Operations;
 using Harper.Core.Operations.Writes;
 using Harper.Core.Transactions;
 
@@ -33,12 +33,15 @@ internal sealed class PreparedWrite(BoundTable table, TableWrites writing, Write
         {
             TableWrites.Add(arguments, list, table.Database, _encoder, _keys, writes);
             if (writes.Count == 0 || writes.MixesKeys) return false;
-            var result = await (table.Definition.IsAgreed && writing.Agreed is { } agreed
-                ? agreed.CommitAsync(table.Database, writes.ToRequest(user), default)
-                : table.Database.CommitForWritersTurnAsync(writes.ToRequest(user))).ConfigureAwait(false);
-            if (result is CommitResult.Rejected { Reason: CommitRejection.KeyTaken or CommitRejection.StaleLoan }) return false;
-            WriteAnswer.Write(answer, arguments.Mode, writes, DatabaseLookup.OrThrow<CommitResult.Written>(result));
+            var result = WriteResult.Of(await writing.Pipeline.CommitForWritersTurnAsync(table.Database, writes, user).ConfigureAwait(false));
+            if (result.Case == WriteCase.Replan) return false;
+            WriteAnswer.Write(answer, arguments.Mode, writes, result.OrThrow());
             return true;
+        }
+        catch (OperationError error)
+        {
+            // The errors of the commit state their case, so this only marks those of the encoding.
+            throw error.Unwritten();
         }
         finally
         {

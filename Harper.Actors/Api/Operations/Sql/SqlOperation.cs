@@ -29,6 +29,19 @@ public sealed class SqlOperation(DataAccess data, SqlSettings settings) : IOpera
 
     private async ValueTask<OperationAnswer> RunAsync(OperationCall call, CancellationToken cancellation)
     {
+        try
+        {
+            return await RunStatementAsync(call, cancellation).ConfigureAwait(false);
+        }
+        catch (OperationError error)
+        {
+            // A statement stores only by its commit, whose errors state their case.
+            throw error.Unwritten();
+        }
+    }
+
+    private async ValueTask<OperationAnswer> RunStatementAsync(OperationCall call, CancellationToken cancellation)
+    {
         var statement = SqlStatement.Parse(call.Fields, settings.Operations.Memory);
         if (statement.IsExplained || statement.Target is not { } target) return Read(statement, call.Caller);
         if (call.Origin == CallOrigin.Job) throw OperationError.Bad("Only a SELECT can be exported");

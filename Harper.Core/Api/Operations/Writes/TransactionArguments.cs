@@ -34,7 +34,7 @@ public sealed record TransactionArguments(DatabaseName Database, ImmutableArray<
 
     /// <summary>Adds the number of the step to an error, so that the caller knows which one failed.</summary>
     public static OperationError AtStep(int index, OperationError error) =>
-        new(error.Status, $"operations[{index}]: {error.Message}") { RetryAfterSeconds = error.RetryAfterSeconds };
+        new(error.Status, $"operations[{index}]: {error.Message}") { RetryAfterSeconds = error.RetryAfterSeconds, Case = error.Unwritten().Case };
 
     private static ImmutableArray<TransactionStep> ReadSteps(ReadOnlyMemory<byte> operations, string database, bool maySkip)
     {

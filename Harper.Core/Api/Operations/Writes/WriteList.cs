@@ -105,9 +105,18 @@ public sealed class WriteList(int maxRecords, long maxBytes, MemoryBudget? memor
     /// <summary>Some of the writes, as a transaction of their own. Their memory stays counted here.</summary>
     internal WriteList Part(List<int> writes)
     {
-        var part = new WriteList(maxRecords, maxBytes) { Name = Name };
+        var part = new WriteList(maxRecords, maxBytes) { Name = Name, Holders = Holders, MaySplit = MaySplit };
         foreach (var index in writes) part.Add(this[index], _sentKeys?.GetValueOrDefault(index) ?? default);
         return part;
+    }
+
+    /// <summary>Whether a write goes to a table of some kind. A run of writes to one table is looked up once.</summary>
+    internal bool Names(Schema.DatabaseCatalog catalog, Func<Schema.TableDefinition, bool> isOfKind)
+    {
+        var last = default(TableName);
+        for (var at = 0; at < Count; at++)
+            if (this[at].Table is var name && name != last && catalog.Find(last = name) is { } table && isOfKind(table)) return true;
+        return false;
     }
 
     /// <summary>Takes the newest write back, because it was refused and its transaction may go on.</summary>

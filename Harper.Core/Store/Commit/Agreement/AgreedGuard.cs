@@ -17,7 +17,8 @@ internal sealed class AgreedGuard : WriteGuard
 
     public override CommitResult.Rejected? Admit(CommitGroup group, CommitRequest.Local request, TableDefinition table, in LocalWrite write, bool isDraft) =>
         isDraft || write.Mode is WriteMode.Check or WriteMode.Publish ? null
-        : new(CommitRejection.Overloaded, $"The cluster now decides the writes to '{write.Table}', so nothing was written: try again");
+        : new(CommitRejection.Overloaded, $"The cluster now decides the writes to '{write.Table}', so nothing was written: try again")
+        { Case = Operations.WriteCase.Replan };
 
     public override void OnReceived(CommitGroup group, PendingRow row, Stamp stamp) => UndecidedWrite.Note(group, row, stamp);
 

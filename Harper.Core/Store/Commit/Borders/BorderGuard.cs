@@ -37,7 +37,7 @@ internal static class BorderGuard
     /// <summary>Refuses what would travel past the border of a strict table, wherever it is taken.</summary>
     public static CommitResult.Rejected? Refuse(CommitGroup group, TableDefinition table, CommitRequest.Local request, in LocalWrite write)
     {
-        if (Border.Refusal(table, request, write) is { } refusal) return new(CommitRejection.InvalidValue, refusal);
+        if (Border.Refusal(table, request.Holders, write) is { } refusal) return new(CommitRejection.InvalidValue, refusal);
 
         // The streams follow the layout, which follows the rule a moment later.
         if (!Border.IsLaidOut(table)) return Outside(group, table);
@@ -70,7 +70,7 @@ internal static class BorderGuard
     }
 
     private static CommitResult.Rejected Outside(CommitGroup group, TableDefinition table) =>
-        new(CommitRejection.Overloaded, Border.Outside(table.Name, group.State.Self));
+        new(CommitRejection.Overloaded, Border.Outside(table.Name, group.State.Self)) { Case = Operations.WriteCase.Replan };
 
     private static ImmutableArray<CopiedChange> Sift(CommitGroup group, ImmutableArray<CopiedChange> rows)
     {

@@ -15,7 +15,8 @@ internal sealed class PartialRowRules : RowRules
     public override byte FormatOf(TableDefinition table) => table.Routing is null ? MetaKeys.SpreadFormat : MetaKeys.RoutedFormat;
 
     public override CommitResult.Rejected? AdmitComparison(in EncodedRecord record) => PartialRow.IsWhole(record) ? null : new(
-        CommitRejection.Overloaded, "The record is changing on the nodes that hold it, so the conditions of the request cannot be judged here: try again");
+        CommitRejection.Overloaded, "The record is changing on the nodes that hold it, so the conditions of the request cannot be judged here: try again")
+    { Case = Operations.WriteCase.Replan };
 
     public override bool Merge(CommitGroup group, PendingRow row, in Change change, Stamp stamp) =>
         Keep(group, row, Referral.Merge(row.Current, change, stamp, row.Table.Expiry, group.State.Self), stamp);

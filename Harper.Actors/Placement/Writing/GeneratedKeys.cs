@@ -8,6 +8,7 @@ using Harper.Core.Operations;
 using Harper.Core.Operations.Writes;
 using Harper.Core.Reading;
 using Harper.Core.Schema;
+using Harper.Core.Transactions;
 
 namespace Harper.Actors.Operations.Data;
 
@@ -28,6 +29,30 @@ public sealed class GeneratedKeys(IDatabaseDirectory databases, NodeName self)
         var counter = _counters.GetOrAdd((table.Incarnation, type == "Int"), static (name, with) => new Counter(with.Owner, with.Name, name.IsNarrow), (Owner: this, table.Name));
         counter.Database = database;
         return counter;
+    }
+
+    /// <summary>Replaces the counted keys that a stored row has, or that another write of the list names. False: there were none.</summary>
+    internal bool ReplaceTaken(IDatabaseHandle database, WriteList writes)
+    {
+        var places = Enumerable.Range(0, writes.Count).ToLookup(index => writes[index].KeyOrigin == KeyOrigin.Counted);
+        var named = places[false].Select(index => (writes[index].Table, writes[index].Key)).ToHashSet();
+        var hasMoved = false;
+        using var view = database.OpenView();
+        foreach (var ofTable in places[true].GroupBy(index => writes[index].Table))
+        {
+            if (view.Catalog.Find(ofTable.Key) is not { } table) continue;
+            var keys = For(database, table);
+            (keys as ICountedKeys)?.LookAgain();
+            foreach (var index in ofTable)
+            {
+                var key = writes[index].Key;
+                while (named.Contains((table.Name, key)) || view.ReadRow(table, key) is not null) key = keys.Next();
+                if (key == writes[index].Key) continue;
+                writes.Replace(index, TableEncoder.Of(table).WithKey(writes[index], key));
+                hasMoved = true;
+            }
+        }
+        return hasMoved;
     }
 
     /// <summary>Whether the counter of a routed table has heard from a holder of every record since the start.</summary>

@@ -1,0 +1,34 @@
+using System.Diagnostics;
+using Harper.Core.Identity;
+using Harper.Core.Records;
+
+namespace Harper.Actors.Databases;
+
+/// <summary>The one way to wait until a database has something, whether a stream, a copy or a decision of the cluster brings it.</summary>
+internal static class VersionWait
+{
+    /// <summary>The version up to which the database has all changes of an origin.</summary>
+    public static double VersionOf(this IDatabaseHandle database, NodeName origin) => database.Engine.Positions.Through.GetValueOrDefault(origin);
+
+    /// <returns>False: the patience ended first.</returns>
+    public static ValueTask<bool> WaitForVersionAsync(this IDatabaseHandle database, Stamp stamp, TimeSpan patience, CancellationToken cancellation) =>
+        database.WaitUntilAsync(() => database.VersionOf(stamp.Origin) >= stamp.Version, patience, cancellation);
+
+    /// <param name="isReached">Is asked at once and after each commit, so it must depend on the database alone.</param>
+    /// <returns>False: the patience ended first.</returns>
+    public static async ValueTask<bool> WaitUntilAsync(this IDatabaseHandle database, Func<bool> isReached, TimeSpan patience, CancellationToken cancellation)
+    {
+        for (var began = Stopwatch.GetTimestamp(); !isReached();)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            var left = patience - Stopwatch.GetElapsedTime(began);
+            if (left.TotalMilliseconds < 1) return false;
+
+            // The second look finds a commit that came before the bell was taken.
+            var next = database.NextCommit;
+            if (!isReached()) await next.WaitAsync(left, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        return true;
+    }
+}

@@ -1,0 +1,186 @@
+using Harper.Actors.Databases;
+using Harper.Actors.Operations.Data;
+using Harper.Core.Commit;
+using Harper.Core.Identity;
+using Harper.Core.Memory;
+using Harper.Core.Operations;
+using Harper.Core.Operations.Writes;
+using Harper.Core.Residency;
+
+namespace Harper.Actors.Writing;
+
+/// <summary>
+/// The one way of every client's write (ADR 19): plan, forward, fetch rows, decide, await. What a stage does for a kind of table is that kind's
+/// <see cref="WritePolicy"/>. Only this class tries a write again. Safe for any thread.
+/// </summary>
+internal sealed class WritePipeline(NodeName self, GeneratedKeys keys, IWriteConfirmation confirmation, MemoryBudget memory)
+{
+    /// <summary>For how long a write is planned again. It counts from the first setback, because one attempt of a large write may take longer.</summary>
+    private const int ReplanMs = 3000;
+
+    private const int FirstPauseMs = 2, LongestPauseMs = 200;
+
+    private WritePolicy[] _policies = [];
+
+    /// <summary>Null: the node is part of no cluster, so no plan names another node.</summary>
+    public WriteForwarding? Forwarding { get; set; }
+
+    /// <summary>The clock of the deadline, in milliseconds. A simulation has its own, as it has its own pauses.</summary>
+    public Func<double> Now { get; init; } = static () => Environment.TickCount64;
+
+    public Func<int, CancellationToken, Task> PauseAsync { get; init; } = Task.Delay;
+
+    /// <summary>Called while the node is put together. In each stage the policy that was added last is asked first.</summary>
+    public void Add(WritePolicy policy) => _policies = [policy, .. _policies];
+
+    public WritePolicy[] PoliciesOf(PendingWrite write) => Array.FindAll(_policies, policy => policy.Concerns(write.Database, write.Writes));
+
+    /// <summary>Commits the writes, and releases their memory.</summary>
+    /// <exception cref="OperationError">It states its case.</exception>
+    public async Task<CommitResult.Written> CommitAsync(
+        IDatabaseHandle database, WriteList writes, string? user, ConfirmationWish wish, CancellationToken cancellation)
+    {
+        try
+        {
+            if (wish.Nodes == 0 && IsForWriterAlone(database, writes)
+                && WriteResult.Of(await database.CommitAsync(writes.ToRequest(user)).ConfigureAwait(false)) is { Case: not WriteCase.Replan } result)
+                return result.OrThrow();
+            return (await RunAsync(new PendingWrite(database, writes, user, wish, cancellation)).ConfigureAwait(false)).OrThrow();
+        }
+        finally
+        {
+            writes.Release();
+        }
+    }
+
+    /// <summary>The same for the short way, whose caller may go on in the writer's turn. That caller leaves a new plan to the long way.</summary>
+    public Task<CommitResult> CommitForWritersTurnAsync(IDatabaseHandle database, WriteList writes, string? user)
+    {
+        return IsForWriterAlone(database, writes) ? database.CommitForWritersTurnAsync(writes.ToRequest(user))
+            : WrittenAsync(RunAsync(new PendingWrite(database, writes, user, default, default)));
+
+        static async Task<CommitResult> WrittenAsync(Task<WriteResult> running) => (await running.ConfigureAwait(false)).OrThrow();
+    }
+
+    /// <summary>The result is <see cref="WriteCase.Replan"/> only for a write that the sender must plan again, because this node may not pass it on.</summary>
+    public async Task<WriteResult> RunAsync(PendingWrite write)
+    {
+        var (split, deadline) = ((SplitWrite?)null, double.PositiveInfinity);
+        try
+        {
+            for (var pause = 0; ; pause = Math.Clamp(2 * pause, FirstPauseMs, LongestPauseMs))
+            {
+                var (plan, result) = await PlanAsync(write).ConfigureAwait(false);
+                if (plan?.Parts.Count > 1) split ??= new SplitWrite(write.Writes);
+
+                // One part follows the other, and none follows one that has failed.
+                for (var number = 0; number < (plan?.Parts.Count ?? 1) && result.Error is null; number++)
+                {
+                    var part = plan?.Parts[number];
+                    var own = split is null ? write : write with { Writes = split.Begin(part?.Writes ?? []) };
+                    result = await (IsHere(part) ? TakeAsync(own) : Forwarding!.SendAsync(own, plan!, part!.Nodes)).ConfigureAwait(false);
+                    split?.End(own.Writes, result);
+                }
+
+                var hasMoved = result is { Case: WriteCase.Replan, Cause: ReplanCause.Moved };
+                if (hasMoved && write.Hops == 0) return result;
+                if (result.Case != WriteCase.Replan || Now() >= deadline) return split?.Sum(result.Final()) ?? result.Final();
+                deadline = Math.Min(deadline, Now() + ReplanMs);
+                write = write with { Writes = split?.Rest() ?? write.Writes, HasMoved = write.HasMoved || hasMoved };
+                if (pause > 0) await PauseAsync(pause, write.Cancellation).ConfigureAwait(false);
+            }
+        }
+        catch (OperationCanceledException) when (split is not null)
+        {
+            return split.Sum(WriteResult.Of(new OperationError(504, "the time was up")));
+        }
+    }
+
+    /// <summary>All stages but the decision are empty for such a write, so it needs no plan and allocates nothing here.</summary>
+    private bool IsForWriterAlone(IDatabaseHandle database, WriteList writes)
+    {
+        foreach (var policy in _policies)
+            if (policy.Concerns(database, writes)) return false;
+        return writes.Count > 0 && !writes.MixesKeys;
+    }
+
+    private bool IsHere(WritePart? part) => part is null || (part.Nodes is [var first, ..] && first == self);
+
+    /// <returns>No plan and no error: this node takes the whole write.</returns>
+    private async ValueTask<(WritePlan? Plan, WriteResult Failure)> PlanAsync(PendingWrite write)
+    {
+        try
+        {
+            foreach (var policy in _policies)
+            {
+                if (!policy.Concerns(write.Database, write.Writes) || await policy.PlanAsync(write).ConfigureAwait(false) is not { } plan) continue;
+                return write.Hops > 0 || plan.Parts.TrueForAll(IsHere) ? (plan, default)
+                    : (null, WriteResult.Of(WriteResult.Replan($"{self} can neither take the write nor pass it on, so nothing was written: try again")));
+            }
+
+            return default;
+        }
+        catch (OperationError error)
+        {
+            return (null, WriteResult.Unwritten(error));
+        }
+    }
+
+    /// <summary>Runs the stages on the node that takes the write. How far they have come says what a failure means.</summary>
+    private async Task<WriteResult> TakeAsync(PendingWrite write)
+    {
+        var (policies, mayBeStored, result) = (PoliciesOf(write), false, default(WriteResult));
+        try
+        {
+            confirmation.Check(write.Database.Name, write.Wish);
+            if (write.Writes.Count == 0) return WriteResult.Nothing;
+            if (write.Writes.MixesKeys) keys.ReplaceTaken(write.Database, write.Writes);
+            using (var room = new FetchRoom(memory))
+            {
+                var request = write.Writes.ToRequest(write.User);
+                foreach (var policy in policies) request = await policy.FetchAsync(write, request, room).ConfigureAwait(false);
+                mayBeStored = true;
+                result = WriteResult.Of(await DecideAsync(policies, write, request).ConfigureAwait(false));
+            }
+
+            if (result.Written is { } written)
+            {
+                write.Writes.Release();
+                if (write.Wish.Nodes > 0) await ConfirmAsync(policies, write, written).ConfigureAwait(false);
+            }
+
+            if (result.Cause != ReplanCause.KeyTaken) return result;
+            mayBeStored = false;
+            return await ReplaceKeysAsync(policies, write).ConfigureAwait(false) ? result : result.Final();
+        }
+        catch (OperationError error)
+        {
+            return result.Written is not null ? result with { Error = error.As(WriteCase.Committed) }
+                : mayBeStored ? WriteResult.Of(error) : WriteResult.Unwritten(error);
+        }
+    }
+
+    private static Task<CommitResult> DecideAsync(WritePolicy[] policies, PendingWrite write, CommitRequest.Local request)
+    {
+        foreach (var policy in policies)
+            if (policy.DecideAsync(write, request) is { } deciding) return deciding;
+        return write.Database.CommitAsync(request);
+    }
+
+    private Task ConfirmAsync(WritePolicy[] policies, PendingWrite write, CommitResult.Written written)
+    {
+        foreach (var policy in policies)
+            if (policy.ConfirmAsync(write, written, confirmation) is { } confirming) return confirming;
+
+        // A local write's version is its position in the log, and positions are what peers confirm.
+        return confirmation.WaitAsync(write.Database.Name, written.Stamp.Version, write.Wish, write.Cancellation);
+    }
+
+    /// <summary>False: the key that was taken has been told to the caller, so it must stay.</summary>
+    private async Task<bool> ReplaceKeysAsync(WritePolicy[] policies, PendingWrite write)
+    {
+        var hasReplaced = false;
+        foreach (var policy in policies) hasReplaced |= await policy.ReplaceKeysAsync(write).ConfigureAwait(false);
+        return keys.ReplaceTaken(write.Database, write.Writes) || hasReplaced;
+    }
+}
