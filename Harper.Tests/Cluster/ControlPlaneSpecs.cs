@@ -20,8 +20,12 @@ public sealed class ControlPlaneSpecs : ClusterSpecBase
     public async Task Nodes_that_meet_should_see_each_others_actors_and_go_on_when_one_is_gone()
     {
         var (a, b, c) = (await StartAsync(1), await StartAsync(2), await StartAsync(3));
-        Assert.Equal("alone", (await ControlAsync(a)).State);
+        Assert.Equal(503, (await Assert.ThrowsAsync<OperationError>(() => c.Running.Admin.FindOnAsync(new(a.Name), "node", Deadline, Cancellation))).Status);
+        Assert.Equal("alone", (await ControlAsync(c)).State);
         await b.CallAsync(new { operation = "add_node", url = a.Url, authorization = Credentials });
+        await Wait.UntilAsync(() => a.Connected.Contains(b.Name) && b.Connected.Contains(a.Name), "both are connected");
+        Assert.Equal(("unused", "unused"), ((await ControlAsync(a)).State, (await ControlAsync(b)).State));
+        Assert.Equal("node", (await b.Running.Admin.FindOnAsync(new(a.Name), "node", Deadline, Cancellation))!.Path);
         await c.CallAsync(new { operation = "add_node", url = b.Url, authorization = Credentials });
         foreach (var node in Nodes) await MembersAsync(node, a, b, c);
         await Wait.UntilAsync(async () => (await ControlAsync(a)).Children.Any(socket => socket.Path.Contains(c.Name)), "the socket stands below the actor");

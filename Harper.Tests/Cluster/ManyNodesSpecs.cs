@@ -55,6 +55,17 @@ public sealed class ManyNodesSpecs : ClusterSpecBase
         await Wait.UntilAsync(() => a.IsCutOff, "the loss is shown");
     }
 
+    [Fact]
+    public async Task A_newcomer_should_be_dialled_for_a_database_only_once_it_has_it()
+    {
+        var (a, b) = (await StartAsync(1), await StartAsync(2));
+        await a.InsertAsync("dog", 1, "a");
+        await b.CallAsync(new { operation = "add_node", url = a.Url, authorization = Credentials });
+        await Wait.UntilAsync(() => b.Has("dog", 1), "the newcomer has copied");
+        await RestAsync(4, a, b);
+        Assert.DoesNotMatch("exists now|no hdb_nodes entry", a.Board.Find(new(b.Name))!.Databases["data"].LastError?.Reason ?? "");
+    }
+
     private static long SentAsData(ClusterNode from, ClusterNode to) => from.Board.Find(new(to.Name))!.Databases["data"].Sending!.Transactions;
 
     /// <summary>Null: one stream is just replacing another.</summary>

@@ -9,7 +9,7 @@ namespace Harper.Actors.Components;
 
 /// <summary>What a node that claims the lead of a rolling restart needs to know of the others.</summary>
 /// <param name="AskPeers">Asks all peers at once, each under a deadline.</param>
-/// <param name="OldestFirst">The members of the control plane by Akka.Cluster's order of age; empty where it does not run.</param>
+/// <param name="OldestFirst">The members of the control plane by Akka.Cluster's order of age, or by name while it is unused.</param>
 internal sealed record RollParts(NodeName Self, Func<CancellationToken, Task<RollStance[]>> AskPeers, Func<IReadOnlyList<NodeName>> OldestFirst);
 
 /// <summary>

@@ -22,10 +22,19 @@ internal sealed class ControlDoor(MembershipView view, LiveCertificates? live) :
 {
     private volatile Func<IPeerSocket, NodeName, Task>? _listener;
 
+    /// <summary>Starts what listens, for a node that was let in, and ends when it listens or the wait is over. Null: nothing starts on demand.</summary>
+    public Func<CancellationToken, Task>? Wake { get; init; }
+
     public async Task AcceptAsync(IPeerSocket socket, SocketOrigin origin, CancellationToken stopping)
     {
         var known = view.Current;
         var admission = Admission.Decide(origin.Claim, hasCredentials: false, known.Settings, known.Records, known.Routes);
+        if (admission is AdmissionDecision.Node && _listener is null && Wake is { } wake)
+        {
+            socket.Identified();
+            await wake(stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
         if (admission is not AdmissionDecision.Node node)
         {
             await socket.CloseAsync(new PeerClose(PeerClose.Policy, "Unauthorized")).ConfigureAwait(false);

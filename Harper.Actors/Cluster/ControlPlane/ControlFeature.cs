@@ -26,8 +26,9 @@ public sealed class ControlFeature : IRemoteView
 
     public IControlAcceptor Acceptor => _parts.Door;
 
-    /// <summary>The members by their age; empty while this node is none.</summary>
-    internal IReadOnlyList<NodeName> OldestFirst => _parts.Current?.OldestFirst ?? [];
+    /// <summary>The members by their age; by their names while the control plane has none, which all nodes see alike too.</summary>
+    internal IReadOnlyList<NodeName> OldestFirst =>
+        _parts.Current?.OldestFirst is [_, ..] members ? members : [.. _parts.View.Current.Plan.Peers.Keys.Append(_parts.Self.Node).Order()];
 
     /// <summary>Returns null when this node takes no part in the control plane.</summary>
     public static ControlFeature? Create(
@@ -46,18 +47,23 @@ public sealed class ControlFeature : IRemoteView
         if (_parts.View.Current.Plan.Find(node) is { IsLeaf: true })
             throw OperationError.NotFound($"'{node}' is a leaf, and leaves are not on the control plane: ask it on its own operations port");
 
+        await _parts.WakeAsync(cancellation).ConfigureAwait(false);
+
         // Akka.Cluster admits nobody for a while after its leader is lost, and a question needs no membership.
         if (_parts.Current is not { } joined)
             throw new OperationError(503, "This node is not on the control plane: it knows no other node of its kind, or is still joining.");
         if (_parts.AddressOf(node) is null || (node != _parts.Self.Node && _parts.Board.Find(node) is null))
             throw OperationError.NotFound($"'{node}' is not on the control plane; there are {string.Join(", ", joined.Members.Order())}");
+
+        // The question starts the control plane of a node that has not used it yet.
+        var starting = !joined.Members.Contains(node) && _parts.Board.Find(node) is { IsReachable: true } ? ControlParts.StartDeadline : TimeSpan.Zero;
         var question = new ControlProtocol.SeeTree(path, (long)deadline.TotalMilliseconds);
         try
         {
             var seen = await RepeatedQuestion.AskAsync(
                     token => _parts is { Current: { } system } && _parts.AddressOf(node) is { } address
                         ? system.Inspection(address).Ask<ControlProtocol.TreeSeen>(question, Timeout.InfiniteTimeSpan, token) : null,
-                    AgainAfter, deadline + TimeSpan.FromSeconds(2), TimeProvider.System, cancellation)
+                    AgainAfter, deadline + starting + TimeSpan.FromSeconds(2), TimeProvider.System, cancellation)
                 .ConfigureAwait(false);
             return seen.Problem.Length > 0 ? throw new OperationError(503, $"'{node}': {seen.Problem}") : SeenTree.Rebuild(seen.Actors);
         }

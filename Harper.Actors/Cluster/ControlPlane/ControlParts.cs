@@ -13,6 +13,11 @@ namespace Harper.Actors.ControlPlane;
 internal sealed class ControlParts(
     ControlSettings settings, ControlAddress self, MembershipView view, PeerBoard board, IPeerTransport transport, LiveCertificates? live)
 {
+    /// <summary>How long the first start may take on a busy machine.</summary>
+    public static readonly TimeSpan StartDeadline = TimeSpan.FromSeconds(10);
+
+    private readonly TaskCompletionSource _wanted = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ConcurrentDictionary<NodeName, ControlAddress> _addresses = new();
     private readonly ConcurrentDictionary<NodeName, string> _urls = new();
     private readonly ConcurrentDictionary<(string? Host, int? Port), ControlAddress> _byHost = new();
@@ -28,7 +33,10 @@ internal sealed class ControlParts(
 
     public IPeerTransport Transport { get; } = transport;
 
-    public ControlDoor Door { get; } = new(view, live);
+    public ControlDoor Door => LazyInitializer.EnsureInitialized(ref field, () => new ControlDoor(View, live) { Wake = WakeAsync });
+
+    /// <summary>Completes at the first use, by an operator here or by another node.</summary>
+    public Task Wanted => _wanted.Task;
 
     public required PeerSocketSettings Sockets { get; init; }
 
@@ -38,7 +46,19 @@ internal sealed class ControlParts(
     public ControlSystem? Current
     {
         get => _current;
-        set => _current = value;
+        set
+        {
+            _current = value;
+            if (value is not null) _started.TrySetResult();
+        }
+    }
+
+    /// <summary>Waits for the first start, unless there is no peer to join.</summary>
+    public async Task WakeAsync(CancellationToken cancellation)
+    {
+        _wanted.TrySetResult();
+        if (Board.All.Any(peer => peer.IsReachable && ControlPlaneActor.IsOfOurKind(peer)))
+            await _started.Task.WaitAsync(StartDeadline, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     public void Learn(NodeName node, string? url)

@@ -17,7 +17,7 @@ namespace Harper.Actors.ControlPlane;
 /// Owns the control plane. At intervals it looks at the peers that run this system and are known from the data connections. Then it joins them, takes out
 /// members that were removed from the cluster, or begins with a new actor system. Child of NodeActor. When it fails or is stopped, only the view into other
 /// nodes is missing for a while.
-/// <code>alone ──a peer of our kind──► joining ──up──► member ──another cluster has the smaller name──► leaving ──► joining</code>
+/// <code>unused ──first use──► alone ──a peer of our kind──► joining ──up──► member ──another cluster has the smaller name──► leaving ──► joining</code>
 /// </summary>
 internal sealed class ControlPlaneActor : DescribedActor, IWithTimers
 {
@@ -40,6 +40,7 @@ internal sealed class ControlPlaneActor : DescribedActor, IWithTimers
         _parts = parts;
         _clock = clock;
         Receive<LookDue>(_ => OnLookDue());
+        Receive<Wanted>(_ => Timers.StartPeriodicTimer(nameof(LookDue), LookDue.Instance, TimeSpan.Zero, _parts.Settings.LookInterval));
         Receive<Left>(OnLeft);
         Receive<OwnedSocket>(socket => Context.ActorOf(SocketActor.Props(socket), socket.NameOf(++_sockets)));
     }
@@ -50,7 +51,7 @@ internal sealed class ControlPlaneActor : DescribedActor, IWithTimers
 
     protected override SupervisorStrategy SupervisorStrategy() => SupervisionPolicies.Sockets();
 
-    protected override void PreStart() => Timers.StartPeriodicTimer(nameof(LookDue), LookDue.Instance, _parts.Settings.LookInterval);
+    protected override void PreStart() => _parts.Wanted.PipeTo(Self, success: () => new Wanted());
 
     protected override void PostStop()
     {
@@ -58,7 +59,8 @@ internal sealed class ControlPlaneActor : DescribedActor, IWithTimers
         _ = _system?.StopAsync(leave: false);
     }
 
-    protected override string DescribeState() => _stopping ? "leaving" : _system is null ? "alone" : _system.IsMember ? "member" : "joining";
+    protected override string DescribeState() =>
+        !_parts.Wanted.IsCompleted ? "unused" : _stopping ? "leaving" : _system is null ? "alone" : _system.IsMember ? "member" : "joining";
 
     protected override IEnumerable<KeyValuePair<string, object?>> DescribeFigures() => _system is null
         ? [Figure("address", _parts.Self.Url.ToString())]
@@ -140,7 +142,7 @@ internal sealed class ControlPlaneActor : DescribedActor, IWithTimers
         return peers.ToImmutable();
     }
 
-    private static bool IsOfOurKind(PeerStatus peer) => !peer.Plan.IsLeaf && peer.Databases.Values.Any(database =>
+    public static bool IsOfOurKind(PeerStatus peer) => !peer.Plan.IsLeaf && peer.Databases.Values.Any(database =>
         database.Receiving?.PeerKind.Dialect.KnowsOurOperations == true || database.Sending?.PeerKind.Dialect.KnowsOurOperations == true);
 
     private static string Names(ImmutableArray<NodeName> names) => string.Join(", ", names.Order());
@@ -149,6 +151,8 @@ internal sealed class ControlPlaneActor : DescribedActor, IWithTimers
     {
         public static readonly LookDue Instance = new();
     }
+
+    private sealed record Wanted : IDeadLetterSuppression;
 
     private sealed record Left(ImmutableArray<NodeName> Seeds);
 }

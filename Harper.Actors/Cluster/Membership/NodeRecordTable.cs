@@ -25,6 +25,9 @@ internal sealed class NodeRecordTable(IDatabaseHandle system, NodeName self)
     private readonly JsonRecordReader _reader =
         new(new ShapeCache(), new JsonRecordOptions { PrimaryKey = NodeRecord.Key, UpdatedTime = SystemTables.UpdatedTime });
 
+    /// <summary>The rows of the last read. All are read after each commit of <c>system</c>, and hardly any has changed.</summary>
+    private volatile Dictionary<RecordKey, (EncodedRecord Stored, NodeRecord? Record)> _parsed = [];
+
     public NodeRecords Read()
     {
         using var view = system.OpenView();
@@ -32,6 +35,7 @@ internal sealed class NodeRecordTable(IDatabaseHandle system, NodeName self)
         var records = ImmutableArray.CreateBuilder<NodeRecord>();
         var removed = ImmutableHashSet.CreateBuilder<NodeName>();
         var startTimes = ImmutableDictionary.CreateBuilder<NodeName, double>();
+        var (before, parsed) = (_parsed, new Dictionary<RecordKey, (EncodedRecord Stored, NodeRecord? Record)>());
         using var rows = view.ScanRows(table);
         while (rows.MoveNext())
         {
@@ -40,10 +44,16 @@ internal sealed class NodeRecordTable(IDatabaseHandle system, NodeName self)
                 if (NameOf(rows.Key) is { } name) removed.Add(name);
                 continue;
             }
-            if (ToRecord(view, table, rows.Key) is not { } record) continue;
+            if (!view.TryRead(table, rows.Key, out var visible)) continue;
+            var stored = visible.Record;
+            if (!before.TryGetValue(rows.Key, out var row) || row.Stored.Shape != stored.Shape || !row.Stored.Values.Span.SequenceEqual(stored.Values.Span))
+                row = (stored with { Values = stored.Values.ToArray() }, ToRecord(view, table, rows.Key));
+            parsed[new RecordKey(rows.Key.Span.ToArray())] = row;
+            if (row.Record is not { } record) continue;
             records.Add(record);
             if (record.StartTime is { } time && StampOf(rows.Row, "start_time").Origin == self) startTimes[record.Name] = time;
         }
+        _parsed = parsed;
         return new NodeRecords(records.ToImmutable(), removed.ToImmutable(), startTimes.ToImmutable());
     }
 

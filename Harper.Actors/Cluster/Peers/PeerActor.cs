@@ -18,6 +18,8 @@ namespace Harper.Actors.Peers;
 /// </summary>
 public sealed class PeerActor : DescribedActor, IWithTimers
 {
+    private static readonly TimeSpan NewcomerPatience = TimeSpan.FromSeconds(10);
+
     private readonly PeersServices _services;
     private readonly PeerConnections _connections;
     private readonly ILoggingAdapter _log = Context.GetLogger();
@@ -52,7 +54,7 @@ public sealed class PeerActor : DescribedActor, IWithTimers
         Receive<ConnectionProtocol.Asked>(asked => Replace(Of(asked.Database).Asked(Sender, asked.RelayOf)));
         Receive<ConnectionProtocol.Announced>(announced =>
         {
-            if (_databases.GetValueOrDefault(announced.Database.Value)?.TakesBackGivenUp() == true) Dial(Of(announced.Database));
+            if (_databases.GetValueOrDefault(announced.Database.Value) is { } database && (database.TakesBackGivenUp() || database.IsDeferred)) Dial(database);
         });
         Receive<ConnectionProtocol.Withdrawn>(withdrawn => _databases.GetValueOrDefault(withdrawn.Database.Value)?.Withdraw());
         Receive<ConnectionProtocol.Ended>(ended =>
@@ -96,7 +98,28 @@ public sealed class PeerActor : DescribedActor, IWithTimers
         }
     }
 
-    protected override void PreStart() => OnPlan(_plan);
+    protected override void PreStart()
+    {
+        DeferForNewcomer();
+        OnPlan(_plan);
+    }
+
+    /// <summary>
+    /// A newcomer first refuses each socket, then lacks its database, and only serves the third. So only <c>system</c> is dialled, and a database that the
+    /// newcomer gets from the cluster waits until it dials or announces that one.
+    /// </summary>
+    private void DeferForNewcomer()
+    {
+        if (_plan.Route is not null || !_plan.Dialled.Any(link => link.Database.IsSystem) || Of(DatabaseName.System).MetAtMs == 0) return;
+        foreach (var link in _plan.Dialled.Where(link => !link.Database.IsSystem && !link.Sends.IsNone))
+            Of(link.Database).IsDeferred = Of(link.Database).MetAtMs > 0 && _services.Databases.Find(link.Database)?.Engine.Positions.HasHistory == true;
+    }
+
+    private void DialDeferred()
+    {
+        foreach (var database in _databases.Values)
+            if (database.IsDeferred) Dial(database);
+    }
 
     protected override void PostStop()
     {
@@ -108,7 +131,7 @@ public sealed class PeerActor : DescribedActor, IWithTimers
     private void OnPlan(PeerPlan plan)
     {
         if (_leaving is not null) return;
-        var recordChanged = plan.Url != _plan.Url || !Text(plan).Equals(Text(_plan), StringComparison.Ordinal) || !plan.SameLinks(_plan);
+        var recordChanged = plan.Url != _plan.Url || !HasSameRecord(plan) || !plan.SameLinks(_plan);
         var opened = plan.OpenedSince(_plan).ToList();
         var optionsChanged = plan.Options != _link.Options;
         (_plan, _link.Options) = (plan, plan.Options);
@@ -148,7 +171,9 @@ public sealed class PeerActor : DescribedActor, IWithTimers
             if (database.Receiving is { } receiving && database.ReceivingFilter != link.SessionReceives)
                 receiving.Tell(new ConnectionProtocol.FilterChanged(database.ReceivingFilter = link.SessionReceives));
             if (recordChanged) database.Dial = database.Dial.Encouraged();
-            if (database.Dial.Phase == DialPhase.Idle) Dial(database);
+            if (database is { IsDeferred: false, Dial.Phase: DialPhase.Idle }) Dial(database);
+            else if (database.IsDeferred && !Timers.IsTimerActive(database.Name))
+                Timers.StartSingleTimer(database.Name, new RetryDue(database.Name), NewcomerPatience);
         }
         var sends = _services.SendsTo(_plan, database.Name);
         if (database.SendingFilter == sends) return;
@@ -175,6 +200,7 @@ public sealed class PeerActor : DescribedActor, IWithTimers
 
     private void Dial(PeerDatabase database, bool now = false)
     {
+        database.IsDeferred = false;
         if (now) database.Dial = database.Dial.Encouraged();
         if (_leaving is not null || database.Receiving is not null || !database.Dial.MayDial || _plan.Pauses(database.Name)) return;
         if (!_plan.Dialled.Any(link => link.Database == database.Name) || _services.Databases.Find(database.Name) is null) return;
@@ -221,6 +247,7 @@ public sealed class PeerActor : DescribedActor, IWithTimers
         var database = Of(failed.Database);
         var code = failed.Error is PeerTransportException transport ? transport.Failure.ToString() : failed.Error.GetType().Name;
         Lost(database, DialEnd.Lost, false, new PeerConnectionError(code, failed.Error.Message, _services.Clock.NowMs));
+        if (database.LastError is not { IsRefusal: true }) DialDeferred();
     }
 
     private void OnAccepted(PeerProtocol.ServeSocket accepted)
@@ -261,6 +288,7 @@ public sealed class PeerActor : DescribedActor, IWithTimers
         database.Count(status);
         var before = database.IsConnected;
         if (!database.Take(Sender, status)) return;
+        if (status.PeerKind.Dialect.KnowsOurOperations == false) DialDeferred();
         if (!before && database.IsConnected) _log.Info("Connected to {Peer} for {Database}", _plan.Peer, database.Name);
         Show(changed: database);
     }
@@ -360,7 +388,7 @@ public sealed class PeerActor : DescribedActor, IWithTimers
         _services.View.Report(status.Presence);
     }
 
-    private static string Text(PeerPlan plan) => plan.Record is { } record ? System.Text.Encoding.UTF8.GetString(record.ToJson().Span) : "";
+    private bool HasSameRecord(PeerPlan plan) => plan.Record is null ? _plan.Record is null : _plan.Record?.SameAs(plan.Record) == true;
 
     private sealed record Dialled(DatabaseName Database, IPeerSocket Socket) : PeerProtocol.ICarriesSocket, INoSerializationVerificationNeeded;
     private sealed record DialFailed(DatabaseName Database, Exception Error);

@@ -20,6 +20,9 @@ internal sealed class PeerDatabase(DatabaseName name)
 
     public double MetAtMs { get; init; }
 
+    /// <summary>The first dial waits for a sign that the peer has the database.</summary>
+    public bool IsDeferred { get; set; }
+
     public DialState Dial { get; set; } = DialState.New;
 
     /// <summary>The last known kind of the peer. It is kept because a connection that is refused does not tell the kind.</summary>

@@ -117,7 +117,7 @@ public sealed record NodeRecord(NodeName Name, ImmutableArray<NodeField> Fields)
         }
     }
 
-    public bool SameAs(NodeRecord other) => Name == other.Name && ToJson().Span.SequenceEqual(other.ToJson().Span);
+    public bool SameAs(NodeRecord other) => ReferenceEquals(this, other) || (Name == other.Name && ToJson().Span.SequenceEqual(other.ToJson().Span));
 
     /// <summary>The whole row as UTF-8 JSON.</summary>
     public ReadOnlyMemory<byte> ToJson()

@@ -15,7 +15,8 @@ internal sealed class ConnectionTimers(ConnectionServices services, IPeerSocket 
     private const int CalmTicks = 3;
 
     private Seen _seen;
-    private int _calm;
+    private int _calm, _stirs;
+    private volatile bool _isLookDue;
 
     public sealed record TickDue : INotInfluenceReceiveTimeout;
 
@@ -25,15 +26,15 @@ internal sealed class ConnectionTimers(ConnectionServices services, IPeerSocket 
 
     public void Start()
     {
-        (AreStopped, _calm) = (false, 0);
+        (AreStopped, _calm, _stirs) = (false, 0, 0);
         timers.StartPeriodicTimer("tick", new TickDue(), services.Settings.TickInterval);
         timers.StartPeriodicTimer("status", new StatusDue(), services.Settings.StatusInterval);
     }
 
-    /// <summary>Any message ends the rest, but not that of a timer: the last one may come after its timer has stopped.</summary>
+    /// <summary>Any message asks for a look at the rest, but not that of a timer: the last one may come after its timer has stopped.</summary>
     public void Hear(object message)
     {
-        if (AreStopped && message is not INotInfluenceReceiveTimeout) Start();
+        if (AreStopped && message is not INotInfluenceReceiveTimeout) _isLookDue = true;
     }
 
     /// <summary>Runs a tick, and then stops or starts the timers.</summary>
@@ -43,7 +44,11 @@ internal sealed class ConnectionTimers(ConnectionServices services, IPeerSocket 
     {
         var (before, seen) = (_seen, _seen = Seen.Of(database, socket));
         var latency = socket.Latency;
-        _calm = tick() && seen.IsSame(before) ? Math.Min(CalmTicks, _calm + 1) : 0;
+        _isLookDue = !seen.IsSame(before);
+        _stirs = _isLookDue ? _stirs + 1 : 0;
+
+        // Each node that joins brings a little news to all connections. One at rest only looks once more, unless the news goes on.
+        _calm = tick() && (_stirs == 0 || (AreStopped && _stirs <= CalmTicks)) ? Math.Min(CalmTicks, _calm + 1) : 0;
         if (AreStopped || _calm == CalmTicks) tell();
         if (_calm < CalmTicks)
         {
@@ -57,7 +62,7 @@ internal sealed class ConnectionTimers(ConnectionServices services, IPeerSocket 
 
         // Each pong brings another latency, so the status shows that the link lives.
         services.Coordinator.Tell(
-            new SessionProtocol.Rests(() => seen.HasSameDatabase(database) && socket.Latency == latency, services.Settings.StatusInterval));
+            new SessionProtocol.Rests(() => !_isLookDue && seen.HasSameDatabase(database) && socket.Latency == latency, services.Settings.StatusInterval));
     }
 
     private readonly record struct Seen(object? Positions, object? Catalog, long Bytes)

@@ -130,11 +130,7 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
         Receive<ConnectionShell.OperationAnswered>(answered => Send(answered.Response));
         Receive<ConnectionTimers.TickDue>(_ => OnTick());
         Receive<SessionProtocol.Stirred>(_ => OnTick());
-        Receive<ConnectionTimers.StatusDue>(_ =>
-        {
-            TellRenamed();
-            Tell();
-        });
+        Receive<ConnectionTimers.StatusDue>(_ => Tell());
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -184,6 +180,7 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
     private void OnTick() => _shell.Timers!.Tick(_database, () =>
     {
         On(SendingEvent.Tick.Instance);
+        TellRenamed();
         var figures = _progress.Read();
         return _state.Rests && figures is { Sending: null, OldestUnconfirmed: null }
             && (_state.Phase == SendingPhase.Idle || SendingStatus.IsInStep(figures, _database?.LogEnd));
