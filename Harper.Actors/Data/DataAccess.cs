@@ -28,7 +28,7 @@ public sealed class DataAccess(
 
     internal SubscriberRoom Subscribers { get; init; } = new(settings.Memory);
 
-    internal VectorRoom Vectors { get; init; } = new(settings.Memory.Limit / 3);
+    internal VectorRoom Vectors { get; init; } = (spread?.Vectors ??= new(settings.Memory.Limit / 3)) ?? new(settings.Memory.Limit / 3);
 
     internal ColumnScans Scans { get; init; } = new(settings.Memory.Limit / 4, TimeProvider.System);
 

@@ -80,8 +80,7 @@ public sealed class DataSession : IDisposable, IQueryScope
     }
 
     /// <summary>The records of a spread table under these keys, fetched in batches; null: the table is not spread.</summary>
-    internal IFetchingCursor? FindSpread(TableAccess table, List<KeyName> keys) =>
-        ViewOf(table) is SpreadView view && DefinitionOf(table) is { Residency: not null } definition ? view.Over(definition, keys) : null;
+    internal IFetchingCursor? FindSpread(TableAccess table, List<KeyName> keys) => (ViewOf(table) as SpreadView)?.Fetching(DefinitionOf(table), keys);
 
     /// <summary>The records that match a query, in its order, read as the caller asks for them.</summary>
     /// <exception cref="OperationError">403: the query uses attributes that the caller may not read. The answer would reveal their values.</exception>
@@ -96,7 +95,7 @@ public sealed class DataSession : IDisposable, IQueryScope
             Watch = new ScanWatch(((IQueryScope)this).Tick),
         };
         var spread = SpreadWalk.Of(this, table, view, plan, query, relations, cancellation);
-        return LastSearch = new RecordStream(spread?.View ?? view, spread, plan, query, _settings, cancellation, _access.Scans)
+        return LastSearch = new RecordStream(view, spread, plan, query, _settings, cancellation, _access.Scans)
         {
             Counts = table.Counts,
             Session = this,
@@ -340,8 +339,7 @@ public sealed class DataSession : IDisposable, IQueryScope
     {
         if (_views.TryGetValue(database.Name, out var view)) return view;
         _views[database.Name] = view = Watch?.Over(database.OpenView()) ?? database.OpenView();
-        return !view.Catalog.HasSpreadTables ? view
-            : _views[database.Name] = new SpreadView(view, database, ReadsOnlyHere ? null : _access.Spread, Lent) { Session = Seen, Expiries = Watch };
+        return _views[database.Name] = SpreadView.Of(view, database, this, _access);
     }
 
     private void CloseViews()

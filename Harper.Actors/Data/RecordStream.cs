@@ -17,7 +17,6 @@ public sealed class RecordStream : IDisposable
 {
     private const long MaxSortBytes = 64L << 20;
 
-    private readonly IReadView _view;
     private readonly SearchQuery _query;
     private readonly MemoryBudget _memory;
     private readonly ReadSlices _slices;
@@ -29,6 +28,10 @@ public sealed class RecordStream : IDisposable
     /// <summary>The plan as it was chosen, and that one of its parts which is being read.</summary>
     private SearchPlan _chosen, _plan;
 
+
+    /// <summary>A scan that was given up on its way. The plan that took over leaves out the records that it gave.</summary>
+    private MergedScan? _begun;
+    private IReadView _view;
     private IEnumerator<bool>? _survey;
     private IRecordCursor? _cursor;
     private SearchSort? _sort;
@@ -144,9 +147,21 @@ public sealed class RecordStream : IDisposable
         return Step.Changed;
     }
 
+    /// <summary>Plans that may take any order differ in it, so the places of the scan tell what was given, and not a number.</summary>
+    private Step GiveUp(AccessPath.Merged merged)
+    {
+        if (_sort is not null || merged.Scan.Reached is null)
+            return GiveUp(merged.Scan.Obstacle == ScanObstacle.OddRecord ? merged.Unordered : merged.Ordinary);
+        (_begun, var skip) = (merged.Scan, _skip);
+        GiveUp(merged.Ordinary);
+        _skip = skip;
+        return Step.Changed;
+    }
+
     private void Begin(SearchPlan part)
     {
         _plan = ReferenceEquals(part.Watch, _watch) ? part : part with { Watch = _watch };
+        if (_spread is not null) _view = _spread.Follow(_plan, _begun);
         if (!part.SortInMemory.IsEmpty) _sort = NewSort(part.SortInMemory);
         if (part.Order is { } order) _order = new IndexOrder(_view, _plan, order, () => NewSort(order.Terms));
         _cursor = _order ?? Sifted() ?? SearchCursor.Open(_view, _plan);
@@ -312,6 +327,7 @@ public sealed class RecordStream : IDisposable
             if (_slices.IsDue()) return Step.Pause;
             if (_spread?.Move(cursor) is { } moved)
             {
+                if (moved == SpreadWalk.Outcome.End && _plan.Path is AccessPath.Merged { Scan.Obstacle: not ScanObstacle.None } merged) return GiveUp(merged);
                 if (moved is SpreadWalk.Outcome.NeedsRows or SpreadWalk.Outcome.End) return moved == SpreadWalk.Outcome.End ? Step.End : Step.Pause;
                 Looked++;
                 if (moved == SpreadWalk.Outcome.Found) return Step.Found;

@@ -28,7 +28,7 @@ internal static class GraphQlIndexes
 
         bool IsPossible(ImmutableArray<string> names, int taken)
         {
-            var problem = IndexDeclarations.Problem(names, name => spec.Attributes.Any(field => field.Name == name), spec.Derived, spec.Residency is not null)
+            var problem = IndexDeclarations.Problem(names, name => spec.Attributes.Any(field => field.Name == name), spec.Derived)
                 ?? (taken >= DeclaredIndex.MaxOfTable ? $"a table has at most {DeclaredIndex.MaxOfTable} such indexes" : null);
 
             // The original indexes any computed field, so files that ask for it must go on loading without a complaint.

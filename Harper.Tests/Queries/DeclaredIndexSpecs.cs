@@ -111,6 +111,28 @@ public sealed class DeclaredIndexSpecs : IDisposable
         Assert.Equal(3, sizes.Of(Assert.Single(DeclaredIndexes.Match(view.StoreOf(database.Table)!, [], sizes)).Source));
     }
 
+    [Fact]
+    public void A_spread_table_that_declares_an_index_should_get_it_when_its_folder_is_opened()
+    {
+        using var database = new TestDatabase();
+        database.Write(Enumerable.Range(0, 3).Select(id => Records.Insert($"k{id}", ("a", id), ("b", id))).ToArray());
+        database.Commit(new CommitRequest.Schema([new SchemaEdit.Spread(TestDatabase.Dogs, null)]));
+
+        // An earlier version stored the declaration of a spread table, and built nothing.
+        using (var batch = database.Store.CreateBatch())
+        {
+            var (stored, key, value) = (database.Engine.StoredTables.Single(), new ByteBuilder(16), new ByteBuilder(256));
+            MetaKeys.Write(key, MetaKind.Table, database.Table.Id);
+            TableCodec.Write(value, stored with { Definition = stored.Definition with { NestedTypes = IndexDeclarations.AddTo(null, [["a", "b"]]) } });
+            MetaKeys.Put(batch, key.Written, value);
+            database.Store.Write(batch, sync: true);
+        }
+
+        using var view = database.Reopen().OpenView(database.Now);
+        using var sizes = new StretchSizes(view.StoreOf(database.Table)!);
+        Assert.Equal(3, sizes.Of(Assert.Single(DeclaredIndexes.Match(view.StoreOf(database.Table)!, [], sizes)).Source));
+    }
+
     public void Dispose() => _node.Dispose();
 
     private Task<Answered> CallAsync(string operation, string members) =>

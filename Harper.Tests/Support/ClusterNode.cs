@@ -256,7 +256,8 @@ public sealed class ClusterNode : IAsyncDisposable
             Settings = NodeSettings.Create(_options.Hocon is { } hocon ? ConfigurationFactory.ParseString(hocon).WithFallback(OurConfig) : OurConfig),
             Stores = _options.Stores,
             OpenEngine = (name, store, now) =>
-                DatabaseEngine.Open(store, name, new NodeName(Name), EngineSettings.Default with { Shard = _options.Shard }, now, Guid.NewGuid),
+                DatabaseEngine.Open(
+                    store, name, new NodeName(Name), EngineSettings.Default with { Shard = _options.Shard, Computed = _options.Computed }, now, Guid.NewGuid),
             Folders = DatabaseFolders.Below("/databases"),
             Fail = reason => Log.Add($"FAILED: {reason}"),
             Members = _cluster.View,
@@ -266,7 +267,7 @@ public sealed class ClusterNode : IAsyncDisposable
         Running = await RunningNode.StartAsync(_system, services, children, default);
         var settings = new OperationSettings();
         var writes = new TableWrites(Databases, services.Self, settings, _cluster.Confirmations) { Spread = _cluster.Spread };
-        Data = new DataAccess(Databases, settings, writes, spread: _cluster.Spread);
+        Data = new DataAccess(Databases, settings, writes, _options.Computed, _cluster.Spread);
         var catalog = new OperationCatalog(
         [
             .. DataFamilies.Create(Databases, Data), _cluster.CreateOperations(Databases, _options.Configuration),
@@ -337,6 +338,9 @@ public sealed record ClusterNodeOptions(string Name)
     public ResidencySettings Residency { get; init; } = new();
 
     public int? Shard { get; init; }
+
+    /// <summary>Null: computed attributes have no values, and no indexes.</summary>
+    public Harper.Core.Search.IComputedValues? Computed { get; init; }
 
     /// <summary>Not empty: the node is a leaf, and does not listen.</summary>
     public string[] Hubs { get; init; } = [];

@@ -22,8 +22,10 @@ internal static class HolderAnswers
     {
         HolderTopic.Fingerprints => HolderAnswer.Of(await VouchAsync(table, question.Keys, cancellation).ConfigureAwait(false)),
         HolderTopic.Rows => Lend(table, question.Keys),
-        HolderTopic.Index => HolderAnswer.Of(Walk(table, question)),
-        HolderTopic.IndexAndCoverage => HolderAnswer.WithCoverage(Walk(table, question)),
+        HolderTopic.Index => HolderAnswer.Of(await WalkAsync(table, question.Walk!, question.Limit).ConfigureAwait(false)),
+        HolderTopic.IndexAndCoverage => HolderAnswer.WithCoverage(await WalkAsync(table, question.Walk!, question.Limit).ConfigureAwait(false)),
+        HolderTopic.MergedIndex when StretchQuestion.Read(question.Body) is var asked =>
+            HolderAnswer.WithCoverage(await WalkAsync(table, asked.Walk, asked.Limit).ConfigureAwait(false)),
         HolderTopic.Misfits => HolderAnswer.Of(Sift(table, question)),
         HolderTopic.Routed when RoutedQuestion.Read(question.Body) is var routed =>
             (await RoutedAnswers.AnswerAsync(table.Routed, routed, cancellation).ConfigureAwait(false)).Write(routed.LayoutId),
@@ -80,14 +82,15 @@ internal static class HolderAnswers
             && visible.TrySee(definition, key, row, out var record) && !question.Sieve!.Passes(record.Record) ? PartialRow.Fingerprint(row) : 0)];
     }
 
-    private static IndexStretch Walk(SpreadTable table, HolderQuestion question)
+    private static async Task<IndexStretch> WalkAsync(SpreadTable table, IndexWalk walk, int limit)
     {
         // Values may come and go while the view opens, so the coverage must hold both before and after that.
         var before = table.Coverage;
         using var view = table.Database.OpenView();
         var coverage = before is not null && table.Coverage is { } after ? new Coverage(after.Nodes.Union(before.Nodes), Math.Min(after.Fewest, before.Fewest)) : null;
         var quiet = table.Leaving.Count > 0 ? 0 : table.Now - table.Status.ReleasedAt;
-        return new IndexStretch(question.Walk!.Read(view, DefinitionIn(view, table), question.Limit), quiet, table.Life) { Coverage = coverage };
+        var places = await ReplicaIndexes.ReadAsync(table, view, DefinitionIn(view, table), walk, limit).ConfigureAwait(false);
+        return new IndexStretch(places ?? throw OperationError.NotFound("it has no such index ready"), quiet, table.Life) { Coverage = coverage };
     }
 
     /// <summary>The rows of a copy are not synced before its end.</summary>

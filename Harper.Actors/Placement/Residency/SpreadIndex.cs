@@ -2,7 +2,9 @@ using System.Diagnostics;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
 using Harper.Core.Residency;
+using Harper.Core.Routing;
 using Harper.Core.Schema;
+using Harper.Core.Search;
 
 namespace Harper.Actors.Residency;
 
@@ -17,10 +19,15 @@ internal sealed class SpreadIndex(SpreadView view, SpreadTable table, TableDefin
 
     private static readonly TimeSpan ScanDeadline = TimeSpan.FromSeconds(30);
 
+    /// <summary>With more records whose place no node knows, fetching them all would cost each search more than its index saves.</summary>
+    private const int MostLoose = 256;
+
     private IndexWalk _walk = walk;
+    private List<IndexPlace>? _loose;
 
     public async Task<(List<IndexPlace> Places, bool AreLast)> NextAsync(int wanted, CancellationToken cancellation)
     {
+        if (_walk.Order is MergedScan scan) return await NextAsync(scan, wanted, cancellation).ConfigureAwait(false);
         var found = await AskAsync(wanted, isPatient: false, cancellation).ConfigureAwait(false) ?? await AskAsync(wanted, isPatient: true, cancellation).ConfigureAwait(false);
         var most = found is null ? MostScanned : wanted;
         var places = (found ?? await ScanAsync(cancellation).ConfigureAwait(false)).Take(most).ToList();
@@ -28,11 +35,41 @@ internal sealed class SpreadIndex(SpreadView view, SpreadTable table, TableDefin
         return (places, places.Count < most);
     }
 
+    /// <summary>Where the answers may leave records out, the search takes another plan. No node of ours has the values of a referral.</summary>
+    private async Task<(List<IndexPlace> Places, bool AreLast)> NextAsync(MergedScan scan, int wanted, CancellationToken cancellation)
+    {
+        if (table.Status.HasReferrals) return GiveUp(ScanObstacle.NoIndex);
+        if (table.Coverage is null || (_loose ??= await LooseAsync(scan, cancellation).ConfigureAwait(false)) is not { } loose)
+            return GiveUp(ScanObstacle.Unsettled);
+        if (await AskAsync(wanted, isPatient: false, cancellation).ConfigureAwait(false) is not { } found) return GiveUp(ScanObstacle.NoIndex);
+        found.UnionWith(loose.Where(place => scan.Reached is not { } reached || scan.Compare(place, reached) > 0));
+        var places = found.Take(wanted).ToList();
+        if (places.Exists(scan.BreaksOrder)) return GiveUp(ScanObstacle.OddRecord);
+        if (places.Count > 0) _walk = _walk with { Range = _walk.Range with { After = scan.Reached = places[^1] } };
+        return (places, places.Count < wanted);
+
+        (List<IndexPlace>, bool) GiveUp(ScanObstacle obstacle)
+        {
+            scan.Obstacle = obstacle;
+            return ([], true);
+        }
+    }
+
+    /// <summary>Null: they are too many, or some cannot be fetched.</summary>
+    private async Task<List<IndexPlace>?> LooseAsync(MergedScan scan, CancellationToken cancellation)
+    {
+        List<RowLoan> loans = [.. scan.LooseKeys().Take(MostLoose + 1).Select(key => new RowLoan(key, view.ReadRow(definition, key)!))];
+        if (loans.Count > MostLoose || loans.Sum(loan => PartialRow.Weight(loan.Own.Value)) > SpreadTable.BatchBytes
+            || await view.BorrowAsync(definition, loans, null, cancellation).ConfigureAwait(false) is not null) return null;
+        return [.. loans.Select(loan => view.See(definition, loan) is { } record ? scan.PlaceOf(record) : null).OfType<IndexPlace>()];
+    }
+
     /// <summary>Null: the answers may leave records out.</summary>
     /// <param name="isPatient">Nodes that seem to be away are asked too, and all get more time: they may only be busy.</param>
     private async Task<SortedSet<IndexPlace>?> AskAsync(int wanted, bool isPatient, CancellationToken cancellation)
     {
-        var places = new SortedSet<IndexPlace>(_walk.Read(view.Local, definition, wanted), _walk);
+        if (await ReplicaIndexes.ReadAsync(table, view.Local, definition, _walk, wanted).ConfigureAwait(false) is not { } own) return null;
+        var places = new SortedSet<IndexPlace>(own, _walk);
         var (coverage, nodes) = (table.Coverage, table.Share().Map.Nodes);
         var asked = isPatient ? nodes : nodes.RemoveAll(node => node.Name != table.Self && (node.State != HolderState.Present || coverage?.Fewest == int.MaxValue));
         var patience = isPatient ? RowBorrowing.Deadline / 2 : RowBorrowing.Patience;
@@ -57,9 +94,10 @@ internal sealed class SpreadIndex(SpreadView view, SpreadTable table, TableDefin
     /// <summary>Null: the node did not answer. A node of an earlier version does not tell its coverage.</summary>
     private async Task<IndexStretch?> AskAsync(NodeName node, int wanted, TimeSpan patience, CancellationToken cancellation)
     {
-        var question = table.Question(HolderTopic.IndexAndCoverage) with { Walk = _walk, Limit = wanted };
+        var question = _walk.Order is null ? table.Question(HolderTopic.IndexAndCoverage) with { Walk = _walk, Limit = wanted }
+            : table.Question(HolderTopic.MergedIndex) with { Body = new StretchQuestion(_walk) { Limit = wanted }.Write() };
         var (stretch, failure) = await table.AskAsync(node, question, HolderAnswer.ReadIndexAndCoverage, patience, cancellation).ConfigureAwait(false);
-        return failure != HolderAnswers.UnknownTopic ? stretch
+        return failure != HolderAnswers.UnknownTopic || _walk.Order is not null ? stretch
             : (await table.AskAsync(node, question with { Topic = HolderTopic.Index }, HolderAnswer.ReadIndex, patience, cancellation).ConfigureAwait(false)).Answer;
     }
 

@@ -45,6 +45,9 @@ public sealed class SpreadTables
     /// <summary>Null until the node takes writes.</summary>
     internal Writing.ForwardedWrites? Forwarded { get; set; }
 
+    /// <summary>The memory for indexes of vectors, which the answers to other nodes share with the searches here. Null until the node serves reads.</summary>
+    internal Core.Vectors.VectorRoom? Vectors { get; set; }
+
     /// <summary>How often a thread has waited for a holder, as that of a copy does.</summary>
     internal long BlockedReads => Interlocked.Read(ref _blockedReads);
 

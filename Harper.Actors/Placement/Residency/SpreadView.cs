@@ -1,4 +1,5 @@
 using Harper.Actors.Callers;
+using Harper.Actors.Data;
 using Harper.Actors.Databases;
 using Harper.Actors.Routing;
 using Harper.Core.Commit;
@@ -19,7 +20,7 @@ namespace Harper.Actors.Residency;
 /// </summary>
 /// <param name="tables">Null: partial records are left out (R-SHD-07).</param>
 /// <param name="shared">What the views of one session have fetched; null: this view keeps its own.</param>
-internal sealed class SpreadView(IReadView local, IDatabaseHandle database, SpreadTables? tables, LentRecords? shared = null) : IReadView
+internal sealed class SpreadView(IReadView local, IDatabaseHandle database, SpreadTables? tables, LentRecords? shared = null) : IReadView, IMergingView
 {
     /// <summary>How many records are fetched from their holders at a time.</summary>
     public const int PageRecords = 256;
@@ -51,6 +52,13 @@ internal sealed class SpreadView(IReadView local, IDatabaseHandle database, Spre
 
     private (SearchPlan Plan, SearchQuery? Query)? Search { get; init; }
 
+    public bool AsksOthers => tables is not null;
+
+    /// <summary>The view through which a session reads a snapshot. That is the snapshot itself if all records lie here.</summary>
+    public static IReadView Of(IReadView snapshot, IDatabaseHandle database, DataSession session, DataAccess access) => snapshot.Catalog.HasSpreadTables
+        ? new SpreadView(snapshot, database, session.ReadsOnlyHere ? null : access.Spread, session.Lent) { Session = session.Seen, Expiries = session.Watch }
+        : snapshot;
+
     /// <summary>The view for the cursor of one search, whose condition the holders test if they can. It shares this view's snapshot, and is not disposed.</summary>
     public SpreadView For(SearchPlan plan, SearchQuery? query = null, Func<IRecordCursor, IRecordCursor>? scans = null) => new(local, database, tables, Lent)
     {
@@ -58,7 +66,7 @@ internal sealed class SpreadView(IReadView local, IDatabaseHandle database, Spre
         Expiries = Expiries,
         Search = (plan, query),
         OwnScans = scans ?? (static records => records),
-        Sieve = tables is not null && plan is { Table: { Residency: not null, IsRouted: false }, Path: AccessPath.KeyScan or AccessPath.IndexScan,
+        Sieve = tables is not null && plan is { Table: { Residency: not null, IsRouted: false }, Path: AccessPath.KeyScan or AccessPath.IndexScan or AccessPath.Merged,
         Filter: { } filter } ? Sieve.Of(filter) : null,
     };
 
@@ -136,6 +144,9 @@ internal sealed class SpreadView(IReadView local, IDatabaseHandle database, Spre
             : new SpreadCursor(this, table, new SpreadIndex(this, tables.Of(database, table), table, walk).NextAsync, null, walk) { Sieve = Sieve });
     }
 
+    public IRecordCursor Open(TableDefinition table, MergedScan scan) => Own(Routed(table)?.Scan(scan.Walk)
+        ?? new SpreadCursor(this, table, new SpreadIndex(this, tables!.Of(database, table), table, scan.Walk).NextAsync, null, scan.Walk) { Sieve = Sieve });
+
     /// <summary>The entries of a spread table are those of this node's records alone, so they serve only for estimates.</summary>
     public TableStore? StoreOf(TableDefinition table) => local.StoreOf(table);
 
@@ -160,6 +171,9 @@ internal sealed class SpreadView(IReadView local, IDatabaseHandle database, Spre
     /// <summary>The records that a cursor of the snapshot gives, whole.</summary>
     public SpreadCursor Over(TableDefinition table, IRecordCursor records, Sieve? sieve = null) =>
         new(this, table, Keys(() => records.MoveNext() ? records.Current.Key : null), records) { Sieve = sieve };
+
+    /// <summary>Null: the table is not spread, so its records need not be read in batches.</summary>
+    public IFetchingCursor? Fetching(TableDefinition table, List<KeyName> names) => table.Residency is null ? null : Over(table, names);
 
     /// <summary>The named records that exist, in the order of their names.</summary>
     public IFetchingCursor Over(TableDefinition table, List<KeyName> names)

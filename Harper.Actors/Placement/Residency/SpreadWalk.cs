@@ -9,10 +9,13 @@ namespace Harper.Actors.Residency;
 internal sealed class SpreadWalk
 {
     private readonly LentRecords _lent;
-    private readonly SearchPlan _plan;
+    private readonly SpreadView _view;
+    private readonly SearchQuery _query;
     private readonly SpreadRelations? _relations;
     private readonly CancellationToken _cancellation;
     private readonly Action _step;
+    private SearchPlan _plan;
+    private MergedScan? _begun;
     private IRecordCursor? _cursor;
     private bool _isOnRecord;
     private Outcome _outcome;
@@ -20,13 +23,19 @@ internal sealed class SpreadWalk
     private SpreadWalk(DataSession session, SpreadView view, SearchPlan plan, SearchQuery query, SpreadRelations? relations, CancellationToken cancellation)
     {
         (_lent, _plan, _relations, _cancellation, _step) = (session.Lent, plan, relations, cancellation, Step);
-        View = view.For(plan, query, relations is null ? null : records => new PagedCursor(records, this));
+        (_view, _query) = (view, query);
     }
 
     public enum Outcome { Found, Passed, End, NeedsRows }
 
-    /// <summary>The view for the search's own cursor.</summary>
-    public IReadView View { get; }
+    /// <summary>The view for the search's own cursor under a plan, which begins or takes over.</summary>
+    /// <param name="begun">Its records are left out. The replicas do not know them, so they must neither choose a page nor leave attributes out.</param>
+    public IReadView Follow(SearchPlan plan, MergedScan? begun)
+    {
+        (_plan, _begun) = (plan, begun);
+        var query = begun is null ? _query : _query with { Needs = null, Limit = null, Statement = _query.Statement?.WithoutPage() };
+        return _view.For(plan, query, _relations is null ? null : records => new PagedCursor(records, this));
+    }
 
     /// <summary>Null: the search reads no spread table.</summary>
     public static SpreadWalk? Of(
@@ -53,7 +62,8 @@ internal sealed class SpreadWalk
 
         // A record stays partial where its holder has found that it does not match.
         var record = _cursor!.Current.Record;
-        _outcome = PartialRow.IsWhole(record) && _plan.Filter?.Matches(record) != false ? Outcome.Found : Outcome.Passed;
+        _outcome = PartialRow.IsWhole(record) && _plan.Filter?.Matches(record) != false && _begun?.HasGiven(_cursor.Current) != true
+            ? Outcome.Found : Outcome.Passed;
         if (_outcome == Outcome.Found && _relations is not null)
         {
             foreach (var term in _plan.SortInMemory) term.Value?.Invoke(record);

@@ -48,7 +48,7 @@ internal static class RoutedAnswers
         GreatestKeys.Topic => GreatestKeys.AnswerAsync(table, question),
 
         // 40 to 49: reads.
-        >= ReadAnswers.Rows and <= ReadAnswers.Rest => Task.FromResult(ReadAnswers.Answer(table, question)),
+        >= ReadAnswers.Rows and <= ReadAnswers.MergedTally => ReadAnswers.AnswerAsync(table, question),
 
         // 50 to 59: subscribers.
         >= 50 and < 60 => Following.FollowAnswers.AnswerAsync(table, question, cancellation),

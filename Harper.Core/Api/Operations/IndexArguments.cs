@@ -25,7 +25,7 @@ internal sealed record IndexArguments(DatabaseName Database, TableName Table, Im
     public SchemaEdit Creation(TableDefinition table)
     {
         if (Attributes is [var only] && table.Find(only) is not null) return new SchemaEdit.AddIndex(Table, only);
-        var problem = IndexDeclarations.Problem(Attributes, name => table.Find(name) is not null, table.Derived, table.Residency is not null)
+        var problem = IndexDeclarations.Problem(Attributes, name => table.Find(name) is not null, table.Derived)
             ?? (table.Indexes.Length >= DeclaredIndex.MaxOfTable && Find(table) is null
                 ? $"a table has at most {DeclaredIndex.MaxOfTable} indexes over several attributes or computed ones; drop one" : null);
         return problem is null ? new SchemaEdit.WantIndex(Table, Attributes, IsWanted: true) : throw OperationError.Bad($"Cannot index {Name}: {problem}");

@@ -32,6 +32,9 @@ public enum HolderTopic : byte
 
     /// <summary>A client's write that the asker passes on. It may name tables of any kind.</summary>
     Write = 16,
+
+    /// <summary>As <see cref="IndexAndCoverage"/>, for an index over several attributes, a computed one, or vectors.</summary>
+    MergedIndex = 24,
 }
 
 /// <summary>What one node asks another about spread tables. docs/internals/wire-protocol.md has the bytes; <see cref="HolderAnswer"/> has those of the answers.</summary>
@@ -56,7 +59,8 @@ public sealed record HolderQuestion(HolderTopic Topic, DatabaseName Database, Ta
     {
         var from = new StoredReader(bytes);
         var question = new HolderQuestion((HolderTopic)from.Byte(), new DatabaseName(from.Text()), new TableName(from.Text()));
-        if (question.Topic is HolderTopic.Reports or HolderTopic.Routed or HolderTopic.Write) return question with { Body = from.Rest() };
+        if (question.Topic is HolderTopic.Reports or HolderTopic.Routed or HolderTopic.Write or HolderTopic.MergedIndex)
+            return question with { Body = from.Rest() };
         var keys = new RecordKey[Bounded(from.Count())];
         for (var i = 0; i < keys.Length; i++) keys[i] = new RecordKey(from.Counted());
         if (question.Topic is not (HolderTopic.Index or HolderTopic.IndexAndCoverage)) return question with { Keys = keys, Sieve = question.Topic == HolderTopic.Misfits ? Sieve.Read(from.Rest()) : null };
@@ -74,7 +78,7 @@ public sealed record HolderQuestion(HolderTopic Topic, DatabaseName Database, Ta
         to.Byte((byte)Topic);
         to.Text(Database.Value);
         to.Text(Table.Value);
-        if (Topic is HolderTopic.Reports or HolderTopic.Routed or HolderTopic.Write)
+        if (Topic is HolderTopic.Reports or HolderTopic.Routed or HolderTopic.Write or HolderTopic.MergedIndex)
         {
             to.Bytes(Body.Span);
             return bytes.WrittenMemory;

@@ -21,6 +21,13 @@ public static class PlanText
         AccessPath.KeyScan => "range of keys",
         AccessPath.IndexScan scan => $"index {scan.Attribute.Name}",
         AccessPath.Ordered ordered => $"index {ordered.Attribute.Name} in order",
+        AccessPath.Merged { Scan: var scan } => $"{scan.Text} on the replicas" + scan.Obstacle switch
+        {
+            ScanObstacle.NoIndex => " (not all can use it)",
+            ScanObstacle.Unsettled => " (records are on their way)",
+            ScanObstacle.OddRecord => " (a record has no place in its order)",
+            _ => "",
+        },
         AccessPath.Nearest near => near.Search.Text,
         AccessPath.Entries { Parts: [{ Values: 0 }], IsWhole: var isWhole } => isWhole ? "whole table" : "range of keys",
         AccessPath.Entries entries => $"index {entries.Parts[0].Name}{(entries.Cover is null ? "" : " alone")}",

@@ -19,6 +19,7 @@ public static class SearchCursor
         AccessPath.IndexScan scan => view.ScanIndex(plan.Table, scan.Attribute, scan.Range with { Watch = plan.Watch }, plan.Descending),
         AccessPath.Ordered ordered => new OrderedCursor(view, plan, ordered),
         AccessPath.Nearest near => new Vectors.NearestCursor(view, plan, near.Search, near.Sketches, near.Target),
+        AccessPath.Merged merged => ((IMergingView)view).Open(plan.Table, merged.Scan),
         AccessPath.Entries entries => new EntriesCursor(entries, plan.Descending, plan.TurnsTies),
         AccessPath.Gathered gathered => new GatheredCursor(view, plan, gathered),
         AccessPath.Joined joined => new JoinedCursor(joined),

@@ -35,6 +35,12 @@ public abstract record AccessPath
     /// <summary>The records that have a vector, the nearest first.</summary>
     internal sealed record Nearest(Vectors.NearSearch Search, Vectors.Sketches Sketches, Vectors.SketchedTarget Target) : AccessPath;
 
+    /// <summary>The records that the replicas of a spread table find in their own indexes.</summary>
+    /// <param name="IsOrder">They come in the order that the search wants or prefers.</param>
+    /// <param name="Ordinary">Takes over when the scan meets an obstacle.</param>
+    /// <param name="Unordered">Takes over when only the order of the scan is in doubt.</param>
+    internal sealed record Merged(MergedScan Scan, bool IsOrder, SearchPlan Ordinary, SearchPlan Unordered) : AccessPath;
+
     /// <summary>The owners of the related records that a plan for the other table finds.</summary>
     public sealed record Joined(RelatedTable Table, SearchPlan Related) : AccessPath;
 

@@ -30,13 +30,11 @@ public static class SearchPlanner
         var filter = Without(query.Condition, candidate.Proven);
         if (!byItself) return new SearchPlan(table, candidate.Path, filter, false, Turned(table, query));
         var index = query.Sort.IsEmpty ? null : (candidate.Path as AccessPath.IndexScan)?.Attribute ?? (candidate.Path as AccessPath.Ordered)?.Attribute;
-        var turnsTies = index is not null && descending != query.Reverse && table.Residency is null;
-        var path = turnsTies && candidate.Path is AccessPath.IndexScan scan ? scan with { Range = scan.Range with { TurnsTies = true } } : candidate.Path;
-        return new SearchPlan(table, path, filter, descending, [])
+        var plan = new SearchPlan(table, candidate.Path, filter, descending, [])
         {
             Order = index is null ? null : new WantedOrder(index, Turned(table, query), query.Reverse),
-            TurnsTies = turnsTies,
         };
+        return index is not null && descending != query.Reverse ? ReadRules.Of(table).TurningTies(plan) : plan;
     }
 
     /// <summary>Records with the same values come in the order of their keys, which a reversed search reverses too.</summary>

@@ -49,6 +49,11 @@ public sealed record SearchQuery(SearchCondition? Condition)
     /// <summary>The reader will probably stop after so many records, though there is no limit.</summary>
     internal long? Expected { get; init; }
 
+    /// <summary>
+    /// The reader sorts by itself, but needs only the <see cref="Expected"/> first records if they come in the order of this query. Its condition is ignored.
+    /// </summary>
+    internal SearchQuery? Preferred { get; init; }
+
     /// <summary>The records are only counted.</summary>
     internal bool IsCounted { get; init; }
 

@@ -1,4 +1,5 @@
 using Harper.Core.Reading;
+using Harper.Core.Schema;
 using Harper.Core.Search;
 
 namespace Harper.Core.Vectors;
@@ -50,10 +51,14 @@ internal sealed record NearSearch(DistanceTo Distance, double Within, bool IsOrd
     public static SortTerm Term(DistanceTo distance, bool descending) =>
         new(distance.Path.Add(DistanceTo.Name), descending) { Value = distance.Encoded, Distance = distance };
 
-    /// <summary>The index that can serve the search; null: there is none, records lie on other nodes, or the ordinary plan reads less.</summary>
+    /// <summary>The index that can serve the search; null: there is none, or the ordinary plan reads less.</summary>
     public (VectorIndex Index, long Commit)? IndexFor(SearchQuery query, SearchPlan ordinary, IReadView view) =>
-        ordinary.Table.Residency is null && Distance is { Path: [var attribute], Computed: null } && view.VectorsOf(ordinary.Table) is var (vectors, commit)
-            && vectors.Find(attribute, Distance.Measure) is { } index && IsWide(query, ordinary, view) ? (index, commit) : null;
+        IndexOf(view, ordinary.Table) is { } found && IsWide(query, ordinary, view) ? found : null;
+
+    /// <summary>The index of this node for the distance, and a commit that the view surely has.</summary>
+    public (VectorIndex Index, long Commit)? IndexOf(IReadView view, TableDefinition table) =>
+        Distance is { Path: [var attribute], Computed: null } && view.VectorsOf(table) is var (vectors, commit)
+            && vectors.Find(attribute, Distance.Measure) is { } index ? (index, commit) : null;
 
     /// <summary>The plan that reads through sketches, in place of the given one; null: they say nothing about the target.</summary>
     public SearchPlan? Plan(SearchPlan ordinary, SearchQuery query, Sketches sketches)

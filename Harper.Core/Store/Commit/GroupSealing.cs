@@ -113,7 +113,7 @@ internal sealed class GroupSealing
             row.Table.Surveys.Note(row, group.State.Commits + 1);
             _index.Add(row);
             foreach (var declared in row.Table.Definition.Indexes)
-                (_declared ??= new(group.State.Settings.Computed)).Add(row.Table.Definition, declared, row.Key, row.Stored, row.Current, _index);
+                (_declared ??= new(group.State.Settings.Computed)).Add(row.Table, declared, row.Key, row.Stored, row.Current, _index);
             if (Threshold.IndexBytesOfGroup.IsExceeded(_index.Bytes, IndexBytes)) _index.WriteTo(group.Batch);
         }
 

@@ -51,7 +51,8 @@ internal sealed class ReadView(DatabaseState state, DatabaseCatalog catalog, ISt
         new IndexScan(this, snapshot.Cursor(Family.Index), table, attribute, range, descending);
 
     public TableStore? StoreOf(TableDefinition table) => state.ById.TryGetValue(table.Id, out var known)
-        ? new TableStore(state.Store, snapshot, known, table, Count(table, exact: false), statistics.Commits, now) : null;
+        ? new TableStore(state.Store, snapshot, known, table, Count(table, exact: false), statistics.Commits, now) { Computed = state.Settings.Computed }
+        : null;
 
     public long Count(TableDefinition table, bool exact)
     {

@@ -17,6 +17,8 @@ internal static class Exclusions
         new(TableFeature.ShortWay, TableKinds.Spread, "Requests take the usual way, because they may wait for other nodes"),
         new(TableFeature.ShortRestWrite, TableKinds.Agreed, "They take the usual way"),
         new(TableFeature.EarlyReads, TableKinds.Spread, "In the whole database they show after the sync, because a replica vouches for what it shows"),
+        new(TableFeature.IndexAlone, TableKinds.Spread, "The records are read, and SQL sorts a join by itself"),
+        new(TableFeature.BlockScan, TableKinds.Spread, "The table is read record by record"),
         new(TableFeature.Will, TableKinds.Strict, "A will is stored on every node, so it cannot have a topic of a strict table"),
         new(TableFeature.StoredKeys, TableKinds.Strict,
             "The filters of durable and shared subscriptions are stored on every node, so they cannot name keys of a strict table: use wildcards alone"),

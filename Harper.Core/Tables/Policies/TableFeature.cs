@@ -7,6 +7,8 @@ internal enum TableFeature
     ShortWay,
     ShortRestWrite,
     EarlyReads,
+    IndexAlone,
+    BlockScan,
     Will,
     StoredKeys,
 }

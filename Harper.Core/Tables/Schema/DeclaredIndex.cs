@@ -13,6 +13,12 @@ internal sealed record DeclaredIndex(int Id, ImmutableArray<string> Attributes, 
     /// <summary>Stands in an entry for a missing value, before all others.</summary>
     public const byte Missing = 0x01;
 
+    /// <summary>Stands in place of the values if one of them has no sure place in an index. It comes before all values.</summary>
+    public static ReadOnlySpan<byte> Odd => [0, 0];
+
+    /// <summary>Stands in place of the values if only this node and a replica together may know them. It comes after all values.</summary>
+    public static ReadOnlySpan<byte> Loose => [0xFF, 0, 0];
+
     /// <summary>The entries lie under the id of their table with this bit, where earlier versions neither look nor write.</summary>
     private const int Apart = 0x4000_0000;
 

@@ -41,11 +41,10 @@ internal static partial class IndexDeclarations
     }
 
     /// <summary>Why these attributes can have no index; null: they can.</summary>
-    public static string? Problem(ImmutableArray<string> names, Func<string, bool> isStored, DerivedAttributes derived, bool isSpread)
+    public static string? Problem(ImmutableArray<string> names, Func<string, bool> isStored, DerivedAttributes derived)
     {
         if (names.Length is 0 or > DeclaredIndex.MaxAttributes || names.Distinct().Count() < names.Length)
             return $"an index has 1 to {DeclaredIndex.MaxAttributes} different attributes";
-        if (isSpread) return "a spread table has indexes only over single stored attributes";
         foreach (var name in names)
         {
             if (derived.Find(name) is not { } computed)
@@ -64,7 +63,7 @@ internal static partial class IndexDeclarations
     /// <summary>Null: the table can have no such index.</summary>
     public static string? RecipeOf(TableDefinition table, ImmutableArray<string> names)
     {
-        if (Problem(names, name => table.Find(name) is not null, table.Derived, table.Residency is not null) is not null) return null;
+        if (Problem(names, name => table.Find(name) is not null, table.Derived) is not null) return null;
         return string.Concat(names.Select(name =>
             table.Derived.Find(name)?.Expression is { } expression ? $"({expression} of {Read(expression)})" : "(stored)"));
 

@@ -116,8 +116,8 @@ internal static class Shop
 
             """));
 
-    private static string Directives(Table table) => table.IsSpread ? $"@residency({table.Residency})"
-        : table == Plain ? "" : """@index(attributes: ["open", "count"]) @index(attributes: ["teamId", "name"])""";
+    private static string Directives(Table table) => (table.IsSpread ? $"@residency({table.Residency}) " : "")
+        + (table == Plain ? "" : """@index(attributes: ["open", "count"]) @index(attributes: ["teamId", "name"])""");
 
     private static string Declaration(Field field, Table table, Release release) => $"{field.Name}: {field.Type}"
         + (field == Name && NeedsName(table, release) ? "!" : "")

@@ -17,6 +17,8 @@ internal sealed class FoundRecords(DataSession session, TableAccess table, Searc
 
         public SearchReport Report => records.Report;
 
+        public bool IsInPreferredOrder => records.Plan.Path is AccessPath.Merged { IsOrder: true };
+
         public IBlockCursor? InBlocks(string[] attributes) => records.InBlocks(attributes);
 
         public ValueTask<bool> MoveNextAsync() => records.MoveNextAsync();

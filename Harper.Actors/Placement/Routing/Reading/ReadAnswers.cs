@@ -8,9 +8,15 @@ internal static class ReadAnswers
 {
     public const byte Rows = 40, Stretch = 41, Tally = 42, Size = 43, Shared = 44, Rest = 45;
 
-    /// <summary>Empty: the question counts on a calm that the table does not have here.</summary>
-    public static ReadOnlyMemory<byte> Answer(RoutedTable routed, RoutedQuestion question)
+    /// <summary>The same with <see cref="StretchQuestion.Merged"/>, which an earlier version must refuse and not overlook.</summary>
+    public const byte MergedStretch = 46, MergedTally = 47;
+
+    public static byte TopicOf(byte topic, StretchQuestion question) => question.Merged is null ? topic : topic == Tally ? MergedTally : MergedStretch;
+
+    /// <summary>Empty: the question counts on a calm that the table does not have here, or on an index.</summary>
+    public static async Task<ReadOnlyMemory<byte>> AnswerAsync(RoutedTable routed, RoutedQuestion question)
     {
+        if (question.Topic is MergedStretch or MergedTally) question = question with { Topic = question.Topic == MergedTally ? Tally : Stretch };
         using var view = routed.Table.Database.OpenView();
         var table = routed.Table.In(view.Catalog) ?? throw OperationError.NotFound("it has dropped the table");
         if (question.Topic == Rows) return RowsByKey.Answer(view, table, question.Body);
@@ -21,7 +27,9 @@ internal static class ReadAnswers
         if (question.Topic == Rest) return new TalliedStretch(0, default, null).Write();
         var asked = StretchQuestion.Read(question.Body);
         if (!asked.Among.IsEmpty && (layout.Id != question.LayoutId || (question.Topic == Stretch && routed.Keeper.IsMoving(table)))) return default;
-        using var walk = new StretchWalk(view, table, layout, routed.Self, asked);
+        using var merged = asked.Merged is null ? null : await Residency.ReplicaIndexes.OpenAsync(routed.Table, view, table, asked.Walk).ConfigureAwait(false);
+        if (asked.Merged is not null && merged is null) return default;
+        using var walk = new StretchWalk(view, table, layout, routed.Self, asked, merged);
         return question.Topic switch
         {
             Stretch => walk.Scan().Write(),

@@ -82,6 +82,7 @@ internal sealed class RoutedReader(RoutedTable routed, TableDefinition table, do
         var atLeast = AtLeast;
         if (!question.Among.IsEmpty && node != routed.Self && routed.Deliveries.OwedTo(node) is > 0 and var owed)
             atLeast = (atLeast ?? ImmutableDictionary<NodeName, double>.Empty).SetItem(routed.Self, owed);
+        topic = ReadAnswers.TopicOf(topic, question);
         var (answer, failure) = await routed.AskAsync(node, topic, question.Write(), patience, cancellation, atLeast, layout).ConfigureAwait(false);
         try
         {

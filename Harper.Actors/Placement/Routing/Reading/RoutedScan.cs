@@ -21,6 +21,7 @@ internal sealed class RoutedScan(RoutedReader reader, StretchQuestion question, 
     private readonly RoutedTable _routed = reader.Routed;
     private readonly Dictionary<NodeName, string> _failures = [];
     private readonly List<Source> _sources = [];
+    private readonly MergedScan? _merged = question.Merged;
     private Layout _layout = reader.Routed.Layout;
     private SoughtPlace? _place;
     private ImmutableArray<int> _among = [];
@@ -40,10 +41,18 @@ internal sealed class RoutedScan(RoutedReader reader, StretchQuestion question, 
         do
         {
             if (_sources.Count == 0) Begin();
+            if (_among.IsEmpty && _merged is { NeedsCalm: true, Obstacle: ScanObstacle.None }) _merged.Obstacle = ScanObstacle.Unsettled;
+            if (_merged is { Obstacle: not ScanObstacle.None }) return ([], true);
         }
         while (!await FillAsync(wanted, cancellation).ConfigureAwait(false));
 
         var taken = Take(wanted, out var areLast);
+        if (taken is [var first, ..] && _merged?.BreaksOrder(first.Place) == true)
+        {
+            _merged.Obstacle = ScanObstacle.OddRecord;
+            return ([], true);
+        }
+
         List<RecordKey> doubtful = [.. taken.Where(each => each.Row is null).Select(each => each.Place.Key)];
         var (united, next) = (doubtful.Count == 0 ? null : await reader.FindAsync(doubtful, own: null, cancellation).ConfigureAwait(false), 0);
         var records = new List<VisibleRecord>(taken.Count);
@@ -53,6 +62,7 @@ internal sealed class RoutedScan(RoutedReader reader, StretchQuestion question, 
             if (reader.See(place.Key, row ?? united![next++]) is { } record && (row is not null || question.PlaceOf(record) == place)) records.Add(record);
         }
 
+        if (records.Count > 0) _merged?.Reached = taken[^1].Place;
         return (records, areLast);
     }
 
@@ -125,7 +135,8 @@ internal sealed class RoutedScan(RoutedReader reader, StretchQuestion question, 
         var goesOn = true;
         foreach (var (source, (header, stretch, failure)) in sources.Zip(answers))
         {
-            if (header is null) _failures[source.Node] = source.Node == _routed.Self ? throw new Core.Operations.OperationError(502, failure!) : failure!;
+            if (_merged is not null && LacksIndex(header, stretch, failure)) _merged.Obstacle = ScanObstacle.NoIndex;
+            else if (header is null) _failures[source.Node] = source.Node == _routed.Self ? throw new Core.Operations.OperationError(502, failure!) : failure!;
             else if (stretch is null || (!_among.IsEmpty && !RoutedReads.IsCalm(header, _layout))) _mayBeCalm = false;
             else
             {
@@ -139,6 +150,10 @@ internal sealed class RoutedScan(RoutedReader reader, StretchQuestion question, 
 
         return goesOn;
     }
+
+    /// <summary>An empty answer may also mean that records move there, so a scan that can do without calm tries that first.</summary>
+    private bool LacksIndex(RoutedHeader? header, ScannedStretch? stretch, string? failure) => header is null ? failure == HolderAnswers.UnknownTopic
+        : stretch is null && (_among.IsEmpty || (_merged!.NeedsCalm && RoutedReads.IsCalm(header, _layout)));
 
     /// <summary>The next places up to which every node has looked.</summary>
     private List<ScannedRow> Take(int wanted, out bool areLast)

@@ -19,6 +19,12 @@ internal static class RoutedTally
     public static SearchPlan Plan(IReadView view, TableDefinition table, SearchQuery counting)
     {
         var plan = CostPlanner.Plan(view, table, counting, readsOthers: true, maySurvey: false);
+        return plan.Path is AccessPath.Merged merged
+            ? plan with { Path = merged with { Ordinary = OneRange(view, table, counting, merged.Ordinary) } } : OneRange(view, table, counting, plan);
+    }
+
+    private static SearchPlan OneRange(IReadView view, TableDefinition table, SearchQuery counting, SearchPlan plan)
+    {
         var isBroad = plan.Path is AccessPath.Ordered
             || (plan.Path is AccessPath.Union union && union.Branches.Any(branch => branch.Path is not AccessPath.ByKey) && FindsMuch(counting.Condition!));
         return isBroad ? new SearchPlan(table, new AccessPath.KeyScan(default), counting.Condition, Descending: false, []) : plan;
@@ -31,17 +37,21 @@ internal static class RoutedTally
     /// <summary>How many records a search finds. Null: the holders cannot tell, and the groups are of no use.</summary>
     /// <param name="groups">Null: the records are only counted.</param>
     /// <param name="tick">Throws at the deadline.</param>
-    public static Task<long?> RunAsync(RoutedReader reader, SearchPlan plan, PartialGroups? groups, Action tick, CancellationToken cancellation)
+    public static async Task<long?> RunAsync(RoutedReader reader, SearchPlan plan, PartialGroups? groups, Action tick, CancellationToken cancellation)
     {
         var sieve = plan.Filter is { } filter ? Sieve.Of(filter, isRouted: true) : null;
         var question = groups is null && plan.Filter is not null && sieve is not { IsExact: true } ? null : plan.Path switch
         {
             AccessPath.KeyScan scan => StretchQuestion.OfKeys(scan.Range, descending: false),
             AccessPath.IndexScan scan => new StretchQuestion(new IndexWalk(scan.Attribute.Name, scan.Range, Descending: false)),
+            AccessPath.Merged merged => new StretchQuestion(merged.Scan.Walk),
             _ => null,
         };
-        return question is null ? Task.FromResult<long?>(null)
-            : AskAsync(reader, ReadAnswers.Tally, question with { Sieve = sieve, Statement = groups?.Part }, plan.Filter, groups, tick, cancellation);
+        if (question is null) return null;
+        question = question with { Sieve = sieve, Statement = groups?.Part };
+        var count = await AskAsync(reader, ReadAnswers.Tally, question, plan.Filter, groups, tick, cancellation).ConfigureAwait(false);
+        return plan.Path is AccessPath.Merged { Scan.Obstacle: ScanObstacle.NoIndex, Ordinary: var ordinary }
+            ? await RunAsync(reader, ordinary, groups, tick, cancellation).ConfigureAwait(false) : count;
     }
 
     /// <summary>How many records the table has: exactly if it is small, otherwise by the running counts of its nodes. Null: the holders cannot tell.</summary>
@@ -70,6 +80,15 @@ internal static class RoutedTally
             tick();
             var answers = await Task.WhenAll(open.Select(each => reader.AskAsync(
                 each.Node, topic, question.After(each.After), layout, TalliedStretch.Read, RowBorrowing.Patience, cancellation))).ConfigureAwait(false);
+
+            // Nothing has been added up after the first round, so another plan can still begin.
+            if (question.Merged is { } merged && open[0].After is null
+                && Array.Exists(answers, each => each.Answer is null && each.Failure is null or HolderAnswers.UnknownTopic))
+            {
+                merged.Obstacle = ScanObstacle.NoIndex;
+                return null;
+            }
+
             var further = new List<(NodeName, IndexPlace?)>();
             foreach (var ((node, _), (header, tally, _)) in open.Zip(answers))
             {

@@ -78,7 +78,7 @@ internal sealed class RoutedView(SpreadView view, RoutedReader reader, SearchPla
         var sieve = plan?.Filter is { } filter ? Sieve.Of(filter, isRouted: true) : null;
 
         // A holder may leave out all but the first of its records only if the search keeps all that the holder finds.
-        var isWhole = plan is { Path: AccessPath.KeyScan or AccessPath.IndexScan };
+        var isWhole = plan is { Path: AccessPath.KeyScan or AccessPath.IndexScan or AccessPath.Merged { IsOrder: false } };
         var statement = isWhole || query?.Statement is null ? query?.Statement : query.Statement.WithoutPage();
         var best = isWhole && query is { Statement: null } && (plan!.Filter is null || sieve is { IsExact: true })
             ? BestRecords.Of(plan.SortInMemory, query) : null;

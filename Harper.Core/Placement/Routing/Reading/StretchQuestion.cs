@@ -3,6 +3,7 @@ using System.Collections.Immutable;
 using Harper.Core.Reading;
 using Harper.Core.Records;
 using Harper.Core.Residency;
+using Harper.Core.Search;
 using Harper.Core.Sql.Sharing;
 
 namespace Harper.Core.Routing;
@@ -30,6 +31,9 @@ internal sealed record StretchQuestion(IndexWalk Walk)
     /// </summary>
     public ImmutableArray<int> Among { get; init; } = [];
 
+    /// <summary>Null: the walk goes through the keys, or through the index of one stored attribute.</summary>
+    public MergedScan? Merged => Walk.Order as MergedScan;
+
     public bool IsByKey => Walk.Attribute.Length == 0;
 
     public static StretchQuestion OfKeys(IndexRange range, bool descending) => new(new IndexWalk("", range, descending));
@@ -48,7 +52,7 @@ internal sealed record StretchQuestion(IndexWalk Walk)
         for (var i = 0; i < among.Length; i++) among[i] = from.Number();
         var needs = new string[from.Count()];
         for (var i = 0; i < needs.Length; i++) needs[i] = from.Text();
-        return new StretchQuestion(new IndexWalk(attribute, range, descending))
+        var question = new StretchQuestion(new IndexWalk(attribute, range, descending))
         {
             Needs = needs.Length == 0 ? null : [.. needs],
             Limit = limit,
@@ -57,6 +61,7 @@ internal sealed record StretchQuestion(IndexWalk Walk)
             Best = from.Counted() is { IsEmpty: false } best ? BestRecords.Read(best) : null,
             Statement = from.Counted() is { IsEmpty: false } statement ? StatementPart.Read(statement) : null,
         };
+        return from.AtEnd ? question : question with { Walk = question.Walk with { Order = MergedScan.Read(ref from) } };
     }
 
     public StretchQuestion After(IndexPlace? place) => place is null ? this : this with { Walk = Walk with { Range = Walk.Range with { After = place } } };
@@ -79,6 +84,7 @@ internal sealed record StretchQuestion(IndexWalk Walk)
         to.Counted(Sieve is null ? default : Sieve.Bytes.Span);
         to.Counted(Best is null ? default : Best.Bytes.Span);
         to.Counted(Statement is null ? default : Statement.Bytes.Span);
+        Merged?.Write(to);
         return bytes.WrittenMemory;
     }
 

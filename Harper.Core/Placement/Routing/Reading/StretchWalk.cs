@@ -10,7 +10,9 @@ using Harper.Core.Values;
 namespace Harper.Core.Routing;
 
 /// <summary>Walks one stretch of this node's keys or index, to answer a <see cref="StretchQuestion"/>.</summary>
-internal sealed class StretchWalk(IReadView view, TableDefinition table, Layout layout, NodeName self, StretchQuestion question) : IDisposable
+/// <param name="merged">The records of <see cref="StretchQuestion.Merged"/>.</param>
+internal sealed class StretchWalk(IReadView view, TableDefinition table, Layout layout, NodeName self, StretchQuestion question, IRecordCursor? merged)
+    : IDisposable
 {
     /// <summary>A stretch ends after so many records, found or not, so that no question holds a thread for long.</summary>
     public const int MostLooked = 10_000;
@@ -20,7 +22,7 @@ internal sealed class StretchWalk(IReadView view, TableDefinition table, Layout 
     private readonly int _self = layout.IndexOf(self);
     private readonly int[] _holders = new int[layout.Nodes.Length];
     private readonly bool[] _isAsked = [.. Enumerable.Range(0, layout.Nodes.Length).Select(question.Among.Contains)];
-    private readonly IRecordCursor _records = Open(view, table, question);
+    private readonly IRecordCursor _records = merged ?? Open(view, table, question);
     private readonly StatementRows? _statement = question.Statement is { } part ? new StatementRows(part) : null;
     private IndexPlace? _horizon;
     private Row? _row;

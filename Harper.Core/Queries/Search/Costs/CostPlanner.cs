@@ -26,7 +26,12 @@ internal static class CostPlanner
         var rule = SearchPlanner.Plan(table = view.Catalog.Find(table.Name) ?? table, query);
         if (IsBest(rule, query) || view.StoreOf(table) is not { } store) return rule;
         using var sizes = new StretchSizes(store);
-        if (readsOthers || table.Residency is not null) return SpreadPlans.Choose(store, query, rule, sizes);
+        return ReadRules.Of(table).Plan(view, store, query, rule, sizes, readsOthers, maySurvey);
+    }
+
+    /// <summary>Chooses for a search that reads only this node.</summary>
+    public static SearchPlan Choose(TableStore store, SearchQuery query, SearchPlan rule, StretchSizes sizes, bool maySurvey)
+    {
         var sources = new KeySources(store, query.Condition, sizes, query.MayRead);
         var choices = new PlanChoices(store, query, rule, sources, sizes);
         var best = Cheapest(choices.All, choice => choice.Assumed.IsEmpty)!;
@@ -51,7 +56,7 @@ internal static class CostPlanner
             && !Threshold.ShortPage.IsExceeded(limit, 32)
             && rule is { SortInMemory.IsEmpty: true, TurnsTies: false }
             && (query.Condition is null || rule.Path is AccessPath.IndexScan { Range.From: not null }))
-        || (query is { Condition: null, Sort.IsEmpty: true, Offset: 0, IsCounted: false });
+        || (query is { Condition: null, Sort.IsEmpty: true, Offset: 0, IsCounted: false, Preferred: null });
 
     /// <summary>The plan of the rules wins where another would save next to nothing.</summary>
     private static PlanChoice? Cheapest(List<PlanChoice> choices, Func<PlanChoice, bool> isAllowed, Func<PlanChoice, double>? costOf = null)

@@ -19,7 +19,8 @@ internal static class DeclaredIndexes
     /// <param name="Proven">The conditions that each entry meets.</param>
     public sealed record Matched(DeclaredIndex Index, KeySource Source, int Equal, byte[]? Prefix, bool IsBounded, ImmutableArray<SearchCondition> Proven);
 
-    public static List<Matched> Match(TableStore store, ImmutableArray<SearchCondition> parts, StretchSizes sizes, Func<string, bool>? mayRead = null) =>
+    /// <param name="sizes">Null: other nodes have entries too. No stretch is left out for being empty here, and the odd records are left to the caller.</param>
+    public static List<Matched> Match(TableStore store, ImmutableArray<SearchCondition> parts, StretchSizes? sizes, Func<string, bool>? mayRead = null) =>
         store.Table.Indexes.IsEmpty ? [] : [.. store.Table.Indexes
             .Where(index => mayRead is null || index.Attributes.All(mayRead)).Select(index => Match(store.Table, index, parts, sizes))];
 
@@ -40,7 +41,7 @@ internal static class DeclaredIndexes
         return ValueOrder.Of(terms[0], missingLast).MissingFirst ? [missing, present] : [present, missing];
     }
 
-    private static Matched Match(TableDefinition table, DeclaredIndex index, ImmutableArray<SearchCondition> parts, StretchSizes sizes)
+    private static Matched Match(TableDefinition table, DeclaredIndex index, ImmutableArray<SearchCondition> parts, StretchSizes? sizes)
     {
         var start = StoreKeys.Attribute(DeclaredIndex.SpaceOf(table.Id), index.Id);
         List<byte[]> prefixes = [start];
@@ -60,7 +61,7 @@ internal static class DeclaredIndexes
             var longer = prefixes.SelectMany(prefix => ranges.Select(range => Of(index, prefix, range, equal)))
                 .DistinctBy(one => Convert.ToHexString(one.From));
             var isOne = prefixes.Count * ranges.Length == 1;
-            prefixes = [.. longer.Where(stretch => isOne || !sizes.IsEmpty(stretch)).Select(byte[] (stretch) => [.. stretch.From, 0, 0])];
+            prefixes = [.. longer.Where(stretch => isOne || sizes?.IsEmpty(stretch) != true).Select(byte[] (stretch) => [.. stretch.From, 0, 0])];
         }
 
         var stretches = prefixes.SelectMany(prefix => (bounds ?? [default]).Select(range => equal < index.Attributes.Length
@@ -68,7 +69,7 @@ internal static class DeclaredIndexes
 
         // Records with a list, a long text or the like have one entry with an empty value, and may match any condition.
         var odd = new Stretch(index.Name, [.. start, 0, 0], [.. start, 0, 1], 1) { IsPoint = true };
-        var hasOdd = !sizes.IsEmpty(odd);
+        var hasOdd = sizes?.IsEmpty(odd) == false;
         var source = new KeySource([.. used], [.. hasOdd ? stretches.Append(odd) : stretches], []);
         var isOneRun = !hasOdd && source.Stretches.Length == 1;
         return new Matched(index, source, equal, isOneRun ? prefixes[0] : null, bounds is not null, [.. proven]);

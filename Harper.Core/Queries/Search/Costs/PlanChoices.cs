@@ -34,9 +34,7 @@ internal sealed partial class PlanChoices
         (_store, _query, _rule, _sources, _sizes, _rows) = (store, query, rule, sources, sizes, Math.Max(1, store.Rows));
         _wanted = query.IsCounted ? double.MaxValue : (double?)query.Limit + query.Offset ?? query.Expected ?? double.MaxValue;
         Matches = sources.Matches();
-        _terms = query.Sort.IsEmpty ? query.AnyOrder ? [] : RuleOrder.Of(rule)
-            : query.Sort[0].IsKey || (rule.SortInMemory.IsEmpty && rule.Order is null) ? [] : SearchPlanner.Turned(store.Table, query);
-        _keysDescend = _terms is [] ? query.Reverse ^ query.Sort is [{ Descending: true }, ..] : _terms?.FirstOrDefault(term => term.IsKey)?.Descending == true;
+        (_terms, _keysDescend) = RuleOrder.Wanted(query, rule);
         AddRule();
         if (_terms is null) return;
         AddTable();

@@ -27,6 +27,14 @@ internal sealed class RuleOrder(AccessPath path, string key, bool descending) : 
         return [new SortTerm([order.Key], false) { Value = order.PlaceOf, Order = order }, new SortTerm([order.Key], rule.Descending) { IsKey = true }];
     }
 
+    /// <summary>The order of a search's answer as a sort. Empty: that of the keys, or any. Null: no sort gives it.</summary>
+    public static (ImmutableArray<SortTerm>? Terms, bool KeysDescend) Wanted(SearchQuery query, SearchPlan rule)
+    {
+        ImmutableArray<SortTerm>? terms = query.Sort.IsEmpty ? query.AnyOrder ? [] : Of(rule)
+            : query.Sort[0].IsKey || (rule.SortInMemory.IsEmpty && rule.Order is null) ? [] : SearchPlanner.Turned(rule.Table, query);
+        return (terms, terms is [] ? query.Reverse ^ query.Sort is [{ Descending: true }, ..] : terms?.FirstOrDefault(term => term.IsKey)?.Descending == true);
+    }
+
     private string Key => key;
 
     public override int Compare(ReadOnlySpan<byte> one, ReadOnlySpan<byte> other) => one.SequenceCompareTo(other);

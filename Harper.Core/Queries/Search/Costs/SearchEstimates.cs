@@ -14,9 +14,6 @@ internal static class SearchEstimates
         if (condition is null) return view.Count(table, exact: false);
         if (view.StoreOf(view.Catalog.Find(table.Name) ?? table) is not { } store) return view.Count(table, exact: false) * 0.1;
         using var sizes = new StretchSizes(store) { Probe = Probe };
-        var matches = new KeySources(store, condition, sizes).Matches();
-
-        // The store has only this node's share of a routed table.
-        return !store.Table.IsRouted ? matches : view.Count(table, exact: false) * (store.Rows > 0 ? matches / store.Rows : 0.1);
+        return ReadRules.Of(store.Table).Estimate(view, store, new KeySources(store, condition, sizes).Matches());
     }
 }

@@ -1,3 +1,4 @@
+using Harper.Core.Search;
 using Harper.Core.Sql.Keeping;
 using Harper.Core.Sql.Planning;
 using Harper.Core.Sql.Syntax;
@@ -9,9 +10,6 @@ namespace Harper.Core.Sql.Nesting;
 /// </summary>
 internal sealed class OuterMatching
 {
-    /// <summary>What planning and searching for one outer row costs, counted in records of a scan. In a spread table it asks other nodes.</summary>
-    private const int CostOfSearch = 20, CostOfSpreadSearch = 200;
-
     private readonly BoundSelect _select;
     private readonly StatementState _state;
     private readonly List<(Expression Inner, Expression Outer)> _equal = [];
@@ -49,7 +47,7 @@ internal sealed class OuterMatching
     public bool IsDue()
     {
         _runsLeft ??= Searched is not { Source.Database: var database, Definition: var table } ? 1
-            : 1 + (_state.Run.Host.Scope.View(database).Count(table, exact: false) / (table.Residency is null ? CostOfSearch : CostOfSpreadSearch));
+            : 1 + (_state.Run.Host.Scope.View(database).Count(table, exact: false) / ReadRules.Of(table).RecordsPerRun);
         return _runsLeft-- <= 0;
     }
 

@@ -1,3 +1,5 @@
+using Harper.Core.Search;
+
 namespace Harper.Core.Sql.Planning;
 
 /// <summary>What the parts of a join cost, in about a tenth of a microsecond.</summary>
@@ -9,5 +11,5 @@ internal static class JoinCosts
     public const double Slight = 500;
 
     /// <summary>Beginning one search. In a spread table it asks other nodes.</summary>
-    public static double Search(BoundTable table) => table.Definition.Residency is null ? 30 : 400;
+    public static double Search(BoundTable table) => ReadRules.Of(table.Definition).SearchCost;
 }

@@ -1,3 +1,4 @@
+using Harper.Core.Search;
 using Harper.Core.Sql.Functions;
 using Harper.Core.Sql.Syntax;
 using Harper.Core.Vectors;
@@ -11,16 +12,16 @@ internal static class NearOrder
     public static OrderTerm WithNullsLast(OrderTerm term) => term is { Value: Call { Name: VectorFunctions.Distance }, StatesNulls: false }
         ? term with { Direction = term.Direction with { NullsLast = true } } : term;
 
-    /// <summary>The same plan if no index can give its order.</summary>
-    public static SelectPlan Improve(SelectPlan plan, BoundSelect select, SqlRun run)
+    /// <summary>The search that gives the rows in their order; null: no index of vectors can.</summary>
+    public static SearchQuery? QueryOf(SelectPlan plan, BoundSelect select)
     {
-        if (plan is not { Tables: [{ Table: { Rows: null, Definition.Residency: null } } table], Limit: { } limit, AfterJoins: null, AfterGroups: null }
+        if (plan is not { Tables: [var table], Limit: { } limit, AfterJoins: null, AfterGroups: null }
             || select is not { IsGrouped: false, Distinct: false, HasWindows: false, Order: [{ Direction: { Descending: false, NullsLast: true } } first, ..] }
             || !select.Order.Skip(1).All(term => term is { Value: Field field, Direction.Descending: false } && field.Name == table.Table.Definition.PrimaryKey)
-            || DistanceOf(first.Value, table.Table, new Formulas(run)) is not { } distance) return plan;
+            || DistanceOf(first.Value, table.Table, new Formulas(table.Run)) is not { } distance) return null;
         var within = Bounds(select.Where, first.Value).DefaultIfEmpty(double.PositiveInfinity).Min();
         var wanted = (int)Math.Min(int.MaxValue, (double)limit + plan.Offset);
-        var query = table.Query with
+        return table.Query with
         {
             Sort = [NearSearch.Term(distance, descending: false)],
             MissingLast = true,
@@ -29,7 +30,6 @@ internal static class NearOrder
             Limit = plan.Filter is null && (table.Filter is null || table.Query.Condition is { IsExact: true }) ? wanted : null,
             Near = new NearSearch(distance, within, IsOrder: true) { KeepsOthers = double.IsPositiveInfinity(within) },
         };
-        return plan with { Tables = [table with { Query = query }], Sort = [] };
     }
 
     private static DistanceTo? DistanceOf(Expression order, BoundTable table, Formulas formulas)

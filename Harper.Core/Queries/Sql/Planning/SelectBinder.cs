@@ -1,3 +1,4 @@
+using Harper.Core.Search;
 using Harper.Core.Sql.Functions;
 using Harper.Core.Sql.Kinds;
 using Harper.Core.Sql.Nesting;
@@ -73,7 +74,11 @@ internal sealed class SelectBinder
         if (_select.Limit == 0) return Planned(bound, first, Plain) with { Final = null, Limit = 0 };
         return Planned(bound, first, ignoresOrder ? select => Plain(select) with { Sort = [] } : Plain);
 
-        SelectPlan Plain(BoundSelect select) => NearOrder.Improve(new SelectPlanner(select, _run).Plan(), select, _run);
+        SelectPlan Plain(BoundSelect select)
+        {
+            var plan = new SelectPlanner(select, _run).Plan();
+            return plan.Tables is [{ Table: { Rows: null } only }] ? ReadRules.Of(only.Definition).Paged(plan, select) : plan;
+        }
     }
 
     public SelectPlan PlanChange()

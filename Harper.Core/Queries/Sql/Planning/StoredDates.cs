@@ -1,3 +1,4 @@
+using Harper.Core.Schema;
 using Harper.Core.Search;
 using Harper.Core.Sql.Functions;
 using Harper.Core.Sql.Kinds;
@@ -41,7 +42,7 @@ internal static class StoredDates
     /// <summary>Most such attributes hold only texts, which one look into the index shows. Then the plain comparison keeps its cheaper plans.</summary>
     private static bool MayHoldDates(BoundTable table, string name, SqlRun run)
     {
-        if (table.Rows is not null || table.Definition.Residency is not null) return true;
+        if (table.Rows is not null || !table.Definition.Allows(TableFeature.IndexAlone)) return true;
         var numbers = new SearchCondition.Comparison([name], Comparator.Between, Operand(double.MinValue), Operand(double.MaxValue));
         var plan = SearchPlanner.Plan(table.Definition, new SearchQuery(numbers));
         if (plan.Path is not AccessPath.IndexScan) return true;

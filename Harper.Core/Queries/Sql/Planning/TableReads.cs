@@ -9,7 +9,7 @@ namespace Harper.Core.Sql.Planning;
 internal static class TableReads
 {
     /// <summary>The table is stored, and whole on this node, so its search can give an order in bounded memory.</summary>
-    public static bool IsLocal(TablePlan table) => table.Table is { Rows: null, Definition.Residency: null };
+    public static bool IsLocal(TablePlan table) => table.Table.Rows is null && table.Table.Definition.Allows(TableFeature.IndexAlone);
 
     /// <summary>The search finds exactly the rows that pass the table's filter.</summary>
     public static bool IsExact(TablePlan table) => table.Filter is null || table.Query.Condition is { IsExact: true };
@@ -25,16 +25,7 @@ internal static class TableReads
     public static SearchQuery? InOrder(TablePlan table, IReadOnlyList<OrderTerm> order, long? wanted, SqlRun run)
     {
         var definition = table.Table.Definition;
-        if (!IsLocal(table)) return null;
-        List<SortTerm> terms = [];
-        foreach (var (value, direction) in order)
-        {
-            if (value is not Field { Type: not "Blob" } field) return null;
-            if (field.Name == definition.PrimaryKey && !direction.Descending) break;
-            terms.Add(field.Name == definition.PrimaryKey ? KeyTerm(definition, descending: true) : TermOf(definition, field, direction, run));
-            if (terms[^1].IsKey) break;
-        }
-
+        if (!IsLocal(table) || TermsOf(table, order) is not { } terms) return null;
         if (terms.Count == 0) return ByKey(table) with { Expected = wanted };
         var sorted = table.Query with { Sort = [.. terms], Expected = wanted };
         if (terms[0].IsKey) return sorted;
@@ -48,6 +39,22 @@ internal static class TableReads
 
         return !definition.Indexes.IsEmpty && CostPlanner.Plan(run.Host.Scope.View(table.Table.Source.Database), definition, sorted) is
         { Path: AccessPath.Entries, SortInMemory.IsEmpty: true } ? sorted : null;
+    }
+
+    /// <summary>An order as the sort of a search. Empty: that of the keys. Null: a search cannot give it.</summary>
+    public static List<SortTerm>? TermsOf(TablePlan table, IEnumerable<OrderTerm> order)
+    {
+        var definition = table.Table.Definition;
+        List<SortTerm> terms = [];
+        foreach (var (value, direction) in order)
+        {
+            if (value is not Field { Type: not "Blob" } field) return null;
+            if (field.Name == definition.PrimaryKey && !direction.Descending) break;
+            terms.Add(field.Name == definition.PrimaryKey ? KeyTerm(definition, descending: true) : TermOf(definition, field, direction, table.Run));
+            if (terms[^1].IsKey) break;
+        }
+
+        return terms;
     }
 
     /// <summary>Lets the search skip and end by itself, which it can only if it finds exactly the rows.</summary>

@@ -8,6 +8,9 @@ internal interface ISqlSearch
 {
     SearchReport Report { get; }
 
+    /// <summary>All records so far came in the order of <see cref="SearchQuery.Preferred"/>.</summary>
+    bool IsInPreferredOrder { get; }
+
     /// <summary>Some attributes of the records that the search would give, and of others, in its order; null: searching is quicker.</summary>
     IBlockCursor? InBlocks(string[] attributes);
 }

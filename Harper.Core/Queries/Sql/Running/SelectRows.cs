@@ -1,4 +1,5 @@
 using Harper.Core.Reading;
+using Harper.Core.Schema;
 using Harper.Core.Search;
 using Harper.Core.Sql.Cells;
 using Harper.Core.Sql.Kinds;
@@ -54,7 +55,7 @@ internal sealed class SelectRows(SelectPlan plan, SqlRun run)
     private bool IsScanned(TablePlan table)
     {
         var (source, definition) = table.Table;
-        if (table.Query.Condition is not { } condition || definition is not { Residency: null, Derived.Items.IsEmpty: true }) return false;
+        if (table.Query.Condition is not { } condition || !definition.Derived.Items.IsEmpty || !definition.Allows(TableFeature.BlockScan)) return false;
         var view = run.Host.Scope.View(source.Database);
         var records = view.Count(definition, exact: false);
         if (!ColumnScan.Pays(records)) return false;

@@ -43,7 +43,7 @@ internal sealed class TableRows(TablePlan plan, Cell[] row, SqlRun run)
         if (plan.Table.Rows is { } source) return RowFlow.Unboxed(source.ReadAsync(plan, row.Length - 1, run), row, _slots);
         // A filter that the search does not know may pass over any number of records.
         var expected = plan is { Filter: not null, Query.Condition: null, Query.Sort.IsEmpty: true } ? null : plan.Query.Expected;
-        var statement = plan.Table.Definition.IsRouted ? Page ?? StatementPart.OfFilter(plan) : null;
+        var statement = Page ?? StatementPart.OfFilter(plan);
         // A search that only counts gives no record, and a count comes here where it hopes for blocks that it may not get.
         var query = plan.Query with { IsCounted = false };
         return Search(_computed.Length == 0 ? query with { Needs = _names, Expected = expected, Statement = statement } : query);
@@ -59,6 +59,7 @@ internal sealed class TableRows(TablePlan plan, Cell[] row, SqlRun run)
             var isTested = blocks is null && ReferenceEquals(query.Condition, plan.Query.Condition) && query.Condition is { IsExact: true };
             var filter = isTested ? null : plan.Filter?.Cells;
             var (places, left, block) = (blocks is null ? [] : new int[_slots.Length], 0, default(ColumnBlock));
+            var lacking = query.Preferred?.Expected ?? long.MaxValue;
             while (true)
             {
                 if (run.NextRow() is { } pause) yield return pause;
@@ -80,7 +81,9 @@ internal sealed class TableRows(TablePlan plan, Cell[] row, SqlRun run)
                     left = block.Rows;
                     continue;
                 }
-                if (filter is null || filter.Test(row) == true) yield return null;
+                if (filter is not null && filter.Test(row) != true) continue;
+                yield return null;
+                if (--lacking == 0 && records is ISqlSearch { IsInPreferredOrder: true }) yield break;
             }
         }
         finally

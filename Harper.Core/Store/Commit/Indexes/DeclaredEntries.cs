@@ -8,6 +8,9 @@ using Harper.Core.Values;
 
 namespace Harper.Core.Commit;
 
+/// <summary>What a row has in a declared index. <see cref="DeclaredIndex.Loose"/> says what a loose entry is.</summary>
+internal enum EntryForm { Values, Loose, None }
+
 /// <summary>
 /// Makes the entries of indexes over several attributes and over computed ones. A record has one entry in each: its values one after the other, each as in
 /// <see cref="IndexKeys"/>, and its key. If one of the values has no sure place in an index, the entry has a single empty value instead.
@@ -19,7 +22,7 @@ internal sealed class DeclaredEntries(IComputedValues? computed)
 
     private readonly ByteBuilder _before = new(128), _after = new(128), _value = new(128);
 
-    public void Add(TableDefinition table, DeclaredIndex index, RecordKey key, Row? stored, Row? current, IndexWriting entries)
+    public void Add(TableState table, DeclaredIndex index, RecordKey key, Row? stored, Row? current, IndexWriting entries)
     {
         Write(_before, table, index, key, stored);
         Write(_after, table, index, key, current);
@@ -28,17 +31,24 @@ internal sealed class DeclaredEntries(IComputedValues? computed)
         if (_after.Length > 0) entries.Add(_after.Written, isDelete: false);
     }
 
-    private void Write(ByteBuilder entry, TableDefinition table, DeclaredIndex index, RecordKey key, Row? row)
+    /// <summary>Appends what stands between the index and the key in the entry of a whole record.</summary>
+    public void WriteValues(ByteBuilder entry, TableDefinition table, DeclaredIndex index, in EncodedRecord record)
+    {
+        var start = entry.Length;
+        if (TryWriteValues(entry, table, index, record)) return;
+        entry.Truncate(start);
+        entry.Bytes(DeclaredIndex.Odd);
+    }
+
+    private void Write(ByteBuilder entry, TableState table, DeclaredIndex index, RecordKey key, Row? row)
     {
         entry.Clear();
-        if (row is null or { IsPassing: true } || !_visible.TrySee(table, key, row, out var record)) return;
+        if (row is null or { IsPassing: true } || !_visible.TrySee(table.Definition, key, row, out var record)) return;
+        var form = table.Rules.EntryOf(table.Definition, index, row);
+        if (form == EntryForm.None) return;
         StoreKeys.IndexStart(entry, DeclaredIndex.SpaceOf(table.Id), index.Id);
-        if (!TryWriteValues(entry, table, index, record.Record))
-        {
-            entry.Truncate(StoreKeys.IndexPrefix);
-            entry.UInt16(0);
-        }
-
+        if (form == EntryForm.Loose) entry.Bytes(DeclaredIndex.Loose);
+        else WriteValues(entry, table.Definition, index, record.Record);
         entry.Bytes(key.Span);
     }
 

@@ -97,7 +97,7 @@ internal static class DeclaredIndexing
         for (cursor.Seek(rows); cursor.Valid && cursor.Key.StartsWith(rows); cursor.Next())
         {
             var key = new RecordKey(cursor.Key[StoreKeys.TablePrefix..].ToArray());
-            made.Add(table.Definition, index, key, null, RowCodec.Read(cursor.Value.ToArray(), table.Shapes), entries);
+            made.Add(table, index, key, null, RowCodec.Read(cursor.Value.ToArray(), table.Shapes), entries);
             if (Threshold.IndexBytesOfBuild.IsReached(entries.Bytes, BatchBytes)) IndexBuilding.Flush(store, entries, batch);
         }
 

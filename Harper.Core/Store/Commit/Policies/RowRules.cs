@@ -51,6 +51,8 @@ internal abstract class RowRules
     {
     }
 
+    public virtual EntryForm EntryOf(TableDefinition table, DeclaredIndex index, Row row) => EntryForm.Values;
+
     /// <summary>Called when a row goes without a tombstone.</summary>
     public virtual void OnRemoved(CommitGroup group, PendingRow row)
     {

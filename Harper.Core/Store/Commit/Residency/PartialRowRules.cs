@@ -21,6 +21,17 @@ internal sealed class PartialRowRules : RowRules
     public override bool Merge(CommitGroup group, PendingRow row, in Change change, Stamp stamp) =>
         Keep(group, row, Referral.Merge(row.Current, change, stamp, row.Table.Expiry, group.State.Self), stamp);
 
+    /// <summary>The replicas have the entry of a partial row, unless it has a change that may not have reached them, or an original holds it.</summary>
+    public override EntryForm EntryOf(TableDefinition table, DeclaredIndex index, Row row)
+    {
+        if (PartialRow.IsWhole(row.Value)) return EntryForm.Values;
+        var isLoose = Referral.Is(row.Value) || row.Adds.Any(add => MayCount(add.Name)) || row.Patched.Any(patch =>
+            MayCount(patch.Name) && RecordReader.TryFind(row.Value, patch.Name, out var value) && !PartialRow.IsElsewhere(value));
+        return isLoose ? EntryForm.Loose : EntryForm.None;
+
+        bool MayCount(string name) => index.Attributes.Any(part => part == name || table.Derived.Find(part) is not null);
+    }
+
     public override long Settle(CommitGroup group, TableState table, double upTo, double quietTo, int most)
     {
         var settled = 0L;

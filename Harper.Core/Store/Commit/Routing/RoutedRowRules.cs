@@ -25,6 +25,8 @@ internal sealed class RoutedRowRules : RowRules
     /// <summary>Partial rows stay for a while after routing has begun.</summary>
     public override CommitResult.Rejected? AdmitComparison(in EncodedRecord record) => PartialRowRules.Instance.AdmitComparison(record);
 
+    public override EntryForm EntryOf(TableDefinition table, DeclaredIndex index, Row row) => PartialRowRules.Instance.EntryOf(table, index, row);
+
     /// <summary>A loan may have brought a kind of key that the store lacks.</summary>
     public override PendingRow FindOther(CommitGroup group, TableState table, RecordKey key) => group.Find(table, key);
 

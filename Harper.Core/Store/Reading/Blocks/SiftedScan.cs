@@ -31,7 +31,7 @@ internal sealed class SiftedScan(IReadView view, SearchPlan plan, string[] attri
 
     /// <summary>The attributes that the plan's filter needs; null: the plan is no scan that blocks could speed up.</summary>
     public static string[]? AttributesOf(SearchPlan plan) =>
-        plan is { Path: AccessPath.KeyScan, Descending: false, Table.Residency: null, Filter: { } filter } && IsPlain(filter)
+        plan is { Path: AccessPath.KeyScan, Descending: false, Filter: { } filter } && IsPlain(filter)
         && filter.Attributes.Distinct().ToArray() is { Length: > 0 and <= MaxAttributes } names ? names : null;
 
     public bool MoveNext() => (_records ??= Records().GetEnumerator()).MoveNext();

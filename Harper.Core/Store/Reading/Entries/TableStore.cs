@@ -14,6 +14,9 @@ internal sealed record TableStore(IOrderedStore Store, IStoreSnapshot Snapshot, 
     /// <summary>No entry takes less in a file, however well it is compressed.</summary>
     private const int LeastEntryBytes = 4;
 
+    /// <summary>What the writer computes the entries of indexes with.</summary>
+    public Search.IComputedValues? Computed { get; init; }
+
     public IRowDictionary Names => State.Shapes;
 
     public Stretch AllRows => Stretch.OfRows(Table.Id, default);

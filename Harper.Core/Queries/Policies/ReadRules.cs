@@ -1,0 +1,39 @@
+using Harper.Core.Reading;
+using Harper.Core.Schema;
+using Harper.Core.Sql.Planning;
+
+namespace Harper.Core.Search;
+
+/// <summary>How the planners treat a table. This class has the rules for one that is whole on this node.</summary>
+internal class ReadRules
+{
+    private static readonly ReadRules Whole = new();
+
+    /// <summary>What beginning one search costs, in the units of <see cref="JoinCosts"/>.</summary>
+    public virtual double SearchCost => 30;
+
+    /// <summary>For so many records a scan costs as much as one run of a sub-select.</summary>
+    public virtual int RecordsPerRun => 20;
+
+    public static ReadRules Of(TableDefinition table) => table.Residency is null ? Whole : table.IsRouted ? SpreadReadRules.Routed : SpreadReadRules.Partial;
+
+    /// <summary>The cheapest plan with the answer of the plan of the rules.</summary>
+    /// <param name="readsOthers">Related records may lie on other nodes.</param>
+    public virtual SearchPlan Plan(
+        IReadView view, TableStore store, SearchQuery query, SearchPlan rule, StretchSizes sizes, bool readsOthers, bool maySurvey) =>
+        readsOthers ? SpreadPlans.Choose(store, query, rule, sizes) : CostPlanner.Choose(store, query, rule, sizes, maySurvey);
+
+    /// <summary>The plan for an order in which the keys of equal values run against its index.</summary>
+    public virtual SearchPlan TurningTies(SearchPlan plan) => plan with
+    {
+        Path = plan.Path is AccessPath.IndexScan scan ? scan with { Range = scan.Range with { TurnsTies = true } } : plan.Path,
+        TurnsTies = true,
+    };
+
+    /// <summary>How many records of the table match, if so many in this node's store do.</summary>
+    public virtual double Estimate(IReadView view, TableStore store, double matches) => matches;
+
+    /// <summary>Lets an index give the page of a statement over this table alone.</summary>
+    public virtual SelectPlan Paged(SelectPlan plan, BoundSelect select) =>
+        NearOrder.QueryOf(plan, select) is { } query ? plan with { Tables = [plan.Tables[0] with { Query = query }], Sort = [] } : plan;
+}
