@@ -1,3 +1,7 @@
+using Harper.Core.Commit;
+using Harper.Core.Identity;
+using Harper.Core.Keys;
+using Harper.Core.Transactions;
 using Harper.Tests.Support;
 using MQTTnet.Packets;
 using Xunit;
@@ -64,6 +68,27 @@ public sealed class TakeOverSpecs(BrokerClusterSpecs.Pair pair) : IClassFixture<
         await ResumeAsync();
         await UntilRetainedAsync(name, """{"id": "busy"}""");
         await moved.LeaveAsync();
+    }
+
+    [Fact]
+    public async Task A_crossed_will_should_give_way_to_a_record_whose_blob_lies_beside_it()
+    {
+        using var old = await DeviceAsync(pair.A, "camera");
+        await PauseAsync();
+        using var moved = await ConnectAsync(pair.B.Address, Hello("camera"));
+        await moved.PublishAsync("camera", "online", retain: true);
+
+        // Only an original keeps the content of a blob apart from its record.
+        var (database, original) = (pair.B.Databases.Find(DatabaseName.Data)!, new NodeName("original"));
+        byte[] blob = [0x93, 0xDE, 0, 1, 0xA4, .. "type"u8, 0xAA, .. "text/plain"u8, 0, 0xA1, (byte)'1'];
+        var record = Records.Record(("id", "camera"), ("pic", (byte[])[0xC7, (byte)blob.Length, 0x0B, .. blob]));
+        var (change, version) = (new Change(new TableName("Topic"), KeyCodec.FromText("camera"), ChangeKind.Put, record), database.LogEnd + 0.01);
+        await database.CommitAsync(new CommitRequest.LooseBlob(original, new BlobPiece("1", 0, true, null, "abc"u8.ToArray())));
+        await database.CommitAsync(TestDatabase.FromOriginal(original, original, version, version, change) with { HasBlobs = true });
+        old.Dispose();
+        await Wait.UntilAsync(async () => await RetainedAsync(pair.A, "camera") == "offline", "the will is out");
+        await ResumeAsync();
+        await UntilRetainedAsync("camera", """{"id":"camera","pic":"abc"}""");
     }
 
     [Fact]

@@ -26,6 +26,7 @@ public sealed class SameMeaningSpecs(SameMeaningSpecs.Library library) : IClassF
     [InlineData("SELECT SUM(id) OVER (ORDER BY back::date - out::date RANGE INTERVAL '1 day' PRECEDING) FROM loan", "2;1")]
     [InlineData("SELECT id FROM loan WHERE out > ALL (ARRAY['2024-01-01', '2024-05-02'])", "2")]
     [InlineData("SELECT YEAR('9999-12-31T23:59:59.999Z'), YEAR('0001-01-01'), OFFSET_UTC('9999-12-31T23:00:00Z', 2)", "9999,1,null")]
+    [InlineData("SELECT CASE WHEN id = 2 THEN back::timestamp - out ELSE back::date - out::date END FROM loose", "3888000000")]
     public async Task A_day_a_time_and_a_length_should_keep_their_kind(string sql, string rows) => Assert.Equal(rows, await library.Sql.RunAsync(sql));
 
     [Theory]
@@ -36,6 +37,9 @@ public sealed class SameMeaningSpecs(SameMeaningSpecs.Library library) : IClassF
     [InlineData("SELECT DAY(out + (back::date - out::date) * 86400000), YEAR(back - TIMESTAMP '1980-01-01') - 1970 FROM loan WHERE id = 1", "15,44")]
     [InlineData("SELECT MONTH(t), DAY(t) FROM (SELECT stamp::timestamp - pause AS t FROM loose) x", "4,30")]
     [InlineData("SELECT EXTRACT(DAY FROM stamp - pause + 5), MONTH(stamp - pause), DATE_FORMAT(stamp - pause, 'MM-DD') FROM loose", "30,4,'04-30'")]
+    [InlineData("SELECT EXTRACT(DAY FROM t) FROM (SELECT stamp::timestamp - pause AS t FROM loose) x", "30")]
+    [InlineData("SELECT EXTRACT(DAY FROM MAX(stamp - pause)) FROM loose", "30")]
+    [InlineData("SELECT COALESCE(`all` - id, back::date - out::date), `all` - id < back::date - out::date FROM loose", "2,true")]
     public async Task An_answer_that_was_right_should_keep_its_form(string sql, string rows) => Assert.Equal(rows, await library.Sql.RunAsync(sql));
 
     [Theory]
@@ -78,6 +82,13 @@ public sealed class SameMeaningSpecs(SameMeaningSpecs.Library library) : IClassF
     [InlineData("SELECT TO_CHAR(back - out, 'DD') FROM loose", "a length of time has no")]
     [InlineData("SELECT MONTH(back - out) FROM loose", "a length of time has no")]
     [InlineData("""DELETE FROM reader WHERE name <> LOWER("Name")""", "there is name")]
+    [InlineData("SELECT out - 1000 FROM loose", "AS TIMESTAMP")]
+    [InlineData("SELECT born - id FROM loose", "AS DATE")]
+    [InlineData("SELECT 1800000000000 - out FROM loose", "AS TIMESTAMP")]
+    [InlineData("SELECT CASE WHEN id = 1 THEN back - out ELSE back::date - out::date END FROM loose", "beside days")]
+    [InlineData("SELECT id FROM loose WHERE back - out > back::date - out::date", "beside days")]
+    [InlineData("SELECT COALESCE(MAX(back - back), MAX(back::date - out::date)) FROM loose", "beside days")]
+    [InlineData("SELECT DAY(x) FROM (SELECT back - out AS x FROM loose UNION SELECT back::date - out::date FROM loose) t", "days and milliseconds")]
     [InlineData("SELECT born - born FROM loose", "AS DATE")]
     [InlineData("SELECT EXTRACT(DAY FROM MAX(back - born)) FROM loose", "AS TIMESTAMP")]
     [InlineData("DELETE FROM shelf WHERE id IN (SELECT id FROM (SELECT * FROM shelf) t WHERE place->floor <> 'x')", "which has the type Int")]

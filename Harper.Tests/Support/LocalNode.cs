@@ -1,4 +1,5 @@
 using System.Text;
+using Harper.Actors.Databases;
 using Harper.Host.Composition;
 using Harper.Host.Configuration;
 
@@ -17,6 +18,8 @@ internal sealed class LocalNode : TestNode
         : base(address) => _environment = HostProcess.EnvironmentOf(this, environment);
 
     public override bool IsRunning => _host is { IsFaulted: false };
+
+    public IDatabaseDirectory Databases => _host!.Result.Databases!;
 
     protected override bool IsReady => _host is { IsCompletedSuccessfully: true };
 

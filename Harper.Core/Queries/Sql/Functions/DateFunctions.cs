@@ -44,6 +44,9 @@ internal static class DateFunctions
     public static object? AsTime(object? value) =>
         value is string { Length: <= 100 } text and [>= '0' and <= '9', _, _, _, '-', ..] && TypedValue.TryDate(text, out var since) ? since : value;
 
+    /// <summary>Whether a value is a date, or a text that spells a time.</summary>
+    public static bool IsTime(object? value) => value is SqlDate || (value is string && AsTime(value) is double);
+
     /// <summary>Whether a text that spells a time has only the day.</summary>
     public static bool IsDay(string time) => time is [_, _, _, _, '-', _, _, '-', _, _];
 

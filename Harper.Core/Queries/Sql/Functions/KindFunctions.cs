@@ -20,6 +20,12 @@ internal static class KindFunctions
     /// <summary>The part that is the whole difference, which must be a time.</summary>
     public const string Calendar = "calendar";
 
+    /// <summary>The part that is the whole difference, which stands beside days and so must be one of numbers.</summary>
+    public const string Count = "count";
+
+    /// <summary>No count of days within the calendar is greater, so such a number is milliseconds.</summary>
+    public const double MostDays = 3_000_000;
+
     private const double Day = 86_400_000, Year = 365.25 * Day;
 
     public static IEnumerable<SqlFunction> All =>
@@ -46,6 +52,15 @@ internal static class KindFunctions
     public static string NoPartOfLength(string part) =>
         $"a length of time has no {part}: use DATE_DIFF(later, earlier, 'months'), or EXTRACT its DAY, HOUR, MINUTE, SECOND or EPOCH";
 
+    /// <returns>The same value.</returns>
+    public static object? NoteSubtracted(object? value, SqlRun run)
+    {
+        if (value is not null) run.Subtracted = MayBeTime(value) ? run.Subtracted with { Times = true } : run.Subtracted with { Amounts = true };
+        return value;
+    }
+
+    private static bool MayBeTime(object value) => DateFunctions.IsTime(value) || Math.Abs(Number(value) ?? 0) >= Year;
+
     private static object? Apply(string function, object?[] values, SqlRun run) => SqlFunction.Find(function)!.Apply(values, run);
 
     private static double? DaysAfter(object? day, object? count) =>
@@ -59,10 +74,14 @@ internal static class KindFunctions
     {
         var (part, isExtract, subtracted) = ((string)values[0]!, values[1] is true, values.ElementAtOrDefault(3));
         if (Number(values[2]) is not { } value) return null;
+        if (part == Count)
+        {
+            return Math.Abs(value) <= MostDays && !(subtracted is null ? run.Subtracted.Times : MayBeTime(subtracted)) ? values[2]
+                : throw new FormatException("this difference has milliseconds, and stands beside days: CAST its sides AS TIMESTAMP or AS DATE");
+        }
         var isLength = subtracted is null ? Math.Abs(value) < Year
-            : subtracted is SqlDate || (subtracted is string && DateFunctions.AsTime(subtracted) is double)
-                || (Math.Abs(Number(subtracted) ?? 0) >= Year && (isExtract || UnitOfLength(part) is not null));
-        if (!isLength && subtracted is null && isExtract && part == "DAY")
+            : DateFunctions.IsTime(subtracted) || (Math.Abs(Number(subtracted) ?? 0) >= Year && (isExtract || UnitOfLength(part) is not null));
+        if (!isLength && subtracted is null && isExtract && part == "DAY" && run.Subtracted is not (Times: false, Amounts: true))
             throw new FormatException("this difference may be a time or a length of time: CAST the times in it AS TIMESTAMP");
         if (!isLength) return part == Calendar ? values[2] : Apply(part, [value], run);
         var (length, count) = UnitOfLength(part) ?? throw new FormatException(NoPartOfLength(part));

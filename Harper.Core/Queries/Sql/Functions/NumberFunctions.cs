@@ -43,6 +43,8 @@ internal static class NumberFunctions
                 throw new FormatException("these texts are days: CAST both sides AS DATE, or use DATE_DIFF(later, earlier, 'days')");
             (one, other) = (later, earlier);
         }
+        else if ((one, other) is (string, double) or (double, string) && DateFunctions.IsTime(one as string ?? other))
+            throw new FormatException("this text is a time, and the number may be days or milliseconds: CAST the text AS DATE or AS TIMESTAMP");
         return Exact(one, other, (a, b) => a - b, (a, b) => a - b);
     }
 

@@ -54,6 +54,14 @@ internal static class Forms
     {
         if (!Array.Exists(values, value => value.Time.IsLength() || value.Time.MayBeLength())) return values;
         values = Array.ConvertAll(values, value => SpelledLength(value, text) ?? value);
-        return Array.Exists(values, value => value.Time == TimeKind.Span) ? Array.ConvertAll(values, value => AsMilliseconds(value, text)) : values;
+        return Array.Exists(values, value => value.Time == TimeKind.Span) ? Array.ConvertAll(values, value => AsMilliseconds(value, text))
+            : BesideDays(values, text);
     }
+
+    /// <summary>A time less anything has milliseconds. Of a difference of two unknown values only the row can tell that, and is refused then.</summary>
+    public static Expression[] BesideDays(Expression[] values, SqlText text) =>
+        !Array.Exists(values, value => value.Time == TimeKind.Days) ? values
+        : Array.Exists(values, value => value.Time == TimeKind.TimeOrSpan) ? Array.ConvertAll(values, value => AsMilliseconds(value, text))
+        : Array.ConvertAll(values, value => value.Time != TimeKind.Difference ? value
+            : Of(TimeKind.Days, value.At, KindFunctions.Part, new Literal(value.At, KindFunctions.Count), new Literal(value.At, false), value));
 }

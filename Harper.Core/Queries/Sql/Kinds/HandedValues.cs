@@ -59,7 +59,7 @@ internal static class HandedValues
         var chooses = NameOf(call) is "MIN" or "MAX" or "LEAST" or "GREATEST";
         var values = Array.ConvertAll(places, place => call.Arguments[place]);
         // Beside a count of days, a text such as '1 day' is rather a label.
-        if (chooses || Array.Exists(values, value => value.Time == Span)) values = Forms.OfOneUnit(values, text);
+        values = chooses || Array.Exists(values, value => value.Time == Span) ? Forms.OfOneUnit(values, text) : Forms.BesideDays(values, text);
         var kind = values.Select(TimeKinds.Kind).Aggregate((one, other) => TimeKinds.Merged(one, other));
         // Times are compared as pairs with their milliseconds, so that the chosen one keeps its form.
         var isPaired = chooses && kind is Mixed or MixedDay;

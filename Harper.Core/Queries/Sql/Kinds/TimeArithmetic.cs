@@ -8,9 +8,6 @@ namespace Harper.Core.Sql.Kinds;
 /// <summary>Decides by the kinds of its sides what an operator computes, and of which kind the result is.</summary>
 internal sealed class TimeArithmetic(SqlRun run)
 {
-    /// <summary>No count of days within the calendar is greater, so such a number was meant as milliseconds.</summary>
-    private const double MostDays = 3_000_000;
-
     /// <summary>A sum or a difference.</summary>
     public Call Sum(Call call)
     {
@@ -82,7 +79,7 @@ internal sealed class TimeArithmetic(SqlRun run)
     {
         var (kind, isPlus) = (time.Kind(), call.Name == "+");
         if (by.Time.IsTime() || by.Kind() == Null) return call with { Time = by.Time.IsTime() ? None : kind };
-        if (MeansDay(kind) && IsNumber(by) && by is not Literal { Value: double and (> MostDays or < -MostDays) })
+        if (MeansDay(kind) && IsNumber(by) && by is not Literal { Value: double and (> KindFunctions.MostDays or < -KindFunctions.MostDays) })
             return Forms.AsDay(Shifted(call, time, Forms.Of(Span, by.At, "*", by, new Literal(by.At, Forms.DayLength))));
         by = Forms.AsNumber(Forms.AsMilliseconds(by, run.Text));
         if (kind.IsNumericTime() || kind == Mixed)

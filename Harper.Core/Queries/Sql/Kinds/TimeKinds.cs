@@ -38,7 +38,7 @@ internal static class TimeKinds
         _ when one == other || other == Null => one,
         _ when Weight(one) < Weight(other) => Merged(other, one, ofRows),
         _ when one.IsTime() => other.IsLength() ? None : OfTimes(one, other, ofRows),
-        _ when one.IsLength() => other.IsLength() ? MixedLength : one,
+        _ when one.IsLength() => other.IsLength() || (ofRows && one == Days && other.MayBeLength()) ? MixedLength : one,
         _ when one.MayBeLength() => one,
         (Digits, Plain or Word) => Digits,
         (SpelledDay or SpelledTime, SpelledDay or SpelledTime) => SpelledTime,

@@ -81,6 +81,7 @@ internal sealed class Formulas(SqlRun run, Func<Call, int>? aggregate = null)
             ("BETWEEN", [var value, var low, var high]) => Function(call, [Of(value), Operand(low, value), Operand(high, value)]),
             ("IN", [var value, .. var items]) => In(value, items),
             (KindFunctions.Part, [var part, var isExtract, var value]) => Function(call, Of([part, isExtract, .. LengthParts.WithSubtracted(value)])),
+            ("-", [var left, var right]) when call.Time.MayBeLength() => Function(call, [Of(left), Subtracted(Of(right))]),
             ("CASE", _) or ("IF" or "IIF", [_, _, _]) => Choice(Of(call.Arguments)),
             ("IF" or "IIF", _) => throw run.Text.Invalid(call.At, $"{call.Name} takes 3 arguments"),
             _ => Function(call, Of(call.Arguments)),
@@ -95,6 +96,8 @@ internal sealed class Formulas(SqlRun run, Func<Call, int>? aggregate = null)
             if (Constant(literal, field) is string text && (text.Length > 0 || comparison.Name != "<>"))
                 throw run.Text.Invalid(literal.At, $"'{SqlText.Short(text)}' cannot be compared with {field.Name}, which has the type {field.Type}");
     }
+
+    private Formula Subtracted(Formula value) => row => KindFunctions.NoteSubtracted(value(row), run);
 
     private Formula Operand(Expression operand, Expression other) => other is Field && IsConstant(operand) ? Always(Constant(operand, other)) : Of(operand);
 
