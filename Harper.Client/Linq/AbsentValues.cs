@@ -16,7 +16,7 @@ internal sealed class AbsentValues(ParameterExpression record, TableBinding tabl
     /// <summary>A time is not filled in on the node, whose functions of times leave out the first and the last day of the calendar.</summary>
     public Expression Value(Expression value)
     {
-        if (value is NewExpression made && Inliner.HoldsArguments(made)) return made.Update([.. made.Arguments.Select(Value)]);
+        if (value is NewExpression made && Members.IsItsArguments(made)) return made.Update([.. made.Arguments.Select(Value)]);
         if (GapsOf(value).Find(gap => gap.Initial.Value is DateTime or DateTimeOffset && IsOfRecord(gap.Stored)) is not { } time)
             return Fill(value, gap => Coalesce(gap.MayBeNull, gap.Initial));
         var stored = new SqlReader(record, table.Client.Json).Value(time.Stored);
@@ -63,7 +63,7 @@ internal sealed class AbsentValues(ParameterExpression record, TableBinding tabl
         return gaps;
     }
 
-    /// <summary>Null: the test needs more of the record.</summary>
+    /// <summary>Null: the test needs more of the record, or the node must meet the same failure of arithmetic.</summary>
     private static bool? Holds(Expression test)
     {
         try
@@ -72,7 +72,7 @@ internal sealed class AbsentValues(ParameterExpression record, TableBinding tabl
         }
         catch (Exception failure) when (failure is ArgumentException or ArithmeticException or IndexOutOfRangeException)
         {
-            return false;
+            return failure is ArithmeticException ? null : false;
         }
     }
 

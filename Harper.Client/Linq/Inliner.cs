@@ -1,6 +1,5 @@
 using System.Linq.Expressions;
 using System.Reflection;
-using System.Runtime.CompilerServices;
 
 namespace Harper.Client;
 
@@ -8,10 +7,6 @@ namespace Harper.Client;
 internal sealed class Inliner(ParameterExpression parameter, Expression argument) : ExpressionVisitor
 {
     public static Expression Apply(LambdaExpression lambda, Expression argument) => new Inliner(lambda.Parameters[0], argument).Visit(lambda.Body);
-
-    /// <summary>An anonymous type or a positional record, whose properties hold its arguments and whose equality is theirs.</summary>
-    public static bool HoldsArguments(NewExpression made) => made.Members is not null
-        || (made.Arguments.Count > 0 && made.Constructor!.GetParameters().All(given => given.Name is [>= 'A' and <= 'Z', ..]));
 
     protected override Expression VisitParameter(ParameterExpression node) => node != parameter ? node
         : argument.Type.IsValueType && argument.Type != node.Type ? Expression.Convert(argument, node.Type) : argument;
@@ -23,8 +18,10 @@ internal sealed class Inliner(ParameterExpression parameter, Expression argument
     {
         NodeGroup group when member.Name == "Key" => group.Key,
         NewExpression { Members: { } members } made => made.Arguments.Where((_, place) => members[place].Name == member.Name).FirstOrDefault(),
-        _ when member is PropertyInfo { GetMethod: { } getter } && !getter.IsDefined(typeof(CompilerGeneratedAttribute)) => null,
-        NewExpression { Constructor: { } constructor } made =>
+        not (NewExpression or MemberInitExpression) => null,
+        _ when !Members.IsPlain(member, owner.Type) => null,
+        MemberInitExpression made when !made.Bindings.All(binding => Members.IsPlain(binding.Member, made.Type)) => null,
+        NewExpression { Constructor: { } constructor } made when Members.Keeps(constructor, member.Name) =>
             made.Arguments.Where((_, place) => constructor.GetParameters()[place].Name == member.Name).FirstOrDefault(),
         MemberInitExpression made => made.Bindings.FirstOrDefault(binding => binding.Member.Name == member.Name) is { } set
             ? (set as MemberAssignment)?.Expression : PartOf(made.NewExpression, member),

@@ -43,7 +43,9 @@ internal sealed class NodeQuery<T>(Func<Plan?> plan, Func<IAsyncEnumerable<T>> i
     {
         var asked = Plan;
         var rows = Try(asked, Projection.Read<T>);
-        var elements = rows is null ? inProgram() : asked!.FollowsMemory ? rows.OrElse(IsRefusal, inProgram, cancellationToken) : rows;
+        var elements = rows is null ? inProgram()
+            : asked!.FollowsMemory ? rows.OrElse(IsRefusal, inProgram, cancellationToken)
+            : asked.IsSql ? rows.OrElse(SqlNumbers.IsGivenUp, inProgram, cancellationToken) : rows;
         return elements.GetAsyncEnumerator(cancellationToken);
     }
 
@@ -88,7 +90,7 @@ internal sealed class NodeQuery<T>(Func<Plan?> plan, Func<IAsyncEnumerable<T>> i
         {
             if (Try(asked, onNode) is { } answer) return await answer.ConfigureAwait(false);
         }
-        catch (HarperException refusal) when (IsRefusal(refusal) && (asked!.FollowsMemory || asked.Shape == asked.Record))
+        catch (HarperException refusal) when (IsRefusal(refusal) && (asked!.FollowsMemory || asked.Shape == asked.Record || SqlNumbers.IsGivenUp(refusal)))
         {
             // The program reads the records that the role may see, or meets the same refusal.
         }

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Linq.Expressions;
 using System.Text.Json;
 using System.Text.Json.Serialization;
@@ -22,6 +23,9 @@ internal sealed class NodeValue(SqlText sql, Type type, JsonSerializerOptions js
     /// <summary>It lies within an object or a list, where a time is stored as a text.</summary>
     public bool IsInner { get; init; }
 
+    /// <summary>It has the form that <see cref="SqlReader.Exact"/> gives, and not the stored one.</summary>
+    public bool IsExact { get; init; }
+
     /// <summary>It is a minimum, a maximum or a mean, which is null only without elements.</summary>
     public bool NeedsElements { get; init; }
 
@@ -41,10 +45,20 @@ internal sealed class NodeValue(SqlText sql, Type type, JsonSerializerOptions js
 
     private bool IsQuoted => (IsNumber || PlainType == typeof(Half)) && json.NumberHandling.HasFlag(JsonNumberHandling.WriteAsString);
 
-    public NodeValue As(Type other) => new(sql, other, json) { IsInner = IsInner, NeedsElements = NeedsElements };
+    public NodeValue As(Type other) => new(sql, other, json) { IsInner = IsInner, IsExact = IsExact, NeedsElements = NeedsElements };
+
+    /// <summary>The same value as a column of a sub-select.</summary>
+    public NodeValue At(SqlText column) => new(column, type, json) { IsInner = IsInner, IsExact = IsExact };
 
     /// <summary>A constant in the form of this value.</summary>
-    public JsonElement Write(object? constant) => json.ToJson(constant, type);
+    public JsonElement Write(object? constant) => (IsExact ? constant : null) switch
+    {
+        float number => RecordJson.Of(number),
+        DateTimeOffset time => Write(time.UtcDateTime),
+        DateTime { Kind: DateTimeKind.Local } time => Write(time.ToUniversalTime()),
+        DateTime time => RecordJson.Of(DateTime.SpecifyKind(time, DateTimeKind.Utc).ToString("O", CultureInfo.InvariantCulture)),
+        _ => json.ToJson(constant, type),
+    };
 
     public object? Read(JsonElement value) => IsFraction && value.ValueKind == JsonValueKind.Array
         ? value[1].GetInt64() is > 0 and var count ? (decimal)Read(value[0])! / count : Read(default)

@@ -25,7 +25,7 @@ internal sealed record Plan(TableBinding Table, ParameterExpression Record, Expr
 
     public bool IsGrouped => Keys is not null;
 
-    public bool IsSql => NoSearch is not null || (HasInnerTimes && NoSql is null);
+    public bool IsSql => NoSearch is not null || (SearchDiffers && NoSql is null);
 
     public bool IsWholeTable => Shape == Record && NoSearch is null && Search == Search.Everything;
 
@@ -43,7 +43,11 @@ internal sealed record Plan(TableBinding Table, ParameterExpression Record, Expr
 
     private string? NoSqlOrder { get; init; }
 
-    private bool HasInnerTimes { get; init; }
+    /// <inheritdoc cref="SqlReader.SearchDiffers"/>
+    private bool SearchDiffers { get; init; }
+
+    /// <summary>The shape may call code with effects. Any further operator but Take would repeat such a call, or leave it out.</summary>
+    private bool Acts { get; init; }
 
     /// <summary>The query whose records this one takes; null: it reads the table.</summary>
     private Plan? Source { get; init; }
@@ -72,7 +76,17 @@ internal sealed record Plan(TableBinding Table, ParameterExpression Record, Expr
         return new Plan(table, record, record, search);
     }
 
-    public Plan Select(LambdaExpression selector) => this with { Shape = Inliner.Apply(selector, Shape) };
+    public Plan Select(LambdaExpression selector)
+    {
+        // Such code could change an object of an earlier Select, which is made anew wherever it is named. It must also meet the elements in their last order.
+        var acts = Effects.MayBeIn(selector.Body);
+        if (acts && (!IsOnlyRead(Shape) || CultureOrder.Count > 0)) throw SqlReader.Refused(selector, "it may have effects");
+        return Passive() with { Shape = Inliner.Apply(selector, Shape), Acts = acts };
+
+        static bool IsOnlyRead(Expression? part) => part is ParameterExpression or NodeValue or NodeGroup
+            || (part is MemberExpression member && IsOnlyRead(member.Expression))
+            || (part is NewExpression made && Members.IsItsArguments(made) && made.Arguments.All(IsOnlyRead));
+    }
 
     /// <param name="holds">False: the elements of which the predicate is false.</param>
     public Plan Where(LambdaExpression predicate, bool holds = true)
@@ -109,7 +123,7 @@ internal sealed record Plan(TableBinding Table, ParameterExpression Record, Expr
     }
 
     public Plan Skip(int count) =>
-        count <= 0 ? this : this with { Search = Search with { Offset = checked(Search.Offset + count), Limit = Search.Limit - count } };
+        count <= 0 ? this : Passive() with { Search = Search with { Offset = checked(Search.Offset + count), Limit = Search.Limit - count } };
 
     public Plan Take(int count) => this with { Search = Search with { Limit = Math.Clamp(count, 0, Math.Max(0, Search.Limit ?? int.MaxValue)) } };
 
@@ -120,11 +134,12 @@ internal sealed record Plan(TableBinding Table, ParameterExpression Record, Expr
     /// <summary>Groups come in the order of their first records.</summary>
     public Plan GroupBy(Type group, LambdaExpression key, LambdaExpression? element)
     {
-        var plan = Grouped(ValueOf(Inliner.Apply(key, Shape)), out var keyShape);
+        if (element is not null && Effects.MayBeIn(element.Body)) throw SqlReader.Refused(element, "it may have effects");
+        var plan = Passive().Grouped(ValueOf(Inliner.Apply(key, Shape)), out var keyShape);
         return plan with { Shape = new NodeGroup(group, keyShape, element is null ? Shape : Inliner.Apply(element, Shape)) };
     }
 
-    public Plan Distinct() => Shape == Record ? this : Grouped(ValueOf(Shape), out var shape) with
+    public Plan Distinct() => Shape == Record && !Members.HasOwnEquality(Record.Type) ? this : Passive().Grouped(ValueOf(Shape), out var shape) with
     {
         Shape = shape,
         SortKeys = !Search.IsPaged && SortKeys is [var first, ..] && first.Value == Shape ? [first with { Value = shape }] : [],
@@ -140,7 +155,7 @@ internal sealed record Plan(TableBinding Table, ParameterExpression Record, Expr
 
     /// <summary>The same elements in any order, where the order does not choose them.</summary>
     public Plan Unordered() =>
-        Search.IsPaged || Search.IsNear ? this : this with { Order = [], NoSqlOrder = null, Search = Search with { Order = [] } };
+        Search.IsPaged || Search.IsNear ? Passive() : Passive() with { Order = [], NoSqlOrder = null, Search = Search with { Order = [] } };
 
     /// <summary>The SELECT of one aggregate, in the column <c>v</c>.</summary>
     /// <param name="name">The name of its method in LINQ.</param>
@@ -155,7 +170,7 @@ internal sealed record Plan(TableBinding Table, ParameterExpression Record, Expr
             return (plan.Statement($"{total.Sql} AS v"), total);
         }
         var each = reader.Value(value);
-        var result = reader.Sequences.Total(name, new NodeValue($"s.v", each.Type, each.Json) { IsInner = each.IsInner }, type);
+        var result = reader.Sequences.Total(name, each.At($"s.v"), type);
         return ($"SELECT {result.Sql} AS v FROM ({plan.Statement($"{each.Sql} AS v")}) AS s", result);
     }
 
@@ -200,13 +215,15 @@ internal sealed record Plan(TableBinding Table, ParameterExpression Record, Expr
         {
             plan = noSql(plan, refusal.Message);
         }
-        return (plan with { HasInnerTimes = HasInnerTimes || reader.HasInnerTimes }).Checked();
+        return (plan with { SearchDiffers = SearchDiffers || reader.SearchDiffers }).Checked();
     }
 
     private Plan Checked() => NoSearch is null || NoSql is null ? this
         : throw new NotSupportedException($"'{NoSearch}' cannot be part of this query. {NoSql}");
 
-    private Plan Unpaged() => !Search.IsPaged ? this
+    private Plan Passive() => Acts ? throw SqlReader.Refused(Shape, "it may have effects") : this;
+
+    private Plan Unpaged() => !Passive().Search.IsPaged ? this
         : IsGrouped ? throw new NotSupportedException("A node filters and sorts groups and distinct values first: call Skip and Take last") : Nested();
 
     private Plan Nested() => (this with
@@ -230,16 +247,18 @@ internal sealed record Plan(TableBinding Table, ParameterExpression Record, Expr
 
         Expression Part(Expression part)
         {
-            if (part is ConstantExpression) return part;
-            if (part is NewExpression made && Inliner.HoldsArguments(made)) return made.Update([.. made.Arguments.Select(Part)]);
+            // What has become a constant here may be an object that the program makes for each element.
+            if (part is ConstantExpression { Value: var same })
+                return same is null || Members.EqualsByValue(same.GetType()) || Members.HasOwnEquality(same.GetType()) ? part : throw SqlReader.Refused(part);
+            if (part is NewExpression made && Members.IsItsArguments(made)) return made.Update([.. made.Arguments.Select(Part)]);
             var reader = FillingReader;
-            var value = reader.Comparable(part);
+            var value = reader.Equatable(part);
             // SQL does not know a sub-select again where it is selected, so such a key becomes a column first.
             if (reader.Sequences.HasSubSelects)
             {
                 var name = SqlText.Name($"key/{keys.Count}");
                 computed.Add($"{value.Sql} AS {name}");
-                value = new NodeValue($"t.{name}", value.Type, value.Json);
+                value = value.At($"t.{name}");
             }
             keys.Add(value.Sql);
             return value;

@@ -63,7 +63,8 @@ internal sealed class Projection : ExpressionVisitor
     {
         NodeValue value => Column($"c{_columns.Count}", value),
         MethodCallExpression { Method.Name: "Count" or "LongCount" or "Sum" or "Average" or "Min" or "Max" or "Any" or "All" or "Contains" } call
-            when SqlSequences.IsOfFramework(call) && SqlSequences.IsOfGroup(call) => Visit(_plan.Reader.Value(Simplifier.Apply(call))),
+            when SqlSequences.IsOfFramework(call) && SqlSequences.IsOfGroup(call) =>
+            Effects.AreIn(call) ? throw SqlReader.Refused(call, "it has effects") : Visit(_plan.Reader.Value(Simplifier.Apply(call))),
         NodeGroup => throw new NotSupportedException(
             "A node gives the keys and aggregates of groups, as in Select(group => new { group.Key, Count = group.Count() }). "
             + "To fetch their records, call AsAsyncEnumerable() before GroupBy"),
@@ -90,10 +91,9 @@ internal sealed class Projection : ExpressionVisitor
         return 0;
     }
 
-    /// <summary>A getter with code gives what it computes from the record, and not what was stored when the record was last written whole.</summary>
+    /// <summary>A property with code gives what it computes from the record, and not what was stored when the record was last written whole.</summary>
     private static bool IsReadAlone(MemberInfo member, JsonPropertyInfo property) =>
-        (property.Set is not null || property.AssociatedParameter is not null) && property.NumberHandling is null
-        && (member is not PropertyInfo { GetMethod: { } getter } || getter.IsDefined(typeof(CompilerGeneratedAttribute)));
+        (property.Set is not null || property.AssociatedParameter is not null) && property.NumberHandling is null && Members.IsPlain(member);
 
     /// <param name="columns">Null: whole records.</param>
     private static IAsyncEnumerable<T> Rows<T>(Plan plan, List<(string Name, NodeValue Value)>? columns, JsonTypeInfo<T> type)
@@ -102,7 +102,16 @@ internal sealed class Projection : ExpressionVisitor
         if (plan.Search.IsNear) return WithDistances(plan).Select(near => near.Record.Deserialize(type)!);
         if (!plan.IsSql) return plan.Table.ReadAsync<T>(plan.Search.ToOperation(plan.Table, columns?.Select(column => column.Name)), default);
         var selected = columns is null ? $"*" : SqlText.Join(", ", columns.Select(SqlText (column) => $"{column.Value.Sql} AS {SqlText.Name(column.Name)}"));
-        return SqlRows.Read<T>(plan.Table.Client, plan.Statement(selected));
+        var statement = plan.Statement(selected);
+        return statement.MayFail && plan.Search.Limit != 1 ? TriedRows<T>(plan.Table.Client, statement) : SqlRows.Read<T>(plan.Table.Client, statement);
+    }
+
+    /// <summary>The program can take over only before the first row, so the node first runs the statement to its end without sending any.</summary>
+    private static async IAsyncEnumerable<T> TriedRows<T>(
+        HarperClient client, SqlText statement, [EnumeratorCancellation] CancellationToken cancellation = default)
+    {
+        await SqlRows.Read<JsonElement>(client, $"SELECT COUNT(*) AS v FROM ({statement}) AS s").CountAsync(cancellation).ConfigureAwait(false);
+        await foreach (var row in SqlRows.Read<T>(client, statement).WithCancellation(cancellation).ConfigureAwait(false)) yield return row;
     }
 
     private IAsyncEnumerable<object?[]> Values()
@@ -115,7 +124,7 @@ internal sealed class Projection : ExpressionVisitor
 
     /// <summary>A node refuses to select an attribute that no record has had yet, or that the role may not read. The records are then read whole.</summary>
     private IAsyncEnumerable<JsonElement> NarrowRows() => Rows(_plan, _columns, PlainJson.Default.JsonElement).OrElse(
-        refusal => !_plan.IsGrouped
+        refusal => !_plan.IsGrouped && !SqlNumbers.IsGivenUp(refusal)
             && (refusal.Status == 403 || (_plan.IsSql ? refusal.Status == 400 : refusal.Message.Contains("unknown attribute", StringComparison.Ordinal))),
         () => Rows(_plan, null, PlainJson.Default.JsonElement));
 

@@ -77,8 +77,11 @@ internal static class SqlFunctions
 
     private static SqlText? OfNumber(string name, Expression[] operands, SqlReader reader) => (name, operands) switch
     {
-        ("Abs" or "Floor" or "Ceiling" or "Truncate" or "Sqrt" or "Sign", [var number]) => $"{SqlText.Words(name)}({reader.Number(number)})",
-        ("Min" or "Max" or "Pow", [var one, var other]) => $"{SqlText.Words(name)}({reader.Number(one)}, {reader.Number(other)})",
+        ("Abs", [var number]) => SqlNumbers.Checked($"ABS({reader.Number(number)})", number.Type),
+        ("Sqrt" or "Pow", _) when Array.ConvertAll(operands, reader.Number) is var numbers =>
+            SqlNumbers.Finite($"{SqlText.Words(name)}({SqlText.Join(", ", numbers)})", numbers),
+        ("Floor" or "Ceiling" or "Truncate" or "Sign", [var number]) => $"{SqlText.Words(name)}({reader.Number(number)})",
+        ("Min" or "Max", [var one, var other]) => $"{SqlText.Words(name)}({reader.Number(one)}, {reader.Number(other)})",
         _ => null,
     };
 }

@@ -23,8 +23,8 @@ internal sealed class SqlSequences(SqlReader reader)
     {
         ([ConstantExpression { Value: { } comparer }], _) => comparer,
         (_, HashSet<string> set) => set.Comparer,
-        _ => null,
-    } is var found && found != EqualityComparer<string>.Default && found != StringComparer.Ordinal ? found : null;
+        var (_, collection) => Members.ComparerIn(collection),
+    } is { } found && !Members.IsDefault(found) ? found : null;
 
     /// <summary>Whether a call is of the framework's collections, and not a method of the program with the same name.</summary>
     public static bool IsOfFramework(MethodCallExpression call) => call.Method.DeclaringType?.Namespace is { } space
@@ -34,9 +34,10 @@ internal sealed class SqlSequences(SqlReader reader)
     public static bool IsOfGroup(Expression expression) =>
         expression is NodeGroup || (expression is MethodCallExpression { Object: null, Arguments: [var source, ..] } && IsOfGroup(source));
 
-    public SqlText? Test(MethodCallExpression call) => !IsOfFramework(call) ? null : (call.Method.Name, Simplifier.OperandsOf(call)) switch
+    public SqlText? Test(MethodCallExpression call) => !IsOfCollection(call) ? null : (call.Method.Name, Simplifier.OperandsOf(call)) switch
     {
-        ("Contains", [var list, var item, .. var comparer]) => Contains(call, Simplifier.Unspanned(list), item, ComparerOf(list, comparer)),
+        ("Contains", [var list, var item, .. var comparer]) =>
+            Contains(call, Simplifier.Unspanned(list), item, ComparerOf(Simplifier.Unspanned(list), comparer)),
         ("ContainsKey", [var owner, var key]) when reader.Value(owner) is var whole && reader.KeyOf(whole, key) is { } name =>
             $$"""SEARCH_JSON('k in $keys(m)', {"m": {{whole.Sql}}, "k": {{RecordJson.Of(name)}} })""",
         ("Any", [var source]) => $"{Count(source)} > 0",
@@ -61,6 +62,9 @@ internal sealed class SqlSequences(SqlReader reader)
     /// <param name="name">The name of its method in LINQ.</param>
     public NodeValue Total(string name, Expression value, Type type) => Total(name, new Sequence(value), type);
 
+    private static bool IsOfCollection(MethodCallExpression call) =>
+        IsOfFramework(call) || call is { Method.Name: "Contains", Object: ConstantExpression { Value: IEnumerable and not string } };
+
     private NodeValue Total(string name, Sequence source, Type type)
     {
         SqlText filter = source.Filter is null ? SqlText.Empty : $" FILTER (WHERE {source.Filter})";
@@ -72,7 +76,7 @@ internal sealed class SqlSequences(SqlReader reader)
         {
             "Min" when nullIsFirst => $"CASE WHEN COUNT({extreme!.Sql}) = COUNT(*) THEN {Of(name, extreme.Sql)} END",
             // In a list of one, null counts as a value too.
-            "Count" => source.IsDistinct ? Of("COUNT", $"@[{reader.Comparable(source.Element).Sql}]") : Of("COUNT", $"*"),
+            "Count" => source.IsDistinct ? Of("COUNT", $"@[{reader.Equatable(source.Element).Sql}]") : Of("COUNT", $"*"),
             "Sum" => Of(SqlReader.NeedsDigits(type) ? "DECIMAL_SUM" : "SUM", reader.Number(source.Element)),
             SumAndCount => $"@[{Of("DECIMAL_SUM", reader.Number(source.Element))}, {Of("COUNT", reader.Number(source.Element))}]",
             "Average" when SqlReader.NeedsDigits(type) =>
@@ -81,8 +85,16 @@ internal sealed class SqlSequences(SqlReader reader)
             _ => Of(name, extreme!.Sql),
         };
         if (source.From is not null) sql = $"(SELECT {sql} FROM {source.From})";
+        if (name == "Sum") sql = SqlNumbers.Checked(sql, type, isLikely: source.From is not null);
         var needsElements = name is not ("Count" or "Sum") && !nullIsFirst;
-        return new NodeValue(sql, type, extreme?.Json ?? reader.Json) { NeedsElements = needsElements, IsFraction = name == SumAndCount };
+        return new NodeValue(sql, type, extreme?.Json ?? reader.Json)
+        {
+            NeedsElements = needsElements,
+            IsFraction = name == SumAndCount,
+            IsExact = extreme?.IsExact == true,
+            // A sum of floats is rounded only at its end.
+            IsInner = extreme is null && SqlNumbers.CodeOf(type) == TypeCode.Single,
+        };
 
         SqlText Of(string function, SqlText value) => $"{SqlText.Words(function)}({distinct}{value}){filter}";
     }
@@ -111,19 +123,22 @@ internal sealed class SqlSequences(SqlReader reader)
     private SqlText Contains(MethodCallExpression call, Expression list, Expression item, object? comparer)
     {
         if (comparer is not null && comparer != StringComparer.OrdinalIgnoreCase)
-            throw SqlReader.Refused(call, "of the comparers it knows StringComparer.Ordinal and OrdinalIgnoreCase");
+            throw new OnlyInProgramException($"A node does not know the comparer of '{call}'");
         if (list is ConstantExpression { Value: IEnumerable constants })
         {
-            var value = reader.Comparable(Folded(item));
+            var value = reader.Equatable(Folded(item));
             var values = constants.Cast<object?>().Select(one => comparer is null ? one : ((string?)one)?.ToUpperInvariant()).ToList();
-            SqlText listed = $"{value.Sql} IN ({RecordJson.ListOf(values.OfType<object>().Select(value.Write))})";
+            var mistaken = values.OfType<object>().ToLookup(one => !value.IsExact && StoredBounds.Mistaken(one, value.PlainType) is not null);
+            var listed = Either(
+                [$"{value.Sql} IN ({RecordJson.ListOf(mistaken[false].Select(value.Write))})", .. mistaken[true].Select(one => SqlReader.Is(value, one))]);
             return values.Contains(null) ? $"({listed} OR {value.Sql} IS NULL)" : listed;
         }
         var source = Of(list);
+        reader.Equatable(source.Element);
         // This form needs no sub-select.
         if (comparer is null && list is MemberExpression && item is ConstantExpression { Value: { } sought }
             && source.Element is NodeValue { IsTime: false } form)
-            return $"{reader.Comparable(form).Write(sought)} = ANY({ListOf(list).Sql})";
+            return $"{form.Write(sought)} = ANY({ListOf(list).Sql})";
         return Any(source, element => reader.Same(Folded(element), Folded(item)));
 
         Expression Folded(Expression text) =>

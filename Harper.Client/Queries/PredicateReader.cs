@@ -56,6 +56,21 @@ internal sealed class PredicateReader(ParameterExpression record, JsonSerializer
         if (kind == NotEqual) (kind, holds) = (Equal, !holds);
         if (kind != Equal && !TakesAnyOrder && !StoredOrder.Compares(StoredValue(path))) throw new NotSupportedException(SqlReader.OtherOrder);
         if (value is null && kind != Equal) return holds ? Condition.Never : Condition.Always;
+        var (stored, sought) = (StoredValue(path), value);
+        if (value is float or double or decimal && (stored.PlainType.IsEnum || stored.PlainType == typeof(char)))
+            throw new NotSupportedException($"'{path.Last.Name}' cannot hold a fraction");
+        // A time within an object or a list is a text, which keeps its ticks.
+        if (!(stored.IsTime && (list is not null || path.Steps.Count > 1)) && stored.IsPlain)
+        {
+            (kind, value) = StoredBounds.Fitted(kind, value, stored.PlainType);
+            if (kind == Equal && StoredBounds.Mistaken(sought, stored.PlainType) is { } other)
+                return Condition.Join(isAnd: holds, Test(path, Equal, value, holds), Test(path, Equal, other, !holds));
+        }
+        return Test(path, kind, value, holds);
+    }
+
+    private static Condition Test(AttributePath path, ExpressionType kind, object? value, bool holds)
+    {
         var test = new Condition.Test(path, Comparators[holds ? kind : Comparators[kind].Opposite].Name, path.Last.ToJson(value));
         if (kind != Equal && path.Last.PlainType().IsEnum && test.Value.ValueKind == JsonValueKind.String)
             throw new NotSupportedException($"'{path.Last.Name}' is stored as a name, and names have another order than their numbers: compare it with == or !=");

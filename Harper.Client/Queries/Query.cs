@@ -20,7 +20,8 @@ public class Query<T> : IQuery<T>, IPlanned<T> where T : class
     private protected TableBinding Binding { get; }
 
     private Plan OnNode => _step.Plan ?? throw new NotSupportedException(
-        "This query compares or sorts in the program, because a value is stored in another order than it has in C#: store it as a number");
+        "This query compares or sorts in the program, because a value is stored in another order than it has in C#, or a comparer is unknown to "
+        + "the node: store the value as a number, and search a plain list");
 
     public IQuery<T> Where(Expression<Func<T, bool>> predicate)
     {
@@ -88,14 +89,14 @@ public class Query<T> : IQuery<T>, IPlanned<T> where T : class
         return With(_step.SortedBy(_ => next, key.Compile, StringComparer.Ordinal as IComparer<TValue>, descending, isFirst, name));
     }
 
-    /// <summary>What a node cannot compute is refused. Only where it would compare in another order than C# does the program take over.</summary>
+    /// <summary>What a node cannot compute is refused. Only where it would compare otherwise than C# does the program take over.</summary>
     private Plan? Planned(Func<Plan, Plan> add, Func<bool> hasOtherOrder)
     {
         try
         {
             return _step.Plan is { } plan ? add(plan) : null;
         }
-        catch (NotSupportedException) when (hasOtherOrder())
+        catch (NotSupportedException refusal) when (refusal is OnlyInProgramException || hasOtherOrder())
         {
             return null;
         }

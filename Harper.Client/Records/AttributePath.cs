@@ -37,7 +37,6 @@ internal sealed record AttributePath(IReadOnlyList<JsonPropertyInfo> Steps)
     };
 
     /// <summary>The codes of numeric types rise with their range. A cast downwards, as in <c>(int)dog.Weight</c>, changes values.</summary>
-    private static bool KeepsValue(UnaryExpression cast) => CodeOf(cast.Type) == TypeCode.Object || CodeOf(cast.Type) >= CodeOf(cast.Operand.Type);
-
-    private static TypeCode CodeOf(Type type) => Type.GetTypeCode(Nullable.GetUnderlyingType(type) ?? type);
+    private static bool KeepsValue(UnaryExpression cast) => SqlNumbers.CodeOf(cast.Type) is var code
+        && (code == TypeCode.Object || (code >= SqlNumbers.CodeOf(cast.Operand.Type) && !SqlNumbers.Narrows(cast.Operand.Type, cast.Type)));
 }

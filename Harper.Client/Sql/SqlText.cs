@@ -16,6 +16,12 @@ internal sealed class SqlText
 
     public static SqlText Empty { get; } = new(0, 0);
 
+    /// <summary>The letters of its words.</summary>
+    public int Length { get; private set; }
+
+    /// <summary>A record may well make the node <see cref="SqlNumbers.IsGivenUp">give it up</see>.</summary>
+    public bool MayFail { get; set; }
+
     /// <param name="words">They come from this library or from a program's statement, and never from a value.</param>
     public static SqlText Words(string words)
     {
@@ -39,9 +45,17 @@ internal sealed class SqlText
         return text;
     }
 
-    public void AppendLiteral(string words) => _parts.Add(words);
+    public void AppendLiteral(string words)
+    {
+        _parts.Add(words);
+        Length += words.Length;
+    }
 
-    public void AppendFormatted(SqlText piece) => _parts.Add(piece);
+    public void AppendFormatted(SqlText piece)
+    {
+        _parts.Add(piece);
+        (Length, MayFail) = (Length + piece.Length, MayFail || piece.MayFail);
+    }
 
     public void AppendFormatted(JsonElement parameter) => _parts.Add(parameter);
 

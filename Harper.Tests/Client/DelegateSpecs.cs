@@ -75,8 +75,7 @@ public sealed class DelegateSpecs(ClientNode node)
                 if (notices.Count > 0) fetched.Add($"{level}: {condition}");
             }
         }
-        // Every count is right, but of thousands of tangled conditions a few are left to the program.
-        Assert.True(fetched.Count <= conditions.Length / 200, $"{fetched.Count} ran in the program:\n{string.Join('\n', fetched.OrderBy(one => one.Length))}");
+        Assert.True(fetched.Count == 0, $"{fetched.Count} ran in the program:\n{string.Join('\n', fetched.OrderBy(one => one.Length))}");
 
         string Pick(params string[] choices) => choices[random.Next(choices.Length)];
 

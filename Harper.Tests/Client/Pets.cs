@@ -89,7 +89,7 @@ internal sealed class Pets(Random random)
             pet => pet.Collar == size, pet => sizes.Contains(pet.Collar), pet => pet.Born < time, pet => pet.Born == time, pet => pet.Due >= day,
             pet => pet.Chip == chip, pet => pet.Chip + 1 > chip, pet => pet.Price <= price, pet => names.Contains(pet.Name), pet => pet.Owner.City == "Ulm",
             pet => pet.Age > pet.Weight, pet => pet.Age / 2 == number, pet => pet.Age % 3 == -1, pet => -pet.Age * 2 + 9 < number,
-            pet => pet.Price * 3 % 0.3m == 0,
+            pet => pet.Price * 3 % 0.3m == 0, pet => (int)pet.Size < number / 2.0,
             pet => (int)(pet.Weight ?? 0) == number, pet => pet.Weight.GetValueOrDefault() < 1, pet => Math.Abs(pet.Age - 4) <= Math.Min(number, pet.Age),
             pet => (pet.Age > number ? pet.Note : pet.Name) == text, pet => Math.Ceiling(pet.Price) > Math.Floor(price), pet => (int)pet.Size + 1 == number,
             pet => pet.Born.Year == 2020, pet => pet.Born.DayOfWeek == DayOfWeek.Tuesday, pet => pet.Born.Date == time.UtcDateTime.Date,

@@ -7,8 +7,8 @@ using static Harper.Client.Operands;
 namespace Harper.Client;
 
 /// <summary>
-/// Reads the compiled code of a lambda as the expression that it computes, by following it with expressions in the place of values. It refuses loops and all
-/// that changes something, so the expression may be evaluated anywhere and any number of times.
+/// Reads the compiled code of a lambda as the expression that it computes, by following it with expressions in the place of values. It refuses loops and
+/// assignments, and an expression that would not make each call with an effect once, as the code does.
 /// </summary>
 [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "A program that was compiled ahead has no code to read.")]
 internal sealed class DelegateReader
@@ -18,8 +18,9 @@ internal sealed class DelegateReader
     private readonly MethodInfo _method;
     private readonly Expression[] _arguments;
     private readonly Type[] _variables;
-    private readonly HashSet<Expression> _doubled = [];
+    private readonly HashSet<Expression> _doubled = [], _acting = [];
     private readonly int _depth;
+    private bool _keepsValues;
 
     private DelegateReader(MethodInfo method, Expression[] arguments, int depth)
     {
@@ -56,6 +57,7 @@ internal sealed class DelegateReader
             if (TestOf(code[place], way) is not { } test)
             {
                 Run(code[place], way);
+                if (code[place].Operand is MethodBase) _acting.UnionWith(way.Stack.Concat(way.Variables).Where(Acts)!);
                 continue;
             }
             var target = (int)code[place].Operand!;
@@ -63,7 +65,13 @@ internal sealed class DelegateReader
             if (test is not ConstantExpression { Value: bool jumps }) ways = ways.Replace(end => end == way, new Fork(test, way.CopyAt(target), way));
             else if (jumps) way.Offset = target;
         }
-        return ways.Choose(way => way.Stack.Single())!;
+        var body = ways.Choose(way => way.Stack.Single())!;
+        if (_acting.Count == 0) return body;
+        // A value that a variable keeps would be read only after such a call.
+        var calls = Effects.In(body);
+        return !_keepsValues && _acting.All(call => calls.Count(each => each == call) == 1) ? body : throw Refused("a call that is made for its effect");
+
+        static bool Acts(Expression? value) => value is not MemberInitExpression && Effects.Of(value) != Effect.None;
     }
 
     /// <summary>Makes one way of those that have reached an offset; null: none has.</summary>
@@ -119,6 +127,7 @@ internal sealed class DelegateReader
                 break;
             case ("stloc", int index):
                 way.Variables[index] = way.Pop() is var stored && stored is Closure ? stored : As(Repeatable(NoAddress(stored, way)), _variables[index]);
+                _keepsValues |= stored is not (Closure or ConstantExpression or MemberExpression { Expression: ParameterExpression });
                 break;
             case ("initobj", Type type) when way.Pop() is VariableAddress address:
                 way.Variables[address.Index] = Constant(RecordJson.DefaultOf(type), type);

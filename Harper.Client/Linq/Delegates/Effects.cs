@@ -1,32 +1,27 @@
 using System.Collections;
+using System.Diagnostics.CodeAnalysis;
 using System.Linq.Expressions;
 using System.Reflection;
-using System.Security.Cryptography;
 
 namespace Harper.Client;
 
-/// <summary>Finds the calls that must be made for each element, such as <c>random.Next()</c>. Others that do not use the record are made once.</summary>
-internal sealed class Effects(Func<MethodInfo, bool> isMeant) : ExpressionVisitor
+/// <summary>Finds the calls that must be made once for each element, such as <c>random.Next()</c>. Others may be repeated, or left out.</summary>
+internal sealed class Effects : ExpressionVisitor
 {
-    private const int DeepestCall = 2;
-
-    private static readonly HashSet<string> Drawing = ["Dequeue", "Pop", "ReadLine", "NewGuid", "CreateVersion7", "GetRandomFileName"];
-
-    /// <summary>Within a method of the program, these mostly work on what that method has made itself.</summary>
-    private static readonly HashSet<string> Changing = ["Add", "TryAdd", "Remove", "MoveNext", "Append", "AppendLine", "Read"];
-
-    private bool _isFound;
+    private readonly List<Expression> _found = [];
+    private Effect _greatest;
 
     /// <summary>A call is known to change something, or to give another value each time.</summary>
-    public static bool AreIn(Expression expression) => Search(expression, method => Changes(method, depth: 0));
+    public static bool AreIn(Expression expression) => Search(expression)._greatest == Effect.Changes;
 
-    /// <summary>The same, or it calls a function of which nothing is known.</summary>
-    public static bool MayBeIn(Expression expression) =>
-        Search(expression, method => Changes(method, depth: 0) || method.DeclaringType?.IsSubclassOf(typeof(Delegate)) == true);
+    /// <summary>The same, or it calls code of which that is not known.</summary>
+    public static bool MayBeIn(Expression expression) => Search(expression)._greatest != Effect.None;
 
-    /// <summary>A second evaluation may give something else: it calls an interface of the program, or makes a collection that later code can change.</summary>
-    public static bool MayDiffer(Expression value) =>
-        MayBeIn(value) || Search(value, method => method.DeclaringType is { IsInterface: true } type && !IsOfFramework(type))
+    /// <summary>Those calls, each as often as it stands in the expression.</summary>
+    public static List<Expression> In(Expression expression) => Search(expression)._found;
+
+    /// <summary>A second evaluation may give something else, if only because it makes a collection that later code can change.</summary>
+    public static bool MayDiffer(Expression value) => MayBeIn(value)
         || (value is NewExpression or ListInitExpression or MethodCallExpression { Method.Name: "ToList" or "ToHashSet" or "ToDictionary" }
             && typeof(IEnumerable).IsAssignableFrom(value.Type));
 
@@ -34,46 +29,56 @@ internal sealed class Effects(Func<MethodInfo, bool> isMeant) : ExpressionVisito
     public static bool IsCache(FieldInfo field) =>
         field.Name.StartsWith("<>9__", StringComparison.Ordinal) || field.DeclaringType?.Name is "<>O" or "<PrivateImplementationDetails>";
 
-    protected override Expression VisitMethodCall(MethodCallExpression node)
+    /// <summary>What one part of an expression does, without its operands.</summary>
+    public static Effect Of(Expression? node) => node switch
     {
-        _isFound |= isMeant(node.Method);
-        return base.VisitMethodCall(node);
+        MethodCallExpression { Method.Name: "Invoke", Object: { } function } when IsFunction(function) => OfFunction(function),
+        InvocationExpression call => OfFunction(call.Expression),
+        MethodCallExpression call => call.Arguments.Where(IsFunction).Select(OfFunction).Append(OfCall(call.Method, call.Object)).Max(),
+        MemberExpression { Member: PropertyInfo { GetMethod: { } getter } } member => OfCall(getter, member.Expression),
+        NewExpression { Constructor: { } constructor, Members: null } => MethodEffects.Of(constructor, isOnNew: true),
+        MemberInitExpression made => made.Bindings.Select(binding => (binding.Member as PropertyInfo)?.SetMethod).OfType<MethodInfo>()
+            .Select(setter => MethodEffects.Of(setter, isOnNew: true)).DefaultIfEmpty().Max(),
+        BinaryExpression { Method: { } method } => OfCall(method, null),
+        UnaryExpression { Method: { } method } => OfCall(method, null),
+        _ => Effect.None,
+    };
+
+    public override Expression? Visit(Expression? node)
+    {
+        var effect = Of(node);
+        if (effect != Effect.None) _found.Add(node!);
+        if (effect > _greatest) _greatest = effect;
+        return node is Placeholder ? node : base.Visit(node);
     }
 
-    private static bool Search(Expression expression, Func<MethodInfo, bool> isMeant)
+    private static Effects Search(Expression expression)
     {
-        var search = new Effects(isMeant);
+        var search = new Effects();
         search.Visit(expression);
-        return search._isFound;
+        return search;
     }
 
-    private static bool Changes(MethodInfo method, int depth)
+    private static bool IsFunction(Expression value) => value.Type.IsSubclassOf(typeof(Delegate));
+
+    private static Effect OfFunction(Expression function) => function is LambdaExpression ? Effect.None
+        : Held(function) is Delegate known ? known.GetInvocationList().Max(each => MethodEffects.Of(each.Method, isOnNew: false)) : Effect.Unknown;
+
+    /// <summary>The object in a variable tells which code a virtual method stands for.</summary>
+    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "A method that is not found is judged as it is declared.")]
+    private static Effect OfCall(MethodInfo method, Expression? owner)
     {
-        if (method.DeclaringType is not { } type) return false;
-        if (typeof(Random).IsAssignableFrom(type) || type == typeof(RandomNumberGenerator) || type == typeof(Interlocked)) return true;
-        if (IsOfFramework(type))
-            return Drawing.Contains(method.Name)
-                || (depth == 0 && Changing.Contains(method.Name) && !method.IsStatic && !type.IsValueType && type != typeof(string));
-        return depth < DeepestCall && Array.Exists(CodeOf(method), instruction => instruction switch
-        {
-            // The compiler's own classes hold the variables of a method, which only its local functions share.
-            { Name: "stfld" or "stsfld", Operand: FieldInfo field } => !IsCache(field) && (method.Name[0] == '<' || field.DeclaringType?.Name[0] != '<'),
-            { Name: "call" or "callvirt", Operand: MethodInfo inner } => Changes(inner, depth + 1),
-            _ => false,
-        });
+        if (method.IsVirtual && Held(owner)?.GetType() is { } type && !Members.IsOfFramework(type))
+            method = Array.Find(type.GetMethods(), own => own.Name == method.Name && own.ToString() == method.ToString()) ?? method;
+        return MethodEffects.Of(method, isOnNew: owner is NewExpression);
     }
 
-    private static bool IsOfFramework(Type type) => type.Namespace is { } space && (space == "System" || space.StartsWith("System.", StringComparison.Ordinal));
-
-    private static Instruction[] CodeOf(MethodInfo method)
+    /// <summary>Null: only running code could tell.</summary>
+    private static object? Held(Expression? variable) => variable switch
     {
-        try
-        {
-            return Instruction.Of(method);
-        }
-        catch (Exception failure) when (failure is NotSupportedException or InvalidOperationException)
-        {
-            return [];
-        }
-    }
+        ConstantExpression constant => constant.Value,
+        MemberExpression { Member: FieldInfo { IsStatic: true } field } => field.GetValue(null),
+        MemberExpression { Member: FieldInfo field } member when Held(member.Expression) is { } owner => field.GetValue(owner),
+        _ => null,
+    };
 }

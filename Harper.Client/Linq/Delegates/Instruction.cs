@@ -25,6 +25,19 @@ internal sealed record Instruction(int Offset, string[] Parts, object? Operand)
     /// <exception cref="NotSupportedException">The method has no code to read, as in a program that was compiled ahead.</exception>
     public static Instruction[] Of(MethodBase method) => Known.GetValue(method, Decode);
 
+    /// <summary>Null: the method has no code to read, or names what cannot be loaded.</summary>
+    public static Instruction[]? TryOf(MethodBase method)
+    {
+        try
+        {
+            return Of(method);
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            return null;
+        }
+    }
+
     [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "The code is read as the trimmer has left it.")]
     public static MethodBody BodyOf(MethodBase method) => method.GetMethodBody() ?? throw new NotSupportedException($"{method.Name} has no code");
 

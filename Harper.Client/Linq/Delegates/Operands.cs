@@ -83,7 +83,7 @@ internal static class Operands
 
     public static Expression Arithmetic(Instruction instruction, Expression left, Expression right)
     {
-        if (instruction.Name is "and" or "or" && IsTruth(left) && IsTruth(right))
+        if (instruction.Name is "and" or "or" && IsTruth(left) && IsTruth(right) && !Effects.MayBeIn(right))
             return instruction.Name == "and" ? AndAlso(Truth(left), Truth(right)) : OrElse(Truth(left), Truth(right));
         (left, right) = instruction.Name is "shl" or "shr" ? (Widened(left), Widened(right)) : Alike(left, right);
         // The compiler tests a range by letting such a difference wrap around, which it does not do on a node.
