@@ -40,6 +40,7 @@ public sealed class AnyMixSpecs(LoneSearcher searcher) : IClassFixture<LoneSearc
                 Console.WriteLine(stories[^1]);
             }
             if (done % 200 == 0) Console.WriteLine($"{done} histories in {Environment.CpuUsage.TotalTime.TotalSeconds:0} s of CPU, {stories.Count} break a law");
+            if (done % 200 == 0 && asked is not null) Console.WriteLine(searcher.Costs.Take());
         }
         Assert.True(stories.Count == 0, $"Of {done} histories:\n{string.Join("\n\n", stories)}");
     }

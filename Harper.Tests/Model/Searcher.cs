@@ -19,6 +19,8 @@ public class Searcher : IAsyncDisposable
     /// <summary>False: spread tables keep partial rows on every node, as beside earlier versions.</summary>
     public bool Routes { get; init; } = Environment.GetEnvironmentVariable("HARPER_MODEL_ROUTES") != "false";
 
+    internal Costs Costs { get; } = new();
+
     protected virtual bool HasProcessToItself => false;
 
     /// <returns>The story of the shortest history that was found to break a law; null: all laws held.</returns>
@@ -79,9 +81,10 @@ public class Searcher : IAsyncDisposable
     private async Task<Difference?> RunAsync(List<Step> steps, int patience)
     {
         var cluster = await ClusterForAsync(steps);
+        Costs.Charge("getting a cluster");
         try
         {
-            return await World.RunAsync(cluster, steps, patience);
+            return await World.RunAsync(cluster, steps, patience, Costs);
         }
         catch (Exception failure)
         {

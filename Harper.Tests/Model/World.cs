@@ -46,7 +46,7 @@ internal sealed class World(RealCluster real, int patience)
 
     /// <summary>Runs the steps, makes the cluster whole, compares everything, and leaves the cluster as it was before.</summary>
     /// <returns>Null: all laws held.</returns>
-    public static async Task<Difference?> RunAsync(RealCluster real, IEnumerable<Step> steps, int patience)
+    public static async Task<Difference?> RunAsync(RealCluster real, IEnumerable<Step> steps, int patience, Costs costs)
     {
         var world = new World(real, patience);
         Difference? difference = null;
@@ -59,8 +59,10 @@ internal sealed class World(RealCluster real, int patience)
                 else if (world.Expected.HasMajority(agreed.Node) && !await world.TryAgreedAsync(agreed.Node, () => step.RunAsync(world))) return null;
                 await world.ReplicateAsync();
                 if (world.Expected.IsWhole) await world.AuditBorderAsync();
+                costs.Charge(step.GetType().Name);
             }
             await world.AuditAsync();
+            costs.Charge("the audit");
         }
         catch (Difference found)
         {
@@ -79,6 +81,7 @@ internal sealed class World(RealCluster real, int patience)
             }
         }
         await world.TidyAsync(difference is not null);
+        costs.Charge("tidying");
         return difference;
     }
 
