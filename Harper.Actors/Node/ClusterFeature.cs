@@ -117,7 +117,10 @@ public sealed class ClusterFeature
         AddAlarms(() => EdgeReport.Alarms(View.Current.Plan, Board));
         Missed = new MissedChanges(View, parts.Clock);
         AddAlarms(Missed.Alarms);
-        _values = new OriginalValues(Spread.Referred.LinkTo, peer => View.Current.Plan.Find(peer) is not null, parts.Clock, parts.Loggers.CreateLogger<OriginalValues>());
+        _values = new OriginalValues(Spread.Referred.LinkTo, peer => View.Current.Plan.Find(peer) is not null, parts.Clock, parts.Loggers.CreateLogger<OriginalValues>())
+        {
+            Self = View.Settings.Self,
+        };
         AddAlarms(_values.Alarms);
         Forwarding = new OperationForwarding(View, _calls) { Missed = Missed };
         if (parts.Retained is { } retained)

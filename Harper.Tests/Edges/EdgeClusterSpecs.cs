@@ -82,6 +82,9 @@ public sealed class EdgeClusterSpecs : ClusterSpecBase
         await edge.CallAsync(new { operation = "cluster_set_routes", routes = new[] { RouteTo(Hub) } });
         await HasAsync(edge, 1);
         await hub.CallAsync(new { operation = "set_residency", database = "data", table = "orders", replicateTo = 1 });
+        await WriteAsync(hub, "update", """{"id":1,"store":"porto"},{"id":2,"store":"lisbon"}""");
+        await HasAsync(edge, 2);
+        await hub.CallAsync(new { operation = "set_residency", table = "orders", residency = new { strict = true, nodes = new[] { Hub } } });
         await AlarmAsync(hub, "nothing of orders flows");
     }
 

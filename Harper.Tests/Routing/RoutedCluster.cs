@@ -52,13 +52,13 @@ internal sealed class RoutedCluster(ResidencySettings settings, Func<ClusterNode
     }
 
     /// <summary>Starts a node and introduces it to the first.</summary>
-    public async Task<ClusterNode> AddAsync(Func<ClusterNodeOptions, ClusterNodeOptions>? own = null)
+    public async Task<ClusterNode> AddAsync(Func<ClusterNodeOptions, ClusterNodeOptions>? own = null, bool joins = true)
     {
         var given = options(new ClusterNodeOptions($"127.0.0.{++_started}") { Network = Network, Residency = settings, Shard = _started % 2 });
         var node = await ClusterNode.StartAsync(own?.Invoke(given) ?? given);
         Nodes.Add(node);
         var authorization = new { username = ClusterNode.Administrator, password = ClusterNode.Password };
-        if (Nodes.Count > 1) await node.CallAsync(new { operation = "add_node", url = Nodes[0].Url, authorization });
+        if (Nodes.Count > 1 && joins) await node.CallAsync(new { operation = "add_node", url = Nodes[0].Url, authorization });
         return node;
     }
 

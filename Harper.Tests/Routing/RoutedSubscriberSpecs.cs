@@ -161,7 +161,7 @@ public sealed class RoutedSubscriberSpecs
     private static Task<JsonElement> NameAsync(ClusterNode node, string name, int[] ids) =>
         node.CallAsync(new { operation = "upsert", table = "dog", records = ids.Select(id => new { id, name }) });
 
-    private sealed class Reader : IAsyncDisposable
+    internal sealed class Reader : IAsyncDisposable
     {
         private readonly CancellationTokenSource _closing = new();
         private Task _reading = Task.CompletedTask;

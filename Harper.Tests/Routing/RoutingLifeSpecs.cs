@@ -210,7 +210,8 @@ public sealed class RoutingLifeSpecs
         await original.AskAsync(a.Name, 0);
         await original.UntilAsync(() => original.Rows.Count == Rows);
         Assert.All(original.Values, value => Assert.True(PartialRow.IsWhole(value)));
-        Assert.Equal($"{name} is an original", (await StatusAsync(a)).GetProperty("not_routed_because").GetString());
+        Assert.True(RoutedCluster.Routed(a).Routing is { Filters: true });
+        Assert.Equal(Rows, cluster.Nodes.Sum(node => Held(node).Count));
     }
 
     private static Task<JsonElement> InsertAsync(ClusterNode node) =>

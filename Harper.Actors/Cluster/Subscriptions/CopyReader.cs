@@ -1,4 +1,6 @@
 using Harper.Actors.Residency;
+using Harper.Actors.Routing;
+using Harper.Core.Reading;
 using Harper.Core.Sessions;
 using Harper.Core.Wire.Control;
 
@@ -8,6 +10,7 @@ namespace Harper.Actors.Subscriptions;
 internal sealed class CopyReader(SubscriptionSource source, CopyPlan plan, StreamDialect dialect)
 {
     private readonly SubscriptionOutput _output = dialect.Output;
+    private readonly ReplicaCopy? _replicas = source.Supplied is { } supplied ? new(supplied, plan, source.Settings.CopyChunkRows) : null;
     private Next _next;
 
     /// <summary>Where the next chunk begins; null once the last one was read.</summary>
@@ -45,6 +48,7 @@ internal sealed class CopyReader(SubscriptionSource source, CopyPlan plan, Strea
     /// <summary>Waiting for other nodes must not take one of the few threads that all streams share.</summary>
     public async ValueTask ReadyAsync(CancellationToken cancellation)
     {
+        if (_replicas is not null) await _replicas.Pending.WaitAsync(cancellation).ConfigureAwait(false);
         if (_next is Next.Start or Next.Chunk && NeedsWholeRows) _fetched ??= await SpreadView.OnOwnThreadAsync(Fetch, cancellation).ConfigureAwait(false);
     }
 
@@ -66,12 +70,19 @@ internal sealed class CopyReader(SubscriptionSource source, CopyPlan plan, Strea
 
     private SubscriptionBatch ReadChunk()
     {
+        if (_replicas is { Pending.IsCompleted: false }) return _output.Batch();
         CopyChunkRead chunk;
         using (var view = source.Database.OpenView())
         {
             // A copy that goes on where it was cut has sent already what goes before the rows.
             if (_place == CopyPlace.Beginning && dialect.ReadBeforeRows(view, plan)) return _output.Batch();
-            (chunk, _fetched) = (_fetched ?? (NeedsWholeRows ? Fetch() : dialect.ChunkOf(view, _place!, plan)), null);
+            (chunk, _fetched) = (_fetched ?? (NeedsWholeRows ? Fetch() : ChunkOf(view)), null);
+        }
+
+        if (chunk.WantsPage)
+        {
+            _replicas!.Fetch(chunk.Place!, source.Database.Engine.Catalog);
+            return _output.Batch();
         }
 
         (_place, _rows, _next) = (chunk.Place, _output.Prepare(chunk), Next.Rows);
@@ -104,6 +115,8 @@ internal sealed class CopyReader(SubscriptionSource source, CopyPlan plan, Strea
     private CopyChunkRead Fetch()
     {
         using var view = new SpreadView(source.Database.OpenView(), source.Database, source.Spread!.Value.Tables);
-        return dialect.ChunkOf(view, _place!, plan);
+        return ChunkOf(view);
     }
+
+    private CopyChunkRead ChunkOf(IReadView view) => dialect.ChunkOf(view, _place!, _replicas?.PlanFor(view.Catalog) ?? plan);
 }

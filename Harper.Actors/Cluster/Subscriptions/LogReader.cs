@@ -1,5 +1,6 @@
 using Harper.Actors.Databases;
 using Harper.Actors.Dispatch;
+using Harper.Actors.Routing;
 using Harper.Actors.TransactionLog;
 using Harper.Core.Agreement;
 using Harper.Core.Edges;
@@ -17,7 +18,7 @@ internal sealed class LogGapException(string message, double? ownSeen) : Excepti
 }
 
 /// <summary>Reads the log for one stream, stretch by stretch, and tells the peer how far it has come.</summary>
-internal sealed class LogReader(SubscriptionSource source, SendPlan plan, StreamDialect dialect)
+internal sealed class LogReader(SubscriptionSource source, SendPlan plan, StreamDialect dialect, ReplicaLog? replicas)
 {
     /// <summary>When the position has only moved past transactions that are not for the peer, the peer is told the new position after this long.</summary>
     private static readonly TimeSpan StatePosition = TimeSpan.FromMilliseconds(300);
@@ -26,6 +27,7 @@ internal sealed class LogReader(SubscriptionSource source, SendPlan plan, Stream
     private readonly SubscriptionOutput _output = dialect.Output;
     private readonly LogSelection _selection = new(plan, source.Self)
     {
+        Keeps = replicas is null ? null : replicas.Completes,
         Withheld = dialect.Withheld,
         Peer = dialect.Holder,
         IsEdge = origin => source.Database.Engine.Positions.FilterOfEdge(origin) is not null,
@@ -41,7 +43,7 @@ internal sealed class LogReader(SubscriptionSource source, SendPlan plan, Stream
     {
         Gathers = plan.ByVersion ? AgreedOrigin.Is : null,
         Peer = dialect.Holder,
-        Concerns = dialect.Holder is { } peer ? entry => RoutedShare.MayConcern(entry, peer) : null,
+        Concerns = dialect.Holder is { } peer ? entry => RoutedShare.MayConcern(entry, peer) || GoesFurther(entry) : null,
     };
 
     private Next _next;
@@ -86,6 +88,12 @@ internal sealed class LogReader(SubscriptionSource source, SendPlan plan, Stream
 
     public async Task ReadyAsync(CancellationToken cancellation)
     {
+        if (replicas?.Pending is { } pending)
+        {
+            await pending.WaitAsync(cancellation).ConfigureAwait(false);
+            return;
+        }
+
         _unstated |= After < plan.Reaches;
         if (_pace.PauseMs > 0) await Beat.PauseAsync(_pace.PauseMs).ConfigureAwait(false);
         var more = _database.WaitForLogAsync(After, Ear, cancellation);
@@ -94,7 +102,7 @@ internal sealed class LogReader(SubscriptionSource source, SendPlan plan, Stream
         var endsBacklog = _stretches > 1;
         _stretches = more.IsCompleted ? _stretches + 1 : 0;
         if (_unstated && endsBacklog && !more.IsCompleted) return;
-        if (more.IsCompleted || (_unstated ? StatePosition : dialect.Patience) is not { } patience)
+        if (more.IsCompleted || (_unstated ? StatePosition : dialect.Patience ?? replicas?.Patience) is not { } patience)
         {
             await more.ConfigureAwait(false);
             return;
@@ -109,13 +117,17 @@ internal sealed class LogReader(SubscriptionSource source, SendPlan plan, Stream
     public SubscriptionBatch Read()
     {
         if (HasRest) return ReadRest();
-        var read = Select();
+        if (Select() is not { } read) return _output.Batch();
         if (!_output.HasContents) return Write(read, isWhole: true);
         (_rest, _next) = (read, dialect.SendsContentsFirst ? Next.Transactions : Next.Position);
         if (dialect.SendsContentsFirst) return _output.ReadContents();
         _output.LetsContentsFollow();
         return Write(read, isWhole: false);
     }
+
+    /// <summary>Whether the peer gets an entry of which it has no share.</summary>
+    private bool GoesFurther(LoggedTransaction entry) =>
+        replicas is { IsInUse: true } || RoutedShare.TravelsWhole(_database.Engine.Catalog.Find(entry.Changes[0].Change.Table), entry.Stamp.Origin);
 
     private SubscriptionBatch ReadRest()
     {
@@ -126,15 +138,20 @@ internal sealed class LogReader(SubscriptionSource source, SendPlan plan, Stream
         return _output.Batch(read.Selected.Passed);
     }
 
-    private ReadStretch Select()
+    /// <summary>Null: other nodes are being asked for what the stretch lacks.</summary>
+    private ReadStretch? Select()
     {
-        if (plan.ByVersion && source.Serving() is { } serving) _selection.Narrow(serving.Excluded);
+        if (plan.ByVersion && source.Serving() is { } serving)
+            _selection.Narrow(replicas is { Withheld.IsEmpty: false } ? serving.Excluded.Union(replicas.Withheld) : serving.Excluded);
         var stretch = _database.ReadLog(After, source.Settings.StretchBytes * (_sendsShares ? 4 : 1));
         if (stretch.ReadThrough < After) stretch = new LogStretch(stretch.Transactions, After);
         if (After < plan.Reaches && stretch.Transactions.IsEmpty && _database.Engine.ReadLog(After, 1).Transactions.IsEmpty)
             stretch = new LogStretch([], plan.Reaches);
-        var drained = stretch.ReadThrough >= _database.LogEnd;
         var catalog = _database.Engine.Catalog;
+        if ((replicas is null ? stretch : replicas.Complete(stretch, After, catalog, _selection.Plan)) is not { } completed) return null;
+        stretch = completed;
+        if (replicas is { Withheld.IsEmpty: false }) _selection.Narrow(_selection.Plan.Excluded.Union(replicas.Withheld));
+        var drained = stretch.ReadThrough >= _database.LogEnd;
 
         // Read the positions after the entries, so that they show everything that the entries lack. If missing changes were copied here since, the floor has
         // risen, which the checks below find.

@@ -24,6 +24,9 @@ internal sealed record SubscriptionSource(NodeName Self, IDatabaseHandle Databas
     /// <summary>Where the values of partial rows come from, and for which peer; null: rows are copied as they are.</summary>
     public (SpreadTables Tables, NodeName Peer)? Spread { get; init; }
 
+    /// <summary>Null: the peer keeps no rows of spread tables beside its share.</summary>
+    public Routing.SuppliedTables? Supplied { get; init; }
+
     /// <summary>The node that gets the streams; null: they bring it all changes of routed tables.</summary>
     public NodeName? Peer { get; init; }
 

@@ -34,6 +34,13 @@ internal sealed class StrictWrites(SpreadTables tables, RoutedWrites routed) : W
     {
         // The sender of a write that may go no further has found its place, and the writer checks that.
         if (write.Hops == 0 || StrictIn(write) is not [var first, ..] strict) return null;
+        if (strict.Select(table => tables.Of(write.Database, table)).FirstOrDefault(table => table.IsAttached) is { } attached)
+        {
+            await PrepareAsync(write).ConfigureAwait(false);
+            var comesBack = write.Writes.Names(write.Database.Engine.Catalog, static table => !table.IsRouted);
+            return WritePlan.To(attached.Attachment.Hubs, "hub of this node") with { ComesBack = comesBack };
+        }
+
         if (strict.Find(table => !Border.IsLaidOut(table)) is { } young)
             throw Settling(WriteResult.Replan($"The strict rule of '{young.Name}' is being set up, so nothing was written: try again"));
         await PrepareAsync(write).ConfigureAwait(false);

@@ -32,6 +32,7 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
     private readonly ConcurrentDictionary<NodeName, HolderLink<ControlFrame.HolderResponse>> _passing = new();
     private readonly ConcurrentDictionary<(NodeName Peer, SpreadTable Table), Heard> _heard = new();
     private readonly ConcurrentDictionary<(NodeName Peer, DatabaseName Database), Polling> _polls = new();
+    private readonly ConcurrentDictionary<NodeName, bool> _attaching = new();
     private long _meetings;
 
     public NodeName Self => view.Settings.Self;
@@ -51,6 +52,7 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
         _draining[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.Drain) == true;
         _writing[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.Writes) == true;
         _capable[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.Holders) == true;
+        _attaching[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.Attached) == true;
         Interlocked.Increment(ref _meetings);
     }
 
@@ -72,20 +74,26 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
 
     public void Wake() => Woken();
 
-    public string? OutsiderOf(SpreadTable table) =>
-        view.Current.Plan.Peers.Keys.Order().Select(peer => WhyOutside(table, peer)).FirstOrDefault(why => why is not null);
+    public TableRoles RolesOf(SpreadTable table) => Around(table).Roles;
 
-    /// <summary>Why a peer with which the table flows cannot take part in routing it; null: it can, or the table does not flow.</summary>
-    public string? WhyOutside(SpreadTable table, NodeName peer) => FlowOf(table, peer) switch
+    public bool Keeps(SpreadTable table, NodeName peer) => Around(table).Keeps(peer);
+
+    public string? ObstacleOf(SpreadTable table) => Around(table).Obstacle;
+
+    /// <summary>A peer that has not been met counts as one of this version.</summary>
+    public PeerLevel LevelOf(NodeName peer, SpreadTable table) => IsOriginal(peer, table) || !_capable.GetValueOrDefault(peer, true) ? PeerLevel.Nothing
+        : !MayRoute(peer) ? PeerLevel.PartialRows
+        : _attaching.GetValueOrDefault(peer, true) ? PeerLevel.Attaching : PeerLevel.Routing;
+
+    /// <summary>Names a peer that exchanges the table with this node and can neither hold nor ask for its rows, with the reason; null: there is none.</summary>
+    public string? OutsiderOf(SpreadTable table) => view.Current.Plan.Peers.Keys.Select(peer => Around(table).FlowOf(peer) switch
     {
-        (false, false) => null,
+        { Sends: false, Receives: false } => null,
         _ when IsOriginal(peer, table) => $"{peer} is an original",
-        _ when !MayRoute(peer) => $"{peer} runs an earlier version",
-        (true, true) => null,
+        _ when !MayRoute(peer) || (LevelOf(peer, table) < PeerLevel.Attaching && Keeps(table, peer)) => $"{peer} runs an earlier version",
+        { IsWhole: true } => null,
         _ => $"the table flows only one way between {Self} and {peer}",
-    };
-
-    public (bool Sends, bool Receives) FlowOf(SpreadTable table, NodeName peer) => Around(table).FlowOf(peer);
+    }).FirstOrDefault(why => why is not null);
 
     /// <summary>Whether the peer exchanges the table with the same nodes as this one; null: it has not said.</summary>
     public bool? Agrees(NodeName peer, SpreadTable table) =>
@@ -93,7 +101,8 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
 
     /// <summary>Until a peer is met, a cursor into its log tells.</summary>
     public bool IsOriginal(NodeName peer, SpreadTable table) =>
-        _original.TryGetValue(peer, out var isOriginal) ? isOriginal : table.Database.Engine.Positions.Cursors.ContainsKey(peer);
+        _original.TryGetValue(peer, out var isOriginal) ? isOriginal : table.Database.Engine.Positions.Cursors.ContainsKey(peer)
+            || table.Tables?.Databases?.Find(DatabaseName.System)?.Engine.Positions.Cursors.ContainsKey(peer) == true;
 
     public Sharing SharingOf(SpreadTable table)
     {
@@ -103,18 +112,23 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
         foreach (var peer in PeersOf(table))
         {
             var heard = HeardOf(peer.Peer, table);
-            var trouble = heard.Trouble ?? _links.GetValueOrDefault(peer.Peer)?.Failure;
-            if (trouble is null && heard.AgreedAt != heard.At)
+            var isFormer = RolesOf(table).Former.Contains(peer.Peer);
+            var trouble = heard.Trouble ?? (isFormer ? null : _links.GetValueOrDefault(peer.Peer)?.Failure);
+            if (!isFormer && trouble is null && heard.AgreedAt != heard.At)
             {
                 var disagreement = $"{peer.Peer} exchanges the table with other nodes than this one does";
-                if (Stopwatch.GetElapsedTime(heard.AgreedAt, heard.At) > settings.ObstacleAfter) obstacle = disagreement;
+
+                // Among nodes of this version, a member that only some of them know is no reason to end the routing.
+                var mayEnd = table.Definition is not { IsRouted: true } || LevelOf(peer.Peer, table) < PeerLevel.Attaching;
+                if (mayEnd && Stopwatch.GetElapsedTime(heard.AgreedAt, heard.At) > settings.ObstacleAfter) obstacle = disagreement;
                 else trouble = "it knows other members than this node";
             }
 
             var state = trouble is null ? HolderState.Present : Stopwatch.GetElapsedTime(heard.At, heard.AskedAt) > settings.RepairAfter ? HolderState.Lost : HolderState.Away;
             nodes.Add(new HolderNode(peer.Peer, peer.Record?.Shard ?? peer.Route?.Shard, state, heard.Table?.Life ?? "")
             {
-                Disagrees = heard.Trouble is null && heard.AgreedAt != heard.At,
+                TakesNoShare = isFormer,
+                Disagrees = !isFormer && heard.Trouble is null && heard.AgreedAt != heard.At,
                 Trouble = trouble ?? (heard.Table!.Lacks ? "it may lack records of its share" : null),
             });
         }
@@ -183,10 +197,19 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
     /// <param name="ticks">How many intervals have passed. 0: only peers are asked that have news, or have not heard those of this node.</param>
     public void Poll(IEnumerable<SpreadTable> tables, int ticks, CancellationToken stopping)
     {
+        var asked = new HashSet<NodeName>();
+        foreach (var table in tables)
+        {
+            var around = Around(table);
+            asked.UnionWith(around.Roles.Neighbours.Concat(around.Roles.Hubs).Concat(around.Gossiped));
+            if (ticks > 0) table.Links.Poll(around.Gossiped, stopping);
+            _ = table.Attachment.PollAsync(isDue: ticks > 0, stopping);
+        }
+
         var shared = tables.SelectMany(table => PeersOf(table).Select(peer => (peer.Peer, Table: table))).ToHashSet();
         foreach (var gone in _heard.Keys.Except(shared))
             if (_heard.TryRemove(gone, out _)) gone.Table.Routed.Hear(gone.Peer, null);
-        foreach (var gone in _links.Keys.Except(shared.Select(each => each.Peer)))
+        foreach (var gone in _links.Keys.Except(asked).Except(shared.Select(each => each.Peer)))
             if (_links.TryRemove(gone, out var link)) link.Close();
         foreach (var gone in _passing.Keys.Where(peer => !IsPeer(peer)))
             if (_passing.TryRemove(gone, out var link)) link.Close();
@@ -253,14 +276,14 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
         return failure;
     }
 
-    private TablePeers Around(SpreadTable table)
+    public TablePeers Around(SpreadTable table)
     {
         var (meetings, engine) = (Interlocked.Read(ref _meetings), table.Database.Engine);
-        var cursors = engine.Positions.Cursors;
-        var sources = new TablePeers.Sources(view.Current, engine.Catalog, cursors, meetings);
-        return table.Peers is { } known && known.IsOf(sources) ? known
-            : table.Peers = new TablePeers(sources, table.Name, peer => _capable.TryGetValue(peer, out var isCapable) ? isCapable : !cursors.ContainsKey(peer));
+        var sources = new TablePeers.Sources(view.Current, engine.Catalog, table.Links.Others, engine.Positions.Cursors.Count, meetings);
+        return table.Peers is { } known && known.IsOf(sources) ? known : table.Peers = WorkOut(sources, table);
     }
+
+    private TablePeers WorkOut(TablePeers.Sources sources, SpreadTable table) => new(sources, table.Name, peer => LevelOf(peer, table));
 
     private Heard HeardOf(NodeName peer, SpreadTable table) =>
         _heard.GetOrAdd((peer, table), static (_, now) => new Heard(null, "it has not answered yet", now, now, now), Stopwatch.GetTimestamp());

@@ -1,11 +1,16 @@
 using Harper.Core.Identity;
 using Harper.Core.Residency;
+using Harper.Core.Routing;
 
 namespace Harper.Actors.Residency;
 
 /// <summary>The nodes that share a table, as this node sees them now.</summary>
 /// <param name="Obstacle">Why this node must hold every record, whatever the rule says.</param>
-internal sealed record Sharing(HolderMap Map, string? Obstacle = null);
+internal sealed record Sharing(HolderMap Map, string? Obstacle = null)
+{
+    /// <summary>This node is attached, and keeps every row that it gets.</summary>
+    public bool KeepsAll { get; init; }
+}
 
 /// <summary>The other nodes, as spread tables need them. Safe for any thread.</summary>
 internal interface IHolders
@@ -23,8 +28,14 @@ internal interface IHolders
     /// <summary>False: the peer is known to be of a version that cannot route tables.</summary>
     bool MayRoute(NodeName peer) => true;
 
-    /// <summary>Names a peer that exchanges the table with this node and cannot take part in routing it, with the reason; null: there is none.</summary>
-    string? OutsiderOf(SpreadTable table) => null;
+    /// <summary>Null: all nodes are central.</summary>
+    TableRoles? RolesOf(SpreadTable table) => null;
+
+    /// <inheritdoc cref="TablePeers.Keeps"/>
+    bool Keeps(SpreadTable table, NodeName peer) => false;
+
+    /// <inheritdoc cref="TablePeers.Obstacle"/>
+    string? ObstacleOf(SpreadTable table) => null;
 
     /// <summary>Something has changed that should not wait for the next tick.</summary>
     void Wake()

@@ -45,6 +45,13 @@ internal static class ResidencyReport
         json.WriteRawValue(rule);
         json.WriteString("state", isRepairing ? "repairing" : alarms.Count > 0 ? "degraded" : isMoving ? "moving" : "in place");
         json.WriteBoolean("routed", routed is not null);
+        if (table.Roles is { IsAttached: true } roles)
+        {
+            json.WriteStartArray("attached_to");
+            foreach (var hub in roles.Hubs) json.WriteStringValue(hub.Value);
+            json.WriteEndArray();
+        }
+
         if (whyNot is not null) json.WriteString("not_routed_because", whyNot);
         if (routed is not null) json.WriteString("layout", table.Routed.Layout.ToString());
         if (routed is not null && (!table.Routed.IsProven || table.Routed.IsBehind)) json.WriteString("waits_because", routed.Awaited);
@@ -76,14 +83,21 @@ internal static class ResidencyReport
     /// <summary>What an operator must know although no copy is missing.</summary>
     private static IEnumerable<string> Notices(SpreadTable table)
     {
-        if (table.Definition is { IsRouted: true, IsStrict: false } && table.Holders.OutsiderOf(table) is { } outsider)
-            yield return $"Every node must first get every record, because {outsider}. Until then this node sends that one nothing of the database";
-        if (table.Definition is { IsStrict: true } && table.Holders.OutsiderOf(table) is { } stranger)
+        if (table.Definition is { IsRouted: true, IsStrict: false } && table.Holders.ObstacleOf(table) is { } outsider)
+            yield return $"Every node must first get every record, because {outsider}. Until then nodes that keep rows get nothing of the database";
+        if (table.Definition is { IsStrict: true } && table.Tables?.Peers.OutsiderOf(table) is { } stranger)
             yield return $"The rule is strict and {stranger}, so that node gets nothing of the table, and cannot serve it";
+        foreach (var waiting in table.Waits.Alarms) yield return waiting;
     }
 
     private static IEnumerable<string> Alarms(SpreadTable table, Sharing sharing, RoutedStatus? routed)
     {
+        if (routed is not null && table.IsAttached && table.Attachment.Trouble is { } trouble)
+        {
+            yield return $"This node is attached and can read no record, because {trouble}";
+            yield break;
+        }
+
         var status = table.Status;
         var ofRouting = routed?.Alarms ?? (table.Definition?.Routing?.Loss is { } loss ? [RoutedStatus.Gone(loss)] : []);
         foreach (var alarm in ofRouting.Except(status.Problems)) yield return alarm;

@@ -16,6 +16,9 @@ internal sealed class RowBorrowing(SpreadTable table, TableDefinition definition
     /// <summary>How long a reader waits for one batch in all.</summary>
     public static readonly TimeSpan Deadline = TimeSpan.FromSeconds(10);
 
+    /// <summary>So many nodes on the other side of the centre's border are asked for a value that no member has.</summary>
+    private const int MostBeyond = 32;
+
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
     private readonly ConcurrentDictionary<NodeName, string> _failures = new();
@@ -87,6 +90,7 @@ internal sealed class RowBorrowing(SpreadTable table, TableDefinition definition
     [
         .. map.Rank(table.PlacementOf(definition, loan.Key, loan.Own, out var seed) ?? Placement.Everywhere, seed)
             .Where(node => node.Name != table.Self && (!onlyPresent || node.State == HolderState.Present)).OrderBy(node => node.State).Select(node => node.Name),
+        .. map.Nodes.All(node => node.State == HolderState.Present) ? table.Roles?.Beyond.Take(MostBeyond) ?? [] : [],
     ];
 
     /// <summary>Asks the named holders and then all other nodes, because an original does not tell this node when a record moves between others.</summary>

@@ -8,6 +8,7 @@ using Harper.Core.Operations;
 using Harper.Core.Reading;
 using Harper.Core.Records;
 using Harper.Core.Residency;
+using Harper.Core.Routing;
 using Harper.Core.Schema;
 using Harper.Core.Time;
 using Harper.Core.Values;
@@ -53,6 +54,17 @@ internal sealed class SpreadTable(
 
     public IHolders Holders => holders;
 
+    /// <inheritdoc cref="IHolders.RolesOf"/>
+    public TableRoles? Roles => holders.RolesOf(this);
+
+    public bool IsAttached => Roles is { IsAttached: true };
+
+    public Attachment Attachment => field ?? LazyInitializer.EnsureInitialized(ref field, () => new Attachment(this));
+
+    public LinkGossip Links => field ?? LazyInitializer.EnsureInitialized(ref field, () => new LinkGossip(this));
+
+    public StreamWaits Waits => field ?? LazyInitializer.EnsureInitialized(ref field, () => new StreamWaits(this));
+
     public Placement Configured => configured;
 
     public IDatabaseHandle Database => database;
@@ -92,6 +104,7 @@ internal sealed class SpreadTable(
 
     public Sharing Share()
     {
+        if (IsAttached) return Attachment.Sharing;
         var sharing = holders.SharingOf(this);
         return !sharing.Map.Nodes.Any(Leaves) ? sharing
             : sharing with { Map = new HolderMap([.. sharing.Map.Nodes.Select(node => Leaves(node) ? node with { TakesNoShare = true } : node)]) };
@@ -108,7 +121,8 @@ internal sealed class SpreadTable(
     {
         try
         {
-            var asking = node == Self ? HolderAnswers.AnswerAsync(this, question, cancellation) : holders.AskAsync(node, question, patience, cancellation);
+            var asking = node == Self ? HolderAnswers.AnswerAsync(this, question, cancellation)
+                : HubQuestions.AskAsync(this, node, question, patience, cancellation);
             return (read(await asking.ConfigureAwait(false)), null);
         }
         catch (Exception failure) when (failure is OperationError or InvalidDataException or ValueFormatException)
@@ -130,7 +144,7 @@ internal sealed class SpreadTable(
     /// <summary>The holders of a record; null: the values or the function that decide it are not here.</summary>
     public async ValueTask<HolderChoice?> ChooseAsync(TableDefinition table, Sharing sharing, RecordKey key, Row row, CancellationToken cancellation)
     {
-        if (sharing.Obstacle is not null) return new HolderChoice(sharing.Map.Counted);
+        if (sharing.Obstacle is not null || sharing.KeepsAll) return new HolderChoice(sharing.Map.Counted);
         if (PlacementOf(table, key, row, out var seed) is { } placement) return sharing.Map.Choose(placement, seed);
         if (!table.Residency!.Rule.IsOfApplication || Function is not { } rule || !(rule.ByKey || PartialRow.IsWhole(row.Value))) return null;
         new VisibleRecords(0).TrySee(table, key, row, out var record);

@@ -81,6 +81,12 @@ public sealed class SpreadTables
     internal RoutedTable? RoutedOf(IDatabaseHandle database, TableName name) =>
         database.Engine.Catalog is { HasRoutedTables: true } catalog && catalog.Find(name) is { IsRouted: true } table ? Of(database, table).Routed : null;
 
+    internal SuppliedTables SuppliedTo(NodeName peer, IDatabaseHandle database) => new(peer, table => Of(database, table));
+
+    /// <summary>False: one of the two nodes has no share of a routed table, so they have no row in common.</summary>
+    internal bool Compares(IDatabaseHandle database, TableDefinition table, NodeName peer) =>
+        !table.IsRouted || (Peers.RolesOf(Of(database, table)) is { IsAttached: false } roles && roles.Central.Contains(peer));
+
     internal void NoteBlockedRead() => Interlocked.Increment(ref _blockedReads);
 
     /// <summary>Forgets tables that were dropped, and spreads those for which the configuration asks.</summary>
@@ -141,7 +147,8 @@ public sealed class SpreadTables
 
     /// <summary>Whether a copy to the peer must bring whole rows, because the peer could not fetch the values of some table itself.</summary>
     internal bool NeedsWholeRows(IDatabaseHandle database, NodeName peer, TableFilter copied) => database.Engine.Catalog.HasSpreadTables
-        && Of(database).Any(table => copied.Allows(table.Name) && !(Peers.IsCapable(peer) && Peers.PeersOf(table).Any(sharing => sharing.Peer == peer)));
+        && Of(database).Any(table => copied.Allows(table.Name) && table.Definition is { IsRouted: false }
+            && !(Peers.IsCapable(peer) && Peers.PeersOf(table).Any(sharing => sharing.Peer == peer)));
 
     /// <summary>Answers a peer. It learns nothing about tables that may not be sent to it.</summary>
     internal async Task<ControlFrame> AnswerAsync(Caller caller, ControlFrame.HolderRequest request, CancellationToken cancellation)
@@ -161,17 +168,28 @@ public sealed class SpreadTables
             var sends = known.LinkWith(peer, LocalDatabase.Of(catalog)).Sends;
             if (question.Topic is HolderTopic.Tables or HolderTopic.Reports)
             {
-                var shared = Of(database).Where(table => LocalTables.MayPass(catalog, table.Name, sends)).ToList();
+                // A node that keeps the rows would stop trusting them if it heard that the table is routed.
+                var shared = Of(database).Where(table => MayRead(table)
+                    && !(table.Definition is { IsRouted: true, IsStrict: false } && Peers.Keeps(table, peer))).ToList();
                 return new ControlFrame.HolderResponse(
                     request.RequestId, question.Topic == HolderTopic.Tables ? HolderAnswer.Of(shared.Select(Describe)) : Report(peer, question, shared));
             }
 
-            if (catalog.Find(question.Table) is not { Residency: not null } asked || !LocalTables.MayPass(catalog, asked.Name, sends))
-                throw OperationError.NotFound("it does not share the table");
+            if (catalog.Find(question.Table) is not { Residency: not null } asked) throw OperationError.NotFound("it does not share the table");
+            var spread = Of(database, asked);
+            if (question.Topic == HolderTopic.Attached && Peers.Around(spread).FlowOf(peer).IsAny)
+            {
+                var answering = HubQuestions.AnswerAsync(spread, peer, MayRead(spread), question.Body, cancellation);
+                return new ControlFrame.HolderResponse(request.RequestId, await answering.ConfigureAwait(false));
+            }
+
+            if (!MayRead(spread)) throw OperationError.NotFound("it does not share the table");
 
             // An older node would fill its partial rows with the values.
             if (asked.IsStrict && question.Topic == HolderTopic.Rows && !Peers.MayRoute(peer)) throw new OperationError(403, "the rule of the table is strict");
-            return new ControlFrame.HolderResponse(request.RequestId, await HolderAnswers.AnswerAsync(Of(database, asked), question, cancellation).ConfigureAwait(false));
+            return new ControlFrame.HolderResponse(request.RequestId, await HolderAnswers.AnswerAsync(spread, question, cancellation).ConfigureAwait(false));
+
+            bool MayRead(SpreadTable table) => LocalTables.MayPass(catalog, table.Name, sends) || Peers.Around(table).HandsOverWith(peer);
         }
         catch (Exception failure)
         {

@@ -50,6 +50,7 @@ internal sealed class TableKeeper(SpreadTable table)
     {
         if (table.Definition is not { } definition) return false;
         var halted = table.Database.Engine.Positions.Copy is not null ? "the database is being copied"
+            : table.IsAttached ? null
             : definition.Residency!.Rule.IsOfApplication && table.Function is null ? "the application that places the records does not run here: deploy it, or use 'set_residency'"
             : null;
         if (halted is not null)
@@ -105,7 +106,7 @@ internal sealed class TableKeeper(SpreadTable table)
     private Walk CurrentWalk(TableDefinition definition, Sharing sharing)
     {
         var (engine, map, status) = (table.Database.Engine, sharing.Map, table.Status);
-        var basis = new Basis(definition.Residency!.Rule.Json, table.Function, sharing.Obstacle is null, engine.Statistics.MergedChanges);
+        var basis = new Basis(definition.Residency!.Rule.Json, table.Function, sharing is { Obstacle: null, KeepsAll: false }, engine.Statistics.MergedChanges);
         var rest = ShortestRestMs;
         if (_walk is { IsVoid: false } last && last.Basis == basis && map.CountsAllOf(last.Map) && last.Map.CountsAllOf(map) && map.Nodes.Length == last.Map.Nodes.Length)
         {

@@ -30,7 +30,7 @@ internal sealed class Deliveries(RoutedTable routed)
     {
         get
         {
-            if (routed.Routing is not { } routing) return false;
+            if (routed.Routing is not { } routing || routing.Layout.IndexOf(routed.Self) < 0) return false;
             var (indirect, reports) = (Database.Engine.Counts.Shares.Indirect, routed.Reports);
             foreach (var node in routing.Layout.Nodes)
             {

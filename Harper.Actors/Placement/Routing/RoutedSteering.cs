@@ -35,6 +35,8 @@ internal sealed class RoutedSteering(RoutedTable routed)
 
     private SpreadTable Table => routed.Table;
 
+    private bool HasNewReferrals => Table.Definition is { IsRouted: true } table && Table.Database.Engine.NotesOf(table) is { HasReferrals: true };
+
     public bool Proves(TableRouting? routing) =>
         routing is not null && _seen is { Proven: { } proven } && (proven.Layout.Id, proven.Since) == (routing.Layout.Id, routing.Since)
             && routed.HasWalked(routing);
@@ -49,7 +51,8 @@ internal sealed class RoutedSteering(RoutedTable routed)
         {
             var (before, sight) = (_seen, _seen = Look());
             WatchProgress(sight);
-            if (EditFor(sight.Situation) is { } edit && Table.Definition is not null)
+            var edit = Table.IsAttached ? await Table.Attachment.NextEditAsync().ConfigureAwait(false) : EditFor(sight.Situation);
+            if (edit is not null && Table.Definition is not null)
             {
                 await Table.Database.CommitOrThrowAsync<CommitResult.SchemaChanged>(new CommitRequest.Schema([edit])).ConfigureAwait(false);
                 _seen = Look();
@@ -74,7 +77,7 @@ internal sealed class RoutedSteering(RoutedTable routed)
     }
 
     /// <summary>An operator has set the rule, so a node that is cut off goes on with the records that it has.</summary>
-    public Task GoOnAloneAsync() => Look().Situation is { Own.Routing: { } routing } now && RoutingSteps.IsCutOff(now)
+    public Task GoOnAloneAsync() => !Table.IsAttached && Look().Situation is { Own.Routing: { } routing } now && RoutingSteps.IsCutOff(now)
         ? Table.Database.CommitOrThrowAsync<CommitResult.SchemaChanged>(new CommitRequest.Schema(
             [new SchemaEdit.Route(Table.Name, routing with { Relied = [LayoutChoice.Of(now, routing.Layout.IsEverywhere)] })]))
         : Task.CompletedTask;
@@ -149,13 +152,14 @@ internal sealed class RoutedSteering(RoutedTable routed)
 
     private string? RefusalOf(ResidencyRule rule, Sharing sharing, KeeperStatus status) =>
         rule.IsStrict ? null
+        : Table.IsAttached ? sharing.KeepsAll ? $"{Table.Self} is attached, and keeps the records that it gets" : null
         : rule.IsOfApplication ? "an application places its records"
         : rule.Places.Prepend(rule.Otherwise ?? Table.Configured).All(placement => placement.IsEverywhere)
             ? $"its rule on {Table.Self} keeps records on every node"
         : !Table.Routes ? $"'replication.routeToHolders' is false on {Table.Self}"
-        : status.HasReferrals ? "an original has placed some of its records"
+        : status.HasReferrals || HasNewReferrals ? "an original has placed some of its records"
         : sharing.Obstacle is { } obstacle ? $"as {Table.Self} sees it, {obstacle}"
-        : Table.Holders.OutsiderOf(Table);
+        : Table.Holders.ObstacleOf(Table);
 
     /// <param name="Proven">The routing that was found proven; null: none.</param>
     internal sealed record Sight(RoutingSituation Situation, ImmutableArray<NodeName> Members, FrozenSet<NodeName> Present, TableRouting? Proven);

@@ -63,7 +63,7 @@ internal sealed class RoutedTable
     }
 
     /// <inheritdoc cref="RoutingReport.PlacedTo"/>
-    public double PlacedTo { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+    public double PlacedTo { get => Math.Min(Volatile.Read(ref field), Table.Attachment.PlacedBehind); set => Volatile.Write(ref field, value); }
 
     /// <inheritdoc cref="RoutingReport.Delivered"/>
     public ImmutableDictionary<NodeName, double> Delivered => Deliveries.ToAll();
@@ -120,7 +120,7 @@ internal sealed class RoutedTable
         try
         {
             if (node == Self) return (await RoutedAnswers.AnswerAsync(this, question, cancellation).ConfigureAwait(false), null);
-            var asking = Table.Holders.AskAsync(node, Table.Question(HolderTopic.Routed) with { Body = question.Write() }, patience, cancellation);
+            var asking = HubQuestions.AskAsync(Table, node, Table.Question(HolderTopic.Routed) with { Body = question.Write() }, patience, cancellation);
             return (RoutedAnswer.Read(await asking.ConfigureAwait(false), node, layout), null);
         }
         catch (Exception failure) when (failure is OperationError or InvalidDataException or ValueFormatException)

@@ -5,8 +5,8 @@ using Harper.Core.Identity;
 namespace Harper.Actors.Routing;
 
 /// <summary>
-/// Holds a stream back while its peer would get a part of a routed table and take it for the whole. It opens when the peer can take part in the routing,
-/// or when the table has returned to every node. One stream uses it.
+/// Holds a stream back while its peer would get a part of a routed table and take it for the whole. It opens when the table has returned to every node.
+/// Only nodes of earlier versions make that necessary. One stream uses it.
 /// </summary>
 internal sealed class StreamGate(SpreadTables tables, IDatabaseHandle database, NodeName peer)
 {
@@ -32,8 +32,10 @@ internal sealed class StreamGate(SpreadTables tables, IDatabaseHandle database, 
             {
                 if (definition is not { IsStrict: false, Routing: { IsRouted: true } routing }) continue;
                 var table = tables.Of(database, definition);
-                if (!tables.Peers.FlowOf(table, peer).Sends) continue;
-                if (tables.Peers.WhyOutside(table, peer) is not null) return false;
+                var around = tables.Peers.Around(table);
+                if (around.FlowOf(peer) is { Sends: false, IsFiltered: false }) continue;
+                if (around.Obstacle is not null && (around.Keeps(peer) || !tables.Peers.MayRoute(peer))) return false;
+                if (around.Keeps(peer) || tables.Peers.LevelOf(peer, table) == PeerLevel.Attaching) continue;
                 if (routing.Relied.IsEmpty || routing.Layout.Names(peer) || _agreed.Contains(definition.Incarnation)) continue;
                 if (!(tables.Peers.Agrees(peer, table) ?? Environment.TickCount64 - _began > AnswerMs)) return false;
                 _agreed.Add(definition.Incarnation);

@@ -27,11 +27,12 @@ internal static class EdgeLinks
 
         var (whole, closed) = (TableFilter.AllBut(filter.Tables), filter.Tables.Where(database.Placed.Contains).Select(table => table.Value).ToList());
         var open = TableFilter.AllBut(closed.Select(table => new TableName(table)));
+        if (filter.Edge == self) open = open.And(TableFilter.AllBut(filter.Tables.Where(database.Shared.Contains)));
         return new DatabaseLink(link.Database, link.Receives.And(whole), link.Sends.And(whole))
         {
             Rows = new FilteredLink(filter, link.Receives.And(open), link.Sends.And(open)),
             Problem = closed.Count == 0 ? null
-                : $"spread and agreed tables take no filter on rows, so nothing of {string.Join(", ", closed.Order(StringComparer.Ordinal))} flows",
+                : $"strict and agreed tables take no filter on rows, so nothing of {string.Join(", ", closed.Order(StringComparer.Ordinal))} flows",
         };
 
         DatabaseLink Closed(string? why) => new(link.Database, TableFilter.None, TableFilter.None) { Problem = why is null ? null : $"nothing flows: {why}" };

@@ -3,6 +3,7 @@ using Harper.Core.Identity;
 using Harper.Core.Membership;
 using Harper.Core.Positions;
 using Harper.Core.Records;
+using Harper.Core.Routing;
 using Harper.Core.Transactions;
 
 namespace Harper.Core.Edges;
@@ -91,10 +92,12 @@ internal static class EdgeResolution
             while (end < changes.Length && changes[end] is { Leaves: false, Copied.Change: var next } && next.Key == change.Key && next.Table == change.Table)
                 end++;
             var taken = Taken(group, filter, request.Via, [.. changes[first..end].Select(each => Adopted(group, request.Via, each.Copied))], isRow: true);
+            var summed = filter.Edge == group.State.Self && taken.Count > 0 ? WithSums(group, taken) : null;
             taken.RemoveAll(copied => IsAddedUp(group, copied));
 
             // A hub logs all, because its peers hear of these rows by no copy.
             changed += CopyResolution.MergeAll(group, [.. taken], request.Via, fromOriginal: false, isLate: request.Sweep is null);
+            if (summed is var (row, united)) group.Replace(row, united);
         }
 
         return new CommitResult.Applied(changed > 0);
@@ -159,6 +162,10 @@ internal static class EdgeResolution
         if (TableChanges.FindOrMake(group, first.Table) is not { } table || !RowSifting.CanFilter(table.Definition)) return [];
         if (filter.ConditionOf(first.Table, isEdge) is not { } condition) return changes;
         var before = group.Find(table, first.Key).Current is { IsGoneHere: false } current ? current : null;
+
+        // The edge also hears of the deletes of other rows, whose keys it must not store.
+        if (SpreadFilter.Applies(table.Definition) && (!isEdge || (before is null && changes is [{ Change.Kind: ChangeKind.Delete }])))
+            return isEdge ? [] : changes;
         if (isEdge) return EdgeTakes(condition, table, before, changes) ? changes : [];
         if (HubTakes(condition, table, before, changes, group.Now, isRow)) return changes;
         foreach (var copied in changes.Where(copied => copied.Stamp.Origin == via))
@@ -171,6 +178,15 @@ internal static class EdgeResolution
         }
 
         return [];
+    }
+
+    /// <summary>The edge's row after one of its hub that has sums; null: that has none.</summary>
+    private static (PendingRow, Row)? WithSums(CommitGroup group, List<CopiedChange> changes)
+    {
+        var table = group.State.Tables[changes[0].Change.Table];
+        if (!SpreadFilter.Applies(table.Definition) || SummedRows.RowOf(changes, table.Expiry) is not { } hubs) return null;
+        var row = group.Find(table, changes[0].Change.Key);
+        return (row, row.Current is { HasValues: true } own ? SummedRows.Unite(own, hubs, table.Expiry) : RowUnion.Of(row.Current, hubs, table.Expiry));
     }
 
     private static bool EdgeTakes(RowCondition condition, TableState table, Row? before, List<CopiedChange> changes)

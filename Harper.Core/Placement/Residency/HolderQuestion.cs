@@ -33,6 +33,9 @@ public enum HolderTopic : byte
     /// <summary>A client's write that the asker passes on. It may name tables of any kind.</summary>
     Write = 16,
 
+    /// <summary>A question between an attached node and its hub, which has a topic of its own.</summary>
+    Attached = 17,
+
     /// <summary>As <see cref="IndexAndCoverage"/>, for an index over several attributes, a computed one, or vectors.</summary>
     MergedIndex = 24,
 }
@@ -59,7 +62,7 @@ public sealed record HolderQuestion(HolderTopic Topic, DatabaseName Database, Ta
     {
         var from = new StoredReader(bytes);
         var question = new HolderQuestion((HolderTopic)from.Byte(), new DatabaseName(from.Text()), new TableName(from.Text()));
-        if (question.Topic is HolderTopic.Reports or HolderTopic.Routed or HolderTopic.Write or HolderTopic.MergedIndex)
+        if (question.Topic is HolderTopic.Reports or HolderTopic.Routed or HolderTopic.Write or HolderTopic.Attached or HolderTopic.MergedIndex)
             return question with { Body = from.Rest() };
         var keys = new RecordKey[Bounded(from.Count())];
         for (var i = 0; i < keys.Length; i++) keys[i] = new RecordKey(from.Counted());
@@ -78,7 +81,7 @@ public sealed record HolderQuestion(HolderTopic Topic, DatabaseName Database, Ta
         to.Byte((byte)Topic);
         to.Text(Database.Value);
         to.Text(Table.Value);
-        if (Topic is HolderTopic.Reports or HolderTopic.Routed or HolderTopic.Write or HolderTopic.MergedIndex)
+        if (Topic is HolderTopic.Reports or HolderTopic.Routed or HolderTopic.Write or HolderTopic.Attached or HolderTopic.MergedIndex)
         {
             to.Bytes(Body.Span);
             return bytes.WrittenMemory;

@@ -18,6 +18,9 @@ internal sealed class KeeperNotes
     /// <summary>No node can still bring a row that lacks a change up to this version, so the table may be settled that far.</summary>
     public double SettleLimit { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
+    /// <summary>An original has placed a record since the table became routed. Only a table with partial rows can fetch it.</summary>
+    public bool HasReferrals { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     /// <summary>Notes a row with many adds. One that finds no room is noted by its next add.</summary>
     public void NoteCrowded(RecordKey key)
     {

@@ -27,7 +27,7 @@ internal static class RoutedShare
     public static bool Includes(TableDefinition table, in LoggedChange logged, NodeName peer, bool isOld = false)
     {
         var layout = table.Routing!.Layout;
-        if (layout.IndexOf(peer) is not (>= 0 and var index)) return false;
+        if (layout.IndexOf(peer) is not (>= 0 and var index)) return !layout.IsStrict && logged.IsPublished;
         if (!isOld && !logged.Recipients.IsDefault) return logged.Recipients.Contains(peer);
 
         // The writer may still wait for the holders of that time, whose confirmation must not come without the change.
@@ -44,14 +44,23 @@ internal static class RoutedShare
     }
 
     /// <summary>What the peer gets of the changes of a log entry. Returns the same array when that is all of them.</summary>
-    public static ImmutableArray<LoggedChange> Of(ImmutableArray<LoggedChange> changes, double position, DatabaseCatalog catalog, NodeName peer)
+    /// <param name="origin">Null: a replica.</param>
+    /// <param name="keeps">The tables of which the peer gets all.</param>
+    public static ImmutableArray<LoggedChange> Of(
+        ImmutableArray<LoggedChange> changes, double position, DatabaseCatalog catalog, NodeName peer, NodeName? origin = null,
+        Predicate<TableName>? keeps = null)
     {
         ImmutableArray<LoggedChange>.Builder? kept = null;
         var all = changes.AsSpan();
         var (name, table) = (default(TableName), default(TableDefinition));
         for (var i = 0; i < all.Length; i++)
         {
-            if (!ReferenceEquals(all[i].Change.Table.Value, name.Value)) table = catalog.Find(name = all[i].Change.Table);
+            if (!ReferenceEquals(all[i].Change.Table.Value, name.Value))
+            {
+                table = catalog.Find(name = all[i].Change.Table);
+                if (keeps?.Invoke(name) == true || (origin is { } writer && TravelsWhole(table, writer))) table = null;
+            }
+
             if (table?.Routing is not { Filters: true } routing
                 || Includes(table, all[Deciding(all, i, routing.Layout.IsStrict)], peer, position <= routing.Since)) kept?.Add(all[i]);
             else if (kept is null) (kept = ImmutableArray.CreateBuilder<LoggedChange>()).AddRange(all[..i]);
@@ -59,6 +68,10 @@ internal static class RoutedShare
 
         return kept?.DrainToImmutable() ?? changes;
     }
+
+    /// <summary>An attached origin has no stream to each replica, so every node passes its changes on as in an ordinary table.</summary>
+    public static bool TravelsWhole(TableDefinition? table, NodeName origin) => table is { IsStrict: false, Routing.Layout: { IsStrict: false } layout }
+        && !layout.Names(origin);
 
     /// <summary>Leaves out the changes of strict tables that <see cref="Of"/> does not judge: those of dropped tables, and all for an original.</summary>
     /// <param name="peer">Null: an original. Its filter loses a strict table only a moment after the table has got its rule.</param>
@@ -78,8 +91,9 @@ internal static class RoutedShare
     }
 
     /// <summary>The tables that a copy brings. The rows of routed ones come from all their holders, by the slow path.</summary>
-    public static TableFilter Copied(TableFilter filter, DatabaseCatalog catalog) =>
-        catalog.HasRoutedTables ? filter.Without(TableFilter.Only(catalog.Tables.Values.Where(table => table.IsRouted).Select(table => table.Name))) : filter;
+    /// <param name="kept">The routed tables that the receiver keeps, which a copy does bring.</param>
+    public static TableFilter Copied(TableFilter filter, DatabaseCatalog catalog, IEnumerable<TableName>? kept = null) => !catalog.HasRoutedTables ? filter
+        : filter.Without(TableFilter.Only(catalog.Tables.Values.Where(table => table.IsRouted).Select(table => table.Name).Except(kept ?? [])));
 
     private static ImmutableArray<NodeName> OfScattered(in Change change, Layout layout, Row? before, Row? after)
     {

@@ -47,6 +47,10 @@ internal static class RoutingSteps
 
         var silent = reports.Where(each => each.Report is null).Select(each => each.Name).ToHashSet();
         if (own.Relied.IsEmpty) return silent.Count == 0 && (reports.Count > 1 || layout.IsStrict);
+
+        // A former replica falls silent once its hub has the proof, so that proof must count for the others too.
+        if (silent.Count > 0 && now.Members.All(member => !silent.Contains(member.Name) || (member.TakesNoShare && !layout.Names(member.Name)))
+            && now.Heard.Any(report => report.Routing!.Relied is [_])) return true;
         var needed = now.Heard.SelectMany(report => report.Routing!.Relied).Concat(own.Relied).Distinct();
         if (silent.All(now.Reports.ContainsKey)) needed = needed.Where(each => !each.Equals(layout));
         return needed.All(each => !each.Nodes.Any(node => silent.Contains(node.Name) && !IsGone(now, node))

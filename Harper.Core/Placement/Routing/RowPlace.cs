@@ -24,4 +24,9 @@ internal static class RowPlace
 
     private static bool MayStay(Layout layout, NodeName node) =>
         layout.IndexOf(node) is >= 0 and var index && Border.IsInAnyPlace(layout.Rule, node, layout.Nodes[index].Shard);
+
+    /// <summary>Whether a node's row is all that there is of its record outside of strict places, so that an original must have the same.</summary>
+    public static bool IsWholeOn(NodeName node, Schema.TableDefinition table, RecordKey key, Row row) => table.Residency is null
+        || (!table.IsStrict && PartialRow.IsWhole(row.Value)
+            && (!table.IsRouted || (table.Routing is { Relied: [var layout] } && layout.Holds(node, key, row))));
 }

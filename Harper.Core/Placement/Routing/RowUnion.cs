@@ -25,6 +25,10 @@ internal static class RowUnion
         // The tombstone of an eviction is no delete, so it counts as no row (rule 10).
         if (other.IsGoneHere) return own is null || (own.IsGoneHere && other.Base > own.Base) ? other : own;
         if (own is null || own.IsGoneHere) return other.IsEvicted ? other with { IsEvicted = false } : other;
+
+        // A referral gives way to the values of its version (rule 32).
+        if (own.Base.Version == other.Base.Version && own.Alive && other.Alive && Referral.Is(own.Value) != Referral.Is(other.Value))
+            (own, other) = Referral.Is(own.Value) ? (own with { Base = default }, other) : (own, other with { Base = default });
         var print = Fingerprint(own);
         if (print == Fingerprint(other)) return own;
         var united = Timed(Merged(own, other), own, other, expiry);

@@ -9,17 +9,21 @@ namespace Harper.Core.Membership;
 /// </summary>
 public sealed record LocalDatabase(DatabaseName Name, ImmutableHashSet<TableName> OptedIn)
 {
-    /// <summary>The spread and the agreed tables, which take no filter on rows.</summary>
+    /// <summary>The strict and the agreed tables, which take no filter on rows.</summary>
     internal ImmutableHashSet<TableName> Placed { get; init; } = [];
+
+    /// <inheritdoc cref="Routing.SpreadFilter.Shared"/>
+    internal ImmutableHashSet<TableName> Shared { get; init; } = [];
 
     public static LocalDatabase Of(DatabaseCatalog catalog) =>
         new(catalog.Database, [.. catalog.Tables.Values.Where(table => table.Replicate == true).Select(table => table.Name)])
         {
             Placed = [.. catalog.Tables.Values.Where(table => !Edges.RowSifting.CanFilter(table)).Select(table => table.Name)],
+            Shared = Routing.SpreadFilter.Shared(catalog),
         };
 
     public bool Equals(LocalDatabase? other) =>
-        other is not null && Name == other.Name && OptedIn.SetEquals(other.OptedIn) && Placed.SetEquals(other.Placed);
+        other is not null && Name == other.Name && OptedIn.SetEquals(other.OptedIn) && Placed.SetEquals(other.Placed) && Shared.SetEquals(other.Shared);
 
     public override int GetHashCode() => Name.GetHashCode();
 }

@@ -39,6 +39,9 @@ public static class WireCapabilities
     /// <summary>The node knows routed tables, and answers questions about them.</summary>
     internal const string Routed = "routed-1";
 
+    /// <summary>The node can be attached to the replicas of a routed table, and serves nodes that are.</summary>
+    internal const string Attached = "attached-1";
+
     /// <summary>The node takes packed messages, and obeys LINK_WISH.</summary>
     internal const string Links = "links-1";
 
@@ -53,5 +56,5 @@ public static class WireCapabilities
 
     /// <summary>Everything that this version announces.</summary>
     public static readonly System.Collections.Immutable.ImmutableArray<string> All =
-        [Batches, Parts, Credit, Vectors, Held, Traces, Holders, Patience, Messages, Consensus, Narrows, Routed, Links, Writes, Drain];
+        [Batches, Parts, Credit, Vectors, Held, Traces, Holders, Patience, Messages, Consensus, Narrows, Routed, Attached, Links, Writes, Drain];
 }

@@ -277,6 +277,9 @@ public abstract record PositionUpdate
     /// <summary>From now on only these tables are offered to a peer. The others no longer count as given.</summary>
     public sealed record GivesLess(NodeName Peer, TableFilter Filter) : PositionUpdate;
 
+    /// <summary>No node can complete this log's entries of an origin up to a version, so a peer that lacks them must copy.</summary>
+    internal sealed record Incomplete(NodeName Origin, double UpTo) : PositionUpdate;
+
     /// <summary>Sessions with the peer have this filter on rows from now on; null: none.</summary>
     internal sealed record FiltersRows(NodeName Peer, Edges.RowFilter? Filter) : PositionUpdate;
 

@@ -54,14 +54,15 @@ internal static class OriginalRecords
 
     /// <summary>False for a row whose values are elsewhere or in blobs, that has expired or was deleted here alone, or that was written a moment ago.</summary>
     /// <param name="quietSince">A change after this time may still be on its way.</param>
-    public static bool CanCompare(IReadView view, TableDefinition table, RecordKey key, double quietSince) =>
-        table.Residency is null && view.ReadRow(table, key) is { } row && row.Latest.Version <= quietSince && !row.IsEvicted && !(row.ExpiresAt <= view.Now)
+    public static bool CanCompare(IReadView view, TableDefinition table, RecordKey key, double quietSince, NodeName self = default) =>
+        view.ReadRow(table, key) is { } row && Routing.RowPlace.IsWholeOn(self, table, key, row)
+        && row.Latest.Version <= quietSince && !row.IsEvicted && !(row.ExpiresAt <= view.Now)
         && !Referral.Is(row.Value) && BlobValue.Files(row.Value) is null;
 
     /// <param name="there">What the original has answered; null: it has no such record.</param>
-    public static bool Differs(IReadView view, TableDefinition table, RecordKey key, ReferredRecord? there, double quietSince)
+    public static bool Differs(IReadView view, TableDefinition table, RecordKey key, ReferredRecord? there, double quietSince, NodeName self = default)
     {
-        if (!CanCompare(view, table, key, quietSince) || there?.Version > quietSince || there is { IsPlaced: true }) return false;
+        if (!CanCompare(view, table, key, quietSince, self) || there?.Version > quietSince || there is { IsPlaced: true }) return false;
         var row = view.ReadRow(table, key)!;
 
         // The two kinds end a record at different times. What an original has invalidated is deleted here under the same version.

@@ -19,6 +19,8 @@ internal static class Exclusions
         new(TableFeature.EarlyReads, TableKinds.Spread, "In the whole database they show after the sync, because a replica vouches for what it shows"),
         new(TableFeature.IndexAlone, TableKinds.Spread, "The records are read, and SQL sorts a join by itself"),
         new(TableFeature.BlockScan, TableKinds.Spread, "The table is read record by record"),
+        new(TableFeature.RowFilter, TableKinds.Strict,
+            "An edge would store records of '{table}' outside of their place, so nothing of it flows: without the filter, the edge asks its hub for them"),
         new(TableFeature.Will, TableKinds.Strict, "A will is stored on every node, so it cannot have a topic of a strict table"),
         new(TableFeature.StoredKeys, TableKinds.Strict,
             "The filters of durable and shared subscriptions are stored on every node, so they cannot name keys of a strict table: use wildcards alone"),

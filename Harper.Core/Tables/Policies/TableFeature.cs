@@ -9,6 +9,7 @@ internal enum TableFeature
     EarlyReads,
     IndexAlone,
     BlockScan,
+    RowFilter,
     Will,
     StoredKeys,
 }

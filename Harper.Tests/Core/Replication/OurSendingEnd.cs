@@ -1,5 +1,6 @@
 using Harper.Actors.Databases;
 using Harper.Actors.Peers;
+using Harper.Actors.Routing;
 using Harper.Actors.Subscriptions;
 using Harper.Core.Commit;
 using Harper.Core.Membership;
@@ -21,6 +22,7 @@ internal sealed class OurSendingEnd(SimulatedSession session, SimulatedNode node
         held: session.Network.RowsBetween(node, session.Receiver) is not null);
     private readonly SubscriptionProgress _progress = new();
     private readonly Queue<byte[]> _unsent = new();
+    private readonly SuppliedTables? _supplied = session.Network.SuppliedTo(session.Receiver, node);
     private SubscriptionPump? _pump;
     private V5Rounds? _rounds;
     private DirectStream? _direct;
@@ -95,7 +97,7 @@ internal sealed class OurSendingEnd(SimulatedSession session, SimulatedNode node
     /// <summary>False: the pump would still wait for the log.</summary>
     private bool Read()
     {
-        if (_idleAt == node.Commits && _rounds?.Patience != TimeSpan.Zero) return false;
+        if (_idleAt == node.Commits && _supplied is null && _rounds?.Patience != TimeSpan.Zero) return false;
         if (_rounds is { Crossed: null } && node.HasCommits)
         {
             node.CommitSome(int.MaxValue);
@@ -109,6 +111,11 @@ internal sealed class OurSendingEnd(SimulatedSession session, SimulatedNode node
             foreach (var message in batch.Messages) _unsent.Enqueue(message);
             _idleAt = batch is { Messages.IsEmpty: true, Position: not null } && batch.Position == _readTo ? node.Commits : -1;
             (_endsCopy, _readTo) = (batch.CopyEnds, batch.Position);
+        }
+        catch (OriginReturnedException returned)
+        {
+            _pump = null;
+            On(new SendingEvent.StreamBroken(returned.Message));
         }
         catch (LogGapException gap)
         {
@@ -124,6 +131,9 @@ internal sealed class OurSendingEnd(SimulatedSession session, SimulatedNode node
     {
         switch (effect)
         {
+            case SendingEffect.Send { Frame: ControlFrame.DbSchema schema } when _supplied is not null:
+                session.ToReceiver.Enqueue(ControlFrameCodec.Encode(_supplied.Announced(schema, node.Engine.Catalog)));
+                break;
             case SendingEffect.Send send: session.ToReceiver.Enqueue(ControlFrameCodec.Encode(send.Frame)); break;
             case SendingEffect.SendOriginMap map:
                 var positions = node.Engine.Positions;
@@ -158,6 +168,7 @@ internal sealed class OurSendingEnd(SimulatedSession session, SimulatedNode node
         var source = new SubscriptionSource(node.Self, node, _outgoing, Small, Ticks)
         {
             Peer = session.Receiver.Self,
+            Supplied = _supplied,
             AwayUntil = () => State.AwayUntil,
             Serving = () => State.Serving,
             LastHeard = _progress.LastHeard,

@@ -29,7 +29,7 @@ internal sealed class RoutedLedger
     {
         foreach (var logged in transaction.Changes)
         {
-            if (transaction.Stamp.Origin == node) _written.Add((transaction.Stamp, logged.Change));
+            if (transaction.Stamp.Origin == node && !double.IsNaN(transaction.Previous)) _written.Add((transaction.Stamp, logged.Change));
             else if (logged.IsApplied) _arrived.Add((transaction.Stamp, logged.Change.Key));
         }
     }

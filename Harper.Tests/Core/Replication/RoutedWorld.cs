@@ -31,6 +31,9 @@ internal sealed record RoutedTraits(string[] Rules, bool Settles = false, bool L
 {
     /// <summary>Nodes drain, and go for good as soon as the rules let them.</summary>
     public bool Drains { get; init; }
+
+    /// <summary>Nodes that join outside of the centre, at any time.</summary>
+    public Attaching[] Attaches { get; init; } = [];
 }
 
 /// <summary>A cluster with a routed table in virtual time, from a seed. Engine, sessions, steering, keepers, writers and readers are the real ones.</summary>
@@ -70,6 +73,16 @@ internal sealed class RoutedWorld : SimulatedNetwork
 
     /// <summary>The nodes whose peers have all their writes, and which hand their rows over or have left.</summary>
     public HashSet<NodeName> Drained { get; } = [];
+
+    /// <summary>Null: all nodes are central.</summary>
+    public SimulatedAttachments? Attached => _traits.Attaches.Length == 0 ? null : field ??= new(_nodes);
+
+    private int Central => _nodes.Count(node => node.Index < (int)Attaching.Leaf);
+
+    public override Harper.Core.Edges.RowFilter? RowsBetween(SimulatedMember one, SimulatedMember other) => Attached?.RowsBetween(one, other);
+
+    public override SuppliedTables? SuppliedTo(SimulatedMember receiver, SimulatedNode sender) =>
+        Math.Max(receiver.Index, sender.Index) < (int)Attaching.Leaf ? null : new(receiver.Self, _ => HolderOf(sender)!.Table);
 
     public override bool IsGone(NodeName name) => name == _gone || (Drained.Contains(name) && name != _leaving?.Self);
 
@@ -115,7 +128,10 @@ internal sealed class RoutedWorld : SimulatedNetwork
             Write(Any(), [new LocalWrite(Table, KeyCodec.FromNumber(key), WriteMode.Put, _changes.NextPut().Value)]);
         ComeToRest();
         _isHealed = false;
-        for (var i = 0; i < steps; i++) Happen();
+        var early = _traits.Attaches.Length == 0 ? 0 : Chance.Next(steps / 3);
+        for (var i = 0; i < early; i++) Happen();
+        _nodes.AddRange(_traits.Attaches.Select(kind => new SimulatedNode(this, (int)kind, Chance.Next(-20, 20), sync: true)));
+        for (var i = early; i < steps; i++) Happen();
         if (_traits.Loses) Lose();
         if (_traits.Drains && Drained.Count == 0) _leaving ??= Any();
         _cut.Clear();
@@ -139,9 +155,11 @@ internal sealed class RoutedWorld : SimulatedNetwork
             case 75 or 76: _cut.Clear(); break;
             case 77 or 78: Kill(node); break;
             case 79 or 80 when Sessions.Count > 0: Sessions[Chance.Next(Sessions.Count)].Close("cut"); break;
+            case 81 when SimulatedAttachments.Is(node, Attaching.Edge): break;
             case 81 when node.Engine.ReadLog(0, int.MaxValue).Transactions is { Length: > 3 } log: node.Trim(log[Chance.Next(log.Length)].Position); break;
+            case 82 when SimulatedAttachments.Is(node, Attaching.Receiver): break;
             case 82 when Chance.Next(2) == 0: node.Enqueue(new CommitRequest.Schema([NextRule()]), _ => { }); break;
-            case 83 when _nodes.Count + Drained.Count < 5 && Chance.Next(2) == 0: Join(); break;
+            case 83 when Central + Drained.Count < 5 && Chance.Next(2) == 0: Join(); break;
             case 84 or 85: Time += _traits.Settles ? 100_000 : 8_000; break;
             case 86 or 87 or 88 when _traits.Drains && _nodes.Count > 2: _leaving ??= node; break;
             case > 85 when _traits.Settles: node.Enqueue(new CommitRequest.Settle(Everywhere()), _ => { }); break;
@@ -165,7 +183,7 @@ internal sealed class RoutedWorld : SimulatedNetwork
 
         foreach (var ended in _watched.FindAll(task => task.IsCompleted))
             if (_watched.Remove(ended) && ended.Exception?.InnerException is { } failure and not OperationError) Assert.Fail($"{failure}\n{State()}");
-        if (receiver == sender || !IsLinked(receiver, sender)) return;
+        if (receiver == sender || !IsLinked(receiver, sender) || SimulatedAttachments.Is(sender, Attaching.Receiver)) return;
         if (Between(receiver, sender) is not { } session) Dial(receiver, sender);
         else if (Chance.Next(3) == 0) session.Advance();
         else session.Step(Chance.Next(10));
@@ -173,7 +191,7 @@ internal sealed class RoutedWorld : SimulatedNetwork
 
     private void ComeToRest()
     {
-        for (var end = Time + 120_000; ;)
+        for (var end = Time + (Attached is null ? 120_000 : 400_000); ;)
         {
             for (var i = 0; i < 300; i++) Move();
             var why = _nodes.Exists(node => node.HasCommits) || !Sessions.TrueForAll(session => session.IsIdle) ? "the sessions do not rest" : Misplaced();
@@ -210,6 +228,7 @@ internal sealed class RoutedWorld : SimulatedNetwork
 
     private void Write(SimulatedNode node, ImmutableArray<LocalWrite> writes)
     {
+        if (SimulatedAttachments.Is(node, Attaching.Receiver)) return;
         if (!_traits.Syncs) node = _nodes[0];
         if (node != _leaving && HolderOf(node) is { } holder) Watch(WriteAsync(holder));
 
@@ -266,7 +285,7 @@ internal sealed class RoutedWorld : SimulatedNetwork
 
     private void Join()
     {
-        _nodes.Add(new SimulatedNode(this, _nodes.Count + Drained.Count(IsGone), Chance.Next(-20, 20), sync: _traits.Syncs || _nodes.Count == 0));
+        _nodes.Add(new SimulatedNode(this, Central + Drained.Count(IsGone), Chance.Next(-20, 20), sync: _traits.Syncs || _nodes.Count == 0));
         Known.Add(_nodes[^1]);
         Note($"{_nodes[^1].Self} joins");
     }
@@ -319,7 +338,7 @@ internal sealed class RoutedWorld : SimulatedNetwork
         Cut("link down", session => !IsLinked(session.Receiver, session.Sender));
     }
 
-    private bool IsLinked(SimulatedMember one, SimulatedMember other) => !_cut.Contains((one.Index, other.Index));
+    private bool IsLinked(SimulatedMember one, SimulatedMember other) => !_cut.Contains((one.Index, other.Index)) && SimulatedAttachments.AreLinked(one, other);
 
     private SimulatedHolder? HolderOf(SimulatedNode node) => _holders.TryGetValue(node, out var known) ? known
         : node.Engine.Catalog.Find(Table) is { Residency: not null } definition ? _holders[node] = new SimulatedHolder(this, node, definition) : null;
@@ -332,11 +351,13 @@ internal sealed class RoutedWorld : SimulatedNetwork
     /// <summary>Null: all nodes say that the table is in place, and every record is on exactly its holders, with what was written.</summary>
     private string? Misplaced()
     {
-        if (_nodes.Find(node => HolderOf(node)?.Table.Routed is not { IsProven: true, IsBehind: false, Routing.Filters: true }) is { } busy)
+        if (_nodes.Find(node => HolderOf(node) is null) is { } empty) return $"{empty.Self} lacks the table";
+        var routing = _nodes.FindAll(node => !SimulatedAttachments.Keeps(node));
+        if (routing.Find(node => HolderOf(node)?.Table.Routed is not { IsProven: true, IsBehind: false, Routing.Filters: true }) is { } busy)
             return $"{busy.Self} is not calm";
         if (_leaving is not null) return $"{_leaving.Self} has not left";
         if (_traits.Drains && _holders.Values.Any(holder => holder.Table.Routed.Routing!.Loss is not null)) return "a loss is reported";
-        if (_holders.Values.DistinctBy(holder => holder.Table.Routed.Layout.Id).Count() > 1) return "the layouts differ";
+        if (routing.DistinctBy(node => _holders[node].Table.Routed.Layout.Id).Count() > 1) return "the layouts differ";
         var layout = _holders[_nodes[0]].Table.Routed.Layout;
         foreach (var key in _ledger.Keys)
         {
@@ -346,7 +367,9 @@ internal sealed class RoutedWorld : SimulatedNetwork
             {
                 // A row without a place stays with the nodes that have its key, if any does.
                 var hasKey = row is not null || rows.TrueForAll(other => other is null);
-                var wanted = RoutedLedger.TextOf(expected is not null && RowPlace.Includes(layout, node.Self, key, expected, hasKey) ? expected : null);
+                var isWanted = expected is not null && (node.Index < (int)Attaching.Leaf
+                    ? RowPlace.Includes(layout, node.Self, key, expected, hasKey) : SimulatedAttachments.ShouldHave(node, expected));
+                var wanted = RoutedLedger.TextOf(isWanted ? expected : null);
                 if (RoutedLedger.TextOf(row) != wanted || row is { IsPassing: true })
                     return $"{node.Self} has {RoutedLedger.TextOf(row)} for {wanted}: {_ledger.StoryOf(key)}";
             }
@@ -364,7 +387,8 @@ internal sealed class RoutedWorld : SimulatedNetwork
     private string State() => $"at {Time - Start:0}\n" + string.Join('\n', _holders.Values.Select(holder => holder.Table.Routed).Select(routed =>
         $"{routed.Self} {routed.Routing?.Mode} {routed.Layout.Id % 1000} {routed.Layout.Rule.Json} of {routed.Layout.Nodes.Length}, "
         + $"relies on {string.Join(' ', routed.Relied.Select(layout => layout.Id % 1000))}, walked {routed.Walked % 1000}, proven {routed.IsProven}, "
-        + $"behind {routed.IsBehind}, waiting {routed.Table.Status.Waiting} {routed.Table.Status.Halted}")) + $"\n{LastNotes}";
+        + $"behind {routed.IsBehind}, waiting {routed.Table.Status.Waiting} {routed.Table.Status.Halted}"
+        + string.Concat(routed.Table.Waits.Alarms))) + $"\n{LastNotes}";
 
     /// <summary>The fence of a leaving node also stops the writes that were still borrowing rows.</summary>
     private sealed class Fence(RoutedWorld world) : WritePolicy

@@ -48,6 +48,17 @@ public sealed class RoutingModelSpecs
     [Fact]
     public Task A_synced_write_should_survive_holders_that_do_not_sync_and_lose_power() => CheckAsync(new([.. ByKey, .. Single], Syncs: false));
 
+    [Fact]
+    public Task Attached_leaves_and_chains_should_read_and_write_every_record_and_keep_none() =>
+        CheckAsync(new([.. ByKey, .. Single], Settles: true) { Attaches = [Attaching.Leaf, Attaching.Chain, Attaching.ChainEnd] });
+
+    [Fact]
+    public Task Attached_edges_and_receivers_should_end_with_exactly_their_records() =>
+        CheckAsync(new([.. ByKey, .. Single]) { Attaches = [Attaching.Edge, Attaching.Receiver] });
+
+    [Fact]
+    public Task Attached_edges_should_count_each_addition_once() => CheckAsync(new(ByKey, Settles: true, Counts: true) { Attaches = [Attaching.Edge] });
+
     /// <summary>Runs without a synchronization context, so that all code goes on in the very step that answers it.</summary>
     private static Task CheckAsync(RoutedTraits traits) => Task.Run(() =>
     {

@@ -1,4 +1,5 @@
 using Harper.Actors.Residency;
+using Harper.Actors.Routing;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
 using Harper.Core.Residency;
@@ -40,10 +41,16 @@ internal sealed class SimulatedHolder : IHolders, IClock
     public Sharing SharingOf(SpreadTable table) => new(new HolderMap([.. _world.Known.Select(member => new HolderNode(
         member.Self, member.Index % 2, StateOf(member.Self), member == Node ? Table.Life : Table.Routed.Reports.GetValueOrDefault(member.Self)?.Life ?? ""))]));
 
+    public TableRoles? RolesOf(SpreadTable table) => _world.Attached?.RolesOf(Node);
+
+    public bool Keeps(SpreadTable table, NodeName peer) => _world.Attached?.Keeps(peer) == true;
+
     public Task PauseAsync(int milliseconds, CancellationToken cancellation) => _world.Pause(this, milliseconds);
 
     public Task<ReadOnlyMemory<byte>> AskAsync(NodeName node, HolderQuestion question, TimeSpan patience, CancellationToken cancellation) =>
-        _world.Call(this, node, asked => HolderAnswers.AnswerAsync(asked.Table, HolderQuestion.Read(question.Write()), CancellationToken.None));
+        _world.Call(this, node, asked => question.Topic == HolderTopic.Attached
+            ? HubQuestions.AnswerAsync(asked.Table, Self, mayRead: true, question.Body, CancellationToken.None)
+            : HolderAnswers.AnswerAsync(asked.Table, HolderQuestion.Read(question.Write()), CancellationToken.None));
 
     /// <summary>One of the things that the actor of spread tables does at its tick.</summary>
     public void Work(Random random)
@@ -53,6 +60,7 @@ internal sealed class SimulatedHolder : IHolders, IClock
             case 0: _world.Watch(Table.StepAsync(CancellationToken.None)); break;
             case 1: _world.Watch(Table.Routed.Steering.StepAsync()); break;
             case 2 when _tending.IsCompleted: _world.Watch(_tending = Table.Routed.Deliveries.TendAsync()); break;
+            case > 2 when Table.IsAttached: _world.Watch(Table.Attachment.PollAsync(isDue: true, CancellationToken.None)); break;
             case > 2 when _world.Known[random.Next(_world.Known.Count)].Self is var peer && peer != Self && _polled.Add(peer):
                 _world.Watch(PollAsync(peer));
                 break;

@@ -59,6 +59,9 @@ internal abstract class SimulatedNetwork(int seed)
     /// <summary>The filter on rows between two nodes; null: none.</summary>
     public virtual Harper.Core.Edges.RowFilter? RowsBetween(SimulatedMember one, SimulatedMember other) => null;
 
+    /// <summary>Null: no node keeps rows of spread tables beside its share.</summary>
+    public virtual Harper.Actors.Routing.SuppliedTables? SuppliedTo(SimulatedMember receiver, SimulatedNode sender) => null;
+
     public virtual void Logged(SimulatedNode node, ImmutableArray<LoggedTransaction> logged)
     {
     }

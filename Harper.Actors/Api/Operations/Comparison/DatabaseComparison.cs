@@ -51,6 +51,7 @@ public sealed partial class DatabaseComparison(IDatabaseDirectory databases, IVe
                     foreach (var peer in peers.Of(database.Name, table.Name, inStep))
                     {
                         var routed = table.IsRouted ? Spread?.Of(database, table).Routed : null;
+                        if (Spread?.Compares(database, table, peer) == false) continue;
                         if (inStep && routed is { IsProven: false }) continue;
                         var verdict = await (routed?.Routing is { } routing ? new RoutedComparison(routed, routing, peer, cancellation).RunAsync()
                             : new TableComparison(database, table.Name, peer, peers).RunAsync(byHand: !inStep, cancellation)).ConfigureAwait(false);
@@ -85,7 +86,7 @@ public sealed partial class DatabaseComparison(IDatabaseDirectory databases, IVe
     private async Task<TableVerdict> CompareWithOriginalAsync(
         IDatabaseHandle database, TableName table, NodeName original, HashSet<RecordKey>? sample, CancellationToken cancellation)
     {
-        var verdict = sample is null ? await OriginalCount.RunAsync(database, table, original, peers, cancellation).ConfigureAwait(false)
+        var verdict = sample is null ? await OriginalCount.RunAsync(database, table, original, peers, Spread, cancellation).ConfigureAwait(false)
             : new TableVerdict(original, TableVerdict.Counted, 0, 0, 0, null);
         if (verdict.State == TableVerdict.Failed || Values is null) return verdict;
         try

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Harper.Actors.Databases;
+using Harper.Actors.Residency;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
 
@@ -16,7 +17,8 @@ internal static class OriginalCount
 
     private static readonly TimeSpan Settling = TimeSpan.FromMilliseconds(500);
 
-    public static async Task<TableVerdict> RunAsync(IDatabaseHandle database, TableName table, NodeName peer, IVerificationPeers peers, CancellationToken cancellation)
+    public static async Task<TableVerdict> RunAsync(
+        IDatabaseHandle database, TableName table, NodeName peer, IVerificationPeers peers, SpreadTables? spread, CancellationToken cancellation)
     {
         var operation = JsonSerializer.SerializeToUtf8Bytes(new { operation = "describe_table", database = database.Name.Value, table = table.Value, exact_count = true });
         try
@@ -24,7 +26,7 @@ internal static class OriginalCount
             for (var attempt = 1; ; attempt++)
             {
                 var there = (await peers.CallAsync(peer, operation, cancellation).ConfigureAwait(false)).GetProperty("record_count").GetInt64();
-                var here = Rows(database, table);
+                var here = await SpreadView.OnOwnThreadAsync(() => Rows(database, table, spread), cancellation).ConfigureAwait(false);
                 if (here == there) return new TableVerdict(peer, TableVerdict.Counted, 0, 0, 0, null);
                 if (attempt == Attempts)
                 {
@@ -41,9 +43,9 @@ internal static class OriginalCount
         }
     }
 
-    private static long Rows(IDatabaseHandle database, TableName table)
+    private static long Rows(IDatabaseHandle database, TableName table, SpreadTables? spread)
     {
-        using var view = database.OpenView();
+        using var view = new SpreadView(database.OpenView(), database, spread);
         return view.Catalog.Find(table) is { } definition ? view.Count(definition, exact: true) : 0;
     }
 }

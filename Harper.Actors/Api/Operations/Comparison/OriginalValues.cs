@@ -40,6 +40,9 @@ internal sealed partial class OriginalValues(
     /// <param name="At">When the last sample was taken.</param>
     private sealed record Standing(RecordKey? Next, double At, List<RecordKey> Differing);
 
+    /// <summary>Of a spread table each node compares the records that it holds.</summary>
+    public NodeName Self { get; init; }
+
     public IEnumerable<string> Alarms() =>
         from table in _tables
         where table.Value.Differing.Count > 0 && isMember(table.Key.Peer) && table.Key.Database.Engine.Catalog.Find(table.Key.Table) is not null
@@ -111,20 +114,20 @@ internal sealed partial class OriginalValues(
     private static List<RecordKey> KeysAfter(IDatabaseHandle database, TableName name, RecordKey? after)
     {
         using var view = database.OpenView();
-        return view.Catalog.Find(name) is { Residency: null } table ? OriginalRecords.After(view, table, after, Sample) : [];
+        return view.Catalog.Find(name) is { } table ? OriginalRecords.After(view, table, after, Sample) : [];
     }
 
-    private static async Task<List<RecordKey>> DifferingAsync(
+    private async Task<List<RecordKey>> DifferingAsync(
         IDatabaseHandle database, TableName name, HolderLink<ReferredRecord> asking, RecordKey[] keys, double quietSince, CancellationToken cancellation)
     {
         using (var before = database.OpenView())
-            keys = before.Catalog.Find(name) is { } known ? Array.FindAll(keys, key => OriginalRecords.CanCompare(before, known, key, quietSince)) : [];
+            keys = before.Catalog.Find(name) is { } known ? Array.FindAll(keys, key => OriginalRecords.CanCompare(before, known, key, quietSince, Self)) : [];
         var answers = await Task.WhenAll(keys.Select(AskAsync)).ConfigureAwait(false);
 
         // The rows are read after the answers, so that a change which has just reached the original shows here too.
         using var view = database.OpenView();
         if (view.Catalog.Find(name) is not { } table) return [];
-        return [.. keys.Where((key, i) => answers[i].IsRead && OriginalRecords.Differs(view, table, key, answers[i].Record, quietSince))];
+        return [.. keys.Where((key, i) => answers[i].IsRead && OriginalRecords.Differs(view, table, key, answers[i].Record, quietSince, Self))];
 
         async Task<(bool IsRead, ReferredRecord? Record)> AskAsync(RecordKey key)
         {

@@ -275,6 +275,7 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
             Confirmations = _services.Confirmations,
             Peer = _connection.Peer,
             Spread = _services.Spread is { } spread ? (spread, _connection.Peer) : null,
+            Supplied = _services.Spread?.SuppliedTo(_connection.Peer, _database),
             Serving = () => Volatile.Read(ref _state).Serving,
             AwayUntil = () => Volatile.Read(ref _state).Supply.AwayUntil,
         };
@@ -325,6 +326,8 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
 
     private void Send(ControlFrame frame)
     {
+        if (frame is ControlFrame.DbSchema schema && _services.Databases.Find(schema.Database) is { } database)
+            frame = _services.Spread?.SuppliedTo(_connection.Peer, database).Announced(schema, database.Engine.Catalog) ?? frame;
         if (!_shell.Writer.Send(frame)) End(ConnectionEndKind.Resume, PeerClose.Transient, "the peer does not read");
     }
 

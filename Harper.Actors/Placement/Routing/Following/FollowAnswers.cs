@@ -25,6 +25,7 @@ internal static class FollowAnswers
         Changes when OriginQuestion.Read(question.Body) is var asked => (await HoldAsync(routed, asked, token).ConfigureAwait(false)).Write(asked),
         Latest => await LatestEvents.AnswerAsync(routed, question.Body, token).ConfigureAwait(false),
         Retained => RetainedKeys.Answer(routed, question.Body),
+        ReplicaCopy.Topic => ReplicaCopy.Answer(routed, question.Body),
         Content => RoutedBlobs.Answer(routed, question.Body),
         _ => throw OperationError.Bad(HolderAnswers.UnknownTopic),
     };
@@ -34,6 +35,7 @@ internal static class FollowAnswers
     {
         try
         {
+            question = HubQuestions.Innermost(question);
             return question.Span is [(byte)HolderTopic.Routed, ..] && HolderQuestion.Read(question).Body is { Span: [Changes, ..] } body
                 && OriginQuestion.Read(RoutedQuestion.Read(body).Body).Waits;
         }

@@ -35,7 +35,8 @@ internal sealed class OriginLogs(RoutedTable routed)
     /// <returns>And whether the nodes that answered have every record between them.</returns>
     public async Task<(OriginStretch Stretch, bool IsWhole)> AskOthersAsync(OriginQuestion question, bool awaitsAll, CancellationToken cancellation)
     {
-        var asked = Nodes.Where(node => node != question.Origin && routed.IsPresent(node)).Select(node => HearAsync(node, question, cancellation));
+        var asked = Nodes.Where(node => node != question.Origin && routed.IsPresent(node) && !(node == routed.Self && routed.Table.IsAttached))
+            .Select(node => HearAsync(node, question, cancellation));
         var heard = (await Task.WhenAll(asked).ConfigureAwait(false)).Where(each => each.Stretch is not null).ToList();
         return heard.Count == 0
             ? (new OriginStretch([], question.After), false)
@@ -116,7 +117,8 @@ internal sealed class OriginLogs(RoutedTable routed)
     private async Task<RoutedHeader?> ReachAsync(NodeName node, ImmutableDictionary<NodeName, double> versions, CancellationToken cancellation) =>
         (await routed.AskAsync(node, RoutedAnswers.Header, default, Patience, cancellation, versions).ConfigureAwait(false)).Answer?.Header;
 
-    private async Task<(OriginStretch? Stretch, RoutedHeader? Header)> HearAsync(NodeName node, OriginQuestion question, CancellationToken cancellation)
+    /// <summary>Asks a node although it may count as away.</summary>
+    public async Task<(OriginStretch? Stretch, RoutedHeader? Header)> HearAsync(NodeName node, OriginQuestion question, CancellationToken cancellation)
     {
         var patience = question.Waits ? FollowAnswers.Held + Patience : Patience;
         var (answer, _) = await routed.AskAsync(node, FollowAnswers.Changes, question.Write(), patience, cancellation).ConfigureAwait(false);

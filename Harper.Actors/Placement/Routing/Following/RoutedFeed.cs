@@ -25,7 +25,7 @@ internal sealed class RoutedFeed
 {
     private const int StretchBytes = 256 << 10, RoundsForSlowNodes = 3;
 
-    private static readonly TimeSpan Round = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan Round = TimeSpan.FromMilliseconds(500), AttachedPause = TimeSpan.FromMilliseconds(20);
 
     private readonly RoutedTable _routed;
     private readonly OriginLogs _logs;
@@ -167,6 +167,7 @@ internal sealed class RoutedFeed
     private async Task RunAsync()
     {
         using var ended = new CancellationTokenSource();
+        var attached = FollowAttachedAsync(ended.Token);
         try
         {
             for (var breaks = 0L; !HasEnded; await Task.WhenAny(_ended.Task, Task.Delay(Round, ended.Token)).ConfigureAwait(false))
@@ -189,7 +190,7 @@ internal sealed class RoutedFeed
 
         Stop();
         await ended.CancelAsync().ConfigureAwait(false);
-        await Task.WhenAll(_origins.Values.Select(origin => origin.Following ?? Task.CompletedTask)).ConfigureAwait(false);
+        await Task.WhenAll(_origins.Values.Select(origin => origin.Following ?? Task.CompletedTask).Append(attached)).ConfigureAwait(false);
     }
 
     private void Fail(Exception failure)
@@ -239,6 +240,41 @@ internal sealed class RoutedFeed
         }
 
         origin.Begun.TrySetResult();
+    }
+
+    /// <summary>What attached nodes write is whole in every log, so this node's own log serves for all of them.</summary>
+    private async Task FollowAttachedAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            await Ready.WaitAsync(cancellation).ConfigureAwait(false);
+            for (var database = _routed.Table.Database; ; await Task.Delay(AttachedPause, cancellation).ConfigureAwait(false))
+            {
+                var (end, seen, layout) = (database.LogEnd, End.Seen.Seen, _routed.Layout);
+                var due = database.Engine.Positions.Through.Where(origin => origin.Value > seen.GetValueOrDefault(origin.Key) && !layout.Names(origin.Key)
+                    && !_origins.ContainsKey(origin.Key) && !AgreedOrigin.Is(origin.Key)
+                    && _routed.Reports.GetValueOrDefault(origin.Key)?.Routing?.Layout.Names(origin.Key) != true).ToList();
+                if (due.Count == 0) await database.WaitForLogAsync(end, cancellation).ConfigureAwait(false);
+                await Task.WhenAll(due.Select(origin => TakeAttachedAsync(origin.Key, seen.GetValueOrDefault(origin.Key), cancellation))).ConfigureAwait(false);
+            }
+        }
+        catch (Exception failure)
+        {
+            Fail(failure);
+        }
+    }
+
+    private async Task TakeAttachedAsync(NodeName origin, double after, CancellationToken cancellation)
+    {
+        if (await _logs.AskAsync(_routed.Self, new OriginQuestion(origin, after), cancellation).ConfigureAwait(false) is not { } stretch) return;
+        if (stretch.IsShort) Interlocked.Increment(ref _breaks);
+        if (stretch.Transactions is [.., var last])
+        {
+            var owed = _routed.Layout.Nodes.ToImmutableDictionary(node => node.Name, _ => last.Stamp.Version);
+            await _logs.AwaitSharesAsync(origin, owed, 1, cancellation).ConfigureAwait(false);
+        }
+
+        await AddAsync(origin, stretch, cancellation).ConfigureAwait(false);
     }
 
     private async Task TakeAsync(NodeName node, Origin origin, OriginStretch stretch, CancellationToken cancellation)

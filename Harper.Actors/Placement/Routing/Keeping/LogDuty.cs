@@ -121,7 +121,8 @@ internal sealed class LogDuty(RoutedTable routed, TableRouting routing, double f
         {
             var key = change.Key;
             if (!Layout.IsScattered)
-                return lacking.Exists(node => Layout.Holds(node, key, null)) || (entry.Stamp.Origin != routed.Self && !Layout.Holds(routed.Self, key, null));
+                return lacking.Exists(node => Layout.Holds(node, key, null))
+                    || ((entry.Stamp.Origin != routed.Self || double.IsNaN(entry.Previous)) && !Layout.Holds(routed.Self, key, null));
             if (lacking.Count > 0 || entry.Position <= _seenTo) return true;
 
             // The holders ask for a row that only passes here. A put may have a twin elsewhere, a delete may have missed one, and a write of
@@ -137,6 +138,9 @@ internal sealed class LogDuty(RoutedTable routed, TableRouting routing, double f
     private Duty Judge(NodeName origin, double after, double version, NodeName holder, IReadOnlySet<NodeName> present)
     {
         if (holder == origin) return Duty.None;
+
+        // An attached node has no stream to a holder behind its hub.
+        if (origin == routed.Self && routed.Table.Roles is { IsAttached: true } roles && !roles.Hubs.Contains(holder)) return Duty.HandOver;
         var word = origin == routed.Self ? after >= routing.Since ? routed.Deliveries.To(holder) : null
             : routed.Reports.GetValueOrDefault(origin) is { } report && report.LayoutId == Layout.Id && after >= report.Since
                 ? report.Delivered.GetValueOrDefault(holder)

@@ -28,10 +28,14 @@ internal sealed class RoutedReader(RoutedTable routed, TableDefinition table, do
 
     /// <summary>What the session has written or seen of other origins. This node's own writes are here until their holders have them.</summary>
     public ImmutableDictionary<NodeName, double>? AtLeast =>
-        field ??= Session?.AtLeast(routed.Table.Database.Name, routed.Members, routed.Self) is var seen
+        field ??= Session?.AtLeast(routed.Table.Database.Name, Origins, routed.Self) is var seen
             && routed.Table.Database.Passed is { IsEmpty: false } passed
             ? passed.With(seen)
             : seen;
+
+    /// <summary>The members, and the attached nodes that have written. The changes of originals come in no order that a version could name.</summary>
+    private IEnumerable<NodeName> Origins => routed.Members.Union(routed.Table.Database.Engine.Positions.Through.Keys
+        .Where(origin => routed.Table.IsPeer(origin) && !routed.Table.Database.Engine.Positions.Cursors.ContainsKey(origin)));
 
     /// <inheritdoc cref="StretchQuestion.Among"/>
     public static ImmutableArray<int> Among(Layout layout, List<NodeName> asked) => [.. asked.Select(layout.IndexOf).Where(index => index >= 0)];

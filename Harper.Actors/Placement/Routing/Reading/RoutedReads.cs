@@ -42,6 +42,8 @@ internal static class RoutedReads
     /// <summary>Begins with the original's words (R-SHD-12).</summary>
     public static OperationError Incomplete(RoutedTable routed, Dictionary<NodeName, string> failures)
     {
+        if (routed.Table.IsAttached && routed.Table.Attachment.Trouble is { } trouble)
+            return new(502, $"This node asks a hub for the records of {routed.Table}, and {trouble}");
         var silent = routed.Members.Where(node => failures.ContainsKey(node) || !routed.IsPresent(node)).Order()
             .Select(node => $"{node} ({failures.GetValueOrDefault(node, "it is away")})").ToList();
         return new(502, silent.Count == 0

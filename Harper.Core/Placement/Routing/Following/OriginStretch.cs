@@ -22,11 +22,14 @@ internal sealed record OriginQuestion(NodeName Origin, double After, double Unti
     /// <summary>Every change comes with its values, however large its transaction is.</summary>
     public bool NeedsValues { get; init; }
 
+    /// <summary>Every change comes with its time of expiry, because another node will store it.</summary>
+    public bool NeedsTimes { get; init; }
+
     public static OriginQuestion Read(ReadOnlyMemory<byte> bytes)
     {
         var from = new StoredReader(bytes);
         var question = new OriginQuestion(new NodeName(from.Text()), from.Double(), from.Double());
-        return question with { From = from.Double(), Waits = from.Byte() != 0, NeedsValues = from.Byte() != 0 };
+        return question with { From = from.Double(), Waits = from.Byte() != 0, NeedsValues = from.Byte() != 0, NeedsTimes = !from.AtEnd };
     }
 
     public ReadOnlyMemory<byte> Write()
@@ -39,6 +42,7 @@ internal sealed record OriginQuestion(NodeName Origin, double After, double Unti
         to.Double(From);
         to.Number(Waits ? 1 : 0);
         to.Number(NeedsValues ? 1 : 0);
+        if (NeedsTimes) to.Number(1);
         return bytes.WrittenMemory;
     }
 }
@@ -49,6 +53,8 @@ internal sealed record OriginStretch(ImmutableArray<LoggedTransaction> Transacti
 {
     /// <summary>Beyond so many bytes a change travels as an empty patch, which subscribers are told as the record is now.</summary>
     private const int MaxValueBytes = 8 << 20;
+
+    private const int HasShape = 1, HasTime = 2;
 
     public bool HasMore { get; init; }
 
@@ -92,10 +98,13 @@ internal sealed record OriginStretch(ImmutableArray<LoggedTransaction> Transacti
             for (var i = 0; i < changes.Length; i++)
             {
                 var (kind, operation, key) = ((ChangeKind)from.Byte(), (OriginatingOperation)from.Byte(), new RecordKey(from.Counted().ToArray()));
-                if (from.Byte() != 0) shape = ReadShape(ref from);
+                var flags = from.Byte();
+                if ((flags & HasShape) != 0) shape = ReadShape(ref from);
                 var values = from.Counted().ToArray();
                 ValueLength.Check(values, shape.Count);
-                changes[i] = new LoggedChange(new Change(table, key, kind, new EncodedRecord(shape, values), null, operation), IsStub: false);
+                var change = new Change(table, key, kind, new EncodedRecord(shape, values), null, operation);
+                if ((flags & HasTime) != 0) change = change.Expiring(from.Double() is var at && !double.IsNaN(at) ? at : null, (ExpirySource)from.Byte());
+                changes[i] = new LoggedChange(change, IsStub: false);
                 size += key.Length + values.Length + 128;
             }
 
@@ -136,9 +145,13 @@ internal sealed record OriginStretch(ImmutableArray<LoggedTransaction> Transacti
                 to.Byte((byte)change.Operation);
                 to.Counted(change.Key.Span);
                 var isOther = !shape.Equals(change.Value.Shape);
-                to.Number(isOther ? 1 : 0);
+                var hasTime = question.NeedsTimes && change.IsExpiryFixed;
+                to.Number((isOther ? HasShape : 0) | (hasTime ? HasTime : 0));
                 if (isOther) WriteShape(to, shape = change.Value.Shape);
                 to.Counted(change.Value.Values.Span);
+                if (!hasTime) continue;
+                to.Double(change.ExpiresAt ?? double.NaN);
+                to.Byte((byte)change.ExpirySource);
             }
         }
 

@@ -16,6 +16,9 @@ public readonly record struct CopyChunkRead(ImmutableArray<CopiedChange> Changes
     /// <summary>The table that was read; null: there was none left.</summary>
     internal TableName? Table { get; init; }
 
+    /// <summary>Nothing was read, because the rows at <see cref="Place"/> must first be fetched from other nodes.</summary>
+    internal bool WantsPage { get; init; }
+
     /// <summary>Null unless the table has a filter on rows.</summary>
     internal Edges.RowRange? Range { get; init; }
 
@@ -40,7 +43,8 @@ public static partial class CopyWalk
     public const int OrderVersion = 2;
 
     /// <param name="since">Rows whose last change is not newer than this are left out.</param>
-    internal static CopyChunkRead Next(IReadView view, CopyPlace place, TableFilter filter, ICopiedRows form, int maxRows, long maxBytes, double since)
+    internal static CopyChunkRead Next(
+        IReadView view, CopyPlace place, TableFilter filter, ICopiedRows form, int maxRows, long maxBytes, double since, Routing.CopiedPages? pages = null)
     {
         // The table may have become strict since the copy began.
         if (view.Catalog.HasStrictTables)
@@ -49,6 +53,8 @@ public static partial class CopyWalk
         if (table is null) return new CopyChunkRead([], null, 0, 0);
         var changes = ImmutableArray.CreateBuilder<CopiedChange>(Math.Min(maxRows, 1024));
         var after = isNext ? null : place.After;
+        var next = NextAfter(view.Catalog, table.Name, filter) is { } following ? new CopyPlace(following.Name, null) : null;
+        if (pages?.Tables.Contains(table.Name) == true) return pages.ChunkOf(table, after, next, form, since);
         var (rows, bytes) = (0, 0L);
         using var cursor = view.ScanRows(table, after);
         while (cursor.MoveNext())
@@ -60,8 +66,7 @@ public static partial class CopyWalk
             return new CopyChunkRead(changes.DrainToImmutable(), new CopyPlace(table.Name, Owned(cursor.Key)), rows, bytes) { Table = table.Name };
         }
 
-        var next = NextAfter(view.Catalog, table.Name, filter);
-        return new CopyChunkRead(changes.DrainToImmutable(), next is null ? null : new CopyPlace(next.Name, null), rows, bytes) { Table = table.Name };
+        return new CopyChunkRead(changes.DrainToImmutable(), next, rows, bytes) { Table = table.Name };
     }
 
     /// <summary>Adds the changes of one row. Returns about how many bytes they take.</summary>

@@ -41,6 +41,9 @@ public sealed class LogSelection(SendPlan plan, NodeName self)
     /// <summary>The node of ours that gets the stream, which has only its share of routed tables; null: the stream brings whole tables.</summary>
     internal NodeName? Peer { get; init; }
 
+    /// <summary>Says of which routed tables the stretches were completed, because the peer keeps their rows; null: of none.</summary>
+    internal Predicate<TableName>? Keeps { get; init; }
+
     /// <summary>Null: whole tables pass.</summary>
     internal Edges.RowSifting? Rows { get; init; }
 
@@ -64,6 +67,12 @@ public sealed class LogSelection(SendPlan plan, NodeName self)
         double? read = null;
         foreach (var entry in stretch.Transactions)
         {
+            if (!entry.RowStamps.IsDefault)
+            {
+                send.Add(entry);
+                continue;
+            }
+
             if (Rows?.EndsStretch(isFirst: read is null) == true) return new SelectedStretch(send.DrainToImmutable(), read!.Value, skipped, null);
             read = entry.Position;
             var origin = entry.Stamp.Origin;
@@ -88,7 +97,7 @@ public sealed class LogSelection(SendPlan plan, NodeName self)
             }
 
             var kept = Filter(entry, catalog);
-            if (Peer is { } peer && catalog.HasRoutedTables) kept = Routing.RoutedShare.Of(kept, entry.Position, catalog, peer);
+            if (Peer is { } peer && catalog.HasRoutedTables) kept = Routing.RoutedShare.Of(kept, entry.Position, catalog, peer, origin, Keeps);
             if (catalog.OnceStrict.Count > 0 || (Peer is null && catalog.HasStrictTables)) kept = Routing.RoutedShare.WithinBorders(kept, entry, catalog, Peer);
             if (Rows is not null) kept = Rows.Keep(entry, kept, catalog, send);
             if (Withheld is not null) kept = kept.RemoveAll(each => Withheld(each.Change));

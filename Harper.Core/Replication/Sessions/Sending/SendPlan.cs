@@ -73,6 +73,9 @@ public sealed record CopyPlan(
     /// </summary>
     public TableFilter? Only { get; init; }
 
+    /// <summary>Null: the next chunk has no rows of other nodes.</summary>
+    internal Routing.CopiedPages? Pages { get; init; }
+
     /// <summary>The tables that are walked.</summary>
     public TableFilter Filter => Only ?? Then.Filter;
 

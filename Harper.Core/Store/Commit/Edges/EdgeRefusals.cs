@@ -35,7 +35,8 @@ internal static class EdgeRefusals
         var (transaction, stamp) = (request.Transaction, request.Transaction.Stamp);
         if (request.Rows is not null || group.Positions.FilterOfEdge(stamp.Origin) is not { } filter || RepeatedChanges.IsSetAside(group, stamp)) return false;
         var lacking = transaction.Changes.RemoveAll(change => change.Kind == ChangeKind.Message || !filter.Limits(change.Table, toEdge: false)
-            || !group.State.Tables.TryGetValue(change.Table, out var table) || group.Find(table, change.Key).Current?.Has(stamp) == true);
+            || !group.State.Tables.TryGetValue(change.Table, out var table) || Routing.SpreadFilter.Applies(table.Definition)
+            || group.Find(table, change.Key).Current?.Has(stamp) == true);
         return !lacking.IsEmpty && RemoteResolution.Apply(group, transaction with { Changes = lacking }, RemoteResolution.Unordered, request);
     }
 

@@ -40,6 +40,12 @@ internal abstract class RowRules
     public virtual EncodedRecord WithWish(CommitGroup group, in EncodedRecord record, Placement wish, in EncodedRecord stored) =>
         RecordBuilder.Overlay(record, stored, group.Shapes);
 
+    /// <summary>Whether a peer's change is only logged, because this node just passes it on.</summary>
+    public virtual bool OnlyRelays(CommitGroup group, TableState table, RecordKey key, CommitRequest.Remote request) => false;
+
+    /// <summary>Logs a change that a copy has merged. False: the usual rules decide that.</summary>
+    public virtual bool LogCopied(CommitGroup group, TableState table, in CopiedChange copied) => false;
+
     /// <summary>Merges a change into its row. False: it has changed nothing.</summary>
     public abstract bool Merge(CommitGroup group, PendingRow row, in Change change, Stamp stamp);
 

@@ -208,7 +208,8 @@ internal static class CopyResolution
         // too. A row of v5 that lands below newer patches differs from what v5 was given, and the log is where CrossedRows finds it.
         // An edge hears of its rows by the log alone (rule 49).
         var isLogged = isLate || group.State.Name.IsSystem || !watched.IsDefault;
-        if (changed && (isLogged || (mayCross && stamp.Origin != group.State.Self && row.Current!.Latest > stamp)))
+        if (changed && !row.Table.Rules.LogCopied(group, row.Table, copied)
+            && (isLogged || (mayCross && stamp.Origin != group.State.Self && row.Current!.Latest > stamp)))
         {
             var logged = new LoggedChange(copied.Change, false, Held: TransactionChanges.HeldOf(group, copied.Change));
             if (!watched.IsDefault) logged = logged with { Note = Edges.RowNote.Of(watched, before, row.Current, stamp) with { Kind = default } };

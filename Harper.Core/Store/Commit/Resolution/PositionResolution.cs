@@ -150,6 +150,8 @@ internal static class PositionResolution
             PositionUpdate.CopiedTo copied => WithCopy(positions, copied.Peer, known => copied.Copy with { IsOwed = known.IsOwed, Dues = known.Dues }),
             PositionUpdate.CopyDue due => WithCopy(positions, due.Peer, known => known.Due()),
             PositionUpdate.NewHead => positions,
+            PositionUpdate.Incomplete(var origin, var upTo) =>
+                positions with { Floor = positions.Floor.SetItem(origin, Math.Max(upTo, positions.Floor.GetValueOrDefault(origin))) },
             PositionUpdate.FiltersRows rows => Edges.EdgeResolution.Agree(group, rows.Peer, rows.Filter),
             PositionUpdate.OwesCopy owes => WithCopy(positions, owes.Peer, known => known with { IsOwed = owes.IsOwed }),
             PositionUpdate.Doubted doubted => positions with

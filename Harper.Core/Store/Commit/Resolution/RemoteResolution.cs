@@ -125,6 +125,7 @@ internal static class RemoteResolution
                 continue;
             }
 
+            if (request is not null && table?.Rules.OnlyRelays(group, table, change.Key, request) == true) table = null;
             var row = table is not null && transaction.Stamp.Version >= table.Definition.Began ? group.Find(table, change.Key) : null;
             foreach (var guard in row?.Table.Guards ?? [])
             {

@@ -95,6 +95,7 @@ internal static class HandOverResolution
         var (self, notes, own) = (group.State.Self, row.Table.Keeping, 0);
         if (stamp.Origin != self && !row.Table.Definition.Routing!.Layout.Holds(self, row.Key, next))
             notes.StrayAt = Math.Max(group.NextVersion, stamp.Version);
+        if (Referral.Is(next.Value)) notes.HasReferrals = true;
         if (next.Adds.Length <= OwnAdds) return;
         for (var i = 0; i < next.Adds.Length && own <= OwnAdds && stamp.Origin == self; i++)
             if (next.Adds[i] is { IsSum: false } add && add.Stamp.Origin == self) own++;
@@ -104,6 +105,8 @@ internal static class HandOverResolution
     /// <summary>Called when a table becomes routed. Only rows with open adds are looked at.</summary>
     public static void Begin(CommitGroup group, TableState table)
     {
+        table.Keeping.HasReferrals = false;
+
         // A backup from before may have records whose tombstones went while every node had every row (rule 47).
         if (group.Positions.SettledTo > 0) ForgottenRows.Raise(group.State.Store, group.Batch, table.Id, group.Positions.SettledTo);
         var stored = MaintenanceResolution.Due(group, table, StoreKeys.SettleAttribute, double.PositiveInfinity, int.MaxValue);

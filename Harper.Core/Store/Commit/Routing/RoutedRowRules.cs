@@ -50,6 +50,32 @@ internal sealed class RoutedRowRules : RowRules
         group.MustSync |= stamp.Origin != group.State.Self;
     }
 
+    /// <summary>
+    /// The first replica that a change of an attached node reaches answers for it. Behind that one only its holders store it, unless it came out of order:
+    /// then it would not be logged either.
+    /// </summary>
+    public override bool OnlyRelays(CommitGroup group, TableState table, RecordKey key, CommitRequest.Remote request) =>
+        request.Transaction.Stamp.Origin is var origin && origin != group.State.Self && RoutedShare.TravelsWhole(table.Definition, origin)
+        && table.Definition.Routing is { Filters: true, Layout: var layout } && layout.Names(request.Via)
+        && (layout.IndexOf(group.State.Self) < 0
+            || (!layout.IsScattered && RemoteResolution.IsComplete(group, request) && !layout.Holds(group.State.Self, key, null)));
+
+    /// <summary>
+    /// The keeper and the edges find a row only by the log. Every change seems new to a node without the row, so one that may have travelled before is only
+    /// named: an original would count its additions again.
+    /// </summary>
+    public override bool LogCopied(CommitGroup group, TableState table, in CopiedChange copied)
+    {
+        var (change, stamp) = copied;
+        if (AttachedSteps.AwaitsCopy(table.Definition.Routing, group.State.Self) || table.Definition.IsStrict) return false;
+        var isNews = RoutedShare.TravelsWhole(table.Definition, stamp.Origin)
+            && (change.Kind != ChangeKind.Patch || stamp.Version > group.Positions.Through.GetValueOrDefault(stamp.Origin));
+        var logged = isNews ? new LoggedChange(change, false, TransactionChanges.HeldOf(group, change)) : TransactionChanges.Stub(change);
+        group.Log(stamp, RemoteResolution.Unordered, null, [logged]);
+        group.State.NoteUnlogged(table.Name);
+        return true;
+    }
+
     public override void OnRemoved(CommitGroup group, PendingRow row) =>
         group.State.DroppedKeys.Note(row.Table.Id, row.Key, group.State.Commits + 1, group.Now);
 

@@ -1,3 +1,4 @@
+using Harper.Core.Positions;
 using Harper.Core.Residency;
 using Harper.Core.Routing;
 using Harper.Core.Transactions;
@@ -23,6 +24,7 @@ internal static class RoutingResolution
         if (next is { IsRouted: true } && before is not { IsRouted: true }) HandOverResolution.Begin(group, table);
         if (next == before || table.Definition.Residency is null) return;
         TableChanges.Become(group, table, table.Stored with { Definition = table.Definition with { Routing = next } });
+        if (AttachedSteps.AwaitsCopy(next, group.State.Self)) WantCopy(group, table);
 
         // Peers drop rows on the word that this node is under a layout.
         group.MustSync = true;
@@ -42,6 +44,19 @@ internal static class RoutingResolution
         if (table.Definition is not { Routing: null, Residency.Rule: var rule }) return;
         var alone = new Layout(rule, 0, [new LayoutNode(group.State.Self, null, "")]);
         Route(group, table, new TableRouting(RoutingMode.Routed, alone, [], 0) { Joined = group.Now });
+    }
+
+    /// <summary>The vector has passed over the table's changes, as if a direction had kept them back. So the sessions copy it (rule 20).</summary>
+    private static void WantCopy(CommitGroup group, TableState table)
+    {
+        var (positions, others) = (group.Positions, Membership.TableFilter.AllBut([table.Name]));
+        var origins = positions.Through.Keys.Where(origin => origin != group.State.Self).ToList();
+        group.Positions = positions with
+        {
+            Covers = origins.Aggregate(positions.Covers, (covers, origin) => PositionResolution.Less(covers, origin, others)),
+            Parts = origins.Aggregate(positions.Parts, (parts, origin) => parts.Without(origin, name => name == table.Name)),
+            Taken = positions.PeerIncarnations.Keys.Aggregate(positions.Taken, (taken, peer) => PositionResolution.Less(taken, peer, others)),
+        };
     }
 
     /// <summary>The files are older than what the other nodes take this one to have.</summary>

@@ -14,7 +14,8 @@ internal static class ShareTracking
     /// <summary>Whether a relay or a copy may have brought the version without this node's whole share.</summary>
     public static bool MayLack(CommitGroup group, Transaction transaction) =>
         group.State.Published.HasRoutedTables && transaction.Stamp.Version <= group.State.Shares.Indirect.GetValueOrDefault(transaction.Stamp.Origin)
-        && HasShare(group, transaction);
+        && transaction.Changes.Any(change => change.Kind != ChangeKind.Message && group.State.Tables.GetValueOrDefault(change.Table)?.Definition
+            is { IsRouted: true } table && !Routing.RoutedShare.TravelsWhole(table, transaction.Stamp.Origin));
 
     /// <summary>Whether the transaction changes rows of a routed table, which no copy brings.</summary>
     public static bool HasShare(CommitGroup group, Transaction transaction) => transaction.Changes.Any(change =>

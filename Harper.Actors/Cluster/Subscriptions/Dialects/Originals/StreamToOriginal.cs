@@ -20,7 +20,7 @@ internal abstract class StreamToOriginal(SubscriptionSource source, Subscription
     public override bool StatesPositionsInData => true;
 
     public override CopyChunkRead ChunkOf(IReadView view, CopyPlace place, CopyPlan plan) =>
-        CopyWalk.Next(view, place, plan.Filter, FormOf(view, plan), Source.Settings.CopyChunkRows, Source.Settings.CopyChunkBytes, plan.Since);
+        CopyWalk.Next(view, place, plan.Filter, FormOf(view, plan), Source.Settings.CopyChunkRows, Source.Settings.CopyChunkBytes, plan.Since, plan.Pages);
 
     /// <summary>An original ends its copies with position 0. A real position is better, because the receiver can go on from there.</summary>
     public override void EndCopy(CopyPlan plan)

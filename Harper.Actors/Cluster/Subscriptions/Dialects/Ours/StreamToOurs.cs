@@ -73,8 +73,10 @@ internal sealed class StreamToOurs(SubscriptionSource source, SubscriptionWork w
 
     public override CopyChunkRead ChunkOf(IReadView view, CopyPlace place, CopyPlan plan)
     {
-        var (form, tables, settings) = (new RowsForOurs(view), RoutedShare.Copied(plan.Filter, view.Catalog), Source.Settings);
-        var chunk = CopyWalk.Next(view, place, tables, _filtered?.Over(form, view) ?? form, settings.CopyChunkRows, settings.CopyChunkBytes, plan.Since);
+        var (tables, settings) = (RoutedShare.Copied(plan.Filter, view.Catalog, plan.Pages?.Tables), Source.Settings);
+        ICopiedRows form = plan.Pages is null ? new RowsForOurs(view) : new RowsWithSums(new RowsForOurs(view), Work.Plan.Rows);
+        var chunk = CopyWalk.Next(
+            view, place, tables, _filtered?.Over(form, view) ?? form, settings.CopyChunkRows, settings.CopyChunkBytes, plan.Since, plan.Pages);
         return _filtered?.Bounded(chunk, place) ?? chunk;
     }
 
@@ -123,7 +125,8 @@ internal sealed class StreamToOurs(SubscriptionSource source, SubscriptionWork w
         _written = catalog;
         if (grown.Count == 0) return;
         var tables = SchemaAnnouncement.Of(catalog, Work.Plan.Filter, withOptions: true).RemoveAll(table => !grown.Exists(each => each.Name == table.Table));
-        if (!tables.IsEmpty) Output.Add(new ControlFrame.DbSchema(tables, _database.Name));
+        var schema = new ControlFrame.DbSchema(tables, _database.Name);
+        if (!tables.IsEmpty) Output.Add(Source.Supplied?.Announced(schema, catalog) ?? schema);
     }
 
     private static double? GivenAfter(SubscriptionWork work) => work is { Plan.OnlyOrigin: not null, Copy.Only: null } ? work.Plan.OwnStart : null;

@@ -1,0 +1,176 @@
+using System.Collections.Immutable;
+using Harper.Actors.Databases;
+using Harper.Actors.Residency;
+using Harper.Actors.Routing.Following;
+using Harper.Core.Agreement;
+using Harper.Core.Commit;
+using Harper.Core.Identity;
+using Harper.Core.Keys;
+using Harper.Core.Operations;
+using Harper.Core.Records;
+using Harper.Core.Routing;
+using Harper.Core.Routing.Following;
+using Harper.Core.Schema;
+using Harper.Core.Sessions;
+using Harper.Core.TransactionLog;
+
+namespace Harper.Actors.Routing;
+
+/// <summary>An origin whose changes a stream has left out answers again. The session ends, and the next one brings them by the peer's vector.</summary>
+internal sealed class OriginReturnedException(NodeName origin) : Exception($"the changes of {origin} can be passed on again");
+
+/// <summary>
+/// Completes the log for one stream to a peer that keeps rows of spread tables: with the changes that only their origins have whole, and for an edge with the
+/// rows as their replicas have them. One stream uses it.
+/// </summary>
+internal sealed class ReplicaLog(SuppliedTables kept, IDatabaseHandle database)
+{
+    private const int KeysAtOnce = 256;
+    private const double WithheldAtLeastMs = 2000;
+
+    private static readonly TimeSpan Look = TimeSpan.FromSeconds(1);
+
+    private ImmutableDictionary<NodeName, (RoutedTable Table, double Since)> _withheld = [];
+    private ImmutableDictionary<TableName, SpreadTable> _tables = [];
+    private Task<Completed?>? _completing;
+
+    /// <summary>How far the transactions before one entry were sent, when they were too many for one stretch.</summary>
+    private (double Position, double Through, double LastSent) _cut;
+
+    /// <summary>The stream reads on when this has ended; null: nothing is being fetched.</summary>
+    public Task? Pending => _completing;
+
+    /// <summary>How long the stream may wait for the log; null: as long as it takes.</summary>
+    public TimeSpan? Patience => _withheld.IsEmpty ? null : Look;
+
+    /// <summary>Whether the last stretch had any such table. Any thread may ask.</summary>
+    public bool IsInUse => !_tables.IsEmpty;
+
+    /// <summary>The origins that do not answer. The peer's vector must not pass over what only they have.</summary>
+    public ImmutableHashSet<NodeName> Withheld { get; private set; } = [];
+
+    /// <summary>Whether the last stretch has all changes of the table.</summary>
+    public bool Completes(TableName table) => _tables.ContainsKey(table);
+
+    /// <summary>Null: ask again with a stretch from the same position, once <see cref="Pending"/> has ended.</summary>
+    /// <param name="catalog">Read after the stretch.</param>
+    public LogStretch? Complete(LogStretch stretch, double after, DatabaseCatalog catalog, SendPlan plan)
+    {
+        if (_completing is { IsCompleted: false }) return null;
+        var tables = kept.In(catalog);
+        if (tables.IsEmpty && _tables.IsEmpty) return stretch;
+        tables = tables.RemoveRange(tables.Keys.Where(name => !LocalTables.MayPass(catalog, name, plan.Filter)));
+        if (tables.Count != _tables.Count || !tables.All(_tables.Contains)) (_tables, _completing) = (tables, null);
+        WatchWithheld();
+        if (_completing is null && (tables.IsEmpty || stretch.Transactions.IsEmpty)) return stretch;
+        _completing ??= kept.TryAsync(tables.Values.First(), CompleteAsync(stretch, after, plan), _ => Waiting());
+        if (!_completing.IsCompleted) return null;
+        (var completed, _completing) = (SuppliedTables.OutcomeOf(_completing), null);
+        if (completed is not null) (_cut, Withheld) = (completed.Cut, [.. _withheld.Keys]);
+        return completed?.Stretch;
+    }
+
+    /// <summary>Whether the origin sends each node only its share, and so can be asked for the rest.</summary>
+    private static bool IsReplica(RoutedTable routed, NodeName origin) => routed.Layout.Names(origin) || routed.Reports.ContainsKey(origin);
+
+    private static bool IsWanted(SendPlan plan, LoggedTransaction entry) => plan.Wants(entry.Stamp.Origin)
+        && (plan.ByVersion ? entry.Stamp.Version : entry.Position) > plan.Starts.GetValueOrDefault(entry.Stamp.Origin);
+
+    /// <summary>The rows of many changes may be far longer than those, so an edge gets short stretches.</summary>
+    private static LogStretch Shortened(LogStretch stretch, HashSet<TableName> tables)
+    {
+        var (entries, count) = (stretch.Transactions, 0);
+        for (var changes = 0; count < entries.Length && changes < KeysAtOnce; count++)
+            changes += entries[count].Changes.Count(logged => tables.Contains(logged.Change.Table));
+        return count == entries.Length ? stretch : new LogStretch(entries[..count], entries[count - 1].Position);
+    }
+
+    private static async Task<IEnumerable<Row?>> RowsOfAsync(SpreadTable table, RecordKey[] keys, ImmutableDictionary<NodeName, double> atLeast)
+    {
+        using var view = new SpreadView(table.Database.OpenView(), table.Database, table.Tables);
+        var definition = table.In(view.Catalog) ?? throw RoutedReads.Dropped(table);
+        if (definition.IsRouted)
+        {
+            var found = await RoutedLookup.FindAsync(table, keys, new LookupOptions { AsksAll = true, AtLeast = atLeast }, default).ConfigureAwait(false);
+            return found.Failure is { } unknown ? throw unknown : keys.Select((_, at) => found[at]);
+        }
+
+        var loans = Array.ConvertAll(keys, key => view.ReadRow(definition, key) is { } row ? new RowLoan(key, row) : null);
+        return await view.BorrowAsync(definition, [.. loans.OfType<RowLoan>()], null, default).ConfigureAwait(false) is { } failure
+            ? throw failure : loans.Select(loan => loan?.Seen is { IsEvicted: false } row ? row : null);
+    }
+
+    private string? Waiting() => _withheld.IsEmpty ? null : $"only {string.Join(", ", _withheld.Keys.Order())} can complete its last writes";
+
+    private void WatchWithheld()
+    {
+        foreach (var (origin, (routed, since)) in _withheld)
+        {
+            var isOver = !_tables.ContainsValue(routed.Table) || routed.Routing is not { IsRouted: true } || !IsReplica(routed, origin)
+                || (routed.IsPresent(origin) && database.Now - since > WithheldAtLeastMs);
+            routed.Table.Waits.Note(kept.Peer, isOver ? null : Waiting());
+            if (isOver) throw new OriginReturnedException(origin);
+        }
+    }
+
+    private async Task<Completed> CompleteAsync(LogStretch stretch, double after, SendPlan plan)
+    {
+        var filtered = _tables.Keys.Where(name => plan.Rows is { } rows && rows.Edge == kept.Peer && rows.Down.ContainsKey(name)).ToHashSet();
+        if (filtered.Count > 0) stretch = Shortened(stretch, filtered);
+        var first = stretch.Transactions[0];
+        var isResumed = _cut.Position == first.Position;
+        if (isResumed) stretch = stretch with { Transactions = stretch.Transactions.SetItem(0, first with { Previous = _cut.LastSent }) };
+
+        // Each hub tells an edge of every change, or a row that one has sent late would outlast the word of the other that it has left.
+        bool IsNews(LoggedTransaction entry, bool isFiltered) => IsWanted(plan, entry) || (isFiltered && entry.Position >= plan.RowsAfter);
+        var fetching =
+            from table in _tables.Values
+            where table.Routed.Routing is { IsRouted: true }
+            from entries in stretch.Transactions.Where(entry => !double.IsNaN(entry.Previous) && IsNews(entry, filtered.Contains(table.Name)))
+                .GroupBy(entry => entry.Stamp.Origin)
+            where entries.Key != table.Self && !AgreedOrigin.Is(entries.Key)
+            select FetchAsync(table.Routed, [.. entries], isResumed && entries.Key == first.Stamp.Origin ? _cut.Through : 0, plan);
+        var log = new CompletedLog(plan.ByVersion);
+        foreach (var (origin, fetched) in await Task.WhenAll(fetching).ConfigureAwait(false))
+            if (fetched is not null) log.Add(origin, fetched);
+        stretch = log.Of(stretch, after);
+        var cut = log.CutAt > 0 ? (first.Position, log.CutAt, log.LastSent) : default;
+        if (filtered.Count == 0) return new Completed(stretch, cut);
+
+        var changed = new EdgeRows(plan.Rows!, filtered);
+        foreach (var entry in stretch.Transactions.Where(entry => IsNews(entry, isFiltered: true))) changed.Note(entry);
+        foreach (var (name, keys) in filtered.SelectMany(name => changed.KeysOf(name).Chunk(KeysAtOnce).Select(keys => (name, keys))))
+            foreach (var (key, row) in keys.Zip(await RowsOfAsync(_tables[name], keys, changed.AtLeast).ConfigureAwait(false))) changed.Found(name, key, row);
+        return new Completed(changed.In(stretch), cut);
+    }
+
+    /// <param name="entries">Those of one origin.</param>
+    /// <returns>Without a stretch, this log has all.</returns>
+    private async Task<(NodeName, OriginStretch?)> FetchAsync(RoutedTable routed, List<LoggedTransaction> entries, double sentTo, SendPlan plan)
+    {
+        var ((until, origin), logs) = (entries[^1].Stamp, new OriginLogs(routed));
+        var question = new OriginQuestion(origin, Math.Max(entries[0].Previous, sentTo), until) { NeedsValues = true, NeedsTimes = true };
+        var (isReplica, isOwed) = (IsReplica(routed, origin), plan.ByVersion && IsWanted(plan, entries[^1]) && !_withheld.ContainsKey(origin));
+        if (routed.Relied.IsEmpty) throw new OperationError(503, "this node does not know the replicas yet");
+
+        // An entry from an earlier layout may be of a replica that has left since.
+        if (!isReplica && !(entries[0].Position <= routed.Routing?.Since)) return (origin, null);
+        var stretch = isReplica && (isOwed || routed.IsPresent(origin)) ? (await logs.HearAsync(origin, question, default).ConfigureAwait(false)).Stretch : null;
+        var isShort = stretch is { HasMore: false } && stretch.Through < until;
+        if (stretch is null)
+        {
+            // An original gets what the logs of the others lack from the origin itself, when that is back (rule 15).
+            if (isReplica && isOwed) ImmutableInterlocked.TryAdd(ref _withheld, origin, (routed, database.Now));
+            (stretch, var isWhole) = await logs.AskOthersAsync(question, awaitsAll: false, default).ConfigureAwait(false);
+            if (isReplica) return (origin, stretch);
+            if (isOwed && !isWhole) throw RoutedReads.Incomplete(routed, []);
+        }
+
+        if (isOwed && (isShort || stretch.IsShort)
+            && await database.CommitAsync(new CommitRequest.Positions([new PositionUpdate.Incomplete(origin, until)])).ConfigureAwait(false)
+                is CommitResult.Rejected refused) throw new OperationError(503, refused.Message);
+        return (origin, stretch);
+    }
+
+    private sealed record Completed(LogStretch Stretch, (double Position, double Through, double LastSent) Cut);
+}

@@ -1,0 +1,71 @@
+using System.Collections.Immutable;
+using Harper.Core.Commit;
+using Harper.Core.Identity;
+using Harper.Core.Keys;
+using Harper.Core.Records;
+using Harper.Core.Transactions;
+using Harper.Core.Values;
+
+namespace Harper.Core.Routing;
+
+/// <summary>
+/// Carries the sums of a routed table's counters (rule 46) to nodes that keep its rows. Such a node may have some of the additions already, so it must not
+/// take a sum for one more.
+/// </summary>
+internal static class SummedRows
+{
+    /// <summary>Marks a sum among the changes of a row, which name no operation otherwise.</summary>
+    private const OriginatingOperation Mark = OriginatingOperation.Upsert;
+
+    public static bool HasSums(Row row) => row.Adds.Any(static add => add.IsSum);
+
+    /// <summary>The changes of a row for an edge, which finds the sums again by <see cref="RowOf"/>.</summary>
+    public static ImmutableArray<CopiedChange> Changes(TableName table, RecordKey key, Row row)
+    {
+        var rest = RowChanges.Of(table, key, row with { Adds = row.Adds.RemoveAll(add => add.IsSum) }).RemoveAll(each => each.Stamp == default);
+        return [.. rest, .. row.Adds.Where(add => add.IsSum).Select(sum =>
+        {
+            var patch = new RowOverlay(EncodedRecord.Empty);
+            patch.Set(sum.Name, Counter.EncodeAdd(sum.Amount));
+            return new CopiedChange(new Change(table, key, ChangeKind.Patch, patch.Build(), null, Mark).Expiring(row.ExpiresAt, row.ExpirySource), sum.Stamp);
+        })];
+    }
+
+    /// <summary>The hub's row; null: it has no sums.</summary>
+    public static Row? RowOf(List<CopiedChange> changes, ExpiryRule expiry)
+    {
+        var sums = changes.Where(each => each.Change is { Kind: ChangeKind.Patch, Operation: Mark, Value.Shape.Count: 1 })
+            .Select(each => (each.Change.Value.Shape.Names[0], each.Stamp)).ToHashSet();
+        if (sums.Count == 0) return null;
+        var row = changes.Aggregate((Row?)null, (made, each) => RowMerge.Apply(made, each.Change, each.Stamp, expiry, keepsAdds: true).Row)!;
+        return row with { Adds = [.. row.Adds.Select(add => add with { IsSum = sums.Contains((add.Name, add.Stamp)) })] };
+    }
+
+    /// <summary>The edge may have added a part of the sums into its values, so the hub's values count.</summary>
+    public static Row Unite(Row own, Row hubs, ExpiryRule expiry)
+    {
+        var values = new RowOverlay(own.Value);
+        foreach (var name in hubs.Adds.Select(add => add.Name).Distinct())
+        {
+            if (new AttributeStamps(own, 1).Of(name) == new AttributeStamps(hubs, 1).Of(name))
+                values.Set(name, RowOverlay.Find(hubs.Value, name) is { IsEmpty: false } value ? value : new byte[] { 0 });
+        }
+
+        return RowUnion.Of(own with { Value = values.Build() }, hubs, expiry);
+    }
+
+    /// <summary>The row for a copy that a stream of single additions follows: each counter is set to what it was at its last sum.</summary>
+    public static Row AsSet(Row row)
+    {
+        foreach (var sums in row.Adds.Where(add => add.IsSum).GroupBy(add => add.Name))
+        {
+            var (name, at, values) = (sums.Key, sums.Max(sum => sum.Stamp), new RowOverlay(row.Value));
+            values.Set(name, Counter.Visible(row with { Adds = row.Adds.RemoveAll(add => add.Stamp > at) }, name));
+            var stamps = new AttributeStamps(row, 1);
+            stamps.Set(name, at);
+            row = row with { Value = values.Build(), Patched = stamps.Build(), Adds = row.Adds.RemoveAll(add => add.Name == name && add.Stamp <= at) };
+        }
+
+        return row;
+    }
+}

@@ -1,0 +1,173 @@
+using System.Text.Json;
+using Harper.Core.Operations;
+using Harper.Tests.Support;
+using Xunit;
+
+namespace Harper.Tests.Routing;
+
+/// <summary>Nodes outside of the centre use a spread table, and change nothing about where its records lie (ADR 20).</summary>
+public sealed class AttachedSpecs
+{
+    private const int Rows = 24;
+    private const string A = "127.0.0.1", B = "127.0.0.2";
+
+    private static readonly int[] Ids = [.. Enumerable.Range(0, Rows)];
+    private static readonly object Credentials = new { username = ClusterNode.Administrator, password = ClusterNode.Password };
+
+    [Fact]
+    public async Task A_leaf_should_read_write_and_follow_a_table_that_stays_spread_and_keep_it_when_the_routing_ends()
+    {
+        await using var cluster = await FilledAsync(3, copies: 2);
+        await cluster.CreateAsync("patient", new { strict = true, nodes = (string[])["127.0.0.3"] });
+        var layout = RoutedCluster.Routed(cluster[0]).Layout;
+        var leaf = await cluster.AddAsync(options => options with { Hubs = [A, B] });
+        await ReadsAsync(cluster, leaf, Ids);
+        await LieAsync(cluster, 2 * Rows, leaf);
+        Assert.Contains($"\"attached_to\":[\"{A}\",\"{B}\"]", await StatusAsync(leaf));
+
+        await using (var far = await RoutedSubscriberSpecs.Reader.BeginAsync(cluster[2]))
+        await using (var near = await RoutedSubscriberSpecs.Reader.BeginAsync(leaf))
+        {
+            await leaf.CallAsync(new { operation = "update", table = "dog", records = Ids.Select(id => new { id, name = "leaf" }), replicatedConfirmation = 1 });
+            await Task.WhenAll(far.UntilAsync(2 * Rows), near.UntilAsync(2 * Rows));
+            await cluster[2].CallAsync(new { operation = "update", table = "dog", records = Ids.Select(id => new { id, name = "centre" }) });
+            await Task.WhenAll(far.UntilAsync(3 * Rows), near.UntilAsync(3 * Rows));
+            Assert.All([far, near], reader => Assert.Equal(["put rex", "put leaf", "put centre"], reader.Of(5)));
+        }
+
+        await leaf.CallAsync(new { operation = "insert", table = "patient", records = new[] { new { id = 1, name = "secret" } } });
+        Assert.Contains("secret", (await leaf.CallAsync(new { operation = "sql", sql = "SELECT name FROM data.patient" })).ToString());
+        Assert.Equal([cluster[2]], cluster.Nodes.Where(node => RoutedCluster.Stored(node, 1, "patient") is not null));
+        await LieAsync(cluster, 2 * Rows, leaf);
+        Assert.All(cluster.Nodes, node => Assert.Equal(layout, RoutedCluster.Routed(node).Layout));
+
+        await cluster[0].CallAsync(new { operation = "set_residency", table = "dog", replicateTo = 0 });
+        await UntilAsync(cluster, () => RoutedCluster.Routed(leaf).Routing is null, "the leaf keeps the table");
+        Assert.Equal(Ids, Held(leaf));
+
+        // A cluster with leaves stood so before they could attach: every node had every record.
+        await cluster[0].CallAsync(new { operation = "set_residency", table = "dog", replicateTo = 1 });
+        await LieAsync(cluster, 2 * Rows, leaf);
+        await cluster.StopAsync(cluster[0]);
+        await ReadsAsync(cluster, leaf, Ids);
+    }
+
+    [Fact]
+    public async Task A_replica_that_becomes_a_leaf_or_an_edge_should_hand_over_the_last_copies()
+    {
+        await using var cluster = await FilledAsync(4, copies: 1);
+        var leaf = await cluster.StartAgainAsync(cluster[3], options => options with { Hubs = [A] });
+        await LieAsync(cluster, Rows, leaf);
+        await ReadsAsync(cluster, leaf, Ids);
+
+        await FilterAsync(cluster[2], "update_node", store: 1);
+        await FilterAsync(leaf, "update_node", store: 2);
+        await LieAsync(cluster, Rows + (2 * Rows / 3));
+        await HoldsAsync(cluster, cluster[2], Ids.Where(id => id % 3 == 1));
+        await HoldsAsync(cluster, leaf, Ids.Where(id => id % 3 == 2));
+        await ReadsAsync(cluster, cluster[1], Ids);
+    }
+
+    [Fact]
+    public async Task An_edge_should_keep_its_own_rows_and_a_node_that_only_receives_all()
+    {
+        await using var cluster = await FilledAsync(3, copies: 1);
+        var (far, layout) = (cluster[2], RoutedCluster.Routed(cluster[0]).Layout);
+        var shop = await cluster.AddAsync(options => options with { Hubs = [A] }, joins: false);
+        await FilterAsync(shop, "add_node", store: 1);
+        var archive = await cluster.AddAsync(options => options with { Hubs = [B] }, joins: false);
+        object[] system = [new { database = "system" }], both = [system[0], new { database = "data" }];
+        await archive.CallAsync(new { operation = "add_node", hostname = B, authorization = Credentials, sendsTo = system, receivesFrom = both });
+        await HoldsAsync(cluster, shop, Ids.Where(id => id % 3 == 1));
+        await HoldsAsync(cluster, archive, Ids);
+
+        await far.CallAsync(new { operation = "update", table = "dog", records = Ids.Select(id => new { id, store = id % 2 }) });
+        await far.CallAsync(new { operation = "delete", table = "dog", ids = Ids[12..] });
+        await HoldsAsync(cluster, shop, [1, 3, 5, 7, 9, 11]);
+        await HoldsAsync(cluster, archive, Ids[..12]);
+
+        var hub = cluster[0];
+        await cluster.StopAsync(hub);
+        await shop.CallAsync(new { operation = "update", table = "dog", records = Ids[..8].Select(id => new { id, store = 7 }) });
+        await shop.CallAsync(new { operation = "insert", table = "dog", records = Ids[20..].Select(id => new { id, store = 1 }) });
+        await cluster.StartAgainAsync(hub);
+        await HoldsAsync(cluster, shop, [9, 11, 20, 21, 22, 23]);
+        await LieAsync(cluster, 16 + 16 + 6);
+        foreach (var node in new[] { far, archive }) await ReadsAsync(cluster, node, [1, 3, 5, 7], "WHERE store = 7");
+        Assert.Equal(layout, RoutedCluster.Routed(far).Layout);
+    }
+
+    [Fact]
+    public async Task A_chain_without_node_records_should_leave_the_records_where_they_were()
+    {
+        await using var cluster = new RoutedCluster(RoutedCluster.Quick, options => options with { Databases = ["data"], IsBrisk = true });
+        while (cluster.Nodes.Count < 4) await cluster.AddAsync(joins: false);
+        await cluster[3].CallAsync(new { operation = "create_table", table = "dog", primary_key = "id", residency = new { copies = 1 } });
+        await FillAsync(cluster[3]);
+        foreach (var at in new[] { 2, 1, 0 })
+        {
+            await cluster[at].CallAsync(new { operation = "add_node", url = cluster[at + 1].Url, authorization = Credentials });
+            await UntilAsync(
+                cluster, () => cluster[at].Spread.All.Any(table => table.Routed is { IsProven: true, Routing.Filters: true }), "the new node routes the table");
+        }
+
+        await ReadsAsync(cluster, cluster[0], Ids);
+        await cluster[0].CallAsync(new { operation = "update", table = "dog", records = Ids.Select(id => new { id, store = 7 }) });
+        await LieAsync(cluster, Rows, cluster[0], cluster[1]);
+        await ReadsAsync(cluster, cluster[3], Ids, "WHERE store = 7");
+    }
+
+    private static async Task<RoutedCluster> FilledAsync(int nodes, int copies)
+    {
+        var cluster = await RoutedCluster.StartAsync(nodes, new { copies }, options: options => options with { IsBrisk = true });
+        await FillAsync(cluster[1]);
+        return cluster;
+    }
+
+    private static Task<JsonElement> FillAsync(ClusterNode node) =>
+        node.CallAsync(new { operation = "insert", table = "dog", records = Ids.Select(id => new { id, name = "rex", store = id % 3 }) });
+
+    private static Task<JsonElement> FilterAsync(ClusterNode edge, string operation, int store)
+    {
+        object[] entries = [new { database = "system" }, new { database = "data", edge = edge.Name, where = new { dog = new { store } } }];
+        return edge.CallAsync(new { operation, hostname = A, authorization = Credentials, sendsTo = entries, receivesFrom = entries });
+    }
+
+    private static int[] Held(ClusterNode node) => [.. Ids.Where(id => RoutedCluster.Stored(node, id) is { Exists: true })];
+
+    private static async Task<string> StatusAsync(ClusterNode node) => (await node.CallAsync(new { operation = "residency_status" })).ToString();
+
+    private static Task HoldsAsync(RoutedCluster cluster, ClusterNode node, IEnumerable<int> ids) =>
+        UntilAsync(cluster, () => Held(node).SequenceEqual(ids), $"{node.Name} has exactly {string.Join(' ', ids)}");
+
+    /// <summary>All nodes say that their tables are in place, and together have so many records.</summary>
+    private static Task LieAsync(RoutedCluster cluster, int records, params ClusterNode[] empty) => Wait.UntilAsync(
+        async () => cluster.Nodes.Sum(node => Held(node).Length) == records && empty.All(node => Held(node).Length == 0)
+            && (await Task.WhenAll(cluster.Nodes.Select(StatusAsync))).SelectMany(status => JsonElement.Parse(status).GetProperty("tables").EnumerateArray())
+                .All(table => table.GetProperty("state").GetString() == "in place"),
+        $"{records} records are in place", ask: () => StateAsync(cluster));
+
+    /// <summary>A node may refuse for a while, but its first answer must be right.</summary>
+    private static Task ReadsAsync(RoutedCluster cluster, ClusterNode node, int[] ids, string where = "") => Wait.UntilAsync(
+        async () =>
+        {
+            try
+            {
+                if (!node.Spread.All.Any()) return false;
+                var (status, found) = await node.TryCallAsync(new { operation = "sql", sql = $"SELECT id FROM data.dog {where} ORDER BY id" });
+                if (status == 200) Assert.Equal(ids, found.EnumerateArray().Select(record => record.GetProperty("id").GetInt32()));
+                return status == 200;
+            }
+            catch (OperationError refused) when (refused.Status >= 500)
+            {
+                return false;
+            }
+        },
+        $"{node.Name} answers", ask: () => StateAsync(cluster));
+
+    private static Task UntilAsync(RoutedCluster cluster, Func<bool> holds, string what) =>
+        Wait.UntilAsync(() => Task.FromResult(holds()), what, ask: () => StateAsync(cluster));
+
+    private static async Task<string> StateAsync(RoutedCluster cluster) => string.Join('\n', await Task.WhenAll(cluster.Nodes.Select(async node =>
+        $"{node.Name} has {string.Join(' ', Held(node))}: {await StatusAsync(node)}")));
+}
