@@ -55,6 +55,10 @@ public sealed class DataAccess(
     /// <inheritdoc cref="Agreement.AgreedTables.CatchUpAsync(CancellationToken)"/>
     internal Task CatchUpAsync(CancellationToken cancellation) => _writes?.Agreed?.CatchUpAsync(cancellation) ?? Task.CompletedTask;
 
+    /// <inheritdoc cref="Agreement.AgreedTables.DecideDropAsync"/>
+    internal Task DecideDropAsync(DatabaseName name, TableName? table, CancellationToken cancellation) =>
+        writes?.Agreed?.DecideDropAsync(name, table, cancellation) ?? Task.CompletedTask;
+
     /// <inheritdoc cref="Agreement.AgreedTables.IsShared"/>
     internal bool SharesAgreedTables() => _writes?.Agreed?.IsShared == true;
 

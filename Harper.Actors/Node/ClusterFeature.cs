@@ -112,7 +112,7 @@ public sealed class ClusterFeature
         Confirmations = new PeerConfirmations(View, parts.ConfirmationDeadline);
         Spread = new SpreadTables(View, parts.Clock, parts.Residency, DialAsync);
         AddAlarms(() => Spread.All.SelectMany(ResidencyReport.AlarmsOf));
-        Consensus = new ConsensusFeature(parts, View);
+        Consensus = new ConsensusFeature(View, new ControlDoor(View, parts.Certificates?.Tls.Live));
         AddAlarms(Consensus.Alarms);
         AddAlarms(() => EdgeReport.Alarms(View.Current.Plan, Board));
         Missed = new MissedChanges(View, parts.Clock);
@@ -230,6 +230,19 @@ public sealed class ClusterFeature
     internal DatabaseComparison ComparisonOf(IDatabaseDirectory databases) => LazyInitializer.EnsureInitialized(ref _comparison, () => new DatabaseComparison(
         databases, Others, () => _parts.Clock.NowMs, _parts.Loggers.CreateLogger<DatabaseComparison>())
     { Values = _values, Spread = Spread })!;
+
+    internal void AttachConsensus(RunningNode node, string folder) => Consensus.Attach(new ConsensusParts
+    {
+        View = View,
+        Transport = _parts.Transport,
+        Sockets = _parts.Sockets,
+        Databases = node.Databases,
+        Adopt = node.AdoptAsync,
+        Stores = node.Services.Stores,
+        Folder = folder,
+        Clock = _parts.Clock,
+        Log = _parts.Loggers.CreateLogger<ConsensusFeature>(),
+    });
 
     /// <summary>Called when the operations are ready: from then on this node runs those that other nodes send.</summary>
     public void Attach(OperationDispatcher dispatcher) => _operations.Attach(dispatcher);

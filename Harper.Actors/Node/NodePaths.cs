@@ -18,6 +18,7 @@ public static class NodePaths
     internal const string Subscribers = "subscribers";
     internal const string Comparison = "~comparison";
     internal const string Consensus = "consensus";
+    internal const string Agreement = "agreement";
     internal const string Mqtt = "mqtt";
     public const string Admin = "admin";
     internal const string Components = "components";

@@ -7,15 +7,19 @@ namespace Harper.Host.Composition;
 /// <summary>Connects the agreed tables to the consensus, the operations between nodes and the alarms.</summary>
 internal static class AgreementComposition
 {
-    public static (AgreedTables Tables, MemberPositions Operations) Create(NodeComposition node, ILoggerFactory loggers)
+    public static (AgreedTables Tables, MemberPositions Positions) Create(NodeComposition node, ILoggerFactory loggers)
     {
         var (cluster, databases, clock) = (node.Cluster, node.Running.Databases, node.Running.Services.Clock);
-        var tables = new AgreedTables(cluster.Consensus, databases, cluster.View, cluster.Others);
-        node.Running.Services.ClusterTime = new ClusterTime(cluster.Others, clock).OfMajorityAsync;
-        TablesMachine? machine = null;
-        cluster.Consensus.Register(
-            AgreedTopic.Tables, () => machine = new TablesMachine(new AgreementParts(databases, cluster.Others, clock, loggers.CreateLogger<AgreedTables>())));
+        var all = new AgreedDatabases(cluster.Consensus, databases, cluster.View, node.Running.AdoptAsync);
+        var tables = new AgreedTables(cluster.Consensus, databases, cluster.View, cluster.Others, all);
+        var parts = new AgreementParts(databases, cluster.Others, clock, loggers.CreateLogger<AgreedTables>())
+        {
+            Wake = all.Wake,
+            Voters = () => cluster.Consensus.OtherVoters,
+        };
+        node.Running.Services.ClusterTime = new ClusterTime(cluster.Others, clock, parts.Voters).OfMajorityAsync;
+        cluster.Consensus.Register(AgreedTopic.Tables, () => all.Machine = new TablesMachine(parts), new AttachedProposals(cluster.View, databases).RelayAsync);
         cluster.AddAlarms(() => tables.Alarms(clock.NowMs));
-        return (tables, new MemberPositions(databases, () => machine));
+        return (tables, new MemberPositions(all));
     }
 }

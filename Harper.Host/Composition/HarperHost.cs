@@ -189,7 +189,7 @@ internal sealed partial class HarperHost : IAsyncDisposable
             Config, loader, node, security, users, tokens, sessions, _sessions, loggers, out var resumable, out var components, out var accounts);
         Data = data;
         _components = components;
-        node.Cluster.Consensus.Attach(node.Running, ConsensusFolder.In(Config.RootPath));
+        node.Cluster.AttachConsensus(node.Running, ConsensusFolder.In(Config.RootPath));
         var problems = await components.StartAsync(cancellation).ConfigureAwait(false);
         await resumable.ResumeAsync().ConfigureAwait(false);
         Operations = operations;

@@ -193,6 +193,17 @@ public sealed class AgreedTableSpecs(BoxOffice office) : IClassFixture<BoxOffice
         }
     }
 
+    [Fact]
+    public async Task The_rounds_of_a_database_should_be_shown_among_the_actors()
+    {
+        await PutAsync(office.Nodes[0], "/Seat/shown", new { });
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        http.DefaultRequestHeaders.Add("Authorization", SecuredNode.Basic("admin"));
+
+        var actors = await http.GetStringAsync(new Uri($"http://{office.Nodes[0].Address}:9925/admin/actors"), TestContext.Current.CancellationToken);
+        Assert.Matches("(?s)agreement/data.*\"rounds\"", actors);
+    }
+
     private static object Upsert(object record) => new { operation = "upsert", table = "Seat", records = new[] { record } };
 
     /// <summary>Repeats a request that does no harm twice, until the cluster has an outcome for it.</summary>

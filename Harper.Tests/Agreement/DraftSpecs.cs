@@ -258,6 +258,64 @@ public sealed class DraftSpecs : IDisposable
     [InlineData(-3.6e6, -3.6e6)]
     public void The_leader_should_go_by_the_middle_clock(double correction, params double[] others) => Assert.Equal(correction, ClockVote.Correction(others));
 
+    [Fact]
+    public void A_twin_that_comes_in_a_copy_should_raise_an_alarm()
+    {
+        Decide(Insert("a", ("chip", 1)));
+        Copy(_leader, "single", 2);
+        Assert.Empty(_leader.Engine.Counts.Undecided);
+        Copy(_leader, "twin", 1);
+        Assert.True(Assert.Single(_leader.Engine.Counts.Undecided).Value is { IsTwin: true, Key: "\"twin\"" });
+    }
+
+    /// <param name="order">d: the decided drop, a: the announcement of the next table, w: a write to that.</param>
+    [Theory]
+    [InlineData("daw")]
+    [InlineData("dwa")]
+    [InlineData("awd")]
+    [InlineData("wda")]
+    [InlineData("wa")]
+    public void A_node_that_was_away_should_end_with_the_records_of_the_next_table_in_any_order(string order)
+    {
+        using var away = Follower();
+        Copy(away, "old", 1);
+        var stale = SchemaAnnouncement.Spec(SchemaAnnouncement.Of(away.Engine.Catalog, TableFilter.All, withOptions: true).Single());
+        var drop = new CommitRequest.Schema([new SchemaEdit.EndTable(TestDatabase.Dogs, _leader.Now += 1000, _leader.Table.Born)]);
+        _leader.Commit(drop);
+        _leader.CreateTable(TestDatabase.Dogs, spec => spec with { IsAgreed = true });
+        _leader.Commit(new CommitRequest.Schema([new SchemaEdit.EnsureTable(stale, Declared: false)]));
+        Assert.False(_leader.Table.HasUnique);
+        var write = new CommitRequest.Remote(Draft([Insert("new")]).Transactions.Single(), 0, TestDatabase.Self, FromOriginal: false, null);
+        away.Now += 86_400_000;
+        foreach (var step in order)
+        {
+            if (step == 'a') Announce(away);
+            else away.Commit(step == 'd' ? drop : write);
+        }
+
+        away.Reopen();
+        Copy(away, "copied", 2);
+        Assert.Equal((null, null, "id=new"), (away.Read("old"), away.Read("copied"), away.Read("new")));
+    }
+
+    [Fact]
+    public void A_first_attempt_should_not_run_after_its_refused_repeat_was_forgotten_while_nothing_was_written()
+    {
+        var (names, refusal) = (new DecidedNames(), new Verdict(_last, new CommitResult.Rejected(CommitRejection.ConditionFailed, "no")).Write());
+        for (var time = 5000; time < 7000; time++)
+        {
+            var repeat = new WriteName($"{time}", time == 5500 ? long.MaxValue : time, IsInDoubt: true);
+            names.Take(Decision.Read(new Decision(DatabaseName.Data, _last, _last, "group", 0) { Names = [new(repeat, refusal)], Time = time }.With([]).Bytes));
+        }
+
+        Assert.True(names.MayHaveForgotten(new WriteName("5000", 5000, IsInDoubt: false)));
+        Assert.False(names.MayHaveForgotten(new WriteName("next", 7000, IsInDoubt: false)));
+    }
+
+    /// <summary>Merges a row that was written before the table was agreed.</summary>
+    private static void Copy(TestDatabase into, string key, int chip) =>
+        into.Commit(new CommitRequest.BlobRows([new CopiedChange(Put(key, ("chip", chip)), new Stamp(1000, new NodeName("elder")))], new NodeName("elder")));
+
     private static TableSpec Agreed(TableSpec spec) => spec with { IsAgreed = true, Attributes = [Chip] };
 
     private static string Outcome(CommitResult result) => result is CommitResult.Rejected rejected ? rejected.Reason.ToString() : result.GetType().Name;

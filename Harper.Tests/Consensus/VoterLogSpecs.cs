@@ -124,6 +124,24 @@ public sealed class VoterLogSpecs : IAsyncLifetime
         Assert.Equal((102, 102, 102, 0), (_log.Committed, _log.Last, stored.Snapshot.Index, stored.Entries.Count));
     }
 
+    [Fact]
+    public async Task A_follower_should_commit_no_stale_entry_behind_the_part_of_a_message_that_it_got()
+    {
+        await _log.FollowAsync(101, [Entry(1), Entry(1), Entry(1)]);
+        using var folder = new TemporaryFolder();
+        var silent = new VoterLink(() => throw new VoterLinkException("it is away"), _ => Task.CompletedTask);
+        var machines = new Machines(_log, new Dictionary<AgreedTopic, IAgreedMachine>(), snapshotEntries: 10);
+        var raft = await RaftGroup.StartAsync(Self.Name, _log, machines, folder.Below("library"), _ => silent);
+        var (term, before, beforeTerm, committed) = (2, 100, 1, 103);
+        var part = new Packer().Id(Other.Life).Id(Self.Life).Id(_log.Group.Id).Long(term).Long(before).Long(beforeTerm).Long(committed)
+            .List([Entry(1)], (to, entry) => entry.Write(to));
+
+        await raft.AnswerAsync(Other.Name, VoterCall.Append, new Unpacker(part.Packed), new Packer());
+        await raft.CloseAsync();
+
+        Assert.Equal((101, 103), (_log.Committed, _log.Last));
+    }
+
     private static LogEntry Entry(long term) => new(term, LogEntry.Nothing, default);
 
     private static LogEntry VotersAre(long term, Voter voter) => new(term, LogEntry.Voters, Voter.WriteAll(new Packer(), [voter]).Packed);

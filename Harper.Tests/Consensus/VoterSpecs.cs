@@ -19,10 +19,12 @@ public sealed class VoterSpecs
             await Wait.UntilAsync(async () => (await StatusAsync(node)).GetProperty("connections").GetArrayLength() == 2, "all know each other");
 
         cluster.Isolate(a);
-        await Task.WhenAll(nodes.Select(node => AssertRefusedAsync(node, "the first decision needs every member")));
+        var refused = AssertRefusedAsync(a, "the first decision needs a majority");
+        var first = await GrantAsync(nodes[2]);
+        await refused;
         cluster.Mend(a);
         var leader = await UntilVotersAsync(nodes);
-        var first = await GrantAsync(nodes[2]);
+        await AssertHeldAsync(a, first);
         await RaceAsync(nodes);
 
         cluster.Isolate(leader);
@@ -81,7 +83,7 @@ public sealed class VoterSpecs
         Directory.Delete(ConsensusFolder.In(forgetful.Root), recursive: true);
         await forgetful.StartAgainAsync();
         await UntilAlarmAsync(left, $"{forgetful.Address} (it has lost its log)");
-        await AssertRefusedAsync(left, "there is no majority");
+        await AssertRefusedAsync(left, "there is no majority.*move_node.*reset_consensus");
 
         Assert.Contains("remove_node", (await left.RunAsync(reset)).Body.GetRawText(), StringComparison.Ordinal);
         await left.CallAsync(new { operation = "remove_node", hostname = gone.Address });

@@ -53,6 +53,34 @@ public sealed class HistorySpecs(RecordedCluster cluster) : IClassFixture<Record
         AssertLinearizable(clients);
     }
 
+    /// <summary>Under load a paused leader has calls open, which time out and depose it as it wakes. An idle one goes on believing that it leads.</summary>
+    [Fact]
+    public async Task A_leader_that_wakes_without_news_of_its_successor_should_answer_nothing_stale()
+    {
+        await cluster.UntilAllServeAsync();
+        var (record, random, leader) = (new OneRecord("Agreed", "deposed"), new Random(1), default(HostProcess));
+        await Wait.UntilAsync(async () => (leader = await cluster.LeaderAsync()) is not null, "a node leads");
+        var other = cluster.Members.Remove(leader!)[0];
+        leader!.Signal("STOP");
+        cluster.Nodes.Links.Silence(leader.Address);
+        Task reading;
+        try
+        {
+            await Wait.UntilAsync(async () => (await record.WriteAsync(other, random)).IsDone && (await record.ReadAsync(other)).IsDone, "the others go on");
+            reading = record.ReadAsync(leader);
+            leader.Signal("CONT");
+            await Wait.PassAsync(TimeSpan.FromSeconds(1), reading);
+        }
+        finally
+        {
+            leader.Signal("CONT");
+            cluster.Nodes.Links.Release();
+        }
+
+        await reading;
+        if (record.Violation() is { } violation) Assert.Fail(violation);
+    }
+
     [Fact]
     public async Task The_checker_should_fail_on_an_ordinary_table()
     {

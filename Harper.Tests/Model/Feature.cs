@@ -72,7 +72,7 @@ internal sealed record Feature(string Name, int Odds, Action<Dice> Prepare, para
             Without = [.. Spreading, .. Members, "an edge"],
             Around = (_, steps) => [new LeafJoins(), .. steps],
         },
-        new("an edge", 40, dice => dice.Fields.Add(Shop.Open)) { Without = [.. Members, "agreed tables", "locks"], Around = EdgeJoins.Among },
+        new("an edge", 40, dice => dice.Fields.Add(Shop.Open)) { Without = [.. Members], Around = EdgeJoins.Among },
         new("slow actors", 8, Nothing) { Around = (dice, steps) => [SlowActors.Draw(dice), .. steps] },
         new("tiny thresholds", 1, Nothing) { Around = (dice, steps) => dice.OneIn(6) ? steps : [Lower.Draw(dice), .. steps] },
     ];

@@ -19,6 +19,7 @@ public sealed class ProductModelSpecs(Searcher searcher) : IClassFixture<Searche
     [InlineData(3, "spread tables", "near vectors", "many records", "open records", "counters", "counts and groups")]
     [InlineData(2, "cuts", "locks")]
     [InlineData(3, "a leaf", "messages", "counters")]
+    [InlineData(3, "a leaf", "agreed tables", "locks")]
     [InlineData(1, "a leaf", "cuts", "expiry")]
     [InlineData(1, "a new node", "expiry", "spread tables")]
     [InlineData(1, "a node that is replaced", "agreed tables", "spread tables")]

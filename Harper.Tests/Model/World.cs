@@ -55,8 +55,8 @@ internal sealed class World(RealCluster real, int patience)
             foreach (var step in steps.Append(new Heal()).Where(step => step.Applies(world)))
             {
                 if (step is not (Question or Lower or SlowActors or Subscribe or SubscriberMoves) && world.Expected.IsWhole) await real.UntilRoutedAsync(Shop.Tables);
-                if (step is not StepAt { NeedsMajority: true } agreed) await step.RunAsync(world);
-                else if (world.Expected.HasMajority(agreed.Node) && !await world.TryAgreedAsync(agreed.Node, () => step.RunAsync(world))) return null;
+                if (step.AsksLeaderFrom is not { } asker) await step.RunAsync(world);
+                else if (world.Expected.HasMajority(asker) && !await world.TryAgreedAsync(asker, () => step.RunAsync(world))) return null;
                 await world.ReplicateAsync();
                 if (world.Expected.IsWhole) await world.AuditBorderAsync();
                 costs.Charge(step.GetType().Name);

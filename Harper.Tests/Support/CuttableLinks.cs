@@ -20,6 +20,7 @@ internal sealed class CuttableLinks : IAsyncDisposable
     private TaskCompletionSource _go = new();
     private long _left = long.MaxValue;
     private int _held;
+    private volatile string? _silenced;
 
     public static string UrlOf(string address) => $"ws://{address}:{Port}";
 
@@ -48,12 +49,16 @@ internal sealed class CuttableLinks : IAsyncDisposable
         Interlocked.Exchange(ref _left, bytes);
     }
 
+    /// <summary>Nothing passes to or from one node until <see cref="Release"/>, and nothing breaks, so that it cannot tell.</summary>
+    public void Silence(string address) => (_go, _silenced) = (new TaskCompletionSource(), address);
+
     /// <summary>Something waits to be let pass.</summary>
     public bool IsHeld => Volatile.Read(ref _held) > 0;
 
     public void Release()
     {
         Interlocked.Exchange(ref _left, long.MaxValue);
+        _silenced = null;
         _go.TrySetResult();
     }
 
@@ -90,7 +95,7 @@ internal sealed class CuttableLinks : IAsyncDisposable
             if (_cut.ContainsKey(pair)) return;
             to.Bind(new IPEndPoint(who, 0));
             await to.ConnectAsync(IPAddress.Parse(address), ReplicationPort, _stopping.Token);
-            await Task.WhenAny(PumpAsync(from, to), PumpAsync(to, from));
+            await Task.WhenAny(PumpAsync(from, to, pair), PumpAsync(to, from, pair));
         }
         catch (Exception broken) when (broken is OperationCanceledException or SocketException or ObjectDisposedException)
         {
@@ -103,14 +108,14 @@ internal sealed class CuttableLinks : IAsyncDisposable
         }
     }
 
-    private async Task PumpAsync(Socket from, Socket to)
+    private async Task PumpAsync(Socket from, Socket to, (string Low, string High) pair)
     {
         var buffer = new byte[64 * 1024];
         try
         {
             while (await from.ReceiveAsync(buffer, _stopping.Token) is var count and > 0)
             {
-                if (Interlocked.Add(ref _left, -count) < 0) await HeldAsync();
+                if (Interlocked.Add(ref _left, -count) < 0 || _silenced == pair.Low || _silenced == pair.High) await HeldAsync();
                 for (var sent = 0; sent < count;) sent += await to.SendAsync(buffer.AsMemory(sent, count - sent), _stopping.Token);
             }
         }

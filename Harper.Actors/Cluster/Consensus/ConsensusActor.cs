@@ -38,7 +38,8 @@ internal sealed class ConsensusActor : DescribedActor, IWithTimers
     public static Props Props(SeatKeeper keeper, Action<IActorRef> started, Action stop) =>
         ActorProps.Of(() => new ConsensusActor(keeper, started, stop)).WithDeploy(Deploy.Local);
 
-    protected override string DescribeState() => _keeper.Fault is not null ? "standing still" : _keeper.Raft?.LeaderName is not { } leader ? "without a leader"
+    protected override string DescribeState() => _keeper.Fault is not null ? "standing still" : _keeper is { IsVoter: false, HasLeader: true } ? "attached"
+        : _keeper.Raft?.LeaderName is not { } leader ? "without a leader"
         : leader == _keeper.Self ? "leading" : "following";
 
     protected override IEnumerable<KeyValuePair<string, object?>> DescribeFigures() => _keeper.Raft is not { } raft ? []

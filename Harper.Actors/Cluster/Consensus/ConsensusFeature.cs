@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Text;
 using System.Text.Json;
 using Akka.Actor;
-using Harper.Actors.Cluster;
 using Harper.Actors.ControlPlane;
 using Harper.Actors.Membership;
 using Harper.Actors.Node;
@@ -12,7 +11,6 @@ using Harper.Core.Metrics;
 using Harper.Core.Operations;
 using Harper.Core.Wire;
 using Harper.Core.Wire.Control;
-using Microsoft.Extensions.Logging;
 
 namespace Harper.Actors.Consensus;
 
@@ -24,21 +22,20 @@ internal sealed class ConsensusFeature : IConsensus
 {
     private static readonly TimeSpan StopDeadline = TimeSpan.FromSeconds(10);
 
-    private readonly ClusterParts _cluster;
     private readonly MembershipView _view;
     private readonly Lock _lock = new();
     private readonly ConcurrentDictionary<AgreedTopic, Func<IAgreedMachine>> _machines = new();
     private readonly ConcurrentDictionary<NodeName, bool> _canVote = new();
-    private (RunningNode Node, string Folder)? _place;
+    private readonly ConcurrentDictionary<AgreedTopic, RelayGuard?> _guards = new();
+    private ConsensusParts? _parts;
     private volatile Started? _started;
     private volatile IActorRef? _actor;
     private Task? _stopping;
     private bool _isWanted;
 
-    public ConsensusFeature(ClusterParts cluster, MembershipView view)
+    public ConsensusFeature(MembershipView view, ControlDoor door)
     {
-        (_cluster, _view) = (cluster, view);
-        var door = new ControlDoor(view, cluster.Certificates?.Tls.Live);
+        _view = view;
         door.Open(ServeAsync);
         Acceptor = door;
         Register(AgreedTopic.Locks, () => new LockMachine());
@@ -47,16 +44,22 @@ internal sealed class ConsensusFeature : IConsensus
     /// <summary>Takes the sockets to <see cref="Fellows.Path"/>.</summary>
     public IControlAcceptor Acceptor { get; }
 
+    public IReadOnlyList<NodeName>? OtherVoters =>
+        _started?.Keeper.Reach is { Distance: 0 } reach ? [.. reach.Voters.Where(name => _view.Current.Plan.Find(name) is not null)] : null;
+
     private Started Running => _started ?? Begin();
 
-    public void Register(AgreedTopic topic, Func<IAgreedMachine> machine) => _machines[topic] = machine;
+    public void Register(AgreedTopic topic, Func<IAgreedMachine> machine, RelayGuard? guard = null) => (_machines[topic], _guards[topic]) = (machine, guard);
 
     /// <summary>Called when all machines are registered.</summary>
-    public void Attach(RunningNode node, string folder)
+    public void Attach(ConsensusParts parts)
     {
-        lock (_lock) _place = (node, folder);
+        // An original that is away is known by the place up to which its log was read.
+        bool? CanVote(NodeName peer) => _canVote.TryGetValue(peer, out var canVote) ? canVote
+            : parts.Databases.All.Any(database => database.Engine.Positions.Cursors.ContainsKey(peer)) ? false : null;
+        lock (_lock) _parts = parts with { Machines = _machines, CanVote = CanVote };
         if (_isWanted) Start();
-        else if (Directory.Exists(folder) && !_view.Settings.IsLeaf) Begin();
+        else if (Directory.Exists(parts.Folder) && !_view.Settings.IsLeaf) Begin();
     }
 
     public void Start()
@@ -64,20 +67,55 @@ internal sealed class ConsensusFeature : IConsensus
         lock (_lock)
         {
             _isWanted = true;
-            if (_place is null || _stopping is not null || _view.Settings.IsLeaf) return;
+            if (_parts is null || _stopping is not null) return;
             Running.Keeper.Want();
         }
     }
 
-    public Task<ReadOnlyMemory<byte>> AskLeaderAsync(AgreedTopic topic, ReadOnlyMemory<byte> request, CancellationToken cancellation) =>
-        Running.Requests.AskAsync((byte)topic, request, cancellation);
+    public Task<ReadOnlyMemory<byte>> AskLeaderAsync(
+        AgreedTopic topic, ReadOnlyMemory<byte> request, CancellationToken cancellation, Func<NodeName, bool>? through = null) =>
+        Running.Requests.AskAsync((byte)topic, request, cancellation, through);
+
+    /// <summary>Why the voters would lose their majority if this node stopped now; null: they would not, or have none anyway.</summary>
+    public string? WhyNeeded()
+    {
+        if (_started?.Keeper is not { IsVoter: true, Raft.Log.Voters: var voters } keeper) return null;
+        var away = voters.Where(voter => !keeper.IsReachable(voter)).Select(voter => voter.Name).ToList();
+        return voters.Length - away.Count != (voters.Length / 2) + 1 ? null
+            : $"agreed tables and locks need {(voters.Length / 2) + 1} of {voters.Length} voters"
+                + (away.Count == 0 ? "" : $", and this node does not reach {string.Join(", ", away)}");
+    }
+
+    /// <summary>Called before the node stops. A leader lets running requests end and resigns, if the others can elect one without it.</summary>
+    public async Task HandOverLeadAsync(CancellationToken cancellation)
+    {
+        if (_started?.Keeper.Raft is not { } raft || WhyNeeded() is not null) return;
+        raft.StandBack();
+        if (raft.Lead is not { } lead) return;
+        await lead.DrainAsync(cancellation).ConfigureAwait(false);
+        lead.Resign();
+    }
+
+    /// <summary>What a node whose record says that it leaves still waits for; null: it is no voter any more. The leader takes it out by that record.</summary>
+    public Task<string?> HandOverVoteAsync(CancellationToken cancellation)
+    {
+        cancellation.ThrowIfCancellationRequested();
+        return Task.FromResult(_started?.Keeper switch
+        {
+            { Opened.IsCompleted: false } => "it is opening its log of the consensus",
+            not { IsVoter: true } => null,
+            { Raft.Log.Voters.Length: 1 } => "it is the only voter, and no other node has taken its place yet",
+            { HasLeader: false } keeper => $"it still votes, and {ConsensusReport.Problem(keeper)}",
+            _ => $"it still votes: {WhyNeeded() ?? "the leader has not taken it out yet"}",
+        });
+    }
 
     public Task ResetAsync(CancellationToken cancellation) => Running.Keeper.ResetAsync(cancellation);
 
     /// <summary>Called before a node is removed. Of two voters, the one that is left could not decide without the other that it is alone.</summary>
     public async Task RetireAsync(NodeName node, CancellationToken cancellation)
     {
-        if (_started is not { Keeper.HasSeat: true } started) return;
+        if (_started is not { Keeper: { HasSeat: true } or { HasLeader: true } } started) return;
         try
         {
             await started.Requests.AskAsync(LeaderRequests.Retire, Encoding.UTF8.GetBytes(node.Value), cancellation).ConfigureAwait(false);
@@ -137,32 +175,12 @@ internal sealed class ConsensusFeature : IConsensus
         lock (_lock)
         {
             if (_started is { } started) return started;
-            if (_view.Settings.IsLeaf)
-            {
-                throw OperationError.Bad("A leaf takes no part in what the cluster decides: send writes to agreed tables, current reads and locks to a hub "
-                    + $"({string.Join(", ", _view.Settings.Hubs)})");
-            }
-
-            if (_stopping is not null || _place is not var (node, folder))
+            if (_stopping is not null || _parts is not { } parts)
                 throw new OperationError(503, "The node starts or stops, and nothing was changed").Unwritten();
-            var parts = new ConsensusParts
-            {
-                View = _view,
-                Transport = _cluster.Transport,
-                Sockets = _cluster.Sockets,
-                Stores = node.Services.Stores,
-                Folder = folder,
-                Clock = _cluster.Clock,
-                Log = _cluster.Loggers.CreateLogger<ConsensusFeature>(),
-                Machines = _machines,
-                // An original that is away is known by the place up to which its log was read.
-                CanVote = peer => _canVote.TryGetValue(peer, out var canVote) ? canVote
-                    : node.Databases.All.Any(database => database.Engine.Positions.Cursors.ContainsKey(peer)) ? false : null,
-            };
             var keeper = new SeatKeeper(parts, Wake, socket => _actor?.Tell(socket, ActorRefs.NoSender));
             _view.Changed += _ => Wake();
-            _ = node.AdoptAsync(ConsensusActor.Props(keeper, actor => _actor = actor, () => _ = StopAsync()), NodePaths.Consensus);
-            return _started = new Started(keeper, new LeaderRequests(keeper));
+            _ = parts.Adopt(ConsensusActor.Props(keeper, actor => _actor = actor, () => _ = StopAsync()), NodePaths.Consensus);
+            return _started = new Started(keeper, new LeaderRequests(keeper, _guards));
         }
     }
 

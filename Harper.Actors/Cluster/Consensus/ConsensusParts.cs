@@ -1,3 +1,5 @@
+using Akka.Actor;
+using Harper.Actors.Databases;
 using Harper.Actors.Membership;
 using Harper.Actors.Transport;
 using Harper.Core.Identity;
@@ -16,6 +18,11 @@ internal sealed record ConsensusParts
 
     public required PeerSocketSettings Sockets { get; init; }
 
+    public required IDatabaseDirectory Databases { get; init; }
+
+    /// <summary>Starts an actor below the node.</summary>
+    public required Func<Props, string, Task> Adopt { get; init; }
+
     public required IStoreFactory Stores { get; init; }
 
     public required string Folder { get; init; }
@@ -25,9 +32,9 @@ internal sealed record ConsensusParts
     public required ILogger Log { get; init; }
 
     /// <summary>Whether a member has announced that it can; null: it was not met yet.</summary>
-    public required Func<NodeName, bool?> CanVote { get; init; }
+    public Func<NodeName, bool?> CanVote { get; init; } = _ => null;
 
-    public required IReadOnlyDictionary<AgreedTopic, Func<IAgreedMachine>> Machines { get; init; }
+    public IReadOnlyDictionary<AgreedTopic, Func<IAgreedMachine>> Machines { get; init; } = new Dictionary<AgreedTopic, Func<IAgreedMachine>>();
 
     /// <summary>After so many entries a snapshot takes their place.</summary>
     public int SnapshotEntries { get; init; } = 4096;

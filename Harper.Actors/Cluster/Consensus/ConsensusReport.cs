@@ -1,4 +1,6 @@
 using System.Text.Json;
+using Harper.Core.Consensus;
+using Harper.Core.Identity;
 using Harper.Core.Metrics;
 
 namespace Harper.Actors.Consensus;
@@ -9,19 +11,38 @@ internal static class ConsensusReport
     /// <summary>An election may take this long, and is no reason for an alarm.</summary>
     private static readonly TimeSpan ElectionPatience = TimeSpan.FromSeconds(5);
 
-    public static bool ReachesMajority(SeatKeeper keeper) =>
-        keeper.Raft?.Log.Voters is not { } voters ? keeper.Fellows.All.All(fellow => fellow.Trouble is null)
-        : voters.IsEmpty || voters.Count(keeper.IsReachable) > voters.Length / 2;
+    public static bool ReachesMajority(SeatKeeper keeper) => keeper.IsVoter && keeper.Raft?.Log.Voters is { } voters
+        ? voters.Count(keeper.IsReachable) > voters.Length / 2
+        : keeper.Fellows.Hubs.Any() || keeper.Fellows.All.All(fellow => fellow.Trouble is null);
 
-    public static string WhyNoLeader(SeatKeeper keeper)
+    /// <summary>Why this node has no leader to ask.</summary>
+    public static string Problem(SeatKeeper keeper)
+    {
+        if (keeper.Fault is { } fault) return fault;
+        if (keeper.IsVoter) return keeper.Delay ?? WhyNoLeader(keeper);
+        if (keeper.Fellows.Hubs.Select(hub => hub.Name).ToList() is [var nearest, ..]) return $"this node does not vote, and {nearest} knows no leader";
+        return (keeper.Fellows.Flows.IsOuter ? null : keeper.Delay) ?? WhyNoHub(keeper, _ => true);
+    }
+
+    public static string WhyNoHub(SeatKeeper keeper, Func<NodeName, bool> through) => "this node does not vote, and no hub can ask for it" + string.Concat(
+        from fellow in keeper.Fellows.All
+        where !fellow.IsOuter && through(fellow.Name)
+        let trouble = keeper.Fellows.LinkTo(fellow.Name).Trouble
+        select $"; {fellow.Name}: {trouble ?? (fellow.Heard is { Reach: null } ? "it is older, so upgrade it" : "it knows no voters yet")}");
+
+    private static string WhyNoLeader(SeatKeeper keeper)
     {
         if (keeper.Raft?.LeaderName is { } leader && leader != keeper.Self && keeper.Fellows.LinkTo(leader).Trouble is { } trouble)
             return $"this node cannot reach the leader, {leader} ({trouble})";
-        if (keeper.Raft?.Log.Voters is not { IsEmpty: false } voters) return "this node waits for a leader to make it a voter";
+        if (keeper.Raft?.Log is not { Voters: { IsEmpty: false } voters } log) return "this node waits for a leader to make it a voter";
+        var remedy = voters.FirstOrDefault(voter => voter.Life == log.Life).Name is { Value: not null } former && former != keeper.Self
+            ? $"This node voted as {former}. If the others have new names too, give each with move_node, and then send reset_consensus"
+            : "Bring them back, or give their new addresses with move_node. If they are lost for good, use remove_node and then reset_consensus";
         var missing = voters.Where(voter => !keeper.IsReachable(voter)).Select(voter =>
             $"{voter.Name} ({(voter.Name == keeper.Self ? null : keeper.Fellows.LinkTo(voter.Name).Trouble) ?? "it has lost its log"})").ToList();
         return voters.Length - missing.Count > voters.Length / 2 ? "the voters are electing a leader"
-            : $"there is no majority: this node reaches {voters.Length - missing.Count} of {voters.Length} voters, and not {string.Join(", ", missing)}";
+            : $"there is no majority: this node reaches {voters.Length - missing.Count} of {voters.Length} voters, and not {string.Join(", ", missing)}. "
+                + remedy;
     }
 
     public static IEnumerable<string> Alarms(SeatKeeper keeper)
@@ -29,28 +50,29 @@ internal static class ConsensusReport
         if (keeper.Raft is null && !keeper.IsWanted && !keeper.HasFailed) yield break;
         if (keeper.Fault is { } fault) yield return $"Agreed tables and locks stand still: {fault}.";
         else if (keeper.Leaderless > ElectionPatience)
-            yield return $"Agreed tables and locks stand still: {Problem(keeper)}. Bring the nodes back, or see reset_consensus if they are lost for good.";
+            yield return $"Agreed tables and locks stand still: {Problem(keeper)}.";
     }
 
     public static void Write(Utf8JsonWriter json, SeatKeeper keeper)
     {
         var raft = keeper.Raft;
-        var (leader, voters) = (raft?.LeaderName, raft?.Log.Voters ?? []);
+        var reach = keeper.Reach;
+        var leader = raft?.LeaderName ?? reach.Leader;
         json.WriteStartObject("consensus");
         json.WriteString("group", raft?.Log.Group.Id.ToString());
-        json.WriteString("state", keeper.IsSplit ? "split" : raft is null ? "founding" : leader == keeper.Self ? "leader"
-            : voters.All(voter => voter.Life != raft.Log.Life) ? "joining" : leader is null ? "candidate" : "follower");
+        json.WriteString("state", keeper.IsSplit ? "split" : leader == keeper.Self ? "leader" : reach.Distance == 0 ? leader is null ? "candidate" : "follower"
+            : reach.IsOuter || reach.Distance < Reach.Unreached ? "attached" : raft is null ? "founding" : "joining");
         json.WriteString("leader", leader?.Value);
-        json.WriteNumber("term", raft?.Log.Term ?? 0);
+        json.WriteNumber("term", reach.Term);
         json.WriteBoolean("majority", Decides(keeper));
         json.WriteNumber("committed", raft?.Log.Committed ?? 0);
         json.WriteNumber("applied", raft?.Machines.Applied ?? 0);
         json.WriteStartArray("voters");
-        foreach (var voter in voters.OrderBy(voter => voter.Name))
+        foreach (var (name, isReachable) in VotersOf(keeper, reach).Order())
         {
             json.WriteStartObject();
-            json.WriteString("name", voter.Name.Value);
-            json.WriteBoolean("reachable", keeper.IsReachable(voter));
+            json.WriteString("name", name.Value);
+            json.WriteBoolean("reachable", isReachable);
             json.WriteEndObject();
         }
 
@@ -62,7 +84,7 @@ internal static class ConsensusReport
     public static void AddTo(MetricReading reading, SeatKeeper keeper)
     {
         reading.Add(MetricCatalogue.ConsensusMajority, Decides(keeper) ? 1 : 0);
-        if (keeper.Raft is not { } raft) return;
+        if (keeper.Raft is not { } raft || !keeper.IsVoter) return;
         reading.Add(MetricCatalogue.ConsensusLeader, raft.LeaderName == keeper.Self ? 1 : 0);
         reading.Add(MetricCatalogue.ConsensusTerm, raft.Log.Term);
         foreach (var voter in raft.Log.Voters) reading.Add(MetricCatalogue.ConsensusVoter, keeper.IsReachable(voter) ? 1 : 0, voter.Name.Value);
@@ -70,5 +92,8 @@ internal static class ConsensusReport
 
     private static bool Decides(SeatKeeper keeper) => keeper.Fault is null && keeper.HasLeader;
 
-    private static string Problem(SeatKeeper keeper) => keeper.Fault ?? keeper.Delay ?? WhyNoLeader(keeper);
+    /// <summary>A node that does not vote reaches the voters through its hub. One that waits for its log lists none.</summary>
+    private static IEnumerable<(NodeName, bool)> VotersOf(SeatKeeper keeper, Reach reach) => reach.Distance == 0
+        ? (keeper.Raft?.Log.Voters ?? []).Select(voter => (voter.Name, keeper.IsReachable(voter)))
+        : reach.Voters.Contains(keeper.Self) ? [] : reach.Voters.Select(name => (name, reach.Leader is not null));
 }

@@ -17,9 +17,12 @@ internal enum AgreedTopic : byte
 internal interface IConsensus
 {
     /// <summary>Names the machine of a topic while the node is put together. It is made when the consensus starts.</summary>
-    void Register(AgreedTopic topic, Func<IAgreedMachine> machine);
+    void Register(AgreedTopic topic, Func<IAgreedMachine> machine, RelayGuard? guard = null);
 
-    /// <summary>Begins to found or join the group, and returns at once. Founding needs all members, so it should not wait for the first write.</summary>
+    /// <summary>The other voters; null: this node does not vote.</summary>
+    IReadOnlyList<NodeName>? OtherVoters { get; }
+
+    /// <summary>Begins to found or join the group, and returns at once. Founding takes seconds, so it should not wait for the first write.</summary>
     void Start();
 
     /// <summary>
@@ -27,8 +30,16 @@ internal interface IConsensus
     /// that it changed nothing. An <see cref="OperationError"/> of the machine arrives with its status and message.
     /// </summary>
     /// <exception cref="OperationError">503. Its case is <see cref="WriteCase.Unknown"/> if the request may have taken effect.</exception>
-    Task<ReadOnlyMemory<byte>> AskLeaderAsync(AgreedTopic topic, ReadOnlyMemory<byte> request, CancellationToken cancellation);
+    /// <param name="through">Which hubs may pass the request on, if this node does not vote; null: any.</param>
+    Task<ReadOnlyMemory<byte>> AskLeaderAsync(
+        AgreedTopic topic, ReadOnlyMemory<byte> request, CancellationToken cancellation, Func<NodeName, bool>? through = null);
 }
+
+/// <summary>Passes a request on towards the leader, through one of some hubs if this node does not vote either.</summary>
+internal delegate Task<ReadOnlyMemory<byte>> PassOn(ReadOnlyMemory<byte> request, Func<NodeName, bool>? through);
+
+/// <summary>Decides at a hub what an attached node may ask, and what it hears of the answer.</summary>
+internal delegate Task<ReadOnlyMemory<byte>> RelayGuard(NodeName asker, ReadOnlyMemory<byte> request, PassOn passOn, CancellationToken cancellation);
 
 /// <summary>One term in which this node leads. A machine is given it only when it has applied all entries of earlier terms.</summary>
 internal interface ILeadership

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Text;
 using Harper.Core.Consensus;
 using Harper.Core.Identity;
@@ -5,39 +6,40 @@ using Harper.Core.Operations;
 
 namespace Harper.Actors.Consensus;
 
-/// <summary>Brings requests to the leader, wherever that is, and answers them there.</summary>
-internal sealed class LeaderRequests(SeatKeeper keeper)
+/// <summary>Brings requests to the leader, and answers them there. Those of a node that does not vote go through its hubs.</summary>
+internal sealed class LeaderRequests(SeatKeeper keeper, IReadOnlyDictionary<AgreedTopic, RelayGuard?> guards)
 {
     /// <summary>A topic of the consensus itself. It stands in no log.</summary>
     public const byte Retire = 253;
 
+    public const string OpenDirections =
+        "An agreed table must flow to a node for its current reads, and both ways for its writes: open the direction, or send the request to a voter";
+
     private const int MostRequests = 8192;
     private const long MostBytes = 128 << 20;
 
-    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(8), Pause = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(8), Pause = TimeSpan.FromMilliseconds(20), HubPause = TimeSpan.FromMilliseconds(100);
 
     private int _requests;
-    private long _bytes;
+    private long _bytes, _relayedBytes;
 
-    public async Task<ReadOnlyMemory<byte>> AskAsync(byte topic, ReadOnlyMemory<byte> request, CancellationToken cancellation)
+    public async Task<ReadOnlyMemory<byte>> AskAsync(
+        byte topic, ReadOnlyMemory<byte> request, CancellationToken cancellation, Func<NodeName, bool>? through = null)
     {
         keeper.Want();
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         deadline.CancelAfter(Deadline);
-        while (true)
+        for (var attempt = 0; ; attempt++)
         {
-            var reason = keeper.Fault is { } fault ? throw Unavailable(fault) : keeper.Delay;
+            if (keeper.Fault is { } fault) throw Unavailable(fault);
+            string reason;
             try
             {
-                if (reason is null && keeper.Raft is { LeaderName: { } leader } raft)
-                {
-                    if (leader == keeper.Self) return await AnswerAsync(raft, leader, topic, request, deadline.Token).ConfigureAwait(false);
-                    return await SendAsync(raft, leader, topic, request, deadline.Token).ConfigureAwait(false);
-                }
+                return await AttemptAsync(topic, request, through, [], attempt, deadline.Token).ConfigureAwait(false);
             }
             catch (Exception failure) when (failure is NotLeadingException or VoterLinkException { MayHaveArrived: false })
             {
-                reason = $"the leader cannot be asked: {failure.Message}";
+                reason = failure is NotLeadingException ? "the lead is passing to another voter" : failure.Message;
             }
             catch (Exception failure) when (failure is UndecidedException or VoterLinkException or OperationCanceledException)
             {
@@ -52,32 +54,33 @@ internal sealed class LeaderRequests(SeatKeeper keeper)
             if (deadline.IsCancellationRequested || (keeper.Leaderless > Deadline && !ConsensusReport.ReachesMajority(keeper)))
             {
                 cancellation.ThrowIfCancellationRequested();
-                throw Unavailable(reason ?? ConsensusReport.WhyNoLeader(keeper));
+                throw Unavailable(reason);
             }
 
-            await Task.Delay(Pause, cancellation).ConfigureAwait(false);
+            await Task.Delay(attempt < 10 ? Pause : HubPause, cancellation).ConfigureAwait(false);
             // A request that is sent at the last moment would end without a known outcome.
-            if (deadline.IsCancellationRequested) throw Unavailable(reason ?? ConsensusReport.WhyNoLeader(keeper));
+            if (deadline.IsCancellationRequested) throw Unavailable(reason);
         }
     }
 
     /// <summary>Answers a call of another node.</summary>
     public async Task AnswerAsync(NodeName peer, VoterCall call, Unpacker from, Packer to)
     {
-        var raft = keeper.Raft ?? throw new VoterLinkException($"{keeper.Self} has no log");
+        var raft = call == VoterCall.Relay ? null : keeper.Raft ?? throw new VoterLinkException($"{keeper.Self} has no log");
         if (call is VoterCall.PreVote or VoterCall.Vote or VoterCall.Append or VoterCall.Snapshot)
         {
-            await raft.AnswerAsync(peer, call, from, to).ConfigureAwait(false);
+            await raft!.AnswerAsync(peer, call, from, to).ConfigureAwait(false);
             return;
         }
 
-        if (call != VoterCall.Ask) throw new VoterLinkException($"{keeper.Self} does not know call {(byte)call}");
-        if (from.Id() != raft.Log.Group.Id) throw new VoterLinkException($"{keeper.Self} belongs to another group");
-        if ((keeper.Fault ?? keeper.Delay) is { } reason) throw new VoterLinkException($"at {keeper.Self}, {reason}");
+        if (call is not (VoterCall.Ask or VoterCall.Relay)) throw new VoterLinkException($"{keeper.Self} does not know call {(byte)call}");
+        if (raft is not null && from.Id() != raft.Log.Group.Id) throw new VoterLinkException($"{keeper.Self} belongs to another group");
+        if ((keeper.Fault ?? (raft is null ? null : keeper.Delay)) is { } reason) throw new VoterLinkException($"at {keeper.Self}, {reason}");
         using var deadline = new CancellationTokenSource(Deadline);
         try
         {
-            var answer = await AnswerAsync(raft, peer, from.Byte(), from.Rest(), deadline.Token).ConfigureAwait(false);
+            var answer = await (raft is null ? RelayAsync(peer, from, deadline.Token) : AnswerAsync(raft, peer, from.Byte(), from.Rest(), deadline.Token))
+                .ConfigureAwait(false);
             Committed().Flag(true).Rest(answer.Span);
         }
         catch (OperationError error)
@@ -92,7 +95,7 @@ internal sealed class LeaderRequests(SeatKeeper keeper)
 
         Packer Committed()
         {
-            var (index, term) = raft.Log.LastCommitted;
+            var (index, term) = raft?.Log.LastCommitted ?? default;
             return to.Long(index).Long(term);
         }
     }
@@ -100,13 +103,70 @@ internal sealed class LeaderRequests(SeatKeeper keeper)
     private static OperationError Unavailable(string reason) =>
         new(503, $"The cluster cannot decide now, and nothing was changed: {reason}") { RetryAfterSeconds = 1, Case = WriteCase.Unavailable };
 
-    private async Task<ReadOnlyMemory<byte>> SendAsync(RaftGroup raft, NodeName leader, byte topic, ReadOnlyMemory<byte> request, CancellationToken deadline)
+    /// <summary>Asks once, and does not wait for an election. Only the first node of a way tries again.</summary>
+    /// <param name="passed">The nodes that the request has come through.</param>
+    /// <param name="attempt">Each one goes to the next hub.</param>
+    private Task<ReadOnlyMemory<byte>> AttemptAsync(
+        byte topic, ReadOnlyMemory<byte> request, Func<NodeName, bool>? through, ImmutableArray<NodeName> passed, int attempt, CancellationToken deadline)
     {
-        var answer = await keeper.Fellows.LinkTo(leader).CallAsync(
-            VoterCall.Ask, request.Length, to => to.Id(raft.Log.Group.Id).Byte(topic).Rest(request.Span), Timeout.InfiniteTimeSpan, deadline)
+        // A voter whose directions have just narrowed still hears the leader, but only a hub checks what it may ask.
+        if (keeper.Raft is { LeaderName: { } leader } raft)
+        {
+            if (keeper.Delay is { } delay) throw new VoterLinkException(delay);
+            if (leader == keeper.Self) return AnswerAsync(raft, leader, topic, request, deadline);
+            if (through is null || !keeper.Fellows.Flows.Apart.Contains(leader))
+                return SendAsync(raft.Log, leader, VoterCall.Ask, to => to.Id(raft.Log.Group.Id).Byte(topic), request, deadline);
+        }
+        else if (keeper.IsVoter)
+        {
+            throw new VoterLinkException(ConsensusReport.Problem(keeper));
+        }
+
+        through ??= _ => true;
+        var reached = keeper.Fellows.Hubs.Select(hub => hub.Name).ToList();
+        if (reached.Count == 0) throw new VoterLinkException(ConsensusReport.Problem(keeper));
+        if (reached.FindAll(hub => !passed.Contains(hub) && through(hub)) is { Count: > 0 } hubs && passed.Length < Reach.Unreached)
+        {
+            var (next, hub) = Math.DivRem(attempt, hubs.Count);
+            return SendAsync(null, hubs[hub], VoterCall.Relay, to => to.Names(passed).Int(next).Byte(topic), request, deadline);
+        }
+
+        throw !passed.IsEmpty || keeper.IsVoter || keeper.Fellows.All.Any(fellow => !fellow.IsOuter && through(fellow.Name))
+            ? new VoterLinkException(ConsensusReport.WhyNoHub(keeper, through))
+            : OperationError.Bad($"Nothing was changed, because this node does not vote, and its directions allow no hub to ask for it. {OpenDirections}");
+    }
+
+    private async Task<ReadOnlyMemory<byte>> RelayAsync(NodeName asker, Unpacker from, CancellationToken deadline)
+    {
+        var (passed, attempt, topic, request) = (from.Names().Add(asker), Math.Max(0, from.Int()), from.Byte(), from.Rest());
+        var bytes = Interlocked.Add(ref _relayedBytes, request.Length);
+        try
+        {
+            if (bytes > MostBytes) throw new VoterLinkException("too many requests wait");
+            return await (guards.GetValueOrDefault((AgreedTopic)topic) is { } guard ? guard(asker, request, PassAsync, deadline) : PassAsync(request, null))
+                .ConfigureAwait(false);
+        }
+        catch (VoterLinkException failure)
+        {
+            throw new VoterLinkException($"at {keeper.Self}, {failure.Message}", failure.MayHaveArrived);
+        }
+        finally
+        {
+            Interlocked.Add(ref _relayedBytes, -request.Length);
+        }
+
+        Task<ReadOnlyMemory<byte>> PassAsync(ReadOnlyMemory<byte> allowed, Func<NodeName, bool>? through) =>
+            AttemptAsync(topic, allowed, through, passed, attempt, deadline);
+    }
+
+    /// <param name="log">Learns from the answer how far the leader has committed; null: a hub answers.</param>
+    private async Task<ReadOnlyMemory<byte>> SendAsync(
+        VoterLog? log, NodeName peer, VoterCall call, Func<Packer, Packer> head, ReadOnlyMemory<byte> request, CancellationToken deadline)
+    {
+        var answer = await keeper.Fellows.LinkTo(peer).CallAsync(call, request.Length, to => head(to).Rest(request.Span), Timeout.InfiniteTimeSpan, deadline)
             .ConfigureAwait(false);
-        var committed = answer.Long();
-        raft.Log.Learn(committed, answer.Long());
+        var (committed, term) = (answer.Long(), answer.Long());
+        log?.Learn(committed, term);
         if (!answer.Flag())
         {
             var (status, words) = (answer.Int(), answer.Text());
@@ -125,16 +185,22 @@ internal sealed class LeaderRequests(SeatKeeper keeper)
     private async Task<ReadOnlyMemory<byte>> AnswerAsync(RaftGroup raft, NodeName asker, byte topic, ReadOnlyMemory<byte> request, CancellationToken deadline)
     {
         var lead = raft.Lead ?? throw new NotLeadingException();
+        if (topic == Retire)
+        {
+            await keeper.Changes.RetireAsync(raft, lead, new NodeName(Encoding.UTF8.GetString(request.Span)), deadline).ConfigureAwait(false);
+            return default;
+        }
+
         var (requests, bytes) = (Interlocked.Increment(ref _requests), Interlocked.Add(ref _bytes, request.Length));
         try
         {
+            if (!lead.Enter()) throw new NotLeadingException();
             if (requests > MostRequests || (requests > 1 && bytes > MostBytes)) throw Unavailable($"too many requests wait at the leader, {keeper.Self}");
-            if (topic == Retire) await keeper.RetireAsync(raft, lead, new NodeName(Encoding.UTF8.GetString(request.Span)), deadline).ConfigureAwait(false);
-            else return await raft.Machines[(AgreedTopic)topic].AnswerAsync(lead, asker, request, deadline).WaitAsync(deadline).ConfigureAwait(false);
-            return default;
+            return await raft.Machines[(AgreedTopic)topic].AnswerAsync(lead, asker, request, deadline).WaitAsync(deadline).ConfigureAwait(false);
         }
         finally
         {
+            lead.Exit();
             Interlocked.Decrement(ref _requests);
             Interlocked.Add(ref _bytes, -request.Length);
         }

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Diagnostics;
 using Harper.Actors.Peers;
 using Harper.Core.Consensus;
@@ -14,32 +13,39 @@ namespace Harper.Actors.Consensus;
 /// </summary>
 internal sealed class SeatKeeper
 {
-    private static readonly TimeSpan ChangeDeadline = TimeSpan.FromSeconds(8), RetryPause = TimeSpan.FromSeconds(5), GrowthPatience = TimeSpan.FromSeconds(4);
+    private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(5), GrowthPatience = TimeSpan.FromSeconds(4);
 
-    /// <summary>How long the leader's list of members may lag behind a voter's coming or going.</summary>
-    private static readonly TimeSpan GossipPatience = TimeSpan.FromSeconds(30);
+    /// <summary>How long a founder waits for all members before a majority will do.</summary>
+    private static readonly TimeSpan FoundingPatience = TimeSpan.FromSeconds(2);
+
+    /// <summary>A hub may have hundreds of leaves, so these greet it seldom while all is well.</summary>
+    private static readonly TimeSpan LeafPause = TimeSpan.FromSeconds(5);
 
     private readonly ConsensusParts _parts;
     private readonly Action _wake;
     private readonly SemaphoreSlim _turn = new(1);
-    private readonly ConcurrentDictionary<NodeName, long> _leaving = new();
-    private readonly Dictionary<NodeName, long> _unknown = [];
     private readonly TaskCompletionSource _opened = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile OpenSeat? _seat;
     private volatile GroupStep _step = new GroupStep.Wait("this node is starting");
     private volatile string? _failure;
-    private volatile bool _wants, _unsettled = true, _stopped;
-    private long _failedAt, _foundedAt, _ledAt = Stopwatch.GetTimestamp();
+    private volatile bool _wants, _unsettled = true, _stopped, _cannotFound;
+    private long _failedAt, _wantedAt, _greetedAt, _foundedAt, _ledAt = Stopwatch.GetTimestamp();
     private NodeName? _leader;
     private Task _tending = Task.CompletedTask;
 
     public SeatKeeper(ConsensusParts parts, Action wake, Action<OwnedSocket> opened)
     {
-        (_parts, _wake) = (parts, wake);
-        Fellows = new Fellows(parts, () => Own, name => _seat?.Log.Voters.Any(voter => voter.Name == name) == true, OnHeard) { Opened = opened };
+        (_parts, _wake, Changes) = (parts, wake, new VoterChanges(parts));
+        Fellows = new Fellows(parts, () => Own, name => _seat?.Log.Voters.Any(voter => voter.Name == name) == true, OnHeard)
+        {
+            Opened = opened,
+            Wanted = Want,
+        };
     }
 
     public Fellows Fellows { get; }
+
+    public VoterChanges Changes { get; }
 
     public NodeName Self => _parts.Self;
 
@@ -55,8 +61,30 @@ internal sealed class SeatKeeper
 
     public bool HasSeat => _seat is not null;
 
+    /// <summary>A voter that was taken out gets no entries any more, so it learns that from a greeting.</summary>
+    public bool IsVoter => _seat?.Log is { } log && log.Voters.FirstOrDefault(voter => voter.Life == log.Life) is { Name.Value: not null } own
+        && log.Seat is var mine && !Fellows.All.Any(fellow => fellow.Heard is { Seat: { } theirs, Reach: { Distance: 0 } reach }
+            && theirs.Group.Id == mine.Group.Id && (theirs.LastTerm, theirs.Committed).CompareTo((mine.LastTerm, mine.Last)) >= 0
+            && !reach.Voters.Contains(own.Name));
+
     /// <summary>This node leads, or can ask the one that does.</summary>
-    public bool HasLeader => Raft?.LeaderName is { } leader && (leader == Self || Fellows.LinkTo(leader).Trouble is null);
+    public bool HasLeader => Reach.Leader is not null;
+
+    public Reach Reach
+    {
+        get
+        {
+            var reach = Fellows.Flows with { CannotFound = _cannotFound };
+            if (Raft is { } raft && IsVoter)
+            {
+                var leader = raft.LeaderName is { } name && (name == Self || Fellows.LinkTo(name).Trouble is null) ? name : (NodeName?)null;
+                return reach with { Distance = 0, Voters = [.. raft.Log.Voters.Select(voter => voter.Name)], Leader = leader, Term = raft.Log.Term };
+            }
+
+            return Fellows.Hubs.FirstOrDefault().Reach is not { } hub ? reach
+                : reach with { Distance = (byte)(hub.Distance + 1), Voters = hub.Voters, Leader = hub.Leader, Term = hub.Term };
+        }
+    }
 
     public bool HasFailed => _failure is not null;
 
@@ -89,19 +117,20 @@ internal sealed class SeatKeeper
         {
             // The flag is read on both sides of the seat, so that a change of seats is never taken for a node without one.
             var (unsettled, seat) = (_unsettled, _seat?.Log.Seat);
-            return new Standing(Fellows.Members, _wants, unsettled || _unsettled, seat);
+            return new Standing(Fellows.Members, _wants, unsettled || _unsettled, seat) { Reach = Reach };
         }
     }
 
     public void Want()
     {
         if (_wants) return;
+        Volatile.Write(ref _wantedAt, Stopwatch.GetTimestamp());
         _wants = true;
         if (_seat is null) Volatile.Write(ref _ledAt, Stopwatch.GetTimestamp());
         _wake();
     }
 
-    public bool IsReachable(Voter voter) => voter.Name == Self ? voter.Life == _seat?.Log.Life
+    public bool IsReachable(Voter voter) => voter.Name == Self || voter.Life == _seat?.Log.Life ? voter.Life == _seat?.Log.Life
         : Fellows.LinkTo(voter.Name).Trouble is null && Fellows.All.Any(fellow => fellow.Name == voter.Name && fellow.Heard?.Seat?.Life == voter.Life);
 
     public async Task LookAsync()
@@ -112,8 +141,12 @@ internal sealed class SeatKeeper
         {
             if (_stopped || (_failure is not null && Stopwatch.GetElapsedTime(_failedAt) < RetryPause)) return;
             if (_seat?.Failure is { } failure) throw new InvalidOperationException(failure.Message, failure);
+            if (_seat?.Raft.MustReopen == true) await CloseAsync().ConfigureAwait(false);
             if (_unsettled) await OpenAsync(null).ConfigureAwait(false);
+            if (_parts.View.Settings.IsLeaf && HasLeader && Stopwatch.GetElapsedTime(_greetedAt) < LeafPause) return;
+            _greetedAt = Stopwatch.GetTimestamp();
             await Fellows.GreetAsync().ConfigureAwait(false);
+            if (HasLeader) Volatile.Write(ref _ledAt, Stopwatch.GetTimestamp());
             await TakeStepAsync().ConfigureAwait(false);
             if (_seat?.Raft is { } raft) await TendAsync(raft).ConfigureAwait(false);
         }
@@ -128,13 +161,6 @@ internal sealed class SeatKeeper
         }
     }
 
-    /// <summary>At the leader: takes a node that is about to be removed out of the voters, while it still answers.</summary>
-    public Task RetireAsync(RaftGroup raft, Leadership lead, NodeName name, CancellationToken cancellation)
-    {
-        _leaving[name] = Stopwatch.GetTimestamp();
-        return raft.ChangeVotersAsync(lead, voters => Voter.Next(voters, [], voter => voter == name), cancellation);
-    }
-
     /// <summary>Founds a group in place of the one that cannot decide any more, from this node's log.</summary>
     public async Task ResetAsync(CancellationToken cancellation)
     {
@@ -145,10 +171,13 @@ internal sealed class SeatKeeper
             if (_stopped || _failure is not null) throw new OperationError(503, $"Nothing was changed: {Fault}");
             await Fellows.GreetAsync().ConfigureAwait(false);
             var fellows = Fellows.All;
-            if (!IsSplit && Raft?.LeaderName is { } leader)
+            if (_parts.View.Settings.IsLeaf) throw OperationError.Bad("A leaf does not vote: send reset_consensus to one of its hubs");
+            var hasRival = fellows.Any(fellow => fellow.Says?.Seat is { Weight: LogWeight.Firm } theirs && _seat?.Log.Group is { } own
+                && theirs.Group.Id != own.Id && !own.Replaces.Contains(theirs.Group.Id));
+            if (!IsSplit && !hasRival && (Raft?.LeaderName ?? Reach.Leader) is { } leader)
                 throw new OperationError(409, $"Nothing was changed: the voters have a majority, and {leader} leads");
             if (Grouping.WhyNoReset(Own, fellows) is { } obstacle) throw new OperationError(409, $"Nothing was changed: {obstacle}");
-            List<Seat> seats = [.. fellows.Select(fellow => fellow.Heard!.Seat).Prepend(Own.Seat).OfType<Seat>()];
+            List<Seat> seats = [.. fellows.Select(fellow => fellow.Heard?.Seat).Prepend(Own.Seat).OfType<Seat>()];
             try
             {
                 _unsettled = true;
@@ -196,10 +225,13 @@ internal sealed class SeatKeeper
     private async Task TakeStepAsync()
     {
         var own = Own;
-        var step = !IsRemoved ? Grouping.Decide(Self, own, Fellows.All)
+        var hasWaited = _wants && Stopwatch.GetElapsedTime(Volatile.Read(ref _wantedAt)) > FoundingPatience;
+        _cannotFound = hasWaited && (own.Seat is not null || Grouping.WhyNoFounding(own, Fellows.All, hasWaited) is not null);
+        var step = !IsRemoved ? Grouping.Decide(Self, own, Fellows.All, hasWaited)
             : _seat is null ? new GroupStep.Wait("this node was removed")
             : _seat.Log.Voters is [var only] && only.Life == _seat.Log.Life ? new GroupStep.Stay() : new GroupStep.Leave("it was removed", OnlyIfLight: false);
         if (step is GroupStep.Split && !IsSplit) _parts.Log.LogError("Agreed tables and locks stand still: two groups of voters have met");
+        if (step is GroupStep.Wait && own.Seat is not null) Volatile.Write(ref _foundedAt, Stopwatch.GetTimestamp());
         _step = step;
         switch (step)
         {
@@ -233,14 +265,14 @@ internal sealed class SeatKeeper
         var first = left with { Index = Grouping.FirstIndex(_parts.Clock.NowMs, replaced), Term = left.Term + 1, Voters = [new Voter(Self, life)] };
         Volatile.Write(ref _foundedAt, Fellows.All.Count > 0 ? Stopwatch.GetTimestamp() : 0);
         await OpenAsync((Grouping.Successor(Guid.NewGuid(), replaced), life, first)).ConfigureAwait(false);
-        _step = new GroupStep.Stay();
+        _step = Grouping.Decide(Self, Own, Fellows.All);
         _wake();
     }
 
     private async Task OpenAsync((Group, Guid, LogSnapshot)? anew)
     {
         _unsettled = true;
-        _seat = await OpenSeat.OpenAsync(_parts, Fellows.LinkTo, anew).ConfigureAwait(false);
+        _seat = _parts.View.Settings.IsLeaf ? null : await OpenSeat.OpenAsync(_parts, Fellows.LinkTo, anew).ConfigureAwait(false);
         if (_seat is not null) Volatile.Write(ref _ledAt, Stopwatch.GetTimestamp());
         (_unsettled, _failure) = (false, null);
         _opened.TrySetResult();
@@ -249,7 +281,7 @@ internal sealed class SeatKeeper
     private Task CloseAsync()
     {
         _unsettled = true;
-        _leaving.Clear();
+        Changes.Forget();
         return Interlocked.Exchange(ref _seat, null)?.CloseAsync() ?? Task.CompletedTask;
     }
 
@@ -267,7 +299,6 @@ internal sealed class SeatKeeper
         await raft.LearnVotersAsync().ConfigureAwait(false);
         if (raft.LeaderName is { } leader)
         {
-            if (HasLeader) Volatile.Write(ref _ledAt, Stopwatch.GetTimestamp());
             if (leader != _leader) _parts.Log.LogInformation("{Leader} leads the voters in term {Term}", leader, raft.Log.Term);
             if (_leader is { } before && before != leader && before != Self) Fellows.LinkTo(before).GiveUpIfSilent();
             _leader = leader;
@@ -275,37 +306,6 @@ internal sealed class SeatKeeper
 
         if (raft.Lead is not { } lead || _step is not GroupStep.Stay) return;
         if (_tending.IsCompleted) _tending = Task.WhenAll(raft.Machines.All.Select(machine => Task.Run(() => machine.TendAsync(lead))));
-        if (!IsRemoved) await FollowMembersAsync(raft, lead).ConfigureAwait(false);
-    }
-
-    private async Task FollowMembersAsync(RaftGroup raft, Leadership lead)
-    {
-        var (known, fellows) = (_parts.View.Current, Fellows.All);
-        foreach (var (name, at) in _leaving)
-            if (known.Records.IsRemoved(name) || Stopwatch.GetElapsedTime(at) > GossipPatience) _leaving.TryRemove(name, out _);
-        var strangers = raft.Log.Voters.Select(voter => voter.Name).Where(name => name != Self && fellows.All(fellow => fellow.Name != name)).ToList();
-        foreach (var name in _unknown.Keys.Except(strangers).ToList()) _unknown.Remove(name);
-        foreach (var name in strangers) _unknown.TryAdd(name, Stopwatch.GetTimestamp());
-        List<Voter> present =
-        [
-            .. from fellow in fellows
-               where fellow.Trouble is null && fellow.Heard?.Seat?.Group.Id == lead.Group
-               select new Voter(fellow.Name, fellow.Heard!.Seat!.Life),
-        ];
-        using var deadline = new CancellationTokenSource(ChangeDeadline);
-        try
-        {
-            while (await raft.ChangeVotersAsync(lead, voters => Voter.Next(voters, present, HasLeft), deadline.Token).ConfigureAwait(false))
-                _parts.Log.LogInformation("The voters are {Voters}", string.Join(", ", raft.Log.Voters.Select(voter => voter.Name)));
-        }
-        catch (Exception failure) when (failure is NotLeadingException or UndecidedException or OperationCanceledException)
-        {
-            // The next look, here or at the next leader, goes on from the voters that are in the log then.
-        }
-
-        if (raft.Log.Voters.Length > fellows.Count) Volatile.Write(ref _foundedAt, 0);
-
-        bool HasLeft(NodeName name) => known.Records.IsRemoved(name) || _leaving.ContainsKey(name)
-            || (_unknown.TryGetValue(name, out var since) && Stopwatch.GetElapsedTime(since) > GossipPatience);
+        if (!IsRemoved && await Changes.FollowMembersAsync(raft, lead, Own, Fellows.All).ConfigureAwait(false)) Volatile.Write(ref _foundedAt, 0);
     }
 }

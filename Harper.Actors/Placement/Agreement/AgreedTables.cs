@@ -19,14 +19,15 @@ namespace Harper.Actors.Agreement;
 /// Takes the writes of this node's clients to agreed tables to the leader, and answers when this node has what was decided. Every road comes here through
 /// the <see cref="WritePipeline"/>. Any thread may use it.
 /// </summary>
-internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory databases, MembershipView view, OtherNodes others) : WritePolicy
+internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory databases, MembershipView view, OtherNodes others, AgreedDatabases actors)
+    : WritePolicy
 {
     /// <summary>How long the alarm of a write that nobody agreed on stays after the last one.</summary>
     private const double AlarmMs = 86_400_000;
 
     private static readonly TimeSpan ArrivalDeadline = TimeSpan.FromSeconds(5);
 
-    /// <summary>Starts the consensus with the first agreed table, because its founding needs every member, and one may be away at the first write.</summary>
+    /// <summary>Starts the consensus with the first agreed table, so that the first write need not wait for its founding.</summary>
     public void Watch()
     {
         databases.Changed += (_, database) => Watch(database);
@@ -59,8 +60,25 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
 
     public async Task CatchUpAsync(IDatabaseHandle database, CancellationToken cancellation)
     {
-        var proposal = new Proposal(database.Name, [], new CommitRequest.Local([], null));
-        Data.DatabaseLookup.OrThrow<CommitResult.Written>(await AskAsync(database, proposal, cancellation).ConfigureAwait(false));
+        if (AgreedFlows.IsShutOut(view.Current, database) && consensus.OtherVoters is null) return;
+        var proposal = Proposal.WithoutWrites(database.Name, ProposalPurpose.Judge, []);
+        WriteResult.Of(await AskAsync(database, proposal, cancellation).ConfigureAwait(false)).OrThrow();
+
+        // The vector of an attached node has passed over what a wider filter or direction is still bringing.
+        if (database.Engine.Positions.Copy is not null && consensus.OtherVoters is null
+            && !await database.WaitUntilAsync(() => database.Engine.Positions.Copy is null, ArrivalDeadline, cancellation).ConfigureAwait(false))
+            throw Unavailable($"This node is still copying database '{database.Name}': try again, or ask another node");
+    }
+
+    /// <summary>Has the cluster decide that a table ends, if it is agreed, so that nodes which are away drop it too. An older leader decides nothing.</summary>
+    /// <param name="only">Null: all tables of the database.</param>
+    public async Task DecideDropAsync(DatabaseName name, TableName? only, CancellationToken cancellation)
+    {
+        if (others.All.Count == 0 || databases.Find(name) is not { } database) return;
+        var tables = database.Engine.Catalog.Tables.Values
+            .Where(table => table.IsAgreed && (only ?? table.Name) == table.Name && AgreedFlows.IsForAll(view.Settings, name, table));
+        var proposal = Proposal.WithoutWrites(name, only is null ? ProposalPurpose.DropAll : ProposalPurpose.Drop, tables.Select(table => table.Name));
+        if (!proposal.Tables.IsEmpty) WriteResult.Of(await AskAsync(database, proposal, cancellation).ConfigureAwait(false)).OrThrow();
     }
 
     /// <summary>Whether other nodes may judge writes too.</summary>
@@ -81,13 +99,15 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
 
     private void StartIfNeeded(IDatabaseHandle database)
     {
-        if (database.Engine.Catalog.HasAgreedTables) consensus.Start();
+        if (!database.Engine.Catalog.HasAgreedTables) return;
+        consensus.Start();
+        actors.Wake(database.Name);
     }
 
     private async Task<CommitResult> CommitAsync(IDatabaseHandle database, DatabaseCatalog catalog, WriteSplit split, CancellationToken cancellation)
     {
         var proposal = Proposal.Of(catalog, split.ByCluster);
-        RefuseNarrowDirections(catalog, proposal);
+        RefuseUnshared(catalog, proposal);
         if (database.RefusesWrites is { } full) return new CommitResult.Rejected(CommitRejection.NoRoom, $"Database '{database.Name}' takes no writes: {full}");
         if (split is { WritesHere: false, Here: { } checks } && await database.CommitAsync(checks).ConfigureAwait(false) is CommitResult.Rejected unmet)
             return unmet;
@@ -99,11 +119,12 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
     {
         var bytes = proposal.Request.Bytes > Proposal.MaxBytes ? default : proposal.Write();
         if (bytes.Length is 0 or > Proposal.MaxBytes) return new CommitResult.Rejected(CommitRejection.TooLarge, Proposal.TooLarge);
-        var onlyReads = proposal.Request.Writes.All(write => write.Mode == WriteMode.Check);
+        var onlyReads = !proposal.IsDrop && proposal.Request.Writes.All(write => write.Mode == WriteMode.Check);
         Verdict verdict;
         try
         {
-            verdict = Verdict.Read((await consensus.AskLeaderAsync(AgreedTopic.Tables, bytes, cancellation).ConfigureAwait(false)).Span);
+            var hubs = AgreedFlows.HubsFor(view, database, proposal);
+            verdict = Verdict.Read((await consensus.AskLeaderAsync(AgreedTopic.Tables, bytes, cancellation, hubs).ConfigureAwait(false)).Span);
         }
         catch (OperationError error) when (error.Status == 503)
         {
@@ -111,6 +132,10 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
                 : onlyReads ? Unavailable("The leader was lost before it could say what is current: try again")
                 : Unavailable(error.Message).As(WriteCase.Unknown);
         }
+
+        if (await database.EndTablesAsync(verdict.Drops).ConfigureAwait(false) is { } refusal)
+            throw Unavailable($"The cluster has dropped a table of '{database.Name}', and this node cannot yet: {refusal}");
+        if (proposal.IsDrop || (onlyReads && !database.Engine.Catalog.HasAgreedTables)) return verdict.Result;
 
         // A refusal waits too, so that a caller who reads again finds what made it fail.
         var hasArrived = await database.WaitForVersionAsync(verdict.Last, ArrivalDeadline, cancellation).ConfigureAwait(false);
@@ -122,27 +147,22 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
             : Unavailable($"{behind}, so the write {UndecidedException.Words}: read on another node before you repeat it").As(WriteCase.Unknown);
     }
 
-    /// <summary>Any node of ours may lead, and the leader needs every record.</summary>
-    private void RefuseNarrowDirections(DatabaseCatalog catalog, Proposal proposal)
+    /// <summary>One group of voters decides for all databases, and its leader needs every record.</summary>
+    private void RefuseUnshared(DatabaseCatalog catalog, Proposal proposal)
     {
         var known = view.Current;
-        foreach (var peer in known.Plan.Peers.Values)
+        foreach (var (name, _) in proposal.Tables)
         {
-            // Leaves decide nothing. On a leaf, the consensus refuses.
-            if (peer.IsLeaf || peer.IsFar) continue;
-            foreach (var (table, _) in proposal.Tables)
+            if (catalog.Find(name) is not { IsAgreed: true } table || AgreedFlows.IsForAll(known.Settings, catalog.Database, table)) continue;
+            foreach (var peer in others.Deciding.Select(known.Plan.Find).OfType<PeerPlan>().Where(peer => !peer.IsFar))
             {
-                // The plan learns of a new database a moment later, so it is only the quick way to a yes.
-                if (peer.Record is null || Passes(peer.Links.GetValueOrDefault(catalog.Database), table)) continue;
-                if (catalog.Find(table) is not { IsAgreed: true }) continue;
-                if (Passes(known.LinkWith(peer.Peer, LocalDatabase.Of(catalog)), table) || others.IsOriginal(peer.Peer)) continue;
-                throw OperationError.Bad($"The cluster agrees on '{catalog.Database}.{table}', so it must replicate both ways between all nodes, "
-                    + $"but it does not between this one and {peer.Peer}: open the direction, or list the database in 'replication.databases'");
+                var link = AgreedFlows.LinkOf(known, peer, catalog.Database, catalog);
+                if (link.IsApart || link.Rows is not null || (link.Sends.Allows(name) && link.Receives.Allows(name))) continue;
+                throw OperationError.Bad($"The cluster agrees on '{catalog.Database}.{name}', so it must replicate between all voters, but it does not between "
+                    + $"this node and {peer.Peer}: list the database in 'replication.databases', without 'sharded'");
             }
         }
     }
-
-    private static bool Passes(DatabaseLink? link, TableName table) => link is not null && link.Sends.Allows(table) && link.Receives.Allows(table);
 
     private static OperationError Unavailable(string reason) => new(503, reason) { RetryAfterSeconds = 1, LacksAgreement = true, Case = WriteCase.Unavailable };
 }

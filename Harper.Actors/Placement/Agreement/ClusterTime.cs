@@ -9,7 +9,8 @@ using Harper.Core.Time;
 namespace Harper.Actors.Agreement;
 
 /// <summary>The time of most members, by which the leader decides (<see cref="ClockVote"/>). They are asked again when this node's clock jumps.</summary>
-internal sealed class ClusterTime(OtherNodes others, IClock clock)
+/// <param name="voters">A voter asks only these, since attached nodes may be many, and away for long.</param>
+internal sealed class ClusterTime(OtherNodes others, IClock clock, Func<IEnumerable<NodeName>?> voters)
 {
     private static readonly byte[] Question = """{"operation":"node_time"}"""u8.ToArray();
 
@@ -58,7 +59,7 @@ internal sealed class ClusterTime(OtherNodes others, IClock clock)
     private async Task<Reading> ReadAsync()
     {
         var (at, ticks) = (clock.NowMs, Stopwatch.GetTimestamp());
-        List<Task<double?>> open = [.. others.Deciding.Select(peer => AheadAsync(peer, at, ticks))];
+        List<Task<double?>> open = [.. (voters() ?? others.Deciding).Select(peer => AheadAsync(peer, at, ticks))];
         var (nodes, heard) = (open.Count + 1, new List<double>());
         while (open.Count > 0 && !ClockVote.Confirms(heard, nodes))
         {

@@ -1,6 +1,6 @@
+using System.Collections.Immutable;
 using Harper.Actors.Databases;
 using Harper.Core.Agreement;
-using Harper.Core.Commit;
 using Harper.Core.Identity;
 
 namespace Harper.Actors.Agreement;
@@ -9,25 +9,33 @@ namespace Harper.Actors.Agreement;
 /// Holds the last decision for one database, and hands decisions to its writer. One that the writer cannot take yet stays here, and in every snapshot, because
 /// this node may be part of the majority that has it. Any thread may use it.
 /// </summary>
-internal sealed class DecidedChanges(DatabaseName name, IDatabaseDirectory databases)
+/// <param name="wake">Has the actor of the database call <see cref="CatchUpAsync"/>.</param>
+internal sealed class DecidedChanges(DatabaseName name, IDatabaseDirectory databases, Action wake)
 {
     /// <summary>Beyond this the oldest waiting decisions are given up. The database then gets their changes from a peer, as after a long absence.</summary>
     private const long MaxWaitingBytes = 32 << 20;
+
+    /// <summary>The answer to each current read names all that are kept.</summary>
+    private const int MostDrops = 256;
 
     private readonly Lock _gate = new();
     private readonly Queue<Decision> _waiting = new();
     private readonly DecidedNames _names = new();
     private Decision? _last;
     private long _waitingBytes;
-    private bool _isApplying;
-    private bool _isAskedAgain;
+    private volatile Task _applying = Task.CompletedTask;
 
     public DatabaseName Name => name;
 
     /// <summary>Null: nothing was decided yet.</summary>
     public Decision? Last => Volatile.Read(ref _last);
 
-    public bool IsApplying => Volatile.Read(ref _isApplying);
+    public bool IsApplying => !_applying.IsCompleted;
+
+    public int Waiting => _waiting.Count;
+
+    /// <summary>The latest drop of each table.</summary>
+    public ImmutableArray<TableDrop> Drops { get; private set; } = [];
 
     /// <summary>Takes the next entry of the log, unless it builds on an older one than the last.</summary>
     public void Take(Decision decision)
@@ -35,7 +43,7 @@ internal sealed class DecidedChanges(DatabaseName name, IDatabaseDirectory datab
         lock (_gate)
         {
             if (decision.Basis != (_last?.Last ?? default)) return;
-            _names.Take(decision);
+            Note(decision);
             Add(decision);
         }
     }
@@ -56,7 +64,8 @@ internal sealed class DecidedChanges(DatabaseName name, IDatabaseDirectory datab
         lock (_gate)
         {
             ForgetApplied(databases.Find(name));
-            return _last is null ? [] : [.. _waiting, (_last with { Basis = _last.Last, Names = _names.Repeats, Forgotten = _names.Newest }).With([])];
+            return _last is null ? []
+                : [.. _waiting, (_last with { Basis = _last.Last, Names = _names.Repeats, Forgotten = _names.Newest, Drops = Drops }).With([])];
         }
     }
 
@@ -69,49 +78,59 @@ internal sealed class DecidedChanges(DatabaseName name, IDatabaseDirectory datab
             foreach (var decision in saved)
             {
                 if (decision.Last.Origin != _last?.Last.Origin || decision.Last.Version > _last.Last.Version) Add(decision);
-                _names.Take(last = decision);
+                Note(last = decision);
             }
 
             _last = last;
         }
     }
 
-    /// <summary>Hands the writer what it can take now.</summary>
+    /// <summary>Hands the writer what it can take now. If something else must end first, the actor of the database sees to it.</summary>
     public void Apply()
     {
-        List<Task<CommitResult>> commits = [];
+        if (!TryApply()) wake();
+    }
+
+    /// <summary>Waits for the writer, carries out drops, and hands over the rest. So what the writer has refused is tried again too.</summary>
+    public async Task CatchUpAsync()
+    {
+        do
+        {
+            await _applying.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (databases.Find(name) is not { } database || await database.EndTablesAsync(Drops).ConfigureAwait(false) is not null) return;
+        }
+        while (!TryApply());
+    }
+
+    private bool TryApply()
+    {
         lock (_gate)
         {
-            _isAskedAgain = _isApplying;
-            if (_isApplying || _waiting.Count == 0 || databases.Find(name) is not { } database) return;
+            if (databases.Find(name) is not { } database) return true;
+            foreach (var drop in Drops)
+                if (drop.IsDueIn(database.Engine.Catalog)) return false;
             ForgetApplied(database);
-            var through = _waiting.TryPeek(out var first) ? database.VersionOf(first.Last.Origin) : 0;
+            if (!_waiting.TryPeek(out var first)) return true;
+            if (IsApplying) return false;
+            var through = database.VersionOf(first.Last.Origin);
             foreach (var decision in _waiting)
             {
                 if (decision.Previous > through || decision.CommitsFor(database.Engine.Catalog, through) is not { } requests) break;
-                commits.AddRange(requests.Select(database.CommitAsync));
+
+                // The last commit ends last.
+                foreach (var request in requests) _applying = database.CommitAsync(request);
                 through = decision.Last.Version;
             }
 
-            if (commits.Count == 0) return;
-            _isApplying = true;
+            return true;
         }
-
-        _ = FollowAsync(commits[^1]);
     }
 
-    /// <summary>The last commit ends last. What the writer has refused is tried again with the next decision, or when the leader asks.</summary>
-    private async Task FollowAsync(Task<CommitResult> last)
+    private void Note(Decision decision)
     {
-        await ((Task)last).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        lock (_gate)
-        {
-            _isApplying = false;
-            ForgetApplied(databases.Find(name));
-            if (!_isAskedAgain) return;
-        }
-
-        Apply();
+        _names.Take(decision);
+        if (!decision.Drops.IsEmpty)
+            Drops = [.. Drops.Concat(decision.Drops).OrderByDescending(drop => drop.Version).DistinctBy(drop => drop.Table).Take(MostDrops)];
     }
 
     private void Add(Decision decision)

@@ -1,12 +1,13 @@
+using System.Diagnostics;
 using System.Text.Json;
 using Harper.Actors.Cluster;
 using Harper.Actors.Databases;
-using Harper.Actors.Operations;
 using Harper.Actors.Operations.Verification;
-using Harper.Actors.Peers;
 using Harper.Core.Agreement;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
+using Harper.Core.Records;
+using Harper.Core.Schema;
 
 namespace Harper.Actors.Agreement;
 
@@ -14,22 +15,52 @@ namespace Harper.Actors.Agreement;
 /// Asks and tells how far each member has the decided changes of a database. A write is acknowledged only by a node that has it. So if no member has more than
 /// the leader, the leader may go on from what it has.
 /// </summary>
-/// <param name="machine">Gives null while the consensus does not run here.</param>
-internal sealed class MemberPositions(IDatabaseDirectory databases, Func<TablesMachine?> machine) : IOperationFamily
+internal sealed class MemberPositions(AgreedDatabases all)
 {
-    private const string Operation = "agreed_versions", Decided = "decided", Applying = "applying";
+    public const string Operation = "agreed_versions";
+
+    private const string Decided = "decided", Applying = "applying", Tables = "tables";
 
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(2);
 
-    public IEnumerable<OperationEntry> Entries => [new(Operation, OperationAccess.Node, (call, _) => new(Answer(call)))];
+    /// <summary>A voter whose table began before this node's, and that has more records of it or cannot be compared; null: none that answers.</summary>
+    public static async Task<NodeName?> WhoHasMoreAsync(AgreementParts parts, IDatabaseHandle database, TableDefinition table, Stamp last)
+    {
+        return (await Task.WhenAll((parts.Voters() ?? []).Select(AskAsync)).ConfigureAwait(false)).FirstOrDefault(peer => peer is not null);
+
+        async Task<NodeName?> AskAsync(NodeName peer)
+        {
+            var began = Stopwatch.GetTimestamp();
+            try
+            {
+                do
+                {
+                    var answer = await parts.Others.CallAsync(peer, new { Operation, Database = database.Name.Value }, Deadline, default).ConfigureAwait(false);
+                    if (!answer.TryGetProperty(Tables, out var tables) || !tables.TryGetProperty(table.Name.Value, out var theirs)) return null;
+                    if (theirs.GetProperty("dropped").GetDouble() < table.DroppedUpTo || theirs.GetProperty("began").GetDouble() >= table.Began) return null;
+                    if (TakenVersions.Read(answer.GetProperty(TakenVersions.Member))!.GetValueOrDefault(last.Origin) >= last.Version
+                        && theirs.GetProperty("rows").GetInt64() <= database.Engine.Counts.Rows.GetValueOrDefault(table.Name)) return null;
+                    await Task.Delay(100).ConfigureAwait(false);
+                }
+                while (Stopwatch.GetElapsedTime(began) < Deadline);
+                return peer;
+            }
+            catch (PeerCallException)
+            {
+                return null;
+            }
+        }
+    }
 
     /// <summary>Why the leader must not begin a new origin; null: it may.</summary>
     /// <param name="mustHearAll">False: a member that is away does not count.</param>
     /// <returns><c>IsBehind</c>: another member has more, and would be the better leader.</returns>
     public static async Task<(string Reason, bool IsBehind)?> WhyNotAnewAsync(
-        OtherNodes others, IDatabaseHandle database, DecidedChanges decided, bool mustHearAll)
+        AgreementParts parts, IDatabaseHandle database, DecidedChanges decided, bool mustHearAll)
     {
-        var peers = others.Deciding.Where(peer => mustHearAll || others.ConnectionWith(peer) is not null);
+        var others = parts.Others;
+        var peers = mustHearAll ? parts.Voters() ?? others.Deciding : others.Deciding.Where(peer => others.ConnectionWith(peer) is not null
+            && database.Engine.Catalog.Tables.Values.All(table => !table.IsAgreed || others.Receives(peer, database.Name, table.Name)));
         var obstacles = await Task.WhenAll(peers.Select(AskAsync)).ConfigureAwait(false);
         return decided.IsApplying ? ("it is still writing them", false)
             : obstacles.Where(obstacle => obstacle is not null).MaxBy(obstacle => obstacle?.IsBehind);
@@ -56,22 +87,34 @@ internal sealed class MemberPositions(IDatabaseDirectory databases, Func<TablesM
         }
     }
 
-    private OperationAnswer Answer(OperationCall call)
+    public Action<Utf8JsonWriter> Answer(DatabaseName name, string? asker)
     {
-        var name = new DatabaseName(call.Fields.Text("database") ?? throw OperationError.Bad("'database' is required"));
+        var (databases, isVoter) = (all.Databases, all.Consensus.OtherVoters?.Any(voter => voter.Value == asker) == true);
         if (databases.WhyClosed(name) is { } reason) throw new OperationError(503, $"Database '{name}' is closed: {reason}");
-        var decided = machine()?.Find(name);
+        var decided = all.Machine?.Find(name);
         var last = decided?.Last?.Last.Version ?? 0;
         decided?.Apply();
         var isApplying = decided?.IsApplying == true;
-        var through = databases.Find(name)?.Engine.Positions.Through ?? [];
-        return new OperationAnswer(200, json =>
+        var engine = databases.Find(name)?.Engine;
+        var through = engine?.Positions.Through ?? [];
+        return json =>
         {
             json.WriteStartObject();
             TakenVersions.Write(json, through.RemoveRange(through.Keys.Where(origin => !AgreedOrigin.Is(origin))));
             json.WriteNumber(Decided, last);
             json.WriteBoolean(Applying, isApplying);
+            json.WriteStartObject(Tables);
+            foreach (var table in isVoter ? engine?.Catalog.Tables.Values.Where(table => table.IsAgreed) ?? [] : [])
+            {
+                json.WriteStartObject(table.Name.Value);
+                json.WriteNumber("began", table.Began);
+                json.WriteNumber("dropped", table.DroppedUpTo);
+                json.WriteNumber("rows", engine!.Counts.Rows.GetValueOrDefault(table.Name));
+                json.WriteEndObject();
+            }
+
             json.WriteEndObject();
-        });
+            json.WriteEndObject();
+        };
     }
 }

@@ -12,7 +12,7 @@ namespace Harper.Actors.Agreement;
 
 /// <summary>
 /// Decides the writes to the agreed tables of one database while this node leads. All that wait are judged together and become one entry of the log. One round
-/// runs at a time, against a database that has all earlier ones.
+/// runs at a time, against a database that has all earlier ones. A write that finds none running runs its own, and the actor of the database the rest.
 /// </summary>
 internal sealed partial class Rounds(ILeadership lead, DecidedChanges decided, ClusterTime time, AgreementParts parts)
 {
@@ -26,11 +26,22 @@ internal sealed partial class Rounds(ILeadership lead, DecidedChanges decided, C
     private readonly Lock _gate = new();
     private readonly LinkedList<Waiting> _waiting = [];
     private readonly string _group = lead.Group.ToString("N");
+
+    /// <summary>The tables of which this node has made sure that it has all records.</summary>
+    private readonly HashSet<Guid> _whole = [];
     private long _waitingBytes;
     private bool _isRunning;
 
-    public static OperationError Refusal(AgreementParts parts, string reason) =>
-        new(503, $"Nothing was written, because {parts.Others.Self} leads the cluster and {reason}") { RetryAfterSeconds = 1, Case = WriteCase.Unavailable };
+    public bool IsLeading => !lead.Lost.IsCancellationRequested;
+
+    public long Count { get; private set; }
+
+    public int WaitingWrites => _waiting.Count;
+
+    public static OperationError Unwritten(string reason) =>
+        new(503, $"Nothing was written, because {reason}") { RetryAfterSeconds = 1, Case = WriteCase.Unavailable };
+
+    public static OperationError Refusal(AgreementParts parts, string reason) => Unwritten($"{parts.Others.Self} leads the cluster and {reason}");
 
     /// <summary>The refusal for what another node may not lack, so that one should lead.</summary>
     public static OperationError Resign(ILeadership lead, AgreementParts parts, string reason)
@@ -40,46 +51,82 @@ internal sealed partial class Rounds(ILeadership lead, DecidedChanges decided, C
         return Refusal(parts, reason);
     }
 
-    public Task<Verdict> DecideAsync(CommitRequest.Local request, CancellationToken cancellation)
+    public async Task<Verdict> DecideAsync(Proposal proposal, CancellationToken cancellation)
     {
-        var waiting = new Waiting(request, cancellation);
+        var (waiting, bytes) = (new Waiting(proposal, cancellation), proposal.Request.Bytes);
+        bool wasRunning;
         lock (_gate)
         {
-            if (_waitingBytes + request.Bytes > MaxWaitingBytes) throw Refusal(parts, "has more writes waiting than it can take: try again in a moment");
+            if (_waitingBytes + bytes > MaxWaitingBytes) throw Refusal(parts, "has more writes waiting than it can take: try again in a moment");
             _waiting.AddLast(waiting);
-            _waitingBytes += request.Bytes;
-            if (_isRunning) return waiting.Task.WaitAsync(cancellation);
-            _isRunning = true;
+            (_waitingBytes, wasRunning, _isRunning) = (_waitingBytes + bytes, _isRunning, true);
         }
 
-        _ = RunAsync();
-        return waiting.Task.WaitAsync(cancellation);
+        if (!wasRunning && await RunOneAsync().ConfigureAwait(false)) parts.Wake(decided.Name, this);
+        return await waiting.Task.WaitAsync(cancellation).ConfigureAwait(false);
     }
 
-    private async Task RunAsync()
+    /// <summary>Runs rounds until no write waits.</summary>
+    public async Task RunAsync()
     {
-        do
+        for (var goesOn = true; goesOn;) goesOn = await RunOneAsync().ConfigureAwait(false);
+    }
+
+    /// <returns>Whether writes wait for another round, to which the caller must see.</returns>
+    private async Task<bool> RunOneAsync()
+    {
+        List<Waiting>? round = null;
+        try
         {
-            List<Waiting>? round = null;
-            try
-            {
-                var database = await CatchUpAsync().ConfigureAwait(false);
-                var now = await time.NowAsync().ConfigureAwait(false);
-                await DecideAsync(database, round = Take(), now).ConfigureAwait(false);
-            }
-            catch (Exception failure)
-            {
-                // Whatever went wrong is the answer of those who wait, and the next round begins afresh.
-                foreach (var waiting in round ?? Take()) waiting.TrySetException(failure);
-            }
+            var database = await ReadyDatabaseAsync().ConfigureAwait(false);
+            if (await database.EndTablesAsync(decided.Drops).ConfigureAwait(false) is { } refusal) throw Resign(lead, parts, $"cannot drop a table: {refusal}");
+            var now = await time.NowAsync().ConfigureAwait(false);
+            (round, Count) = (Take(), Count + 1);
+            await (round is [{ IsDrop: true } drop] ? DropAsync(database, drop, now) : DecideAsync(database, round, now)).ConfigureAwait(false);
         }
-        while (GoesOn());
+        catch (Exception failure)
+        {
+            // Whatever went wrong is the answer of those who wait, and the next round begins afresh.
+            foreach (var waiting in round ?? Take()) waiting.TrySetException(failure);
+        }
+
+        lock (_gate) return _isRunning = _waiting.Count > 0;
+    }
+
+    private async Task DropAsync(IDatabaseHandle database, Waiting drop, double now)
+    {
+        var (basis, isAll) = (decided.Last!.Last, drop.Proposal.Purpose == ProposalPurpose.DropAll);
+        ImmutableArray<TableDrop> drops =
+        [
+            .. from table in database.Engine.Catalog.Tables.Values
+               where table.IsAgreed && (isAll || drop.Proposal.Tables.Any(named => named.Name == table.Name))
+               let born = Math.Min(table.Born, now + EngineSettings.Default.MaxClockAheadMs)
+               select new TableDrop(table.Name, Math.Max(Math.Max(now, basis.Version), Math.Max(born, table.Began)), table.Born),
+        ];
+
+        // The next database of this name begins empty, and must not wait for changes that only an absent node still has.
+        var last = isAll ? new Stamp(0, AgreedOrigin.Of(Guid.NewGuid())) : basis;
+        await AppendAsync(new Decision(decided.Name, basis, last, _group, 0) { Drops = drops }.With([])).ConfigureAwait(false);
+        drop.TrySetResult(Verdict.Current(last, decided.Drops));
+    }
+
+    /// <summary>A table that was dropped on this node alone, and made again, lacks keys that are taken.</summary>
+    private async ValueTask RefusePartialTablesAsync(IDatabaseHandle database, List<Waiting> round, Stamp basis)
+    {
+        foreach (var (name, _) in round.SelectMany(waiting => waiting.Proposal.Tables))
+        {
+            if (database.Engine.Catalog.Find(name) is not { IsAgreed: true, Began: > 0 } table || _whole.Contains(table.Incarnation)) continue;
+            if (await MemberPositions.WhoHasMoreAsync(parts, database, table, basis).ConfigureAwait(false) is { } fuller)
+                throw Resign(lead, parts, $"has dropped '{decided.Name}.{name}' alone, and may lack records that {fuller} has: run verify_database on it");
+            _whole.Add(table.Incarnation);
+        }
     }
 
     private async Task DecideAsync(IDatabaseHandle database, List<Waiting> round, double now)
     {
         var basis = decided.Last!.Last;
         if (!LeavesSomeAfterRepeats(round, basis)) return;
+        await RefusePartialTablesAsync(database, round, basis).ConfigureAwait(false);
         var draft = new CommitRequest.Draft([.. round.Select(waiting => waiting.Request)], basis, Math.Max(now, basis.Version))
         {
             Bytes = round.Sum(waiting => waiting.Request.Bytes),
@@ -96,6 +143,7 @@ internal sealed partial class Rounds(ILeadership lead, DecidedChanges decided, C
         PutBack(round, from: drafted.Results.Length);
         var last = drafted.Transactions.IsEmpty ? basis : drafted.Transactions[^1].Stamp;
         var decision = new Decision(decided.Name, basis, last, _group, drafted.Since) { Names = NamesOf(round, drafted, last) };
+        if (decision.Names.Any(named => named.Name.IsInDoubt)) decision = decision with { Time = (long)now };
         try
         {
             if (drafted.Transactions.IsEmpty && decision.Names.IsEmpty) await ConfirmAsync(last).ConfigureAwait(false);
@@ -110,7 +158,8 @@ internal sealed partial class Rounds(ILeadership lead, DecidedChanges decided, C
         }
 
         // An appended entry counts whatever has come after it, and the next leader would carry out its writes a second time.
-        for (var i = 0; i < round.Count; i++) round[i].TrySetResult(new Verdict(last, drafted.Results[i]));
+        for (var i = 0; i < round.Count; i++)
+            round[i].TrySetResult(round[i].Request.Writes.IsEmpty ? Verdict.Current(last, decided.Drops) : new Verdict(last, drafted.Results[i]));
     }
 
     private async Task ConfirmAsync(Stamp last)
@@ -149,7 +198,7 @@ internal sealed partial class Rounds(ILeadership lead, DecidedChanges decided, C
     /// Waits until the database has exactly what was decided. Begins a new origin where that cannot come about: for the first write, in a new group of voters,
     /// and when no member has the changes any more, because the database was dropped or put back from a backup.
     /// </summary>
-    private async ValueTask<IDatabaseHandle> CatchUpAsync()
+    private async ValueTask<IDatabaseHandle> ReadyDatabaseAsync()
     {
         for (var began = Stopwatch.GetTimestamp(); ; await Task.Delay(100).ConfigureAwait(false))
         {
@@ -174,7 +223,7 @@ internal sealed partial class Rounds(ILeadership lead, DecidedChanges decided, C
                 if (decided.Last != last) continue;
             }
 
-            var obstacle = await MemberPositions.WhyNotAnewAsync(parts.Others, database, decided, mustHearAll: isOfGroup).ConfigureAwait(false);
+            var obstacle = await MemberPositions.WhyNotAnewAsync(parts, database, decided, mustHearAll: isOfGroup).ConfigureAwait(false);
             if (obstacle is null && (!isOfGroup || database.VersionOf(last!.Last.Origin) != last.Last.Version))
             {
                 if (isOfGroup) LogAnew(parts.Log, decided.Name.Value);
@@ -215,6 +264,7 @@ internal sealed partial class Rounds(ILeadership lead, DecidedChanges decided, C
         {
             for (var bytes = 0L; _waiting.First?.Value is { } next && round.Count < MaxRequests && (bytes == 0 || bytes + next.Request.Bytes <= MaxRoundBytes);)
             {
+                if (round.Count > 0 && (next.IsDrop || round[0].IsDrop)) break;
                 _waiting.RemoveFirst();
                 _waitingBytes -= next.Request.Bytes;
                 if (next.IsGivenUp) continue;
@@ -236,11 +286,6 @@ internal sealed partial class Rounds(ILeadership lead, DecidedChanges decided, C
         round.RemoveRange(from, round.Count - from);
     }
 
-    private bool GoesOn()
-    {
-        lock (_gate) return _isRunning = _waiting.Count > 0;
-    }
-
     [LoggerMessage(Level = LogLevel.Warning, Message = "Database [{Database}]: the members do not have what was last decided for its agreed tables, "
         + "as after a drop or a restore. The cluster goes on from the records that they have")]
     private static partial void LogAnew(ILogger log, string database);
@@ -248,10 +293,15 @@ internal sealed partial class Rounds(ILeadership lead, DecidedChanges decided, C
     [LoggerMessage(Level = LogLevel.Warning, Message = "This node leaves the lead of the cluster to another voter, if there is one, because it {Reason}")]
     private static partial void LogUnfit(ILogger log, string reason);
 
-    private sealed class Waiting(CommitRequest.Local request, CancellationToken cancellation)
+    private sealed class Waiting(Proposal proposal, CancellationToken cancellation)
         : TaskCompletionSource<Verdict>(TaskCreationOptions.RunContinuationsAsynchronously)
     {
-        public CommitRequest.Local Request => request;
+        public Proposal Proposal => proposal;
+
+        public CommitRequest.Local Request => proposal.Request;
+
+        /// <summary>A drop has a round to itself.</summary>
+        public bool IsDrop => proposal.IsDrop;
 
         public bool IsGivenUp => cancellation.IsCancellationRequested;
     }

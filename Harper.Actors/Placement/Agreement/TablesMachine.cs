@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using Harper.Actors.Cluster;
 using Harper.Actors.Consensus;
@@ -7,6 +6,7 @@ using Harper.Actors.Databases;
 using Harper.Core.Agreement;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
+using Harper.Core.Operations;
 using Harper.Core.Storage.Layout;
 using Harper.Core.Time;
 using Harper.Core.Values;
@@ -15,7 +15,14 @@ using Microsoft.Extensions.Logging;
 namespace Harper.Actors.Agreement;
 
 /// <summary>What the agreed tables work with at the leader.</summary>
-internal sealed record AgreementParts(IDatabaseDirectory Databases, OtherNodes Others, IClock Clock, ILogger Log);
+internal sealed record AgreementParts(IDatabaseDirectory Databases, OtherNodes Others, IClock Clock, ILogger Log)
+{
+    /// <inheritdoc cref="AgreedDatabases.Wake"/>
+    public Action<DatabaseName, Rounds?> Wake { get; init; } = static (_, _) => { };
+
+    /// <summary>The other voters; null: this node is none.</summary>
+    public Func<IEnumerable<NodeName>?> Voters { get; init; } = () => null;
+}
 
 /// <summary>
 /// What the log of the consensus adds up to for agreed tables: the last decision of each database. The records themselves are in the databases, and a node that
@@ -28,33 +35,39 @@ internal sealed class TablesMachine(AgreementParts parts) : IAgreedMachine
 
     private readonly ConcurrentDictionary<DatabaseName, DecidedChanges> _decided = new();
     private readonly ConditionalWeakTable<ILeadership, ConcurrentDictionary<DatabaseName, Rounds>> _rounds = [];
-    private readonly ClusterTime _time = new(parts.Others, parts.Clock);
+    private readonly ClusterTime _time = new(parts.Others, parts.Clock, parts.Voters);
     private readonly ShapeCache _shapes = new();
 
     public DecidedChanges? Find(DatabaseName database) => _decided.GetValueOrDefault(database);
 
+    /// <summary>Null: this node has not decided for the database lately.</summary>
+    public Rounds? LatestRounds(DatabaseName database) =>
+        _rounds.OrderByDescending(each => each.Key.Term).Select(each => each.Value.GetValueOrDefault(database)).FirstOrDefault();
+
     public async Task<ReadOnlyMemory<byte>> AnswerAsync(ILeadership lead, NodeName asker, ReadOnlyMemory<byte> request, CancellationToken cancellation)
     {
         var proposal = Proposal.Read(request.Span, _shapes);
+        if (proposal.Purpose == ProposalPurpose.ListDrops) return Verdict.Current(default, Find(proposal.Database)?.Drops ?? []).Write();
 
         // A read begins no origin, because a group that has decided nothing can join another one without its operator.
         if (proposal.Tables.IsEmpty && (parts.Databases.Find(proposal.Database) is null || Find(proposal.Database)?.Last is null))
         {
             await lead.ConfirmAsync().ConfigureAwait(false);
-            return new Verdict(Find(proposal.Database)?.Last?.Last ?? default, new CommitResult.Written(default, [], [])).Write();
+            return Verdict.Current(Find(proposal.Database)?.Last?.Last ?? default, Find(proposal.Database)?.Drops ?? []).Write();
         }
 
-        for (var began = Stopwatch.GetTimestamp(); proposal.Lack(parts.Databases.Find(proposal.Database)?.Engine.Catalog) is { } lack;)
+        if (await proposal.LackAsync(parts.Databases, SchemaDeadline, cancellation).ConfigureAwait(false) is { } lack)
         {
             if (lead.Lost.IsCancellationRequested) throw new NotLeadingException();
-            if (Stopwatch.GetElapsedTime(began) > SchemaDeadline)
-                throw Rounds.Resign(lead, parts, $"does not know {lack}: declare the table alike on every node");
-            await Task.Delay(10, cancellation).ConfigureAwait(false);
+            var catalog = parts.Databases.Find(proposal.Database)?.Engine.Catalog;
+            throw proposal.Tables.Select(table => table.Name).Where(table => TableDrop.HasEnded(catalog, table)).ToList() is [var ended, ..]
+                ? OperationError.NotFound($"Table '{proposal.Database}.{ended}' was dropped")
+                : Rounds.Resign(lead, parts, $"does not know {lack}: declare the table alike on every node");
         }
 
         var rounds = _rounds.GetOrCreateValue(lead)
             .GetOrAdd(proposal.Database, static (name, with) => with.Machine.RoundsOf(name, with.Lead), (Machine: this, Lead: lead));
-        return (await rounds.DecideAsync(proposal.Request, cancellation).ConfigureAwait(false)).Write();
+        return (await rounds.DecideAsync(proposal, cancellation).ConfigureAwait(false)).Write();
     }
 
     public ValueTask ApplyAsync(IReadOnlyList<AgreedEntry> entries, CancellationToken cancellation)
@@ -103,5 +116,5 @@ internal sealed class TablesMachine(AgreementParts parts) : IAgreedMachine
     private Rounds RoundsOf(DatabaseName database, ILeadership lead) => new(lead, Of(database), _time, parts);
 
     private DecidedChanges Of(DatabaseName database) =>
-        _decided.GetOrAdd(database, static (name, databases) => new DecidedChanges(name, databases), parts.Databases);
+        _decided.GetOrAdd(database, static (name, with) => new DecidedChanges(name, with.Databases, () => with.Wake(name, null)), parts);
 }

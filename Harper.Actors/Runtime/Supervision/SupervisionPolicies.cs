@@ -48,6 +48,9 @@ internal static class SupervisionPolicies
     /// <summary>Below ComponentsActor: the catch-up learns all that it knows by asking the peers again.</summary>
     public static SupervisorStrategy Components() => new KindStrategy((_, _) => Directive.Restart);
 
+    /// <summary>Below AgreementActor: waiting writes and decisions lie outside of the actor, so the next one goes on with them.</summary>
+    public static SupervisorStrategy Agreement() => new KindStrategy((_, _) => Directive.Restart);
+
     /// <summary>Below JobsActor: failed work is not repeated. The job's row says what happened.</summary>
     public static SupervisorStrategy Jobs() => new KindStrategy((_, _) => Directive.Stop);
 

@@ -31,6 +31,9 @@ internal sealed class DecidedNames
 {
     private const int MostBytes = 8 << 20, MostBytesOfRepeats = 256 << 10, EntryBytes = 300;
 
+    /// <summary>A node takes a first attempt whose time is so far ahead of its clock.</summary>
+    private const long AheadMs = 2000;
+
     /// <summary>In a snapshot this name stands for the repeats that were forgotten. No write has it, so earlier versions keep it without effect.</summary>
     private const string ForgottenName = "forgotten";
 
@@ -74,7 +77,8 @@ internal sealed class DecidedNames
             Forgotten = Math.Max(Forgotten, dropped);
 
             // A repeat may name any time, and one far ahead must not hold back all writes until then.
-            if (verdict.Name.IsInDoubt) ForgottenRepeats = Math.Max(ForgottenRepeats, Math.Min(dropped, (long)decision.Last.Version));
+            var now = Math.Max(decision.Time, (long)decision.Last.Version);
+            if (verdict.Name.IsInDoubt) ForgottenRepeats = Math.Max(ForgottenRepeats, dropped <= now + AheadMs ? dropped : now);
         }
     }
 

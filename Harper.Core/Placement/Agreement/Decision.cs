@@ -20,10 +20,19 @@ internal sealed record Decision(DatabaseName Database, Stamp Basis, Stamp Last, 
 {
     private const byte Format = 1;
 
+    /// <summary>Stands among the names for <see cref="Time"/>. No write has it, so older nodes keep it without effect.</summary>
+    private const string TimeName = "/time";
+
     public ReadOnlyMemory<byte> Bytes { get; private init; }
 
     /// <summary>The verdicts on the named writes of the round.</summary>
     public ImmutableArray<NamedVerdict> Names { get; init; } = [];
+
+    /// <summary>The tables that end with this decision. In a snapshot: all that have ended.</summary>
+    public ImmutableArray<TableDrop> Drops { get; init; } = [];
+
+    /// <summary>The time of the cluster in a round with repeats, which <see cref="Last"/> does not give if nothing is written; 0: not stated.</summary>
+    public long Time { get; init; }
 
     /// <summary>In a snapshot: it leaves out verdicts on writes that began up to this time.</summary>
     public long Forgotten { get; init; }
@@ -34,7 +43,9 @@ internal sealed record Decision(DatabaseName Database, Stamp Basis, Stamp Last, 
     public Decision With(ImmutableArray<Transaction> transactions)
     {
         var to = new ByteBuilder().Byte(Format).Text(Database.Value).Text(Basis.Origin.Value).Double(Basis.Version);
-        to.Text(Last.Origin.Value).Double(Last.Version).Text(Group).Double(Since).Number(Forgotten).Number(Names.Length);
+        to.Text(Last.Origin.Value).Double(Last.Version).Text(Group).Double(Since).Number(Forgotten).Number(Names.Length + Drops.Length + (Time > 0 ? 1 : 0));
+        if (Time > 0) WriteName.Write(to, new WriteName(TimeName, Time, IsInDoubt: false)).Number(0);
+        foreach (var drop in Drops) WriteName.Write(to, new WriteName(drop.Text, 0, IsInDoubt: true)).Number(0);
         foreach (var (name, verdict) in Names) WriteName.Write(to, name).Number(verdict.Length).Bytes(verdict.Span);
         foreach (var transaction in transactions) QuarantineCodec.WriteTransaction(to, transaction);
         return this with { Bytes = to.WrittenMemory };
@@ -85,9 +96,17 @@ internal sealed record Decision(DatabaseName Database, Stamp Basis, Stamp Last, 
     {
         if (parser.Byte() != Format) throw new StoreException(StoreFault.UnknownFormat, "a decision was made by a later version of this program");
         var decision = new Decision(new DatabaseName(parser.Name()), ReadStamp(ref parser), ReadStamp(ref parser), parser.Name(), parser.Double());
-        var (forgotten, names) = (parser.Number(), ImmutableArray.CreateBuilder<NamedVerdict>(parser.Count()));
-        while (names.Count < names.Capacity) names.Add(new NamedVerdict(WriteName.Read(ref parser)!, parser.Bytes(parser.Number()).ToArray()));
-        return decision with { Forgotten = forgotten, Names = names.MoveToImmutable() };
+        var (forgotten, names) = (parser.Number(), ImmutableArray.CreateBuilder<NamedVerdict>(0));
+        for (var count = parser.Count(); count > 0; count--)
+        {
+            var named = new NamedVerdict(WriteName.Read(ref parser)!, parser.Bytes(parser.Number()).ToArray());
+            if (!named.Verdict.IsEmpty) names.Add(named);
+            else if (named.Name.Text == TimeName) decision = decision with { Time = named.Name.Began };
+            else if (TableDrop.Parse(named.Name.Text) is { } drop) decision = decision with { Drops = decision.Drops.Add(drop) };
+            else names.Add(named);
+        }
+
+        return decision with { Forgotten = forgotten, Names = names.DrainToImmutable() };
     }
 
     private static Stamp ReadStamp(ref ByteParser parser)

@@ -10,6 +10,20 @@ using Harper.Core.Values;
 
 namespace Harper.Core.Agreement;
 
+internal enum ProposalPurpose : byte
+{
+    Judge,
+
+    /// <summary>Its tables shall end.</summary>
+    Drop,
+
+    /// <summary>All agreed tables shall end, because the database is about to be dropped.</summary>
+    DropAll,
+
+    /// <summary>Asks which tables have ended. The answer may be a moment old, so it costs no round.</summary>
+    ListDrops,
+}
+
 /// <summary>A client's transaction on its way to the leader. One without writes only asks how far the decisions have come.</summary>
 /// <param name="Tables">The tables that it names, with their unique attributes as the asking node knows them.</param>
 internal sealed record Proposal(DatabaseName Database, ImmutableArray<(TableName Name, ImmutableArray<string> Unique)> Tables, CommitRequest.Local Request)
@@ -19,8 +33,17 @@ internal sealed record Proposal(DatabaseName Database, ImmutableArray<(TableName
 
     public const string TooLarge = "A transaction on agreed tables holds at most 15 MiB: send the records in several requests";
 
-    private const byte Format = 1;
+    /// <summary>An older leader refuses the second, and so cannot pass over the filter of an edge.</summary>
+    private const byte Format = 1, FilteredFormat = 2;
     private const byte HasAdds = 1, IsPartial = 2, MayDescribeBlobs = 4, HasCondition = 8, HasSentKey = 16;
+
+    /// <summary>An older leader takes any proposal without writes for a current read.</summary>
+    public ProposalPurpose Purpose { get; init; }
+
+    public bool IsDrop => Purpose is ProposalPurpose.Drop or ProposalPurpose.DropAll;
+
+    public static Proposal WithoutWrites(DatabaseName database, ProposalPurpose purpose, IEnumerable<TableName> tables) =>
+        new(database, [.. tables.Select(name => (name, ImmutableArray<string>.Empty))], new CommitRequest.Local([], null)) { Purpose = purpose };
 
     public static Proposal Of(DatabaseCatalog catalog, CommitRequest.Local request) => new(
         catalog.Database,
@@ -46,18 +69,22 @@ internal sealed record Proposal(DatabaseName Database, ImmutableArray<(TableName
     public ReadOnlyMemory<byte> Write()
     {
         var to = new ByteBuilder((int)Math.Min(Request.Bytes + 256, MaxBytes));
-        to.Byte(Format).Text(Database.Value).Text(Request.User).Number(Tables.Length);
+        to.Byte(Request.Rows is null ? Format : FilteredFormat).Text(Database.Value).Text(Request.User).Number(Tables.Length);
         foreach (var (name, unique) in Tables) WriteTexts(to.Text(name.Value), unique);
         to.Number(Request.Writes.Length);
         for (var i = 0; i < Request.Writes.Length; i++) Write(to, Request.Writes[i], Request.SentKeys?.GetValueOrDefault(i) ?? default);
         WriteSteps.Write(WriteName.Write(to, Request.Name), Request.Steps);
+        if (Request.Rows is { } rows) to.Text(rows.Text);
+        if (Purpose != ProposalPurpose.Judge) to.Byte((byte)Purpose);
         return to.WrittenMemory;
     }
 
     public static Proposal Read(ReadOnlySpan<byte> bytes, ShapeCache shapes)
     {
         var parser = new ByteParser(bytes);
-        if (parser.Byte() != Format) throw new Operations.OperationError(503, "The node that leads is older than this one, and cannot read the write");
+        var format = parser.Byte();
+        if (format is not (Format or FilteredFormat))
+            throw new Operations.OperationError(503, "The node that leads is older than this one, and cannot read the write");
         var (database, user) = (new DatabaseName(parser.Name()), parser.Text());
         var tables = ImmutableArray.CreateBuilder<(TableName, ImmutableArray<string>)>(parser.Count());
         while (tables.Count < tables.Capacity) tables.Add((new TableName(parser.Name()), ReadTexts(ref parser) ?? []));
@@ -72,7 +99,8 @@ internal sealed record Proposal(DatabaseName Database, ImmutableArray<(TableName
 
         var (name, steps) = (WriteName.Read(ref parser), WriteSteps.Read(ref parser));
         var request = new CommitRequest.Local(writes.MoveToImmutable(), user) { Bytes = bytes.Length, SentKeys = sentKeys, Steps = steps, Name = name };
-        return new Proposal(database, tables.MoveToImmutable(), request);
+        if (format == FilteredFormat) request = request with { Rows = Edges.RowFilter.Parse(parser.Name()) };
+        return new Proposal(database, tables.MoveToImmutable(), request) { Purpose = parser.Left > 0 ? (ProposalPurpose)parser.Byte() : default };
     }
 
     private static ImmutableArray<string> UniqueOf(TableDefinition? table) =>

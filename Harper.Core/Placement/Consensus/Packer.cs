@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.Text;
+using Harper.Core.Identity;
 
 namespace Harper.Core.Consensus;
 
@@ -46,6 +47,8 @@ internal sealed class Packer(int capacity = 256)
         _bytes.Write(value);
         return this;
     }
+
+    public Packer Names(IReadOnlyCollection<NodeName> names) => List(names, (to, name) => to.Text(name.Value));
 
     public Packer List<T>(IReadOnlyCollection<T> items, Func<Packer, T, Packer> write)
     {

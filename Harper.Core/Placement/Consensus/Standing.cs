@@ -32,27 +32,42 @@ internal sealed record Seat(Group Group, Guid Life, Guid Run, LogWeight Weight, 
 }
 
 /// <summary>What two nodes tell each other when a socket opens, and then once a second.</summary>
-/// <param name="Members">All nodes that the node knows, itself included.</param>
+/// <param name="Members">The node itself, and all that it knows apart from leaves and edges.</param>
 /// <param name="Wants">Somebody has asked this node for something that needs a group.</param>
 /// <param name="Unsettled">The node founds a group or cannot read its log, so that a missing seat says nothing.</param>
 /// <param name="SetBackRun">The run of the receiver's log that is known to be set back; empty: none.</param>
 internal sealed record Standing(ImmutableArray<NodeName> Members, bool Wants, bool Unsettled, Seat? Seat, Guid SetBackRun = default)
 {
+    /// <summary>Null: the node is older. It passes no request on, and cannot do without a vote.</summary>
+    public Reach? Reach { get; init; }
+
     public static Standing Read(Unpacker from) => new(
-        from.List(each => new NodeName(each.Text())), from.Flag(), from.Flag(),
+        from.Names(), from.Flag(), from.Flag(),
         from.Flag() ? new Seat(Group.Read(from), from.Id(), from.Id(), (LogWeight)from.Byte(), from.Long(), from.Long(), from.Long(), from.Long()) : null,
-        from.Id());
+        from.Id())
+    { Reach = from.IsAtEnd ? null : Reach.Read(from) };
 
     public Packer Write(Packer to)
     {
-        to.List(Members, (each, name) => each.Text(name.Value)).Flag(Wants).Flag(Unsettled).Flag(Seat is not null);
+        to.Names(Members).Flag(Wants).Flag(Unsettled).Flag(Seat is not null);
         if (Seat is { } seat)
             seat.Group.Write(to).Id(seat.Life).Id(seat.Run).Byte((byte)seat.Weight).Long(seat.Began).Long(seat.Committed).Long(seat.LastTerm).Long(seat.Last);
-        return to.Id(SetBackRun);
+        to.Id(SetBackRun);
+        return Reach?.Write(to) ?? to;
     }
 }
 
 /// <summary>Another member that may have a log.</summary>
 /// <param name="Heard">What it said last; null: nothing yet.</param>
 /// <param name="Trouble">Why it has not answered the latest greeting; null: it has.</param>
-internal sealed record Fellow(NodeName Name, Standing? Heard, string? Trouble);
+internal sealed record Fellow(NodeName Name, Standing? Heard, string? Trouble)
+{
+    /// <inheritdoc cref="Reach.IsOuter"/>
+    public bool IsOuter { get; init; }
+
+    /// <summary>Only a route names it, and it has never been connected. It may belong to any cluster, or be an original.</summary>
+    public bool IsUnmet { get; init; }
+
+    /// <summary>What it has answered to the latest greeting; null: it has not.</summary>
+    public Standing? Says => Trouble is null ? Heard : null;
+}

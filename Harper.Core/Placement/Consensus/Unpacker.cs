@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
 using System.Text;
+using Harper.Core.Identity;
 
 namespace Harper.Core.Consensus;
 
@@ -8,6 +9,8 @@ namespace Harper.Core.Consensus;
 internal sealed class Unpacker(ReadOnlyMemory<byte> bytes)
 {
     private ReadOnlyMemory<byte> _left = bytes;
+
+    public bool IsAtEnd => _left.IsEmpty;
 
     public byte Byte() => Take(1).Span[0];
 
@@ -24,6 +27,8 @@ internal sealed class Unpacker(ReadOnlyMemory<byte> bytes)
     public ReadOnlyMemory<byte> Bytes() => Take(Int());
 
     public ReadOnlyMemory<byte> Rest() => Take(_left.Length);
+
+    public ImmutableArray<NodeName> Names() => List(each => new NodeName(each.Text()));
 
     public ImmutableArray<T> List<T>(Func<Unpacker, T> read)
     {

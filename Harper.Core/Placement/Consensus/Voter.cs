@@ -14,12 +14,14 @@ internal readonly record struct Voter(NodeName Name, Guid Life)
     /// The voters after the next change; null: they are as they should be. One voter comes or goes at a time, so that old and new majorities always meet.
     /// </summary>
     /// <param name="present">The members that answer and have a log of this group.</param>
-    public static ImmutableArray<Voter>? Next(ImmutableArray<Voter> voters, IReadOnlyCollection<Voter> present, Func<NodeName, bool> hasLeft)
+    /// <param name="answers">A voter stays while those that answer would be no majority without it; null: all count as answering.</param>
+    public static ImmutableArray<Voter>? Next(ImmutableArray<Voter> voters, IReadOnlyCollection<Voter> present, Func<NodeName, bool> hasLeft,
+        Func<Voter, bool>? answers = null)
     {
         foreach (var voter in voters)
         {
             var isReplaced = present.Any(other => other.Name == voter.Name && other.Life != voter.Life);
-            if (voters.Length > 1 && (isReplaced || hasLeft(voter.Name))) return voters.Remove(voter);
+            if ((isReplaced || hasLeft(voter.Name)) && voters.Remove(voter) is var rest && 2 * rest.Count(answers ?? (_ => true)) > rest.Length) return rest;
         }
 
         foreach (var member in present)

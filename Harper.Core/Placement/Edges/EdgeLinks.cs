@@ -32,7 +32,7 @@ internal static class EdgeLinks
         {
             Rows = new FilteredLink(filter, link.Receives.And(open), link.Sends.And(open)),
             Problem = closed.Count == 0 ? null
-                : $"strict and agreed tables take no filter on rows, so nothing of {string.Join(", ", closed.Order(StringComparer.Ordinal))} flows",
+                : $"strict tables take no filter on rows, so nothing of {string.Join(", ", closed.Order(StringComparer.Ordinal))} flows",
         };
 
         DatabaseLink Closed(string? why) => new(link.Database, TableFilter.None, TableFilter.None) { Problem = why is null ? null : $"nothing flows: {why}" };

@@ -35,8 +35,8 @@ internal sealed class RowSifting(RowFilter filter, SendPlan plan, NodeName self,
         return ends;
     }
 
-    /// <summary>Rows of the other tables must stay in their place, or may be written by the leader alone.</summary>
-    public static bool CanFilter(TableDefinition table) => table.Allows(TableFeature.RowFilter) && !table.IsAgreed;
+    /// <summary>Rows of the other tables must stay in their place.</summary>
+    public static bool CanFilter(TableDefinition table) => table.Allows(TableFeature.RowFilter);
 
     /// <summary>Names a row to an edge that does not get it.</summary>
     public static LoggedChange StubOf(TableName table, RecordKey key) => new(new Change(table, key, ChangeKind.Delete, EncodedRecord.Empty), IsStub: true);

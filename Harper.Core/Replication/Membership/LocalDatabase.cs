@@ -9,7 +9,7 @@ namespace Harper.Core.Membership;
 /// </summary>
 public sealed record LocalDatabase(DatabaseName Name, ImmutableHashSet<TableName> OptedIn)
 {
-    /// <summary>The strict and the agreed tables, which take no filter on rows.</summary>
+    /// <summary>The strict tables, which take no filter on rows.</summary>
     internal ImmutableHashSet<TableName> Placed { get; init; } = [];
 
     /// <inheritdoc cref="Routing.SpreadFilter.Shared"/>

@@ -30,6 +30,7 @@ public static class SchemaAnnouncement
             if (LocalTables.IsLocal(database, table.Table)) continue;
             if (catalog?.Find(table.Table) is { } known && (known.SchemaDefined || HasAll(known, table)) && !(table.Options?.Born > known.Born)
                 && !(table.Options?.Ruled > known.Ruled) && !TellsOfAgreement(known, table) && !(table.Options is { IsRouted: true } && known.Routing is null)
+                && !(table.Options?.DroppedUpTo > known.DroppedUpTo)
                 && !(table.Options is { Began: > 0 and var began } && began < known.Began) && ResidencyOf(table.Options)?.Supersedes(known.Residency) != true) continue;
             edits.Add(new SchemaEdit.EnsureTable(Spec(table), Declared: false));
         }
@@ -66,6 +67,7 @@ public static class SchemaAnnouncement
                 Ruled = table.Ruled,
                 HasNoTopics = table.HasNoTopics,
                 AgreedSince = table.AgreedSince,
+                DroppedUpTo = table.DroppedUpTo,
             }
             : null);
 
@@ -118,6 +120,7 @@ public static class SchemaAnnouncement
                 Ruled = options.Ruled,
                 HasNoTopics = options.HasNoTopics,
                 AgreedSince = options.AgreedSince,
+                DroppedUpTo = options.DroppedUpTo,
             };
     }
 }

@@ -37,6 +37,9 @@ public abstract record CommitRequest
 
         /// <summary>Null: the client cannot repeat the writes.</summary>
         internal Agreement.WriteName? Name { get; init; }
+
+        /// <summary>In a draft: the filter of the edge that proposes the writes; null: no edge does.</summary>
+        internal Edges.RowFilter? Rows { get; init; }
     }
 
     /// <summary>Judges writes to agreed tables at the leader, and writes nothing. The answer is <see cref="CommitResult.Drafted"/>.</summary>

@@ -37,6 +37,9 @@ public sealed record TableSpec(TableName Name, string PrimaryKey, ImmutableArray
     /// <summary>In a peer's announcement: see <see cref="TableDefinition.AgreedSince"/>.</summary>
     internal double AgreedSince { get; init; }
 
+    /// <summary>In a peer's announcement: see <see cref="TableDefinition.DroppedUpTo"/>.</summary>
+    internal double DroppedUpTo { get; init; }
+
     /// <summary>In a peer's announcement: when the table was created. For tables that are created here, the committer sets the time.</summary>
     public double Born { get; init; }
 
@@ -75,6 +78,9 @@ public abstract record SchemaEdit
     /// create it anew.
     /// </summary>
     public sealed record DropTable(TableName Table) : SchemaEdit;
+
+    /// <summary>Carries out a drop that the cluster has decided at a version, of the table that was made at <paramref name="Born"/>.</summary>
+    internal sealed record EndTable(TableName Table, double Version, double Born) : SchemaEdit;
 
     public sealed record CreateAttribute(TableName Table, string Attribute, string? Type = null) : SchemaEdit;
 

@@ -81,6 +81,9 @@ public sealed record TableDefinition
     /// <summary>From when on the cluster decides the writes to the table: the earliest such time that this node knows. 0: it is an ordinary table.</summary>
     internal double AgreedSince { get; init; }
 
+    /// <summary>The cluster has decided at this version to drop a table of this name, so no change up to it counts on any node. 0: it never has.</summary>
+    internal double DroppedUpTo { get; init; }
+
     internal bool IsAgreed => AgreedSince > 0;
 
     internal bool HasUnique => Attributes.Any(static attribute => attribute.IsUnique);

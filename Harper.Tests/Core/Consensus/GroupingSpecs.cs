@@ -56,7 +56,9 @@ public sealed class GroupingSpecs
         var (a, b) = (In(One, LogWeight.Unused), In(Other, isOtherFirm ? LogWeight.Firm : LogWeight.Unused));
         GroupStep[] steps = [Grouping.Decide(A, a, [Says(B, b)]), Grouping.Decide(B, b, [Says(A, a)])];
         Assert.True(Assert.Single(steps.OfType<GroupStep.Leave>()).OnlyIfLight);
-        Assert.IsType<GroupStep.Stay>(isOtherFirm ? steps[1] : steps.Single(step => step is not GroupStep.Leave));
+        var (stays, name, other) = steps[0] is GroupStep.Leave ? (b, B, A) : (a, A, B);
+        Assert.True(isOtherFirm ? steps[1] is GroupStep.Stay : steps.Any(step => step is GroupStep.Wait));
+        Assert.IsType<GroupStep.Stay>(Grouping.Decide(name, stays, [Says(other, In(stays.Seat!.Group, LogWeight.Empty))]));
     }
 
     [Fact]

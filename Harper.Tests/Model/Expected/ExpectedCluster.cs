@@ -39,7 +39,7 @@ internal sealed class ExpectedCluster(string names)
 
     public IEnumerable<char> ReachedBy(char node) => Connected.Contains(node) ? Connected : [node];
 
-    public bool HasMajority(char node) => Voters.Where(IsUp).Contains(node) && 2 * Voters.Count(IsUp) > Voters.Count();
+    public bool HasMajority(char node) => Connected.Contains(node) && 2 * Voters.Count(IsUp) > Voters.Count();
 
     public void Add(char node) => _known[node] = [];
 

@@ -16,7 +16,7 @@ internal sealed record EdgeJoins : Step
         List<Step> steps = [new EdgeJoins()];
         foreach (var step in history)
         {
-            steps.Add(step);
+            steps.Add(step is UseLock use && dice.OneIn(2) ? use with { IsByEdge = true } : step);
             if (tables.Length > 0 && dice.OneIn(2) && EdgeWrites.Draw(dice, dice.Pick(tables)) is { } write) steps.Add(write);
             if (dice.OneIn(3)) steps.Add(new EdgeReads());
         }
@@ -59,6 +59,8 @@ internal sealed record EdgeReads : EdgeStep
 /// <summary>Changes a record of the edge, which may give it away, or makes one for it. To the model that is a write at a hub.</summary>
 internal sealed record EdgeWrites(Via Via, Write Write) : EdgeStep
 {
+    public override char? AsksLeaderFrom => Write.Table == Shop.Seat ? 'a' : null;
+
     public static EdgeWrites? Draw(Dice dice, Table table)
     {
         var write = dice.Write(table, dice.Key(table));
@@ -74,6 +76,7 @@ internal sealed record EdgeWrites(Via Via, Write Write) : EdgeStep
         var edge = world.Real.Edge!;
         await world.Real.UntilEdgeHasAllAsync();
         await CompareAsync(world, Write.Table);
+        if (AsksLeaderFrom is not null) await edge.UntilCurrentAsync();
         await Via.To(edge, world.Start).WriteAsync([Write]);
         world.Expected.Apply('a', Write);
         var (origin, written) = (new NodeName(edge.Address), edge.Data!.Engine.Positions.Through);

@@ -22,9 +22,13 @@ internal sealed record UseLock(char Node, string Operation) : StepAt(Node)
 
     public override bool NeedsMajority => true;
 
+    /// <summary>The edge asks in place of the node.</summary>
+    public bool IsByEdge { get; init; }
+
     public static UseLock Draw(Dice dice) => new(dice.Node(), dice.Pick(Acquire, Acquire, "renew_lock", Release));
 
-    public override bool Applies(World world) => base.Applies(world) && (Operation == Acquire || world.Lock.Token is not null);
+    public override bool Applies(World world) => base.Applies(world) && (Operation == Acquire || world.Lock.Token is not null)
+        && (!IsByEdge || (world.Real.Edge is not null && world.Expected.IsWhole));
 
     public override async Task RunAsync(World world)
     {
@@ -34,7 +38,9 @@ internal sealed record UseLock(char Node, string Operation) : StepAt(Node)
             Acquire => (object)new { operation = Operation, name = held.Name, ttl = 86_400_000 },
             _ => new { operation = Operation, name = held.Name, token = held.Token },
         };
-        var refusal = await World.AttemptAsync(async () => answer = await world.Real[Node].DoAsync(request));
+        var node = IsByEdge ? world.Real.Edge! : world.Real[Node];
+        if (IsByEdge) await node.UntilCurrentAsync();
+        var refusal = await World.AttemptAsync(async () => answer = await node.DoAsync(request));
         if (refusal is null != (Operation == Acquire != held.IsHeld))
             throw new Difference(Law.LocksHaveOneHolder, $"the lock was {(held.IsHeld ? "held" : "free")}, and the answer was {refusal?.Answer ?? $"{answer}"}");
         if (refusal is not null) return;
@@ -45,5 +51,5 @@ internal sealed record UseLock(char Node, string Operation) : StepAt(Node)
         (held.Token, held.Fence) = (answer.GetProperty("token").GetString(), fence);
     }
 
-    public override string ToString() => $"{Node}: {Operation}";
+    public override string ToString() => $"{(IsByEdge ? "the edge" : Node)}: {Operation}";
 }

@@ -6,6 +6,9 @@ namespace Harper.Tests.Model.Steps;
 /// </summary>
 internal abstract record Step
 {
+    /// <summary>The node that must reach a majority for this step; null: none must.</summary>
+    public virtual char? AsksLeaderFrom => null;
+
     /// <summary>False: the step means nothing now, and is passed over.</summary>
     public virtual bool Applies(World world) => true;
 
@@ -22,4 +25,6 @@ internal abstract record StepAt(char Node) : Step
 
     /// <summary>The step may write to the agreed table, so it is passed over at a node without a majority.</summary>
     public virtual bool NeedsMajority => false;
+
+    public override char? AsksLeaderFrom => NeedsMajority ? Node : null;
 }

@@ -1,13 +1,15 @@
 using System.Diagnostics;
 using System.Text.Json;
+using Harper.Actors.Agreement;
 using Harper.Actors.Consensus;
 using Harper.Core.Consensus;
+using Harper.Core.Identity;
 using Harper.Core.Operations;
 
 namespace Harper.Actors.Operations.Consensus;
 
-/// <summary>Named locks, and the way out for an operator who has lost a majority.</summary>
-internal sealed class ConsensusOperations(ConsensusFeature consensus) : IOperationFamily
+/// <summary>Named locks, what a leader asks the voters, and the way out for an operator who has lost a majority.</summary>
+internal sealed class ConsensusOperations(ConsensusFeature consensus, MemberPositions positions) : IOperationFamily
 {
     private const int LongestText = 256;
     private const long UsualTtlMs = 30_000, LongestTtlMs = 86_400_000, LongestWaitMs = 60_000;
@@ -19,6 +21,8 @@ internal sealed class ConsensusOperations(ConsensusFeature consensus) : IOperati
         new("release_lock", OperationAccess.SuperUser, ReleaseAsync),
         new("list_locks", OperationAccess.SuperUser, (_, stop) => ListAsync(stop)),
         new("reset_consensus", OperationAccess.SuperUser, ResetAsync),
+        new(MemberPositions.Operation, OperationAccess.Node, (call, _) => new(new OperationAnswer(200, positions.Answer(
+            new DatabaseName(call.Fields.Text("database") ?? throw OperationError.Bad("'database' is required")), call.Caller.Node)))),
     ];
 
     private static string? TextOf(OperationFields fields, string name) => !fields.Has(name) || fields.IsNull(name) ? null

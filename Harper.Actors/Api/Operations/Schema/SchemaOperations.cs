@@ -20,10 +20,13 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
     public IEnumerable<OperationEntry> Entries =>
     [
         Entry("create_database", DatabaseArguments.Parse, arguments => Whole(arguments.Database), CreateDatabaseAsync) with { Aliases = ["create_schema"] },
-        Drop(Entry("drop_database", DatabaseArguments.ParseRequired, arguments => Whole(arguments.Database), DropDatabaseAsync), isWhole: true)
+        Drop(
+            OperationEntry.OfRole(
+                "drop_database", call => DatabaseArguments.ParseRequired(call.Fields), arguments => Whole(arguments.Database), DropDatabaseAsync),
+            isWhole: true)
             with { Aliases = ["drop_schema"] },
         Entry("create_table", CreateTableArguments.Parse, arguments => Within(arguments.Database), CreateTableAsync),
-        Drop(Entry("drop_table", TableArguments.Parse, arguments => Within(arguments.Database), DropTableAsync)),
+        Drop(OperationEntry.OfRole("drop_table", call => TableArguments.Parse(call.Fields), arguments => Within(arguments.Database), DropTableAsync)),
         Entry(
             "create_attribute", AttributeArguments.Parse, arguments => AccessDemand.Of(arguments.Database, arguments.Table, Grants.Insert, [arguments.Attribute]),
             CreateAttributeAsync),
@@ -37,6 +40,9 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
             Described(arguments.Database, null), DescribeDatabaseAsync) with { Aliases = ["describe_schema"] },
         Description("describe_table", TableArguments.Parse, arguments => Described(arguments.Database, arguments.Table), DescribeTableAsync),
     ];
+
+    private static bool IsForThisNode(OperationCall call) => call.Origin == CallOrigin.Socket
+        || (call.Fields.Has(ReplicatedFlag.Name) && !call.Fields.IsNull(ReplicatedFlag.Name) && !call.Fields.Flag(ReplicatedFlag.Name));
 
     private static AccessDemand Whole(DatabaseName database) => new() { Structure = database, WholeDatabase = true };
 
@@ -67,9 +73,10 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
             : throw OperationError.Bad($"database '{arguments.Database}' already exists");
     }
 
-    private async ValueTask<OperationAnswer> DropDatabaseAsync(DatabaseArguments arguments)
+    private async ValueTask<OperationAnswer> DropDatabaseAsync(DatabaseArguments arguments, OperationCall call, CancellationToken cancellation)
     {
         DatabaseLookup.RefuseSystem(arguments.Database);
+        if (!IsForThisNode(call) && Data is not null) await Data.DecideDropAsync(arguments.Database, null, cancellation).ConfigureAwait(false);
         return await databases.DropAsync(arguments.Database).ConfigureAwait(false)
             ? OperationAnswer.Message($"successfully deleted '{arguments.Database}'")
             : throw OperationError.NotFound($"database '{arguments.Database}' does not exist");
@@ -86,12 +93,17 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
         return OperationAnswer.Message($"table '{arguments.Database}.{table.Name}' successfully created.");
     }
 
-    private async ValueTask<OperationAnswer> DropTableAsync(TableArguments arguments)
+    private async ValueTask<OperationAnswer> DropTableAsync(TableArguments arguments, OperationCall call, CancellationToken cancellation)
     {
         DatabaseLookup.RefuseSystem(arguments.Database);
         var database = databases.Require(arguments.Database, 404);
-        database.Require(arguments.Table, 404);
-        await EditAsync(database, new SchemaEdit.DropTable(arguments.Table)).ConfigureAwait(false);
+
+        // The decision of the cluster may have dropped the table here before the operation was passed on to this node.
+        bool HasEnded() => Core.Agreement.TableDrop.HasEnded(database.Engine.Catalog, arguments.Table);
+        if (database.Engine.Catalog.Find(arguments.Table) is null && !(IsForThisNode(call) && HasEnded())) database.Require(arguments.Table, 404);
+        if (!IsForThisNode(call) && Data is not null) await Data.DecideDropAsync(arguments.Database, arguments.Table, cancellation).ConfigureAwait(false);
+        var dropped = await database.CommitAsync(new CommitRequest.Schema([new SchemaEdit.DropTable(arguments.Table)])).ConfigureAwait(false);
+        if (!HasEnded()) DatabaseLookup.OrThrow<CommitResult.SchemaChanged>(dropped);
         return OperationAnswer.Message($"successfully deleted table '{arguments.Database}.{arguments.Table}'");
     }
 

@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Diagnostics;
+using Harper.Actors.Agreement;
+using Harper.Actors.Membership;
 using Harper.Actors.Peers;
 using Harper.Actors.Transport;
 using Harper.Core.Consensus;
@@ -25,18 +27,55 @@ internal sealed class Fellows(ConsensusParts parts, Func<Standing> own, Func<Nod
     private readonly ConcurrentDictionary<NodeName, Member> _members = new();
     private readonly ConcurrentDictionary<IPeerSocket, NodeName> _accepted = new();
     private volatile object? _settled;
+    private volatile Survey? _survey;
     private volatile bool _closed;
 
     public Action<OwnedSocket> Opened { get; init; } = static _ => { };
 
-    public ImmutableArray<NodeName> Members => [parts.Self, .. WithoutLeaves];
+    /// <summary>Called when another node needs a group.</summary>
+    public Action Wanted { get; init; } = static () => { };
 
-    /// <summary>Originals and earlier versions are left out. A member that was never met may be anything, so it counts.</summary>
-    public IReadOnlyList<Fellow> All => [.. from name in Names let member = Of(name) select new Fellow(name, member.Heard, member.Trouble)];
+    public ImmutableArray<NodeName> Members => [parts.Self, .. Neighbours.Where(peer => !IsEdge(peer)).Select(peer => peer.Peer)];
 
-    private IEnumerable<NodeName> Names => WithoutLeaves.Where(name => parts.CanVote(name) != false);
+    /// <summary>Originals and versions without a consensus are left out. A member that was never met may be anything, so it counts.</summary>
+    public IReadOnlyList<Fellow> All =>
+    [
+        .. from peer in Capable
+           let member = Of(peer.Peer)
+           select new Fellow(peer.Peer, member.Heard, member.Trouble)
+           {
+               IsOuter = IsEdge(peer),
+               IsUnmet = peer.Record is null && parts.CanVote(peer.Peer) is null,
+           },
+    ];
 
-    private IEnumerable<NodeName> WithoutLeaves => parts.View.Current.Plan.Peers.Values.Where(peer => !peer.IsLeaf).Select(peer => peer.Peer);
+    /// <summary>The members that answer and can pass a request on, the most promising first.</summary>
+    public IEnumerable<(NodeName Name, Reach Reach)> Hubs =>
+        from fellow in All
+        let reach = fellow.Says?.Reach
+        where reach is { IsOuter: false, Distance: < Reach.Unreached } && LinkTo(fellow.Name).Trouble is null
+        orderby reach.Distance, reach.Leader is null, reach.Leader != fellow.Name
+        select (fellow.Name, reach);
+
+    /// <summary>With whom this node exchanges agreed tables. It is worked out anew for each round of greetings, and when the members change.</summary>
+    public Reach Flows
+    {
+        get
+        {
+            var known = parts.View.Current;
+            if (_survey is { } last && ReferenceEquals(last.Known, known)) return last.Reach;
+            var edges = known.Plan.Peers.Values.SelectMany(peer => peer.Links.Values).Select(link => link.Rows?.Filter.Edge).OfType<NodeName>().ToHashSet();
+            var reach = AgreedFlows.Survey(known, parts.Databases, Capable.Select(peer => (peer, Of(peer.Peer).Heard)));
+            return (_survey = new Survey(known, reach with { IsOuter = known.Settings.IsLeaf || edges.SetEquals([parts.Self]) })).Reach;
+        }
+    }
+
+    private IEnumerable<NodeName> Names => Capable.Select(peer => peer.Peer);
+
+    private IEnumerable<PeerPlan> Capable => Neighbours.Where(peer => parts.CanVote(peer.Peer) != false);
+
+    /// <summary>For a leaf these are its hubs.</summary>
+    private IEnumerable<PeerPlan> Neighbours => parts.View.Current.Plan.Peers.Values.Where(peer => !peer.IsLeaf && !peer.IsFar);
 
     public VoterLink LinkTo(NodeName peer) => Of(peer).Link;
 
@@ -47,7 +86,7 @@ internal sealed class Fellows(ConsensusParts parts, Func<Standing> own, Func<Nod
     {
         var peers = parts.View.Current.Plan.Peers;
         if (ReferenceEquals(peers, _settled)) return null;
-        foreach (var name in Names)
+        foreach (var name in Capable.Where(peer => !IsEdge(peer)).Select(peer => peer.Peer).Except(Flows.Apart))
             if (!isVoter(name) && Of(name) is { Heard: null } member && Stopwatch.GetElapsedTime(member.Since) < NewcomerPatience) return name;
         _settled = peers;
         return null;
@@ -56,6 +95,7 @@ internal sealed class Fellows(ConsensusParts parts, Func<Standing> own, Func<Nod
     /// <summary>Greets all at once, and forgets the nodes that have left.</summary>
     public Task GreetAsync()
     {
+        _survey = null;
         var names = Names.ToHashSet();
         foreach (var gone in _members.Keys.Where(name => !names.Contains(name) && !isVoter(name)))
             if (_members.TryRemove(gone, out var member)) member.Link.Close();
@@ -94,7 +134,19 @@ internal sealed class Fellows(ConsensusParts parts, Func<Standing> own, Func<Nod
     private Member Of(NodeName peer) => _members.GetValueOrDefault(peer)
         ?? _members.GetOrAdd(peer, name => new Member(new VoterLink(() => DialAsync(name), line => GreetAsync(name, line))));
 
-    private Standing StandingFor(NodeName peer) => own() with { SetBackRun = Of(peer).SetBackRun };
+    /// <summary>An older edge cannot ask through a hub, so it counts like any member.</summary>
+    private bool IsEdge(PeerPlan peer) => _members.GetValueOrDefault(peer.Peer) is { Trouble: null, Heard: { } heard } ? heard.Reach is { IsOuter: true }
+        : peer.Links.Values.Any(link => link.Rows?.Filter.Edge == peer.Peer || (link.IsApart && !Flows.IsOuter));
+
+    private Standing StandingFor(NodeName peer)
+    {
+        var (standing, plan) = (own(), parts.View.Current.Plan.Find(peer));
+        return standing with
+        {
+            SetBackRun = _members.GetValueOrDefault(peer)?.SetBackRun ?? default,
+            Reach = standing.Reach! with { Databases = standing.Reach.Databases.RemoveAll(name => plan?.SendsFor(name).IsNone != false) },
+        };
+    }
 
     private async Task GreetAsync(NodeName peer, VoterLine line)
     {
@@ -108,6 +160,8 @@ internal sealed class Fellows(ConsensusParts parts, Func<Standing> own, Func<Nod
 
     private void Hear(NodeName peer, Standing heard)
     {
+        if (heard.Wants) Wanted();
+        if (parts.View.Current.Plan.Find(peer) is { IsLeaf: true }) return;
         var member = Of(peer);
         Standing? before;
         lock (member)
@@ -129,10 +183,15 @@ internal sealed class Fellows(ConsensusParts parts, Func<Standing> own, Func<Nod
             heard = member.Heard;
         }
 
-        if (before is null || Gist(before) != Gist(heard)) changed();
+        if (before is null || Gist(before) != Gist(heard))
+        {
+            _survey = null;
+            changed();
+        }
 
-        static (bool, bool, Guid?, LogWeight?, Guid, int) Gist(Standing said) =>
-            (said.Wants, said.Unsettled, said.Seat?.Run, said.Seat?.Weight, said.SetBackRun, said.Members.Length);
+        static (bool, bool, Guid?, LogWeight?, Guid, int, int?, byte?) Gist(Standing said) =>
+            (said.Wants, said.Unsettled, said.Seat?.Run, said.Seat?.Weight, said.SetBackRun, said.Members.Length, said.Reach?.Databases.Length,
+                said.Reach?.Distance);
     }
 
     private async Task<IPeerSocket> DialAsync(NodeName peer)
@@ -150,6 +209,8 @@ internal sealed class Fellows(ConsensusParts parts, Func<Standing> own, Func<Nod
         Opened(new OwnedSocket("dialled", peer.Value, socket));
         return socket;
     }
+
+    private sealed record Survey(MembershipSnapshot Known, Reach Reach);
 
     private sealed class Member(VoterLink link)
     {

@@ -9,6 +9,9 @@ internal enum VoterCall : byte
     Append = 4,
     Snapshot = 5,
     Ask = 6,
+
+    /// <summary>A request of a node that does not vote, which the receiver passes on. Only for nodes whose greeting has a reach.</summary>
+    Relay = 7,
 }
 
 /// <summary>The first byte of an answer.</summary>

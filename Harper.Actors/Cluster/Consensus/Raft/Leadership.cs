@@ -4,6 +4,12 @@ namespace Harper.Actors.Consensus;
 
 internal sealed class Leadership(RaftGroup group, long term, CancellationToken lost) : ILeadership
 {
+    /// <summary>How long <see cref="DrainAsync"/> waits for running requests, and how long it keeps new ones out in case the lead does not pass.</summary>
+    private const long DrainMs = 1000, ClosedMs = 3000;
+
+    private int _requests;
+    private long _closedUntil;
+
     public Guid Group => group.Log.Group.Id;
 
     public long Term => term;
@@ -25,6 +31,23 @@ internal sealed class Leadership(RaftGroup group, long term, CancellationToken l
         {
             throw new UndecidedException("the leader lost its majority while it decided");
         }
+    }
+
+    /// <summary>Counts a request until <see cref="Exit"/>. False: the lead is about to pass on, so the next leader must be asked.</summary>
+    public bool Enter()
+    {
+        Interlocked.Increment(ref _requests);
+        return Environment.TickCount64 >= Volatile.Read(ref _closedUntil);
+    }
+
+    public void Exit() => Interlocked.Decrement(ref _requests);
+
+    /// <summary>Lets running requests end and takes no new ones, so that none is left without a known outcome when the lead passes on.</summary>
+    public async Task DrainAsync(CancellationToken cancellation)
+    {
+        var began = Environment.TickCount64;
+        Interlocked.Exchange(ref _closedUntil, began + ClosedMs);
+        while (Volatile.Read(ref _requests) > 0 && Environment.TickCount64 - began < DrainMs) await Task.Delay(5, cancellation).ConfigureAwait(false);
     }
 
     public void Resign()

@@ -26,6 +26,7 @@ internal sealed class RaftGroup : RaftCluster<RaftVoter>
     private volatile Leadership? _lead;
     private volatile Heartbeat? _heartbeat;
     private volatile Exception? _failure;
+    private volatile bool _wasTakenOut;
     private long _standsBackUntil;
 
     private RaftGroup(NodeName self, VoterLog log, Machines machines, Func<NodeName, VoterLink> linkTo)
@@ -36,6 +37,9 @@ internal sealed class RaftGroup : RaftCluster<RaftVoter>
     public Machines Machines { get; }
 
     public bool KnowsItsVoters => _known == Log.Voters;
+
+    /// <summary>The library never lets a voter stand for election again that was taken out while it ran.</summary>
+    public bool MustReopen => _wasTakenOut && KnowsItsVoters && IsAmong(_known);
 
     /// <summary>Why the library has given up; null: it has not.</summary>
     public Exception? Failure => Lead is null ? _failure : null;
@@ -85,9 +89,12 @@ internal sealed class RaftGroup : RaftCluster<RaftVoter>
     /// <summary>Has the leader begin a round now, or right after the one that runs. It does so for a follower that says it is behind.</summary>
     public void Hurry() => _ = SynchronizeAsync(-1, CancellationToken.None).AsTask();
 
+    /// <summary>This node is about to stop, and asks for no votes any more.</summary>
+    public void StandBack() => Volatile.Write(ref _standsBackUntil, long.MaxValue);
+
     public void Resign()
     {
-        Volatile.Write(ref _standsBackUntil, Environment.TickCount64 + (2 * Election.UpperValue));
+        Volatile.Write(ref _standsBackUntil, Math.Max(_standsBackUntil, Environment.TickCount64 + (2 * Election.UpperValue)));
         _ = ResignAsync(CancellationToken.None).AsTask();
     }
 
@@ -98,6 +105,7 @@ internal sealed class RaftGroup : RaftCluster<RaftVoter>
         try
         {
             if (next(Log.Voters) is not { } voters) return false;
+            if (!IsAmong(voters)) await lead.DrainAsync(cancellation).ConfigureAwait(false);
             // A majority of the present voters must have the change before. A round that began before the library knew them does not show that.
             await LearnVotersAsync().ConfigureAwait(false);
             await lead.ConfirmAsync().WaitAsync(cancellation).ConfigureAwait(false);
@@ -128,6 +136,7 @@ internal sealed class RaftGroup : RaftCluster<RaftVoter>
                 change.MarkAsAdded(new RaftVoter(this, voter, () => _linkTo(voter.Name)));
         }
 
+        _wasTakenOut |= !_known.IsDefault && IsAmong(_known) && !IsAmong(voters);
         _known = voters;
     }
 
@@ -144,6 +153,8 @@ internal sealed class RaftGroup : RaftCluster<RaftVoter>
             _ => ElectAsync(call, sender, term, from, to),
         }).ConfigureAwait(false);
     }
+
+    private bool IsAmong(ImmutableArray<Voter> voters) => voters.Any(voter => voter.Life == Log.Life);
 
     private Leadership? NewLead()
     {

@@ -67,4 +67,7 @@ public sealed record AnnouncedOptions(
 
     /// <inheritdoc cref="Schema.TableDefinition.AgreedSince"/>
     internal double AgreedSince { get; init; }
+
+    /// <inheritdoc cref="Schema.TableDefinition.DroppedUpTo"/>
+    internal double DroppedUpTo { get; init; }
 }

@@ -74,6 +74,7 @@ internal static class TableOptionMembers
                 case "derived": options = options with { Derived = reader.Text(member) }; break;
                 case "types": options = options with { NestedTypes = reader.Text(member) }; break;
                 case "ruled": options = options with { Ruled = reader.Time(member) }; break;
+                case "dropped": options = options with { DroppedUpTo = reader.Time(member) }; break;
                 case "agreed": options = options with { AgreedSince = reader.Time(member) }; break;
                 case "residency": options = options with { Residency = reader.Text(member) }; break;
                 case "routed": options = options with { IsRouted = reader.Boolean(member) }; break;
@@ -111,7 +112,7 @@ internal static class TableOptionMembers
             (options.EvictionSeconds is null ? 0 : 1) + (options.ScanIntervalSeconds is null ? 0 : 1) + (options.Born > 0 ? 1 : 0) + (options.Began > 0 ? 1 : 0) +
             (options.ExportPath is null ? 0 : 1) + (options.Derived is null ? 0 : 1) + (options.Residency is null ? 0 : 2) + (options.IsRouted ? 1 : 0) +
             (options.NestedTypes is null ? 0 : 1) + (options.Ruled > 0 ? 1 : 0) + (options.AgreedSince > 0 ? 1 : 0) + (options.HasNoTopics ? 1 : 0) +
-            (options.ResidencyLifts > 0 ? 1 : 0));
+            (options.ResidencyLifts > 0 ? 1 : 0) + (options.DroppedUpTo > 0 ? 1 : 0));
         to.Member("incarnation", options.Incarnation.ToString());
         to.Member("sealed", options.Sealed);
         to.Member("audit", options.Audit);
@@ -127,6 +128,7 @@ internal static class TableOptionMembers
         if (options.Derived is { } derived) to.Member("derived", derived);
         if (options.NestedTypes is { } types) to.Member("types", types);
         if (options.Ruled > 0) to.Member("ruled", options.Ruled);
+        if (options.DroppedUpTo > 0) to.Member("dropped", options.DroppedUpTo);
         if (options.AgreedSince > 0) to.Member("agreed", options.AgreedSince);
         if (options.IsRouted) to.Member("routed", true);
         if (options.ResidencyLifts > 0) to.Member("lifts", options.ResidencyLifts);

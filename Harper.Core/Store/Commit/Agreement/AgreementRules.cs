@@ -17,6 +17,7 @@ internal static class AgreementRules
     public static CommitResult.Rejected? Follow(CommitGroup group, SchemaEdit edit, TableDefinition? before)
     {
         if (TableOf(edit) is not { } name || !group.State.Tables.TryGetValue(name, out var table)) return null;
+        TableLives.BeginAfterDrop(group, table);
         if (SpecOf(edit) is not { } spec) return table.Definition.IsAgreed ? Invalid(NotSpread(name)) : null;
         if (edit is not SchemaEdit.EnsureTable { Declared: false }) return Declare(group, table, spec, before);
 

@@ -16,6 +16,7 @@ internal sealed class DraftResolution
     private readonly ImmutableArray<Transaction>.Builder _transactions = ImmutableArray.CreateBuilder<Transaction>();
     private readonly UniqueValues _unique;
     private readonly double _latest;
+    private EdgeProposal? _edge;
     private Stamp _last;
     private double _since;
     private long _bytes;
@@ -69,7 +70,7 @@ internal sealed class DraftResolution
             var change = changes[i];
             if (changes.Row(i) is { } row)
             {
-                if (Refuse(row, change, stamp) is { } refusal) return refusal;
+                if ((_edge?.Refuse(row) ?? Refuse(row, change, stamp)) is { } refusal) return refusal;
                 if (change.Kind == ChangeKind.Patch) change = change with { Value = WithSums(change.Value, row.Current!) };
                 _since = Math.Max(_since, row.Table.Definition.AgreedSince);
             }
@@ -106,6 +107,7 @@ internal sealed class DraftResolution
     {
         try
         {
+            _edge = request.Rows is { } rows ? new EdgeProposal(_group, request, rows) : null;
             return LocalResolution.Resolve(_group, request, this);
         }
         catch (Exception malformed) when (MalformedChange.Is(malformed))
@@ -122,12 +124,15 @@ internal sealed class DraftResolution
         {
             if (write.Mode == WriteMode.Publish || _group.State.Tables.GetValueOrDefault(write.Table)?.Definition is not { } table) continue;
             if (table.Residency is not null) return new(CommitRejection.InvalidSchema, AgreementRules.NotSpread(table.Name));
-            if (!table.IsAgreed || !covered.Allows(table.Name))
+            if (!table.IsAgreed || !covered.Allows(table.Name) || HasOnlySomeRows(table.Name))
                 return new(CommitRejection.Overloaded, $"{_group.State.Self} leads, but does not have all of '{table.Name}' yet, so nothing was written");
         }
 
         return null;
     }
+
+    private bool HasOnlySomeRows(Identity.TableName table) => !_group.Positions.RowFilters.IsEmpty
+        && _group.Positions.RowFilters.Values.Any(filter => filter.Edge == _group.State.Self && filter.Down.ContainsKey(table));
 
     private CommitResult.Rejected? Refuse(PendingRow row, in Change change, Stamp stamp)
     {

@@ -31,6 +31,14 @@ internal sealed record UndecidedWrite(string Key, double At, bool IsTwin)
         }
     }
 
+    /// <summary>The same for the changes of a copy or a comparison, once all of them are merged: a later one may have given the row another value.</summary>
+    public static void NoteTwins(CommitGroup group, List<(PendingRow Row, Stamp Stamp)> copied)
+    {
+        var unique = new UniqueValues(group);
+        foreach (var (row, stamp) in copied)
+            if (!AgreedOrigin.Is(stamp.Origin) && unique.HasTwin(row)) Note(group, row, stamp, isTwin: stamp.Version <= row.Table.Definition.AgreedSince);
+    }
+
     public string Describe(DatabaseName database, TableName table, NodeName origin) => IsTwin
         ? $"{origin} wrote the record {Key} of '{database}.{table}' before the table was agreed, and another record has its unique value: change one of them"
         : $"{origin} has written to '{database}.{table}' without the agreement of the cluster, last to the record {Key}. The write was taken, and may have "

@@ -105,6 +105,7 @@ internal static class CopyResolution
     {
         var (changed, changedUpTo) = (0L, 0.0);
         var newest = new Dictionary<NodeName, double>();
+        List<(PendingRow Row, Stamp Stamp)>? unique = null;
         var mayCross = fromOriginal && group.Positions.CopiedTo.ContainsKey(source);
         for (var i = 0; i < changes.Length; i++)
         {
@@ -124,6 +125,7 @@ internal static class CopyResolution
                 var wasHere = false;
                 if (TableChanges.FindOrMake(group, copied.Change.Table) is { } table)
                 {
+                    if (table.Definition.DroppedUpTo is > 0 and var dropped && stamp.Version <= dropped) continue;
                     var row = group.Find(table, copied.Change.Key);
                     var before = row.Current;
                     var isChanged = fromOriginal
@@ -136,6 +138,7 @@ internal static class CopyResolution
                         group.State.ConflictWatch.OnLate(group, row, before!, copied.Change, stamp, user: null);
                     if (isChanged && !wasHere && !isLate) OriginalCopies.Crosses(group, row, copied, source);
                     if (isChanged) (changed, changedUpTo) = (changed + 1, Math.Max(changedUpTo, stamp.Version));
+                    if (isChanged && !wasHere && !table.Guards.IsEmpty && table.Definition.HasUnique) (unique ??= []).Add((row, stamp));
                     if (table.Definition.Replicate == false) continue;
                 }
 
@@ -149,6 +152,7 @@ internal static class CopyResolution
             }
         }
 
+        if (unique is not null) UndecidedWrite.NoteTwins(group, unique);
         if (changed > 0 && !isLate)
             foreach (var name in changes.Select(copied => copied.Change.Table).Distinct()) group.State.NoteUnlogged(name);
 

@@ -12,6 +12,7 @@ internal static class SchemaResolution
         group.SchemaChanged = false;
         foreach (var edit in request.Edits)
         {
+            if (edit is SchemaEdit.EnsureTable { Declared: false } announced && !TableLives.Precede(group, announced.Table)) continue;
             var before = AgreementRules.TableOf(edit) is { } name ? group.State.Tables.GetValueOrDefault(name)?.Definition : null;
             if (Apply(group, edit) is { } refusal) return refusal;
             ResidencyResolution.Follow(group, edit);
@@ -31,6 +32,7 @@ internal static class SchemaResolution
         SchemaEdit.EnsureTable { Declared: true } ensure => Declare(group, ensure.Table),
         SchemaEdit.EnsureTable ensure => Announce(group, ensure.Table),
         SchemaEdit.DropTable drop => WithTable(group, drop.Table, table => TableChanges.Drop(group, table)),
+        SchemaEdit.EndTable end => TableLives.End(group, new(end.Table, end.Version, end.Born)),
         SchemaEdit.CreateAttribute create => CreateAttribute(group, create),
         SchemaEdit.AddIndex index => WithTable(group, index.Table, table => TableRules.AddIndex(group, table, index.Attribute)),
         SchemaEdit.WantIndex index => WithTable(group, index.Table, table => DeclaredIndexing.Ask(group, table, index.Attributes, index.IsWanted)),

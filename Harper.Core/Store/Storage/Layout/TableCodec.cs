@@ -15,7 +15,8 @@ internal sealed record StoredTable(
     TableDefinition Definition, bool Declared, int LastAttributeId, ImmutableArray<DroppedAttribute> DroppedAttributes, double? DroppedAt)
 {
     /// <summary>When the table was created and dropped.</summary>
-    public DroppedLife Life => new(Definition.Born, DroppedAt ?? 0);
+    // A decided drop counts from the decision, because a node that was away carries it out long after the next table was made.
+    public DroppedLife Life => new(Definition.Born, Definition.DroppedUpTo is > 0 and var decided && decided >= Definition.Born ? decided : DroppedAt ?? 0);
 
     public DroppedAttribute? FindDropped(string attribute)
     {
@@ -35,9 +36,14 @@ internal static class TableCodec
     private const byte Indexed = 1, PrimaryKey = 2, Nullable = 4, HasLeft = 8, Unique = 16;
     private const byte FromSchema = 1, Lifts = 2;
 
+    /// <summary>Stands among the dropped attributes for <see cref="TableDefinition.DroppedUpTo"/>, where earlier versions keep it without effect.</summary>
+    private const string WholeTable = "\0/table";
+
     public static void Write(ByteBuilder to, StoredTable table)
     {
         var definition = table.Definition;
+        if (definition.DroppedUpTo > 0)
+            table = table with { DroppedAttributes = table.DroppedAttributes.Add(new DroppedAttribute(WholeTable, new(0, definition.DroppedUpTo))) };
         to.Text(definition.Name.Value).Text(definition.PrimaryKey).Guid(definition.Incarnation);
         to.Byte((byte)((definition.SchemaDefined ? SchemaDefined : 0) | (definition.Sealed ? Sealed : 0) | (definition.Audit ? Audit : 0)
             | (definition.Exported ? Exported : 0) | (table.Declared ? Declared : 0) | (definition.IsThinned ? Thinned : 0)
@@ -86,6 +92,8 @@ internal static class TableCodec
         var attributes = ImmutableArray.CreateBuilder<AttributeDefinition>();
         for (var count = parser.Count(); count > 0; count--) attributes.Add(ReadAttribute(ref parser));
         var (born, began) = ReadLives(ref parser, dropped, attributes);
+        var ended = dropped.FirstOrDefault(each => each.Name == WholeTable);
+        if (ended is not null) dropped.Remove(ended);
         // A table that an earlier version stored ends here.
         var exportPath = parser.Left > 0 ? parser.Text() : null;
         var derived = parser.Left > 0 ? parser.Text() : null;
@@ -117,6 +125,7 @@ internal static class TableCodec
             Incarnation = incarnation,
             Born = born,
             Began = began,
+            DroppedUpTo = ended?.Life.At ?? 0,
             Attributes = attributes.ToImmutable(),
         };
         return new StoredTable(definition, (flags & Declared) != 0, lastAttributeId, dropped.ToImmutable(), droppedAt);

@@ -1,0 +1,109 @@
+using Akka.Actor;
+using Akka.Event;
+using Harper.Actors.Consensus;
+using Harper.Actors.Describe;
+using Harper.Actors.Node;
+using Harper.Core.Agreement;
+using Harper.Core.Identity;
+using Harper.Core.Operations;
+
+namespace Harper.Actors.Agreement;
+
+/// <summary>
+/// Does the work of one agreed database that no caller waits for: the <see cref="Rounds"/> after the first, the <see cref="DecidedChanges"/> that the writer
+/// could not take at once, and drops. Parent: AgreementActor, which restarts it, since all that it works on lies outside of it.
+/// </summary>
+internal sealed class AgreedDatabaseActor : DescribedActor, IWithTimers
+{
+    /// <summary>How often a node that does not vote asks for drops. It has mostly heard of them already, unless it was away.</summary>
+    private const long AskingMs = 15_000;
+
+    private readonly AgreedDatabases _all;
+    private readonly DatabaseName _name;
+    private readonly CancellationTokenSource _stopping = new();
+    private readonly HashSet<object> _running = [];
+    private bool _appliesAgain;
+    private long _asksAt;
+
+    public AgreedDatabaseActor(AgreedDatabases all, DatabaseName name)
+    {
+        (_all, _name) = (all, name);
+        Receive<AgreementActor.Wake>(_ => OnWake());
+        Receive<Ended>(ended =>
+        {
+            if (ended.Failure is not null) throw new InvalidOperationException($"The work on the agreed tables of '{_name}' has failed", ended.Failure);
+            _running.Remove(ended.Work);
+            if (ended.Work is nameof(Apply) && _appliesAgain) Apply();
+        });
+    }
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    private DecidedChanges? Decided => _all.Machine?.Find(_name);
+
+    private Rounds? Rounds => _all.Machine?.LatestRounds(_name);
+
+    public static Props Props(AgreedDatabases all, DatabaseName name) => ActorProps.Of(() => new AgreedDatabaseActor(all, name)).WithDeploy(Deploy.Local);
+
+    protected override string DescribeState() =>
+        _all.Databases.Find(_name) is null ? "without its database" : Rounds is { IsLeading: true } ? "deciding" : "following";
+
+    protected override IEnumerable<KeyValuePair<string, object?>> DescribeFigures() =>
+    [
+        Figure("decided", Decided?.Last?.Last.Version), Figure("waitingDecisions", Decided?.Waiting ?? 0), Figure("rounds", Rounds?.Count ?? 0),
+        Figure("waitingWrites", Rounds?.WaitingWrites ?? 0),
+    ];
+
+    protected override void PreStart()
+    {
+        Timers.StartPeriodicTimer(nameof(AgreementActor.Wake), new AgreementActor.Wake(_name), TimeSpan.FromSeconds(1));
+        OnWake();
+    }
+
+    protected override void PostStop()
+    {
+        _stopping.Cancel();
+        _stopping.Dispose();
+    }
+
+    private void OnWake()
+    {
+        while (_all.Due[_name].TryDequeue(out var rounds)) Own(rounds, rounds.RunAsync());
+        Apply();
+        if (Environment.TickCount64 >= Volatile.Read(ref _asksAt) && !_running.Contains(nameof(AskForDropsAsync)))
+            Own(nameof(AskForDropsAsync), AskForDropsAsync(_stopping.Token));
+    }
+
+    private void Apply()
+    {
+        _appliesAgain = _running.Contains(nameof(Apply));
+        if (!_appliesAgain && Decided is { } decided) Own(nameof(Apply), decided.CatchUpAsync());
+    }
+
+    private void Own(object work, Task task)
+    {
+        if (task.IsCompletedSuccessfully) return;
+        _running.Add(work);
+        task.PipeTo(Self, success: () => new Ended(work, null), failure: failure => new Ended(work, failure));
+    }
+
+    private async Task AskForDropsAsync(CancellationToken stopping)
+    {
+        Volatile.Write(ref _asksAt, Environment.TickCount64 + AskingMs);
+        if (_all.Databases.Find(_name) is not { Engine.Catalog.HasAgreedTables: true } database || _all.Consensus.OtherVoters is not null) return;
+        var question = Proposal.WithoutWrites(_name, ProposalPurpose.ListDrops, []);
+        try
+        {
+            var answer = await _all.Consensus.AskLeaderAsync(AgreedTopic.Tables, question.Write(), stopping, AgreedFlows.HubsFor(_all.View, database, question))
+                .ConfigureAwait(false);
+            await database.EndTablesAsync(Verdict.Read(answer.Span).Drops).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure is OperationError or OperationCanceledException)
+        {
+            // The consensus has an alarm for a node that reaches no leader. That node is the one which may miss a drop, so it asks again soon.
+            if (failure is OperationError { Status: 503 }) Volatile.Write(ref _asksAt, Environment.TickCount64 + 1000);
+        }
+    }
+
+    private sealed record Ended(object Work, Exception? Failure) : IDeadLetterSuppression, INoSerializationVerificationNeeded;
+}

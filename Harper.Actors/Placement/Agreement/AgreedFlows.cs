@@ -1,0 +1,70 @@
+using Harper.Actors.Databases;
+using Harper.Actors.Membership;
+using Harper.Core.Agreement;
+using Harper.Core.Consensus;
+using Harper.Core.Identity;
+using Harper.Core.Membership;
+using Harper.Core.Schema;
+using Harper.Core.Transactions;
+
+namespace Harper.Actors.Agreement;
+
+/// <summary>Reads from this node's directions with whom it exchanges its agreed tables.</summary>
+internal static class AgreedFlows
+{
+    /// <summary>False: the table stays on this node or in its shard. Such a table has no say in who votes.</summary>
+    public static bool IsForAll(MembershipSettings settings, DatabaseName database, TableDefinition table) =>
+        (settings.Databases.Includes(database) || table.Replicate == true) && !settings.Databases.Sharded.Contains(database);
+
+    /// <summary>The plan learns of a new database a moment later, and has no link where nothing flows.</summary>
+    public static DatabaseLink LinkOf(MembershipSnapshot known, PeerPlan peer, DatabaseName database, DatabaseCatalog? catalog) =>
+        peer.Links.GetValueOrDefault(database) ?? known.LinkWith(peer.Peer, catalog is null ? new LocalDatabase(database, []) : LocalDatabase.Of(catalog));
+
+    /// <summary>Whether a proposal may go over a link. A write needs both directions, because its node answers once it has the outcome.</summary>
+    /// <param name="down">The tables that flow to the asking node.</param>
+    public static bool Allows(Proposal proposal, TableFilter down, TableFilter up) =>
+        !down.IsNone && proposal.Tables.All(table => down.Allows(table.Name) && (!proposal.IsDrop || up.Allows(table.Name)))
+        && proposal.Request.Writes.All(write => write.Mode == WriteMode.Check || up.Allows(write.Table));
+
+    /// <summary>The hubs through which this node may send a proposal. A current read needs one that keeps all agreed records here up to date.</summary>
+    public static Func<NodeName, bool> HubsFor(MembershipView view, IDatabaseHandle? database, Proposal proposal) => hub =>
+        view.Current is var known && known.Plan.Find(hub) is { } peer && LinkOf(known, peer, proposal.Database, database?.Engine.Catalog) is var link
+        && Allows(proposal, link.SessionReceives, link.SessionSends)
+        && (database is null || proposal is not { Tables.IsEmpty: true, Purpose: ProposalPurpose.Judge } || Filled(database).All(link.SessionReceives.Allows));
+
+    /// <summary>The database has no agreed records here, and no member may send it any.</summary>
+    public static bool IsShutOut(MembershipSnapshot known, IDatabaseHandle database) => !known.Plan.Peers.IsEmpty && !Filled(database).Any()
+        && known.Plan.Peers.Values.All(peer => LinkOf(known, peer, database.Name, database.Engine.Catalog).SessionReceives.IsNone);
+
+    /// <param name="peers">Each with what it has last said.</param>
+    public static Reach Survey(MembershipSnapshot known, IDatabaseDirectory databases, IEnumerable<(PeerPlan Plan, Standing? Heard)> peers)
+    {
+        var tables = (
+            from database in databases.All
+            from table in database.Engine.Catalog.Tables.Values
+            where table.IsAgreed && IsForAll(known.Settings, database.Name, table)
+            select (Database: database.Name, table.Name)).ToLookup(each => each.Database, each => each.Name);
+        var (own, apart, unfed) = (tables.Select(each => each.Key).ToList(), new List<NodeName>(), new List<NodeName>());
+        foreach (var (peer, heard) in peers)
+        {
+            var links = own.Union(heard?.Reach?.Databases ?? []).Select(name => LinkOf(known, peer, name, databases.Find(name)?.Engine.Catalog)).ToList();
+            var isFed = links.TrueForAll(link => Passes(link.Sends, link.Database));
+            if (!isFed) unfed.Add(peer.Peer);
+            if (!isFed || !links.TrueForAll(link => Passes(link.Receives, link.Database))) apart.Add(peer.Peer);
+        }
+
+        return new Reach
+        {
+            HasAgreedData = own.Count > 0,
+            MayKnowGroup = databases.All.Select(each => each.Engine.Positions).Any(has => has.IsFirstCopyRunning || has.Through.Keys.Any(AgreedOrigin.Is)),
+            Apart = [.. apart],
+            Unfed = [.. unfed],
+            Databases = [.. own],
+        };
+
+        bool Passes(TableFilter filter, DatabaseName database) => !filter.IsNone && tables[database].All(filter.Allows);
+    }
+
+    private static IEnumerable<TableName> Filled(IDatabaseHandle database) => database.Engine.Catalog.Tables.Values
+        .Where(table => table.IsAgreed && database.Engine.Counts.Rows.GetValueOrDefault(table.Name) > 0).Select(table => table.Name);
+}

@@ -1,0 +1,31 @@
+using System.Collections.Immutable;
+using System.Diagnostics;
+using Harper.Actors.Databases;
+using Harper.Core.Agreement;
+using Harper.Core.Commit;
+using Harper.Core.Schema;
+
+namespace Harper.Actors.Agreement;
+
+/// <summary>Brings the tables of this node in line with what the cluster proposes and decides.</summary>
+internal static class AgreedSchema
+{
+    /// <summary>Waits for tables that have just been made elsewhere. Returns what is still missing then; null: nothing.</summary>
+    public static async ValueTask<string?> LackAsync(this Proposal proposal, IDatabaseDirectory databases, TimeSpan patience, CancellationToken cancellation)
+    {
+        for (var began = Stopwatch.GetTimestamp(); ; await Task.Delay(10, cancellation).ConfigureAwait(false))
+        {
+            var lack = proposal.Lack(databases.Find(proposal.Database)?.Engine.Catalog);
+            if (lack is null || Stopwatch.GetElapsedTime(began) > patience) return lack;
+        }
+    }
+
+    /// <summary>Carries out those of the drops that this node has not yet. Returns why the writer has refused; null: it has not.</summary>
+    public static async ValueTask<string?> EndTablesAsync(this IDatabaseHandle database, ImmutableArray<TableDrop> drops)
+    {
+        if (drops.IsEmpty) return null;
+        ImmutableArray<SchemaEdit> edits =
+            [.. drops.Where(drop => drop.IsDueIn(database.Engine.Catalog)).Select(drop => new SchemaEdit.EndTable(drop.Table, drop.Version, drop.Born))];
+        return edits.IsEmpty ? null : (await database.CommitAsync(new CommitRequest.Schema(edits)).ConfigureAwait(false) as CommitResult.Rejected)?.Message;
+    }
+}

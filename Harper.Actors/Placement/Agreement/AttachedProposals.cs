@@ -1,0 +1,39 @@
+using Harper.Actors.Consensus;
+using Harper.Actors.Databases;
+using Harper.Actors.Membership;
+using Harper.Core.Agreement;
+using Harper.Core.Identity;
+using Harper.Core.Operations;
+using Harper.Core.Values;
+
+namespace Harper.Actors.Agreement;
+
+/// <summary>At a hub: passes the proposals of an attached node on, as far as the hub's own directions and filter allow them.</summary>
+internal sealed class AttachedProposals(MembershipView view, IDatabaseDirectory databases)
+{
+    private static readonly TimeSpan SchemaDeadline = TimeSpan.FromSeconds(3), ArrivalPatience = TimeSpan.FromMilliseconds(200);
+
+    private ShapeCache Shapes => field ??= new();
+
+    /// <inheritdoc cref="RelayGuard"/>
+    public async Task<ReadOnlyMemory<byte>> RelayAsync(NodeName asker, ReadOnlyMemory<byte> request, PassOn passOn, CancellationToken cancellation)
+    {
+        var (proposal, known, self) = (Proposal.Read(request.Span, Shapes), view.Current, view.Settings.Self);
+        var database = databases.Find(proposal.Database);
+        var link = known.Plan.Find(asker) is { } peer ? AgreedFlows.LinkOf(known, peer, proposal.Database, database?.Engine.Catalog) : null;
+        if (link is null || !AgreedFlows.Allows(proposal, link.SessionSends, link.SessionReceives))
+            throw OperationError.Bad($"Nothing was changed, because the directions of {self} do not allow it to {asker}. {LeaderRequests.OpenDirections}");
+
+        // A leader that lacks a table resigns, and an attached node with a schema of its own must not cause that.
+        if (!proposal.Tables.IsEmpty && await proposal.LackAsync(databases, SchemaDeadline, cancellation).ConfigureAwait(false) is { } lack)
+            throw Rounds.Unwritten($"the hub {self} does not know {lack}: declare the table alike on every node");
+        if (link.Rows?.Filter is { } filter && filter.Edge == asker && proposal.Tables.Any(table => filter.Up.ContainsKey(table.Name)))
+            request = (proposal with { Request = proposal.Request with { Rows = filter } }).Write();
+        var verdict = Verdict.Read((await passOn(request, AgreedFlows.HubsFor(view, database, proposal)).ConfigureAwait(false)).Span);
+
+        // Streams let decided changes gather, and the asker waits for this one.
+        if (database is not null && await database.WaitForVersionAsync(verdict.Last, ArrivalPatience, default).ConfigureAwait(false))
+            database.HurryStreamsTo(asker);
+        return (verdict with { Drops = verdict.Drops.RemoveAll(drop => !link.SessionSends.Allows(drop.Table)) }).Write();
+    }
+}
