@@ -1,5 +1,6 @@
 using System.Net;
 using Harper.Actors.Callers;
+using Harper.Actors.Mqtt.Stored;
 using Harper.Actors.Operations;
 using Harper.Host.Configuration;
 
@@ -14,7 +15,7 @@ internal sealed class SessionComposition
     public SessionComposition(HarperConfig config, NodeComposition node, bool isFirstStart)
     {
         var (databases, cluster) = (node.Running.Databases, node.Cluster);
-        Tokens = new SessionTokens(databases, cluster.View, node.Running.Services.Clock) { Spread = cluster.Spread };
+        Tokens = new SessionTokens(databases, cluster.View, node.Running.Services.Clock) { Spread = cluster.Spread, Hidden = MqttTables.Name };
 
         // The run before this one took writes whose time was a little ahead of its clock.
         var completeFrom = RequestLedger.Now + (isFirstStart ? 0 : RequestLedger.FreshMs);

@@ -17,6 +17,7 @@ using Harper.Core.Identity;
 using Harper.Core.Mqtt;
 using Harper.Core.Operations;
 using Harper.Core.Operations.Writes;
+using Harper.Core.Schema;
 using Harper.Core.Time;
 using Microsoft.Extensions.Logging;
 
@@ -167,7 +168,8 @@ internal sealed partial class MqttBroker : IAsyncDisposable
         lock (_gate)
         {
             var source = (object?)routed ?? database;
-            if (!_feeds.TryGetValue(source, out var feed) || feed.Fault is not null) _feeds[source] = feed = new TopicFeed(this, database, routed);
+            if (!_feeds.TryGetValue(source, out var feed) || feed.Fault is not null)
+                (_feeds[source] = feed = routed is null ? new LogTopicFeed(this, database) : new RoutedTopicFeed(this, routed)).Begin();
             feed.Users++;
             return feed;
         }
@@ -176,16 +178,15 @@ internal sealed partial class MqttBroker : IAsyncDisposable
     /// <summary>Null: the table is not routed now.</summary>
     public RoutedTable? RoutedOf(TopicTable table) => Databases.Find(table.Database) is { } database ? Data.RoutedOf(database, table.Name) : null;
 
-    /// <summary>Sessions and wills are stored on every node, so they must name no record of such a table.</summary>
-    public bool IsStrict(TopicTable table) => Databases.Find(table.Database)?.Engine.Catalog.Find(table.Name) is { IsStrict: true };
+    /// <inheritdoc cref="PlacementPolicy.Refuses"/>
+    public string? Refuses(TopicTable table, TableFeature feature) => Databases.Find(table.Database)?.Engine.Catalog.Find(table.Name)?.Refuses(feature);
 
     public void Release(TopicFeed feed)
     {
         lock (_gate)
         {
             if (--feed.Users > 0) return;
-            var source = (object?)feed.Routed?.Routed ?? feed.Database;
-            if (_feeds.GetValueOrDefault(source) == feed) _feeds.Remove(source);
+            if (_feeds.GetValueOrDefault(feed.Source) == feed) _feeds.Remove(feed.Source);
         }
         feed.End();
     }
@@ -197,7 +198,7 @@ internal sealed partial class MqttBroker : IAsyncDisposable
         var (now, hasOtherTopics) = (Environment.TickCount64, _lookedAt != (_lookedAt = Space));
         lock (_gate)
         {
-            foreach (var feed in _feeds.Values) hasOtherTopics |= feed.LookForUnlogged() | feed.LookForRouted();
+            foreach (var feed in _feeds.Values) hasOtherTopics |= feed.LookForNews();
         }
         foreach (var (_, presence) in _present)
         {

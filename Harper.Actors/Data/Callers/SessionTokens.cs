@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using Harper.Actors.Databases;
 using Harper.Actors.Membership;
-using Harper.Actors.Mqtt.Stored;
 using Harper.Core.Callers;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
@@ -32,6 +31,9 @@ internal sealed class SessionTokens(IDatabaseDirectory databases, MembershipView
     /// <summary>Null: the node has no routed tables.</summary>
     public Residency.SpreadTables? Spread { get; init; }
 
+    /// <summary>A database of the node's own, which a request that may read all databases is not taken to have read.</summary>
+    public DatabaseName? Hidden { get; init; }
+
     public SessionScope ScopeOf(OperationFields fields)
     {
         if (fields.Text("table") is not { } table)
@@ -60,7 +62,7 @@ internal sealed class SessionTokens(IDatabaseDirectory databases, MembershipView
         if (scope.IsAll)
         {
             foreach (var database in databases.All)
-                if (database.Name != MqttTables.Name) token = token == _empty ? Of(database) : token.With(Of(database).Marks);
+                if (database.Name != Hidden) token = token == _empty ? Of(database) : token.With(Of(database).Marks);
         }
         else if (scope.Database is { } name && databases.Find(name) is { } database)
         {
@@ -77,10 +79,10 @@ internal sealed class SessionTokens(IDatabaseDirectory databases, MembershipView
     /// <summary>Null: the request can read no routed table.</summary>
     public SessionReads? ReadsOf(SessionToken? brought, in SessionScope scope)
     {
-        var isRouted = scope.Database is { } name && databases.Find(name)?.Engine.Catalog.HasRoutedTables == true;
-        if (scope.IsAll)
-            foreach (var database in databases.All) isRouted |= database.Engine.Catalog.HasRoutedTables;
-        return isRouted ? new SessionReads(brought) : null;
+        if (!scope.IsAll) return scope.Database is { } name ? SessionReads.OfRequest(databases.Find(name)?.Engine.Catalog, brought) : null;
+        foreach (var database in databases.All)
+            if (SessionReads.OfRequest(database.Engine.Catalog, brought) is { } reads) return reads;
+        return null;
     }
 
     /// <summary>The token with what holders have shown. Only members are named: the last changes of a node that has left may never reach every node.</summary>
@@ -102,7 +104,7 @@ internal sealed class SessionTokens(IDatabaseDirectory databases, MembershipView
                 if (Lacking(token, out var database) is not { } mark) return null;
                 var left = Patience - Stopwatch.GetElapsedTime(started);
                 if (left.TotalMilliseconds < 1) return Refusal(mark, database);
-                if (database is not null) AskOrigin(database, mark);
+                if (database is not null && Spread is not null) Routing.LateVersions.AskFor(Spread, database, mark);
                 var waiting = database?.WaitUntilAsync(() => Has(database, mark), left, cancellation).AsTask() ?? Task.Delay(left, cancellation);
                 await Task.WhenAny(waiting, changed.Task).ConfigureAwait(false);
                 cancellation.ThrowIfCancellationRequested();
@@ -114,14 +116,6 @@ internal sealed class SessionTokens(IDatabaseDirectory databases, MembershipView
 
             void OnChanged(DatabaseName name, IDatabaseHandle? opened) => changed.TrySetResult();
         }
-    }
-
-    private void AskOrigin(IDatabaseHandle database, SessionMark mark)
-    {
-        if (Spread is null || database.Engine.Catalog.Tables.Values.FirstOrDefault(table => table.IsRouted) is not { } table) return;
-        var routed = Spread.Of(database, table).Routed;
-        foreach (var origin in routed.Members)
-            if (SessionMark.KeyOf(database.Name, origin) == mark.Key) routed.Versions.AskFor(origin);
     }
 
     private SessionToken Of(IDatabaseHandle database) => database.Passed is { IsEmpty: false } passed

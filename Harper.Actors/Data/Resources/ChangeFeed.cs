@@ -1,4 +1,4 @@
-using Harper.Actors.Databases;
+using Harper.Actors.TransactionLog;
 using Harper.Core.Messages;
 using Harper.Core.Positions;
 using Harper.Core.Reading;
@@ -12,13 +12,11 @@ namespace Harper.Actors.Resources;
 /// <summary>Reads the changes that one subscriber has not seen from the transaction log, and knows its place there.</summary>
 internal sealed class ChangeFeed : IChangeFeed
 {
-    private const int StretchBytes = 256 << 10, SmallBytes = 4 << 10;
+    private const int SmallBytes = 4 << 10;
 
-    private readonly IDatabaseHandle _database;
     private readonly SubscribedQuery _query;
     private readonly Queue<LoggedTransaction> _waiting = new();
     private readonly long _begun = Environment.TickCount64;
-    private ReplicationPositions _checked;
     private LooseMarks _loose;
     private int _index;
 
@@ -30,24 +28,24 @@ internal sealed class ChangeFeed : IChangeFeed
     /// <param name="place">Where the reader goes on; null: after the positions.</param>
     public ChangeFeed(SubscribedQuery query, ReplicationPositions positions, EventId? place)
     {
-        (_database, _query, _checked) = (query.Table.Database, query, positions);
+        (var database, _query) = (query.Table.Database, query);
         Seen = place is null ? new EventId(positions.Through) : place with { Loose = null };
         Position = IsOwn(place, positions) ? place!.Marks!.Position : positions.Head;
         _loose = place is { Loose: { Since: > 0 } loose, Marks: { } marks }
-            ? IsOwn(place, positions) ? loose : loose.In(_database.ReadLog, marks.Position)
+            ? IsOwn(place, positions) ? loose : loose.In(database.ReadLog, marks.Position)
             : LooseMarks.At(Position);
         _loose = _loose with { Since = Math.Min(_loose.Since, Position) };
-        ReadThrough = Math.Min(IsOwn(place, positions) ? Position : _loose.Since, Seen.StartIn(positions));
+        Log = new LogFollower(database, positions, Math.Min(IsOwn(place, positions) ? Position : _loose.Since, Seen.StartIn(positions)));
     }
 
-    public double ReadThrough { get; private set; }
+    public LogFollower Log { get; }
 
     /// <summary>The last read has stopped before a change that is too large for it.</summary>
     public bool IsHeldUp { get; private set; }
 
-    public LooseMarks? Loose => _loose.Last.IsEmpty && _checked.Cursors.IsEmpty ? null : _loose;
+    public LooseMarks? Loose => _loose.Last.IsEmpty && Log.Known.Cursors.IsEmpty ? null : _loose;
 
-    public LogPlace Place => new(Seen, _loose, EventMarks.LogOf(_checked), Position);
+    public LogPlace Place => new(Seen, _loose, EventMarks.LogOf(Log.Known), Position);
 
     public EventId Seen { get; private set; }
 
@@ -66,18 +64,13 @@ internal sealed class ChangeFeed : IChangeFeed
     /// <summary>Takes over the reading whose records the reader was sent.</summary>
     public void BeginsWith(SubscribedQuery.Reading first) => (_first, _firstView) = (first, first.View);
 
-    public bool IsWhole()
-    {
-        var (before, now) = (_checked, _database.Engine.Positions);
-        _checked = now;
-        return before.Incarnation == now.Incarnation && (ReferenceEquals(before.Floor, now.Floor) || Seen.IsWithin(now));
-    }
+    public bool IsWhole() => Log.IsWhole(Seen, static (seen, positions) => seen.IsWithin(positions));
 
     /// <summary>Reads the next stretch of the log. False: there is none.</summary>
     /// <param name="mostBytes">Of the transactions that concern the reader.</param>
     public bool Read(long mostBytes = long.MaxValue)
     {
-        var stretch = _database.ReadEvents(ReadThrough, StretchBytes);
+        var stretch = Log.ReadEvents();
         IsHeldUp = false;
         if (stretch.Transactions.IsEmpty)
         {
@@ -92,10 +85,10 @@ internal sealed class ChangeFeed : IChangeFeed
             var kept = transaction.Bytes < SmallBytes || Concerns(transaction) ? transaction : transaction with { Changes = [], Bytes = 0 };
             if (IsHeldUp = Bytes + kept.Bytes > mostBytes) return HasWaiting;
             _waiting.Enqueue(kept);
-            (Bytes, ReadThrough) = (Bytes + kept.Bytes, transaction.Position);
+            (Bytes, Log.After) = (Bytes + kept.Bytes, transaction.Position);
         }
 
-        ReadThrough = stretch.ReadThrough;
+        Log.After = stretch.ReadThrough;
         return true;
     }
 

@@ -1,9 +1,7 @@
 using System.Diagnostics;
 using System.Text.Json;
-using Harper.Actors.Databases;
-using Harper.Actors.Routing.Following;
 using Harper.Actors.Subscribers;
-using Harper.Core.Commit;
+using Harper.Actors.TransactionLog;
 using Harper.Core.Messages;
 using Harper.Core.Reading;
 using Harper.Core.Records;
@@ -20,19 +18,8 @@ internal sealed class FollowedResult : IDisposable
 {
     public const long MarkEveryMs = 15_000;
 
-    private const string LogIsShort = "The log of this node does not reach back to the last event that was seen";
-    private const string NotLogged = "Records have changed without the log, as by a comparison or 'delete_records_before'";
-
-    private const string NotFed = "Records may have changed unseen, as while a node was out of reach";
-
-    /// <summary>An id has this for its gaps while its feed is in doubt. Those of a feed that stands in for a node count down from below it.</summary>
-    private const long InDoubt = -1;
-
     /// <summary>Nothing wakes a subscription when the clock or another database moves, so one that depends on them looks by itself.</summary>
     private const long LookMs = 250;
-
-    /// <summary>How long a reader waits for this node to get what the reader has seen at another.</summary>
-    private static readonly TimeSpan CatchUp = TimeSpan.FromSeconds(5);
 
     private readonly SubscribedQuery _query;
     private readonly Subscriber _subscriber;
@@ -40,12 +27,9 @@ internal sealed class FollowedResult : IDisposable
     private readonly ResultWatch? _watch;
     private readonly RecordEvents _events;
     private readonly double _basis;
-
-    /// <summary>Null: the table is not routed, so the log has its changes.</summary>
-    private readonly FeedUse? _routed;
+    private readonly ChangeSource _source;
     private TableDefinition _definition;
-    private IChangeFeed? _feed;
-    private long _unlogged, _toldAt = Environment.TickCount64, _unloggedAt;
+    private long _toldAt = Environment.TickCount64;
 
     public FollowedResult(SubscribedQuery query, Subscriber subscriber)
     {
@@ -54,10 +38,8 @@ internal sealed class FollowedResult : IDisposable
         var watched = query.IsWindow ? reading.Related().Add(query.Table) : reading.Related();
         _watch = watched.IsEmpty ? null : new ResultWatch(query.Reader, watched);
         _events = new RecordEvents(subscriber, compares: _watch is not null, query.HasCondition);
-        _routed = query.Reader.RoutedNow(query.Table) is { } routed ? new FeedUse(routed) : null;
-
-        // A place in the feed does not hold in a log, which lacks some of the changes after it.
-        _basis = query.BasisOf(_definition) + (_routed is null ? 0 : 1);
+        _source = ChangeSource.Open(query, subscriber);
+        _basis = query.BasisOf(_definition) + _source.Rank;
     }
 
     /// <summary>Why the reader must begin anew; null: it need not.</summary>
@@ -66,27 +48,23 @@ internal sealed class FollowedResult : IDisposable
     /// <summary>The id after which the reader goes on without beginning anew; null: it cannot.</summary>
     public string? GoesOnAfter { get; private set; }
 
-    private IDatabaseEngine Engine => _query.Table.Database.Engine;
-
-    private long Unlogged => _routed?.Feed.Gaps ?? Engine.Counts.Unlogged.GetValueOrDefault(_definition.Name);
+    private IChangeFeed Feed => _source.Feed!;
 
     private HeldRecords Held => _events.Held;
 
-    private bool MustLook => _watch is not null || Held.Next is not null || _feed is ChangeFeed { HoldsView: true } || _unloggedAt != 0;
+    private bool MustLook => _watch is not null || Held.Next is not null || _source.MustLook;
 
     /// <summary>How far the reader has got among the messages; null: it has not followed the log.</summary>
-    public LogPlace? Heard => _feed?.Place;
+    public LogPlace? Heard => _source.Feed?.Place;
 
     /// <summary>The current records. Only the last carries an id, so that a reader that was cut off before it begins anew.</summary>
     /// <param name="heard">The reader is owed the messages after this place; null: none before its records.</param>
     public async IAsyncEnumerable<ResourceEvent> BeginAsync(LogPlace? heard)
     {
-        if (_routed is not null) await _routed.Feed.SettleAsync(_cancellation).ConfigureAwait(false);
+        await _source.SettleAsync().ConfigureAwait(false);
         await _subscriber.RoomAsync().ConfigureAwait(false);
         var (reading, isEmpty) = (await StartAsync(null).ConfigureAwait(false), true);
-        using var own = _feed is ChangeFeed ? null : reading;
-        (_feed as ChangeFeed)?.BeginsWith(reading);
-        _routed?.Feed.BeginsWithRecords();
+        using var own = _source.BeginsWith(reading) ? null : reading;
         await foreach (var missed in MessagesSinceAsync(heard).ConfigureAwait(false)) yield return missed;
         await foreach (var (record, isLast) in RunAsync(reading).ConfigureAwait(false))
         {
@@ -99,27 +77,16 @@ internal sealed class FollowedResult : IDisposable
     }
 
     /// <summary>The place before so many of the last events.</summary>
-    public Task<LogPlace> EarlierAsync(int count) => _routed is null
-        ? EarlierEvents.PlaceAsync(_query, count, withChanges: true, _cancellation)
-        : LatestEvents.PlaceAsync(_routed.Feed, _query.Keys.Bytes, _query.Keys.IsExact, count, _cancellation);
+    public Task<LogPlace> EarlierAsync(int count) => _source.EarlierAsync(count);
 
     /// <summary>The id of a place in this log, for a reader that holds no records.</summary>
-    public EventId IdOf(LogPlace place) => place.Seen with { Marks = new(place.Log, place.Position, Unlogged, 0, 0, _basis), Loose = place.Loose };
+    public EventId IdOf(LogPlace place) => place.Seen with { Marks = new(place.Log, place.Position, _source.Gaps, 0, 0, _basis), Loose = place.Loose };
 
     /// <summary>The messages between a place and the beginning of the feed, which a reader would miss whose records are read anew.</summary>
     public async IAsyncEnumerable<ResourceEvent> MessagesSinceAsync(LogPlace? heard)
     {
-        if (heard is null || !_query.TakesMessages || !heard.IsWithin(Engine.Positions)) yield break;
-        if (_routed is not null)
-        {
-            await foreach (var write in FedMessagesAsync(heard).ConfigureAwait(false)) yield return new(null, write);
-            yield break;
-        }
-
-        for (var missed = new MessageFeed(_query, heard); !missed.IsDrained; await _subscriber.RoomAsync().ConfigureAwait(false))
-        {
-            await foreach (var write in missed.ReadAsync(_feed!.Position, _subscriber, _cancellation).ConfigureAwait(false)) yield return new(null, write);
-        }
+        if (heard is null || !_query.TakesMessages || !heard.IsWithin(_query.Table.Database.Engine.Positions)) yield break;
+        await foreach (var write in _source.MessagesSinceAsync(heard).ConfigureAwait(false)) yield return new(null, write);
     }
 
     /// <summary>Finds out what a reader holds that has seen the events up to a place.</summary>
@@ -128,17 +95,16 @@ internal sealed class FollowedResult : IDisposable
     {
         var marks = place.Marks;
         var isCompared = _watch is not null && marks is not null;
-        WhyAnew = marks is not null && marks.Basis != _basis && (_routed is null || marks.Basis != _basis - 1)
+        WhyAnew = marks is not null && marks.Basis != _basis && marks.Basis != _basis - _source.Rank
             ? "The rights, the schema or the table are not those of the last event that was seen"
             : isCompared ? null
-            : _routed is not null ? WhyFeedFails(_routed.Feed, marks)
-            : await WhyLogFailsAsync(place).ConfigureAwait(false);
+            : await _source.WhyNotFromAsync(place).ConfigureAwait(false);
         if (WhyAnew is not null) return false;
 
         await _subscriber.RoomAsync().ConfigureAwait(false);
         using var reading = await StartAsync(isCompared ? null : place).ConfigureAwait(false);
         var expires = ExpiryRule.Of(_definition) is { LifeMs: not null } or { Field: not null };
-        if (!isCompared && _routed is null && !place.IsWithin(Engine.Positions)) WhyAnew = LogIsShort;
+        if (!isCompared && !_source.StillReaches(place)) WhyAnew = ChangeSource.LogIsShort;
         else if (marks is { Due: > 0 } && marks.Due <= reading.View.Now) WhyAnew = "Records have expired since the last event that was seen";
         else if (_watch is not null || (marks is null ? expires : marks.Due > 0))
         {
@@ -157,8 +123,7 @@ internal sealed class FollowedResult : IDisposable
         while (WhyAnew is null)
         {
             wait.Listen();
-            var fed = _routed?.Feed.Next;
-            var hasRead = await ReadAsync().ConfigureAwait(false);
+            var hasRead = await _source.ReadAsync().ConfigureAwait(false);
             if ((WhyAnew = WhyChangesFail()) is not null) break;
             if (Held.Next?.Due is { } due && due <= Now())
             {
@@ -179,15 +144,14 @@ internal sealed class FollowedResult : IDisposable
             _subscriber.EndTurn();
             var mostMs = MustLook ? LookMs : _toldAt + MarkEveryMs - Environment.TickCount64;
             if (hasRead) _cancellation.ThrowIfCancellationRequested();
-            else await (_feed is ChangeFeed logged ? wait.UntilAsync(logged.ReadThrough, mostMs) : wait.UntilAsync(fed!, mostMs)).ConfigureAwait(false);
+            else await _source.WaitAsync(wait, mostMs).ConfigureAwait(false);
         }
     }
 
     public void Dispose()
     {
-        _feed?.Dispose();
+        _source.Dispose();
         _watch?.Dispose();
-        _routed?.Dispose();
         _subscriber.Reads(0);
         _subscriber.TryKeep(0);
     }
@@ -202,78 +166,20 @@ internal sealed class FollowedResult : IDisposable
     /// <summary>All that tells of later changes is read before the records, so that nothing falls between the two.</summary>
     private async ValueTask<SubscribedQuery.Reading> StartAsync(EventId? place)
     {
-        if (_routed is not null) await _routed.Feed.Ready.WaitAsync(_cancellation).ConfigureAwait(false);
+        await _source.Ready.WaitAsync(_cancellation).ConfigureAwait(false);
         if (_watch is not null) await _watch.BeginRunAsync(_cancellation).ConfigureAwait(false);
-        _unlogged = Unlogged;
-        _feed = _routed is { Feed: var feed }
-            ? new RoutedChanges(_query, feed, place is null ? feed.End : new(place, feed.End.Loose, place.Marks?.Log ?? 0, place.Marks?.Position ?? 0))
-            : new ChangeFeed(_query, Engine.Positions, place);
+        _source.Start(place);
         return _query.Open(_watch?.Expiry);
-    }
-
-    private async IAsyncEnumerable<Action<Utf8JsonWriter>> FedMessagesAsync(LogPlace heard)
-    {
-        using var missed = new RoutedChanges(_query, _routed!.Feed, heard) { SkipsRecords = true };
-        using var reading = _query.Open();
-        while (!missed.Seen.Covers(_feed!.Seen) && await missed.ReadAsync(_cancellation).ConfigureAwait(false))
-        {
-            while (missed.Next() is { } next)
-            {
-                reading.Session.RenewDeadline();
-                if (_feed.Seen.Has(next.Stamp, 0)
-                    && await MessageEvents.OfAsync(reading, next.Change, next.Stamp.Version, next.Position, _cancellation).ConfigureAwait(false) is { } write)
-                    yield return write;
-            }
-        }
-    }
-
-    /// <summary>While large events fill the memory, a reader still gets past changes that are small or not for it.</summary>
-    private async ValueTask<bool> ReadAsync()
-    {
-        if (_feed is not ChangeFeed log)
-        {
-            await _subscriber.RoomAsync(isLight: true).ConfigureAwait(false);
-            return _query.Definition.IsRouted && await ((RoutedChanges)_feed!).ReadAsync(_cancellation).ConfigureAwait(false);
-        }
-
-        if (_subscriber.TryRoom()) return log.Read();
-        await _subscriber.RoomAsync(isLight: true).ConfigureAwait(false);
-        if (log.Read(Subscriber.FreeBytes)) return true;
-        if (!log.IsHeldUp) return false;
-        await _subscriber.RoomAsync().ConfigureAwait(false);
-        return log.Read();
-    }
-
-    /// <summary>A reader that may lack changes of a silent node goes on only in a feed that will tell it to begin anew if it does.</summary>
-    private static string? WhyFeedFails(RoutedFeed feed, EventMarks? marks)
-    {
-        if (marks is null) return null;
-        if (marks.Log != feed.End.Log || marks.Unlogged == InDoubt) return marks.Unlogged >= 0 || feed.IsInDoubt ? null : NotFed;
-        return (marks.Unlogged < 0 ? InDoubt - 1 - marks.Unlogged : marks.Unlogged) == feed.Gaps ? null : NotFed;
-    }
-
-    /// <summary>A node that lacks a change which the reader has seen would send records without it.</summary>
-    private async Task<string?> WhyLogFailsAsync(EventId place)
-    {
-        if (!place.IsWithin(Engine.Positions)) return LogIsShort;
-        if (ChangeFeed.IsOwn(place, Engine.Positions)) return Unlogged != 0 && Unlogged != place.Marks!.Unlogged ? NotLogged : null;
-        var isReached = await _query.Table.Database.WaitUntilAsync(() => place.IsReachedBy(Engine.Positions), CatchUp, _cancellation).ConfigureAwait(false);
-        return isReached ? null : "This node lacks changes that were seen at another";
     }
 
     private string? WhyChangesFail()
     {
         var (before, now) = (_definition, _definition = _query.Definition);
-        if (!_feed!.IsWhole()) return LogIsShort;
+        if (!Feed.IsWhole()) return ChangeSource.LogIsShort;
         if (!ReferenceEquals(before, now) && !ShowsAlike(before, now)) return "The schema of the table has changed";
-        if (_routed is null && now.IsRouted && Unlogged == _unlogged) GoesOnAfter = Place();
-        if (now.IsRouted == (_routed is null)) return "The changes of the table take another way between the nodes";
-        if (_routed is not null) return Unlogged == _unlogged ? null : NotFed;
-
-        // Such changes come in many commits, which share one new beginning.
-        if (Unlogged == _unlogged || Engine.Positions.Copy is not null) return null;
-        if (_unloggedAt == 0) _unloggedAt = Environment.TickCount64;
-        return Environment.TickCount64 - _unloggedAt >= 2 * LookMs ? NotLogged : null;
+        var why = _source.WhyEnded(now, out var placeHolds);
+        if (why is not null && placeHolds) GoesOnAfter = Place();
+        return why;
     }
 
     /// <summary>The records of the result, within the memory for subscribers. The cursor, its copy and the next record are held at once.</summary>
@@ -293,14 +199,13 @@ internal sealed class FollowedResult : IDisposable
 
     private async IAsyncEnumerable<ResourceEvent> ExpireAsync()
     {
-        _subscriber.Reads(_feed!.Bytes);
+        _subscriber.Reads(Feed.Bytes);
         using var reading = _query.Open();
         while (Held.Next is var (due, key) && due <= reading.View.Now)
         {
             // A record that was renewed is told with its change.
-            if (_routed is null && reading.View.ReadRow(reading.Definition, key) is { } row && row.IsSeen(reading.View.Now)) Held.Put(key, 0, row.ExpiresAt);
-            else if (_routed is not null && await reading.ReadAsync(key, _cancellation).ConfigureAwait(false) is { } kept) Held.Put(key, 0, kept.ExpiresAt);
-            else yield return Tell(_events.Delete(key, due, _feed.Position));
+            if (await _source.RenewalOfAsync(reading, key).ConfigureAwait(false) is (true, var expiresAt)) Held.Put(key, 0, expiresAt);
+            else yield return Tell(_events.Delete(key, due, Feed.Position));
         }
     }
 
@@ -311,11 +216,11 @@ internal sealed class FollowedResult : IDisposable
         {
             while (true)
             {
-                _subscriber.Reads(_feed!.Bytes);
-                if (!_feed.HasWaiting) break;
+                _subscriber.Reads(Feed.Bytes);
+                if (!Feed.HasWaiting) break;
                 await _subscriber.RoomAsync(isLight: true).ConfigureAwait(false);
                 if (await NextEventAsync().ConfigureAwait(false) is not { } write) continue;
-                _subscriber.Reads(_feed.Bytes);
+                _subscriber.Reads(Feed.Bytes);
                 yield return Tell(write);
             }
         }
@@ -326,7 +231,7 @@ internal sealed class FollowedResult : IDisposable
 
         async ValueTask<Action<Utf8JsonWriter>?> NextEventAsync()
         {
-            if (_feed.Next() is not { } next) return null;
+            if (Feed.Next() is not { } next) return null;
             (reading ??= _query.Open(_watch?.Expiry)).Session.RenewDeadline();
             return next.Change.Kind == ChangeKind.Message
                 ? await MessageEvents.OfAsync(reading, next.Change, next.Stamp.Version, next.Position, _cancellation).ConfigureAwait(false)
@@ -341,9 +246,8 @@ internal sealed class FollowedResult : IDisposable
     /// <returns>Null: the change does not concern the reader.</returns>
     private async ValueTask<Action<Utf8JsonWriter>?> EventOfAsync(SubscribedQuery.Reading reading, FedChange fed)
     {
-        var (change, row) = (fed.Change, _routed is null ? reading.View.ReadRow(reading.Definition, fed.Change.Key) : fed.Found);
-        var isPassing = _watch is null && row is not null
-            && (_routed is null ? _feed!.Seen.AwaitsMoreOf(row, Engine.Positions) : RoutedFeed.IsPassing(row, fed.Stamp, _feed!.Seen));
+        var (change, row) = (fed.Change, _source.RowOf(reading, fed));
+        var isPassing = _watch is null && row is not null && _source.AwaitsMoreOf(row, fed.Stamp);
         if (fed.IsStub && (isPassing || row is null || !FedChange.IsIn(row, fed.Stamp))) return null;
         var record = fed.Found is null || _watch is not null ? await reading.ReadAsync(change.Key, _cancellation).ConfigureAwait(false)
             : new VisibleRecords(reading.View.Now).TrySee(reading.Definition, change.Key, fed.Found, out var seen) ? seen : null;
@@ -372,12 +276,12 @@ internal sealed class FollowedResult : IDisposable
         {
             if (!_events.Note(reading.Writer, record)) continue;
             work.Stop();
-            yield return Tell(RecordEvents.Put(reading.Writer, record, record.Version, _feed!.Position));
+            yield return Tell(RecordEvents.Put(reading.Writer, record, record.Version, Feed.Position));
             work.Start();
         }
 
         _watch.EndRun(work.Elapsed);
-        foreach (var key in Held.Passed()) yield return Tell(_events.Delete(key, reading.View.Now, _feed!.Position));
+        foreach (var key in Held.Passed()) yield return Tell(_events.Delete(key, reading.View.Now, Feed.Position));
     }
 
     private double Now() => _query.Table.Database.Now;
@@ -388,16 +292,9 @@ internal sealed class FollowedResult : IDisposable
         return new ResourceEvent(Place(), write);
     }
 
-    private long KnownGaps() => _routed?.Feed switch
+    private string Place() => (Feed.Seen with
     {
-        { IsInDoubt: true } => InDoubt,
-        { StandsIn: true } => InDoubt - 1 - _unlogged,
-        _ => _unlogged,
-    };
-
-    private string Place() => (_feed!.Seen with
-    {
-        Marks = new(_feed.Place.Log, _feed.Position, KnownGaps(), Held.Next?.Due ?? 0, Held.Digest, _basis),
-        Loose = _feed.Loose,
+        Marks = new(Feed.Place.Log, Feed.Position, _source.ToldGaps, Held.Next?.Due ?? 0, Held.Digest, _basis),
+        Loose = Feed.Loose,
     }).ToString();
 }

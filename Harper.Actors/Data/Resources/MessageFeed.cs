@@ -1,26 +1,26 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Harper.Actors.Subscribers;
+using Harper.Actors.TransactionLog;
 using Harper.Core.Messages;
 using Harper.Core.Operations;
-using Harper.Core.Routing.Following;
 
 namespace Harper.Actors.Resources;
 
 /// <summary>Reads the messages of one reader from the log, without the records. It holds nothing but a place there.</summary>
 internal sealed class MessageFeed
 {
-    private const int StretchBytes = 256 << 10;
-
     private readonly SubscribedQuery _query;
-    private double _readThrough;
+    private readonly LogFollower _log;
 
     /// <exception cref="OperationError">410: the log does not reach back to the place.</exception>
     public MessageFeed(SubscribedQuery query, LogPlace place)
     {
         (_query, Place) = (query, place);
         CheckWhole();
-        (Place, _readThrough) = place.OpenIn(query.Table.Database.Engine.Positions, query.Table.Database.ReadLog);
+        var (database, positions) = (query.Table.Database, query.Table.Database.Engine.Positions);
+        (Place, var after) = place.OpenIn(positions, database.ReadLog);
+        _log = new LogFollower(database, positions, after);
     }
 
     /// <summary>The place after the last message that was given, or further.</summary>
@@ -37,12 +37,7 @@ internal sealed class MessageFeed
     public async IAsyncEnumerable<Action<Utf8JsonWriter>> ReadAsync(
         double until, Subscriber? subscriber, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        // The tail in memory gets a commit a moment after the positions show it, and a reader that ends at such a position would miss that commit.
-        var database = _query.Table.Database;
-        var isBeyondTail = double.IsFinite(until) && until > database.LogEnd;
-        var stretch = isBeyondTail
-            ? SharedOrder.Of(database.Engine.ReadLog(_readThrough, StretchBytes), database.Engine.Catalog)
-            : database.ReadEvents(_readThrough, StretchBytes);
+        var stretch = _log.ReadEvents(reaches: double.IsFinite(until) ? until : 0);
         CheckWhole();
         IsDrained = false;
         var bytes = stretch.Transactions.Sum(entry => (long)entry.Bytes);
@@ -63,7 +58,7 @@ internal sealed class MessageFeed
                     if (write is not null) yield return write;
                 }
 
-                (Place, _readThrough) = (Place.After(entry), entry.Position);
+                (Place, _log.After) = (Place.After(entry), entry.Position);
             }
 
             IsDrained = stretch.Transactions.IsEmpty || stretch.ReadThrough >= until;
@@ -92,7 +87,7 @@ internal sealed class MessageFeed
             await foreach (var write in ReadAsync(double.PositiveInfinity, subscriber, subscriber.Ended).ConfigureAwait(false))
                 yield return new ResourceEvent(Place.ToString(), write);
             subscriber.EndTurn();
-            if (IsDrained) await wait.UntilAsync(_readThrough, markAt - Environment.TickCount64).ConfigureAwait(false);
+            if (IsDrained) await wait.UntilAsync(_log, markAt - Environment.TickCount64).ConfigureAwait(false);
             subscriber.Ended.ThrowIfCancellationRequested();
         }
     }

@@ -77,10 +77,7 @@ internal sealed class SubscribedQuery(DataSession reader, TableAccess table, Rec
         try
         {
             session.Watch = watch;
-
-            // A record from the place that it has left would stay with the reader, whose events have passed the move.
-            if (table.Database.Engine.Catalog is { HasRoutedTables: true } catalog && catalog.Tables.Values.Any(each => each.IsStrict))
-                session.Seen = new SessionReads(null) { IsOfSubscriber = true };
+            session.Seen = SessionReads.OfSubscriber(table.Database.Engine.Catalog) ?? session.Seen;
             var access = session.Table(table.DatabaseName, table.Definition.Name, Grants.Read);
             var search = new QueryBinding(access.DatabaseName, access.Definition, session).Bind(query);
             return new Reading(session, access, TableReading.Below(_prefix?.Text, access, search), query.Select, _key);

@@ -96,7 +96,7 @@ internal static class TableReading
             for (var count = 1L; await records.MoveNextAsync().ConfigureAwait(false); count++)
             {
                 var key = new RecordKey(records.Current.Key.Bytes.ToArray());
-                var condition = access.Definition.IsAgreed && query.Condition is not null ? await AsFoundAsync(key).ConfigureAwait(false) : null;
+                var condition = query.Condition is null ? null : await AgreedDeletes.ConditionAsync(reading, access, key, cancellation).ConfigureAwait(false);
                 request.Data.Delete(access, key, condition);
                 if (!Threshold.DeletedAtOnce.IsReached(count - committed, DeletedAtOnce)) continue;
                 await request.Data.CommitAsync(default, cancellation).ConfigureAwait(false);
@@ -108,11 +108,6 @@ internal static class TableReading
         {
             throw new OperationError(error.Status, $"{committed} records are deleted; send the request again for the others. {error.Message}");
         }
-
-        // A write that is decided between the search and the delete may take the record out of the query.
-        async ValueTask<WriteCondition?> AsFoundAsync(RecordKey key) => WriteCondition.AsRead(
-            await reading.FindAsync(access, key, cancellation).ConfigureAwait(false) is { } found ? RecordTag.Of(found.Record, access.Readable) : null,
-            access.Readable);
     }
 
     /// <summary>A URL with a part of a key and a slash at its end means all records whose keys begin with that part.</summary>

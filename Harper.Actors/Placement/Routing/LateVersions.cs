@@ -1,4 +1,7 @@
 using System.Collections.Immutable;
+using Harper.Actors.Databases;
+using Harper.Actors.Residency;
+using Harper.Core.Callers;
 using Harper.Core.Identity;
 using Harper.Core.Routing;
 
@@ -21,6 +24,15 @@ internal sealed class LateVersions(RoutedTable routed)
     {
         table.Table.Database.HurryStreamsTo(question.Asker);
         return Task.FromResult(ReadOnlyMemory<byte>.Empty);
+    }
+
+    /// <summary>Asks the origin that a session token names, if the database has routed tables.</summary>
+    public static void AskFor(SpreadTables tables, IDatabaseHandle database, SessionMark mark)
+    {
+        if (database.Engine.Catalog.Tables.Values.FirstOrDefault(table => table.IsRouted) is not { } any) return;
+        var table = tables.Of(database, any).Routed;
+        foreach (var origin in table.Members)
+            if (SessionMark.KeyOf(database.Name, origin) == mark.Key) table.Versions.AskFor(origin);
     }
 
     /// <summary>Asks the origins of those versions that this node lacks.</summary>

@@ -97,7 +97,7 @@ internal sealed class WritePipeline(NodeName self, GeneratedKeys keys, IWriteCon
     }
 
     /// <summary>All stages but the decision are empty for such a write, so it needs no plan and allocates nothing here.</summary>
-    private bool IsForWriterAlone(IDatabaseHandle database, WriteList writes)
+    public bool IsForWriterAlone(IDatabaseHandle database, WriteList writes)
     {
         foreach (var policy in _policies)
             if (policy.Concerns(database, writes)) return false;

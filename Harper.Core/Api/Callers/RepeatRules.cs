@@ -63,11 +63,7 @@ internal static class RepeatRules
         };
         var tables = steps.Select(step => find(step.Database, step.Table)).OfType<TableDefinition>().ToList();
         if (steps.Length == 0 || tables.Count < steps.Length || !steps.Zip(tables, HasKeys).All(has => has)) return DoubtfulRepeat.Refused;
-        if (!tables.Exists(table => table.IsAgreed)) return steps.All(IsPlain) ? DoubtfulRepeat.Harmless : DoubtfulRepeat.Refused;
-
-        // Messages without a record stay on this node, and a caller who acts for another loses the name.
-        var reachesLeader = steps.Any(step => step.Mode is not (WriteMode.Publish or WriteMode.Check)) || steps.All(step => step.Mode == WriteMode.Check);
-        return reachesLeader && tables.TrueForAll(table => table.IsAgreed) && !fields.Has("impersonate") ? DoubtfulRepeat.Decided : DoubtfulRepeat.Refused;
+        return DecidedRepeats.Judge(fields, steps, tables) ?? (steps.All(IsPlain) ? DoubtfulRepeat.Harmless : DoubtfulRepeat.Refused);
     }
 
     /// <summary>Whether an answer tells of a skipped record, which the first attempt may have written or deleted.</summary>

@@ -4,6 +4,7 @@ using System.Text;
 using Harper.Actors.Mqtt.Stored;
 using Harper.Core.Mqtt;
 using Harper.Core.Operations;
+using Harper.Core.Schema;
 using MQTTnet.Formatter;
 using MQTTnet.Packets;
 using MQTTnet.Protocol;
@@ -106,8 +107,8 @@ internal static class ClientConnection
     {
         if ((await Publishes.StoreOneAsync(broker, logIn.Caller, client, will, isTrial: true).ConfigureAwait(false)).Fault is { } refusal)
             return new MqttFault(refusal.Reason, $"The will cannot be published. {refusal.Message}") { IsLasting = refusal.IsLasting };
-        return broker.IsStrict(broker.Space.Resolve(will.Topic).Table)
-            ? new MqttFault(MqttReason.NotAuthorized, "A will is stored on every node, so it cannot have a topic of a strict table") : null;
+        return broker.Refuses(broker.Space.Resolve(will.Topic).Table, TableFeature.Will) is { } words
+            ? new MqttFault(MqttReason.NotAuthorized, words) : null;
     }
 
     private static MqttPublishPacket WillOf(MqttConnectPacket connect) => new()

@@ -160,8 +160,7 @@ internal sealed class Deliveries
     }
 
     private static ImmutableDictionary<string, string>? SinceOf(Subscription subscription, Dictionary<string, LogPlace> places) =>
-        subscription.Since?.Where(since => places.GetValueOrDefault(since.Key) is { } place
-                && (TopicFeed.IsRouted(since.Key) ? !place.Seen.Covers(since.Value.Place.Seen) : place.Position < since.Value.Position))
+        subscription.Since?.Where(since => places.GetValueOrDefault(since.Key) is { } place && since.Value.IsAfter(place))
             .ToImmutableDictionary(since => since.Key, since => since.Value.Place.ToString()) is { IsEmpty: false } ahead ? ahead : null;
 
     private static List<uint>? With(List<uint>? ids, Subscription subscription) => subscription.Options.Id == 0 ? ids : [.. ids ?? [], subscription.Options.Id];
@@ -177,7 +176,7 @@ internal sealed class Deliveries
         new(NameOf(publication, delivery), publication.Before) { Seat = delivery.Seat };
 
     /// <summary>Sessions lie on every node, so the records of a strict table are sent again from the first.</summary>
-    private WalkPlace? ToStore(WalkPlace? place) => place is { Key: not null } && _subscriptions.Cursors.Exists(static cursor => cursor.IsStrict)
+    private WalkPlace? ToStore(WalkPlace? place) => place is { Key: not null } && _subscriptions.Cursors.Exists(static cursor => !cursor.Feed.MayStoreKeys)
         ? place with { Key = null }
         : place;
 
@@ -247,10 +246,7 @@ internal sealed class Deliveries
         foreach (var subscription in _subscriptions.Match(publication.Topic))
         {
             var options = subscription.Options;
-            if (subscription.Since?.TryGetValue(publication.Feed, out var since) == true && (TopicFeed.IsRouted(publication.Feed)
-                    ? since.Place.Seen.Has(publication.Transaction!.Stamp, publication.Index)
-                    : publication.Transaction!.Position <= since.Position))
-                continue;
+            if (subscription.Since?.GetValueOrDefault(publication.Feed)?.IsAfter(publication) == true) continue;
             if (options.NoLocal && publication.Properties?.Topic == _client) continue;
             var (qos, retain) = (Math.Min(publication.Qos, options.Qos), options.RetainAsPublished && publication.IsRetained);
             if (subscription.Share is null)

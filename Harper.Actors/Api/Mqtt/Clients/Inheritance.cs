@@ -39,7 +39,8 @@ internal sealed class Inheritance : IDisposable
             var routed = parts.Length > 1 && broker.Space.Find(database, new TableName(parts[1])) is { } table ? broker.RoutedOf(table) : null;
             if ((parts.Length > 1 && routed is null) || broker.Feed(database, routed) is not { } feed) continue;
             if (routed is not null && Cursors.Find(each => each.Name == parts[0]) is { } log) log.Leaves = log.Leaves.Add(routed.Table.Name);
-            Cursors.Add(new LogCursor(broker, feed, LogPlace.Parse(place), topic => heir.Filter.Matches(topic), wake) { TakesWhatIsLeft = true });
+            Cursors.Add(feed.OpenCursor(LogPlace.Parse(place), topic => heir.Filter.Matches(topic), wake));
+            Cursors[^1].TakesWhatIsLeft = true;
             Cursors[^1].Follow(heir.Filter);
             if (routed is null && feed.Database.Engine.Positions is var positions && positions.UnorderedTo <= Cursors[^1].Place.Position)
                 _ends[Cursors[^1]] = new(positions.CopyVector.ToImmutableDictionary(each => each.Key, each => Math.Min(each.Value, last)));

@@ -113,7 +113,8 @@ internal sealed class Requests(
                 if (subscription.Share is { } seat) Awaited.Add(backlogs.TakeAsync(seat, _session.Expiry));
 
                 // A feed that begins leaves earlier changes to the retained records, and its clock may take a change after the SUBACK for an earlier one.
-                if (subscription.Walk is null) Awaited.AddRange(subscriptions.Cursors.Select(cursor => cursor.Routed?.Ready).OfType<Task>());
+                if (subscription.Walk is null)
+                    Awaited.AddRange(subscriptions.Cursors.Select(cursor => cursor.Feed.Ready).Where(ready => !ready.IsCompletedSuccessfully));
                 answer.ReasonCodes.Add((MqttSubscribeReasonCode)options.Qos);
                 MustBeStored = HasSubscribed = true;
             }

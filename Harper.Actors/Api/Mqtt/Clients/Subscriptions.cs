@@ -7,6 +7,7 @@ using Harper.Core.Identity;
 using Harper.Core.Messages;
 using Harper.Core.Mqtt;
 using Harper.Core.Permissions;
+using Harper.Core.Schema;
 
 namespace Harper.Actors.Mqtt.Clients;
 
@@ -17,8 +18,8 @@ internal sealed class Subscription(TopicFilter filter, StoredSubscription option
 
     public StoredSubscription Options { get; set; } = options;
 
-    /// <summary>Where it began in the logs that the session was reading already. What lies before is not for it.</summary>
-    public ImmutableDictionary<string, (LogPlace Place, double Position)>? Since { get; set; }
+    /// <summary>By the names of the feeds.</summary>
+    public ImmutableDictionary<string, FeedStart>? Since { get; set; }
 
     /// <summary>It has its places, so a feed that it follows later goes on from one of them.</summary>
     public bool HasBegun { get; set; }
@@ -76,7 +77,7 @@ internal sealed class Subscriptions(MqttBroker broker, Caller caller, string cli
             foreach (var cursor in Cursors)
             {
                 if (stored.Since?.GetValueOrDefault(cursor.Name) is { } text && LogPlace.Parse(text) is { } since)
-                    subscription.Since = (subscription.Since ?? []).SetItem(cursor.Name, (since, cursor.PositionOf(since)));
+                    subscription.Since = (subscription.Since ?? []).SetItem(cursor.Name, cursor.Feed.StartAt(since));
             }
         }
         _isResuming = false;
@@ -97,10 +98,9 @@ internal sealed class Subscriptions(MqttBroker broker, Caller caller, string cli
     {
         var filter = TopicFilter.Parse(options.Filter);
         Check(filter);
-        if ((isDurable || filter.IsShared) && broker.Space.TablesOf(filter).Any(table => broker.IsStrict(table) && NamesKeys(filter, table)))
+        foreach (var table in isDurable || filter.IsShared ? broker.Space.TablesOf(filter) : [])
         {
-            throw new MqttFault(MqttReason.NotAuthorized,
-                "The filters of durable and shared subscriptions are stored on every node, so they cannot name keys of a strict table: use wildcards alone");
+            if (broker.Refuses(table, TableFeature.StoredKeys) is { } words && NamesKeys(filter, table)) throw new MqttFault(MqttReason.NotAuthorized, words);
         }
 
         var isNew = !_byFilter.TryGetValue(filter.Text, out var subscription);
@@ -233,7 +233,7 @@ internal sealed class Subscriptions(MqttBroker broker, Caller caller, string cli
 
         // The end is read after the feed knows the filter, so that nothing falls between the two. The feed of a routed table is a moment behind the log.
         var begins = routed is null ? known is not null : !subscription.HasBegun;
-        if (begins && cursor.End is var end) subscription.Since = (subscription.Since ?? []).SetItem(name, (end, end.Position));
+        if (begins) subscription.Since = (subscription.Since ?? []).SetItem(name, cursor.Feed.StartAt(null));
         return cursor;
     }
 
@@ -243,9 +243,9 @@ internal sealed class Subscriptions(MqttBroker broker, Caller caller, string cli
         var hasChanged = false;
         foreach (var cursor in Cursors) hasChanged |= cursor.TakeNewCatalog();
         if (!hasChanged) return false;
-        foreach (var cursor in Cursors.FindAll(each => each.Routed is { Routed.Table.Definition: not { IsRouted: true } }))
+        foreach (var cursor in Cursors.ToList())
         {
-            var table = cursor.Routed!.Routed.Table.Name;
+            if (cursor.Feed.Returned is not { } table) continue;
             Cursors.Remove(cursor);
             cursor.Dispose();
             if (Cursors.Find(each => each.Name == cursor.Database.Value) is { } log) log.Leaves = log.Leaves.Remove(table);
@@ -260,7 +260,7 @@ internal sealed class Subscriptions(MqttBroker broker, Caller caller, string cli
         if (broker.Feed(database, routed) is not { } feed) return null;
         var resumed = Unopened.TryGetValue(feed.Name, out var text) ? LogPlace.Parse(text) : null;
         Unopened = Unopened.Remove(feed.Name);
-        Cursors.Add(new LogCursor(broker, feed, resumed, topic => Match(topic).Count > 0, wake));
+        Cursors.Add(feed.OpenCursor(resumed, topic => Match(topic).Count > 0, wake));
         return Cursors[^1];
     }
 }

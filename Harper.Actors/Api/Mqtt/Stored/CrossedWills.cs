@@ -92,10 +92,8 @@ internal sealed class CrossedWills(MqttBroker broker)
         var routed = broker.RoutedOf(table);
         if (broker.Feed(table.Database, routed) is not { } feed) return [];
         var (wakes, origin) = (0, new NodeName(rows[0].Node));
-        using var cursor = new LogCursor(broker, feed, LogPlace.Parse(rows[0].SentWill!.Place), wills.Contains, () => Interlocked.Increment(ref wakes))
-        {
-            TakesWhatIsLeft = true,
-        };
+        using var cursor = feed.OpenCursor(LogPlace.Parse(rows[0].SentWill!.Place), wills.Contains, () => Interlocked.Increment(ref wakes));
+        cursor.TakesWhatIsLeft = true;
         filters.ForEach(cursor.Follow);
         for (var waited = TimeSpan.Zero; ; broker.Stopping.ThrowIfCancellationRequested())
         {

@@ -124,7 +124,7 @@ internal static class SessionOpening
         foreach (var (name, text) in session.State.Places)
         {
             // The place in a routed table leaves out origins that never write to it, and its feed finds its gaps by itself.
-            if (TopicFeed.IsRouted(name) || broker.Databases.Find(new DatabaseName(name)) is not { } database
+            if (TopicFeed.LogOf(name) is not { } log || broker.Databases.Find(log) is not { } database
                 || LogPlace.Parse(text)?.IsWithin(database.Engine.Positions) == true)
                 continue;
             broker.Refused(session.Client, TopicFeed.LogIsShort());

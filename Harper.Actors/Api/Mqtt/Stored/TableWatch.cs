@@ -1,6 +1,6 @@
 using Harper.Actors.Databases;
 using Harper.Actors.Mqtt.Clients;
-using Harper.Actors.Mqtt.Topics;
+using Harper.Actors.TransactionLog;
 using Harper.Core.Mqtt;
 using Harper.Core.Transactions;
 
@@ -14,14 +14,14 @@ internal static class TableWatch
     /// <summary>Follows what other nodes write: the connections that take a client id, their wills, and the members of shared subscriptions.</summary>
     public static async Task FollowAsync(MqttBroker broker, IDatabaseHandle database, CancellationToken stopping)
     {
-        var after = database.Engine.Positions.Head;
+        var positions = database.Engine.Positions;
+        var (log, wait) = (new LogFollower(database, positions, positions.Head), new LogWait(database, stopping));
         broker.Shares.Reload();
         foreach (var row in broker.Tables.ReadWills().Where(row => row.SentWill is not null)) broker.CrossedWills.Note(row);
         while (true)
         {
-            foreach (var transaction in (await LogWait.NextAsync(broker.Databases, database, after, 256 << 10, stopping).ConfigureAwait(false)).Transactions)
+            foreach (var transaction in (await log.NextAsync(wait, broker.Databases).ConfigureAwait(false)).Transactions)
             {
-                after = transaction.Position;
                 if (transaction.Stamp.Origin == broker.Self) continue;
                 foreach (var (change, _, _) in transaction.Changes.Where(logged => logged is { IsApplied: true, Change.Kind: ChangeKind.Put }))
                 {

@@ -1,54 +1,49 @@
 using System.Collections.Immutable;
 using Harper.Actors.Databases;
-using Harper.Actors.Routing;
-using Harper.Actors.Routing.Following;
 using Harper.Core.Identity;
 using Harper.Core.Messages;
 using Harper.Core.Mqtt;
 using Harper.Core.Operations;
-using Harper.Core.Schema;
 using Harper.Core.TransactionLog;
 
 namespace Harper.Actors.Mqtt.Topics;
 
 /// <summary>
-/// Reads the log of one database once for all subscribers that keep up, and hands each what its filters match. One that falls behind is left at its place,
-/// and reads the log by itself (<see cref="LogCursor"/>). A routed table has a feed of its own, which reads its <see cref="RoutedFeed"/> in place of the log.
+/// Reads changes once for all subscribers that keep up, and hands each what its filters match. One that falls behind is left at its place, and reads by itself
+/// (<see cref="LogCursor"/>). A database has a <see cref="LogTopicFeed"/>, and each of its routed tables a <see cref="RoutedTopicFeed"/>.
 /// </summary>
-internal sealed class TopicFeed
+/// <param name="only">The one table of the feed; null: it has all of the database.</param>
+internal abstract class TopicFeed(MqttBroker broker, IDatabaseHandle database, TableName? only, LogPlace start)
 {
-    private const int StretchBytes = 256 << 10;
-
-    private readonly MqttBroker _broker;
     private readonly Lock _gate = new();
     private readonly FilterTree<FeedInterest> _interests = new();
     private readonly TaskCompletionSource _ended = new();
-    private readonly FeedUse? _routed;
-    private LogPlace _place;
-    private ImmutableHashSet<TableName> _routedTables;
-    private DatabaseCatalog? _catalog;
+    private LogPlace _place = start;
 
-    public TopicFeed(MqttBroker broker, IDatabaseHandle database, RoutedTable? routed)
-    {
-        (_broker, Database, _routed, _routedTables) = (broker, database, routed is null ? null : new FeedUse(routed), []);
-        (Name, _place) = (NameOf(database.Name, routed?.Table.Name), Routed?.End ?? LogPlace.AtEnd(database.Engine.Positions));
-        Unlogged = routed is null ? database.Engine.Counts.Unlogged : ImmutableDictionary<TableName, long>.Empty.Add(routed.Table.Name, Routed!.Gaps);
-        _ = Task.Run(RunAsync);
-    }
+    public MqttBroker Broker => broker;
 
-    public IDatabaseHandle Database { get; }
+    public IDatabaseHandle Database => database;
 
-    /// <summary>Null: the feed reads the log of its database.</summary>
-    public RoutedFeed? Routed => _routed?.Feed;
+    /// <summary>What the feed reads. The broker has one feed for each.</summary>
+    public abstract object Source { get; }
+
+    /// <summary>Completes when the feed has all changes from now on.</summary>
+    public virtual Task Ready => Task.CompletedTask;
+
+    /// <summary>The feed's table, once its changes are in the log of the database again.</summary>
+    public virtual TableName? Returned => null;
+
+    /// <summary>Whether a session, which lies on every node, may hold keys of the feed's records.</summary>
+    public virtual bool MayStoreKeys => true;
 
     /// <summary>The name under which sessions store their places in this feed.</summary>
-    public string Name { get; }
+    public string Name { get; } = NameOf(database.Name, only);
 
     /// <summary>Why the subscribers would miss changes; null: they do not.</summary>
     public MqttFault? Fault { get; private set; }
 
     /// <summary>For each table, the last commit that changed its records without the log, as a copy or a comparison does.</summary>
-    public ImmutableDictionary<TableName, long> Unlogged { get; private set; }
+    public ImmutableDictionary<TableName, long> Unlogged { get; protected set; } = [];
 
     /// <summary>How many cursors use the feed. The broker guards it.</summary>
     public int Users { get; set; }
@@ -56,9 +51,17 @@ internal sealed class TopicFeed
     /// <summary>The name of a database has no slash.</summary>
     public static string NameOf(DatabaseName database, TableName? routed) => routed is null ? database.Value : $"{database}/{routed}";
 
-    public static bool IsRouted(string name) => name.Contains('/', StringComparison.Ordinal);
+    /// <summary>The database whose log a name stands for; null: it is that of a table's feed.</summary>
+    public static DatabaseName? LogOf(string name) => name.Contains('/', StringComparison.Ordinal) ? null : new DatabaseName(name);
 
     public static MqttFault LogIsShort() => new(MqttReason.QuotaExceeded, "The log of this node no longer has all that the client has missed: subscribe again");
+
+    /// <param name="resumed">Where the subscriber was, on any node; null: it begins now.</param>
+    /// <param name="wants">Whether a filter of the subscriber matches a topic.</param>
+    public abstract LogCursor OpenCursor(LogPlace? resumed, Func<string, bool> wants, Action wake);
+
+    /// <param name="place">Of any node; null: the subscription begins now.</param>
+    public abstract FeedStart StartAt(LogPlace? place);
 
     public void Add(FeedInterest interest)
     {
@@ -100,36 +103,34 @@ internal sealed class TopicFeed
         }
     }
 
-    /// <summary>Whether <see cref="Unlogged"/> has moved. It does so only when a copy has ended.</summary>
-    public bool LookForUnlogged() => Routed is { } routed
-        ? Unlogged != (Unlogged = Unlogged.SetItem(routed.Routed.Table.Name, routed.Gaps))
-        : Database.Engine.Positions.Copy is null && Unlogged != (Unlogged = Database.Engine.Counts.Unlogged);
+    /// <summary>Whether <see cref="Unlogged"/> has moved, or a table has taken another way, since the last call.</summary>
+    public abstract bool LookForNews();
 
-    /// <summary>Whether other tables of the database are routed than at the last call.</summary>
-    public bool LookForRouted()
-    {
-        if (ReferenceEquals(_catalog, _catalog = Database.Engine.Catalog)) return false;
-        return !_routedTables.SetEquals(_routedTables = [.. _catalog.Tables.Values.Where(table => table.IsRouted).Select(table => table.Name)]);
-    }
+    public void Begin() => _ = Task.Run(RunAsync);
 
     public void End() => _ended.TrySetResult();
+
+    /// <summary>The entries after the place, as soon as there are any.</summary>
+    /// <exception cref="MqttFault">Some are missing.</exception>
+    protected abstract ValueTask<ImmutableArray<LoggedTransaction>> NextAsync(LogPlace place, CancellationToken ended);
+
+    protected virtual void OnEnded()
+    {
+    }
 
     private async Task RunAsync()
     {
         using var ended = new CancellationTokenSource();
         _ = _ended.Task.ContinueWith(_ => ended.Cancel(), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
-        var (found, woken, known) = (new List<FeedInterest>(), new List<FeedListener>(), Database.Engine.Positions);
+        var (found, woken) = (new List<FeedInterest>(), new List<FeedListener>());
         try
         {
             while (!ended.IsCancellationRequested)
             {
-                var stretch = await NextAsync(ended.Token).ConfigureAwait(false);
-                var now = Routed is null ? Database.Engine.Positions : known;
-                if (now.Incarnation != known.Incarnation || (!ReferenceEquals(now.Floor, known.Floor) && !_place.IsWithin(now))) throw LogIsShort();
-                known = now;
+                var entries = await NextAsync(_place, ended.Token).ConfigureAwait(false);
                 lock (_gate)
                 {
-                    foreach (var transaction in stretch.Transactions) HandOut(transaction, found, woken);
+                    foreach (var transaction in entries) HandOut(transaction, found, woken);
                     foreach (var listener in woken) listener.IsWoken = false;
                 }
                 foreach (var listener in woken) listener.Wake();
@@ -143,28 +144,16 @@ internal sealed class TopicFeed
         catch (Exception failure)
         {
             Fault = failure as MqttFault ?? new MqttFault(MqttReason.ServerBusy, $"The log of database '{Database.Name}' cannot be read now: connect again");
-            if (failure is not (MqttFault or OperationError)) _broker.Failed(failure);
-            _broker.WakeAll();
+            if (failure is not (MqttFault or OperationError)) broker.Failed(failure);
+            broker.WakeAll();
         }
         await _ended.Task.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        _routed?.Dispose();
-    }
-
-    private async ValueTask<LogStretch> NextAsync(CancellationToken cancellation)
-    {
-        if (Routed is not { } routed)
-            return await LogWait.NextAsync(_broker.Databases, Database, _place.Position, StretchBytes, cancellation).ConfigureAwait(false);
-        for (var next = routed.Next; ; next = routed.Next)
-        {
-            if (routed.Read(_place) is not { } page) throw LogIsShort();
-            if (!page.Entries.IsEmpty) return new LogStretch(page.Entries, page.Entries[^1].Position);
-            await next.WaitAsync(cancellation).ConfigureAwait(false);
-        }
+        OnEnded();
     }
 
     private void HandOut(LoggedTransaction transaction, List<FeedInterest> found, List<FeedListener> woken)
     {
-        var space = _broker.Space;
+        var space = broker.Space;
         for (var index = 0; index < transaction.Changes.Length; index++)
         {
             var change = transaction.Changes[index].Change;
@@ -173,7 +162,7 @@ internal sealed class TopicFeed
             found.Clear();
             _interests.Match(topic, found);
             if (found.Count == 0) continue;
-            var publication = new Publication(_broker, table, topic, _place, transaction, index) { Feed = Name };
+            var publication = new Publication(broker, table, topic, _place, transaction, index) { Feed = Name };
             foreach (var (listener, _) in found)
             {
                 listener.Offer(publication);
@@ -183,6 +172,14 @@ internal sealed class TopicFeed
         }
         _place = _place.After(transaction);
     }
+}
+
+/// <summary>Where a subscription began in a feed that its session was reading already. What lies before is not for it.</summary>
+internal abstract record FeedStart(LogPlace Place)
+{
+    public abstract bool IsAfter(LogPlace reached);
+
+    public abstract bool IsAfter(Publication publication);
 }
 
 internal sealed record FeedInterest(FeedListener Listener, TopicFilter Filter);

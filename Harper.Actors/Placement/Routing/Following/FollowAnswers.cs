@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Harper.Actors.Residency;
+using Harper.Actors.TransactionLog;
 using Harper.Core;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
@@ -18,7 +19,7 @@ internal static class FollowAnswers
     /// <summary>How long a question is kept for which there is nothing new.</summary>
     public static readonly TimeSpan Held = TimeSpan.FromSeconds(5);
 
-    private const int StretchBytes = 256 << 10, MostChanges = 512, MostScannedBytes = 16 << 20;
+    private const int StretchBytes = LogFollower.StretchBytes, MostChanges = 512, MostScannedBytes = 16 << 20;
 
     public static async Task<ReadOnlyMemory<byte>> AnswerAsync(RoutedTable routed, RoutedQuestion question, CancellationToken token) => question.Topic switch
     {
@@ -53,26 +54,30 @@ internal static class FollowAnswers
     private static async Task<OriginStretch> HoldAsync(RoutedTable routed, OriginQuestion question, CancellationToken cancellation)
     {
         var database = routed.Table.Database;
-        var unlogged = database.NextUnloggedChange;
-        var stretch = await ReadAsync(routed, question, cancellation).ConfigureAwait(false);
-        if (!question.Waits) return stretch;
-        using var late = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        late.CancelAfter(Held);
-        while (stretch is { Transactions.IsEmpty: true, HasMore: false, IsShort: false } && !late.IsCancellationRequested && !unlogged.IsCompleted)
+        var log = new LogFollower(database, database.Engine.Positions, 0);
+        if (!question.Waits) return await ReadAsync(routed, log, question, cancellation).ConfigureAwait(false);
+        using var answered = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        var (wait, until) = (new LogWait(database, answered.Token), Environment.TickCount64 + (long)Held.TotalMilliseconds);
+        try
         {
-            await Task.WhenAny(database.WaitForLogAsync(stretch.From, late.Token), unlogged).ConfigureAwait(false);
+            wait.Listen();
+            var stretch = await ReadAsync(routed, log, question, cancellation).ConfigureAwait(false);
+            while (stretch is { Transactions.IsEmpty: true, HasMore: false, IsShort: false } && Environment.TickCount64 < until && !wait.HasUnlogged)
+            {
+                log.After = stretch.From;
+                await wait.UntilAsync(log, until - Environment.TickCount64).ConfigureAwait(false);
+                stretch = await ReadAsync(routed, log, question with { After = stretch.Through, From = stretch.From }, cancellation).ConfigureAwait(false);
+            }
 
-            // The log wakes its readers on the writer's thread, and at once while its database closes.
-            if (database.Engine.Positions.Head > stretch.From) await Task.Yield();
-            else await Task.Delay(20, cancellation).ConfigureAwait(false);
-            stretch = await ReadAsync(routed, question with { After = stretch.Through, From = stretch.From }, cancellation).ConfigureAwait(false);
+            return stretch;
         }
-
-        await late.CancelAsync().ConfigureAwait(false);
-        return stretch;
+        finally
+        {
+            await answered.CancelAsync().ConfigureAwait(false);
+        }
     }
 
-    private static async Task<OriginStretch> ReadAsync(RoutedTable routed, OriginQuestion question, CancellationToken cancellation)
+    private static async Task<OriginStretch> ReadAsync(RoutedTable routed, LogFollower log, OriginQuestion question, CancellationToken cancellation)
     {
         var (database, origin, isOwn) = (routed.Table.Database, question.Origin, question.Origin == routed.Self);
         var (positions, table) = (database.Engine.Positions, routed.Table.Definition ?? throw OperationError.NotFound("it has dropped the table"));
@@ -80,15 +85,14 @@ internal static class FollowAnswers
         var (found, through, changes, bytes, scanned) = (ImmutableArray.CreateBuilder<LoggedTransaction>(), question.After, 0, 0L, 0L);
 
         // No position is below its version, so the changes after a version lie after that position.
-        for (var after = Math.Max(question.After, question.From); through < end && !IsFull(); cancellation.ThrowIfCancellationRequested())
+        for (log.After = Math.Max(question.After, question.From); through < end && !IsFull(); cancellation.ThrowIfCancellationRequested())
         {
-            // The tail in memory gets a commit a moment after the positions show it.
-            var stretch = database.ReadLog(after, StretchBytes) is { Transactions.IsEmpty: false } near ? near : database.Engine.ReadLog(after, StretchBytes);
+            var stretch = log.ReadEntries(reaches: positions.Head);
             if (stretch.Transactions.IsEmpty) through = end;
             foreach (var entry in stretch.Transactions)
             {
                 if (through >= end || IsFull()) break;
-                (after, scanned) = (entry.Position, scanned + entry.Bytes);
+                (log.After, scanned) = (entry.Position, scanned + entry.Bytes);
                 if (entry.Stamp.Origin == origin && entry.Stamp.Version > through) Take(entry);
             }
 

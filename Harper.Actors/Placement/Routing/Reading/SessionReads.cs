@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Harper.Core.Callers;
 using Harper.Core.Identity;
 using Harper.Core.Records;
+using Harper.Core.Schema;
 
 namespace Harper.Actors.Callers;
 
@@ -15,6 +16,13 @@ internal sealed class SessionReads(SessionToken? brought)
 
     /// <summary>The session may have heard of any change, so it names a version even if it has no token.</summary>
     public bool IsOfSubscriber { get; init; }
+
+    /// <summary>Null: no read of the database asks other nodes for versions.</summary>
+    public static SessionReads? OfRequest(DatabaseCatalog? catalog, SessionToken? brought) => catalog is { HasRoutedTables: true } ? new(brought) : null;
+
+    /// <summary>Without it, a record from the strict place that it has left would stay with a reader whose events have passed the move.</summary>
+    public static SessionReads? OfSubscriber(DatabaseCatalog catalog) =>
+        catalog is { HasRoutedTables: true, HasStrictTables: true } ? new(null) { IsOfSubscriber = true } : null;
 
     /// <summary>The versions that holders must have, of the origins among these nodes but one.</summary>
     public ImmutableDictionary<NodeName, double> AtLeast(DatabaseName database, IEnumerable<NodeName> nodes, NodeName except)

@@ -1,0 +1,93 @@
+using System.Text.Json;
+using Harper.Actors.Databases;
+using Harper.Actors.Subscribers;
+using Harper.Actors.TransactionLog;
+using Harper.Core.Keys;
+using Harper.Core.Messages;
+using Harper.Core.Positions;
+using Harper.Core.Records;
+using Harper.Core.Rest;
+using Harper.Core.Schema;
+
+namespace Harper.Actors.Resources;
+
+/// <summary>The source of a table whose changes are all in the log of this node.</summary>
+internal sealed class LogSource(SubscribedQuery query, Subscriber subscriber) : ChangeSource
+{
+    private const string NotLogged = "Records have changed without the log, as by a comparison or 'delete_records_before'";
+
+    /// <summary>Changes without the log come in many commits. Those within this time share one new beginning.</summary>
+    private const long GatherMs = 500;
+
+    /// <summary>How long a reader waits for this node to get what the reader has seen at another.</summary>
+    private static readonly TimeSpan CatchUp = TimeSpan.FromSeconds(5);
+
+    private ChangeFeed? _feed;
+    private long _unloggedAt;
+
+    public override IChangeFeed? Feed => _feed;
+
+    public override long Gaps => query.Table.Database.Engine.Counts.Unlogged.GetValueOrDefault(query.Table.Definition.Name);
+
+    public override bool MustLook => _feed!.HoldsView || _unloggedAt != 0;
+
+    private ReplicationPositions Positions => query.Table.Database.Engine.Positions;
+
+    public override void Start(EventId? place) => (GapsAtStart, _feed) = (Gaps, new ChangeFeed(query, Positions, place));
+
+    public override bool BeginsWith(SubscribedQuery.Reading first)
+    {
+        _feed!.BeginsWith(first);
+        return true;
+    }
+
+    public override Task<LogPlace> EarlierAsync(int count) => EarlierEvents.PlaceAsync(query, count, withChanges: true, subscriber.Ended);
+
+    public override async IAsyncEnumerable<Action<Utf8JsonWriter>> MessagesSinceAsync(LogPlace heard)
+    {
+        for (var missed = new MessageFeed(query, heard); !missed.IsDrained; await subscriber.RoomAsync().ConfigureAwait(false))
+        {
+            await foreach (var write in missed.ReadAsync(_feed!.Position, subscriber, subscriber.Ended).ConfigureAwait(false)) yield return write;
+        }
+    }
+
+    /// <summary>A node that lacks a change which the reader has seen would send records without it.</summary>
+    public override async Task<string?> WhyNotFromAsync(EventId place)
+    {
+        if (!place.IsWithin(Positions)) return LogIsShort;
+        if (ChangeFeed.IsOwn(place, Positions)) return Gaps != 0 && Gaps != place.Marks!.Unlogged ? NotLogged : null;
+        var isReached = await query.Table.Database.WaitUntilAsync(() => place.IsReachedBy(Positions), CatchUp, subscriber.Ended).ConfigureAwait(false);
+        return isReached ? null : "This node lacks changes that were seen at another";
+    }
+
+    public override bool StillReaches(EventId place) => place.IsWithin(Positions);
+
+    /// <summary>While large events fill the memory, a reader still gets past changes that are small or not for it.</summary>
+    public override async ValueTask<bool> ReadAsync()
+    {
+        if (subscriber.TryRoom()) return _feed!.Read();
+        await subscriber.RoomAsync(isLight: true).ConfigureAwait(false);
+        if (_feed!.Read(Subscriber.FreeBytes)) return true;
+        if (!_feed.IsHeldUp) return false;
+        await subscriber.RoomAsync().ConfigureAwait(false);
+        return _feed.Read();
+    }
+
+    public override Task WaitAsync(LogWait wait, long mostMs) => wait.UntilAsync(_feed!.Log, mostMs);
+
+    public override string? WhyEnded(TableDefinition table, out bool placeHolds)
+    {
+        placeHolds = Gaps == GapsAtStart;
+        if (table.IsRouted) return OtherWay;
+        if (placeHolds || Positions.Copy is not null) return null;
+        if (_unloggedAt == 0) _unloggedAt = Environment.TickCount64;
+        return Environment.TickCount64 - _unloggedAt >= GatherMs ? NotLogged : null;
+    }
+
+    public override ValueTask<(bool IsThere, double? ExpiresAt)> RenewalOfAsync(SubscribedQuery.Reading reading, RecordKey key) =>
+        new(reading.View.ReadRow(reading.Definition, key) is { } row && row.IsSeen(reading.View.Now) ? (true, row.ExpiresAt) : (false, null));
+
+    public override Row? RowOf(SubscribedQuery.Reading reading, in FedChange fed) => reading.View.ReadRow(reading.Definition, fed.Change.Key);
+
+    public override bool AwaitsMoreOf(Row row, Stamp change) => _feed!.Seen.AwaitsMoreOf(row, Positions);
+}

@@ -1,0 +1,105 @@
+using System.Text.Json;
+using Harper.Actors.Routing;
+using Harper.Actors.Routing.Following;
+using Harper.Actors.Subscribers;
+using Harper.Actors.TransactionLog;
+using Harper.Core.Keys;
+using Harper.Core.Messages;
+using Harper.Core.Records;
+using Harper.Core.Rest;
+using Harper.Core.Schema;
+
+namespace Harper.Actors.Resources;
+
+/// <summary>The source of a routed table: its <see cref="RoutedFeed"/>, which asks the nodes that wrote.</summary>
+internal sealed class RoutedSource(SubscribedQuery query, Subscriber subscriber, RoutedTable routed) : ChangeSource
+{
+    private const string NotFed = "Records may have changed unseen, as while a node was out of reach";
+
+    /// <summary>An id has this for its gaps while its feed is in doubt. Those of a feed that stands in for a node count down from below it.</summary>
+    private const long InDoubt = -1;
+
+    private readonly FeedUse _use = new(routed);
+    private RoutedChanges? _changes;
+    private Task _bell = Task.CompletedTask;
+
+    public override IChangeFeed? Feed => _changes;
+
+    public override long Gaps => Shared.Gaps;
+
+    public override long ToldGaps => Shared.IsInDoubt ? InDoubt : Shared.StandsIn ? InDoubt - 1 - GapsAtStart : GapsAtStart;
+
+    /// <summary>A place in the feed does not hold in a log, which lacks some of the changes after it.</summary>
+    public override int Rank => 1;
+
+    public override Task Ready => Shared.Ready;
+
+    private RoutedFeed Shared => _use.Feed;
+
+    public override Task SettleAsync() => Shared.SettleAsync(subscriber.Ended);
+
+    public override void Start(EventId? place) => (GapsAtStart, _changes) = (Gaps, new RoutedChanges(
+        query, Shared, place is null ? Shared.End : new(place, Shared.End.Loose, place.Marks?.Log ?? 0, place.Marks?.Position ?? 0)));
+
+    public override bool BeginsWith(SubscribedQuery.Reading first)
+    {
+        Shared.BeginsWithRecords();
+        return false;
+    }
+
+    public override Task<LogPlace> EarlierAsync(int count) => LatestEvents.PlaceAsync(Shared, query.Keys.Bytes, query.Keys.IsExact, count, subscriber.Ended);
+
+    public override async IAsyncEnumerable<Action<Utf8JsonWriter>> MessagesSinceAsync(LogPlace heard)
+    {
+        var ended = subscriber.Ended;
+        using var missed = new RoutedChanges(query, Shared, heard) { SkipsRecords = true };
+        using var reading = query.Open();
+        while (!missed.Seen.Covers(_changes!.Seen) && await missed.ReadAsync(ended).ConfigureAwait(false))
+        {
+            while (missed.Next() is { } next)
+            {
+                reading.Session.RenewDeadline();
+                if (_changes.Seen.Has(next.Stamp, 0)
+                    && await MessageEvents.OfAsync(reading, next.Change, next.Stamp.Version, next.Position, ended).ConfigureAwait(false) is { } write)
+                    yield return write;
+            }
+        }
+    }
+
+    /// <summary>A reader that may lack changes of a silent node goes on only in a feed that will tell it to begin anew if it does.</summary>
+    public override Task<string?> WhyNotFromAsync(EventId place)
+    {
+        var goesOn = place.Marks is not { } marks || (marks.Log != Shared.End.Log || marks.Unlogged == InDoubt
+            ? marks.Unlogged >= 0 || Shared.IsInDoubt
+            : (marks.Unlogged < 0 ? InDoubt - 1 - marks.Unlogged : marks.Unlogged) == Gaps);
+        return Task.FromResult(goesOn ? null : NotFed);
+    }
+
+    public override async ValueTask<bool> ReadAsync()
+    {
+        _bell = Shared.Next;
+        await subscriber.RoomAsync(isLight: true).ConfigureAwait(false);
+        return query.Definition.IsRouted && await _changes!.ReadAsync(subscriber.Ended).ConfigureAwait(false);
+    }
+
+    public override Task WaitAsync(LogWait wait, long mostMs) => wait.UntilAsync(_bell, mostMs);
+
+    public override string? WhyEnded(TableDefinition table, out bool placeHolds)
+    {
+        placeHolds = false;
+        return !table.IsRouted ? OtherWay : Gaps == GapsAtStart ? null : NotFed;
+    }
+
+    public override async ValueTask<(bool IsThere, double? ExpiresAt)> RenewalOfAsync(SubscribedQuery.Reading reading, RecordKey key) =>
+        await reading.ReadAsync(key, subscriber.Ended).ConfigureAwait(false) is { } kept ? (true, kept.ExpiresAt) : (false, null);
+
+    public override Row? RowOf(SubscribedQuery.Reading reading, in FedChange fed) => fed.Found;
+
+    public override bool AwaitsMoreOf(Row row, Stamp change) => RoutedFeed.IsPassing(row, change, _changes!.Seen);
+
+    public override void Dispose()
+    {
+        base.Dispose();
+        _use.Dispose();
+    }
+}
