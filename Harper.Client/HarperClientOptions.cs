@@ -40,9 +40,15 @@ public sealed class HarperClientOptions
     public JsonSerializerOptions Json { get; set; } = RecordJson.Web;
 
     /// <summary>
-    /// The client asks for the other members of the cluster, and turns to them with its credentials when the nodes in <see cref="Urls"/> fail.
+    /// The client asks for the other members of the cluster, and turns to those that it trusts when the nodes in <see cref="Urls"/> fail.
     /// </summary>
     public bool LearnMembers { get; set; } = true;
+
+    /// <summary>
+    /// Members that may get the credentials: <c>server-two</c>, <c>*.db.example.com</c>, <c>10.0.0.0/24</c>, or <c>*</c> for all. The hosts of
+    /// <see cref="Urls"/> and members with a certificate of <see cref="CertificateAuthority"/> need no entry.
+    /// </summary>
+    public IList<string> TrustedHosts { get; set; } = [];
 
     /// <summary>A node that keeps a request waiting is asked whether it is there. It is left when that question too has no answer for so long.</summary>
     public TimeSpan SilenceTimeout { get; set; } = TimeSpan.FromSeconds(4);
@@ -54,8 +60,8 @@ public sealed class HarperClientOptions
     public TimeSpan TransactionTimeout { get; set; } = TimeSpan.FromSeconds(30);
 
     /// <summary>
-    /// Is told when an operator fetches all that a query finds, and when an index cannot be made. What it throws ends that call. Null: each notice goes once
-    /// to the log of the host, or without a host to the standard error.
+    /// Is told when an operator fetches all that a query finds, when an index cannot be made, and when members are not trusted. What it throws ends the call
+    /// that caused the notice. Null: each notice goes once to the log of the host, or without a host to the standard error.
     /// </summary>
     public Action<string>? OnNotice { get; set; }
 

@@ -223,7 +223,7 @@ internal sealed class HttpCall(HttpClient http, NodeList nodes, ClientSession se
         if (refusal is not null && (!_mayHaveRun || (refusal.IsTransient && refusals.Count == failures.Count && _failed[^1].Outcome == Outcome.Silent)))
             return refusal;
         var outcome = _mayHaveRun ? "The answer was lost, and the operation may have taken effect" : "No node answered";
-        return new HarperException(HarperException.NoAnswer, $"{outcome}. {Reasons()}", failures[^1]);
+        return new HarperException(HarperException.NoAnswer, $"{outcome}. {Reasons()}{(nodes.LeftOut is { } hint ? $". {hint}" : "")}", failures[^1]);
     }
 
     /// <summary>A request whose body was never asked for has not reached a node.</summary>

@@ -27,9 +27,10 @@ internal sealed class HttpConnection : IHarperConnection, IDisposable
             : throw new ArgumentException("Urls is empty: name the operations port of a node, such as http://localhost:9925", nameof(options));
         if (options.SilenceTimeout <= TimeSpan.Zero && options.SilenceTimeout != Timeout.InfiniteTimeSpan)
             throw new ArgumentException("SilenceTimeout must be more than zero, or Timeout.InfiniteTimeSpan", nameof(options));
-        (_timeout, _http, Session) = (options.Timeout, ClientOf(options), new ClientSession(options.SessionTimeout));
+        var handler = HandlerOf(options);
+        (_timeout, _http, Session) = (options.Timeout, ClientOf(options, handler), new ClientSession(options.SessionTimeout));
         _probes = new Lazy<HttpClient>(() => ProbesOf(options));
-        _nodes = new NodeList([.. urls.Select(Known)], Known, options.LearnMembers ? AskMembersAsync : null);
+        _nodes = new NodeList([.. urls.Select(Known)], Known, options.LearnMembers ? AskMembersAsync : null, new MemberTrust(options, urls, handler));
 
         KnownNode Known(Uri url) => new(url, _probes, options.SilenceTimeout);
     }
@@ -124,9 +125,9 @@ internal sealed class HttpConnection : IHarperConnection, IDisposable
         return new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };
     }
 
-    private static HttpClient ClientOf(HarperClientOptions options)
+    private static HttpClient ClientOf(HarperClientOptions options, SocketsHttpHandler handler)
     {
-        var http = new HttpClient(HandlerOf(options)) { Timeout = Timeout.InfiniteTimeSpan };
+        var http = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };
         if (options.Token is { } token) http.DefaultRequestHeaders.Authorization = new("Bearer", token);
         else if (options.Username is { } name)
             http.DefaultRequestHeaders.Authorization = new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{name}:{options.Password}")));

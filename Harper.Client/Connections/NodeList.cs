@@ -3,11 +3,11 @@ using System.Text.Json;
 namespace Harper.Client;
 
 /// <summary>
-/// The nodes of a client: those that it was given, in the order of preference, then the members that it has learned of. It has no timer, and looks after
-/// itself in the background of requests.
+/// The nodes of a client: those that it was given, in the order of preference, then the members that it has learned of and trusts. It has no timer,
+/// and looks after itself in the background of requests.
 /// </summary>
 /// <param name="askMembers">Runs <c>cluster_members</c> at a node; null: no members are learned.</param>
-internal sealed class NodeList(KnownNode[] given, Func<Uri, KnownNode> nodeAt, Func<KnownNode, Task<JsonElement>>? askMembers)
+internal sealed class NodeList(KnownNode[] given, Func<Uri, KnownNode> nodeAt, Func<KnownNode, Task<JsonElement>>? askMembers, MemberTrust trust)
 {
     private const int LearnEveryMs = 30_000, LearnAgainMs = 2000, MostMembers = 32;
 
@@ -17,6 +17,9 @@ internal sealed class NodeList(KnownNode[] given, Func<Uri, KnownNode> nodeAt, F
     private long _nextLearning;
 
     public bool HasOthers => _all.Length > 1;
+
+    /// <inheritdoc cref="MemberTrust.LeftOut"/>
+    public string? LeftOut => trust.LeftOut;
 
     public KnownNode Current => Volatile.Read(ref _current);
 
@@ -67,8 +70,9 @@ internal sealed class NodeList(KnownNode[] given, Func<Uri, KnownNode> nodeAt, F
                 .Where(url => url.Scheme == from.Url.Scheme && (from.Url.IsLoopback || !url.IsLoopback));
             var (before, names) = (_all, members.Select(member => member.GetProperty("name").GetString()).ToHashSet(StringComparer.OrdinalIgnoreCase));
             var silent = before.Where(node => names.Contains(node.Url.DnsSafeHost) && !urls.Any(url => url.Host == node.Url.Host));
-            var learned = urls.Select(url => Array.Find(before, node => node.Url == url) ?? nodeAt(url));
+            var learned = urls.Where(trust.Allows).Select(url => Array.Find(before, node => node.Url == url) ?? nodeAt(url));
             _all = [.. _given.Append(from).Concat(learned).Concat(silent).DistinctBy(node => node.Url)];
+            trust.Report(urls);
         }
         catch (Exception failure) when (failure is HarperException or HttpRequestException or OperationCanceledException
             or JsonException or KeyNotFoundException or InvalidOperationException)
