@@ -167,6 +167,7 @@ public sealed class ClusterFeature
     /// <summary>The actors for certificates, membership and peers below the node.</summary>
     public NodeChildren Children => new()
     {
+        Placement = Spread.Actors.PropsOf,
         Certificates = _parts.Certificates is { } certificates ? certificates.Props : null,
         Membership = node => MembershipActor.Props(View, node.Databases),
         Peers = (node, _) =>

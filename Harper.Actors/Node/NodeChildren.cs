@@ -22,4 +22,7 @@ public sealed record NodeChildren
     public Func<NodeServices, Props>? Analytics { get; init; }
 
     public Func<NodeServices, Props>? Backups { get; init; }
+
+    /// <inheritdoc cref="NodeServices.Placement"/>
+    internal Func<Core.Identity.DatabaseName, Core.Schema.TableDefinition, Props?>? Placement { get; init; }
 }

@@ -51,6 +51,9 @@ public sealed record NodeServices
     /// <summary>Takes the figures that <c>get_analytics</c> answers.</summary>
     public IAnalyticsRecorder Analytics { get; init; } = NoAnalytics.Instance;
 
+    /// <summary>Makes the child that places the rows of a table, or gives null if the table needs none.</summary>
+    internal Func<DatabaseName, Core.Schema.TableDefinition, Akka.Actor.Props?>? Placement { get; init; }
+
     public Metrics.NodeMeters Meters { get; init; } = new();
 
     /// <summary>Asks for the time of most nodes, and gives null if they cannot be heard. Set when the cluster is put together.</summary>

@@ -15,6 +15,8 @@ namespace Harper.Actors.Tables;
 /// </summary>
 internal sealed class TableActor : DescribedActor, IWithTimers
 {
+    private const string Placement = "placement";
+
     private readonly DatabaseHandle _database;
     private readonly NodeServices _services;
     private readonly TableSettings _settings;
@@ -32,6 +34,7 @@ internal sealed class TableActor : DescribedActor, IWithTimers
         Receive<TableProtocol.DefinitionChanged>(OnDefinitionChanged);
         Receive<EvictionDue>(_ => OnEvictionDue());
         Receive<Evicted>(OnEvicted);
+        Receive<Terminated>(_ => StartPlacement());
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -39,7 +42,13 @@ internal sealed class TableActor : DescribedActor, IWithTimers
     public static Props Props(DatabaseHandle database, TableDefinition definition, NodeServices services) =>
         ActorProps.Of(() => new TableActor(database, definition, services)).WithDeploy(Deploy.Local);
 
-    protected override void PreStart() => Schedule();
+    protected override void PreStart()
+    {
+        Schedule();
+        StartPlacement();
+    }
+
+    protected override SupervisorStrategy SupervisorStrategy() => Supervision.SupervisionPolicies.Tables();
 
     protected override string DescribeState() => _evicting ? "evicting" : "open";
 
@@ -56,6 +65,14 @@ internal sealed class TableActor : DescribedActor, IWithTimers
     {
         _definition = message.Definition;
         Schedule();
+        StartPlacement();
+    }
+
+    /// <summary>It is also started anew when it has failed too often, because no row would move without it.</summary>
+    private void StartPlacement()
+    {
+        if (Context.Child(Placement).IsNobody() && _services.Placement?.Invoke(_database.Name, _definition) is { } props)
+            Context.Watch(Context.ActorOf(props, Placement));
     }
 
     private void Schedule()

@@ -16,7 +16,6 @@ internal sealed class BorderScrub(SpreadTable spread)
 {
     private const double FirstPauseMs = 500, LongestPauseMs = 30_000;
 
-    private Task _running = Task.CompletedTask;
     private volatile TableResidency? _cleanUnder, _compactedUnder;
     private double _pauseMs = FirstPauseMs, _nextAt;
 
@@ -26,19 +25,20 @@ internal sealed class BorderScrub(SpreadTable spread)
     public bool IsDue(TableDefinition table) =>
         table.IsStrict && _cleanUnder != table.Residency && (_cleanUnder = spread.Database.Engine.CleanSince(table) is null ? null : table.Residency) is null;
 
-    /// <summary>Called in each round of the table.</summary>
-    public void Tend(TableDefinition table, CancellationToken stopping)
+    public bool MayBegin(TableDefinition table)
     {
-        if (!_running.IsCompleted || spread.Now < _nextAt || !IsDue(table)) return;
+        if (spread.Now < _nextAt || !IsDue(table)) return false;
 
         // A node that is away may still follow the old rule, and send records here when it comes back.
         var routed = spread.Routed;
         if (routed.IsProven && routed.Layout.Rule.Json == table.Residency!.Rule.Json && routed.Layout.Nodes.All(node => routed.IsPresent(node.Name)))
-            _running = Task.Run(() => RunAsync(table, stopping), stopping);
-        else Progress = "it waits until all nodes answer, and have handed their records over";
+            return true;
+        Progress = "it waits until all nodes answer, and have handed their records over";
+        return false;
     }
 
-    private async Task RunAsync(TableDefinition table, CancellationToken stopping)
+    /// <summary>One run at a time.</summary>
+    public async Task RunAsync(TableDefinition table, CancellationToken stopping)
     {
         try
         {

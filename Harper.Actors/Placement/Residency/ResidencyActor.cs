@@ -8,8 +8,8 @@ using Harper.Actors.Supervision;
 namespace Harper.Actors.Residency;
 
 /// <summary>
-/// Gives the keepers of spread tables their turns, at a bounded rate, and writes lasting alarms to the log. Parent: PeersActor. After a failure it is restarted;
-/// the keepers go on where they were, because they belong to their tables. It has a child for each socket on which this node asks a holder.
+/// Polls the peers about all spread tables at once, gives each table's PlacementActor its turns, and writes lasting alarms to the log. Parent: PeersActor.
+/// After a failure it is restarted. It has a child for each socket on which this node asks a holder.
 /// </summary>
 internal sealed class ResidencyActor : DescribedActor, IWithTimers
 {
@@ -21,8 +21,9 @@ internal sealed class ResidencyActor : DescribedActor, IWithTimers
     private readonly SpreadTables _tables;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly CancellationTokenSource _stopping = new();
+    private readonly HashSet<IActorRef> _steering = [];
     private Dictionary<string, int> _alarms = [];
-    private bool _isBusy, _hadTables, _isSteering, _steersAgain, _worksAgain;
+    private bool _hadTables, _isFollowing;
     private object[] _seen = [];
     private int _isWoken, _ticks;
     private long _sockets;
@@ -32,9 +33,8 @@ internal sealed class ResidencyActor : DescribedActor, IWithTimers
         _tables = tables;
         Receive<Tick>(_ => OnTick());
         Receive<Woken>(_ => OnWoken());
-        Receive<Steered>(OnSteered);
-        Receive<Rested>(_ => Work());
-        Receive<Worked>(OnWorked);
+        Receive<PlacementActor.Steered>(_ => OnSteered());
+        Receive<Followed>(OnFollowed);
         Receive<OwnedSocket>(socket => Context.ActorOf(SocketActor.Props(socket), socket.NameOf(++_sockets)));
     }
 
@@ -70,6 +70,7 @@ internal sealed class ResidencyActor : DescribedActor, IWithTimers
     {
         if (!_tables.IsReady) return;
         var tables = _tables.All.ToList();
+        _tables.Actors.Keep(tables);
         if (tables.Count == 0 && !_hadTables && !_tables.Databases!.All.Any(database => _tables.Settings.ReplicateTo(database.Name) > 0)) return;
         _hadTables = tables.Count > 0;
         if (++_ticks < HolderPeers.IdleIntervals && Rests(tables)) return;
@@ -79,8 +80,7 @@ internal sealed class ResidencyActor : DescribedActor, IWithTimers
         var alarms = tables.SelectMany(ResidencyReport.AlarmsOf).Distinct().ToDictionary(alarm => alarm, alarm => _alarms.GetValueOrDefault(alarm) + 1);
         foreach (var (alarm, _) in alarms.Where(each => each.Value == TicksUntilLogged)) _log.Warning("{Alarm}", alarm);
         _alarms = alarms;
-        Steer();
-        if (!_isBusy) Work();
+        GiveTurns(tables, hasNews: false);
     }
 
     /// <summary>Routed tables that are in place and not written to are looked after only as often as their peers are polled.</summary>
@@ -99,65 +99,35 @@ internal sealed class ResidencyActor : DescribedActor, IWithTimers
         Volatile.Write(ref _isWoken, 0);
         if (!_tables.IsReady) return;
         _hadTables = true;
-        Steer();
-        if (_isBusy) _worksAgain = true;
-        else Work();
+        GiveTurns(_tables.All, hasNews: true);
     }
 
-    /// <summary>Layouts are decided beside the keepers, whose steps may wait long for a silent node.</summary>
-    private void Steer()
+    private void GiveTurns(IEnumerable<SpreadTable> tables, bool hasNews)
     {
-        _steersAgain = _isSteering;
-        if (_isSteering) return;
-        _isSteering = true;
-        Task.WhenAll(_tables.All.Select(table => Task.WhenAll(table.Routed.Steering.StepAsync(), table.Routed.Deliveries.TendAsync())))
-            .PipeTo(Self, success: () => new Steered(), failure: _ => new Steered());
+        _steering.Clear();
+        foreach (var table in tables)
+            if (_tables.Actors.Of(table) is { } actor && _steering.Add(actor)) actor.Tell(new PlacementActor.Turn(table, Self, hasNews, _stopping.Token));
+        if (_isFollowing) return;
+        _isFollowing = true;
+        _tables.FollowSchemaAsync().PipeTo(Self, success: () => new Followed(null), failure: error => new Followed(error));
     }
 
-    private void OnSteered(Steered steered)
+    /// <summary>One poll tells the peers the news of all tables.</summary>
+    private void OnSteered()
     {
-        _isSteering = false;
-        _tables.Peers.Poll(_tables.All, ticks: 0, _stopping.Token);
-        if (_steersAgain) Steer();
+        _steering.Remove(Sender);
+        if (_steering.Count == 0) _tables.Peers.Poll(_tables.All, ticks: 0, _stopping.Token);
     }
 
-    private void Work()
+    private void OnFollowed(Followed followed)
     {
-        (_isBusy, _worksAgain) = (true, false);
-        Task.Run(RoundAsync, _stopping.Token).PipeTo(Self, success: rest => new Worked(rest, null), failure: error => new Worked(null, error));
-    }
-
-    private void OnWorked(Worked worked)
-    {
-        if (worked.Failure is { } failure) _log.Warning(failure, "Spread tables could not be looked after; trying again");
-        if (worked.Rest is { } rest) Timers.StartSingleTimer(nameof(Rested), new Rested(), rest);
-        else if (_worksAgain) Work();
-        else _isBusy = false;
-    }
-
-    /// <returns>The pause before the next round; null: until the next tick.</returns>
-    private async Task<TimeSpan?> RoundAsync()
-    {
-        await _tables.FollowSchemaAsync().ConfigureAwait(false);
-        var (hasMore, fetched) = (false, 0L);
-        foreach (var table in _tables.All)
-        {
-            var before = table.Status;
-            hasMore |= await table.StepAsync(_stopping.Token).ConfigureAwait(false);
-            fetched += Math.Max(0, table.Definition is { IsRouted: true } ? table.Status.Handed - before.Handed : table.Status.Fetched - before.Fetched);
-            if (table.Routes && before.IsChecking && !table.Status.IsChecking) table.Routed.Changed();
-        }
-
-        return hasMore || fetched > 0 ? TimeSpan.FromSeconds((double)fetched / _tables.Settings.RepairRate) : null;
+        _isFollowing = false;
+        if (followed.Failure is { } failure) _log.Warning(failure, "New tables could not be spread; trying again");
     }
 
     private sealed record Tick : INotInfluenceReceiveTimeout;
 
-    private sealed record Rested;
-
     private sealed record Woken;
 
-    private sealed record Steered;
-
-    private sealed record Worked(TimeSpan? Rest, Exception? Failure) : INoSerializationVerificationNeeded;
+    private sealed record Followed(Exception? Failure) : INoSerializationVerificationNeeded;
 }

@@ -98,7 +98,6 @@ internal sealed class SpreadTable(
     {
         var isRouted = Definition is { IsRouted: true };
         if (isRouted != _wasRouted) (_wasRouted, _keeper, Status) = (isRouted, null, new KeeperStatus { Fetched = Status.Fetched, Released = Status.Released });
-        if (Tables is not null && Definition is { IsStrict: true, IsRouted: true } strict) Scrub.Tend(strict, cancellation);
         return isRouted ? Routed.StepAsync(cancellation) : Keeper.StepAsync(cancellation);
     }
 

@@ -34,6 +34,7 @@ public sealed class SpreadTables
         (_view, _clock, Settings) = (view, clock, settings);
         Peers = new HolderPeers(view, settings, dial);
         Referred = new ReferredHolders(view, Peers, dial);
+        Actors = new PlacementActors(this);
     }
 
     internal ResidencySettings Settings { get; }
@@ -41,6 +42,8 @@ public sealed class SpreadTables
     internal HolderPeers Peers { get; }
 
     internal ReferredHolders Referred { get; }
+
+    internal PlacementActors Actors { get; }
 
     /// <summary>Null until the node takes writes.</summary>
     internal Writing.ForwardedWrites? Forwarded { get; set; }

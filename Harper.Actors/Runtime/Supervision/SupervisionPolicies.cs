@@ -42,8 +42,11 @@ internal static class SupervisionPolicies
         _ => Directive.Restart,
     });
 
-    /// <summary>Below TablesActor: a table keeps no state of its own.</summary>
+    /// <summary>Below TablesActor and TableActor: neither a table nor its placement keeps a state of its own.</summary>
     public static SupervisorStrategy Tables() => new KindStrategy((_, failure) => failure is StoreLostException ? Directive.Escalate : Directive.Restart);
+
+    /// <summary>Below PlacementActor: the next turn begins the cleaning anew, and the next subscriber the feed.</summary>
+    public static SupervisorStrategy Placement() => new KindStrategy((_, _) => Directive.Stop);
 
     /// <summary>Below ComponentsActor: the catch-up learns all that it knows by asking the peers again.</summary>
     public static SupervisorStrategy Components() => new KindStrategy((_, _) => Directive.Restart);

@@ -46,7 +46,8 @@ internal sealed class RoutedFeed
         _tail = new FeedTail(EventMarks.Of((ulong)Random.Shared.NextInt64()) + 1, Math.Max(Math.Floor(_began), int.MaxValue), seen);
         foreach (var node in _logs.Nodes) _origins[node] = new Origin();
         Ready = Task.WhenAny(Task.WhenAll(_origins.Values.Select(origin => origin.Begun.Task)), _ended.Task);
-        using (ExecutionContext.SuppressFlow()) _ = Task.Run(RunAsync);
+        var work = new Residency.TableWork("feed", () => $"it has shown {Changes} transactions, and has {Users} readers", _ => RunAsync()) { End = Stop };
+        routed.Table.Tables!.Actors.Start(routed.Table, work);
     }
 
     public RoutedTable Routed => _routed;
