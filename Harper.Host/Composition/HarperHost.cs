@@ -173,7 +173,8 @@ internal sealed partial class HarperHost : IAsyncDisposable
         var node = await starting.ConfigureAwait(false);
         LogPhase(log, "databases open");
         Undo(Outsiders.Watch(RootFolder.SpoolOf(Config), node.Running.Databases));
-        loggers = new WithholdingLoggers(loggers, () => node.Running.Databases.MayBeOutside(hasPeers: node.Cluster.View.Current.Records.All.Skip(1).Any()));
+        loggers = new WithholdingLoggers(loggers, isUnknown => node.Cluster.View.Current.Records.All.Skip(1).Any() is var hasPeers
+            && ((isUnknown && hasPeers) || node.Running.Databases.MayBeOutside(hasPeers)));
 
         var users = new UserStore(node.Running.Databases, verifier, node.Running.Services.Clock);
         await users.EnsureAsync(username, password, hashing, mayStayEmpty: username is null && MayLackUsers(loader, Config)).ConfigureAwait(false);

@@ -102,6 +102,7 @@ internal static class OperationsComposition
         {
             CatchUpAsync = data.CatchUpAsync,
             IsAlone = () => node.Cluster.View.Ready.IsCompleted && node.Cluster.View.Current.Plan.Peers.Count == 0,
+            Tables = new NamedTables(databases, settings.Memory),
         };
         node.Cluster.Attach(dispatcher);
         agreement.Tables.Watch();

@@ -139,7 +139,7 @@ internal sealed partial class OperationsEndpoint(
         }
         var fields = refusal is null ? Parse(type, body.Bytes) : ParseOfNobody(type, body.Bytes, context.Request.Headers.Authorization.Count > 0) ?? throw refusal;
         RequestMeter.Of(context)?.Route = fields.Text("operation") is { } name && dispatcher.Catalog.Has(name) ? name : null;
-        if (log.IsEnabled(LogLevel.Information)) LogRequest(caller.User, RequestLog.Shorten(fields));
+        if (log.IsEnabled(LogLevel.Information)) LogRequest(caller.User, RequestLog.Shorten(dispatcher.ForLog(fields)));
         if (subscribes && fields.Text("operation") is not ("search_by_value" or "search_by_conditions" or "read_messages"))
             throw new OperationError(406, "Only search_by_value, search_by_conditions and read_messages answer with events");
         named?.Check(context.Response, fields);

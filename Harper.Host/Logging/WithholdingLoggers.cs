@@ -3,7 +3,8 @@ using Microsoft.Extensions.Logging;
 namespace Harper.Host.Logging;
 
 /// <summary>Leaves out of log lines what callers have sent and what they are told, while the node may be outside of a strict place.</summary>
-internal sealed class WithholdingLoggers(ILoggerFactory loggers, Func<bool> isOutside) : ILoggerFactory
+/// <param name="isOutside">Hears whether the line is about a path that was not found, which may lead to a strict table on other nodes.</param>
+internal sealed class WithholdingLoggers(ILoggerFactory loggers, Func<bool, bool> isOutside) : ILoggerFactory
 {
     private const string Withheld = "(withheld)";
 
@@ -29,7 +30,7 @@ internal sealed class WithholdingLoggers(ILoggerFactory loggers, Func<bool> isOu
 
     private Logger Withholding(string categoryName) => new(loggers.CreateLogger(categoryName), isOutside);
 
-    private sealed class Logger(ILogger log, Func<bool> isOutside) : ILogger
+    private sealed class Logger(ILogger log, Func<bool, bool> isOutside) : ILogger
     {
         public IDisposable? BeginScope<TState>(TState state)
             where TState : notnull => log.BeginScope(state);
@@ -38,8 +39,10 @@ internal sealed class WithholdingLoggers(ILoggerFactory loggers, Func<bool> isOu
 
         public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
         {
-            if (!isOutside()) log.Log(logLevel, eventId, state, exception, formatter);
-            else log.Log(logLevel, eventId, LineOf(state as IEnumerable<KeyValuePair<string, object?>> ?? [], exception), null, static (line, _) => line);
+            var values = state as IEnumerable<KeyValuePair<string, object?>> ?? [];
+            var isUnknown = values.Any(value => value is ("Status", 404)) && values.Any(value => value.Key == "Path");
+            if (!isOutside(isUnknown)) log.Log(logLevel, eventId, state, exception, formatter);
+            else log.Log(logLevel, eventId, LineOf(values, exception), null, static (line, _) => line);
         }
 
         private static string LineOf(IEnumerable<KeyValuePair<string, object?>> values, Exception? exception)

@@ -33,6 +33,12 @@ public sealed partial class OperationDispatcher(
     /// <summary>Whether this node is known to have no peer.</summary>
     internal Func<bool> IsAlone { get; init; } = () => false;
 
+    /// <summary>Null: the log may show every operation.</summary>
+    internal NamedTables? Tables { get; init; }
+
+    /// <summary>What the log may show of an operation: itself, or only its names.</summary>
+    internal OperationFields ForLog(OperationFields fields) => IsAlone() || Tables?.AreKnown(fields) != false ? fields : NamedTables.NamesOf(fields);
+
     /// <summary>Throws only if the caller cancels. Every other failure becomes an answer.</summary>
     public async Task<OperationAnswer> RunAsync(
         ReadOnlyMemory<byte> utf8Body, Caller caller, CallOrigin origin, CancellationToken cancellation)
@@ -59,7 +65,7 @@ public sealed partial class OperationDispatcher(
             var entry = Catalog.Find(operation);
             caller = permissions.Resolve(caller, fields);
             var call = new OperationCall(entry.Name, fields.Has("impersonate") ? fields.Without("impersonate") : fields, caller, origin);
-            if (log.IsEnabled(LogLevel.Information)) LogCalled(caller.User ?? caller.Node, OperationText.Of(fields));
+            if (log.IsEnabled(LogLevel.Information)) LogCalled(caller.User ?? caller.Node, OperationText.Of(ForLog(fields)));
             if (permissions.Check(entry, call) is { } refused) throw refused;
             if (origin != CallOrigin.Socket) ReplicatedFlag.Check(entry.Name, entry.Forwardable || entry.ReadsReplicated || IsAlone(), fields);
             deadline.CancelAfter(entry.Deadline ?? settings.Deadline);
@@ -69,6 +75,11 @@ public sealed partial class OperationDispatcher(
             return entry.Forwardable && fields.Flag("replicated")
                 ? await ForwardAsync(answer, call, forwarding, deadline.Token).ConfigureAwait(false)
                 : await LocalChange.MarkAsync(answer, call, forwarding, cancellation).ConfigureAwait(false);
+        }
+        catch (OperationError error) when (log.IsEnabled(LogLevel.Information) && Catalog.Has(operation) && ForLog(fields) != fields)
+        {
+            LogRefused(operation, error.Status, "it names a table that this node does not know, or cannot be read");
+            return OperationAnswer.Error(error);
         }
         catch (OutOfMemoryException) when (fields.All.Values.Sum(field => (long)field.Length) > settings.Memory.Limit / LargeBodyPart)
         {

@@ -30,6 +30,7 @@ public sealed class SqlStatement
     {
         (_text, _parameters, _bytes) = (new SqlText(text), parameters, bytes);
         var tokens = new SqlTokens(_text);
+        Named = tokens.Tables;
         IsExplained = tokens.Take("EXPLAIN");
         var at = tokens.Current.At;
         _isAnalyzed = IsExplained && tokens.Take("ANALYZE");
@@ -46,6 +47,9 @@ public sealed class SqlStatement
     }
 
     public bool IsExplained { get; }
+
+    /// <summary>All tables that the text names, those of a WITH too.</summary>
+    internal List<TableSource> Named { get; }
 
     internal string Text => _text.Value;
 

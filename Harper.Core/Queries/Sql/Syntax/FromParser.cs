@@ -30,8 +30,9 @@ internal sealed class FromParser(SqlTokens tokens, ExpressionParser expressions)
     public TableSource Table()
     {
         var (at, first) = (tokens.Current.At, tokens.Name("a table"));
-        return tokens.Take(".") ? new TableSource(at, new DatabaseName(first), new TableName(tokens.Name("a table"))) { HasDatabase = true }
-            : new TableSource(at, DatabaseName.Data, new TableName(first));
+        tokens.Tables.Add(tokens.Take(".") ? new TableSource(at, new DatabaseName(first), new TableName(tokens.Name("a table"))) { HasDatabase = true }
+            : new TableSource(at, DatabaseName.Data, new TableName(first)));
+        return tokens.Tables[^1];
     }
 
     /// <summary>Whether joins in parentheses mean the same without them. If so, the last takes the condition of the whole.</summary>

@@ -44,6 +44,9 @@ internal sealed class SqlTokens
 
     public SqlText Source { get; }
 
+    /// <summary>The tables that were named so far, at any depth.</summary>
+    public List<TableSource> Tables { get; } = [];
+
     /// <summary>ALL before a value is a column, and not the opposite of DISTINCT.</summary>
     public bool AllIsName { get; init; }
 

@@ -1,0 +1,44 @@
+using Harper.Tests.Histories;
+using Harper.Tests.Support;
+using Xunit;
+
+namespace Harper.Tests.Routing;
+
+/// <summary>A table of which a member has not heard may be strict, so the member logs nothing of its records.</summary>
+public sealed class UnknownTableLogSpecs
+{
+    [Fact]
+    public async Task A_node_that_is_cut_off_while_a_strict_table_is_made_should_log_none_of_the_records_that_it_refuses()
+    {
+        await using var nodes = new LinkedNodes<LocalNode>((address, settings) => new LocalNode(address, settings));
+        var (inside, outside) = (nodes.Start(("REPLICATION_SHARD", "1")), nodes.Start(("REPLICATION_SHARD", "2"), ("LOGGING_LEVEL", "debug")));
+        await nodes.JoinAllAsync();
+        await outside.CallAsync(new { operation = "create_table", table = "open", primary_key = "id" });
+        await UntilLoggedAsync("FIRST");
+        nodes.CutOff(outside);
+        await inside.CallAsync(new { operation = "create_table", table = "patient", primary_key = "id", residency = new { strict = true, shard = 1 } });
+
+        var search_operation = new { operation = "search_by_value", table = "patient", search_attribute = "id", search_value = "SECRET" };
+        object[] refused =
+        [
+            Upsert("patient", "SECRET"),
+            search_operation,
+            new { operation = "transaction", operations = new[] { Upsert("open", "any"), Upsert("patient", "SECRET") } },
+            new { operation = "export_records", format = "csv", search_operation },
+            new { operation = "sql", sql = "SELECT * FROM data.open WHERE id IN (SELECT id FROM patient WHERE id = 'SECRET')" },
+            new { operation = "sql", sql = "INSERT INTO data.patient (id) VALUES ('any' 'SECRET')" },
+        ];
+        foreach (var operation in refused) Assert.NotEqual(200, (await outside.RunAsync(operation)).Status);
+        Assert.False((await Exchange.ReadAsync(outside, "patient/SECRET", Wait.Deadline, isCurrent: false)).IsDone);
+        await outside.RunAsync(new { operation = "system_information", attributes = (string[])["time"] });
+        await Wait.UntilAsync(() => IsLogged("system_information"), "the log is written");
+        if (Traces.InFiles(outside.Root, "SECRET") is [var found, ..]) Assert.Fail(found);
+
+        static object Upsert(string table, string id) => new { operation = "upsert", table, records = new[] { new { id } } };
+
+        bool IsLogged(string text) => Traces.InFiles(outside.Root, text).Exists(file => file.Contains("hdb.log", StringComparison.Ordinal));
+
+        Task UntilLoggedAsync(string id) =>
+            Wait.UntilAsync(async () => (await outside.RunAsync(Upsert("open", id))).Status == 200 && IsLogged(id), "records of a known table are logged");
+    }
+}
