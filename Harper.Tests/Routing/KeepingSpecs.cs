@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Harper.Actors.Routing;
 using Harper.Actors.Routing.Keeping;
 using Harper.Core.Commit;
@@ -157,6 +158,41 @@ public sealed class KeepingSpecs
         var (started, present) = (new RoutedTable(Routed(first).Table), new HashSet<NodeName> { new(cluster[1].Name) });
         var duty = new LogDuty(started, started.Routing!, started.Routing!.Since);
         Assert.Equal([KeyCodec.FromNumber(1)], duty.Next(present, started.Table.Database.Engine.NotesOf(started.Table.Definition!)!).Keys);
+    }
+
+    /// <summary>A stretch that ends before a large entry has few bytes, so its size does not tell whether the log has more.</summary>
+    [Fact]
+    public async Task A_keeper_should_read_on_after_a_short_stretch_that_ends_before_a_large_entry()
+    {
+        await using var cluster = await StartAsync(2, new { copies = 1, by = "name" });
+        var routed = Routed(cluster[0]);
+        await WriteAsync(cluster[0], "insert", [new { id = 1, name = "Bo" }]);
+        await WriteAsync(cluster[0], "insert", [new { id = 2, name = "Rex", story = new string('x', 1 << 20) }]);
+        var (duty, notes) = (new LogDuty(routed, routed.Routing!, routed.Routing!.Since), routed.Table.Database.Engine.NotesOf(routed.Table.Definition!)!);
+        var first = duty.Next(new HashSet<NodeName>(), notes);
+        duty.Pass(first.Through);
+        var second = duty.Next(new HashSet<NodeName>(), notes);
+        Assert.Equal((KeyCodec.FromNumber(1), true), (Assert.Single(first.Keys), first.HasMore));
+        Assert.Equal((KeyCodec.FromNumber(2), false), (Assert.Single(second.Keys), second.HasMore));
+    }
+
+    /// <summary>The two rows are stored without the log, so that no keeper unites them before they are read.</summary>
+    [Fact]
+    public async Task A_session_should_read_the_later_of_two_records_that_a_cut_has_left_in_two_places()
+    {
+        object[] places = [new { value = "one", nodes = new[] { "127.0.0.1" } }, new { value = "two", nodes = new[] { "127.0.0.2" } }];
+        await using var cluster = await StartAsync(3, new { by = "home", copies = 2, places });
+        var (key, here, gone) = (KeyCodec.FromNumber(1), Routed(cluster[0]), new NodeName(cluster[2].Name));
+        await cluster.StopAsync(cluster[2]);
+        await Wait.UntilAsync(() => !here.IsPresent(gone) && here is { IsProven: true, IsBehind: false }, "one node is away");
+        foreach (var (routed, home, age) in new[] { (here, "one", 2000), (Routed(cluster[1]), "two", 1000) })
+        {
+            var row = new Row(new Stamp(routed.Table.Now - age, routed.Self), true, Records.Record(("home", home)), [], [], null);
+            await KeeperAnswers.TakeAsync(routed, routed.Layout, [(key, row)], default);
+        }
+
+        var session = new LookupOptions { AtLeast = ImmutableDictionary<NodeName, double>.Empty.Add(new(cluster[1].Name), 0) };
+        Assert.Equal(cluster[1].Name, (await RoutedLookup.FindAsync(here.Table, [key], session, default))[0]!.Base.Origin.Value);
     }
 
     private static Task WriteAsync(ClusterNode node, string operation, object[] records, int confirmations = 0) =>

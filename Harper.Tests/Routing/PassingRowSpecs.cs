@@ -197,6 +197,16 @@ public sealed class PassingRowSpecs : IDisposable
         Assert.Equal(["a1", "a2"], Listed());
     }
 
+    [Fact]
+    public void A_share_that_cannot_be_applied_should_stay_whole_in_the_quarantine_or_with_its_sender()
+    {
+        CommitRequest.Quarantine Unreadable(int after, string key) =>
+            new(new Transaction(new Stamp(_database.Now + after, B), null, [Put(key, ("x", new string('x', 500)))]), B, "unreadable", null, null);
+        _database.Commit<CommitResult.Applied>(Unreadable(0, "a1"));
+        Assert.Single(Assert.Single(_database.Engine.ReadQuarantine(9)).Transaction.Changes);
+        Assert.Equal(CommitRejection.Overloaded, Refusal(Unreadable(1, "a2")));
+    }
+
     private static SendPlan Plan(double from) =>
         new(0, ImmutableDictionary<NodeName, double>.Empty.Add(TestDatabase.Self, from), ByVersion: true, OnlyStarts: false, [], [], TableFilter.All);
 

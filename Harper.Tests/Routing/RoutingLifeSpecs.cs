@@ -82,7 +82,6 @@ public sealed class RoutingLifeSpecs
         await AllAnswerAsync(cluster);
     }
 
-    /// <summary>An alarm may come: nodes that have ended the routing look like nodes that were restored to a time before it began.</summary>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
@@ -98,18 +97,12 @@ public sealed class RoutingLifeSpecs
         await cluster[0].CallAsync(new { operation = "delete", table = "dog", ids = deleted });
         if (isEverywhere) await cluster[0].CallAsync(new { operation = "set_residency", table = "dog", replicateTo = 0 });
         else await cluster.StartAgainAsync(cluster[1], options => options with { Residency = settings with { RouteToHolders = false } });
-        await Wait.UntilAsync(HasEnded, "the routing has ended");
+        await Wait.UntilAsync(() => cluster.Nodes.TrueForAll(node => RoutedCluster.Routed(node).Routing is not { IsRouted: true }), "the routing has ended");
+        cluster.Nodes.ForEach(node => node.MoveClock(11_000));
         await cluster.StartAgainAsync(lost);
 
-        // Each node may raise the false alarm, at a time of its own, and keeps its routing until the alarm is ended.
-        await Wait.UntilAsync(
-            async () =>
-            {
-                if (cluster.Nodes.Find(node => RoutedCluster.Routed(node).Routing is { IsRouted: false, Loss: not null }) is { } alarmed)
-                    await alarmed.CallAsync(new { operation = "set_residency", table = "dog", replicateTo = isEverywhere ? 0 : 1 });
-                return HasEnded();
-            },
-            "it has ended again");
+        // A node that raises an alarm keeps its routing.
+        await Wait.UntilAsync(HasEnded, "it has ended on all nodes");
         await UntilAsync(cluster, 3 * Rows, (isEverywhere ? 3 : 2) * (Rows - deleted.Count));
         foreach (var node in cluster.Nodes)
         {

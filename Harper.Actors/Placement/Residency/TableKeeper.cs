@@ -64,8 +64,8 @@ internal sealed class TableKeeper(SpreadTable table)
         var due = _waiting.Due(table.Now);
         await PlaceAsync(due, isOfWalk: false).ConfigureAwait(false);
 
-        var stretch = table.Database.ReadLog(table.Status.Followed, LogBytes);
-        var isBehind = stretch.Transactions.Sum(transaction => (long)transaction.Bytes) >= LogBytes / 2;
+        var (end, stretch) = (table.Database.LogEnd, table.Database.ReadLog(table.Status.Followed, LogBytes));
+        var isBehind = !stretch.Transactions.IsEmpty && stretch.ReadThrough < end;
         walk.IsVoid |= table.Database.Engine.Positions.Floor.Any(floor => floor.Value > _shown.GetValueOrDefault(floor.Key));
         await PlaceAsync(ChangedIn(stretch), isOfWalk: false).ConfigureAwait(false);
         foreach (var transaction in stretch.Transactions) Show(transaction.Stamp.Origin, transaction.Stamp.Version);

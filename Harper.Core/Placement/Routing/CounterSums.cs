@@ -37,6 +37,9 @@ internal static class CounterSums
         bool IsDue(CounterAdd add) => !add.IsTrace && add.Stamp.Version <= upTo && (origin is null || add.Stamp.Origin == origin);
     }
 
+    /// <summary>The row as it may be united with others. A node that is not routed yet still has the adds of its partial rows.</summary>
+    public static Row ToUnite(Row row, Schema.TableDefinition table) => table.IsRouted ? row : WithoutAddsToMarks(row);
+
     /// <summary>A partial row without the adds to values that it lacks. Their holders may have added them up before the table was routed.</summary>
     public static Row WithoutAddsToMarks(Row row) =>
         row.Adds.RemoveAll(add => PartialRow.IsElsewhere(RowOverlay.Find(row.Value, add.Name).Span)) is var adds && adds.Length < row.Adds.Length

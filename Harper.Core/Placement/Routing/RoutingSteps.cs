@@ -109,9 +109,9 @@ internal static class RoutingSteps
         var routed = now.Heard.Select(report => report.Routing).OfType<TableRouting>().Where(routing => routing.IsRouted).ToList();
         if (own is not { IsRouted: true })
         {
-            // A node that has returned waits for the others, who need its word for their own proof.
+            // A node that has returned waits for the others, who need its word for their own proof. A lost one would take it for a node that was restored.
             if (own is { Layout.IsEverywhere: true } && routed.TrueForAll(routing => routing.Layout.Equals(own.Layout)))
-                return routed.Count > 0 || own.Loss is not null || !All(_ => true) ? RoutingMode.Prepared : null;
+                return routed.Count > 0 || own.Loss is not null || now.Heard.Count() < now.Peers.Count() ? RoutingMode.Prepared : null;
             if (routed.Count > 0) return isWanted ? RoutingMode.Routed : RoutingMode.Returning;
             if (!isWanted || !now.Peers.Any()) return null;
             if (own is null) return now.Own.Offer != 0 && All(report => report.Offer != 0 || report.LayoutId != 0) ? RoutingMode.Prepared : null;

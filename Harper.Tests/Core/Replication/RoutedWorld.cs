@@ -34,6 +34,9 @@ internal sealed record RoutedTraits(string[] Rules, bool Settles = false, bool L
 
     /// <summary>Nodes that join outside of the centre, at any time.</summary>
     public Attaching[] Attaches { get; init; } = [];
+
+    /// <summary>A node is lost while records are deleted and the routing ends, and then returns.</summary>
+    public bool EndsRouting { get; init; }
 }
 
 /// <summary>A cluster with a routed table in virtual time, from a seed. Engine, sessions, steering, keepers, writers and readers are the real ones.</summary>
@@ -128,10 +131,12 @@ internal sealed class RoutedWorld : SimulatedNetwork
             Write(Any(), [new LocalWrite(Table, KeyCodec.FromNumber(key), WriteMode.Put, _changes.NextPut().Value)]);
         ComeToRest();
         _isHealed = false;
+        if (_traits.EndsRouting) EndRoutingWithout(_nodes[^1]);
         var early = _traits.Attaches.Length == 0 ? 0 : Chance.Next(steps / 3);
         for (var i = 0; i < early; i++) Happen();
         _nodes.AddRange(_traits.Attaches.Select(kind => new SimulatedNode(this, (int)kind, Chance.Next(-20, 20), sync: true)));
         for (var i = early; i < steps; i++) Happen();
+        if (_traits.EndsRouting) _nodes.ForEach(node => node.Enqueue(new CommitRequest.Schema([NextRule()]), _ => { }));
         if (_traits.Loses) Lose();
         if (_traits.Drains && Drained.Count == 0) _leaving ??= Any();
         _cut.Clear();
@@ -143,6 +148,7 @@ internal sealed class RoutedWorld : SimulatedNetwork
     private void Happen()
     {
         for (var i = Chance.Next(150); i > 0; i--) Move();
+        if (_traits.EndsRouting && _holders.Values.Select(holder => holder.Table.Routed.Routing?.Loss).Max() is { } loss) Assert.Fail($"false alarm: {loss}");
         var node = Any();
         switch (Chance.Next(100))
         {
@@ -324,6 +330,36 @@ internal sealed class RoutedWorld : SimulatedNetwork
         _calls.RemoveAll(call => call.Asker == holder);
         foreach (var call in _calls.FindAll(call => call.Asked == node.Self))
             if (_calls.Remove(call)) call.Fail();
+    }
+
+    private void EndRoutingWithout(SimulatedNode lost)
+    {
+        var (others, keys) = (_nodes.FindAll(node => node != lost), Enumerable.Range(0, FirstLasting).Select(key => KeyCodec.FromNumber(key)));
+        _isHealed = true;
+        Write(others[0], [.. keys.Select(key => new LocalWrite(Table, key, WriteMode.Put, _changes.NextPut().Value))]);
+        ComeToRest();
+        others.ForEach(other => Cut(lost, other));
+        Until(routed => routed is { IsProven: true, Layout.Lost: [_] });
+        Write(others[0], [.. keys.Select(key => new LocalWrite(Table, key, WriteMode.Delete, Harper.Core.Values.EncodedRecord.Empty))]);
+        others[0].Enqueue(new CommitRequest.Schema([new SchemaEdit.Spread(Table, ResidencyRule.Read(JsonElement.Parse("""{"replicateTo":0}""")))]), _ => { });
+        Until(routed => routed.Routing is not { IsRouted: true });
+        var lingered = Time + 15_000;
+        Until(_ => Time > lingered);
+
+        // The lost node may confirm the logs, which have no share for it, before anybody has polled it.
+        others.ForEach(other => other.Enqueue(new CommitRequest.Settle(other.Now - 1000), _ => { }));
+        others.ForEach(other => other.CommitSome(int.MaxValue));
+        _cut.Clear();
+        _isHealed = false;
+
+        void Until(Func<RoutedTable, bool> holds)
+        {
+            for (var end = Time + 120_000; !others.TrueForAll(node => holds(HolderOf(node)!.Table.Routed)); Time += 1000)
+            {
+                if (Time > end) Assert.Fail($"the others do not go on\n{State()}");
+                for (var i = 0; i < 300; i++) Move();
+            }
+        }
     }
 
     private void Toggle(SimulatedNode one, SimulatedNode other)

@@ -46,6 +46,10 @@ public sealed class RoutingModelSpecs
     public Task Early_sums_of_a_hot_counter_should_count_each_addition_once() => CheckAsync(new([.. ByKey, .. Single], Settles: true, Counts: true));
 
     [Fact]
+    public Task A_node_that_missed_the_end_of_routing_should_revive_no_record_and_raise_no_alarm() =>
+        CheckAsync(new([.. ByKey[..1], .. ByValue[..1]], Settles: true) { EndsRouting = true });
+
+    [Fact]
     public Task A_synced_write_should_survive_holders_that_do_not_sync_and_lose_power() => CheckAsync(new([.. ByKey, .. Single], Syncs: false));
 
     [Fact]

@@ -66,7 +66,7 @@ internal static class KeeperAnswers
     {
         using var view = table.Database.OpenView();
         var definition = table.In(view.Catalog) ?? throw OperationError.NotFound("it has dropped the table");
-        foreach (var key in keys) yield return view.ReadRow(definition, key) is { IsPassing: false } row ? row : null;
+        foreach (var key in keys) yield return view.ReadRow(definition, key) is { IsPassing: false } row ? CounterSums.ToUnite(row, definition) : null;
     }
 
     private static TableRouting RoutingOf(RoutedTable routed, RoutedQuestion question) =>

@@ -22,9 +22,15 @@ internal sealed class RoutedKeeper(RoutedTable routed)
     private readonly AwayOrigins _away = new(routed);
     private volatile KeeperShift? _shift;
     private double? _disagreeingSince;
-    private double _placedTo;
+    private double _placedTo, _apartAt = routed.Table.Now;
+    private volatile bool _isUnited;
     private long _taken, _dropped;
     private int _isStepping;
+
+    /// <summary>
+    /// All members have placed what they wrote while one was out of reach. Until then a record may lie in two places. Safe for any thread.
+    /// </summary>
+    public bool IsUnited => _isUnited;
 
     /// <summary>Safe for any thread.</summary>
     public void Count(int taken = 0, int dropped = 0)
@@ -72,6 +78,7 @@ internal sealed class RoutedKeeper(RoutedTable routed)
             _shift = shift = new KeeperShift(routed, routing, table.Database.Engine.CursorOf(definition));
 
         var present = routing.Layout.Nodes.Select(node => node.Name).Where(node => node != routed.Self && routed.IsPresent(node)).ToHashSet();
+        if (!routed.Members.All(routed.IsPresent)) (_isUnited, _apartAt) = (false, now);
         var path = new SlowPath(routed, routing, present, cancellation);
         if (notes.TakeCrowded() is { Count: > 0 } crowded)
         {
@@ -110,7 +117,11 @@ internal sealed class RoutedKeeper(RoutedTable routed)
         var placed = shift.PlacedTo >= routed.Table.Database.Engine.Positions.Head ? now : Math.Min(now, shift.PlacedTo);
         routed.PlacedTo = Math.Max(routed.PlacedTo, Math.Floor(placed / PlacedStepMs) * PlacedStepMs);
         if (!routed.IsProven) return;
-        var least = routed.Members.Min(node => node == routed.Self ? routed.PlacedTo : routed.Reports.GetValueOrDefault(node)?.PlacedTo ?? 0);
+
+        // A member under another layout may keep rows that nobody owes a delete, such as one that was lost.
+        var least = routed.Members.Min(node => node == routed.Self ? routed.PlacedTo
+            : routed.Reports.GetValueOrDefault(node) is { } report && report.LayoutId == shift.Routing.Layout.Id ? report.PlacedTo : 0);
+        if (least > _apartAt) _isUnited = true;
         notes.SettleLimit = Math.Max(0, least - SettleMarginMs);
     }
 }

@@ -114,8 +114,9 @@ internal sealed class RoutedLookup
         if (!IsWhole(row) || !layout.Holds(routed.Self, key, row)) return false;
         if (!layout.IsScattered) return true;
 
-        // The old holder of a strict record is not told at once that it has moved, so for a session it cannot answer alone.
-        if (row is not { Alive: true, IsPassing: false } || (layout.IsStrict && atLeast is { Count: > 0 })) return false;
+        // The old holder of a strict record is not told at once that it has moved, nor is any holder of a write beyond a cut.
+        // So for a session it cannot answer alone.
+        if (row is not { Alive: true, IsPassing: false } || (atLeast is { Count: > 0 } && (layout.IsStrict || !routed.Keeper.IsUnited))) return false;
 
         // A patch that has moved the record here may have met an older form of it.
         return (row.Patched.IsEmpty && row.Adds.IsEmpty) || !routed.Keeper.IsMoving(table);

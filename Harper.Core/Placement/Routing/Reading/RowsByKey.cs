@@ -33,7 +33,7 @@ internal static class RowsByKey
             count++;
             if (view.ReadRow(table, new RecordKey(from.Counted())) is not { IsGoneHere: false } row) continue;
             to.Number(count);
-            (rows ??= new SentRows()).Write(to, row);
+            (rows ??= new SentRows()).Write(to, CounterSums.ToUnite(row, table));
         }
 
         to.Number(0);

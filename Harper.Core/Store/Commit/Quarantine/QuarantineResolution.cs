@@ -20,6 +20,8 @@ internal static class QuarantineResolution
     {
         var transaction = request.Transaction;
         var reason = request.Reason;
+        if (!request.Copied && !request.FromOriginal && IsFullFor(group, transaction))
+            return new CommitResult.Rejected(CommitRejection.Overloaded, $"{reason}, and the quarantine is full: see 'get_quarantine' and 'clear_quarantine'");
         if (request.BlobFiles is { Count: > 0 })
         {
             transaction = transaction with { Changes = [.. transaction.Changes.Select(change => group.State.Blobs.Adopt(group, request.Via, change))] };
@@ -40,6 +42,10 @@ internal static class QuarantineResolution
         RemoteResolution.MoveCursor(group, request.Via, request.IssuerPosition);
         return new CommitResult.Applied(true);
     }
+
+    /// <summary>No copy would bring the share of a routed table, so it stays with its sender while the quarantine has no room.</summary>
+    public static bool IsFullFor(CommitGroup group, Transaction transaction) =>
+        group.State.Quarantine.Bytes >= group.State.Settings.MaxQuarantineBytes && ShareTracking.HasShare(group, transaction);
 
     /// <summary>
     /// Sets aside here what was set aside at the source of a copy. A transaction that has come in a stream already is skipped, because this node has decided
@@ -208,7 +214,7 @@ internal static class QuarantineResolution
     }
 
     /// <summary>
-    /// Stores the transaction. If the quarantine is full, stores only the names of the tables that must be copied. An early share of a routed
+    /// Stores the transaction. If the quarantine is full, stores only the names of the tables that must be copied. The share of a routed
     /// table stays whole, because the next one is refused instead. Returns false when there was an entry already.
     /// </summary>
     private static bool Put(CommitGroup group, StoredQuarantine stored, Keys.RecordKey? copiedRow)
@@ -218,8 +224,10 @@ internal static class QuarantineResolution
         QuarantineCodec.WriteKey(key, stored.Entry.Transaction.Stamp, group.State.Origins, copiedRow);
         var value = new ByteBuilder(1024);
         QuarantineCodec.Write(value, stored);
-        if (group.State.Quarantine.Bytes + value.Length > group.State.Settings.MaxQuarantineBytes
-            && !(stored.Entry.ReleaseAt is not null && ShareTracking.HasShare(group, stored.Entry.Transaction)))
+        var isShare = ShareTracking.HasShare(group, stored.Entry.Transaction);
+        var staysWhole = isShare && (stored.Entry.ReleaseAt is not null || !IsFullFor(group, stored.Entry.Transaction));
+        group.MustSync |= isShare;
+        if (group.State.Quarantine.Bytes + value.Length > group.State.Settings.MaxQuarantineBytes && !staysWhole)
             QuarantineCodec.Write(value.Clear(), WithoutBytes(stored));
         var old = new ByteBuilder(1024);
         var isNew = !group.State.Store.TryGet(Family.Quarantine, key.Written, old);

@@ -34,6 +34,8 @@ internal sealed class PartialRowRules : RowRules
 
     public override long Settle(CommitGroup group, TableState table, double upTo, double quietTo, int most)
     {
+        // A member may still be routed. It confirms the log without having its deletes (rule 45).
+        if (table.Definition.Routing is { Layout.IsEverywhere: true, Loss: null }) return 0;
         var settled = 0L;
         foreach (var (row, current) in DueToSettle(group, table, upTo, quietTo, most))
         {

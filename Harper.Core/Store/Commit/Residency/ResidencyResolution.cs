@@ -10,6 +10,9 @@ internal static class ResidencyResolution
     public static CommitResult Release(CommitGroup group, CommitRequest.ReleaseValues request)
     {
         if (!group.State.Tables.TryGetValue(request.Table, out var table) || table.Definition.Residency is null) return new CommitResult.Maintained(0);
+
+        // The table has become routed since its keeper chose the rows.
+        if (table.Definition.IsRouted) return new CommitResult.Maintained(0);
         var released = 0L;
         foreach (var (key, fingerprint) in request.Rows)
         {

@@ -185,7 +185,7 @@ internal static class RemoteResolution
     {
         var (version, settings) = (request.Transaction.Stamp.Version, group.State.Settings);
         var reason = $"the version is {version - group.Now:0} ms ahead of this node's clock";
-        return group.State.Quarantine.Bytes >= settings.MaxQuarantineBytes && ShareTracking.HasShare(group, request.Transaction)
+        return QuarantineResolution.IsFullFor(group, request.Transaction)
             ? new CommitResult.Rejected(CommitRejection.Overloaded, $"{reason}, and the quarantine is full; compare the clocks of both nodes")
             : SetAside(group, request, reason, version - settings.MaxClockAheadMs);
     }

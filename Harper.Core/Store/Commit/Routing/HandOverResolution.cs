@@ -26,7 +26,8 @@ internal static class HandOverResolution
             // A row from the future must not carry the clock along (rule 8). Its node offers it again.
             if (given.IsGoneHere || given.Latest.Version > group.Now + group.State.Settings.MaxClockAheadMs) continue;
             var row = group.Find(table, key);
-            var (before, united) = (row.Current, RowUnion.Of(row.Current, given, table.Expiry));
+            var before = row.Current;
+            var united = RowUnion.Of(before is null ? null : CounterSums.ToUnite(before, table.Definition), given, table.Expiry);
             done[i] = RowPlace.Includes(request.Under, group.State.Self, key, united, hasKey: before is not null);
             if (!done[i] && before is { IsPassing: true } && united.Latest == before.Latest && !request.Under.IsStrict)
             {
