@@ -154,7 +154,7 @@ public sealed unsafe class RocksStore : IOrderedStore
             if (showsEarly) Native.Instance.rocksdb_flush_wal(Database.Handle, 1);
             _mark.Set(Last, durable);
             _padding.Wrote(rocks.LoggedBytes, sync);
-            Database.Deletes.Wrote(rocks.Bytes);
+            Database.Deletes.Wrote(rocks.Bytes, Folder);
         }
         catch (RocksDbException exception)
         {

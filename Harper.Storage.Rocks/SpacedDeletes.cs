@@ -1,3 +1,4 @@
+using Harper.Core.Storage;
 using RocksDbSharp;
 
 namespace Harper.Storage.Rocks;
@@ -23,7 +24,7 @@ internal sealed class SpacedDeletes : IDisposable
 
     public void UseFor(DbOptions options) => Native.Instance.rocksdb_options_set_sst_file_manager(options.Handle, _files);
 
-    public void Wrote(long bytes)
+    public void Wrote(long bytes, string folder)
     {
         if ((_written += bytes) < LookEveryBytes) return;
         _written = 0;
@@ -31,7 +32,10 @@ internal sealed class SpacedDeletes : IDisposable
         // RocksDB takes the bound as a share of all table files, which keep growing.
         var all = Math.Max(Native.Instance.rocksdb_sst_file_manager_get_total_size(_files), MostWaitingBytes / 4);
         Native.Instance.rocksdb_sst_file_manager_set_max_trash_db_ratio(_files, MostWaitingBytes / all);
-        Native.Instance.rocksdb_sst_file_manager_set_delete_rate_bytes_per_second(_files, BytesPerSecond);
+
+        // A disk that is nearly full cannot spare the room of files that wait.
+        var isTight = RocksStoreFactory.Measure(folder) is { Free: < DiskPlan.MostHeadroom };
+        Native.Instance.rocksdb_sst_file_manager_set_delete_rate_bytes_per_second(_files, isTight ? 0 : BytesPerSecond);
     }
 
     public void Dispose() => Native.Instance.rocksdb_sst_file_manager_destroy(_files);

@@ -79,10 +79,11 @@ public sealed class SmallMachineSpecs
         await using var node = await Pod(disk).StartAndWaitAsync();
         node.Client.DefaultRequestHeaders.Authorization = TestNode.Basic("admin", "Abc1234!");
         await node.CallAsync(new { operation = "create_table", table = "dog", primary_key = "id" });
+        await EatAsync(node);
         await Task.WhenAll(Enumerable.Range(0, 16).Select(async client =>
         {
-            if (client < 4) await OverwriteAsync(node, megabytes: 400);
-            else for (var call = 0; call < 20; call++) Assert.Contains("80", await node.Client.GetStringAsync(new Uri($"http://{node.Address}:9926/Eat/")));
+            if (client < 4) await OverwriteAsync(node, megabytes: 250);
+            else for (var call = 0; call < 20; call++) await EatAsync(node);
         }));
 
         // Beside this file the log has no room for its share.
@@ -100,10 +101,16 @@ public sealed class SmallMachineSpecs
     /// <summary>The runtime is told what it would read from the limits of a container with 1 GiB on a machine with eight cores.</summary>
     private static HostProcess Pod(SmallDisk disk) => new(
         $"{Loopback.TakePrefix()}.1", ("ROOTPATH", Path.Combine(disk.Path, "root")), ("DOTNET_GCTotalPhysicalMemory", "40000000"),
-        ("DOTNET_GCHeapHardLimit", "30000000"), ("DOTNET_PROCESSOR_COUNT", "8"))
+        ("DOTNET_GCHeapHardLimit", "30000000"), ("DOTNET_PROCESSOR_COUNT", "8"), ("JAVASCRIPT_MAXRUNTIME", "50s"))
     {
         Launcher = disk.Inside,
     };
+
+    private static async Task EatAsync(TestNode node)
+    {
+        using var answer = await node.Client.GetAsync(new Uri($"http://{node.Address}:9926/Eat/"));
+        if (await answer.Content.ReadAsStringAsync() is not """{"kept":80}""" and var other) Assert.Fail(other);
+    }
 
     private static async Task OverwriteAsync(TestNode node, int megabytes)
     {

@@ -5,7 +5,10 @@ namespace Harper.Core.Storage;
 /// <summary>How a node divides a disk between its records and all that it may delete by itself, where no key says otherwise.</summary>
 internal static class DiskPlan
 {
-    private const long MostHeadroom = 1L << 30, MostKeptBytes = 64L << 20;
+    /// <summary>With this much free, a disk has room for the files that the store merges, and for the writes between two looks.</summary>
+    public const long MostHeadroom = 1L << 30;
+
+    private const long MostKeptBytes = 64L << 20;
 
     public static long AnalyticsBytes(StoreRoom disk) => Math.Max(1L << 20, disk.Total / 50);
 
