@@ -43,6 +43,7 @@ internal static class BenchCommands
         root.Subcommands.Add(Latency());
         root.Subcommands.Add(Growth());
         root.Subcommands.Add(Cluster());
+        root.Subcommands.Add(Topologies());
         root.Subcommands.Add(Shards());
         root.Subcommands.Add(Rest());
         root.Subcommands.Add(Tls());
@@ -98,6 +99,13 @@ internal static class BenchCommands
     {
         var command = ClusterCommand.Create();
         command.SetAction(parse => Guard(() => ClusterCommand.Execute(Settings(parse), parse)));
+        return command;
+    }
+
+    private static Command Topologies()
+    {
+        var command = TopologyCommand.Create();
+        command.SetAction(parse => Guard(() => TopologyCommand.Execute(parse)));
         return command;
     }
 

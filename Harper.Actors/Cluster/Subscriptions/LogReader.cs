@@ -21,7 +21,7 @@ internal sealed class LogGapException(string message, double? ownSeen) : Excepti
 internal sealed class LogReader(SubscriptionSource source, SendPlan plan, StreamDialect dialect, ReplicaLog? replicas)
 {
     /// <summary>When the position has only moved past transactions that are not for the peer, the peer is told the new position after this long.</summary>
-    private static readonly TimeSpan StatePosition = TimeSpan.FromMilliseconds(300);
+    public static readonly TimeSpan StatePosition = TimeSpan.FromMilliseconds(300);
 
     private readonly IDatabaseHandle _database = source.Database;
     private readonly SubscriptionOutput _output = dialect.Output;
