@@ -54,7 +54,7 @@ internal sealed class DatabaseActor : DescribedActor, IWithTimers
         _tails = tails;
         // Writes to system never wait for the peers: the peers that are asked find this node through what it writes there about itself.
         _gate = services.AsksPeers && !name.IsSystem ? new LocalWriteGate() : null;
-        _queue = new CommitQueue(services.Settings.Commit, _gate);
+        _queue = new CommitQueue(services.Settings.Commit, _gate) { Fence = name.IsSystem ? null : services.Databases.Fence };
         Receive<DatabaseProtocol.Close>(OnClose);
         Receive<Terminated>(_ => OnWriterEnded());
         Receive<EngineClosed>(OnEngineClosed);

@@ -20,6 +20,8 @@ public sealed class DatabaseDirectory : IDatabaseDirectory
 
     public event Action? WritesAgain;
 
+    internal Commit.WriteFence Fence { get; } = new();
+
     public IReadOnlyCollection<IDatabaseHandle> All => [.. Volatile.Read(ref _open).Values];
 
     public IDatabaseHandle? Find(DatabaseName name) => Volatile.Read(ref _open).GetValueOrDefault(name);

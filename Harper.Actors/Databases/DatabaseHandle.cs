@@ -22,6 +22,10 @@ internal sealed class DatabaseHandle(EngineGuard engine, CommitQueue queue, LogT
 
     public LocalWriteGate? LocalWrites => gate;
 
+    public WriteFence? Fence => queue.Fence;
+
+    public bool HasLocalWrites => queue.HasLocalWrites;
+
     public required DatabaseMeter Meter { get; init; }
 
     public WriteRefusal Refusal => refusal;

@@ -72,6 +72,12 @@ public interface IDatabaseHandle
     /// <summary>Says whether clients' writes are held back (rule 16); null: they never are.</summary>
     Commit.LocalWriteGate? LocalWrites => null;
 
+    /// <inheritdoc cref="Commit.CommitQueue.Fence"/>
+    internal Commit.WriteFence? Fence => null;
+
+    /// <inheritdoc cref="Commit.CommitQueue.HasLocalWrites"/>
+    internal bool HasLocalWrites => false;
+
     /// <summary>
     /// Why the database takes no writes although it can be read: a full disk, a disk that cannot be written, or damaged files. Null: it takes writes.
     /// </summary>

@@ -162,6 +162,9 @@ public sealed class ClusterFeature
 
     internal JoinTokens JoinTokens { get; }
 
+    /// <summary>It is there once the databases are open.</summary>
+    internal NodeLife Life { get; private set; } = null!;
+
     public OtherNodes Others => new(View, Board, _calls, _parts.Clock);
 
     /// <summary>The actors for certificates, membership and peers below the node.</summary>
@@ -169,6 +172,7 @@ public sealed class ClusterFeature
     {
         Placement = Spread.Actors.PropsOf,
         Certificates = _parts.Certificates is { } certificates ? certificates.Props : null,
+        Life = node => LifeActor.Props(BeginLife(node.Databases)),
         Membership = node => MembershipActor.Props(View, node.Databases),
         Peers = (node, _) =>
         {
@@ -184,7 +188,11 @@ public sealed class ClusterFeature
         var introduction = new NodeIntroduction(
             membership, _calls, _parts.Certificates is { } certificates ? new IntroductionCertificates(certificates.Client) : null, _parts.Retained,
             _parts.Loggers.CreateLogger<NodeIntroduction>());
-        var removal = new NodeRemoval(membership, _calls, Board, Spread, _parts.Loggers.CreateLogger<NodeRemoval>()) { Retire = Consensus.RetireAsync };
+        var removal = new NodeRemoval(membership, _calls, Board, Spread, _parts.Loggers.CreateLogger<NodeRemoval>())
+        {
+            Retire = Consensus.RetireAsync,
+            Drains = new DrainWatch(Life, Spread.Peers.KnowsDraining),
+        };
         return new ClusterOperations(
             introduction,
             removal,
@@ -198,6 +206,11 @@ public sealed class ClusterFeature
             _parts.Clock)
         {
             Links = new LinkOperations(membership, Board),
+            Life =
+            [
+                new LifeOperations(Life), new NodeSuccession(Life.Parts, removal, introduction, JoinTokens), new WriteHandIn(Life, _calls),
+                new WriteIntake(View, databases, Spread),
+            ],
         };
     }
 
@@ -217,6 +230,7 @@ public sealed class ClusterFeature
     private ClusterStatusReport ReportOf(IDatabaseDirectory databases) =>
         new(View, Board, databases, new SocketStatusWriter(_parts.Membership.Self, new OutgoingBacklog(), _parts.Clock), ComparisonOf(databases))
         {
+            Life = Life,
             WriteConsensus = Consensus.WriteStatus,
             Clocks = _clocks, OtherAlarms = () => _alarms.SelectMany(source => source()),
         };
@@ -246,7 +260,26 @@ public sealed class ClusterFeature
     });
 
     /// <summary>Called when the operations are ready: from then on this node runs those that other nodes send.</summary>
-    public void Attach(OperationDispatcher dispatcher) => _operations.Attach(dispatcher);
+    public void Attach(OperationDispatcher dispatcher)
+    {
+        dispatcher.RefusalOf = operation => LifeOperations.RefusalOf(Life, operation);
+        _operations.Attach(dispatcher);
+        Life.Begin();
+    }
+
+    private NodeLife BeginLife(DatabaseDirectory databases)
+    {
+        const string mark = "membership";
+        var (status, log) = (new Operations.Status.NodeStatus(databases), _parts.Loggers.CreateLogger<NodeLife>());
+        var rows = new LeavingReplica(Spread);
+        Life = new NodeLife(new LifeParts(new MembershipClient(View), databases, Board, Others, Confirmations, rows, Consensus, _parts.Clock, log)
+        {
+            ReadMark = () => status.Read(mark),
+            WriteMark = word => word is null ? status.ClearAsync(mark, null) : status.SetAsync(mark, word, null),
+        });
+        AddAlarms(Life.Alarms);
+        return Life;
+    }
 
     private ImmutableArray<KeyValuePair<string, string>> HeadersFor(NodeName peer) => _parts.Retained?.Find(peer) is { } header ? [new("Authorization", header)] : [];
 

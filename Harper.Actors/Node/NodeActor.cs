@@ -62,6 +62,7 @@ internal sealed class NodeActor : DescribedActor, IWithTimers
     {
         if (_state != "opening") return;
         if (_features.Certificates is { } certificates) Start(certificates(_services), NodePaths.Certificates);
+        if (_features.Life is { } life) Start(life(_services), NodePaths.Life);
         if (_features.Membership is { } membership)
         {
             var actor = Start(membership(_services), NodePaths.Membership);

@@ -17,6 +17,8 @@ public sealed record NodeChildren
     /// <summary>Second argument: the membership actor, which decides whom to dial.</summary>
     public Func<NodeServices, IActorRef, Props>? Peers { get; init; }
 
+    internal Func<NodeServices, Props>? Life { get; init; }
+
     public Func<NodeServices, Props>? Control { get; init; }
 
     public Func<NodeServices, Props>? Analytics { get; init; }

@@ -17,6 +17,7 @@ public static class NodePaths
     public const string Jobs = "jobs";
     internal const string Subscribers = "subscribers";
     internal const string Comparison = "~comparison";
+    internal const string Life = "life";
     internal const string Consensus = "consensus";
     internal const string Agreement = "agreement";
     internal const string Mqtt = "mqtt";

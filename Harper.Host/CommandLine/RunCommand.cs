@@ -57,11 +57,12 @@ internal static class RunCommand
     private static async Task<int?> ServeAsync(string[] flags, bool mayAsk, TextWriter output, TextWriter errors)
     {
         var stop = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var hurry = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         using var starting = new CancellationTokenSource();
         void OnSignal(PosixSignalContext context)
         {
             context.Cancel = true;
-            stop.TrySetResult();
+            if (!stop.TrySetResult() && context.Signal == PosixSignal.SIGINT) hurry.TrySetResult();
             starting.Cancel();
         }
 
@@ -84,6 +85,9 @@ internal static class RunCommand
                     service?.Serves(host.AnswersWithinAsync);
                     var ended = await Task.WhenAny(stop.Task, host.Lost, host.RestartAsked).ConfigureAwait(false);
                     service?.Ends(startsAgain: ended == host.RestartAsked);
+
+                    // A second Ctrl-C cuts the drain short.
+                    if (ended != host.Lost) await Task.WhenAny(host.DrainAsync(), hurry.Task, host.Lost).ConfigureAwait(false);
                     if (ended == stop.Task) return 0;
                     if (ended == host.RestartAsked) continue;
                     await errors.WriteLineAsync($"harper: the node cannot go on: {await host.Lost.ConfigureAwait(false)}").ConfigureAwait(false);

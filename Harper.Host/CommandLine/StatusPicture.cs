@@ -10,7 +10,10 @@ internal sealed record StatusPicture(string Node, string Url, bool Enabled, IRea
 {
     public const string Alone = "It knows no other node. To make it a member of a cluster: harper add_node url=ws://HOST:9933 'authorization={\"username\":...,\"password\":...}', or replication.routes";
 
-    public string Title => $"{Node}  {Url}  {(Enabled ? "takes part in replication" : "does not take part in replication")}";
+    public string Title => $"{Node}  {Url}  {(Enabled ? "takes part in replication" : "does not take part in replication")}{State}";
+
+    /// <summary>The state of the node and what it waits for, as the end of the title; empty for an original or an earlier version.</summary>
+    public string State { get; init; } = "";
 
     /// <summary>Problems that the operator has to solve.</summary>
     public IReadOnlyList<string> Alarms { get; init; } = [];
@@ -38,6 +41,7 @@ internal sealed record StatusPicture(string Node, string Url, bool Enabled, IRea
         var enabled = status.TryGetProperty("is_enabled", out var on) && on.ValueKind == JsonValueKind.True;
         return new StatusPicture(Text(status, "node_name"), Text(status, "url"), enabled, lines)
         {
+            State = status.TryGetProperty("node_state", out var life) ? StateOf(life) : "",
             Far = status.TryGetProperty("through_hubs", out var far) ? $"Further members, heard through hubs: {far.GetArrayLength()}" : null,
             Voters = status.TryGetProperty("consensus", out var consensus) ? VotersOf(consensus) : null,
             Alarms = status.TryGetProperty("alarms", out var alarms) && alarms.ValueKind == JsonValueKind.Array ? [.. alarms.EnumerateArray().Select(alarm => alarm.ToString())] : [],
@@ -51,6 +55,9 @@ internal sealed record StatusPicture(string Node, string Url, bool Enabled, IRea
             JsonValueKind.Number => value.GetDouble().ToString("0.##", CultureInfo.InvariantCulture),
             _ => value.ToString(),
         };
+
+    private static string StateOf(JsonElement life) =>
+        $"  {Text(life, "state")}{(string.Join("; ", life.GetProperty("waits_for").EnumerateArray()) is [_, ..] awaited ? $" ({awaited})" : "")}";
 
     private static string VotersOf(JsonElement consensus)
     {

@@ -8,7 +8,7 @@ namespace Harper.Host.CommandLine;
 /// <summary><c>harper stop</c>: asks the node of the root folder to stop, and waits until it has.</summary>
 internal static class StopCommand
 {
-    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(40);
 
     public static Task<int> RunAsync(TextWriter output, TextWriter errors, CancellationToken cancellation) =>
         CommandFailure.GuardAsync(

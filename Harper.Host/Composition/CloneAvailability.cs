@@ -1,4 +1,5 @@
 using Harper.Actors.Databases;
+using Harper.Actors.Membership;
 using Harper.Actors.Operations.Status;
 using Harper.Actors.Peers;
 using Harper.Core.Operations;

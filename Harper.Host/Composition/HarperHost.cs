@@ -53,6 +53,7 @@ internal sealed partial class HarperHost : IAsyncDisposable
     private readonly MqttComposition _mqtt;
     private ComponentsComposition? _components;
     private SessionComposition? _sessions;
+    private ClientPorts? _ports;
     private Func<SeedState>? _asSeed;
 
     private HarperHost(HarperConfig config) => (Config, _mqtt) = (config, new MqttComposition(config));
@@ -113,6 +114,9 @@ internal sealed partial class HarperHost : IAsyncDisposable
     }
 
     public Task<bool> AnswersWithinAsync(TimeSpan deadline) => _started!.Running.AnswersWithinAsync(deadline);
+
+    /// <summary>Lets clients move to other nodes, and peers take the last writes. Comes before a stop that is no emergency.</summary>
+    public Task DrainAsync() => _started!.Cluster.Life.StopAsync();
 
     /// <summary>Stops the parts in reverse order. No acknowledged write is lost.</summary>
     public async ValueTask DisposeAsync()
@@ -185,6 +189,9 @@ internal sealed partial class HarperHost : IAsyncDisposable
         credentials.Use(authentication);
         LogPhase(log, "users read");
 
+        // A removed node must know that it is one before an application or a client can write.
+        await security.Membership.WaitUntilReadyAsync(DrainDeadline, cancellation).ConfigureAwait(false);
+        node.Cluster.Life.Ports = _ports = new ClientPorts(node.Cluster.Life, _mqtt, _listeners);
         _sessions = new SessionComposition(Config, node, isFirstStart: hashing is not null);
         var (operations, data) = OperationsComposition.Create(
             Config, loader, node, security, users, tokens, sessions, _sessions, loggers, out var resumable, out var components, out var accounts);
@@ -199,6 +206,7 @@ internal sealed partial class HarperHost : IAsyncDisposable
         _asSeed = () => Seeds.AnswerOf(security.Membership, _started is null ? leader?.Seeds : null, serves: _started is not null && !availability.IsCopying);
         if (leader is not null) await security.Membership.Ready.WaitAsync(cancellation).ConfigureAwait(false);
         if (leader?.IsKnownTo(security.Membership) is false) await availability.BeginAsync().ConfigureAwait(false);
+        if (leader is { Seeds: not null } && !leader.IsKnownTo(security.Membership)) _ports.OnSeeking();
         Serve(node, operations, authentication, users, security, loggers);
         LogPhase(log, "serving");
         if (leader is not null) await JoinAsync(leader, loader, operations, security.Membership, hashing is null ? null : users, username!, log, output, cancellation).ConfigureAwait(false);
@@ -207,6 +215,7 @@ internal sealed partial class HarperHost : IAsyncDisposable
         _undo.Push(() => new ValueTask(WhetherOrNotAsync(watching)));
         if (loader.Embedding is null) root.WritePid();
         _started = node;
+        _ports.OnStarted();
         log.Log(LogLevel.Information, LogSeverity.Notify, "Node {Name} (Harper {Version}) is running: {Addresses}", Config.NodeName, Version.Text, Addresses());
         if (username is null && loader.Embedding is null && MayLackUsers(loader, Config) && users.List().Count == 0) problems = [.. problems, NoUsers];
         if (!Config.Logging.StdStreams) await GreetAsync(report.Warnings.Concat(problems), output).ConfigureAwait(false);
@@ -307,23 +316,24 @@ internal sealed partial class HarperHost : IAsyncDisposable
             front, Resources!, Data!, RootFolder.SpoolOf(Config), Config.Http.Timeout,
             loggers.CreateLogger<RestEndpoint>(), _stopping.Token)
         {
+            AdmitSubscriber = node.Cluster.Life.AdmitSubscriber,
             GraphQl = new GraphQl.GraphQlEndpoint(front, _components!.Running, Resources!, Data!, RootFolder.SpoolOf(Config)),
         };
         _mqtt.Start(node, Data!, Resources!, authentication, users, security.MqttClients, front, loggers);
         var meters = node.Monitoring.Meters;
-        var data = _mqtt.WithWebSockets(
-            node.Monitoring.Measure(RequestApi.Rest, new StaticEndpoint(front, _components!.Running, Resources!, rest.HandleAsync).HandleAsync));
+        var data = _ports!.Around(_mqtt.WithWebSockets(
+            node.Monitoring.Measure(RequestApi.Rest, new StaticEndpoint(front, _components!.Running, Resources!, rest.HandleAsync).HandleAsync)));
         _rest.Use(meters.Traces is not null ? data
             : new RecordPreparation(front, Resources!, _components.Running, Data!, new RequestCounts(RequestApi.Rest, meters), rest.ErrorOf, data).HandleAsync);
         var admin = new AdminEndpoint(node.Running.Admin, _stopping.Token);
         var operationsFront = new RequestFront(Config.OperationsApi.Cors, authentication, security.OperationsClients) { Sessions = _sessions.Tokens };
-        _operations.Use(node.Monitoring.Measure(RequestApi.Operations, new OperationsEndpoint(
+        _operations.Use(node.Monitoring.Measure(RequestApi.Operations, _ports.Around(new OperationsEndpoint(
             operationsFront, Config.Authentication, operations, admin, RootFolder.SpoolOf(Config), node.Running.Databases,
             request => OpenApi.Describe(Resources!.All, Config.Http.UrlFor(request.Host.Host)), loggers.CreateLogger<OperationsEndpoint>())
         {
             Stopping = _stopping.Token,
             Repeats = _sessions.Writes,
-            Awaited = new Readiness(() => _started is null ? "the end of its start" : Readiness.BacklogOf(node.Running.Databases, node.Cluster.Board), TimeProvider.System).Awaited,
+            Life = node.Cluster.Life,
             ServesConsole = Config.Get<bool>(ConfigCatalogue.WebConsole),
             Metrics = new MetricsEndpoint(operations, node.Monitoring.Read),
 
@@ -331,7 +341,7 @@ internal sealed partial class HarperHost : IAsyncDisposable
             Preparation = meters.Traces is null
                 ? new RequestPreparation(operationsFront, operations, new RequestCounts(RequestApi.Operations, meters), _sessions.Writes.Ledger)
                 : null,
-        }.HandleAsync));
+        }.HandleAsync)));
     }
 
     /// <summary>A first start hashes the administrator's password, which is slow by design, while the databases open.</summary>

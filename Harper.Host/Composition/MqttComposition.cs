@@ -52,6 +52,7 @@ internal sealed class MqttComposition(HarperConfig config)
                 Confirmations = node.Cluster.Confirmations,
                 ConnectedPeers = ConnectedPeers,
                 CallerOf = CallerOf,
+                WhyNoClients = () => node.Cluster.Life.WhyNoClients,
                 Adopt = node.Running.AdoptAsync,
                 Log = loggers.CreateLogger<MqttBroker>(),
             });
@@ -82,6 +83,8 @@ internal sealed class MqttComposition(HarperConfig config)
     /// <summary>Takes the WebSockets of MQTT out of the requests to the data port.</summary>
     public RequestDelegate WithWebSockets(RequestDelegate rest) => !config.Get<bool>(ConfigCatalogue.MqttWebSocket) ? rest
         : context => MqttEndpoint.IsAskedFor(context.Request) ? _endpoint.Task.Result!.ServeAsync(context) : rest(context);
+
+    public Task MoveClientsAsync(bool isLeaving) => _broker is { IsValueCreated: true } broker ? broker.Value.MoveClientsAsync(isLeaving) : Task.CompletedTask;
 
     public ValueTask StopAsync()
     {

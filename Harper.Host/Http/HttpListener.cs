@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Text;
 using Harper.Host.Configuration;
@@ -5,6 +6,7 @@ using Harper.Host.Http.ShortWay;
 using Harper.Host.Http.Sockets;
 using Harper.Host.Security;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Abstractions;
 using Microsoft.AspNetCore.Http;
@@ -65,8 +67,10 @@ internal sealed class HttpListener : IAsyncDisposable
     private const int MaxHeaders = 1000;
 
     private readonly KestrelServer _server;
+    private readonly ConcurrentDictionary<ConnectionContext, IConnectionLifetimeNotificationFeature> _clients;
 
-    private HttpListener(KestrelServer server) => _server = server;
+    private HttpListener(KestrelServer server, ConcurrentDictionary<ConnectionContext, IConnectionLifetimeNotificationFeature> clients) =>
+        (_server, _clients) = (server, clients);
 
     /// <exception cref="HostStartException">The address is in use, or does not belong to this machine.</exception>
     public static async Task<HttpListener> StartAsync(HttpListenerOptions options, RequestDelegate handle, ILoggerFactory loggers, CancellationToken cancellation)
@@ -89,7 +93,10 @@ internal sealed class HttpListener : IAsyncDisposable
             // In HTTP/2 no single request can be freed from the least rate, which would end the connection of a client that pauses.
             kestrel.Limits.MinResponseDataRate = new MinDataRate(kestrel.Limits.MinResponseDataRate!.BytesPerSecond, AnswerWriter.Patience);
         }
-        if (options.Address is { } address) Listen(kestrel, address, options, new AddressCount(options.MaxConnectionsPerAddress), options.Tls is { } secure ? new TlsListener(secure, loggers.CreateLogger<TlsListener>()) : null);
+        var clients = new ConcurrentDictionary<ConnectionContext, IConnectionLifetimeNotificationFeature>();
+        if (options.Address is { } address)
+            Listen(kestrel, address, options, new AddressCount(options.MaxConnectionsPerAddress), clients,
+                options.Tls is { } secure ? new TlsListener(secure, loggers.CreateLogger<TlsListener>()) : null);
         if (options.DomainSocket is { } path)
         {
             // This process holds the lock on the root folder, so an existing socket belongs to a dead process.
@@ -113,11 +120,17 @@ internal sealed class HttpListener : IAsyncDisposable
             throw new HostStartException(Explain(options, failure), HostStartException.CannotListen);
         }
         if (options.DomainSocket is { } socket && !OperatingSystem.IsWindows()) File.SetUnixFileMode(socket, UnixFileMode.UserRead | UnixFileMode.UserWrite);
-        return new HttpListener(server);
+        return new HttpListener(server, clients);
     }
 
     /// <summary>Accepts no new requests, lets running ones end until cancelled, then cuts them off.</summary>
     public Task StopAsync(CancellationToken cancellation) => _server.StopAsync(cancellation);
+
+    /// <summary>Ends the connections that clients of HTTP have now, each after its running requests. New ones are still accepted.</summary>
+    public void EndClientConnections()
+    {
+        foreach (var (_, connection) in _clients) connection.RequestClose();
+    }
 
     public ValueTask DisposeAsync()
     {
@@ -125,7 +138,9 @@ internal sealed class HttpListener : IAsyncDisposable
         return ValueTask.CompletedTask;
     }
 
-    private static void Listen(KestrelServerOptions kestrel, ListenAddress address, HttpListenerOptions options, AddressCount connections, TlsListener? tls)
+    private static void Listen(
+        KestrelServerOptions kestrel, ListenAddress address, HttpListenerOptions options, AddressCount connections,
+        ConcurrentDictionary<ConnectionContext, IConnectionLifetimeNotificationFeature> clients, TlsListener? tls)
     {
         async Task CountedAsync(ConnectionDelegate next, ConnectionContext connection)
         {
@@ -138,10 +153,12 @@ internal sealed class HttpListener : IAsyncDisposable
             try
             {
                 connection.Features.Set(options.Packing);
+                if (options.HasShortWay && connection.Features.Get<IConnectionLifetimeNotificationFeature>() is { } lifetime) clients[connection] = lifetime;
                 await next(connection).ConfigureAwait(false);
             }
             finally
             {
+                clients.TryRemove(connection, out _);
                 connections.Leave(remote);
             }
         }

@@ -1,6 +1,8 @@
+using System.Net;
 using System.Text.Json.Nodes;
 using Harper.Actors.Callers;
 using Harper.Actors.Databases;
+using Harper.Actors.Membership;
 using Harper.Actors.Operations;
 using Harper.Actors.Operations.Status;
 using Harper.Core.Agreement;
@@ -29,8 +31,7 @@ internal sealed partial class OperationsEndpoint(
 
     private readonly NodeStatus _status = new(databases);
 
-    /// <summary>What the node waits for before it is ready; null: nothing.</summary>
-    public Func<string?> Awaited { get; init; } = () => null;
+    public required NodeLife Life { get; init; }
 
     /// <summary>Ends the subscriptions.</summary>
     public CancellationToken Stopping { get; init; }
@@ -57,6 +58,7 @@ internal sealed partial class OperationsEndpoint(
                 await OperationAsync(context, started).ConfigureAwait(false);
             else if (request.Path.Value == "/health" && IsRead(request)) await HealthAsync(context, started).ConfigureAwait(false);
             else if (request.Path.Value == "/ready" && IsRead(request)) await ReadyAsync(context, started).ConfigureAwait(false);
+            else if (request.Path.Value == "/ok-to-stop" && IsRead(request)) await OkToStopAsync(context, started).ConfigureAwait(false);
             else if (request.Path.Value == MetricsEndpoint.Path && IsRead(request) && Metrics is { } metrics)
                 await metrics.HandleAsync(context, await front.CallerAsync(context).ConfigureAwait(false), started).ConfigureAwait(false);
             else if (request.Path.StartsWithSegments("/admin", out var rest) && HttpMethods.IsGet(request.Method))
@@ -92,8 +94,16 @@ internal sealed partial class OperationsEndpoint(
         }
     }
 
-    private Task ReadyAsync(HttpContext context, long started) =>
-        Awaited() is { } awaited ? TextAsync(context, 503, $"HarperDB is running, and waits for {awaited}.", started) : HealthAsync(context, started);
+    private Task ReadyAsync(HttpContext context, long started) => Life.Probe(context.Connection.RemoteIpAddress ?? IPAddress.None) is { } why
+        ? TextAsync(context, 503, $"HarperDB is running, and {why}.", started) : HealthAsync(context, started);
+
+    /// <summary>Anybody may ask, so the reasons, which name tables and peers, are left to the operation.</summary>
+    private async Task OkToStopAsync(HttpContext context, long started)
+    {
+        var (status, text) = await NodeStop.ObstaclesAsync(Life, context.RequestAborted).ConfigureAwait(false) is []
+            ? (200, "This node may stop now.") : (503, "This node should not stop now: the operation ok_to_stop says why.");
+        await TextAsync(context, status, text, started).ConfigureAwait(false);
+    }
 
     /// <summary>Tells load balancers whether to send requests here. An operator who says that they should not is obeyed, although the node serves all that come.</summary>
     private Task HealthAsync(HttpContext context, long started) => _status.IsAvailable
@@ -166,7 +176,7 @@ internal sealed partial class OperationsEndpoint(
 
     private async Task SubscribeAsync(HttpContext context, Caller caller, SearchEvents events)
     {
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, Stopping);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, Stopping, Life.AdmitSubscriber());
         var subscribed = events(context.Request.Headers["Last-Event-ID"], ended.Token);
         await EventStreams.SendEventsAsync(context, subscribed, front.Watch(context, caller), isResumedByClient: true, ended.Token).ConfigureAwait(false);
     }

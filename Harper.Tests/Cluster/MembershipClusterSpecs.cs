@@ -66,6 +66,7 @@ public sealed class MembershipClusterSpecs : ClusterSpecBase
         await Wait.UntilAsync(() => a.Members.Length == 2 && b.Members.Length == 2, "the deletion gossips");
         await Wait.UntilAsync(() => c.Board.All.IsEmpty && a.Connected is [var ofA] && ofA == b.Name && b.Board.All.Length == 1, "nobody is connected to it");
         await Wait.UntilAsync(() => !Confirmed(a, c) && !Confirmed(b, c), "what it confirmed is forgotten (rule 25)");
+        await c.CallAsync(new { operation = "run_alone" });
         await c.InsertAsync("dog", 30, "alone");
         await a.InsertAsync("dog", 10, "without it");
         await Wait.UntilAsync(() => b.Has("dog", 10), "the others go on");

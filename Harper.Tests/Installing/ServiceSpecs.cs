@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using System.Text;
+using Harper.Actors.Membership;
 using Harper.Host.Composition;
 using Harper.Tests.Components;
 using Harper.Tests.Support;

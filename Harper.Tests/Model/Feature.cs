@@ -65,7 +65,7 @@ internal sealed record Feature(string Name, int Odds, Action<Dice> Prepare, para
             Opening = [_ => new CutOff('c'), Write, Write, _ => new TrimLog('a'), _ => new TrimLog('b'), dice => dice.OneIn(2) ? new TrimLog('c') : null],
         },
         new("locks", 30, Nothing, UseLock.Draw, UseLock.Draw) { Opening = [UseLock.Draw] },
-        new("a node that is removed", 5000, Nothing) { Opening = [Remove] },
+        new("a node that is removed", 5000, Nothing) { Opening = [Drain] },
         new("a node that is replaced", 5000, Nothing) { Opening = [Remove, Write, _ => new Join('b')] },
         new("a leaf", 25, dice => dice.Nodes += $"{RealCluster.Leaf}{RealCluster.Leaf}")
         {
@@ -180,7 +180,16 @@ internal sealed record Feature(string Name, int Odds, Action<Dice> Prepare, para
     }
 
     /// <summary>Only b has no place of the strict table to itself.</summary>
-    private static Remove Remove(Dice dice) => new('b', IsDead: dice.OneIn(2));
+    private static Remove Remove(Dice dice) => dice.OneIn(2) ? new('b', IsDead: true) : Drain(dice);
+
+    private static Remove Drain(Dice dice) => new('b', IsDead: false)
+    {
+        Meanwhile =
+        [
+            .. dice.Many(2, 5, () => Write(dice)).OfType<Commit>().Where(commit => commit is { NeedsMajority: false, Via: not Via.Client })
+                .Select(commit => commit with { Node = 'b' }),
+        ],
+    };
 
     private static Search? Nearest(Dice dice) => dice.Table() is { IsDeclared: true } table
         ? new(dice.Node(), dice.Query(table) with { SortBy = Shop.Place.Name, Descending = false, Target = [dice.Below(3), dice.Below(2)] })

@@ -22,6 +22,7 @@ public sealed class ProductModelSpecs(Searcher searcher) : IClassFixture<Searche
     [InlineData(3, "a leaf", "agreed tables", "locks")]
     [InlineData(1, "a leaf", "cuts", "expiry")]
     [InlineData(1, "a new node", "expiry", "spread tables")]
+    [InlineData(1, "a node that is removed", "counters", "subscribers")]
     [InlineData(1, "a node that is replaced", "agreed tables", "spread tables")]
     public async Task Nodes_that_come_and_go_should_keep_the_laws(int histories, params string[] features)
     {

@@ -88,11 +88,12 @@ public sealed class ResidencySpecs : ScriptedPeerSpecBase
         var a = await StartClusterAsync(2, new { copies = 1 });
         await UntilCopiesAsync(1);
         var (b, id) = (Nodes[1], Held(Nodes[1])[0]);
-        Assert.Equal(409, (await a.TryCallAsync(new { operation = "remove_node", hostname = b.Name })).Status);
-        Assert.Equal(409, (await b.TryCallAsync(new { operation = "remove_node", hostname = b.Name })).Status);
+        Assert.Equal(409, (await b.TryCallAsync(new { operation = "ok_to_stop" })).Status);
         await Wait.UntilAsync(() => Gauge(a, MetricCatalogue.CopiesShort) == 0, "no copy is missed");
 
         await StopAsync(b);
+        Assert.Equal(409, (await a.TryCallAsync(new { operation = "remove_node", hostname = b.Name })).Status);
+        Assert.Equal(409, (await a.TryCallAsync(new { operation = "remove_node", hostname = a.Name })).Status);
         var error = await Assert.ThrowsAsync<OperationError>(() => ReadAsync(a, id));
         Assert.Equal(502, error.Status);
         Assert.StartsWith($"No connection to any other nodes are available: {b.Name}", error.Message, StringComparison.Ordinal);
@@ -113,12 +114,13 @@ public sealed class ResidencySpecs : ScriptedPeerSpecBase
     }
 
     [Fact]
-    public async Task A_node_without_the_table_should_not_remove_one_of_its_holders()
+    public async Task A_node_without_the_table_should_not_remove_a_holder_that_is_away()
     {
         await StartClusterAsync(2, new { copies = 1 });
         var outsider = await StartAsync(Options(3, Quick) with { Databases = ["system"] });
         await MeetAsync(outsider);
         await Wait.UntilAsync(() => outsider.Connected.Length == 2, "it knows both");
+        await StopAsync(Nodes[1]);
 
         Assert.Equal(409, (await outsider.TryCallAsync(new { operation = "remove_node", hostname = NameOf(2) })).Status);
         await outsider.CallAsync(new { operation = "remove_node", hostname = NameOf(2), force = true });

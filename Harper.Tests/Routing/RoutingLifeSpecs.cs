@@ -68,8 +68,8 @@ public sealed class RoutingLifeSpecs
         Assert.Equal(share.Count,
             (await joined.CallAsync(new { operation = "search_by_value", table = "dog", attribute = "age", value = 99 })).GetArrayLength());
 
-        await Wait.UntilAsync(async () =>
-            (await cluster[0].TryCallAsync(new { operation = "remove_node", hostname = joined.Name })).Status == 200, "it may go");
+        await joined.CallAsync(new { operation = "ok_to_stop", wait = Wait.Seconds });
+        await cluster[0].CallAsync(new { operation = "remove_node", hostname = joined.Name, force = true });
         await UntilAlarmAsync(joined, "This node has only its share");
         var all = new { operation = "sql", sql = "SELECT id FROM data.dog" };
         await Assert.ThrowsAnyAsync<Exception>(() => joined.CallAsync(all));
@@ -141,7 +141,7 @@ public sealed class RoutingLifeSpecs
         await InsertAsync(cluster[0]);
         await UntilAsync(cluster, Rows);
         var (a, gone, share) = (cluster[0], cluster[2], Held(cluster[2]));
-        Assert.Equal(409, (await a.TryCallAsync(new { operation = "remove_node", hostname = gone.Name })).Status);
+        Assert.Equal(409, (await gone.TryCallAsync(new { operation = "ok_to_stop" })).Status);
 
         await cluster.StopAsync(gone);
         await UntilAlarmAsync(a, "All holders of some records are away");

@@ -47,6 +47,9 @@ internal sealed class LocalNode : TestNode
         return this;
     }
 
+    /// <summary>What a process does between SIGTERM and its stop.</summary>
+    public async Task DrainAsync() => await (await _host!).DrainAsync();
+
     public override async Task StopAsync()
     {
         if (Interlocked.Exchange(ref _host, null) is not { } starting) return;

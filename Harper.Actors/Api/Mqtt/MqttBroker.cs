@@ -38,6 +38,7 @@ internal sealed partial class MqttBroker : IAsyncDisposable
     private volatile Tuple<object, TopicSpace>? _space;
     private TopicSpace? _lookedAt;
     private long _willBytes;
+    private Task _recovery = Task.CompletedTask;
     private (IDatabaseHandle? Database, Task Following) _watch = (null, Task.CompletedTask);
 
     public MqttBroker(MqttParts parts)
@@ -94,7 +95,7 @@ internal sealed partial class MqttBroker : IAsyncDisposable
     public Task ServeAsync(IDuplexPipe connection, MqttIdentify identify) => ClientConnection.ServeAsync(this, connection, identify);
 
     /// <summary>Goes on with what the last run of this node has left open.</summary>
-    public void Recover() => _ = LoggedAsync(Task.Run(() => TableWatch.RecoverAsync(this, _stopping.Token)));
+    public void Recover() => _recovery = LoggedAsync(Task.Run(() => TableWatch.RecoverAsync(this, _stopping.Token)));
 
     public Task StartAsync() => _actor.Value;
 
@@ -107,6 +108,7 @@ internal sealed partial class MqttBroker : IAsyncDisposable
         lock (_gate)
         {
             if (_stopping.IsCancellationRequested) throw new MqttFault(MqttReason.ServerBusy, "The node stops");
+            if (_parts.WhyNoClients() is { } why) throw new MqttFault(MqttReason.ServerBusy, why);
             if (_present.TryGetValue(presence.Client, out var before) && before.User != presence.User) throw OfAnotherUser();
             if (presence.WillBytes > (before?.WillBytes ?? 0) && _willBytes + presence.WillBytes > Limits.WillBytes)
                 throw new MqttFault(MqttReason.QuotaExceeded, "The node has no memory for more wills: shorten their delays, or give it more memory");
@@ -250,8 +252,23 @@ internal sealed partial class MqttBroker : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         lock (_gate) _ = _stopping.CancelAsync();
-        var present = _present.Values;
-        foreach (var presence in present) presence.End(new Ending(new MqttFault(MqttReason.ShuttingDown, "The node stops")));
+        await EndAllAsync("The node stops").ConfigureAwait(false);
+    }
+
+    /// <summary>The same for a node that drains, and may serve again.</summary>
+    /// <param name="isLeaving">No later start will settle what is open, so that is done now.</param>
+    public async Task MoveClientsAsync(bool isLeaving)
+    {
+        if (isLeaving) await _recovery.ConfigureAwait(false);
+        await EndAllAsync(isLeaving ? "The node leaves its cluster" : "The node stops").ConfigureAwait(false);
+        if (isLeaving) await LoggedAsync(Wills.SettleDelayedAsync(this)).ConfigureAwait(false);
+    }
+
+    private async Task EndAllAsync(string reason)
+    {
+        ICollection<Presence> present;
+        lock (_gate) present = _present.Values;
+        foreach (var presence in present) presence.End(new Ending(new MqttFault(MqttReason.ShuttingDown, reason)));
         await Task.WhenAll(present.Select(presence => presence.Gone.Task)).WaitAsync(StopDeadline).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 

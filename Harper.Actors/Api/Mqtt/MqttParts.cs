@@ -52,5 +52,8 @@ internal sealed record MqttParts
     /// <summary>Starts a child of the node's root.</summary>
     public required Func<Props, string, Task<IActorRef>> Adopt { get; init; }
 
+    /// <inheritdoc cref="Membership.NodeLife.WhyNoClients"/>
+    public Func<string?> WhyNoClients { get; init; } = () => null;
+
     public required ILogger Log { get; init; }
 }

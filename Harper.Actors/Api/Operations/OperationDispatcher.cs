@@ -39,6 +39,9 @@ public sealed partial class OperationDispatcher(
     /// <summary>What the log may show of an operation: itself, or only its names.</summary>
     internal OperationFields ForLog(OperationFields fields) => IsAlone() || Tables?.AreKnown(fields) != false ? fields : NamedTables.NamesOf(fields);
 
+    /// <summary>Why the state of the node keeps it from running an operation; null: nothing does.</summary>
+    internal Func<string, OperationError?> RefusalOf { get; set; } = _ => null;
+
     /// <summary>Throws only if the caller cancels. Every other failure becomes an answer.</summary>
     public async Task<OperationAnswer> RunAsync(
         ReadOnlyMemory<byte> utf8Body, Caller caller, CallOrigin origin, CancellationToken cancellation)
@@ -66,7 +69,7 @@ public sealed partial class OperationDispatcher(
             caller = permissions.Resolve(caller, fields);
             var call = new OperationCall(entry.Name, fields.Has("impersonate") ? fields.Without("impersonate") : fields, caller, origin);
             if (log.IsEnabled(LogLevel.Information)) LogCalled(caller.User ?? caller.Node, OperationText.Of(ForLog(fields)));
-            if (permissions.Check(entry, call) is { } refused) throw refused;
+            if ((permissions.Check(entry, call) ?? RefusalOf(entry.Name)) is { } refused) throw refused;
             if (origin != CallOrigin.Socket) ReplicatedFlag.Check(entry.Name, entry.Forwardable || entry.ReadsReplicated || IsAlone(), fields);
             deadline.CancelAfter(entry.Deadline ?? settings.Deadline);
             if (entry.Name != "create_table" && Consistency.IsAskedForRead(fields)) await CatchUpAsync(deadline.Token).ConfigureAwait(false);

@@ -43,6 +43,9 @@ public sealed class MembershipActor : DescribedActor, IWithTimers, IWithStash
     private MembershipSettings _settings;
     private RouteList _routes;
     private object? _positionsRead;
+
+    /// <summary>A reading that began before a write does not show it, so that write is answered after the next one.</summary>
+    private int _answersBeforeRead;
     private int _calm;
     private bool _reading;
     private bool _readAgain;
@@ -163,6 +166,7 @@ public sealed class MembershipActor : DescribedActor, IWithTimers, IWithStash
         }
         _reading = true;
         _readAgain = false;
+        _answersBeforeRead = _answers.Count;
         _positionsRead = _system.Engine.Positions;
         ListenToLog(_system.Engine.Positions.Head);
         Task.Run(_table.Read)
@@ -185,8 +189,8 @@ public sealed class MembershipActor : DescribedActor, IWithTimers, IWithStash
     {
         _reading = false;
         if (!_published || !records.SameAs(_view.Current.Records)) Publish(records);
-        foreach (var (asker, changed) in _answers) asker.Tell(new MembershipProtocol.Written(changed));
-        _answers.Clear();
+        foreach (var (asker, changed) in _answers.Take(_answersBeforeRead)) asker.Tell(new MembershipProtocol.Written(changed));
+        _answers.RemoveRange(0, _answersBeforeRead);
         if (_readAgain) Read();
     }
 
@@ -223,7 +227,7 @@ public sealed class MembershipActor : DescribedActor, IWithTimers, IWithStash
             case GossipAction.TellRemoved when !_toldRemoved:
                 _toldRemoved = true;
                 _log.Warning(
-                    "This node ({Node}) was removed from the cluster: it dials nobody and nobody is let in. To rejoin, run add_node here with "
+                    "This node ({Node}) was removed from the cluster: it takes no writes until run_alone, and dials nobody. To rejoin, run add_node here with "
                     + "the URL of a member and credentials of that member.", _settings.Self);
                 break;
         }

@@ -28,6 +28,7 @@ public sealed class MembershipClient(MembershipView view)
         try
         {
             await AskAsync(new MembershipProtocol.Introduce(peer, changes, terms), cancellation).ConfigureAwait(false);
+            await View.Introduced().ConfigureAwait(false);
         }
         finally
         {
@@ -44,16 +45,11 @@ public sealed class MembershipClient(MembershipView view)
             var self = View.Settings.Self;
             var field = change(View.Current.Records.Find(self));
             await WriteAsync(self, [field], cancellation).ConfigureAwait(false);
-
-            // A reading of the records that began before the write may have given the answer.
-            for (var looks = 0; looks < 500 && !IsRead(field); looks++) await Task.Delay(10, cancellation).ConfigureAwait(false);
         }
         finally
         {
             _introducing.Release();
         }
-
-        bool IsRead(NodeField field) => View.Current.Records.Find(View.Settings.Self)?.Find(field.Name) is { } read && JsonElement.DeepEquals(read, field.Value);
     }
 
     /// <summary>Gives this node empty databases and keeps the old files (rule 25).</summary>

@@ -29,6 +29,9 @@ public sealed class MembershipView(MembershipSettings settings) : IClusterMember
     /// </summary>
     public event Action<MembershipSnapshot>? Changed;
 
+    /// <summary>Called when an operator has introduced this node and another to each other.</summary>
+    internal Func<Task> Introduced { get; set; } = () => Task.CompletedTask;
+
     /// <summary>The authority of this node's certificate, which this node's own record names.</summary>
     public NodeAuthority? Authority { get; private set; }
 

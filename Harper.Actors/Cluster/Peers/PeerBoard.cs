@@ -13,7 +13,14 @@ public sealed class PeerBoard
 
     public PeerStatus? Find(NodeName peer) => _peers.GetValueOrDefault(peer);
 
-    internal void Show(PeerStatus status) => _peers[status.Peer] = status;
+    /// <summary>Raised on the thread of the peer's actor, so handlers must only post a message.</summary>
+    internal event Action<PeerStatus>? Shown;
+
+    internal void Show(PeerStatus status)
+    {
+        _peers[status.Peer] = status;
+        Shown?.Invoke(status);
+    }
 
     internal void Remove(NodeName peer) => _peers.TryRemove(peer, out _);
 }

@@ -35,6 +35,9 @@ public sealed class PeerConfirmations(IClusterMembers members, TimeSpan deadline
             if (waitsFor == database) waiter.Look();
     }
 
+    /// <summary>0: the peer has confirmed nothing since this node started.</summary>
+    internal double Of(DatabaseName database, NodeName peer) => _confirmed.GetValueOrDefault((database, peer));
+
     public void Check(DatabaseName database, ConfirmationWish wish)
     {
         if (wish.Nodes == 0) return;

@@ -46,7 +46,8 @@ internal sealed class MemberList(string[] own, OtherNodes others, MembershipView
     }
 
     /// <summary>A leaf may be out of a client's reach, and refuses locks and writes to agreed tables.</summary>
-    private bool CanStandIn(PeerPlan peer) => peer is { Record: not null, IsLeaf: false, IsFar: false } && !others.IsOriginal(peer.Peer) && databases.All
+    private bool CanStandIn(PeerPlan peer) => peer is { Record.IsLeaving: false, IsLeaf: false, IsFar: false } && !others.IsOriginal(peer.Peer)
+        && databases.All
         .Where(database => !database.Name.IsSystem && view.Settings.Databases.Includes(database.Name))
         .All(database => peer.Links.GetValueOrDefault(database.Name) is { } link && database.Engine.Catalog.Tables.Values
             .All(table => table.Replicate == false || (link.Receives.Allows(table.Name) && link.Sends.Allows(table.Name))));

@@ -37,6 +37,12 @@ internal sealed class CommitQueue(CommitSettings settings, LocalWriteGate? gate 
     private Action<bool>? _errand;
     private Gathering? _gathering;
 
+    /// <summary>Null: the database takes local writes in every state of the node.</summary>
+    public WriteFence? Fence { get; init; }
+
+    /// <summary>A write of a client may be past the fence, and not yet with the writer.</summary>
+    public bool HasLocalWrites => Volatile.Read(ref _entering) > 0 || !_local.IsEmpty;
+
     public long WaitingLocalBytes => Interlocked.Read(ref _localBytes);
 
     public long WaitingRemoteBytes => Interlocked.Read(ref _remoteBytes);
@@ -188,6 +194,7 @@ internal sealed class CommitQueue(CommitSettings settings, LocalWriteGate? gate 
     {
         if (Volatile.Read(ref _closed) is { } closed) return closed;
         if (pending.Request is not CommitRequest.Local) return null;
+        if (Fence?.Refusal is { } fenced) return new(CommitRejection.Stopping, fenced);
         return TooLarge(pending) ?? (AdmitLocal(pending.Request.Bytes) ? null : Overloaded);
     }
 

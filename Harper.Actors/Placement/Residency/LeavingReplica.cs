@@ -11,13 +11,24 @@ internal sealed class LeavingReplica(SpreadTables tables)
     public IEnumerable<string> Obstacles => Shared.Select(ObstacleOf).OfType<string>();
 
     /// <summary>What a leaving node still waits for.</summary>
-    public IEnumerable<string> Awaited => Shared.Select(table => ObstacleOf(table) ?? AwaitedOf(table)).OfType<string>();
+    public IEnumerable<string> Awaited => Shared.Select(table => ObstacleOf(table) ?? AwaitedOf(table)).OfType<string>().Concat(Former);
 
     /// <summary>Why some records could not be read while this node is stopped.</summary>
     public IEnumerable<string> Needed =>
-        Shared.Where(table => !HasOtherReplicas(table, soon: false)).Select(table => $"it may have the last reachable replica of records of {table}");
+        Shared.Where(table => !HasOtherReplicas(table, soon: false)).Select(table => $"it may have the last reachable replica of records of {table}")
+            .Concat(Former);
+
+    /// <summary>A replica that has become a leaf or an edge shares the table with nobody, and may still have its rows.</summary>
+    private IEnumerable<string> Former =>
+        from table in tables.All
+        where tables.Peers.RolesOf(table).IsAttached
+            && table.Definition?.Routing is { IsRouted: true } routing && routing.Relied.Any(layout => layout.IndexOf(table.Self) >= 0)
+        select $"it is still handing over its former share of {table}";
 
     private IEnumerable<SpreadTable> Shared => tables.All.Where(table => tables.Peers.PeersOf(table).Any());
+
+    /// <summary>Lets the holders hear at once that this node gives up its share.</summary>
+    public void Wake() => tables.Peers.Wake();
 
     /// <summary>A node of an earlier version would go on giving this one a share. A table that is whole on every node has nothing to move.</summary>
     public static bool CanMove(SpreadTable table, HolderPeers peers) => peers.PeersOf(table).ToList() is [_, ..] holders

@@ -109,6 +109,7 @@ internal sealed class WritePipeline(NodeName self, GeneratedKeys keys, IWriteCon
     /// <returns>No plan and no error: this node takes the whole write.</returns>
     private async ValueTask<(WritePlan? Plan, WriteResult Failure)> PlanAsync(PendingWrite write)
     {
+        if (write.Database.Fence?.Refusal is { } fenced) return (null, WriteResult.Of(new CommitResult.Rejected(CommitRejection.Stopping, fenced)));
         try
         {
             foreach (var policy in _policies)

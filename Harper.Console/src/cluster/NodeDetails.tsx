@@ -18,6 +18,7 @@ export function NodeDetails({ node, cluster }: { node: Member; cluster: Cluster 
       {cluster.problems.filter(problem => problem.node === name).map(problem => <Notice tone={problem.tone}>{problem.text}</Notice>)}
       <Facts of={[
         ['State', <Status tone={condition.tone}>{condition.text}</Status>],
+        ['Waits for', report?.waits_for?.join('; ') || undefined],
         ['Address', node.url],
         ['Shard', node.shard],
         ['Started', report && moment(report.started)],
@@ -42,6 +43,7 @@ export function NodeDetails({ node, cluster }: { node: Member; cluster: Cluster 
         {node !== cluster.self && (
           <Command label="Remove from the cluster" title={`Remove ${name}?`} Icon={Unplug} submit="Remove" danger
             action={() => ask({ operation: 'remove_node', hostname: name })} onDone={() => go('cluster')}>
+            <p>If {name} can be reached, it first hands over its clients, writes and records. Otherwise the writes that only it has are given up.</p>
             <p>No node will replicate with {name} any more. If it joins again, it begins with empty databases, and its old files are set aside.</p>
           </Command>
         )}

@@ -27,8 +27,11 @@ export function conditionOfNode(node: Member, cluster: Cluster): Condition {
   const problems = cluster.problems.filter(problem => problem.node === node.name);
   if (problems.some(problem => problem.kind === 'unreachable')) return { tone: 'error', text: 'Unreachable' };
   if (!node.report) return { tone: problems.length > 0 ? 'warning' : 'neutral', text: node.original ? 'Original' : 'No report' };
+  if (node.report.state === 'removed') return { tone: 'error', text: 'Removed' };
+  if (node.report.state === 'draining') return { tone: problems.length > 0 ? worst(problems) : 'busy', text: 'Draining' };
   if (problems.length > 0) return { tone: worst(problems), text: plural(problems.length, 'alarm') };
-  return node.report.copies.length > 0 ? { tone: 'busy', text: 'Copying' } : { tone: 'good', text: 'Healthy' };
+  if (node.report.copies.length > 0) return { tone: 'busy', text: 'Copying' };
+  return node.report.state === 'joining' ? { tone: 'busy', text: 'Joining' } : { tone: 'good', text: 'Healthy' };
 }
 
 export function problemsOf(nodes: Member[]): Problem[] {

@@ -11,6 +11,8 @@ export interface Report {
   alarms: { level: 'warning' | 'error'; kind: string; text: string }[];
   links: Link[];
   copies: Copy[];
+  state?: 'joining' | 'copying' | 'serving' | 'draining' | 'removed';
+  waits_for?: string[];
   certificate?: { serial_number: string; issuer: string; valid_to: number };
   rates?: { written?: number; cpu?: number };
 }

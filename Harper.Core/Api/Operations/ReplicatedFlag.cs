@@ -19,7 +19,7 @@ internal static class ReplicatedFlag
         "publish", "read_messages", "create_database", "create_table", "create_attribute", "set_residency",
         "add_node", "update_node", "remove_node", "cluster_network", "cluster_overview", "component_status", "verify_database",
         "get_conflicts", "restore_conflict", "clear_conflicts",
-        "configure_cluster", "cluster_status", "registration_info",
+        "configure_cluster", "replace_node", "move_node", "cluster_status", "registration_info",
         "user_info", "get_job", "login", "logout", "create_authentication_tokens", "refresh_operation_token");
 
     /// <param name="operation">The operation's name in the catalogue.</param>

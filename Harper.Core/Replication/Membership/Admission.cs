@@ -91,6 +91,9 @@ public static class Admission
             || members.Find(settings.Self)?.TermsWith(peer)?.Subscriptions is not null;
     }
 
+    /// <summary>Whether a peer has closed a socket because it has removed this node. A close has only its words, and all versions use these.</summary>
+    internal static bool SaysRemoved(string reason, NodeName self) => reason.StartsWith(Cut($"{self} was removed from "), StringComparison.Ordinal);
+
     /// <summary><c>::ffff:127.0.0.2</c> is 127.0.0.2 (R-IP-07).</summary>
     public static IPAddress Normalize(IPAddress source) => source.IsIPv4MappedToIPv6 ? source.MapToIPv4() : source;
 

@@ -59,6 +59,9 @@ internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory
         }
     }
 
+    /// <inheritdoc cref="Actors.Membership.NodeLife.AdmitSubscriber"/>
+    public required Func<CancellationToken> AdmitSubscriber { get; init; }
+
     /// <summary>Logs a failure, and says what the caller is told.</summary>
     public OperationError ErrorOf(Exception failure, string method, string path)
     {
@@ -123,7 +126,7 @@ internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory
         if (writer.RefusalOfValues is { } refusal) request = request with { RefusalOfValues = refusal };
         if (method == "GET" && writer.Type == RestType.Events)
         {
-            using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, stopping);
+            using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, stopping, AdmitSubscriber());
             var events = resource.SubscribeAsync(request, request.Header("Last-Event-ID"), ended.Token);
             await EventStreams.SendEventsAsync(context, events, front.Watch(context, caller), isResumedByClient: false, ended.Token).ConfigureAwait(false);
             return;
@@ -172,7 +175,7 @@ internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory
     {
         var path = form.Path;
         if (!front.IsWelcome(context)) throw new OperationError(403, "Pages of this origin may not open sockets here: see http.corsAccessList");
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, stopping);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, stopping, AdmitSubscriber());
         DataSession? session = null;
         try
         {

@@ -26,6 +26,18 @@ public sealed class ReplicationModelSpecs
     [Fact]
     public void The_others_should_converge_when_a_node_is_gone_for_good() => Check(LongRun.Scale(150, 4000), sync: true, loses: true, mayCompare: LongRun.Scale(1, 8));
 
+    [Fact]
+    public void The_writes_of_a_node_that_drains_should_reach_all_others()
+    {
+        for (var seed = 0; seed < LongRun.Scale(15, 1000); seed++)
+        {
+            var world = new ReplicationWorld(seed, sync: true, loses: true);
+            world.Run(500);
+            var allHaveItsWrites = world.DrainOne();
+            Assert.True(world.Converges(out var why) && allHaveItsWrites(), $"seed {seed}: {why}");
+        }
+    }
+
     /// <summary>Rules 12, 20: each of the others may have a part of what a node wrote that is gone for good, and none of them all.</summary>
     [Fact]
     public void What_is_left_of_a_node_that_is_gone_should_be_with_all_others() => Check(LongRun.Scale(150, 20000), sync: true, flows: true, loses: true, mayCompare: LongRun.Scale(0, 8));

@@ -2,12 +2,14 @@ using System.Collections.Immutable;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
+using Harper.Core.Membership;
 using Harper.Core.Schema;
 using Harper.Core.Sessions;
 using Harper.Core.TransactionLog;
 using Harper.Core.Transactions;
 using Harper.Core.Verification;
 using Harper.Tests.Core.Convergence;
+using Xunit;
 
 namespace Harper.Tests.Core.Replication;
 
@@ -28,6 +30,7 @@ internal sealed class ReplicationWorld : SimulatedNetwork
     private readonly bool _sync;
     private bool _drops;
     private bool _lost;
+    private SimulatedNode? _fenced;
 
     /// <param name="flows">What passes between the nodes changes from time to time.</param>
     /// <param name="drops">The table is dropped on any node at any time, and made again on any that has none; in the end it was dropped on all after everything, and made again on one.</param>
@@ -49,7 +52,7 @@ internal sealed class ReplicationWorld : SimulatedNetwork
         }
 
         // Who never had the table does not know that there was another one of its name.
-        var made = SchemaAnnouncement.Of(_nodes[0].Engine.Catalog, Harper.Core.Membership.TableFilter.All, withOptions: true);
+        var made = SchemaAnnouncement.Of(_nodes[0].Engine.Catalog, TableFilter.All, withOptions: true);
         foreach (var node in drops ? _nodes.Skip(1) : [])
         {
             node.Enqueue(new CommitRequest.Schema(SchemaAnnouncement.Edits(node.Engine.Catalog, node.Name, made)), _ => { });
@@ -157,6 +160,29 @@ internal sealed class ReplicationWorld : SimulatedNetwork
         foreach (var session in Sessions.Where(session => session.Receiver == gone || session.Sender == gone).ToList()) session.Close("gone");
         _nodes.Remove(gone);
         _lost = true;
+    }
+
+    /// <summary>A node writes, closes its fence, and goes for good as soon as the confirmations of its peers allow it. Anything may happen meanwhile.</summary>
+    /// <returns>Whether all nodes that are left have its writes.</returns>
+    public Func<bool> DrainOne()
+    {
+        var node = _nodes[Chance.Next(_nodes.Count)];
+        WriteNow(node);
+        _fenced = node;
+        var written = node.Engine.Positions.Through.GetValueOrDefault(node.Self);
+        for (var steps = 0; LogHandOver.Awaited(node.Name, Tables, [.. _nodes.Except([node]).Select(Receiver)]) is { } why; steps++)
+        {
+            Assert.True(steps < 20_000, why);
+            Step();
+            for (var i = 0; i < steps / 100; i++) Move();
+        }
+
+        LoseOne(node);
+        return () => _nodes.TrueForAll(other => other.Engine.Positions.Through.GetValueOrDefault(node.Self) >= written);
+
+        LogReceiver Receiver(SimulatedNode peer) => new(
+            peer.Self, TableFilter.All, Between(peer, node) is not null,
+            node.Engine.Positions.Confirmed.GetValueOrDefault(peer.Self) >= written);
     }
 
     /// <summary>Each node takes a backup, so many steps after the one before it, and then all are restored.</summary>
@@ -304,6 +330,7 @@ internal sealed class ReplicationWorld : SimulatedNetwork
 
     private void Write(SimulatedNode node)
     {
+        if (node == _fenced) return;
         var table = Flows is null || Chance.Next(2) == 0 ? Table : Other;
         if (node.Engine.Catalog.Find(table) is null) return;
         var writes = ImmutableArray.CreateBuilder<LocalWrite>();

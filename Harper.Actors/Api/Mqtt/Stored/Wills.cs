@@ -53,6 +53,22 @@ internal static class Wills
         }
     }
 
+    /// <summary>A node that leaves cannot wait out long delays. Its clients get some seconds to go on elsewhere, and the wills of the rest go early.</summary>
+    public static async Task SettleDelayedAsync(MqttBroker broker)
+    {
+        var open = broker.Tables.ReadOwn<StoredSession>(MqttTables.Sessions).FindAll(row => row.Will is not null && IsOpen(row));
+        for (var waited = TimeSpan.Zero; open.Count > 0 && waited < InStepDeadline; waited += Pause, open = open.FindAll(IsOpen))
+            await Task.Delay(Pause, broker.Stopping).ConfigureAwait(false);
+        foreach (var row in open.Where(IsOpen))
+        {
+            await PublishAsync(broker, row, awaitsPeers: false).ConfigureAwait(false);
+            await new SessionKeeper(broker, new Presence(row.Client, row.User)).StoreAsync(row with { Will = null }, awaitsPeers: false).ConfigureAwait(false);
+        }
+
+        bool IsOpen(StoredSession row) => broker.Tables.Read<StoredSession>(MqttTables.Sessions, row.Client) is [_, ..] rows
+            && rows.TrueForAll(other => other.Generation <= row.Generation);
+    }
+
     /// <summary>For a will whose successor does not wait for it. In doubt it is void, since the client has connected again.</summary>
     public static async Task PublishLateAsync(MqttBroker broker, StoredSession session, StoredSession next)
     {

@@ -18,6 +18,9 @@ internal sealed class ClusterOperations(
 
     public required Operations.Cluster.LinkOperations Links { get; init; }
 
+    /// <summary>The operations by which nodes stop, leave, move and hand in their writes.</summary>
+    public required IOperationFamily[] Life { get; init; }
+
     public IEnumerable<OperationEntry> Entries =>
     [
         new("add_node", OperationAccess.SuperUser, async (call, stop) => (await introduction.AddAsync(call.Body, stop).ConfigureAwait(false)).Answer)
@@ -28,10 +31,7 @@ internal sealed class ClusterOperations(
         {
             Deadline = Deadline,
         },
-        new("remove_node", OperationAccess.SuperUser, async (call, stop) => OperationAnswer.Message(await removal.RemoveAsync(call.Body, stop).ConfigureAwait(false)))
-        {
-            Deadline = Deadline,
-        },
+        new("remove_node", OperationAccess.SuperUser, removal.AnswerAsync) { Deadline = RemovalOptions.Deadline },
         new("add_node_back", OperationAccess.Node, (call, stop) => new(introduction.AddBackAsync(call.Body, call.Caller, stop))),
         new("remove_node_back", OperationAccess.Node, (call, stop) => new(removal.RemoveBackAsync(call.Body, call.Caller, stop))),
         new("node_time", OperationAccess.Node, (_, _) => new(new OperationAnswer(200, WriteTime))),
@@ -44,6 +44,7 @@ internal sealed class ClusterOperations(
         new("cluster_network", OperationAccess.Node, network.RunAsync) { Deadline = TimeSpan.FromSeconds(70) },
         new("resync_database", OperationAccess.SuperUser, (call, stop) => new(resync.RunAsync(call.Body, stop))),
         .. Links.Entries,
+        .. Life.SelectMany(family => family.Entries),
         .. residency.Entries,
     ];
 
@@ -66,8 +67,9 @@ internal sealed class ClusterOperations(
         var connections = list.EnumerateArray().ToImmutableArray();
         var targets = connections.Select(introduction.Validate).Select(target => target.Name).ToImmutableHashSet();
         var leaving = removal.Peers.Where(peer => !targets.Contains(peer)).ToList();
-        await removal.RefuseLastHoldersAsync(leaving, call.Body, stop).ConfigureAwait(false);
-        foreach (var peer in leaving) await removal.RemoveAsync(peer, stop).ConfigureAwait(false);
+        var options = RemovalOptions.Of(call.Fields);
+        await removal.RefuseLastHoldersAsync(leaving, options.IsForced, stop).ConfigureAwait(false);
+        foreach (var peer in leaving) await removal.RemoveAsync(peer, options, stop).ConfigureAwait(false);
         var results = new List<(string Field, string Text, string? Directions, string? Warning)>();
         foreach (var connection in connections)
         {

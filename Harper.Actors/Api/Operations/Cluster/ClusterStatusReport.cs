@@ -27,6 +27,8 @@ internal sealed class ClusterStatusReport(MembershipView view, PeerBoard board, 
 
     public PeerClocks Clocks { get; init; } = new();
 
+    public required NodeLife Life { get; init; }
+
     public Action<Utf8JsonWriter>? WriteConsensus { get; init; }
 
     public Func<IEnumerable<string>> OtherAlarms { get; init; } = () => [];
@@ -53,6 +55,8 @@ internal sealed class ClusterStatusReport(MembershipView view, PeerBoard board, 
         if (snapshot.Settings.Shard is { } shard) writer.WriteNumber("shard", shard);
         if (snapshot.Records.Find(snapshot.Settings.Self)?.Url is { } url) writer.WriteString("url", url);
         writer.WriteBoolean("is_enabled", snapshot.IsEnabled);
+        writer.WritePropertyName("node_state");
+        LifeOperations.WriteState(writer, Life);
         WriteStatus(writer);
         WriteAlarms(writer, snapshot);
         WriteConsensus?.Invoke(writer);

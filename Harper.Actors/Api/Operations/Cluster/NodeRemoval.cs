@@ -20,29 +20,59 @@ internal sealed partial class NodeRemoval(MembershipClient membership, PeerCalls
     /// <summary>Takes a node out of the voters.</summary>
     public Func<NodeName, CancellationToken, Task> Retire { get; init; } = (_, _) => Task.CompletedTask;
 
+    public required DrainWatch Drains { get; init; }
+
     /// <summary>All other nodes that have a record.</summary>
     public IReadOnlyList<NodeName> Peers =>
         [.. membership.View.Current.Records.All.Select(record => record.Name).Where(name => name != membership.View.Settings.Self)];
 
-    public async Task<string> RemoveAsync(JsonElement body, CancellationToken cancellation)
+    /// <summary>Lets the node drain if it can, and removes it.</summary>
+    /// <returns>What may have been given up; null: nothing.</returns>
+    public async Task<string?> RemoveAsync(NodeName name, RemovalOptions options, CancellationToken cancellation)
     {
-        var name = NodeValidation.RemovedName(body);
-        await RefuseLastHoldersAsync([name], body, cancellation).ConfigureAwait(false);
-        await RemoveAsync(name, cancellation).ConfigureAwait(false);
-        return $"Successfully removed '{name}' from cluster";
+        var snapshot = membership.View.Current;
+        if (name == snapshot.Settings.Self) return await LeaveAsync(snapshot, options, cancellation).ConfigureAwait(false);
+        if (snapshot.Records.Find(name) is not { } record) throw OperationError.Bad($"{name} does not exist");
+
+        // With explicit subscriptions only the link ends, and the other node goes on as it is.
+        var endsLink = snapshot.Records.Find(snapshot.Settings.Self)?.TermsWith(name)?.Subscriptions is not null;
+        var outcome = options.IsForced || endsLink ? DrainOutcome.Unable : await Drains.RunAsync(name, options.Wait, cancellation).ConfigureAwait(false);
+        string? givenUp = null;
+        if (outcome != DrainOutcome.Left)
+        {
+            await RefuseLastHoldersAsync([name], options.IsForced, cancellation).ConfigureAwait(false);
+            if (record.IsUsable && !endsLink) givenUp = GivenUp(name, outcome, options);
+            await Retire(name, cancellation).ConfigureAwait(false);
+            await TellAsync(snapshot, record, cancellation).ConfigureAwait(false);
+        }
+
+        if (!membership.View.Current.Records.IsRemoved(name)) await membership.DeleteAsync(name, cancellation).ConfigureAwait(false);
+        LogRemoved(name);
+        return givenUp;
+    }
+
+    /// <summary>Answers <c>remove_node</c>.</summary>
+    public async ValueTask<OperationAnswer> AnswerAsync(OperationCall call, CancellationToken cancellation)
+    {
+        var (name, options) = (NodeValidation.RemovedName(call.Body), RemovalOptions.Of(call.Fields));
+        if (options.Cancels) return OperationAnswer.Message(await Drains.CancelAsync(name, cancellation).ConfigureAwait(false));
+        var warning = await RemoveAsync(name, options, cancellation).ConfigureAwait(false);
+        return LifeOperations.Answer(new { Message = $"Successfully removed '{name}' from cluster", Warning = warning });
+    }
+
+    private string GivenUp(NodeName name, DrainOutcome outcome, RemovalOptions options)
+    {
+        if (outcome == DrainOutcome.Unable && !options.IsForced)
+            return $"{name} cannot drain, so it may go on taking writes that no other node gets: take its clients away, and stop it";
+        var tables = string.Join(", ", spread.DependingOn([name]));
+        return $"{name} has not drained. Given up are the writes that it had not passed on"
+            + (tables.Length > 0 ? $", and the records of {tables} that it alone holds" : "") + ". If it still has its disk, hand_in_writes there brings them";
     }
 
     /// <summary>A removed node rejoins empty (rule 25), so the records that it alone holds would be lost to the cluster.</summary>
-    public async Task RefuseLastHoldersAsync(IReadOnlyCollection<NodeName> leaving, JsonElement body, CancellationToken cancellation)
+    public async Task RefuseLastHoldersAsync(IReadOnlyCollection<NodeName> leaving, bool isForced, CancellationToken cancellation)
     {
-        if (leaving.Contains(membership.View.Settings.Self))
-        {
-            if (spread.All.Any(table => spread.Peers.PeersOf(table).Any()))
-                throw new OperationError(409, "This node holds a share of spread tables, and only the others know whether they can do without it: send 'remove_node' to one of them");
-            return;
-        }
-
-        if (leaving.Count == 0 || (body.TryGetProperty("force", out var force) && force.ValueKind == JsonValueKind.True)) return;
+        if (leaving.Count == 0 || isForced) return;
 
         // The other holders are behind for some seconds after a node has gone, which is when an operator removes it.
         for (var started = Stopwatch.GetTimestamp(); spread.DependingOn(leaving).FirstOrDefault() is { } behind;)
@@ -93,21 +123,6 @@ internal sealed partial class NodeRemoval(MembershipClient membership, PeerCalls
         }
     }
 
-    public async Task RemoveAsync(NodeName name, CancellationToken cancellation)
-    {
-        var snapshot = membership.View.Current;
-        if (name == snapshot.Settings.Self)
-        {
-            await LeaveAsync(snapshot, cancellation).ConfigureAwait(false);
-            return;
-        }
-        if (snapshot.Records.Find(name) is not { } record) throw OperationError.Bad($"{name} does not exist");
-        await Retire(name, cancellation).ConfigureAwait(false);
-        await TellAsync(snapshot, record, cancellation).ConfigureAwait(false);
-        await membership.DeleteAsync(name, cancellation).ConfigureAwait(false);
-        LogRemoved(name);
-    }
-
     /// <summary>Answers the removal by another node. That node may name only itself or this node.</summary>
     public async Task<OperationAnswer> RemoveBackAsync(JsonElement body, Caller caller, CancellationToken cancellation)
     {
@@ -121,26 +136,31 @@ internal sealed partial class NodeRemoval(MembershipClient membership, PeerCalls
         return OperationAnswer.Message($"Successfully removed '{name}' from cluster");
     }
 
-    /// <summary>
-    /// A node that removes itself asks another member to do it, so that all members learn of it. If it reaches none, it only forgets the cluster.
-    /// </summary>
-    private async Task LeaveAsync(MembershipSnapshot snapshot, CancellationToken cancellation)
+    /// <summary>A node removes itself. The last member of a cluster has nobody to hand anything to, and goes on alone.</summary>
+    private async Task<string?> LeaveAsync(MembershipSnapshot snapshot, RemovalOptions options, CancellationToken cancellation)
     {
-        if (snapshot.Records.Find(snapshot.Settings.Self) is null) throw OperationError.Bad($"{snapshot.Settings.Self} does not exist");
-        foreach (var peer in board.All.Where(peer => peer.IsReachable && peer.Plan.Url is not null))
+        var (self, life) = (snapshot.Settings.Self, Drains.Life);
+        if (life.Facts is { IsDeleted: true } or { State: NodeState.Removed }) return null;
+        if (snapshot.Records.Find(self) is null) throw OperationError.Bad($"{self} does not exist");
+        if (snapshot.Plan.Peers.IsEmpty)
         {
-            try
-            {
-                var request = Request("remove_node", "hostname", snapshot.Settings.Self);
-                await calls.CallAsync(new Uri(peer.Plan.Url!), null, request, CallDeadline, cancellation).ConfigureAwait(false);
-                return;
-            }
-            catch (PeerCallException failure)
-            {
-                LogNotTold(peer.Peer, failure.Message);
-            }
+            await life.RunAloneAsync(cancellation).ConfigureAwait(false);
+            return null;
         }
-        await membership.DeleteAsync(snapshot.Settings.Self, cancellation).ConfigureAwait(false);
+
+        if (!options.IsForced)
+        {
+            if (!life.Facts.IsLeaving && !board.All.Any(peer => peer.IsReachable))
+                throw new OperationError(409, $"{self} reaches no member that could take its writes: try again when it does, or add 'force': true");
+            await Drains.RunAsync(self, options.Wait, cancellation).ConfigureAwait(false);
+            return null;
+        }
+
+        var givenUp = GivenUp(self, DrainOutcome.Unable, options);
+        await Retire(self, cancellation).ConfigureAwait(false);
+        var isTold = await NodeDrain.SignOffAsync(life.Parts, cancellation).ConfigureAwait(false);
+        await membership.DeleteAsync(self, cancellation).ConfigureAwait(false);
+        return isTold ? givenUp : $"{givenUp}. No member could be told: send remove_node to one of them too";
     }
 
     /// <summary>

@@ -13,7 +13,8 @@ internal sealed record Member(string Name, string? Url, int? Shard, bool Origina
 /// <param name="RecordsWritten">A counter of the records that were committed here, whichever node they came from.</param>
 internal sealed record NodeReport(
     double Time, double Started, long MemoryBytes, double CpuSeconds, int Databases, int Tables, long Records, long StoredBytes, long RecordsWritten,
-    long Quarantined, IReadOnlyList<Alarm> Alarms, IReadOnlyList<Link> Links, IReadOnlyList<Copy> Copies, NodeCertificate? Certificate = null);
+    long Quarantined, IReadOnlyList<Alarm> Alarms, IReadOnlyList<Link> Links, IReadOnlyList<Copy> Copies, NodeCertificate? Certificate = null,
+    string? State = null, IReadOnlyList<string>? WaitsFor = null);
 
 /// <summary>All connections of a node with one peer. The counters begin again with each connection.</summary>
 /// <param name="LagMs">That of the worst database and direction; null: not known.</param>

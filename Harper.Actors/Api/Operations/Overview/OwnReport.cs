@@ -47,7 +47,9 @@ internal sealed class OwnReport(MembershipView view, PeerBoard board, IDatabaseD
             Alarms: [.. AlarmsOfNode(snapshot, certificate, now).Concat(all.Values.SelectMany(AlarmsOf)).GroupBy(alarm => alarm.Kind).SelectMany(Shorten)],
             Links: [.. snapshot.Plan.Peers.Values.Where(peer => !peer.IsFar).Select(peer => LinkWith(peer, all, now))],
             Copies: [.. all.Values.Select(database => CopyOf(database.Handle, now)).OfType<Copy>()],
-            Certificate: certificate);
+            Certificate: certificate,
+            State: status.Life.Facts.StateName,
+            WaitsFor: status.Life.Awaited);
     }
 
     private Link LinkWith(PeerPlan peer, Dictionary<DatabaseName, Database> all, double now)

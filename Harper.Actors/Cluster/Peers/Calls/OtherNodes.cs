@@ -134,9 +134,9 @@ public sealed class OtherNodes(MembershipView view, PeerBoard board, PeerCalls c
         board.Find(peer)?.Databases.GetValueOrDefault(database.Value) is
             { Connected: true, Receiving: { LagMs: 0, PendingTransactions: 0, Copying: false }, Sending: null or { PendingTransactions: 0, Copying: false } };
 
-    private static bool IsBehind(ConnectionStatus? socket) => socket is { Connected: true } and ({ Copying: true } or { LagMs: > KeepingUpMs });
+    internal static bool IsBehind(ConnectionStatus? socket) => socket is { Connected: true } and ({ Copying: true } or { LagMs: > KeepingUpMs });
 
-    private bool IsSilentOriginal(ConnectionStatus? sending) =>
+    internal bool IsSilentOriginal(ConnectionStatus? sending) =>
         sending is { PeerKind.Dialect.Sending.ConfirmsAll: false, Copying: false, SendingPosition: null, LagMs: > SilentMs } && clock.NowMs - (sending.LastProgressAt ?? 0) > SilentMs;
 
     private IEnumerable<ConnectionStatus> SocketsOf(NodeName peer) =>

@@ -73,7 +73,7 @@ internal sealed class RelayedCalls(MembershipView view, PeerBoard board, PeerCal
 
     private bool Passes(string operation, OperationFields fields, PeerPlan from, NodeName to, Func<string, bool> isForwardable) => operation switch
     {
-        "remove_node_back" => NodeValidation.RemovedName(JsonSerializer.Deserialize<JsonElement>(Json(fields).Span)) == to,
+        "remove_node_back" or "drain_node" => NodeValidation.RemovedName(JsonSerializer.Deserialize<JsonElement>(Json(fields).Span)) == to,
 
         // Conflicts hold values, which the far node would give as far as they may flow to this one.
         "kept_conflicts" => view.Current.Plan.Peers.Values.Where(peer => peer.Peer == to || peer.Hubs.IsEmpty).SelectMany(peer => peer.Links.Keys)

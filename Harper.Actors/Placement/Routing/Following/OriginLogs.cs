@@ -25,7 +25,9 @@ internal sealed class OriginLogs(RoutedTable routed)
 
     private readonly ConcurrentDictionary<(NodeName Node, NodeName Origin), double> _reached = new();
 
-    public IEnumerable<NodeName> Nodes => routed.Layout.Nodes.Select(node => node.Name).Append(routed.Self).Distinct();
+    /// <summary>A leaving node counts while it answers, because a feed may still lack its last writes when it gives up its share.</summary>
+    public IEnumerable<NodeName> Nodes => routed.Layout.Nodes.Select(node => node.Name).Append(routed.Self)
+        .Union(routed.Reports.Where(report => report.Value.IsLeaving && routed.IsPresent(report.Key)).Select(report => report.Key));
 
     /// <returns>Null: the node does not answer.</returns>
     public async Task<OriginStretch?> AskAsync(NodeName node, OriginQuestion question, CancellationToken cancellation) =>

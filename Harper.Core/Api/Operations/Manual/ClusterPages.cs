@@ -32,10 +32,36 @@ internal static class ClusterPages
           + peer
           revoked_certificates list serial numbers that no longer identify it
           > {"hostname": "server-two", "revoked_certificates": ["1A2B"]}
-        remove_node: Removes a node from the cluster.
+        remove_node: Lets a node hand over its clients, writes, records and vote, and removes it.
+          hostname! text its name
+          wait number seconds until the answer is 409, and the node drains on; without it, 50
+          force boolean true: remove it at once, and give up what only it has
+          cancel boolean true: end its drain, and keep it
+          > {"hostname": "server-two"}
+        replace_node: Removes a dead node, and gives out the token with which its successor joins.
           hostname! text its name
           force boolean true: also if it may have the last copy of a record
+          expires_in number seconds for which the token holds; without it, 900
           > {"hostname": "server-two"}
+        move_node: Tells the cluster that a node runs under a new name or address.
+          hostname! text the name that it has had
+          to text its new name
+          url text its new replication port, such as wss://server-two:9934
+          authorization any with a new name: username and password of a super_user there
+          verify_tls boolean false: believe any certificate for the new name
+          force boolean true: also if it may have the last copy of a record
+          wait number seconds to wait for the connection; without it, 50
+          > {"hostname": "server-two", "url": "wss://server-two:9934"}
+        node_state: Shows whether this node is joining, copying, serving, draining or removed.
+        ok_to_stop: Says whether the cluster can do without this node for now, and why not.
+          wait number seconds to wait for a yes; without it, 0
+        hand_in_writes: Gives a member the writes and records that only this removed node has.
+          hostname text the member's name
+          url text instead: its replication port
+          authorization! any username and password of a super_user there
+          verify_tls boolean false: believe any certificate
+          > {"hostname": "server-one", "authorization": {"username": "admin", "password": "..."}}
+        run_alone: Lets this removed node take writes again, which no other node gets.
         configure_cluster: Replaces all peers of this node.
           connections! list the nodes, each with the fields of add_node
           force boolean true: also remove nodes that may have the last copy of a record
@@ -226,6 +252,8 @@ internal static class ClusterPages
         # Between nodes
         add_node_back: Is what add_node asks of the other node.
         remove_node_back: Is what remove_node tells the other node.
+        drain_node: Is what remove_node asks of the node that leaves.
+        take_writes: Is what hand_in_writes asks of the member.
         kept_conflicts: Shows a peer the conflicts that this node has noted.
         offer_accounts: Gives a peer the changes of users and roles.
         agreed_versions: Tells a peer which decided changes this node has.

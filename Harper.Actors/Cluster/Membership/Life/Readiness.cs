@@ -1,7 +1,7 @@
 using Harper.Actors.Databases;
 using Harper.Actors.Peers;
 
-namespace Harper.Host.Composition;
+namespace Harper.Actors.Membership;
 
 /// <summary>
 /// Says whether a node has caught up since its start, for <c>GET /ready</c>. Once it has, it stays ready: otherwise one burst of writes could take all nodes

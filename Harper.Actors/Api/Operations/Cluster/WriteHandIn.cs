@@ -1,0 +1,126 @@
+using System.Text.Json;
+using Harper.Actors.Databases;
+using Harper.Actors.Membership;
+using Harper.Actors.Operations;
+using Harper.Actors.Routing;
+using Harper.Core.Membership;
+using Harper.Core.Operations;
+using Harper.Core.Reading;
+using Harper.Core.Sessions;
+using Harper.Core.TransactionLog;
+using Harper.Core.Transactions;
+using Harper.Core.Wire.Control;
+
+namespace Harper.Actors.Cluster;
+
+/// <summary><c>hand_in_writes</c>: a node that was removed without draining gives a member what only it has. It may be repeated.</summary>
+internal sealed class WriteHandIn(NodeLife life, PeerCalls calls) : IOperationFamily
+{
+    private const string Operation = "hand_in_writes", ByHand = "export the records here, and load them there";
+    private const int StretchBytes = 1 << 20;
+
+    private static readonly TimeSpan CallDeadline = TimeSpan.FromSeconds(60);
+
+    /// <summary>Answers with the version up to which the member has the writes of this node.</summary>
+    private delegate Task<double> Send(HandedBatch batch);
+
+    public IEnumerable<OperationEntry> Entries => [new(Operation, OperationAccess.SuperUser, RunAsync) { Deadline = RemovalOptions.Deadline }];
+
+    private LifeParts Parts => life.Parts;
+
+    private async ValueTask<OperationAnswer> RunAsync(OperationCall call, CancellationToken cancellation)
+    {
+        var known = Parts.View.Current;
+        var to = NodeChange.Parse(call.Body, Operation, known.Settings);
+        if (life.Facts is { State: not NodeState.Removed, IsDeleted: false })
+            throw new OperationError(409, $"{Parts.Self} was not removed, so its writes reach the others by themselves");
+        if (to.Authorization is null) throw OperationError.Bad("'authorization' must hold the username and password of a super_user of that node");
+        if (Parts.Databases.Closed.Any()) throw new OperationError(503, $"Database '{Parts.Databases.Closed.First()}' is closed: see the log");
+        var member = known.Records.Find(to.Target.Name) ?? NodeRecord.Of(to.Target.Name);
+        var owed = Parts.Databases.All.Where(database => !database.Name.IsSystem).Select(database => (database, Tables: TablesFor(member, database))).ToList();
+        var (transactions, rows) = (0L, 0L);
+        foreach (var (database, tables) in owed.Where(each => !each.Tables.IsNone))
+        {
+            var batch = new HandedBatch(Parts.Self.Value, database.Name.Value);
+            transactions += await SendLogAsync(database, tables, batch, SendAsync).ConfigureAwait(false);
+            var confirmed = (Parts.View.Of(database.Name) ?? []).Select(peer => database.Engine.Positions.Confirmed.GetValueOrDefault(peer.Name));
+            foreach (var stranded in StrandedRows.Read(database, Parts.Self, confirmed.DefaultIfEmpty().Min()).Where(each => tables.Allows(each.Table)))
+            {
+                await SendAsync(batch with { Table = stranded.Table.Value, Rows = stranded.Rows }).ConfigureAwait(false);
+                rows += stranded.Count;
+            }
+        }
+
+        var leftOut = string.Join(", ", owed.SelectMany(each => StrandedRows.LeftOut(each.database.Engine.Catalog)));
+        return LifeOperations.Answer(new
+        {
+            Message = $"{member.Name} has the writes of {Parts.Self}",
+            Transactions = transactions,
+            SpreadRecords = rows,
+            Warning = leftOut.Length == 0 ? null : $"Older records of {leftOut} were not handed in. If 'residency_status' there misses some, {ByHand}",
+        });
+
+        async Task<double> SendAsync(HandedBatch batch)
+        {
+            try
+            {
+                var request = JsonSerializer.SerializeToUtf8Bytes(batch, OtherNodes.Json);
+                var answer = await calls.CallAsync(to.Target.Url, to.Authorization, request, CallDeadline, cancellation, to.VerifiesTls).ConfigureAwait(false);
+                return answer.GetProperty(WriteIntake.Through).GetDouble();
+            }
+            catch (PeerCallException failure)
+            {
+                throw new OperationError(502, $"{member.Name} has not taken all of '{batch.Database}': {failure.Message}");
+            }
+        }
+    }
+
+    /// <summary>The member relays the writes, so it must be one that may have all that flows to any.</summary>
+    private TableFilter TablesFor(NodeRecord member, IDatabaseHandle database)
+    {
+        var (known, catalog) = (Parts.View.Current, database.Engine.Catalog);
+        var owed = known.Records.All.Where(record => record.Name != Parts.Self).Aggregate(TableFilter.None, (all, record) => all.Or(SentTo(record)));
+        return SentTo(member).Includes(owed) && StrandedRows.MayTake(catalog, known.Settings, member) ? SentTo(member)
+            : throw new OperationError(409, $"Directions or a strict rule keep a part of '{database.Name}' from {member.Name}: name another member");
+
+        TableFilter SentTo(NodeRecord peer) => DialPlanner.Link(known.Settings, known.Records, known.Routes, peer.Name, LocalDatabase.Of(catalog)).SessionSends;
+    }
+
+    private async Task<long> SendLogAsync(IDatabaseHandle database, TableFilter tables, HandedBatch batch, Send send)
+    {
+        var (catalog, last) = (database.Engine.Catalog, database.Engine.Positions.Through.GetValueOrDefault(Parts.Self));
+        var (through, count) = (await send(batch).ConfigureAwait(false), 0L);
+        if (through > last) throw new OperationError(409, $"Another node has written to '{database.Name}' under the name {Parts.Self} since: {ByHand}");
+        if (through == last) return 0;
+        if (through < database.Engine.Positions.Floor.GetValueOrDefault(Parts.Self)) throw Trimmed();
+        using var hold = database.HoldLog(through);
+        var schema = new ControlFrame.DbSchema(SchemaAnnouncement.Of(catalog, tables, withOptions: true), database.Name);
+        await send(batch with { Tables = ControlFrameCodec.Encode(schema) }).ConfigureAwait(false);
+        var writes = new List<HandedWrite>();
+        for (var after = through; through < last && database.ReadLog(after, StretchBytes) is { Transactions.IsEmpty: false } read; after = read.ReadThrough)
+        {
+            foreach (var entry in read.Transactions.Where(entry => entry.Stamp.Origin == Parts.Self))
+            {
+                var changes = entry.Changes.Where(logged => logged.IsTaken && LocalTables.MayPass(catalog, logged.Change.Table, tables)).ToList();
+                var transaction = new Transaction(entry.Stamp, entry.User, [.. changes.Select(logged => logged.Change)]);
+                writes.Add(HandedWrite.Of(transaction, entry.Previous, changes.Exists(logged => logged.Held == HeldKind.WithBlobs)));
+                if (!writes[^1].HasBlobs) continue;
+                using var view = database.OpenView();
+                foreach (var piece in view.ReadContents(transaction)) await send(batch with { Blob = piece }).ConfigureAwait(false);
+                await FlushAsync().ConfigureAwait(false);
+            }
+
+            if (writes.Count > 0) await FlushAsync().ConfigureAwait(false);
+        }
+
+        return through < last ? throw Trimmed() : count;
+
+        async Task FlushAsync()
+        {
+            through = await send(batch with { Writes = writes }).ConfigureAwait(false);
+            (count, writes) = (count + writes.Count, []);
+        }
+
+        OperationError Trimmed() => new(409, $"The log of '{database.Name}' no longer has all that the cluster lacks: {ByHand}");
+    }
+}

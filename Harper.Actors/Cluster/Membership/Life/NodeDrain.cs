@@ -1,0 +1,100 @@
+using Harper.Actors.Cluster;
+using Harper.Core.Identity;
+using Harper.Core.Membership;
+using Microsoft.Extensions.Logging;
+
+namespace Harper.Actors.Membership;
+
+/// <summary>
+/// Takes a node out of its cluster once its fence is closed: first its writes go, then its rows and its vote, and last its record. Each step looks at
+/// everything anew, so a drain that a kill has cut short just begins again. One step runs at a time.
+/// </summary>
+internal sealed class NodeDrain(LifeParts parts)
+{
+    public const string ClientsMove = "its clients are moving to other nodes";
+
+    private const long YoungMs = 3000, StalledMs = 60_000;
+
+    private static readonly TimeSpan CallDeadline = TimeSpan.FromSeconds(5);
+
+    private readonly long _began = Environment.TickCount64;
+    private long _movedAt = Environment.TickCount64;
+    private volatile string[] _awaited = [ClientsMove];
+    private OwedLog[]? _logs;
+    private OwedLog? _records;
+
+    public IReadOnlyList<string> Awaited => _awaited;
+
+    public bool IsYoung => Environment.TickCount64 - _began < YoungMs;
+
+    public IEnumerable<string> Alarms => Environment.TickCount64 - Volatile.Read(ref _movedAt) < StalledMs ? []
+        : [$"This node is draining, and has waited for a minute: {string.Join("; ", _awaited)}. remove_node takes 'cancel' and 'force'."];
+
+    /// <summary>Why a drain should not begin.</summary>
+    public static IEnumerable<string> Obstacles(LifeParts parts)
+    {
+        var staying = parts.View.Current.Plan.Peers.Values.Where(peer => peer.Record is not { IsLeaving: true }).ToList();
+        return staying.Count == 0 ? ["all other members are leaving"] : staying
+            .Where(peer => peer.Hubs.Contains(parts.Self) && !staying.Exists(other => peer.Hubs.Contains(other.Peer)))
+            .Select(leaf => $"it is the last hub of {leaf.Peer}: remove that leaf first, or give it another hub").Concat(parts.Rows.Obstacles);
+    }
+
+    /// <summary>Has the members delete the record of this node. False: none could be told.</summary>
+    public static async Task<bool> SignOffAsync(LifeParts parts, CancellationToken cancellation)
+    {
+        var (request, isTold) = (new { Operation = "remove_node_back", Name = parts.Self.Value }, false);
+        var reachable = parts.Board.All.Where(peer => peer.IsReachable && peer.Plan.Record is not { IsLeaving: true });
+        foreach (var peer in reachable.OrderBy(peer => parts.Others.IsOriginal(peer.Peer) || peer.Plan.IsLeaf).ToList())
+        {
+            try
+            {
+                await parts.Others.CallAsync(peer.Peer, request, CallDeadline, cancellation).ConfigureAwait(false);
+                isTold = true;
+
+                // Each deletion has a time of its own, and a late one could undo a rejoining. So where records travel, one is enough.
+                if (parts.View.Settings.Databases.Gossips) break;
+            }
+            catch (PeerCallException failure)
+            {
+                // A peer that refuses has no record of this node, or has just deleted it.
+                isTold |= failure is { Answered: true, AsksForAnotherTry: false };
+            }
+        }
+
+        return isTold;
+    }
+
+    public async Task StepAsync(CancellationToken cancellation)
+    {
+        var awaited = await AdvanceAsync(cancellation).ConfigureAwait(false);
+        if (!awaited.SequenceEqual(_awaited)) Volatile.Write(ref _movedAt, Environment.TickCount64);
+        _awaited = awaited;
+    }
+
+    private async Task<string[]> AdvanceAsync(CancellationToken cancellation)
+    {
+        if (parts.Databases.Closed.Select(name => $"its database '{name}' is closed").ToArray() is [_, ..] closed) return closed;
+        if (_logs is null && parts.Databases.All.Any(database => database.HasLocalWrites)) return ["its last writes are being stored"];
+        var databases = parts.Databases.All.Where(database => !database.Name.IsSystem);
+        _logs ??= await Task.WhenAll(databases.Select(database => OwedLog.WholeAsync(parts, database))).ConfigureAwait(false);
+        if (_logs.Select(log => log.Awaited).OfType<string>().ToArray() is [_, ..] unconfirmed) return unconfirmed;
+
+        // Replicas miss lost changes only of nodes that have a share, so the share must outlast the writes.
+        if (parts.View.Current.Records.Find(parts.Self) is { IsLeaving: true, IsDrained: false })
+        {
+            await parts.Membership.WriteAsync(parts.Self, [NodeField.Flag(NodeRecord.Drained, true)], cancellation).ConfigureAwait(false);
+            parts.Rows.Wake();
+        }
+
+        // A member that deleted the record before it has the marks could get a remnant of it back. Records need not flow at all, so this wait is short.
+        if (_records is null && parts.Databases.Find(DatabaseName.System) is { } system)
+            _records = await OwedLog.WholeAsync(parts, system).ConfigureAwait(false);
+        if (_records is { AgeMs: < YoungMs, Awaited: { } records }) return [records];
+        if (parts.Rows.Awaited.ToArray() is [_, ..] rows) return rows;
+        if (await parts.Consensus.HandOverVoteAsync(cancellation).ConfigureAwait(false) is { } vote) return [vote];
+        if (!await SignOffAsync(parts, cancellation).ConfigureAwait(false)) return ["no member that stays can be reached to remove it"];
+        await parts.Membership.DeleteAsync(parts.Self, cancellation).ConfigureAwait(false);
+        parts.Log.LogInformation("This node has handed everything over, and has left its cluster");
+        return [];
+    }
+}

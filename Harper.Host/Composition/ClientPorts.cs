@@ -1,0 +1,60 @@
+using Harper.Actors.Membership;
+using Harper.Host.Http;
+using Microsoft.AspNetCore.Http;
+
+namespace Harper.Host.Composition;
+
+/// <summary>Makes the clients of HTTP and MQTT follow the state of the node.</summary>
+internal sealed class ClientPorts(NodeLife life, MqttComposition mqtt, IReadOnlyList<HttpListener> listeners) : IClientPorts
+{
+    /// <summary>How long the last requests that a load balancer has sent may take.</summary>
+    private const long LastRequestsMs = 3000;
+
+    private int _running;
+
+    public bool HasStarted { get; private set; }
+
+    public bool SeeksCluster { get; private set; }
+
+    public void OnSeeking()
+    {
+        SeeksCluster = true;
+        life.Refresh();
+    }
+
+    public void OnStarted()
+    {
+        (HasStarted, SeeksCluster) = (true, false);
+        life.Refresh();
+    }
+
+    /// <summary>The short way hands each connection back to Kestrel within a second, so its clients pass here too.</summary>
+    public RequestDelegate Around(RequestDelegate handle) => context => life.Facts.SendsClientsAway ? AnswerLastAsync(context, handle) : handle(context);
+
+    public async Task MoveClientsAsync(bool isBalanced, bool isLeaving)
+    {
+        var (until, sessions) = (Environment.TickCount64 + LastRequestsMs, mqtt.MoveClientsAsync(isLeaving));
+        if (isBalanced)
+        {
+            foreach (var listener in listeners) listener.EndClientConnections();
+            while (Volatile.Read(ref _running) > 0 && Environment.TickCount64 < until) await Task.Delay(10).ConfigureAwait(false);
+        }
+
+        await sessions.ConfigureAwait(false);
+    }
+
+    /// <summary>A load balancer that passes whole connections on can move a client only when its connection ends.</summary>
+    private async Task AnswerLastAsync(HttpContext context, RequestDelegate handle)
+    {
+        if (HttpProtocol.IsHttp11(context.Request.Protocol) && !SocketRequests.IsWebSocket(context.Request)) context.Response.Headers.Connection = "close";
+        Interlocked.Increment(ref _running);
+        try
+        {
+            await handle(context).ConfigureAwait(false);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _running);
+        }
+    }
+}
