@@ -15,7 +15,7 @@ internal sealed class ReadSlices(OperationSettings settings, CancellationToken c
 
     private long _since = settings.ReadClock.GetTimestamp();
     private readonly long _slice = (long)(settings.ReadSlice.TotalSeconds * Stopwatch.Frequency);
-    private long _yieldAt = Stopwatch.GetTimestamp() + (long)(settings.ReadSlice.TotalSeconds * Stopwatch.Frequency);
+    private long _resumedAt = Stopwatch.GetTimestamp();
     private int _steps;
 
     /// <summary>The query that the read belongs to; null: it is none that can be listed or cancelled.</summary>
@@ -25,9 +25,8 @@ internal sealed class ReadSlices(OperationSettings settings, CancellationToken c
     public bool IsDue()
     {
         if (!Threshold.StepsBeforePause.IsReached(++_steps, LookEvery)) return false;
-        var isEarly = _steps < LookEvery;
         _steps = 0;
-        return isEarly || Stopwatch.GetTimestamp() >= _yieldAt;
+        return Threshold.TicksBeforePause.IsReached(Stopwatch.GetTimestamp() - _resumedAt, _slice);
     }
 
     /// <summary>For callers that cannot yield their thread.</summary>
@@ -46,6 +45,6 @@ internal sealed class ReadSlices(OperationSettings settings, CancellationToken c
     {
         CheckDeadline();
         await Task.Yield();
-        _yieldAt = Stopwatch.GetTimestamp() + _slice;
+        _resumedAt = Stopwatch.GetTimestamp();
     }
 }

@@ -174,7 +174,10 @@ public sealed class RecordStream : IDisposable
             ? new SiftedScan(_view, _plan, attributes, (rows, names) => _scans.Open(store, rows, names, counts: null), () => Looked++) : null;
 
     private SearchSort NewSort(ImmutableArray<SortTerm> terms) =>
-        new(terms, _query.Limit is { } limit ? (int)Math.Min((long)limit + _query.Offset, int.MaxValue) : null, MaxSortBytes, _query.MissingLast);
+        new(terms, _query.Limit is { } limit ? (int)Math.Min((long)limit + _query.Offset, int.MaxValue) : null, MaxSortBytes, _query.MissingLast)
+        {
+            HasStandIn = _chosen.WhenFull is not null,
+        };
 
     private void EndPart()
     {
@@ -310,7 +313,7 @@ public sealed class RecordStream : IDisposable
             _order?.Add(_cursor!.Current);
             var bytes = _sort?.Bytes ?? _order!.Bytes;
             if (bytes > 0) (_lease ??= new MemoryLease(_memory)).Need(bytes);
-            return _chosen.WhenFull is null || !Threshold.SortedBytes.IsExceeded(bytes, MaxSortBytes);
+            return true;
         }
         catch (OperationError error) when (error.Status is 413 or 503 && _chosen.WhenFull is not null)
         {
@@ -339,8 +342,8 @@ public sealed class RecordStream : IDisposable
             if (!_isIndexAlone) Looked++;
             if (_plan.Filter is not { } filter || filter.Matches(cursor.Current.Record)) return Step.Found;
             // Plans that may take any order differ in it, so the other plan could not tell which records were given already.
-            if (_query.AnyOrder && _returned > 0) continue;
-            if (_chosen.WayOut is var (records, other) && Threshold.RecordsBeforeWayOut.IsExceeded(++_tried, records)) return GiveUp(other);
+            if (_chosen.WayOut is not var (records, other) || (_query.AnyOrder && _returned > 0)) continue;
+            if (Threshold.RecordsBeforeWayOut.IsExceeded(++_tried, records)) return GiveUp(other);
         }
     }
 }

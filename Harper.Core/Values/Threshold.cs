@@ -8,6 +8,8 @@ internal enum Threshold
 {
     // Planning a search.
     ShortPage,
+
+    /// <summary>Stands for all the sizes of a table at which another plan is the cheapest. It has no usual value.</summary>
     PlansPassedOver,
     CountedEntries,
     SavingForSurvey,
@@ -18,6 +20,7 @@ internal enum Threshold
     RecordsBeforeWayOut,
     SortedBytes,
     StepsBeforePause,
+    TicksBeforePause,
     UnionBranches,
     SortedTies,
     TurnedTies,
@@ -64,6 +67,16 @@ internal enum Threshold
     IndexBytesOfGroup,
     IndexBytesOfBuild,
     ManyElements,
+    StoredBlobPiece,
+
+    // Loads.
+    LoadedRecords,
+    LoadedBytes,
+
+    // MQTT.
+    RetainedKeys,
+    DeliveredBytes,
+    SharedPayload,
 
     // Replication.
     LogTail,

@@ -20,6 +20,9 @@ internal static class Thresholds
         return Math.Min(amount, tried);
     }
 
+    /// <summary>How many of the better ways the code leaves aside, which it does only in specs.</summary>
+    public static int Detours(this Threshold threshold, int most) => threshold.Piece(most, usual: 0);
+
     private static bool Noted(Threshold threshold, bool outcome, bool usualOutcome)
     {
         if (outcome != usualOutcome) Trial?.Crossed(threshold);

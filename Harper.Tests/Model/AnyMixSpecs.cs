@@ -14,7 +14,7 @@ namespace Harper.Tests.Model;
 [Collection(typeof(Alone))]
 public sealed class AnyMixSpecs(LoneSearcher searcher) : IClassFixture<LoneSearcher>
 {
-    private const int MostStories = 5, MostHistoriesOfThreshold = 100;
+    private const int MostStories = 5, MostHistoriesOfThreshold = 100, SeedsOfRound = 4000;
 
     private static readonly string? Seeds = Environment.GetEnvironmentVariable("HARPER_MODEL_SEEDS");
     private static readonly string[] Sure = Environment.GetEnvironmentVariable("HARPER_MODEL_FEATURES")?.Split(',') ?? [];
@@ -26,13 +26,18 @@ public sealed class AnyMixSpecs(LoneSearcher searcher) : IClassFixture<LoneSearc
         var asked = Seeds?.Split(',').Select(number => int.Parse(number, CultureInfo.InvariantCulture)).ToArray();
         var (first, count) = asked is null ? (0, LongRun.Scale(200, 100_000)) : (asked[0], asked[1]);
         var (done, stories) = (0, new List<string>());
-        while (done < count && stories.Count < MostStories)
+        var shape = "";
+
+        // Idle nodes take their share of the processor, so the histories of one shape run together, and only their cluster lives.
+        var histories = Enumerable.Range(first, count).Select(seed => (Seed: seed, Steps: Feature.History(seed, Sure)))
+            .Chunk(SeedsOfRound).SelectMany(round => round.OrderBy(each => Searcher.ShapeOf(each.Steps), StringComparer.Ordinal));
+        foreach (var (seed, history) in histories.TakeWhile(_ => stories.Count < MostStories))
         {
-            var seed = first + done++;
-            var history = Feature.History(seed, Sure);
+            done++;
 
             // The usual run starts one cluster here. Other classes have the histories that need a further one.
-            if (asked is null && count < 1000 && history.Exists(step => step is LeafJoins or EdgeJoins or Join or Remove)) continue;
+            if (asked is null && count < 1000 && history.Exists(step => step is StoreBlob or LeafJoins or EdgeJoins or Join or Remove)) continue;
+            if (shape != (shape = Searcher.ShapeOf(history))) await searcher.DisposeAsync();
             if (await searcher.SearchAsync(history) is { } story)
             {
                 // A run of hours says at once what it has found.
@@ -51,14 +56,17 @@ public sealed class AnyMixSpecs(LoneSearcher searcher) : IClassFixture<LoneSearc
         var thresholds = Enum.GetValues<Threshold>().Where(threshold => Environment.ProcessorCount > 1 || threshold is not (RowsForSecondCore or UnevenHalves));
 
         // Histories seldom have a record in the table at the moment at which it gets an index, so this one makes sure. It needs nodes that never had the index.
+        // It also repeats a read often enough for the short way.
         await searcher.DisposeAsync();
         var named = new Write(Verb.Put, Shop.Plain, "a", Json.NoValues.Add(Shop.Name.Name, Shop.Name.Values[0]));
         Assert.Null(await searcher.SearchAsync(
         [
-            new Lower(new Dictionary<Threshold, int> { [IndexBytesOfBuild] = 1 }), new Commit('a', Via.Rest, named), new Deploy('a', Release.PlainIsIndexed),
+            new Lower(new Dictionary<Threshold, int> { [IndexBytesOfBuild] = 1, [ShortAnswer] = 1 }), new Commit('a', Via.Rest, named),
+            .. Enumerable.Repeat(new Read('a', Shop.Plain, "a"), 5), new Deploy('a', Release.PlainIsIndexed),
             new Search('b', new Query(Shop.Plain, new Filter.Comparison(Shop.Name.Name, "eq", Shop.Name.Values[0]))),
         ]));
-        Assert.True(TinyThresholds.WasCrossed(IndexBytesOfBuild));
+        Assert.True(TinyThresholds.WasCrossed(IndexBytesOfBuild) && TinyThresholds.WasCrossed(ShortAnswer));
+        await SearchWithDevicesAsync();
         foreach (var threshold in thresholds)
         {
             for (var seed = 0; seed < MostHistoriesOfThreshold && !TinyThresholds.WasCrossed(threshold); seed++)
@@ -73,11 +81,31 @@ public sealed class AnyMixSpecs(LoneSearcher searcher) : IClassFixture<LoneSearc
         Assert.Equal("", string.Join(", ", thresholds.Where(threshold => !TinyThresholds.WasCrossed(threshold))));
     }
 
+    /// <summary>The device finds retained records when it subscribes. Its messages need whole logs.</summary>
+    private async Task SearchWithDevicesAsync()
+    {
+        for (var seed = 0; seed < LongRun.Scale(4, 700); seed++)
+        {
+            using var device = new Device(Shop.Item);
+            var (dice, history) = (new Dice(seed) { Tables = { Shop.Item, Shop.Spread }, Keys = { "b", "c" } }, Feature.History(seed));
+            if (history.Exists(step => step is LeafJoins or EdgeJoins or Join or Remove or TrimLog or StoreBlob)) continue;
+            List<Step> steps =
+            [
+                Lower.Draw(dice, RetainedKeys, DeliveredBytes, SharedPayload),
+                .. "abc".Select(key => new Commit('a', Via.Rest, new Write(Verb.Put, Shop.Item, $"{key}", Json.NoValues))),
+                .. device.Among(dice, history.Where(step => step is not Lower)),
+            ];
+            if (await searcher.SearchAsync(steps) is { } story) Assert.Fail($"Seed {seed}:\n{story}");
+        }
+    }
+
     private static string[] FeaturesNear(Threshold threshold) => threshold switch
     {
         VectorsOfStep or MeasuredRecords or VectorChanges => ["near vectors"],
         WaitingWrites or GroupRecords => ["bursts"],
         DeletedAtOnce => ["deleting by query"],
+        LoadedRecords or LoadedBytes => ["loads and exports"],
+        StoredBlobPiece => ["stored blobs"],
         EventPiece => ["subscribers"],
         BusyTable or RecentKeys => ["generated keys"],
         CopiedRows => ["trimmed logs"],
@@ -88,6 +116,7 @@ public sealed class AnyMixSpecs(LoneSearcher searcher) : IClassFixture<LoneSearc
     private static Threshold[] OnTheWayTo(Threshold threshold) => threshold switch
     {
         >= RowsForBlocks and <= UnevenHalves => [RowsForBlocks, BlockWeight, RowsBeforeSifting, BlocksBeforeSecondCore, RowsForSecondCore],
+        TicksBeforePause => [StepsBeforePause],
         RecentKeys => [BusyTable],
         SpilledBlock => [SpilledSort],
         < RowsForBlocks => [ShortPage, PlansPassedOver, SavingForSurvey, SurveyedRows],

@@ -17,17 +17,7 @@ public sealed class DeviceModelSpecs(Searcher searcher) : IClassFixture<Searcher
         for (var seed = 0; seed < LongRun.Scale(histories, 700 * histories); seed++)
         {
             using var device = new Device(Shop.Tables.Single(each => each.Name == table));
-            var dice = new Dice(seed);
-            List<Step> steps = [new DeviceSubscribes(dice.Node(), device)];
-
-            // The device has messages of its own, which the audit of those of the history would not know.
-            foreach (var step in Feature.History(seed, feature).Where(step => step is not Publish))
-            {
-                steps.Add(step);
-                if (dice.OneIn(3)) steps.Add(DevicePublishes.Draw(dice, device));
-                if (dice.OneIn(8)) steps.Add(new DeviceMoves(dice.Node(), device));
-            }
-            if (await searcher.SearchAsync([.. steps, new Heal(), new DeviceHears(device)]) is { } story) Assert.Fail($"Seed {seed}:\n{story}");
+            if (await searcher.SearchAsync(device.Among(new Dice(seed), Feature.History(seed, feature))) is { } story) Assert.Fail($"Seed {seed}:\n{story}");
         }
     }
 }

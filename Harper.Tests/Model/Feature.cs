@@ -59,6 +59,7 @@ internal sealed record Feature(string Name, int Odds, Action<Dice> Prepare, para
         new("questions after a start", 600, Nothing, AfterStart) { Ending = [AfterStart] },
         new("questions beside writes", 6, Nothing,
             dice => (Question(dice), dice.OneIn(3) ? Transaction(dice) : Write(dice)) is ({ } question, { } commit) ? new Meanwhile(question, commit) : null),
+        new("stored blobs", 60, dice => Use(dice, Shop.Plain), StoreBlob.Draw) { Opening = [StoreBlob.Draw] },
         new("bursts", 15, dice => dice.Fields.Add(Shop.Count), Burst) { Opening = [Burst] },
         new("trimmed logs", 200, Nothing, dice => new TrimLog(dice.Node()))
         {

@@ -23,9 +23,14 @@ public class Searcher : IAsyncDisposable
 
     protected virtual bool HasProcessToItself => false;
 
+    /// <summary>Histories of one shape share a cluster. A database that has once stored a blob leaves its quickest ways for good.</summary>
+    internal static string ShapeOf(List<Step> steps) =>
+        steps.Find(step => step is LeafJoins or EdgeJoins) + (steps.Exists(step => step is StoreBlob) ? " blobs" : "");
+
     /// <returns>The story of the shortest history that was found to break a law; null: all laws held.</returns>
     internal async Task<string?> SearchAsync(List<Step> steps)
     {
+        steps = Lower.Fitted(steps);
         if (await RunAsync(steps, Wait.Seconds / 2) is not { } first) return null;
         var shrunk = await ShrinkAsync(steps, first.Law);
         await DisposeAsync();
@@ -68,7 +73,7 @@ public class Searcher : IAsyncDisposable
 
     private async Task<RealCluster> ClusterForAsync(List<Step> steps)
     {
-        var shape = steps.Find(step => step is LeafJoins or EdgeJoins)?.ToString() ?? "";
+        var shape = ShapeOf(steps);
         if (_clusters.TryGetValue(shape, out var known) && (known.Cluster.IsSpent || known.Histories == HistoriesPerCluster))
         {
             _clusters.Remove(shape);

@@ -15,7 +15,7 @@ namespace Harper.Tests.Model;
 /// <param name="patience">Seconds to wait for what the nodes do in the background.</param>
 internal sealed class World(RealCluster real, int patience)
 {
-    private const int SessionTries = 4;
+    private const int SessionTries = 4, CrowdedTries = 200;
 
     private readonly double _began = real.Clock.NowMs;
     private bool _wasCut;
@@ -116,9 +116,10 @@ internal sealed class World(RealCluster real, int patience)
             {
                 // A holder may show the client a change of a node that is gone before a relay has told all others of it. The node has waited, and done nothing.
             }
-            catch (Refusal refusal) when (refusal.IsCrowded && tries < SessionTries)
+            catch (Refusal refusal) when (refusal.IsCrowded && tries < CrowdedTries)
             {
                 // A queue that a history has made tiny is full with one write of the node's own.
+                await Wait.PassAsync(TimeSpan.FromMilliseconds(tries));
             }
         }
     }

@@ -93,6 +93,8 @@ internal sealed class CuttableLinks : IAsyncDisposable
             var pair = Pair(who.ToString(), address);
             (_open[from], _open[to]) = (pair, pair);
             if (_cut.ContainsKey(pair)) return;
+            // Nodes send without delay, and so must what stands between them: a second small message would wait 40 ms.
+            from.NoDelay = to.NoDelay = true;
             to.Bind(new IPEndPoint(who, 0));
             await to.ConnectAsync(IPAddress.Parse(address), ReplicationPort, _stopping.Token);
             await Task.WhenAny(PumpAsync(from, to, pair), PumpAsync(to, from, pair));

@@ -119,7 +119,6 @@ internal sealed class LogTail
             if (after < _coveredFrom) return null;
             var index = FirstAfter(after);
             if (index == _count) return new LogStretch([], Math.Max(after, _last));
-            if (Threshold.LogTail.IsExceeded(_count - index, _count)) return null;
             var stretch = ImmutableArray.CreateBuilder<LoggedTransaction>();
             long bytes = 0;
             for (; index < _count; index++)

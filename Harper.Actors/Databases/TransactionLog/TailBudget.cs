@@ -1,3 +1,5 @@
+using Harper.Core;
+
 namespace Harper.Actors.TransactionLog;
 
 /// <summary>
@@ -33,7 +35,7 @@ internal sealed class TailBudget(long maxBytes)
     public void Grew(long bytes)
     {
         _bytes += bytes;
-        while (_bytes > maxBytes)
+        while (Threshold.LogTail.IsExceeded(_bytes, maxBytes))
         {
             LogTail? oldest = null;
             foreach (var tail in _tails)

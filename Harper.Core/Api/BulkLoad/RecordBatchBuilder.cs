@@ -26,7 +26,8 @@ internal sealed class RecordBatchBuilder : IDisposable
     public bool IsEmpty => _lines.Count + _refused.Count == 0;
 
     /// <summary>Refused lines count too, so that a file full of them does not fill the memory.</summary>
-    public bool IsFull => _lines.Count + _refused.Count >= _maxRecords || _buffer.WrittenCount + Json.BytesPending >= _maxBytes;
+    public bool IsFull => Threshold.LoadedRecords.IsReached(_lines.Count + _refused.Count, _maxRecords)
+        || Threshold.LoadedBytes.IsReached(_buffer.WrittenCount + Json.BytesPending, _maxBytes);
 
     public void Written(int line) => _lines.Add(line);
 

@@ -26,6 +26,9 @@ public sealed class SearchSort(ImmutableArray<SortTerm> terms, int? keep, long m
     /// <summary>The memory that the kept records take.</summary>
     public long Bytes => _bytes + 320L * _entries.Count;
 
+    /// <summary>Another plan takes over when the sort is full, so its bound chooses a path and refuses no search.</summary>
+    internal bool HasStandIn { get; init; }
+
     /// <param name="Derived">The computed value of each term that has one.</param>
     private readonly record struct Entry(VisibleRecord Record, ReadOnlyMemory<byte>[] Derived)
     {
@@ -41,7 +44,7 @@ public sealed class SearchSort(ImmutableArray<SortTerm> terms, int? keep, long m
         _entries.Add(entry);
         _bytes += entry.Bytes;
         if (keep is { } most && _entries.Count > (_bytes > maxBytes ? most : 2 * (long)most + 64)) Trim(most);
-        if (_bytes > maxBytes)
+        if (HasStandIn ? Threshold.SortedBytes.IsExceeded(_bytes, maxBytes) : _bytes > maxBytes)
             throw new OperationError(413, $"More than {maxBytes >> 20} MiB would have to be sorted: search for less, set a limit, or sort by an indexed attribute that is searched");
     }
 

@@ -14,7 +14,7 @@ internal sealed class TinyThresholds(IReadOnlyDictionary<Threshold, int> values)
     /// <summary>What a history may draw. Below the least value the code could not go on: a read that pauses at every step would never take one.</summary>
     public static int[] ValuesOf(Threshold threshold) => threshold switch
     {
-        ShortPage or OddKeys or RecordsBeforeWayOut or LogTail or UnionBranches or LongSoughtText or MeasuredRecords or SearchedValues or ManyElements
+        ShortPage or OddKeys or RecordsBeforeWayOut or UnionBranches or LongSoughtText or MeasuredRecords or SearchedValues or ManyElements
             or CountedEntries or BusyTable or WritesBeforeColumnsGo or CostForJoinOrder or RowsForSecondCore => [0, 0, 1, 2],
         SavingForSurvey => [int.MinValue, 0],
         SurveyedRows => [1, 3, 10_000, 10_000],
@@ -23,6 +23,8 @@ internal sealed class TinyThresholds(IReadOnlyDictionary<Threshold, int> values)
         MatchesOfBlock => [0, 12],
         SpilledSort or SpilledGroups or SpilledJoin or SpilledSubSelect or SpilledBlock or SortedBytes or GatheredKeys or LongList or FlushedBytes
             or ShortAnswer or WaitingWrites or SmallWrite or LongValue or IndexBytesOfGroup or IndexBytesOfBuild or LogStretch or Batch => [1, 1, 40, 300],
+        LogTail => [0, 0, 1000, 5000],
+        LoadedBytes or DeliveredBytes or SharedPayload => [1, 40],
         MessagePart or SocketFrame or EventPiece => [30, 100],
         _ => [1, 2, 3],
     };

@@ -25,6 +25,21 @@ internal sealed class Device(Table table) : IDisposable
     /// <summary>The messages that were published to its table. Each begins with its node.</summary>
     public List<string> Sent { get; } = [];
 
+    /// <summary>Lets the device listen through a history, and publish and move between its steps.</summary>
+    public List<Step> Among(Dice dice, IEnumerable<Step> history)
+    {
+        List<Step> steps = [new DeviceSubscribes(dice.Node(), this)];
+
+        // The device has messages of its own, which the audit of those of the history would not know.
+        foreach (var step in history.Where(step => step is not Publish))
+        {
+            steps.Add(step);
+            if (dice.OneIn(3)) steps.Add(DevicePublishes.Draw(dice, this));
+            if (dice.OneIn(8)) steps.Add(new DeviceMoves(dice.Node(), this));
+        }
+        return [.. steps, new Heal(), new DeviceHears(this)];
+    }
+
     public async Task SubscribeAsync(World world, char node)
     {
         Dispose();

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using System.Net.WebSockets;
+using Harper.Core;
 using MQTTnet.Formatter;
 using MQTTnet.Packets;
 
@@ -26,7 +27,7 @@ internal sealed class PacketOutput(PipeWriter writer, MqttProtocolVersion versio
     public bool IsEmpty => _copiedBytes == 0;
 
     /// <summary>Whether further publishes may be added.</summary>
-    public bool HasRoom => _copiedBytes + _sharedBytes < PieceBytes && Writing.IsCompleted;
+    public bool HasRoom => !Threshold.DeliveredBytes.IsReached(_copiedBytes + _sharedBytes, PieceBytes) && Writing.IsCompleted;
 
     /// <summary>The client sends packets and does not read their answers.</summary>
     public bool IsClogged => _copiedBytes > 4 * PieceBytes;
@@ -48,7 +49,7 @@ internal sealed class PacketOutput(PipeWriter writer, MqttProtocolVersion versio
 
     public void AddPayload(ReadOnlyMemory<byte> payload)
     {
-        if (payload.Length < SharedBytes)
+        if (!Threshold.SharedPayload.IsReached(payload.Length, SharedBytes))
         {
             Add(payload.Span);
             return;

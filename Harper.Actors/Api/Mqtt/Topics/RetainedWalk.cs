@@ -2,6 +2,7 @@ using System.Text;
 using Harper.Actors.Operations;
 using Harper.Actors.Routing;
 using Harper.Actors.Routing.Following;
+using Harper.Core;
 using Harper.Core.Keys;
 using Harper.Core.Messages;
 using Harper.Core.Mqtt;
@@ -105,7 +106,7 @@ internal sealed class RetainedWalk(MqttBroker broker, Caller caller, TopicFilter
         for (var looked = 1; records.MoveNext() && records.Current.Key.Span.StartsWith(prefix); looked++)
         {
             Note(records.Current);
-            if (bytes >= PageBytes || looked == PageKeys) return records.Current.Key.Span.ToArray();
+            if (bytes >= PageBytes || Threshold.RetainedKeys.IsReached(looked, PageKeys)) return records.Current.Key.Span.ToArray();
         }
         return null;
 

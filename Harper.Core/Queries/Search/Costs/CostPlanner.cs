@@ -45,7 +45,7 @@ internal static class CostPlanner
             best = Cheapest(choices.All, choice => choice.Assumed.IsEmpty)!;
         }
 
-        if (Threshold.PlansPassedOver.Piece(choices.All.Count - 1, 0) is > 0 and var passed)
+        if (Threshold.PlansPassedOver.Detours(choices.All.Count - 1) is > 0 and var passed)
             best = choices.All.Where(choice => choice.Assumed.IsEmpty).OrderBy(choice => choice.Cost).Take(passed + 1).Last();
         return WithWaysOut(best, choices.All) with { Estimate = choices.Matches, Survey = maySurvey ? SurveyFor(store, best, choices, sources) : null };
     }

@@ -107,9 +107,10 @@ internal sealed class BlobContents(DatabaseState state)
         }
 
         var content = piece.Content;
-        for (var at = 0; at < content.Length; at += MaxPieceBytes)
+        var size = Threshold.StoredBlobPiece.Piece(content.Length, MaxPieceBytes);
+        for (var at = 0; at < content.Length; at += size)
         {
-            var part = content.Span[at..Math.Min(content.Length, at + MaxPieceBytes)];
+            var part = content.Span[at..Math.Min(content.Length, at + size)];
             group.Batch.Put(Family.Blobs, BlobKeys.Piece(known.Id, piece.Offset + at), part);
             known.Add(part);
         }

@@ -55,11 +55,13 @@ internal sealed class TableSurveys
             {
                 using var cursor = store.Snapshot.Cursor(Family.Rows);
                 var walk = new EntryWalk(cursor, stretch with { From = survey.Reached ?? stretch.From });
-                for (var read = 1L; !Threshold.SurveyedRows.IsExceeded(read, rows) && !(isComplete = !walk.MoveNext()); read++)
+                for (var read = 1L; !(isComplete = !walk.MoveNext()); read++)
                 {
                     survey.Note(walk.Key, RowCodec.Read(stored.Clear().Bytes(cursor.Value).WrittenMemory, store.Names), scratch);
-                    if (read % 1024 == 0 || Threshold.SurveyedRows.IsReached(read, rows)) survey.Reached = cursor.Key.ToArray();
+                    var isLast = Threshold.SurveyedRows.IsReached(read, rows);
+                    if (read % 1024 == 0 || isLast) survey.Reached = cursor.Key.ToArray();
                     yield return true;
+                    if (isLast) break;
                 }
             }
             finally
