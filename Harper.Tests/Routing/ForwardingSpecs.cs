@@ -2,9 +2,11 @@ using Harper.Actors.Databases;
 using Harper.Actors.Writing;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
+using Harper.Core.Keys;
 using Harper.Core.Operations;
 using Harper.Core.Operations.Writes;
 using Harper.Core.Residency;
+using Harper.Core.Transactions;
 using Harper.Core.Wire;
 using Harper.Core.Wire.Control;
 using Harper.Tests.Support;
@@ -76,6 +78,18 @@ public sealed class ForwardingSpecs(ForwardingSpecs.Nodes nodes) : IClassFixture
         Assert.Contains("it runs an earlier version", (await C.TryCallAsync(Insert("plain", new { id = 1 }))).Body.GetRawText(), StringComparison.Ordinal);
         await C.CallAsync(Insert("strict", new { id = 1 }));
         Assert.Equal((true, false), (B.Has("strict", 1), C.Has("strict", 1)));
+    }
+
+    [Theory]
+    [InlineData("system", "hdb_nodes", 403)]
+    [InlineData("data", "local", 400)]
+    public async Task A_node_should_refuse_a_passed_write_to_a_table_whose_changes_it_does_not_take(string database, string table, int status)
+    {
+        if (database == "data") await B.CallAsync(new { operation = "create_table", table, primary_key = "id", replicate = false });
+        var write = new LocalWrite(new TableName(table), KeyCodec.FromNumber(1), WriteMode.Insert, Records.Record(("id", 1)));
+        var passed = new PassedWrite(new DatabaseName(database), new CommitRequest.Local([write], null), default) { Sender = new NodeName(A.Name) };
+        var answer = await B.Spread.Forwarded!.AnswerAsync(B.Databases.Find(passed.Database)!, A.Name, passed.Write(), TestContext.Current.CancellationToken);
+        Assert.Equal((status, false), (PassedOutcome.Read(answer.Span).Result.Error?.Status, B.Has(database, table, 1)));
     }
 
     [Fact]
