@@ -114,6 +114,10 @@ public sealed class DataSession : IDisposable, IQueryScope
         return records.Counted;
     }
 
+    /// <summary>How many records a table has, exactly. No value is fetched for that where this node has a row for each.</summary>
+    internal ValueTask<long> CountAllAsync(TableAccess table) =>
+        RoutedOf(table) is null ? new(ViewOf(table).Count(table.Definition, exact: true)) : CountAsync(table, new SearchQuery(null));
+
     /// <summary>How many records a table has, without reading them. Where the holders of a routed table cannot tell, their last word counts.</summary>
     internal async ValueTask<(long Count, bool IsOfHolders)> EstimateAsync(TableAccess table, CancellationToken cancellation) =>
         RoutedOf(table) is { } routed && await RoutedTally.SizeAsync(routed.Reader, cancellation).ConfigureAwait(false) is { } size
@@ -214,7 +218,12 @@ public sealed class DataSession : IDisposable, IQueryScope
         confirmation = WishOfCode?.Over(confirmation) ?? confirmation;
         var open = _writes.ToList();
         // Writes with conditions go first, so that no other database has committed when they are refused. The cluster may refuse any write that it decides.
-        if (open.Count > 1) open = [.. open.OrderByDescending(one => one.Value.Writes.HasConditions || one.Value.Database.Engine.Catalog.HasAgreedTables)];
+        if (open.Count > 1)
+        {
+            open = [.. open.OrderByDescending(one => one.Value.Writes.HasConditions
+                || !one.Value.Database.Engine.Catalog.Policy.Allows(TableFeature.MixedTransaction))];
+        }
+
         foreach (var (name, (writes, database)) in open)
         {
             _writes.Remove(name);

@@ -6,6 +6,7 @@ using Harper.Core.Backups;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Mending;
+using Harper.Core.Schema;
 using Harper.Core.Storage;
 
 namespace Harper.Host.CommandLine;
@@ -108,8 +109,8 @@ internal sealed class PointInTime(List<BackupFile> backups, DateTime until, Data
         var last = database.Positions.Head > 0 ? $"; its last change is of {DateTime.UnixEpoch.AddMilliseconds(database.Positions.Head):yyyy-MM-dd'T'HH:mm:ss.fff'Z'}" : "";
         output.WriteLine($"Database '{database.Name}': {replayed.Transactions} transactions after {from} are replayed{last}");
         if (replayed.SetAside > 0) output.WriteLine($"  {replayed.SetAside} more went into the quarantine, and are left out");
-        if (later.Catalog.Tables.Values.Where(table => table.IsRouted).Select(table => table.Name.Value).Order().ToList() is [_, ..] routed)
-            output.WriteLine($"  Of {string.Join(", ", routed)} it holds this node's share and its own writes: restore every node to the same time");
+        if (later.Catalog.Lacking(TableFeature.WholeBackup).Select(table => table.Name.Value).Order().ToList() is [_, ..] spread)
+            output.WriteLine($"  Of {string.Join(", ", spread)} it holds this node's share and its own writes: restore every node to the same time");
         if (!later.Positions.Confirmed.IsEmpty && !database.Name.IsSystem)
             output.WriteLine($"  Later changes come back from any peer that is not set back too: {string.Join(", ", later.Positions.Confirmed.Keys.Order())}");
     }

@@ -75,7 +75,7 @@ internal sealed class GroupWriter(IDatabaseEngine engine, CommitQueue queue, Log
             if (outcome.SchemaChanged) handle.RaiseSchemaChanged();
 
             // Nodes without a share of a write must learn its new attributes too, since they read the record from its holders.
-            if (outcome.SchemaChanged && engine.Catalog.HasRoutedTables) tail.Hurry(null);
+            if (outcome.SchemaChanged) tail.Hurry(null);
             for (var i = 0; i < _group.Count; i++) WritersTurn.Answer(_group[i], outcome.Results[i]);
             Count(Stopwatch.GetElapsedTime(started));
             return null;

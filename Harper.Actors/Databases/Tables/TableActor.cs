@@ -1,8 +1,8 @@
 using Akka.Actor;
 using Akka.Event;
-using Harper.Actors.Node;
 using Harper.Actors.Databases;
 using Harper.Actors.Describe;
+using Harper.Actors.Node;
 using Harper.Core.Commit;
 using Harper.Core.Schema;
 using static Harper.Actors.Tables.TableProtocol;
@@ -96,7 +96,7 @@ internal sealed class TableActor : DescribedActor, IWithTimers
     private async Task<CommitResult> EvictAsync(TableDefinition table)
     {
         var request = new CommitRequest.Evict(table.Name, _settings.EvictRows);
-        if (!table.IsAgreed) return await _database.CommitAsync(request).ConfigureAwait(false);
+        if (table.Allows(TableFeature.LocalExpiry)) return await _database.CommitAsync(request).ConfigureAwait(false);
         return _database.Engine.HasRowsToEvict(table, _services.Clock.NowMs) && await _services.ClusterTime().ConfigureAwait(false) is { } time
             ? await _database.CommitAsync(request with { ClusterTime = time }).ConfigureAwait(false)
             : new CommitResult.Maintained(0);

@@ -112,15 +112,15 @@ public sealed class SpreadTables
     {
         DatabaseLookup.RefuseSystem(name);
         var database = Databases!.Require(name, 404);
-        if (!Replicates(name, database.Require(table, 404))) throw OperationError.Bad($"Table '{name}.{table}' does not replicate, so its records cannot lie on other nodes");
+        if (!Replicates(name, database.Require(table, 404)))
+            throw OperationError.Bad(Exclusions.WordsOf(TableFeature.SpreadingLocal, $"{name}.{table}"));
         return database.CommitOrThrowAsync<CommitResult.SchemaChanged>(new CommitRequest.Schema([new SchemaEdit.Spread(table, rule)]));
     }
 
     internal async Task<IDisposable> SetFunctionAsync(DatabaseName database, TableName table, ResidencyFunction function)
     {
         if (Databases!.Find(database)?.Engine.Catalog.Find(table) is { IsStrict: true })
-            throw OperationError.Bad(
-                $"The rule of '{database}.{table}' is strict, so no function can say where its records lie: change it with set_residency first");
+            throw OperationError.Bad(Exclusions.WordsOf(TableFeature.PlacingFunction, $"{database}.{table}"));
         await SetRuleAsync(database, table, ResidencyRule.OfApplication).ConfigureAwait(false);
         _functions.AddOrUpdate((database, table), [function], (_, earlier) => earlier.Add(function));
         return new Registration(() => _functions.AddOrUpdate((database, table), [], (_, all) => all.Remove(function)));

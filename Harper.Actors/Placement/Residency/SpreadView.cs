@@ -74,6 +74,10 @@ internal sealed class SpreadView(IReadView local, IDatabaseHandle database, Spre
     public static Task<T> OnOwnThreadAsync<T>(Func<T> read, CancellationToken cancellation) =>
         Task.Factory.StartNew(read, cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
+    /// <summary>The same, but on the caller's thread if all records of the database lie here.</summary>
+    public static ValueTask<T> ReadWholeAsync<T>(IDatabaseHandle database, Func<T> read, CancellationToken cancellation) =>
+        database.Engine.Catalog.HasSpreadTables ? new(OnOwnThreadAsync(read, cancellation)) : new(read());
+
     /// <summary>Null: the table is not routed, or only the records that are here are read.</summary>
     public RoutedView? Routed(TableDefinition table)
     {

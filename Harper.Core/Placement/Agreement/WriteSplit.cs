@@ -32,15 +32,12 @@ internal sealed record WriteSplit(CommitRequest.Local? Here, CommitRequest.Local
 
         if (agreed is not { } first) return null;
         if (ordinary is { } other && first.Mode != WriteMode.Check)
-        {
-            throw OperationError.Bad($"One transaction cannot write both '{first.Table}', on which the cluster agrees, and the ordinary table '{other.Table}': "
-                + "commit the two apart, or give both tables consistency: \"cluster\"");
-        }
+            throw OperationError.Bad(Exclusions.WordsOf(TableFeature.MixedTransaction, first.Table.Value, other.Table.Value));
 
         if (first.Mode == WriteMode.Check && (ordinary is not null || request.Writes.Any(write => write.Mode == WriteMode.Publish)))
             return new WriteSplit(request, Checks(request, write => write.Mode == WriteMode.Check && IsAgreed(catalog, write)), WritesHere: true);
         if (request.Holders is { IsEverywhere: false })
-            throw OperationError.Bad($"The records of '{first.Table}' lie on every node, because the cluster agrees on them: leave 'replicateTo' out");
+            throw OperationError.Bad(catalog.Tables[first.Table].Refuses(TableFeature.WishedReplicas)!);
         if (!needsHere) return new WriteSplit(null, request, WritesHere: false);
 
         // A check of a generated key makes this node remember that it gave the key.

@@ -44,10 +44,9 @@ internal static class Border
     public static string? Refusal(TableDefinition table, Placement? wished, in LocalWrite write)
     {
         var rule = table.Residency!.Rule;
-        if (wished is not null) return $"The rule of '{table.Name}' is strict, so a write cannot say where its records lie: leave 'replicateTo' out";
+        if (wished is not null) return table.Refuses(TableFeature.WishedReplicas);
         if (write.Mode == WriteMode.Publish)
-            return Message.Of(write.Value).IsNote
-                ? null : $"The rule of '{table.Name}' is strict, and messages go to every node: publish them in another table";
+            return Message.Of(write.Value).IsNote ? null : table.Refuses(TableFeature.Publishing);
         if (write.Mode is WriteMode.Delete or WriteMode.Check) return null;
         var (record, isNamed) = (write.Value, false);
         if (rule.By is { } by && RecordReader.TryFind(record, by, out var value))

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
+using Harper.Core.Schema;
 
 namespace Harper.Core.Residency;
 
@@ -26,8 +27,7 @@ internal static class BorderParts
         if (!common.IsEmpty) return [new WritePart([.. Enumerable.Range(0, places.Length)], common.Contains(self) ? [self] : common)];
         if (!maySplit)
         {
-            throw OperationError.Bad($"One transaction cannot write to several strict places ({string.Join("; ", all.Take(3).Select(Named))}), "
-                + "so nothing was written: send one for each place");
+            throw OperationError.Bad(Exclusions.WordsOf(TableFeature.SeveralPlaces, name: string.Join("; ", all.Take(3).Select(Named))));
         }
 
         var parts = new Dictionary<WritePlace, WritePart>(ReferenceEqualityComparer.Instance);

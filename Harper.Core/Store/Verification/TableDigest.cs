@@ -3,6 +3,7 @@ using System.Buffers.Binary;
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
+using Harper.Core.Commit;
 using Harper.Core.Keys;
 using Harper.Core.Reading;
 using Harper.Core.Records;
@@ -60,7 +61,7 @@ public static class TableDigest
             if (upTo is { } last && rows.Key.CompareTo(last) > 0) break;
             if (++seen == maxRows) end = new RecordKey(rows.Key.Span.ToArray());
             if (!Counts(rows.Row, form, view.Now)) continue;
-            Append(buffer, rows.Key, rows.Row, form, isSpread: table.Residency is not null);
+            Append(buffer, rows.Key, rows.Row, form, RowRules.Of(table));
             if (ExpiryRule.Bounded(rows.Row.ExpiresAt) is { } time) times += StableHash.Mix(StableHash.Of(rows.Key.Span) ^ BitConverter.DoubleToUInt64Bits(time));
             count++;
             if (buffer.WrittenCount < 32 * 1024) continue;
@@ -75,7 +76,7 @@ public static class TableDigest
     private static bool Counts(Row row, DigestForm form, double now) =>
         !(row.ExpiresAt <= now) && !row.IsEvicted && (form == DigestForm.Full || row.Exists);
 
-    private static void Append(ArrayBufferWriter<byte> buffer, RecordKey key, Row row, DigestForm form, bool isSpread)
+    private static void Append(ArrayBufferWriter<byte> buffer, RecordKey key, Row row, DigestForm form, RowRules rules)
     {
         AppendCounted(buffer, key.Span);
         if (form == DigestForm.Full)
@@ -87,10 +88,9 @@ public static class TableDigest
             buffer.Write([row.Exists ? (byte)1 : (byte)0]);
         }
 
-        if (isSpread && row.Alive)
+        if (rules.FingerprintOf(row) is { } print)
         {
-            // Only holders have the values, so the stamps of the values stand for them (rule 29).
-            BinaryPrimitives.WriteUInt64BigEndian(buffer.GetSpan(8), PartialRow.Fingerprint(row));
+            BinaryPrimitives.WriteUInt64BigEndian(buffer.GetSpan(8), print);
             buffer.Advance(8);
         }
         else if (row.Exists) CanonicalValue.Append(Counter.Visible(row), buffer);

@@ -1,28 +1,95 @@
 using System.Collections.Immutable;
+using static Harper.Core.Schema.TableFeature;
+using static Harper.Core.Schema.TableKinds;
 
 namespace Harper.Core.Schema;
 
-/// <param name="Words">The refusal, or what happens instead. <c>{table}</c> stands for the name of the table.</param>
-internal sealed record Exclusion(TableFeature Feature, TableKinds Kind, string Words);
+/// <summary>Two things that do not go together.</summary>
+/// <param name="Title">The feature, as the manual calls it.</param>
+/// <param name="Kind">The tables that lack it; plain: something else excludes it, which <paramref name="With"/> names.</param>
+/// <param name="Words">The refusal, or what happens instead. <c>{table}</c> stands for the table, and <c>{name}</c> for what else was named.</param>
+internal sealed record Exclusion(TableFeature Feature, string Title, TableKinds Kind, string With, bool IsRefused, string Words)
+{
+    public string Say(string table, string name) =>
+        string.Join(name, Words.Split("{name}").Select(part => part.Replace("{table}", table, StringComparison.Ordinal)));
+}
 
-/// <summary>The one list of what a kind of table lacks.</summary>
+/// <summary>The one list of what does not go together. Refusals take their words from it, and so does docs/reference/combinations.md.</summary>
 internal static class Exclusions
 {
     public static readonly ImmutableArray<Exclusion> All =
     [
-        new(TableFeature.LocalDelete, TableKinds.Spread,
+        Refused(Spreading, "`replicateTo`, `residency` or `setResidency` for the table", Agreed,
+            "Table '{table}' cannot both be spread and have consistency \"cluster\", because whichever node leads needs every record"),
+        Refused(StayingLocal, "`replicate: false`", Agreed, "Table '{table}' cannot both stay on this node and have consistency \"cluster\""),
+        Refused(WishedReplicas, "`replicateTo` in a write", Agreed,
+            "The records of '{table}' lie on every node, because the cluster agrees on them: leave 'replicateTo' out"),
+        Refused(WishedReplicas, "`replicateTo` in a write", Strict,
+            "The rule of '{table}' is strict, so a write cannot say where its records lie: leave 'replicateTo' out"),
+        Refused(PlacingFunction, "`setResidency`", Strict,
+            "The rule of '{table}' is strict, so no function can say where its records lie: change it with set_residency first"),
+        Refused(MixedTransaction, "a transaction that also writes other kinds of table", Agreed,
+            "One transaction cannot write both '{table}', on which the cluster agrees, and the ordinary table '{name}': "
+            + "commit the two apart, or give both tables consistency: \"cluster\""),
+        Refused(SeveralPlaces, "a transaction across places", Strict,
+            "One transaction cannot write to several strict places ({name}), so nothing was written: send one for each place"),
+        Refused(LocalDelete, "`delete_records_before`", Spread,
             "Records of '{table}' cannot be deleted on this node alone, because it may be their last holder: use 'delete', or give the table an expiration"),
-        new(TableFeature.LocalDelete, TableKinds.Agreed,
+        Refused(LocalDelete, "`delete_records_before`", Agreed,
             "Records of '{table}' cannot be deleted on this node alone, because the cluster agrees on them: use 'delete', or an expiration"),
-        new(TableFeature.ShortWay, TableKinds.Spread, "Requests take the usual way, because they may wait for other nodes"),
-        new(TableFeature.ShortRestWrite, TableKinds.Agreed, "They take the usual way"),
-        new(TableFeature.EarlyReads, TableKinds.Spread, "In the whole database they show after the sync, because a replica vouches for what it shows"),
-        new(TableFeature.IndexAlone, TableKinds.Spread, "The records are read, and SQL sorts a join by itself"),
-        new(TableFeature.BlockScan, TableKinds.Spread, "The table is read record by record"),
-        new(TableFeature.RowFilter, TableKinds.Strict,
-            "An edge would store records of '{table}' outside of their place, so nothing of it flows: without the filter, the edge asks its hub for them"),
-        new(TableFeature.Will, TableKinds.Strict, "A will is stored on every node, so it cannot have a topic of a strict table"),
-        new(TableFeature.StoredKeys, TableKinds.Strict,
+        Refused(AdditionInPut, "an addition in a put", Spread,
+            "A put replaces the record, so it cannot add to '{name}': send a patch, or put the number itself"),
+        Refused(Publishing, "messages without a record", Strict,
+            "The rule of '{table}' is strict, and messages go to every node: publish them in another table"),
+        Refused(Will, "a will of MQTT", Strict, "A will is stored on every node, so it cannot have a topic of a strict table"),
+        Refused(StoredKeys, "a durable or shared subscription by key", Strict,
             "The filters of durable and shared subscriptions are stored on every node, so they cannot name keys of a strict table: use wildcards alone"),
+        Refused(Download, "a load from a URL or S3, on a node outside", Strict,
+            "This node is outside of a strict place of '{table}', so it downloads no file of its records: use 'harper import'"),
+        Refused(ExportToFile, "an export to a file or S3, on a node outside", Strict,
+            "This node is outside of a strict place of '{table}', so it writes no file that may hold its records: "
+            + "use 'harper export' or export_records, which send them to you"),
+        Refused(Uniqueness, "`@unique`", "a table that is not agreed",
+            "Attribute '{name}' can be unique only if the cluster agrees on its table: give '{table}' consistency: \"cluster\""),
+        Refused(SpreadingLocal, "`set_residency`", "a table that does not replicate",
+            "Table '{table}' does not replicate, so its records cannot lie on other nodes"),
+        Refused(FilteredComparison, "comparing the two nodes", "a filter on rows",
+            "'{table}' has a filter on rows between the two nodes, so they do not compare it: resync_database copies it anew"),
+        Refused(JoinThroughLeaf, "a join token", "a leaf", "No node can join through a leaf: ask one of its hubs for the token ({name})"),
+        Differs(OfflineWrite, "a write without other nodes", Routed, "`insert`, `update` and conditions need a replica in reach"),
+        Differs(OfflineWrite, "a write without other nodes", Agreed, "Every write needs a quorum"),
+        Differs(Snapshot, "a search as of one moment", Spread, "A search can show a part of a transaction"),
+        Differs(IndexAlone, "an answer from an index alone", Spread, "The records are read, and SQL sorts a join by itself"),
+        Differs(BlockScan, "scans in blocks", Spread, "The table is read record by record"),
+        Differs(ShortWay, "the short way", Spread, "Requests take the usual way, because they may wait for other nodes"),
+        Differs(ShortRestWrite, "the short way for writes of REST", Agreed, "They take the usual way"),
+        Differs(OverlappingCommits, "overlapping commits of one MQTT client", Spread, "In the whole database each waits for the one before it"),
+        Differs(EarlyReads, "showing a peer's changes before the sync", Spread,
+            "In the whole database they show after it, because a replica vouches for what it shows"),
+        Differs(LocalExpiry, "removing expired records by the node's clock", Agreed, "They are removed by the time of the cluster"),
+        Differs(ConflictList, "the list of conflicts", Routed, "Only replicas notice a conflict, so most are missed. The answer names such tables"),
+        Differs(SchemaCheck, "checking stored records against a new schema", Routed, "Each node checks its share, and says so"),
+        Differs(WholeBackup, "a backup", Spread, "It holds the share of its node: back up every node, and restore all to the same time"),
+        Differs(OriginalComparison, "comparing with an original", Spread, "The values are not compared"),
+        Differs(LeavingPlaces, "originals, earlier versions and copies of the database", Strict, "They get nothing of the table"),
     ];
+
+    /// <summary>The refusal of a feature that has one row, for code that has met its case.</summary>
+    public static string WordsOf(TableFeature feature, string table = "", string name = "") => All.Single(each => each.Feature == feature).Say(table, name);
+
+    private static Exclusion Refused(TableFeature feature, string title, TableKinds kind, string words) =>
+        new(feature, title, kind, NameOf(kind), IsRefused: true, words);
+
+    private static Exclusion Refused(TableFeature feature, string title, string with, string words) => new(feature, title, Plain, with, IsRefused: true, words);
+
+    private static Exclusion Differs(TableFeature feature, string title, TableKinds kind, string words) =>
+        new(feature, title, kind, NameOf(kind), IsRefused: false, words);
+
+    private static string NameOf(TableKinds kind) => kind switch
+    {
+        Spread => "a spread table",
+        Routed => "a routed table",
+        Strict => "a strict table",
+        _ => "an agreed table",
+    };
 }

@@ -43,7 +43,7 @@ internal sealed class PlacementPolicy
     public string? Refuses(TableFeature feature, TableName table) => Allows(feature) ? null : WordsOf(feature, table);
 
     private string WordsOf(TableFeature feature, TableName table) =>
-        Exclusions.All.First(each => each.Feature == feature && Is(each.Kind)).Words.Replace("{table}", table.Value, StringComparison.Ordinal);
+        Exclusions.All.First(each => each.Feature == feature && Is(each.Kind)).Say(table.Value, "");
 
     private static PlacementPolicy[] Every()
     {

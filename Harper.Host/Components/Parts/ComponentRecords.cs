@@ -48,8 +48,8 @@ internal sealed class ComponentRecords(DataAccess data, IDatabaseDirectory datab
             try
             {
                 var loaded = before.Where(old => old.Database == file.Database && old.Table == file.Table).SelectMany(old => old.Records);
-                var isAgreed = databases.Find(file.Database)?.Engine.Catalog.Find(file.Table) is { IsAgreed: true };
-                await AddAsync(isAgreed ? agreed : session, file, loaded, cancellation).ConfigureAwait(false);
+                var standsApart = databases.Find(file.Database)?.Engine.Catalog.Find(file.Table)?.Allows(TableFeature.MixedTransaction) == false;
+                await AddAsync(standsApart ? agreed : session, file, loaded, cancellation).ConfigureAwait(false);
             }
             catch (Exception failure) when (failure is OperationError or KeyFormatException)
             {

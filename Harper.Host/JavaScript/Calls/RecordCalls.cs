@@ -259,9 +259,7 @@ internal sealed class RecordCalls : IHostCalls, IDisposable
     private Task<object?> CountAsync(DatabaseName database, TableName table) => Task.Run<object?>(async () =>
     {
         using var session = _services.Data.Open(ScriptServices.Code);
-        var (access, view) = (session.Table(database, table, Grants.Read), ((IQueryScope)session).View(database));
-        return view.Catalog.HasRoutedTables && session.DefinitionOf(access).IsRouted
-            ? await session.CountAsync(access, new SearchQuery(null)).ConfigureAwait(false) : view.Count(access.Definition, exact: true);
+        return await session.CountAllAsync(session.Table(database, table, Grants.Read)).ConfigureAwait(false);
     });
 
     /// <summary>The content of a blob that is stored beside its record. Its name is its digest, so any database that has the name has the content.</summary>

@@ -10,6 +10,7 @@ using Harper.Core.Mqtt;
 using Harper.Core.Operations;
 using Harper.Core.Operations.Writes;
 using Harper.Core.Permissions;
+using Harper.Core.Schema;
 using Harper.Core.Transactions;
 using MQTTnet.Packets;
 
@@ -76,12 +77,13 @@ internal sealed class Publishes(MqttBroker broker, Caller caller, string client)
             // The writer refuses a whole transaction for one record that the role may not create, and folds two writes of one key into one.
             // A record of an agreed table may be refused for a unique value, and shares no transaction with ordinary ones.
             // A repeat may be the one for which its transaction was refused before.
-            var standsAlone = packet.Dup || (packet.Retain && (!mayCreate || table.Definition.IsAgreed));
+            var standsAlone = packet.Dup || (packet.Retain && (!mayCreate || !table.Definition.Allows(TableFeature.MixedTransaction)));
             if (_open is { Table: { } first } open && (standsAlone || open.StandsAlone || first.DatabaseName != table.Database
                 || (packet.Retain && key is { } named && open.Keys.Contains(named.Key)) || open.HasMessages == packet.Retain))
             {
                 // A commit may wait for the holders of a spread table, or for the cluster, and a later one would pass it.
-                if (first.Database.Engine.Catalog.HasSpreadTables || (first.Definition.IsAgreed && !open.HasMessages)) return false;
+                if (!first.Database.Engine.Catalog.Policy.Allows(TableFeature.OverlappingCommits)
+                    || (!first.Definition.Allows(TableFeature.OfflineWrite) && !open.HasMessages)) return false;
                 Commit();
             }
             Write(Open, table, key, packet);

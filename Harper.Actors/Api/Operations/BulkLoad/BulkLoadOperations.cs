@@ -8,6 +8,7 @@ using Harper.Core.BulkLoad;
 using Harper.Core.Operations;
 using Harper.Core.Outside;
 using Harper.Core.Permissions;
+using Harper.Core.Schema;
 
 namespace Harper.Actors.Operations.BulkLoad;
 
@@ -84,7 +85,7 @@ public sealed class BulkLoadOperations : IOperationFamily
     private void RefuseDownload(LoadArguments load)
     {
         if (!_databases.IsOutside(load.Database, load.Table)) return;
-        throw OperationError.Bad($"This node is outside of a strict place of '{load.Table}', so it downloads no file of its records: use 'harper import'");
+        throw OperationError.Bad(Exclusions.WordsOf(TableFeature.Download, load.Table.Value));
     }
 
     private void RequireTable(LoadArguments load) => _databases.Require(load.Database, 400).Require(load.Table, 400);

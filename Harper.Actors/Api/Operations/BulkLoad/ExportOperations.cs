@@ -70,8 +70,7 @@ public sealed class ExportOperations : IOperationFamily
         if (Databases?.TablesKeptOut()
             .FirstOrDefault(strict => named.Exists(table => table.Incarnation == strict.Incarnation || !table.Derived.Items.IsEmpty)) is { } kept)
         {
-            throw OperationError.Bad($"This node is outside of a strict place of '{kept.Name}', so it writes no file that may hold its records: "
-                + "use 'harper export' or export_records, which send them to you");
+            throw OperationError.Bad(Exclusions.WordsOf(TableFeature.ExportToFile, kept.Name.Value));
         }
     }
 

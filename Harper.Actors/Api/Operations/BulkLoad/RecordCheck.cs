@@ -4,6 +4,7 @@ using System.Text.Json;
 using Harper.Actors.Data;
 using Harper.Actors.Operations.Data;
 using Harper.Core.BulkLoad;
+using Harper.Core.Commit;
 using Harper.Core.Keys;
 using Harper.Core.Operations;
 using Harper.Core.Operations.Writes;
@@ -68,9 +69,9 @@ internal sealed class RecordCheck(TableWrites writes, LoadArguments arguments)
             var (list, database) = writes.Begin(arguments.Database, 400);
             list.Derived = Derived;
             writes.Add(ToWrite(records) with { Keys = arguments.Options.GenerateKeys ? PlaceholderKey.Instance : KeyRequired.Instance }, database, list);
-            if (database.Engine.Catalog.Find(arguments.Table) is not { IsStrict: true } table) return null;
-            var request = list.ToRequest(null);
-            return request.Writes.Select(write => Core.Residency.Border.Refusal(table, request.Holders, write)).FirstOrDefault(refusal => refusal is not null);
+            if (database.Engine.Catalog.Find(arguments.Table) is not { } table) return null;
+            return WriteGuard.Of(table).SelectMany(guard => Enumerable.Range(0, list.Count).Select(at => guard.Foresee(table, list[at])))
+                .FirstOrDefault(refusal => refusal is not null);
         }
         catch (OperationError refused) when (refused.Status is 400 or 413)
         {

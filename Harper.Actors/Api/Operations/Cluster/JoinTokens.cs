@@ -7,6 +7,7 @@ using Harper.Actors.Membership;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
 using Harper.Core.Operations;
+using Harper.Core.Schema;
 using Harper.Core.Time;
 
 namespace Harper.Actors.Cluster;
@@ -47,7 +48,7 @@ internal sealed class JoinTokens(MembershipView members, CertificateView? certif
         if (seconds > MaxSeconds) check.Problem($"'expires_in' must be {MaxSeconds} seconds at most");
         check.Throw();
         if (members.Settings.IsLeaf)
-            throw OperationError.Bad($"No node can join through a leaf: ask one of its hubs for the token ({string.Join(", ", members.Settings.Hubs)})");
+            throw OperationError.Bad(Exclusions.WordsOf(TableFeature.JoinThroughLeaf, name: string.Join(", ", members.Settings.Hubs)));
         if (members.Settings.Url is not { } own || !PeerAddress.TryParseUrl(own, out var url, out _))
             throw OperationError.Bad(
                 "No node can join this one, because it has no replication port: start it with --NODE_HOSTNAME, the name by which others reach it");

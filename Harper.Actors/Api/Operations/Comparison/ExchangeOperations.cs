@@ -66,18 +66,18 @@ public sealed class ExchangeOperations(IDatabaseDirectory databases) : IOperatio
         OperationEntry.Of("exchange_blob", OperationAccess.Node, BlobArguments.Parse, BlobAsync),
     ];
 
-    /// <summary>A node that does not know that a table is spread would take the marks in partial rows for values (rule 29).</summary>
-    internal static TableDefinition Exchangeable(TableDefinition table, bool isSpreadThere) =>
-        table.IsRouted ? throw new OperationError(409, $"'{table.Name}' is routed on only one of the two nodes: compare again when it is 'in place' on both")
-        : table.Residency is null || isSpreadThere ? table
-        : throw new OperationError(409,
-            $"'{table.Name}' is spread on only one of the two nodes: upgrade the other, or compare again when it has heard of the rule");
+    /// <inheritdoc cref="ComparisonRules.AdmitExchange"/>
+    internal static TableDefinition Exchangeable(TableDefinition table, bool isSpreadThere)
+    {
+        ComparisonRules.Of(table).AdmitExchange(table.Name, isSpreadThere);
+        return table;
+    }
 
     /// <summary>Digests and ranges speak of all rows of a table, so an edge and its hub exchange none (rule 48).</summary>
     internal static void RefuseFiltered(IDatabaseHandle database, TableName table, OperationCall call)
     {
         if (call.Caller.Node is { } node && database.Engine.Positions.RowFilters.GetValueOrDefault(new NodeName(node))?.Tables.Contains(table) == true)
-            throw new OperationError(403, $"'{table}' has a filter on rows between the two nodes, so they do not compare it: resync_database copies it anew");
+            throw new OperationError(403, Exclusions.WordsOf(TableFeature.FilteredComparison, table.Value));
     }
 
     private OperationAnswer Digest(RangeArguments arguments, OperationCall call)

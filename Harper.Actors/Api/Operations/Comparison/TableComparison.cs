@@ -164,7 +164,7 @@ internal sealed class TableComparison(IDatabaseHandle database, TableName table,
             if (after is { } first) writer.WriteBase64String("after", first.Span);
             if (upTo is { } last) writer.WriteBase64String("up_to", last.Span);
             if (operation == "exchange_rows") writer.WriteBase64String("rows", rows.Span);
-            if (database.Engine.Catalog.Find(table)?.Residency is not null) writer.WriteBoolean("spread", true);
+            ComparisonRules.Of(database.Engine.Catalog.Find(table)).Announce(writer);
             if (!isAsked) writer.WriteBoolean("asked", false);
             writer.WriteEndObject();
         }

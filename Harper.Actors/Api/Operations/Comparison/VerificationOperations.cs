@@ -60,8 +60,7 @@ public sealed class VerificationOperations(IDatabaseDirectory databases) : IOper
         writer.WriteString("digest", whole.Sha256);
         if (arguments.WithTimes) writer.WriteString("times", whole.Times);
         if (database.Engine.Positions.Since is { } since) writer.WriteNumber("since", since);
-        if (table.Residency is not null) writer.WriteBoolean("spread", true);
-        if (table.IsRouted) writer.WriteBoolean("routed", true);
+        ComparisonRules.Of(table).Announce(writer);
         if (table.IsThinned) writer.WriteBoolean("thinned", true);
         var held = HeldChanges.Of(database.Engine).Where(changes => changes.Tables.Contains(table.Name)).Select(changes => changes.Describe(database.Name)).ToList();
         if (held.Count > 0) writer.WriteString("held", string.Join("; ", held));

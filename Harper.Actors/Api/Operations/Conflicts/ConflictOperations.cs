@@ -8,6 +8,7 @@ using Harper.Core.Json;
 using Harper.Core.Keys;
 using Harper.Core.Operations;
 using Harper.Core.Permissions;
+using Harper.Core.Schema;
 using Harper.Core.Time;
 using Harper.Core.Transactions;
 
@@ -64,7 +65,7 @@ internal sealed class ConflictOperations(IDatabaseDirectory databases, DataAcces
     private void WriteRouted(Utf8JsonWriter json, ConflictQuestion question)
     {
         var routed = question.Tables.SelectMany(tables => tables.Value
-            .Where(table => databases.Find(new DatabaseName(tables.Key))?.Engine.Catalog.Find(new TableName(table))?.IsRouted == true)
+            .Where(table => databases.Find(new DatabaseName(tables.Key))?.Engine.Catalog.Find(new TableName(table))?.Allows(TableFeature.ConflictList) == false)
             .Select(table => $"{tables.Key}.{table}")).Order(StringComparer.Ordinal).ToList();
         if (routed.Count == 0) return;
         json.WriteStartArray("noticed_by_holders_only");

@@ -76,7 +76,7 @@ internal static class TableDescription
         json.WriteNumber("record_count", count);
         json.WriteNumber("table_size", TableBytes(statistics, table.Name));
         json.WriteNumber("db_audit_size", statistics.LogBytes);
-        if (count > 0 && (table.IsRouted ? counts.LastUpdated(view, table) : LastUpdated(database, view, table)) is { } updated)
+        if (count > 0 && counts.LastUpdated(view, table, () => LastUpdated(database, view, table)) is { } updated)
             json.WriteNumber("last_updated_record", updated);
         json.WriteEndObject();
     }

@@ -3,6 +3,7 @@ using Harper.Actors.Databases;
 using Harper.Actors.Residency;
 using Harper.Actors.Transport;
 using Harper.Core.Identity;
+using Harper.Core.Schema;
 using Harper.Core.Sessions;
 using Harper.Core.Values;
 using Harper.Core.Wire.Control;
@@ -30,7 +31,7 @@ internal sealed class RecordServing(IPeerSocket socket, ConnectionWriter writer,
         if (streams) return Refusal("Single records are served on a socket without a subscription");
         if (database is null || (request.Table ?? _tables.GetValueOrDefault(request.TableId)) is not { } table || !LocalTables.MayPass(database.Engine.Catalog, table, serve.Filter))
             return Refusal("This node sends no such table");
-        if (database.Engine.Catalog.Find(table) is { IsStrict: true }) return Refusal("This node sends no such table");
+        if (database.Engine.Catalog.Find(table)?.Allows(TableFeature.LeavingPlaces) == false) return Refusal("This node sends no such table");
         if (_answers.IsFull || _tables.Count >= MostTables) return Refusal("Too much is asked for at once");
 
         // An original reads no record of a table that was not described to it, even one whose names are written out.

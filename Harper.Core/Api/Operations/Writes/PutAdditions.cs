@@ -15,13 +15,13 @@ internal static class PutAdditions
     {
         var last = writes.Count - 1;
         var write = writes[last];
-        var isUnknown = table.Residency is not null || (last > 0 && writes.HasAmongFirst(last, write));
+        var isUnknown = !table.Allows(TableFeature.AdditionInPut) || (last > 0 && writes.HasAmongFirst(last, write));
         var exists = view.TryRead(table, writes.NameOf(last), out var stored);
         for (var reader = new RecordReader(write.Value); reader.MoveNext();)
         {
             if (!Counter.TryReadAdd(reader.Value, out _)) continue;
             if (isUnknown || (exists && (!mayRead(reader.Name) || HasValue(stored.Record, reader.Name))))
-                throw OperationError.Bad($"A put replaces the record, so it cannot add to '{reader.Name}': send a patch, or put the number itself");
+                throw OperationError.Bad(Exclusions.WordsOf(TableFeature.AdditionInPut, name: reader.Name));
         }
 
         writes.Replace(last, write with { Value = Counter.Begin(write.Value), HasAdds = false });

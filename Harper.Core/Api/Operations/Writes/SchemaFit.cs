@@ -41,7 +41,7 @@ internal static class SchemaFit
                 + "and ranges and sorting miss or misplace a value of another type: in each, update the field with a value that follows it"),
         ];
         var unsure = changed.Where(attribute => before.Find(attribute.Name) is not null || !attribute.Nullable).Select(attribute => attribute.Name).ToList();
-        if (after.IsRouted && unsure.Count > 0)
+        if (!after.Allows(TableFeature.SchemaCheck) && unsure.Count > 0)
             warnings.Add($"{view.Catalog.Database}.{after.Name}: only the records that this node holds were compared "
                 + $"with the new rules for {string.Join(", ", unsure)}");
         if (isCut && unsure.Count > 0)

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
+using Harper.Core.Commit;
 using Harper.Core.Json;
 using Harper.Core.Keys;
 using Harper.Core.Reading;
@@ -124,9 +125,9 @@ public sealed class TableEncoder
             if (view.TryRead(_table, writes.NameOf(index), out _) || (from > 0 && writes.HasAmongFirst(from, write))) continue;
             if (write.Mode != WriteMode.Upsert) continue;
             if (writes.HasOddKeys && RecordReader.TryFind(write.Value, _table.PrimaryKey, out var key) && RecordKeys.Problem(key) is { } problem)
-                writes.Replace(index, _table.IsRouted ? write with { HasOddKey = true } : throw problem);
+                writes.Replace(index, RowRules.Of(_table).WithOddKey(write) ?? throw problem);
             // The leader or a holder may have a record that is not here, and the writer refuses the write if there is none.
-            if (!_table.IsAgreed && !_table.IsRouted) _policy.CheckRequired(write.Value.Shape);
+            if (_table.Allows(TableFeature.OfflineWrite)) _policy.CheckRequired(write.Value.Shape);
         }
         TablePolicy.ThrowProblems();
     }

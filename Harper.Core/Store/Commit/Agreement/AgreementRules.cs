@@ -9,8 +9,7 @@ namespace Harper.Core.Commit;
 /// </summary>
 internal static class AgreementRules
 {
-    public static string NotSpread(TableName table) =>
-        $"Table '{table}' cannot both be spread and have consistency \"cluster\", because whichever node leads needs every record";
+    public static string NotSpread(TableName table) => Exclusions.WordsOf(TableFeature.Spreading, table.Value);
 
     /// <summary>Follows an edit that has just been applied.</summary>
     /// <param name="before">The table of the edit as it was; null: it did not exist.</param>
@@ -41,12 +40,12 @@ internal static class AgreementRules
         if (!spec.IsAgreed && !now.IsAgreed)
         {
             return now.Attributes.FirstOrDefault(attribute => attribute.IsUnique) is not { } unique ? null : Invalid(
-                $"Attribute '{unique.Name}' can be unique only if the cluster agrees on its table: give '{now.Name}' consistency: \"cluster\"");
+                Exclusions.WordsOf(TableFeature.Uniqueness, now.Name.Value, unique.Name));
         }
 
         if (now.Residency is not null && (!now.IsAgreed || before?.Residency is null)) return Invalid(NotSpread(now.Name));
         if (group.State.Name.IsSystem) return Invalid("The tables of 'system' cannot have consistency \"cluster\"");
-        if (now.Replicate == false) return Invalid($"Table '{now.Name}' cannot both stay on this node and have consistency \"cluster\"");
+        if (now.Replicate == false) return Invalid(Exclusions.WordsOf(TableFeature.StayingLocal, now.Name.Value));
         if (now is { IsThinned: true, IsAgreed: false })
             return Invalid($"Table '{now.Name}' cannot get consistency \"cluster\", because records of it were deleted on this node alone");
         if (!now.IsAgreed) Agree(group, table, group.NextVersion);

@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using Harper.Core.Identity;
+using Harper.Core.Residency;
 using Harper.Core.Schema;
 using Harper.Core.Storage.Layout;
 using Harper.Core.Transactions;
@@ -22,6 +23,8 @@ internal sealed class StrictGuard : WriteGuard
 
     public static bool IsOutside(DatabaseState state, TableDefinition table) =>
         table is { IsStrict: true, Residency.Rule: var rule } && rule.Placements.Any(place => !place.Admits(state.Self, state.Settings.Shard));
+
+    public override string? Foresee(TableDefinition table, in LocalWrite write) => Border.Refusal(table, null, write);
 
     public override CommitResult.Rejected? Admit(CommitGroup group, CommitRequest.Local request, TableDefinition table, in LocalWrite write, bool isDraft) =>
         BorderGuard.Refuse(group, table, request, write);

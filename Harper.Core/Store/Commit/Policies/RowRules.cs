@@ -35,6 +35,9 @@ internal abstract class RowRules
     public virtual PendingRow? FindOther(CommitGroup group, TableState table, RecordKey key) =>
         table.MayHoldKindOf(key, group.State.Store) ? group.Find(table, key) : null;
 
+    /// <summary>An upsert whose key no new record may have, and whose record is not here. Null: there is no such record, so it is refused at once.</summary>
+    public virtual LocalWrite? WithOddKey(in LocalWrite write) => null;
+
     /// <summary>The record with the holders that its write asks for.</summary>
     /// <param name="stored">The wish as attributes.</param>
     public virtual EncodedRecord WithWish(CommitGroup group, in EncodedRecord record, Placement wish, in EncodedRecord stored) =>
@@ -77,6 +80,9 @@ internal abstract class RowRules
 
     /// <summary>Removes tombstones and evicted rows, and folds counters. Returns the number of rows.</summary>
     public abstract long Settle(CommitGroup group, TableState table, double upTo, double quietTo, int most);
+
+    /// <summary>What stands for the values of a row when nodes compare it; null: the values themselves. Only replicas have those (rule 29).</summary>
+    public virtual ulong? FingerprintOf(Row row) => row.Alive ? PartialRow.Fingerprint(row) : null;
 
     protected static IEnumerable<(PendingRow Row, Row Current)> DueToSettle(CommitGroup group, TableState table, double upTo, double quietTo, int most)
     {

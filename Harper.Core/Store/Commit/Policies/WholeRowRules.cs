@@ -47,5 +47,7 @@ internal sealed class WholeRowRules : RowRules
         return settled;
     }
 
+    public override ulong? FingerprintOf(Row row) => null;
+
     private static bool IsBesideOriginals(CommitGroup group) => !group.Positions.Cursors.IsEmpty || OriginalCopies.Runs(group.Positions);
 }

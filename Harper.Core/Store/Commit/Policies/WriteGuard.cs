@@ -23,6 +23,9 @@ internal abstract class WriteGuard
     /// <summary>How long an expired row must stay before it is evicted.</summary>
     public virtual double GraceMs => 0;
 
+    /// <summary>Why no node would take a write, whatever its row is; null: one may. Any thread may ask.</summary>
+    public virtual string? Foresee(TableDefinition table, in LocalWrite write) => null;
+
     /// <summary>Refuses a client's write before its row is read.</summary>
     public abstract CommitResult.Rejected? Admit(CommitGroup group, CommitRequest.Local request, TableDefinition table, in LocalWrite write, bool isDraft);
 

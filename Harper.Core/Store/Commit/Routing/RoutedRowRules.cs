@@ -27,6 +27,9 @@ internal sealed class RoutedRowRules : RowRules
 
     public override EntryForm EntryOf(TableDefinition table, DeclaredIndex index, Row row) => PartialRowRules.Instance.EntryOf(table, index, row);
 
+    /// <summary>A replica may have the record, so the writer judges by the loan.</summary>
+    public override LocalWrite? WithOddKey(in LocalWrite write) => write with { HasOddKey = true };
+
     /// <summary>A loan may have brought a kind of key that the store lacks.</summary>
     public override PendingRow FindOther(CommitGroup group, TableState table, RecordKey key) => group.Find(table, key);
 

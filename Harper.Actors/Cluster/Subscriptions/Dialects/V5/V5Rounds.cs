@@ -36,8 +36,7 @@ internal sealed class V5Rounds(SubscriptionSource source, SubscriptionWork work)
 
         // Spread rows come from other nodes, for which none of the few threads of the streams may wait.
         var round = streamed is not { } position || Patience != TimeSpan.Zero ? null
-            : _database.Engine.Catalog.HasSpreadTables ? await SpreadView.OnOwnThreadAsync(() => NextRound(Crossed, position), cancellation).ConfigureAwait(false)
-            : NextRound(Crossed, position);
+            : await SpreadView.ReadWholeAsync(_database, () => NextRound(Crossed, position), cancellation).ConfigureAwait(false);
         if (Crossed.Given == _stored) return round;
 
         // A full disk refuses this, which must not keep the rows from leaving it.

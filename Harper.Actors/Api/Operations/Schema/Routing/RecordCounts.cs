@@ -53,8 +53,10 @@ internal sealed class RecordCounts(bool isExact, Dictionary<(DatabaseName, Table
     public long Of(IReadView view, TableDefinition table) =>
         routed.TryGetValue((view.Catalog.Database, table.Name), out var asked) ? asked.Count : view.Count(table, isExact);
 
-    /// <summary>When a routed table was last written; null: its holders cannot tell.</summary>
-    public double? LastUpdated(IReadView view, TableDefinition table) => routed.GetValueOrDefault((view.Catalog.Database, table.Name)).Updated;
+    /// <summary>When a table was last written; null: its holders cannot tell.</summary>
+    /// <param name="here">Tells it of a table whose rows are all on this node.</param>
+    public double? LastUpdated(IReadView view, TableDefinition table, Func<double?> here) =>
+        routed.TryGetValue((view.Catalog.Database, table.Name), out var asked) ? asked.Updated : here();
 
     private static async Task<double?> LastUpdatedAsync(DataSession session, TableAccess table, CancellationToken cancellation)
     {
