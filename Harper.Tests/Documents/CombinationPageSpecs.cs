@@ -21,7 +21,7 @@ public sealed class CombinationPageSpecs
 
         static string Section(string title, string words, bool isRefused) => $"\n## {title}\n\n| With | Feature | {words} |\n|---|---|---|\n" + string.Concat(
             Exclusions.All.Where(each => each.IsRefused == isRefused).OrderBy(each => (each.Kind == TableKinds.Plain, each.Kind))
-                .Select(each => $"| {each.With} | {each.Title} | {each.Say("T", "…")} |\n"));
+                .Select(each => $"| {each.With} | {each.Title} | {each.Say("X", "Y")} |\n"));
     }
 
     [Fact]

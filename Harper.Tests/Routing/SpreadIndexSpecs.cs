@@ -19,6 +19,8 @@ public sealed class SpreadIndexSpecs(SpreadIndexSpecs.Shop shop) : IClassFixture
 
     private static readonly string[] Spread = ["keyed", "placed", "wished"];
 
+    private ClusterNode _asker = shop.Cluster[0];
+
     private RoutedCluster Cluster => shop.Cluster;
 
     [Theory]
@@ -122,12 +124,28 @@ public sealed class SpreadIndexSpecs(SpreadIndexSpecs.Shop shop) : IClassFixture
         Task PatchAsync(string table) => Cluster[0].CallAsync(new { operation = "update", table, records = new[] { new { id, n = 77 } } });
     }
 
+    [Fact]
+    public async Task A_leaf_without_a_share_should_use_the_indexes_of_the_replicas()
+    {
+        await using var own = new Shop();
+        await own.InitializeAsync();
+        _asker = await own.Cluster.AddAsync(options => options with { Hubs = [own.Cluster[0].Name] });
+        await Wait.UntilAsync(
+            async () => _asker.Has("plain", Shop.Size - 1) && (await _asker.TryCallAsync(RoutedKennel.Statement("SELECT id FROM keyed"))).Status == 200,
+            "the leaf reads the tables");
+        foreach (var question in (string[])[Newest, Near + ",'limit':5"])
+        {
+            await UntilPlanAsync(question, "keyed", plan => plan.Contains("on the replicas\""));
+            Assert.Equal(await AskAsync(question, "plain"), await AskAsync(question, "keyed"));
+        }
+    }
+
     private static bool IsSql(string question) => question[0] != '\'';
 
     private async Task<string> AskAsync(string question, string table)
     {
         var request = IsSql(question) ? RoutedKennel.Statement(question) : RoutedKennel.Search(question.Replace('\'', '"'), """["id","n"]""");
-        return (await RoutedKennel.AnswerAsync(Cluster[0], request, table)).Replace("\\u002B", "+", StringComparison.Ordinal);
+        return (await RoutedKennel.AnswerAsync(_asker, request, table)).Replace("\\u002B", "+", StringComparison.Ordinal);
     }
 
     /// <summary>An index serves once the last writes have settled, and its sketches are made.</summary>

@@ -158,8 +158,7 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
             {
                 var link = AgreedFlows.LinkOf(known, peer, catalog.Database, catalog);
                 if (link.IsApart || link.Rows is not null || (link.Sends.Allows(name) && link.Receives.Allows(name))) continue;
-                throw OperationError.Bad($"The cluster agrees on '{catalog.Database}.{name}', so it must replicate between all voters, but it does not between "
-                    + $"this node and {peer.Peer}: list the database in 'replication.databases', without 'sharded'");
+                throw OperationError.Bad(Exclusions.WordsOf(TableFeature.UnsharedDatabase, $"{catalog.Database}.{name}", peer.Peer.Value));
             }
         }
     }

@@ -4,6 +4,7 @@ using Harper.Actors.Membership;
 using Harper.Core.Agreement;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
+using Harper.Core.Schema;
 using Harper.Core.Values;
 
 namespace Harper.Actors.Agreement;
@@ -22,7 +23,7 @@ internal sealed class AttachedProposals(MembershipView view, IDatabaseDirectory 
         var database = databases.Find(proposal.Database);
         var link = known.Plan.Find(asker) is { } peer ? AgreedFlows.LinkOf(known, peer, proposal.Database, database?.Engine.Catalog) : null;
         if (link is null || !AgreedFlows.Allows(proposal, link.SessionSends, link.SessionReceives))
-            throw OperationError.Bad($"Nothing was changed, because the directions of {self} do not allow it to {asker}. {LeaderRequests.OpenDirections}");
+            throw OperationError.Bad($"{Exclusions.WordsOf(TableFeature.OneWayWrite, self.Value, asker.Value)}. {LeaderRequests.OpenDirections}");
 
         // A leader that lacks a table resigns, and an attached node with a schema of its own must not cause that.
         if (!proposal.Tables.IsEmpty && await proposal.LackAsync(databases, SchemaDeadline, cancellation).ConfigureAwait(false) is { } lack)

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
+using Harper.Core.Schema;
 
 namespace Harper.Core.Edges;
 
@@ -21,7 +22,7 @@ internal static class EdgeLinks
         if (asEdge is [var first, ..] && first != peer)
         {
             var other = Between(self, first, database.Name, routes.Find(first)?.Replicates, terms.FirstOrDefault(each => each.Peer == first)?.Flow).Filter;
-            if (filter.Edge != self) return Closed($"this node is an edge of {first} there, and so cannot have edges of its own");
+            if (filter.Edge != self) return Closed(Exclusions.WordsOf(TableFeature.EdgeOfEdge, name: first.Value));
             if (!filter.Equals(other)) return Closed($"an edge needs the same filter with all its hubs, and this one differs from that with {first}");
         }
 
@@ -32,7 +33,7 @@ internal static class EdgeLinks
         {
             Rows = new FilteredLink(filter, link.Receives.And(open), link.Sends.And(open)),
             Problem = closed.Count == 0 ? null
-                : $"strict tables take no filter on rows, so nothing of {string.Join(", ", closed.Order(StringComparer.Ordinal))} flows",
+                : Exclusions.WordsOf(TableFeature.RowFilter, string.Join(", ", closed.Order(StringComparer.Ordinal))),
         };
 
         DatabaseLink Closed(string? why) => new(link.Database, TableFilter.None, TableFilter.None) { Problem = why is null ? null : $"nothing flows: {why}" };

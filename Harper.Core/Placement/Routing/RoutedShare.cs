@@ -82,6 +82,19 @@ internal static class RoutedShare
             : catalog.FindInLog(logged.Change.Table) is { IsStrict: true } dropped && !(peer is { } ours
                 && dropped.Routing is { Layout.IsStrict: true } routing && Includes(dropped, logged, ours, entry.Position <= routing.Since)));
 
+    /// <summary>What a stream may send of the changes of a log entry. In a database of plain tables that is all of them.</summary>
+    /// <param name="peer">Null: an original.</param>
+    public static ImmutableArray<LoggedChange> For(
+        NodeName? peer, ImmutableArray<LoggedChange> changes, LoggedTransaction entry, DatabaseCatalog catalog, Predicate<TableName>? keeps)
+    {
+        if (peer is { } ours && catalog.HasRoutedTables) changes = Of(changes, entry.Position, catalog, ours, entry.Stamp.Origin, keeps);
+        return catalog.OnceStrict.Count > 0 || (peer is null && catalog.HasStrictTables) ? WithinBorders(changes, entry, catalog, peer) : changes;
+    }
+
+    /// <summary>The tables with new attributes that a peer may not learn from its share of the changes.</summary>
+    public static List<TableDefinition> Grown(DatabaseCatalog before, DatabaseCatalog now) =>
+        [.. now.Tables.Values.Where(table => table.IsRouted && before.Find(table.Name)?.Attributes.Length < table.Attributes.Length)];
+
     /// <summary>False: the entry surely has nothing for the peer, so its stream need not wake. The writer's thread asks this.</summary>
     public static bool MayConcern(LoggedTransaction entry, NodeName peer)
     {

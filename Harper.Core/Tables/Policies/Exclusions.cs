@@ -7,7 +7,7 @@ namespace Harper.Core.Schema;
 /// <summary>Two things that do not go together.</summary>
 /// <param name="Title">The feature, as the manual calls it.</param>
 /// <param name="Kind">The tables that lack it; plain: something else excludes it, which <paramref name="With"/> names.</param>
-/// <param name="Words">The refusal, or what happens instead. <c>{table}</c> stands for the table, and <c>{name}</c> for what else was named.</param>
+/// <param name="Words">The refusal, or what happens instead. <c>{table}</c> and <c>{name}</c> stand for what it speaks of.</param>
 internal sealed record Exclusion(TableFeature Feature, string Title, TableKinds Kind, string With, bool IsRefused, string Words)
 {
     public string Say(string table, string name) =>
@@ -49,12 +49,23 @@ internal static class Exclusions
         Refused(ExportToFile, "an export to a file or S3, on a node outside", Strict,
             "This node is outside of a strict place of '{table}', so it writes no file that may hold its records: "
             + "use 'harper export' or export_records, which send them to you"),
+        Refused(RowFilter, "an edge's filter on rows. Without one, the edge asks its hub", Strict,
+            "strict tables take no filter on rows, so nothing of {table} flows"),
+        Refused(LocalDrop, "a drop on one node", Agreed,
+            "The cluster agrees on {table}, so all its nodes must have the same records: send {name} with 'replicated': true. "
+            + "Only for a node that has missed such a drop, say 'replicated': false"),
+        Refused(UnsharedDatabase, "a database that is sharded, or that a voter does not list", Agreed,
+            "The cluster agrees on '{table}', so it must replicate between all voters, but it does not between this node and {name}: "
+            + "list the database in 'replication.databases', without 'sharded'"),
+        Refused(OneWayWrite, "a write from a node that does not exchange the table both ways", Agreed,
+            "Nothing was changed, because the directions of {table} do not allow it to {name}"),
         Refused(Uniqueness, "`@unique`", "a table that is not agreed",
             "Attribute '{name}' can be unique only if the cluster agrees on its table: give '{table}' consistency: \"cluster\""),
         Refused(SpreadingLocal, "`set_residency`", "a table that does not replicate",
             "Table '{table}' does not replicate, so its records cannot lie on other nodes"),
         Refused(FilteredComparison, "comparing the two nodes", "a filter on rows",
             "'{table}' has a filter on rows between the two nodes, so they do not compare it: resync_database copies it anew"),
+        Refused(EdgeOfEdge, "edges of its own", "an edge", "this node is an edge of {name} there, and so cannot have edges of its own"),
         Refused(JoinThroughLeaf, "a join token", "a leaf", "No node can join through a leaf: ask one of its hubs for the token ({name})"),
         Differs(OfflineWrite, "a write without other nodes", Routed, "`insert`, `update` and conditions need a replica in reach"),
         Differs(OfflineWrite, "a write without other nodes", Agreed, "Every write needs a quorum"),
@@ -70,8 +81,12 @@ internal static class Exclusions
         Differs(ConflictList, "the list of conflicts", Routed, "Only replicas notice a conflict, so most are missed. The answer names such tables"),
         Differs(SchemaCheck, "checking stored records against a new schema", Routed, "Each node checks its share, and says so"),
         Differs(WholeBackup, "a backup", Spread, "It holds the share of its node: back up every node, and restore all to the same time"),
-        Differs(OriginalComparison, "comparing with an original", Spread, "The values are not compared"),
-        Differs(LeavingPlaces, "originals, earlier versions and copies of the database", Strict, "They get nothing of the table"),
+        Differs(LeavingPlaces, "originals, earlier versions and nodes in one direction", Strict, "They get nothing of the table"),
+        Differs(ForeignWrite, "writes on originals and earlier versions", Agreed, "They are merged with an alarm, and can break a condition or a unique value"),
+        Differs(RoutingAlways, "records that an application, an original or only single writes place", Spread,
+            "The table is [not routed](../operate/sharding.md#tables-that-are-not-routed), so every node has each key"),
+        new(FarMember, "limits of links, confirmations and comparisons", Plain, "a leaf", IsRefused: false,
+            "They work only [between neighbours](../operate/hubs-and-leaves.md)"),
     ];
 
     /// <summary>The refusal of a feature that has one row, for code that has met its case.</summary>

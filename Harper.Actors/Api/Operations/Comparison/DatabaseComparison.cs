@@ -50,11 +50,10 @@ public sealed partial class DatabaseComparison(IDatabaseDirectory databases, IVe
                 {
                     foreach (var peer in peers.Of(database.Name, table.Name, inStep))
                     {
-                        var routed = table.IsRouted ? Spread?.Of(database, table).Routed : null;
                         if (Spread?.Compares(database, table, peer) == false) continue;
-                        if (inStep && routed is { IsProven: false }) continue;
-                        var verdict = await (routed?.Routing is { } routing ? new RoutedComparison(routed, routing, peer, cancellation).RunAsync()
-                            : new TableComparison(database, table.Name, peer, peers).RunAsync(byHand: !inStep, cancellation)).ConfigureAwait(false);
+                        var comparing = ComparisonRules.Of(table).CompareAsync(database, table, peer, peers, Spread, inStep, cancellation);
+                        if (comparing is null) continue;
+                        var verdict = await comparing.ConfigureAwait(false);
                         Count(database.Name, table.Name, verdict);
                         verdicts.Add((database.Name, table.Name, verdict));
                     }

@@ -56,14 +56,13 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
         Forwardable = true,
         Run = (call, cancellation) => call.Origin != CallOrigin.Socket && (!call.Fields.Has(ReplicatedFlag.Name) || call.Fields.IsNull(ReplicatedFlag.Name))
             && IsShared(call.Fields, isWhole)
-            ? throw OperationError.Bad($"The cluster agrees on {(isWhole ? "a table of this database" : "this table")}, so all its nodes must have the same "
-                + $"records: send {entry.Name} with 'replicated': true. Only for a node that has missed such a drop, say 'replicated': false")
+            ? throw OperationError.Bad(Exclusions.WordsOf(TableFeature.LocalDrop, isWhole ? "a table of this database" : "this table", entry.Name))
             : entry.Run(call, cancellation),
     };
 
     private bool IsShared(OperationFields fields, bool isWhole) =>
-        SharesAgreedTables() && databases.Find(new DatabaseName(fields.Text("database") ?? "data"))?.Engine.Catalog is { HasAgreedTables: true } catalog
-        && (isWhole || (fields.Text("table") is { } table && catalog.Find(new TableName(table)) is { IsAgreed: true }));
+        SharesAgreedTables() && databases.Find(new DatabaseName(fields.Text("database") ?? "data"))?.Engine.Catalog is { } catalog
+        && catalog.Lacking(TableFeature.LocalDrop).Any(table => isWhole || table.Name.Value == fields.Text("table"));
 
     private async ValueTask<OperationAnswer> CreateDatabaseAsync(DatabaseArguments arguments)
     {

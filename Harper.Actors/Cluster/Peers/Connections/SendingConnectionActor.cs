@@ -1,15 +1,16 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
-using Harper.Actors.Node;
 using Harper.Actors.Databases;
 using Harper.Actors.Describe;
+using Harper.Actors.Node;
 using Harper.Actors.Peers.Links;
 using Harper.Actors.Subscriptions;
 using Harper.Actors.Transport;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
+using Harper.Core.Schema;
 using Harper.Core.Sessions;
 using Harper.Core.Wire;
 using Harper.Core.Wire.Control;
@@ -213,8 +214,10 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
     /// <summary>An original or an older node would pass the records of a strict table on to anybody, so it gets nothing of it, not even its name.</summary>
     private TableFilter Within(TableFilter filter, IDatabaseHandle? database)
     {
-        if (_knowsBorders || database?.Engine.Catalog is not { } catalog || catalog is { HasStrictTables: false, Dropped.Count: 0 }) return filter;
-        var strict = catalog.Tables.Values.Concat(catalog.Dropped.Values).Where(table => table.IsStrict).Select(table => table.Name).ToList();
+        if (_knowsBorders || database?.Engine.Catalog is not { } catalog) return filter;
+        if (catalog.Dropped.Count == 0 && catalog.Policy.Allows(TableFeature.LeavingPlaces)) return filter;
+        var strict = catalog.Tables.Values.Concat(catalog.Dropped.Values)
+            .Where(table => !table.Allows(TableFeature.LeavingPlaces)).Select(table => table.Name).ToList();
         return strict.Count == 0 ? filter : filter.And(TableFilter.AllBut(strict));
     }
 

@@ -47,8 +47,8 @@ public static partial class CopyWalk
         IReadView view, CopyPlace place, TableFilter filter, ICopiedRows form, int maxRows, long maxBytes, double since, Routing.CopiedPages? pages = null)
     {
         // The table may have become strict since the copy began.
-        if (view.Catalog.HasStrictTables)
-            filter = filter.Without(TableFilter.Only(view.Catalog.Tables.Values.Where(each => each.IsStrict).Select(each => each.Name)));
+        if (!view.Catalog.Policy.Allows(TableFeature.LeavingPlaces))
+            filter = filter.Without(TableFilter.Only(view.Catalog.Lacking(TableFeature.LeavingPlaces).Select(each => each.Name)));
         var table = TableAt(view.Catalog, place.Table, filter, out var isNext);
         if (table is null) return new CopyChunkRead([], null, 0, 0);
         var changes = ImmutableArray.CreateBuilder<CopiedChange>(Math.Min(maxRows, 1024));

@@ -97,8 +97,7 @@ public sealed class LogSelection(SendPlan plan, NodeName self)
             }
 
             var kept = Filter(entry, catalog);
-            if (Peer is { } peer && catalog.HasRoutedTables) kept = Routing.RoutedShare.Of(kept, entry.Position, catalog, peer, origin, Keeps);
-            if (catalog.OnceStrict.Count > 0 || (Peer is null && catalog.HasStrictTables)) kept = Routing.RoutedShare.WithinBorders(kept, entry, catalog, Peer);
+            kept = Routing.RoutedShare.For(Peer, kept, entry, catalog, Keeps);
             if (Rows is not null) kept = Rows.Keep(entry, kept, catalog, send);
             if (Withheld is not null) kept = kept.RemoveAll(each => Withheld(each.Change));
             if (Plan.HeardTo?.GetValueOrDefault(origin) is > 0 and var heardTo) kept = SentMessages.Without(kept, entry, heardTo);

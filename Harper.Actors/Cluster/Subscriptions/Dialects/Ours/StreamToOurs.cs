@@ -121,7 +121,7 @@ internal sealed class StreamToOurs(SubscriptionSource source, SubscriptionWork w
     /// </summary>
     private void AnnounceAttributes(DatabaseCatalog catalog)
     {
-        var grown = catalog.Tables.Values.Where(table => table.IsRouted && _written.Find(table.Name)?.Attributes.Length < table.Attributes.Length).ToList();
+        var grown = Core.Routing.RoutedShare.Grown(_written, catalog);
         _written = catalog;
         if (grown.Count == 0) return;
         var tables = SchemaAnnouncement.Of(catalog, Work.Plan.Filter, withOptions: true).RemoveAll(table => !grown.Exists(each => each.Name == table.Table));
