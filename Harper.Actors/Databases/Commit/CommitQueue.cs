@@ -82,7 +82,8 @@ internal sealed class CommitQueue(CommitSettings settings, LocalWriteGate? gate 
             Interlocked.Decrement(ref _entering);
         }
         // The writer's thread takes large transactions, so that the memory for them is used by one thread only.
-        if (!IsLeftAsErrand(request)) Wake(here: CallersThread.IsCurrent && !WritersTurn.IsCurrent && IsSmallWrite(request));
+        if (!IsLeftAsErrand(request))
+            Wake(here: CallersThread.IsCurrent && !WritersTurn.IsCurrent && (IsSmallWrite(request) || request is CommitRequest.Draft { Bytes: <= SmallBytes }));
         return pending.Task;
     }
 

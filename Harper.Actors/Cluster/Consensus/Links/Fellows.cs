@@ -19,6 +19,8 @@ internal sealed class Fellows(ConsensusParts parts, Func<Standing> own, Func<Nod
     /// <summary>Path on the replication port.</summary>
     public const string Path = "/consensus";
 
+    private const int MostWithThreads = 3;
+
     private static readonly TimeSpan DialDeadline = TimeSpan.FromSeconds(3), GreetPatience = TimeSpan.FromSeconds(3), DialPatience = TimeSpan.FromSeconds(1);
 
     /// <summary>How long decisions wait to learn whether a new member brings a group of its own.</summary>
@@ -204,7 +206,12 @@ internal sealed class Fellows(ConsensusParts parts, Func<Standing> own, Func<Nod
         if (!(parts.CanVote(peer) ?? isVoter(peer))) throw new VoterLinkException("it has not been connected since this node started");
         var dial = new PeerDial(
             new UriBuilder(plan.Url) { Path = Path }.Uri, PeerDial.LocalAddressOf(parts.Self.Value), [], DialDeadline, parts.Sockets)
-        { Peer = peer };
+        {
+            Peer = peer,
+
+            // Every decision waits for an answer on this socket. Threads are few, so a large cluster leaves them to its streams.
+            BringsData = Members.Length <= MostWithThreads && !Flows.IsOuter && !Flows.Apart.Contains(peer),
+        };
         var socket = await parts.Transport.DialAsync(dial, CancellationToken.None).ConfigureAwait(false);
         Opened(new OwnedSocket("dialled", peer.Value, socket));
         return socket;

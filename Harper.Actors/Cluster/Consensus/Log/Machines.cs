@@ -38,6 +38,9 @@ internal sealed class Machines(VoterLog log, IReadOnlyDictionary<AgreedTopic, IA
             var (snapshot, entries) = await log.CommittedAfterAsync(_applied, MostAtOnce, stopping).ConfigureAwait(false);
             if (snapshot is not null) await RestoreAsync(snapshot, stopping).ConfigureAwait(false);
             else await ApplyAsync(entries, stopping).ConfigureAwait(false);
+
+            // A follower that writes many decisions in one commit leaves the processor to the round that the leader waits for.
+            if (entries is [.., { Kind: (byte)AgreedTopic.Tables, Applied: null }] && entries.Count < MostAtOnce) await log.RestAsync().ConfigureAwait(false);
             if (_entries < snapshotEntries && _bytes < SnapshotBytes) continue;
             await log.CompactAsync(_applied, await SnapshotAsync(stopping).ConfigureAwait(false)).ConfigureAwait(false);
             (_entries, _bytes) = (0, 0);

@@ -9,6 +9,8 @@ namespace Harper.Actors.Consensus;
 /// </summary>
 internal sealed class VoterLog
 {
+    private const int RestMs = 15, AwaitedMs = 200;
+
     private readonly Lock _lock = new();
     private readonly LogStore _store;
     private readonly List<LogEntry> _entries = [];
@@ -16,7 +18,8 @@ internal sealed class VoterLog
     private readonly Guid _run = Guid.NewGuid();
     private readonly long _began;
     private LogSnapshot _snapshot;
-    private TaskCompletionSource? _moved;
+    private TaskCompletionSource? _moved, _resting;
+    private long _awaitedUntil;
     private long _term, _committed;
     private Guid _votedFor;
     private bool _isUsed;
@@ -137,8 +140,21 @@ internal sealed class VoterLog
     {
         lock (_lock)
         {
+            _awaitedUntil = Environment.TickCount64 + AwaitedMs;
+            _resting?.TrySetResult();
             if (IsHere((index, term))) Commit(index);
             else if (index > _told.Index) _told = (index, term);
+        }
+    }
+
+    /// <summary>Lets committed entries gather for a moment, unless a request of this node has lately waited for one or begins to.</summary>
+    public Task RestAsync()
+    {
+        lock (_lock)
+        {
+            if (Environment.TickCount64 < _awaitedUntil) return Task.CompletedTask;
+            _resting = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            return Task.WhenAny(_resting.Task, Task.Delay(RestMs));
         }
     }
 
