@@ -50,9 +50,21 @@ public sealed class AttachedNodeSpecs(BoxOffice office) : IClassFixture<BoxOffic
         await AssertLocksAsync(shop);
         await UntilAttachedAsync(shop);
 
+        await Wait.UntilAsync(
+            () => shop.Data!.Engine.Positions is { Copy: null, RowFilters.Count: 2 } has && has.Taken.Values.All(taken => taken.Allows(new("Voucher"))),
+            "the shop has copied from both hubs");
         office.Links.Cut(shop.Address, Hub.Address);
         await PutAsync(shop, "/Voucher/second-hub", new { shop = "lisbon" });
-        office.Links.Cut(shop.Address, office.Nodes[1].Address);
+        await PutAsync(Hub, "/Voucher/second-hub", new { shop = "porto" });
+        await shop.UntilCurrentAsync();
+
+        // The first hub now sends the voucher and then takes it away, and the shop must not show it in between.
+        var merged = shop.Data!.Engine.Counts.MergedChanges;
+        office.Links.Mend(shop.Address, Hub.Address);
+        await Wait.UntilAsync(() => Hub.Data!.Engine.Positions.Confirmed.GetValueOrDefault(new(shop.Address)) >= Hub.Data.LogEnd, "the hub has sent all");
+        Assert.Equal(merged, shop.Data.Engine.Counts.MergedChanges);
+
+        foreach (var hub in office.Nodes) office.Links.Cut(shop.Address, hub.Address);
         await Hub.DoAsync(new { operation = "drop_table", table = "Voucher", replicated = true });
         foreach (var hub in office.Nodes) office.Links.Mend(shop.Address, hub.Address);
         await shop.UntilCurrentAsync();

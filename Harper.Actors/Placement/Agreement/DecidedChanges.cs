@@ -10,7 +10,8 @@ namespace Harper.Actors.Agreement;
 /// this node may be part of the majority that has it. Any thread may use it.
 /// </summary>
 /// <param name="wake">Has the actor of the database call <see cref="CatchUpAsync"/>.</param>
-internal sealed class DecidedChanges(DatabaseName name, IDatabaseDirectory databases, Action wake)
+/// <param name="leads">Whether this node decides for the database.</param>
+internal sealed class DecidedChanges(DatabaseName name, IDatabaseDirectory databases, Action wake, Func<bool> leads)
 {
     /// <summary>Beyond this the oldest waiting decisions are given up. The database then gets their changes from a peer, as after a long absence.</summary>
     private const long MaxWaitingBytes = 32 << 20;
@@ -111,6 +112,9 @@ internal sealed class DecidedChanges(DatabaseName name, IDatabaseDirectory datab
                 if (drop.IsDueIn(database.Engine.Catalog)) return false;
             ForgetApplied(database);
             if (!_waiting.TryPeek(out var first)) return true;
+
+            // A voter that has just become an edge must not store the rows of others. Its hubs send it its own.
+            if (database.Engine.Positions.RowFilters is { IsEmpty: false } filters && filters.Any(each => each.Value.Edge != each.Key) && !leads()) return true;
             if (IsApplying) return false;
             var through = database.VersionOf(first.Last.Origin);
             foreach (var decision in _waiting)

@@ -115,6 +115,8 @@ internal sealed class TablesMachine(AgreementParts parts) : IAgreedMachine
 
     private Rounds RoundsOf(DatabaseName database, ILeadership lead) => new(lead, Of(database), _time, parts);
 
-    private DecidedChanges Of(DatabaseName database) =>
-        _decided.GetOrAdd(database, static (name, with) => new DecidedChanges(name, with.Databases, () => with.Wake(name, null)), parts);
+    private DecidedChanges Of(DatabaseName database) => _decided.GetOrAdd(database, static (name, machine) => machine.Make(name), this);
+
+    private DecidedChanges Make(DatabaseName name) =>
+        new(name, parts.Databases, () => parts.Wake(name, null), () => LatestRounds(name) is { IsLeading: true });
 }

@@ -166,6 +166,7 @@ internal static class EdgeResolution
         // The edge also hears of the deletes of other rows, whose keys it must not store.
         if (SpreadFilter.Applies(table.Definition) && (!isEdge || (before is null && changes is [{ Change.Kind: ChangeKind.Delete }])))
             return isEdge ? [] : changes;
+        if (isEdge && before is null && AgreedGuard.HasLeftEdge(group, changes)) return [];
         if (isEdge) return EdgeTakes(condition, table, before, changes) ? changes : [];
         if (HubTakes(condition, table, before, changes, group.Now, isRow)) return changes;
         foreach (var copied in changes.Where(copied => copied.Stamp.Origin == via))

@@ -15,6 +15,16 @@ internal sealed class AgreedGuard : WriteGuard
     /// <summary>An expired row must outlast a clock that is ahead, or its node would give its key away early.</summary>
     public override double GraceMs => Eviction.RenewalMs;
 
+    /// <summary>
+    /// Whether a slower hub brings a row that the edge has lost since. Decided changes have one order, so the hub that has raised the vector has told all about
+    /// them, and a current read must not see the row again.
+    /// </summary>
+    public static bool HasLeftEdge(CommitGroup group, List<CopiedChange> changes) =>
+        group.Positions is { RowFilters.Count: > 1, Copy: null } positions
+        && changes.TrueForAll(each => Agreement.AgreedOrigin.Is(each.Stamp.Origin) && each.Change.Kind is ChangeKind.Put or ChangeKind.Patch
+            && each.Stamp.Version <= positions.Through.GetValueOrDefault(each.Stamp.Origin))
+        && positions.RowFilters.Keys.All(hub => positions.Taken.GetValueOrDefault(hub)?.Allows(changes[0].Change.Table) != false);
+
     public override CommitResult.Rejected? Admit(CommitGroup group, CommitRequest.Local request, TableDefinition table, in LocalWrite write, bool isDraft) =>
         isDraft || write.Mode is WriteMode.Check or WriteMode.Publish ? null
         : new(CommitRejection.Overloaded, $"The cluster now decides the writes to '{write.Table}', so nothing was written: try again")
