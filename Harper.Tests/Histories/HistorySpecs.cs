@@ -57,28 +57,14 @@ public sealed class HistorySpecs(RecordedCluster cluster) : IClassFixture<Record
     [Fact]
     public async Task A_leader_that_wakes_without_news_of_its_successor_should_answer_nothing_stale()
     {
-        await cluster.UntilAllServeAsync();
-        var (record, random, leader) = (new OneRecord("Agreed", "deposed"), new Random(1), default(HostProcess));
-        await Wait.UntilAsync(async () => (leader = await cluster.LeaderAsync()) is not null, "a node leads");
-        var other = cluster.Members.Remove(leader!)[0];
-        leader!.Signal("STOP");
-        cluster.Nodes.Links.Silence(leader.Address);
-        Task reading;
-        try
+        // A heartbeat may be under way at the pause, so the history is recorded again if the leader knew of its end at once.
+        for (var (tries, hasBelieved) = (0, false); tries < 3 && !hasBelieved; tries++)
         {
-            await Wait.UntilAsync(async () => (await record.WriteAsync(other, random)).IsDone && (await record.ReadAsync(other)).IsDone, "the others go on");
-            reading = record.ReadAsync(leader);
-            leader.Signal("CONT");
-            await Wait.PassAsync(TimeSpan.FromSeconds(1), reading);
+            var record = new OneRecord("Agreed", $"deposed{Guid.NewGuid():N}");
+            hasBelieved = await ReadAtDeposedLeaderAsync(record);
+            Say($"The leader {(hasBelieved ? "believed" : "did not believe")} that it still leads");
+            if (record.Violation() is { } violation) Assert.Fail(violation);
         }
-        finally
-        {
-            leader.Signal("CONT");
-            cluster.Nodes.Links.Release();
-        }
-
-        await reading;
-        if (record.Violation() is { } violation) Assert.Fail(violation);
     }
 
     [Fact]
@@ -156,6 +142,42 @@ public sealed class HistorySpecs(RecordedCluster cluster) : IClassFixture<Record
             }
         }));
         foreach (var node in cluster.Members) Assert.Equal(raises, ValueIn(await ReadAsync(node, "raised")).Length);
+    }
+
+    /// <returns>Whether the old leader took itself for the leader while the read was there.</returns>
+    private async Task<bool> ReadAtDeposedLeaderAsync(OneRecord record)
+    {
+        await cluster.UntilAllServeAsync();
+        HostProcess? leader = null;
+        await Wait.UntilAsync(
+            async () => (leader = await cluster.LeaderAsync()) is not null && (await record.ReadAsync(leader)).Status == 404 && await LeadsAsync(),
+            "a node leads");
+        var other = cluster.Members.Remove(leader!)[0];
+
+        // The slower follower has not answered the round of that read yet.
+        await Wait.PassAsync(TimeSpan.FromMilliseconds(150));
+        leader!.Signal("STOP");
+        cluster.Nodes.Links.Silence(leader.Address);
+        try
+        {
+            // Only puts, because a delete without an answer would explain a stale read.
+            await Wait.UntilAsync(async () => (await record.OverwriteAsync(other)).IsDone, "the others go on");
+            var reading = record.ReadAsync(leader);
+            leader.Signal("CONT");
+            await Wait.PassAsync(TimeSpan.FromSeconds(1), reading);
+            var hasBelieved = await LeadsAsync();
+            cluster.Nodes.Links.Release();
+            await reading;
+            return hasBelieved;
+        }
+        finally
+        {
+            leader.Signal("CONT");
+            cluster.Nodes.Links.Release();
+        }
+
+        async Task<bool> LeadsAsync() =>
+            (await leader!.CallAsync(new { operation = "cluster_status" })).GetProperty("consensus").GetProperty("state").GetString() == "leader";
     }
 
     private static void AssertLinearizable(Clients clients)

@@ -12,12 +12,18 @@ internal sealed class OneRecord(string table, string key, bool isCurrent = true)
     {
         var (value, choice) = (NewValue(), random.Next(6));
         Task<Exchange> PutAsync((string, string)? condition) => Exchange.PutAsync(node, $"{table}/{Name}", new { value }, Patience, condition);
-        if (choice == 0) return Wrote(await PutAsync(null), $"put {value}", Put(value));
+        if (choice == 0) return await OverwriteAsync(node);
         if (choice > 2 && _lastRead is var (expected, tag))
             return Wrote(await PutAsync(("If-Match", tag)), $"swap {expected} for {value}", Swap(expected, value), (412, Differs(expected)));
         if (choice != 1) return Wrote(await PutAsync(("If-None-Match", "*")), $"create {value}", Swap(Absent, value), (412, Differs(Absent)));
         var deleted = await Exchange.OperationAsync(node, new { operation = "delete", table, ids = new[] { Name } }, Patience);
         return Wrote(deleted, "delete", deleted.IsDone && deleted.Json.GetProperty("deleted_hashes").GetArrayLength() == 0 ? Read(Absent) : Delete());
+    }
+
+    public async Task<Exchange> OverwriteAsync(TestNode node)
+    {
+        var value = NewValue();
+        return Wrote(await Exchange.PutAsync(node, $"{table}/{Name}", new { value }, Patience, null), $"put {value}", Put(value));
     }
 
     public override async Task<Exchange> ReadAsync(TestNode node)
