@@ -39,6 +39,10 @@ esac; done
 # needs WORDS: whether the run has a use for a program. Chosen folders have one if their sources name one of the words.
 needs() { [ ${#folders[@]} = 0 ] || grep -rqE --include '*.cs' "$1" "${folders[@]}"; }
 
+# The long run checks the files for Kubernetes and Compose with their real tools, of which Debian has only some.
+tools=${XDG_CACHE_HOME:-$HOME/.cache}/harper-deploy-tools
+[ -z "${HARPER_LONG:-}" ] || export PATH=$PATH:$tools/bin
+
 # Installs the programs that specs need beside the SDK. If all are there, the package manager is not called.
 install() {
   local missing=()
@@ -54,6 +58,10 @@ install() {
     [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null || { echo "please install: ${missing[*]}" >&2; return 1; }
     (apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${missing[@]}") >/dev/null \
       || { echo "could not install ${missing[*]}" >&2; return 1; }
+  fi
+  if [ -n "${HARPER_LONG:-}" ] && needs 'pods\.sh' && ! hash kubectl kube-apiserver kube-controller-manager etcd docker-compose 2>/dev/null; then
+    micromamba create -y -q -p "$tools" -c conda-forge kubernetes-client kubernetes-server etcd docker-compose \
+      || echo "please install: kubectl kube-apiserver kube-controller-manager etcd docker-compose" >&2
   fi
   # A spec that needs one of the following installs it by itself. The whole run does that beforehand, while it builds.
   [ ${#folders[@]} = 0 ] || return 0

@@ -91,23 +91,6 @@ public sealed class ServiceSpecs : IDisposable
         await Wait.UntilAsync(async () => (await AskAsync()).StartsWith("200", StringComparison.Ordinal), "it is ready", ask: AskAsync);
     }
 
-    [Theory, StartsProcesses]
-    [InlineData("first", "false", "false", "none")]
-    [InlineData("first", "true", "false", "wss://second:9933")]
-    [InlineData("first", "true", """echo '"connections": []'""", "none")]
-    [InlineData("first", "true", """echo '"connections": [{"name": "third"}]'""", "wss://second:9933")]
-    [InlineData("third", "true", "false", "wss://first:9933")]
-    public async Task A_pod_should_found_a_cluster_only_when_there_is_none(string pod, string secondExists, string secondAnswers, string leader) =>
-        Assert.Equal(leader + "\n", await Shell.RunAsync(_folder.Path, $$"""
-            echo {{secondExists}} > getent; echo true > sleep
-            cat > harper <<'END'
-            {{secondAnswers}}
-            END
-            chmod +x getent sleep harper
-            PATH=$PWD:$PATH NODE_HOSTNAME={{pod}} FIRST_NODE=first SECOND_NODE=second HDB_ADMIN_USERNAME=admin HDB_ADMIN_PASSWORD=secret \
-              sh '{{Repository.Root}}/deploy/kubernetes/start.sh' sh -c 'echo ${HDB_LEADER_URL:-none}'
-            """));
-
     /// <summary>The long run packs the program as a release does, compiled ahead and with its runtime.</summary>
     [Fact, StartsProcesses]
     public async Task The_Debian_package_should_hold_a_program_that_runs_and_a_private_file_for_the_password()

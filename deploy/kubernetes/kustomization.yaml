@@ -3,6 +3,7 @@
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
+  - access.yaml
   - nodes.yaml
   - services.yaml
 images:
@@ -11,10 +12,13 @@ images:
     newTag: 0.2.0
 configMapGenerator:
   - name: harper-start
-    files: [start.sh]
+    files: [api.sh, start.sh, stop.sh]
   # Any key of the configuration, as a variable. A change restarts the nodes one by one.
   - name: harper-settings
     literals:
       - LOGGING_LEVEL=warn
       # - MQTT_NETWORK_PORT=1883 # opens the port "mqtt" of the service
       - REPLICATION_ENABLEROOTCAS=false
+      # The service chooses the pod, so a user must exist on all of them.
+      - REPLICATION_USERSFROMPEERS=true
+      - REPLICATION_USERSTOPEERS=true

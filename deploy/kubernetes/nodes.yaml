@@ -16,10 +16,11 @@ spec:
       labels:
         app.kubernetes.io/name: harper
     spec:
-      automountServiceAccountToken: false
+      serviceAccountName: harper
       # A service named http or replication would become the variable HTTP_PORT or REPLICATION_PORT.
       enableServiceLinks: false
-      terminationGracePeriodSeconds: 60
+      # How long stop.sh may hold a pod that the cluster cannot spare, or that hands its rows over. A usual stop takes seconds.
+      terminationGracePeriodSeconds: 3600
       securityContext:
         runAsNonRoot: true
         runAsUser: 1900
@@ -46,8 +47,8 @@ spec:
               valueFrom:
                 fieldRef: {fieldPath: metadata.name}
             - {name: NODE_HOSTNAME, value: $(POD).harper-nodes}
-            - {name: FIRST_NODE, value: harper-0.harper-nodes}
-            - {name: SECOND_NODE, value: harper-1.harper-nodes}
+            - {name: NODE_NAMES, value: harper-%d.harper-nodes}
+            - {name: SERVICE_ACCOUNT, value: /var/run/secrets/kubernetes.io/serviceaccount}
             - name: HDB_ADMIN_USERNAME
               valueFrom:
                 secretKeyRef: {name: harper-admin, key: username}
@@ -64,19 +65,20 @@ spec:
             httpGet: {path: /, port: operations}
             periodSeconds: 2
             failureThreshold: 450
+            terminationGracePeriodSeconds: 60
           livenessProbe:
             httpGet: {path: /, port: operations}
             timeoutSeconds: 5
             failureThreshold: 6
+            terminationGracePeriodSeconds: 60
           readinessProbe:
             httpGet: {path: /ready, port: operations}
             periodSeconds: 3
             timeoutSeconds: 3
           lifecycle:
-            # The node serves until the service has stopped sending it requests, and its last writes have left for its peers.
             preStop:
               exec:
-                command: [sleep, "10"]
+                command: [sh, /etc/harper/stop.sh]
           resources:
             requests: {cpu: 250m, memory: 1Gi}
             limits: {memory: 1Gi}

@@ -1,0 +1,71 @@
+using Harper.Tests.Support;
+using Xunit;
+
+namespace Harper.Tests.Installing;
+
+/// <summary>The files for Kubernetes and Compose. The usual run gives the scripts prepared answers, and the long run a real API server and real nodes.</summary>
+[StartsProcesses]
+public sealed class PodSpecs : IDisposable
+{
+    private const string Asks = "ok_to_stop ", Leaves = "remove_node ";
+
+    private static readonly string Network = Loopback.TakePrefix();
+
+    private readonly TemporaryFolder _folder = new();
+
+    public void Dispose() => _folder.Dispose();
+
+    [Theory]
+    [InlineData("200", 3, "n0 n1 n2 n11")]
+    [InlineData("200", 1, "n0 n1 n11")]
+    [InlineData("000", 3, "n1 n2")]
+    public async Task Every_pod_and_every_claim_should_be_a_seed_and_without_the_list_none_should_found(string status, int replicas, string seeds) =>
+        Assert.Equal(seeds + "\n", await RunAsync(0, status, replicas, "start.sh sh -c 'echo $HDB_SEEDS' 2>/dev/null"));
+
+    [Theory]
+    [InlineData(2, "200", 3, Asks + Asks + Asks)]
+    [InlineData(3, "200", 3, Leaves + Leaves + Leaves)]
+    [InlineData(3, "000", 3, Asks + Asks + Asks)]
+    [InlineData(0, "200", 1, Asks)]
+    [InlineData(2, "200", 0, "")]
+    [InlineData(2, "404", 3, "")]
+    public async Task A_pod_should_leave_only_beyond_the_replicas_and_else_wait_until_it_can_be_spared(int pod, string status, int replicas, string calls) =>
+        Assert.Equal(calls, await RunAsync(pod, status, replicas, "stop.sh; cat calls"));
+
+    [LongRunFact]
+    public async Task Pods_should_stay_one_cluster_through_lost_volumes_a_rollout_and_scaling()
+    {
+        TestNode.GiveKey(_folder.Path);
+        var script = $"bash '{Repository.Root}/Harper.Tests/Installing/pods.sh' '{typeof(Harper.Host.HostStartException).Assembly.Location}' {Network}";
+        Assert.EndsWith("all held\n", await Shell.RunAsync(_folder.Path, script, minutes: 20));
+    }
+
+    [LongRunFact]
+    public async Task Compose_should_take_the_file_with_an_image_for_each_build_and_only_with_a_password() =>
+        Assert.Equal("harper-one harper-three harper-two\nrefused\n", await Shell.RunAsync(_folder.Path, $$"""
+            config() { DOCKER_CONFIG=$PWD DOCKER_HOST=unix://$PWD/none docker-compose -p harper -f '{{Repository.Root}}/docker-compose.yml' config --images; }
+            HARPER_ADMIN_PASSWORD=secret config | sort | xargs
+            HARPER_ADMIN_PASSWORD= config 2>/dev/null || echo refused
+            """));
+
+    /// <summary>The node refuses twice, and then agrees.</summary>
+    private Task<string> RunAsync(int pod, string status, int replicas, string command) => Shell.RunAsync(_folder.Path, $$"""
+        cat > curl <<'END'
+        cat >/dev/null
+        case $* in
+          */scale) echo '{"spec": { {{(replicas == 0 ? "" : $"\"replicas\": {replicas}")}} }, "status": {"replicas": 9} }' ;;
+          *) echo '[{"name": "data-harper-11"}, {"name": "data-harper-1"}, {"name": "data-harper-other-7"}]' ;;
+        esac
+        printf {{status}}
+        END
+        cat > harper <<'END'
+        case $1 in node_state | cluster_status) echo '{"state": "serving"}'; exit ;; esac
+        printf '%s ' $1 >> calls
+        [ $(wc -w < calls) = 3 ]
+        END
+        touch sleep calls token namespace .harper-node-id
+        chmod +x curl harper sleep
+        export PATH=$PWD:$PATH ROOTPATH=$PWD SERVICE_ACCOUNT=$PWD KUBERNETES_SERVICE_HOST={{Network}}.1 KUBERNETES_SERVICE_PORT=6443
+        POD=harper-{{pod}} NODE_HOSTNAME=n{{pod}} NODE_NAMES=n%d sh '{{Repository.Root}}'/deploy/kubernetes/{{command}}
+        """);
+}
