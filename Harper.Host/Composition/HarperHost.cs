@@ -202,8 +202,11 @@ internal sealed partial class HarperHost : IAsyncDisposable
         await resumable.ResumeAsync().ConfigureAwait(false);
         Operations = operations;
         var leader = Leader.Of(loader, Config, []);
+        // Joining would set aside what a node has written since run_alone.
+        if (leader is { Seeds: not null } && node.Cluster.Life.Facts is { IsDeleted: true, State: not NodeState.Removed }) leader = null;
         var availability = new CloneAvailability(node.Running.Databases, node.Cluster.Board);
-        _asSeed = () => Seeds.AnswerOf(security.Membership, _started is null ? leader?.Seeds : null, serves: _started is not null && !availability.IsCopying);
+        _asSeed = () => Seeds.AnswerOf(
+            security.Membership, node.Cluster.Life.Facts.State, _started is null ? leader?.Seeds : null, serves: _started is not null && !availability.IsCopying);
         if (leader is not null) await security.Membership.Ready.WaitAsync(cancellation).ConfigureAwait(false);
         if (leader?.IsKnownTo(security.Membership) is false) await availability.BeginAsync().ConfigureAwait(false);
         if (leader is { Seeds: not null } && !leader.IsKnownTo(security.Membership)) _ports.OnSeeking();

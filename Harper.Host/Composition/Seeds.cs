@@ -26,9 +26,10 @@ internal sealed class Seeds(IReadOnlyList<NodeName> names, bool wasMember)
 
     /// <summary>What any node answers when it is asked as a seed.</summary>
     /// <param name="serves">Its start has ended, and its first copy is whole.</param>
-    public static SeedState AnswerOf(MembershipView members, Seeds? searching, bool serves) =>
-        members.Current.Records.IsRemoved(members.Settings.Self) ? SeedState.Removed
+    public static SeedState AnswerOf(MembershipView members, NodeState state, Seeds? searching, bool serves) =>
+        state == NodeState.Removed || members.Current.Records.IsRemoved(members.Settings.Self) ? SeedState.Removed
         : searching?.OwnState(members) == SeedState.New ? SeedState.New
+        : state == NodeState.Draining ? SeedState.Draining
         : serves ? SeedState.Member : SeedState.Starting;
 
     /// <summary>All seeds listen on the same port as this node, and with TLS if it does.</summary>

@@ -14,6 +14,7 @@ internal enum SeedState
     /// <summary>It starts, or its first copy is not whole.</summary>
     Starting,
     Member,
+    Draining,
     Removed,
 }
 
