@@ -7,11 +7,13 @@ namespace Harper.Bench.Commands;
 /// <summary>Counts by simulation what one database costs in a full mesh, and with a hub in each region. The figures are printed, not published.</summary>
 internal static class TopologyCommand
 {
-    private static readonly Argument<int[]> Sizes = new("nodes") { Description = "The sizes of the clusters", DefaultValueFactory = _ => [20, 30, 35, 40, 50, 200] };
+    private static readonly Argument<int[]> Sizes =
+        new("nodes") { Description = "The sizes of the clusters", DefaultValueFactory = _ => [20, 30, 35, 40, 50, 200] };
 
     private static readonly Option<int> Regions = new("--regions") { Description = "The nodes lie evenly in so many regions", DefaultValueFactory = _ => 10 };
 
-    private static readonly Option<int> Writes = new("--writes") { Description = "Single records that one node writes in a second", DefaultValueFactory = _ => 100 };
+    private static readonly Option<int> Writes =
+        new("--writes") { Description = "Single records that one node writes in a second", DefaultValueFactory = _ => 100 };
 
     public static Command Create() => new("topology", "Simulates a full mesh and hubs: sockets, bytes and memory") { Sizes, Regions, Writes };
 
@@ -56,7 +58,8 @@ internal static class TopologyCommand
         var (lone, load, memory) = (cluster.Write(1), cluster.Load(writes), cluster.Disconnect());
         Console.WriteLine(string.Create(
             CultureInfo.InvariantCulture,
-            $"| {size} | {(hasHubs ? "hubs" : "mesh")} | {cluster.Sockets:n0} | {cluster.FarSockets:n0} | {2 * cluster.MostNeighbours} | {connecting.Bytes / 1e6:n1} "
+            $"| {size} | {(hasHubs ? "hubs" : "mesh")} | {cluster.Sockets:n0} | {cluster.FarSockets:n0} | {2 * cluster.MostNeighbours} "
+            + $"| {connecting.Bytes / 1e6:n1} "
             + $"| {lone.Bytes / 1e3:n0} | {load.Messages:n0} | {load.Bytes / 1e6:n2} | {load.FarBytes / 1e6:n2} | {memory / 1e6:n1} |"));
         return load;
     }

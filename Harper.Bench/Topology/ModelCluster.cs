@@ -107,7 +107,8 @@ internal sealed class ModelCluster
         foreach (var node in _nodes) node.Commit(new CommitRequest.Schema([new SchemaEdit.CreateTable(table)]));
         _now++;
         var writes = _nodes.Select(node => node.Engine.Commit([NextRecord()], _now).Logged[0]).Select(logged => new CommitRequest.Remote(
-            new Transaction(logged.Stamp, logged.User, [.. logged.Changes.Select(each => each.Change)]), logged.Previous, logged.Stamp.Origin, false, null)).ToList();
+            new Transaction(logged.Stamp, logged.User, [.. logged.Changes.Select(each => each.Change)]),
+            logged.Previous, logged.Stamp.Origin, false, null)).ToList();
         foreach (var node in _nodes) node.Engine.Commit([.. writes.Where(write => write.Via != node.Self)], _now);
     }
 

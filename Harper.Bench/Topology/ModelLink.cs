@@ -17,7 +17,8 @@ internal sealed class ModelLink(ModelNode receiver, ModelNode sender)
     private readonly OutgoingChanges _outgoing = new(sender.Self, true, true);
     private ReceivingState _receiving = ReceivingState.Start(
         new ReceivingContext(receiver.Self, Guid.NewGuid(), sender.Self, receiver.Name, TableFilter.All, null, new SessionDeadlines()));
-    private SendingState _sending = SendingState.Start(new SendingContext(sender.Self, Guid.NewGuid(), receiver.Self, sender.Name, true, true, TableFilter.All));
+    private SendingState _sending = SendingState.Start(
+        new SendingContext(sender.Self, Guid.NewGuid(), receiver.Self, sender.Name, true, true, TableFilter.All));
     private SubscriptionPump? _pump;
     private double _readTo;
 

@@ -63,7 +63,7 @@ internal sealed record Leader(Uri Url, object Authorization)
         var (username, password) = loader.FirstAdministrator;
         if (password is null && wasMember) return null;
         if (password is null)
-            errors.Add($"{StartVariables.Seeds} needs {StartVariables.AdministratorName} and {StartVariables.AdministratorPassword}, with which a seed lets this node in");
+            errors.Add($"{StartVariables.Seeds} needs {StartVariables.AdministratorName} and {StartVariables.AdministratorPassword} to be let in");
         if (!HasName(config) || config.Replication is { Port: null, SecurePort: null })
             errors.Add($"{StartVariables.Seeds} needs a replication port, and a name that the others reach this node by: set NODE_HOSTNAME");
         return errors.Count > before ? null : new Leader(new UriBuilder("http", names[0]).Uri, new { username, password })

@@ -43,7 +43,8 @@ internal sealed class Seeds(IReadOnlyList<NodeName> names, bool wasMember)
         handler.SslOptions.CertificateChainPolicy = ChainVerdict.PolicyOf([]);
         using var http = new HttpClient(handler) { Timeout = Deadline, MaxResponseContentBufferSize = 1024 };
         Uri UrlOf(NodeName seed) => new UriBuilder(own.Scheme == "wss" ? "https" : "http", seed.Value, own.Port, Path).Uri;
-        var asked = names.Select(async seed => (seed, seed == self ? OwnState(members) : await AskAsync(http, UrlOf(seed), cancellation).ConfigureAwait(false)));
+        var asked = names.Select(async seed =>
+            (seed, seed == self ? OwnState(members) : await AskAsync(http, UrlOf(seed), cancellation).ConfigureAwait(false)));
         return Bootstrap.Decide(self, await Task.WhenAll(asked).ConfigureAwait(false));
     }
 

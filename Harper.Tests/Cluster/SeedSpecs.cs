@@ -74,7 +74,8 @@ public sealed class SeedSpecs
             await node.WaitUntilAnsweringAsync();
             Assert.Equal(200, (await node.RunAsync(new { operation = "user_info" }, "ann", "hers")).Status);
             await Wait.UntilAsync(
-                async () => $"{(await node.RunAsync(new { operation = "sql", sql = "SELECT id FROM data.dog" })).Body}" == """[{"id":1}]""", "the record is copied");
+                async () => $"{(await node.RunAsync(new { operation = "sql", sql = "SELECT id FROM data.dog" })).Body}" == """[{"id":1}]""",
+                "the record is copied");
         }
     }
 }

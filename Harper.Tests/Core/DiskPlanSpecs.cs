@@ -10,7 +10,8 @@ public sealed class DiskPlanSpecs
 {
     private const long MiB = 1 << 20, Volume = 10_240 * MiB;
 
-    private static readonly LogState Log = new(1000, Oldest: 0, Head: 1000, LogBytes: 1000, RetentionMs: 1e9, MaxBytes: 1 << 30, AwayGraceMs: 500, CapGraceMs: 50);
+    private static readonly LogState Log =
+        new(1000, Oldest: 0, Head: 1000, LogBytes: 1000, RetentionMs: 1e9, MaxBytes: 1 << 30, AwayGraceMs: 500, CapGraceMs: 50);
 
     [Fact]
     public void Logs_within_their_share_should_stay_also_on_a_large_disk_that_others_have_nearly_filled()

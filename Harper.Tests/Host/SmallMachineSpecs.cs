@@ -116,7 +116,8 @@ public sealed class SmallMachineSpecs
     {
         for (var write = 0; write < megabytes; write++)
         {
-            var (status, body) = await node.RunAsync($$"""{"operation":"upsert","table":"dog","records":[{"id":{{write % 10}},"text":"{{write}}{{Megabyte}}"}]}""");
+            var (status, body) = await node.RunAsync(
+                $$"""{"operation":"upsert","table":"dog","records":[{"id":{{write % 10}},"text":"{{write}}{{Megabyte}}"}]}""");
             if (status != 200) Assert.Fail($"write {write}: {status} {body}\n{node.Output}");
         }
     }

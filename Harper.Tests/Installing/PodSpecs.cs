@@ -3,7 +3,7 @@ using Xunit;
 
 namespace Harper.Tests.Installing;
 
-/// <summary>The files for Kubernetes and Compose. The usual run gives the scripts prepared answers, and the long run a real API server and real nodes.</summary>
+/// <summary>The files for Kubernetes and Compose. The usual run gives the scripts prepared answers, the long run a real API server and real nodes.</summary>
 [StartsProcesses]
 public sealed class PodSpecs : IDisposable
 {

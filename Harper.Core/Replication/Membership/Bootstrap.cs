@@ -34,8 +34,8 @@ internal static class Bootstrap
         foreach (var (name, state) in seeds)
             if (name != self && state == SeedState.Member) return new BootstrapStep(name, null);
         var unsure = string.Join(", ", seeds.Where(seed => seed.State != SeedState.New).Select(seed => $"{seed.Name} is {WordOf(seed.State)}"));
-        return new BootstrapStep(
-            null, unsure.Length > 0 ? $"a cluster may exist, because {unsure}" : seeds[0].Name == self ? null : $"{seeds[0].Name} has yet to found the cluster");
+        if (unsure.Length > 0) return new BootstrapStep(null, $"a cluster may exist, because {unsure}");
+        return new BootstrapStep(null, seeds[0].Name == self ? null : $"{seeds[0].Name} has yet to found the cluster");
     }
 
     public static string WordOf(SeedState state) => state.ToString().ToLowerInvariant();

@@ -29,7 +29,7 @@ internal static class DiskPlan
         return new LogAllowance(CapWithin(budget, logs), CapWithin(2 * share, logs));
     }
 
-    /// <summary>The largest logs give way first, so a busy database does not cost a quiet one its history. An eighth more goes, so that trims are rare.</summary>
+    /// <summary>The largest logs give way first, so a busy database does not cost a quiet one its history. An eighth more goes, so trims are rare.</summary>
     private static long CapWithin(long budget, IReadOnlyCollection<long> logs)
     {
         if (logs.Sum() <= budget) return long.MaxValue;
