@@ -75,6 +75,7 @@ internal enum Threshold
 
     // MQTT.
     RetainedKeys,
+    FedPublications,
     DeliveredBytes,
     SharedPayload,
 

@@ -91,7 +91,7 @@ public sealed class AnyMixSpecs(LoneSearcher searcher) : IClassFixture<LoneSearc
             if (history.Exists(step => step is LeafJoins or EdgeJoins or Join or Remove or TrimLog or StoreBlob)) continue;
             List<Step> steps =
             [
-                Lower.Draw(dice, RetainedKeys, DeliveredBytes, SharedPayload),
+                Lower.Draw(dice, RetainedKeys, FedPublications, DeliveredBytes, SharedPayload),
                 .. "abc".Select(key => new Commit('a', Via.Rest, new Write(Verb.Put, Shop.Item, $"{key}", Json.NoValues))),
                 .. device.Among(dice, history.Where(step => step is not Lower)),
             ];

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Harper.Actors.Databases;
+using Harper.Core;
 using Harper.Core.Identity;
 using Harper.Core.Messages;
 using Harper.Core.Mqtt;
@@ -207,7 +208,7 @@ internal sealed class FeedListener(Action wake)
     {
         var last = Waiting.Count == 0 ? null : Waiting[^1];
         if (publication.Transaction!.Position <= After || last == publication) return;
-        if (Waiting.Count >= MostPublications || _bytes >= MostBytes)
+        if (Threshold.FedPublications.IsReached(Waiting.Count, MostPublications) || _bytes >= MostBytes)
         {
             (StoppedAt, After) = (publication.Before, double.PositiveInfinity);
             return;
