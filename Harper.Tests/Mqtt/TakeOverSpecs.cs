@@ -133,6 +133,27 @@ public sealed class TakeOverSpecs(BrokerClusterSpecs.Pair pair) : IClassFixture<
     }
 
     [Fact]
+    public async Task A_worker_that_leaves_before_it_hears_that_another_has_left_should_pass_on_the_jobs_that_it_took_for_the_others()
+    {
+        using var far = await ConnectAsync(pair.A.Address);
+        using var near = await ConnectAsync(pair.B.Address);
+        foreach (var worker in (MqttProbe[])[far, near]) await worker.SubscribeAsync("$share/g/both");
+        await near.SubscribeAsync("both-done");
+        await PauseAsync();
+        await far.SendAsync(new MqttUnsubscribePacket { PacketIdentifier = 99, TopicFilters = ["$share/g/both"] });
+        await far.NextAsync<MqttUnsubAckPacket>();
+        await near.PublishAllAsync([.. Enumerable.Range(0, 40).Select(number => Message("both", $"{number}")), Message("both-done", "")]);
+        List<string> heard = [];
+        while (await near.HearAsync() is { Topic: "both" } job) heard.Add($"both {TextOf(job)}");
+        await near.LeaveAsync();
+        using var heir = await ConnectAsync(pair.B.Address);
+        await heir.SubscribeAsync("$share/g/both");
+        await ResumeAsync();
+        heard.AddRange(await heir.HearAsync(40 - heard.Count));
+        Assert.Equal(Enumerable.Range(0, 40).Select(number => $"both {number}").Order(), heard.Order());
+    }
+
+    [Fact]
     public async Task The_jobs_of_workers_whose_node_has_stopped_should_go_to_workers_of_another_node_each_once()
     {
         using var writer = await ConnectAsync(pair.B.Address);

@@ -29,4 +29,5 @@ internal sealed record ShareBacklog(double From)
 }
 
 /// <summary>The versions between which a member left messages to another client, because it had not heard yet that this one had ended.</summary>
-internal sealed record PassedMessages(string To, double From, double Through);
+/// <param name="AwaitedNode">Not null: only this node can tell whether that client had ended, and it was out of reach.</param>
+internal sealed record PassedMessages(string To, double From, double Through, string? AwaitedNode);

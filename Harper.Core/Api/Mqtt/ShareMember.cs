@@ -82,7 +82,7 @@ internal sealed record ShareMember(string Group, string Client, string Node, dou
         Backlog = new ShareBacklog(now)
         {
             Places = other.Backlog!.Places,
-            Passed = new PassedMessages(other.Client, Math.Max(other.Until!.Value, Backlog!.From), through),
+            Passed = new PassedMessages(other.Client, Math.Max(other.Until ?? other.Since, Backlog!.From), through, other.Until is null ? other.Node : null),
         },
     }.Ended(now);
 

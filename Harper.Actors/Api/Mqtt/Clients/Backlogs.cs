@@ -83,6 +83,11 @@ internal sealed class Backlogs(
             if (Inherited.Count == MostInherited) return;
             var key = (seat, former.Client, former.Since);
             if (_resting?.GetValueOrDefault(key) > now || Inherited.Exists(each => each.Seat == seat && each.Former.Is(former))) continue;
+            if (former.Backlog?.Passed?.AwaitedNode is { } node)
+            {
+                if (broker.Shares.IsUnheard(node)) continue;
+                broker.Shares.Reload();
+            }
             _resting?.Remove(key);
             if (seat.Group.Now(former) is { Backlog.IsSettled: false } current)
                 Inherited.Add(new Inheritance(broker, subscriptions.Find(seat.Group.Filter)!, current, wake));

@@ -19,6 +19,9 @@ internal sealed class ShareGroups(MqttBroker broker)
     /// <summary>The time from which a change of members counts: by then every node knows it, so that all choose alike.</summary>
     public double Soon => broker.Clock.NowMs + (broker.Tables.Peers.Count == 0 ? 20 : 250);
 
+    /// <summary>Whether this node may lack rows that another has written about its members.</summary>
+    public bool IsUnheard(string node) => broker.Tables.Peers.Any(peer => peer.Name.Value == node && !peer.InStep);
+
     public ShareSeat Open(string filter, string client, bool isResumed)
     {
         lock (_groups)

@@ -94,6 +94,10 @@ internal sealed class ShareSeat(MqttBroker broker, ShareGroup group, string clie
             if (_member is null) return;
             ReclaimPassed();
 
+            // A member on a node that is out of reach may have ended unheard, and then this connection is no longer there to learn of it.
+            foreach (var (row, through) in _leftTo.Values.Where(each => broker.Shares.IsUnheard(each.Row.Node)))
+                Store([_member.Reclaiming(row with { Until = null }, through, broker.Clock.NowMs)]);
+
             // A member stays until all others know of its end, since they pass over what they take for its share. That is part of its backlog.
             var (member, now, soon) = (Row with { ExpirySeconds = expirySeconds }, broker.Clock.NowMs, broker.Shares.Soon);
             var isAlone = !group.Present.Any(each => each.Client != client && !(each.Left <= now));
