@@ -28,6 +28,10 @@ public sealed class RecordedClusterSpecs
             if (entry.Name == "cluster_status alone") await cluster.StartAsync("c", cancellation);
             if (entry.Name == "cluster_status b down (1.5 s) on a") await cluster.KillAsync("b");
             if (entry.Name == "record visible on b after restart") await cluster.StartAsync("b", cancellation);
+
+            // The original goes on taking writes after its removal. Ours must be told to.
+            if (entry.Name == "insert on removed node")
+                await Wait.UntilAsync(async () => (await cluster.SendAsync(entry, """{"operation":"run_alone"}""", cancellation)).Status == 200, "run_alone");
             replayed.Add(TranscriptReplay.Id(entry));
             await replay.ReplayAsync(entry with { Answer = CertificateTexts.Neutral(entry.Answer) }, cancellation);
         }

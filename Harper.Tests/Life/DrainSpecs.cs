@@ -36,6 +36,7 @@ public sealed class DrainSpecs
         await a.CallAsync(new { operation = "resume_link", hostname = b.Name });
         await UntilSaysAsync(await cluster.StartAgainAsync(b), "\"removed\"");
         await Wait.UntilAsync(() => a.Members.Length == 1, "the member has let it go");
+        await a.CallAsync(new { operation = "remove_node", hostname = b.Name });
         Assert.Equal(Rows + 1, await CountAsync(a, "probe"));
     }
 

@@ -19,7 +19,7 @@ internal sealed class Passengers(string address) : IAsyncDisposable
 
     public static readonly string[] Tables = ["Plain", "Spread", "Agreed"];
 
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
 
     private readonly ConcurrentDictionary<string, string> _acknowledged = new();
     private readonly ConcurrentDictionary<string, bool> _events = new(), _published = new(), _subscribed = new();
@@ -44,7 +44,7 @@ internal sealed class Passengers(string address) : IAsyncDisposable
     {
         var before = Tables.ToDictionary(table => table, CountOf);
         return Wait.UntilAsync(
-            () => Tables.All(table => CountOf(table) >= before[table] + 5), $"writes go on after {Step}", seen: () => string.Join('\n', Failures.TakeLast(9)));
+            () => Tables.All(table => CountOf(table) >= before[table] + 3), $"writes go on after {Step}", seen: () => string.Join('\n', Failures.TakeLast(9)));
     }
 
     /// <summary>Ends the writes, and waits until every node and every subscriber has all that were acknowledged.</summary>

@@ -62,7 +62,7 @@ public sealed class TheseusSpecs : IAsyncDisposable
         _kills = kills;
 
         foreach (var node in _nodes) await StepAsync($"the upgrade of {node.Address}", () => UpgradeAsync(node));
-        while (_nodes.Count < 7) await StepAsync($"the joining of node {_nodes.Count + 1}", () => AddAsync(null));
+        await StepAsync("the joining of four nodes", () => Task.WhenAll(Enumerable.Range(0, 4).Select(_ => AddAsync(null))));
         await StepAsync("a restart", RestartLeaderAsync);
         foreach (var leaving in new[] { _nodes[..1], _nodes[1..3], _nodes[3..4], _nodes[4..5] })
             await StepAsync($"the removal of {leaving.Count} from {leaving[0].Address} on", () => Task.WhenAll(leaving.Select(RemoveAsync)));
@@ -74,7 +74,7 @@ public sealed class TheseusSpecs : IAsyncDisposable
 
         async Task StepAsync(string name, Func<Task> step)
         {
-            TestContext.Current.TestOutputHelper!.WriteLine($"{DateTime.UtcNow:T} {passengers.Step = name}");
+            TestContext.Current.TestOutputHelper!.WriteLine($"{DateTime.UtcNow:T} {passengers.Step = name}, after {passengers}");
             await step();
             await passengers.UntilAllHaveWrittenAsync();
         }
@@ -85,11 +85,12 @@ public sealed class TheseusSpecs : IAsyncDisposable
         var node = new HostProcess($"{_prefix}.{_nodes.Count + 1}", ("MQTT_NETWORK_PORT", "1883")) { Program = program };
         BrokerNode.GiveSchema(node, Passengers.Schema);
         node.GiveKey();
-        node.Start(_nodes is [var first, ..] ? ["--join", $"{(await first.CallAsync(new { operation = "create_join_token" })).GetProperty("token")}"] : []);
         _nodes.Add(node);
-        if (_kills && _nodes.Count == 5)
+        var number = _nodes.Count;
+        node.Start(number > 1 ? ["--join", $"{(await _nodes[0].CallAsync(new { operation = "create_join_token" })).GetProperty("token")}"] : []);
+        if (_kills && number == 5)
         {
-            await node.UntilLoggedAsync("Joined the cluster");
+            await Wait.UntilAsync(() => node.Output.Contains("Joined the cluster", StringComparison.Ordinal), "the copy begins", Patience);
             await KillAndStartAsync(node);
         }
 

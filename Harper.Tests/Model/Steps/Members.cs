@@ -52,7 +52,7 @@ internal sealed record Remove(char Node, bool IsDead) : StepAt(Node)
         Refusal? refusal = null;
         var removal = new { operation = "remove_node", hostname = real[Node].Address };
         await Wait.TryUntilAsync(async () => (refusal = await World.AttemptAsync(() => real['a'].DoAsync(removal))) is not { Status: 409 });
-        if (refusal is not null && !(Meanwhile.Length > 0 && refusal.Answer.Contains("does not exist", StringComparison.Ordinal))) throw refusal;
+        if (refusal is not null) throw refusal;
         await real.ThrowAwayAsync(Node);
         world.Expected.Remove(Node);
         world.Published.Forget(Node);

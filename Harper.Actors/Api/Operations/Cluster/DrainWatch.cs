@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using Harper.Actors.Membership;
 using Harper.Core.Identity;
@@ -21,6 +22,8 @@ internal sealed class DrainWatch(NodeLife life, Func<NodeName, bool?> knowsDrain
 {
     private static readonly TimeSpan CallDeadline = TimeSpan.FromSeconds(8), Pause = TimeSpan.FromMilliseconds(200);
 
+    private readonly ConcurrentDictionary<NodeName, bool> _overdue = new();
+
     public NodeLife Life => life;
 
     private LifeParts Parts => life.Parts;
@@ -38,10 +41,18 @@ internal sealed class DrainWatch(NodeLife life, Func<NodeName, bool?> knowsDrain
             if (progress is not null) step = DrainRequest.Watch;
             var isDraining = step == DrainRequest.Watch || records.Find(name) is { IsLeaving: true };
             if (!isDraining && OutcomeWithoutDrain(name, failure) is { } outcome) return outcome;
-            if (Stopwatch.GetElapsedTime(started) >= wait) throw Overdue(name, progress, failure, isDraining);
+            if (Stopwatch.GetElapsedTime(started) >= wait)
+            {
+                _overdue[name] = true;
+                throw Overdue(name, progress, failure, isDraining);
+            }
+
             if (progress is null) await Task.Delay(Pause, cancellation).ConfigureAwait(false);
         }
     }
+
+    /// <summary>Whether a caller was told to ask again, and the node has left since. That caller must not hear that there is no such node.</summary>
+    public bool HasLeftMeanwhile(NodeName name) => Parts.View.Current.Records.IsRemoved(name) && _overdue.TryRemove(name, out _);
 
     public async Task<string> CancelAsync(NodeName name, CancellationToken cancellation)
     {
@@ -62,7 +73,8 @@ internal sealed class DrainWatch(NodeLife life, Func<NodeName, bool?> knowsDrain
         (progress is not null ? $"{name} is draining, and is removed when that ends: {string.Join("; ", progress.Reasons)}. "
             + "Send remove_node again to wait longer, or with 'cancel': true to keep the node"
         : isDraining ? $"{name} was draining, and does not answer ({failure?.Message}). It goes on when it is back"
-        : $"{name} stays, because not all its writes may be here: {failure?.Message ?? "its link is paused or behind"}. Try again when it is in step")
+        : $"{name} stays, because not all its writes may be here: {failure?.Message ?? "its link is paused or behind"}. "
+            + "Try again when it is in step, or on that node itself if it cannot be dialled from here")
         + ". 'force': true removes it now, and gives up what only it has");
 
     /// <summary>Null: the node is there, and may yet drain or send what it has.</summary>

@@ -32,6 +32,7 @@ internal sealed partial class NodeRemoval(MembershipClient membership, PeerCalls
     {
         var snapshot = membership.View.Current;
         if (name == snapshot.Settings.Self) return await LeaveAsync(snapshot, options, cancellation).ConfigureAwait(false);
+        if (Drains.HasLeftMeanwhile(name)) return null;
         if (snapshot.Records.Find(name) is not { } record) throw OperationError.Bad($"{name} does not exist");
 
         // With explicit subscriptions only the link ends, and the other node goes on as it is.

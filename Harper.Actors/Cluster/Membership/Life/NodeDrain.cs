@@ -43,6 +43,8 @@ internal sealed class NodeDrain(LifeParts parts)
     public static async Task<bool> SignOffAsync(LifeParts parts, CancellationToken cancellation)
     {
         var (request, isTold) = (new { Operation = "remove_node_back", Name = parts.Self.Value }, false);
+        var isMesh = parts.View.Settings.Databases.Gossips
+            && parts.View.Current.Records.All.All(record => record is { Terms: [], Replicates.IsDirectional: false });
         var reachable = parts.Board.All.Where(peer => peer.IsReachable && peer.Plan.Record is not { IsLeaving: true });
         foreach (var peer in reachable.OrderBy(peer => parts.Others.IsOriginal(peer.Peer) || peer.Plan.IsLeaf).ToList())
         {
@@ -51,8 +53,8 @@ internal sealed class NodeDrain(LifeParts parts)
                 await parts.Others.CallAsync(peer.Peer, request, CallDeadline, cancellation).ConfigureAwait(false);
                 isTold = true;
 
-                // Each deletion has a time of its own, and a late one could undo a rejoining. So where records travel, one is enough.
-                if (parts.View.Settings.Databases.Gossips) break;
+                // Each deletion has a time of its own, and a late one could undo a rejoining. So where all hear each other, one is enough.
+                if (isMesh) break;
             }
             catch (PeerCallException failure)
             {
