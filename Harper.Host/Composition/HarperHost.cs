@@ -202,8 +202,8 @@ internal sealed partial class HarperHost : IAsyncDisposable
         await resumable.ResumeAsync().ConfigureAwait(false);
         Operations = operations;
         var leader = Leader.Of(loader, Config, []);
-        // Joining would set aside what a node has written since run_alone.
-        if (leader is { Seeds: not null } && node.Cluster.Life.Facts is { IsDeleted: true, State: not NodeState.Removed }) leader = null;
+        // Joining would set aside what only this node has, unless it has drained.
+        if (leader is { Seeds: not null } && node.Cluster.Life is { Facts.IsDeleted: true, HasDrained: false }) leader = null;
         var availability = new CloneAvailability(node.Running.Databases, node.Cluster.Board);
         _asSeed = () => Seeds.AnswerOf(
             security.Membership, node.Cluster.Life.Facts.State, _started is null ? leader?.Seeds : null, serves: _started is not null && !availability.IsCopying);

@@ -77,5 +77,18 @@ public sealed class SeedSpecs
                 async () => $"{(await node.RunAsync(new { operation = "sql", sql = "SELECT id FROM data.dog" })).Body}" == """[{"id":1}]""",
                 "the record is copied");
         }
+
+        // Only a node that has handed everything over may set its files aside by itself.
+        foreach (var (node, force, state) in new[] { (one, false, "serving"), (two, true, "removed") })
+        {
+            await third.CallAsync(new { operation = "remove_node", hostname = node.Address, force });
+            await UntilAsync(node, "removed");
+            await node.StopAsync();
+            await node.StartAgainAsync();
+            await UntilAsync(node, state);
+        }
+
+        static Task UntilAsync(TestNode node, string state) => Wait.UntilAsync(
+            async () => (await node.CallAsync(new { operation = "node_state" })).GetProperty("state").GetString() == state, $"{node.Address} is {state}");
     }
 }

@@ -10,7 +10,7 @@ namespace Harper.Actors.Membership;
 /// </summary>
 internal sealed class NodeLife
 {
-    private const string Disowned = "Removed", Alone = "Alone";
+    private const string Disowned = "Removed", Alone = "Alone", Drained = "Drained";
     private const int MostProbers = 64;
 
     private static readonly TimeSpan Soon = TimeSpan.FromMilliseconds(50), Later = TimeSpan.FromMilliseconds(250), Rarely = TimeSpan.FromSeconds(1);
@@ -56,6 +56,9 @@ internal sealed class NodeLife
 
     /// <summary>Some member says that it has removed this node.</summary>
     public bool IsToldOfRemoval => _facts.IsDisowned || _news.IsTold;
+
+    /// <summary>The node has left at the end of a drain, so the cluster has all that it had.</summary>
+    public bool HasDrained => _mark == Drained;
 
     /// <summary>What keeps the node in its state.</summary>
     public IReadOnlyList<string> Awaited => _facts.State switch
@@ -196,7 +199,11 @@ internal sealed class NodeLife
 
         // The members have let the leaving node go, and it has not heard their answer.
         if (_facts is { IsLeaving: true, IsDisowned: true }) await _parts.Membership.DeleteAsync(_parts.Self, stopping).ConfigureAwait(false);
-        else if (_facts.HasMovedClients && _drain is { } drain) await drain.StepAsync(stopping).ConfigureAwait(false);
+        else if (_facts.HasMovedClients && _drain is { } drain)
+        {
+            await drain.StepAsync(stopping).ConfigureAwait(false);
+            if (drain.Awaited is []) await MarkAsync(Drained).ConfigureAwait(false);
+        }
     }
 
     private Task MoveClientsAsync()
