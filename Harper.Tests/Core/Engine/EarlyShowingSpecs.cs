@@ -32,4 +32,16 @@ public sealed class EarlyShowingSpecs
         database.Commit(new CommitRequest.Schema([new SchemaEdit.Spread(TestDatabase.Dogs, ResidencyRule.Parse("""{"copies":2}"""))]));
         Assert.Equal("synced", WayOf(Received(5)));
     }
+
+    [Fact]
+    public void The_confirmations_of_peers_should_cost_no_sync_of_their_own()
+    {
+        var store = new WatchedStore();
+        using var database = new TestDatabase(store);
+        CommitRequest Confirmed(int position) => new CommitRequest.Positions([new PositionUpdate.Confirmed(Peer, position)]);
+        database.Engine.Commit([Confirmed(2), new CommitRequest.Local([Insert("b", ("x", 1))], null)], database.Now);
+        Assert.Equal("synced", store.LastWay);
+        database.Engine.Commit([Confirmed(3), Confirmed(4)], database.Now);
+        Assert.Equal(("unsynced", 4d), (store.LastWay, database.Engine.Positions.Confirmed[Peer]));
+    }
 }

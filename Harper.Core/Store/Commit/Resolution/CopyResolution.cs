@@ -47,13 +47,14 @@ internal static class CopyResolution
     /// <summary>
     /// Whether the group needs no sync, because a power cut that takes it loses no data. Rows of a copy and the cursor are written together, so the copy would
     /// continue from the older cursor. The end of the copy is synced, and with it everything before. A group that logs something, sets something aside or
-    /// changes the identity of the database is always synced, because others rely on that (rule 21).
+    /// changes the identity of the database is always synced, because others rely on that (rule 21). A confirmation that is forgotten only lets
+    /// some changes be sent twice, and each peer brings one every second.
     /// </summary>
     public static bool CanBeTakenAgain(CommitGroup group, IReadOnlyList<CommitRequest> requests)
     {
         if (group.Logged.Count > 0 || group.SchemaChanged || group.Positions.Incarnation != group.State.Positions.Incarnation) return false;
         foreach (var request in requests)
-            if (request is not CommitRequest.CopyChunk)
+            if (request is not (CommitRequest.CopyChunk or CommitRequest.Positions { Updates: [PositionUpdate.Confirmed] }))
                 return false;
         return group.State.Quarantine == group.QuarantineBefore;
     }
