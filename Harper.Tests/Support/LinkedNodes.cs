@@ -4,10 +4,10 @@ namespace Harper.Tests.Support;
 
 /// <summary>A cluster whose nodes reach each other over links that can be cut.</summary>
 /// <param name="make">Makes a node from its address and the settings that it needs for the links.</param>
-internal sealed class LinkedNodes<TNode>(Func<string, (string Key, string Value)[], TNode> make) : IAsyncDisposable
+internal sealed class LinkedNodes<TNode>(Func<string, (string Key, string Value)[], TNode> make, string? prefix = null) : IAsyncDisposable
     where TNode : TestNode
 {
-    private readonly string _prefix = Loopback.TakePrefix();
+    private readonly string _prefix = prefix ?? Loopback.TakePrefix();
     private readonly List<TNode> _all = [];
 
     public CuttableLinks Links { get; } = new();
