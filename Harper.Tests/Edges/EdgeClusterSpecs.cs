@@ -1,4 +1,10 @@
 using System.Text.Json;
+using Harper.Actors.Membership;
+using Harper.Core.Commit;
+using Harper.Core.Identity;
+using Harper.Core.Keys;
+using Harper.Core.Membership;
+using Harper.Core.Transactions;
 using Harper.Tests.Cluster;
 using Harper.Tests.Support;
 using Xunit;
@@ -118,6 +124,21 @@ public sealed class EdgeClusterSpecs : ClusterSpecBase
         await Wait.UntilAsync(() => hub.Has("orders", 3), "the hub has the transaction");
         Assert.DoesNotContain("may write only", (await hub.CallAsync(new { operation = "get_quarantine", database = "data" })).GetRawText());
         Assert.Equal(1, await FigureAsync(hub, 1));
+    }
+
+    /// <summary>An original does that to the node through which it joins.</summary>
+    [Fact]
+    public async Task A_hub_should_keep_its_filter_when_its_node_record_is_replaced_as_a_whole()
+    {
+        var (hub, edge) = (await StartAsync(Hub), await StartAsync(Edge));
+        await hub.CallAsync(new { operation = "create_table", table = "orders", primary_key = "id" });
+        await LinkAsync(edge, "add_node", "lisbon");
+        var (system, bare) = (hub.Databases.Find(DatabaseName.System)!, Records.Record(("name", Hub), ("url", hub.Url)));
+        var put = new LocalWrite(SystemTables.Nodes, KeyCodec.FromText(Hub), WriteMode.Put, bare);
+        Assert.IsType<CommitResult.Written>(await system.CommitAsync(new CommitRequest.Local([put], null)));
+        await Wait.UntilAsync(() => new NodeRecordTable(system, new(Hub)).Read().Find(new(Hub))!.Terms is [_], "the hub has stored its filter again");
+        await WriteAsync(hub, "insert", """{"id":1,"store":"lisbon"},{"id":2,"store":"porto"}""");
+        await HasAsync(edge, 1);
     }
 
     private static object[] Entries(string store, string edge = Edge) =>

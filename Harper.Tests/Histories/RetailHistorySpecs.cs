@@ -11,7 +11,7 @@ namespace Harper.Tests.Histories;
 [StartsProcesses]
 public sealed class RetailHistorySpecs : IAsyncDisposable
 {
-    private const int FaultsBetweenChecks = 50, CatchUpSeconds = 120;
+    private const int FaultsBetweenChecks = 50, CatchUpSeconds = 90;
 
     private static readonly string[] Asked =
         (Environment.GetEnvironmentVariable("HARPER_RETAIL_FAULTS") ?? "").Split(',', StringSplitOptions.RemoveEmptyEntries);
