@@ -86,6 +86,22 @@ public sealed class EdgeRuleSpecs
         Assert.Equal(3, engine.Counts.QuarantinedTransactions);
     }
 
+    [Fact]
+    public void A_hub_should_take_a_refused_patch_from_another_hub_also_after_it_has_settled()
+    {
+        var (engine, patch) = (Open(Hub), Put(1, store: 1) with { Kind = ChangeKind.Patch, Value = Value("n", 7) });
+        engine.Commit([new CommitRequest.Positions([new PositionUpdate.FiltersRows(Edge, Filter())])], Now);
+        engine.Commit([new CommitRequest.Local([new LocalWrite(Table, KeyCodec.FromNumber(1), WriteMode.Put, Value("store", 3))], null)], Now);
+        Take(engine, Edge, 10, patch);
+        engine.Commit([new CommitRequest.Settle(Now + 20)], Now + 20);
+        Assert.Equal(1, engine.Counts.QuarantinedTransactions);
+
+        engine.Commit([new CommitRequest.Remote(new Transaction(new Stamp(Now + 10, Edge), null, [patch]), 0, Other, false, null)], Now + 30);
+        using var view = engine.OpenView(Now + 30);
+        Assert.True(view.ReadRow(view.Catalog.Find(Table)!, patch.Key)!.Has(new Stamp(Now + 10, Edge)));
+        Assert.Equal(0, engine.Counts.QuarantinedTransactions);
+    }
+
     [Theory]
     [InlineData("hub", "edge")]
     [InlineData("edge", "hub")]

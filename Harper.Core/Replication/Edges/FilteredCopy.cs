@@ -60,14 +60,14 @@ internal sealed class FilteredCopy(RowFilter filter, NodeName self, bool givesAw
         select (logged, entry.Stamp);
 
     /// <summary>A tombstone does not say whose its row was. An edge gives those of its own deletes, and learns of the hub's by what the copy lacks.</summary>
-    private bool Passes(TableDefinition table, Row row) => RowSifting.CanFilter(table) && (row.HasValues
+    private bool Passes(TableDefinition table, Row row) => table.Allows(TableFeature.RowFilter) && (row.HasValues
         ? filter.ConditionOf(table.Name, _toEdge)?.Matches(row) != false
         : !_toEdge && row.Base.Origin == self);
 
     /// <summary>The edge cannot tell a row that it has given from one that stays with it, so the hub names the last write that it has of the edge.</summary>
     private long AddReceipt(TableDefinition table, RecordKey key, Row row)
     {
-        if (!_toEdge || !RowSifting.CanFilter(table)) return 0;
+        if (!_toEdge || !table.Allows(TableFeature.RowFilter)) return 0;
         var last = row.Stamps.Where(stamp => stamp.Origin == filter.Edge).DefaultIfEmpty().Max();
         if (last == default) return 0;
         _receipts.Add((RowSifting.StubOf(table.Name, CopyWalk.Owned(key)), last));
@@ -85,7 +85,7 @@ internal sealed class FilteredCopy(RowFilter filter, NodeName self, bool givesAw
         public long Add(TableDefinition table, RecordKey key, Row row, ImmutableArray<CopiedChange>.Builder changes)
         {
             if (!copy.Limits(table) || copy.Passes(table, row)) return rows.Add(table, key, row, changes);
-            if (!RowSifting.CanFilter(table) || copy.GivenTo(view, table, key, row) is not { } given) return copy.AddReceipt(table, key, row);
+            if (!table.Allows(TableFeature.RowFilter) || copy.GivenTo(view, table, key, row) is not { } given) return copy.AddReceipt(table, key, row);
             var all = ImmutableArray.CreateBuilder<CopiedChange>();
             var bytes = rows.Add(table, key, row, all);
             changes.AddRange(all.Where(each => each.Stamp.Origin == given.Origin && each.Stamp <= given));

@@ -35,9 +35,6 @@ internal sealed class RowSifting(RowFilter filter, SendPlan plan, NodeName self,
         return ends;
     }
 
-    /// <summary>Rows of the other tables must stay in their place.</summary>
-    public static bool CanFilter(TableDefinition table) => table.Allows(TableFeature.RowFilter);
-
     /// <summary>Names a row to an edge that does not get it.</summary>
     public static LoggedChange StubOf(TableName table, RecordKey key) => new(new Change(table, key, ChangeKind.Delete, EncodedRecord.Empty), IsStub: true);
 
@@ -69,7 +66,8 @@ internal sealed class RowSifting(RowFilter filter, SendPlan plan, NodeName self,
     private bool Passes(LoggedTransaction entry, in LoggedChange logged, DatabaseCatalog catalog)
     {
         var change = logged.Change;
-        if (catalog.Find(change.Table) is not { } table || !CanFilter(table) || !LocalTables.MayPass(catalog, table.Name, plan.Filter)) return false;
+        if (catalog.Find(change.Table) is not { } table || !table.Allows(TableFeature.RowFilter) || !LocalTables.MayPass(catalog, table.Name, plan.Filter))
+            return false;
 
         // An old change must not go to an edge again, because the word that its row has left might not follow. What an edge logs out of order is a hub's.
         if (_toEdge ? entry.Position <= plan.RowsAfter : double.IsNaN(entry.Previous)) return false;

@@ -18,7 +18,7 @@ public sealed record LocalDatabase(DatabaseName Name, ImmutableHashSet<TableName
     public static LocalDatabase Of(DatabaseCatalog catalog) =>
         new(catalog.Database, [.. catalog.Tables.Values.Where(table => table.Replicate == true).Select(table => table.Name)])
         {
-            Placed = [.. catalog.Tables.Values.Where(table => !Edges.RowSifting.CanFilter(table)).Select(table => table.Name)],
+            Placed = [.. catalog.Tables.Values.Where(table => !table.Allows(TableFeature.RowFilter)).Select(table => table.Name)],
             Shared = Routing.SpreadFilter.Shared(catalog),
         };
 

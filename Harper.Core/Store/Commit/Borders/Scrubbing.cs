@@ -133,6 +133,7 @@ internal static class Scrubbing
         group.Conflicts.Forget([.. KeptConflicts.IdsOf(state.Store, table.Id)]);
         foreach (var life in state.ById.Values.Where(each => each.Name == table.Name))
             Receipts.RemoveOf(group, life.Id, key => IsOutside(state, table, new Change(table.Name, key, ChangeKind.Delete, default)));
+        group.RemoveRange(Family.Index, Edges.GivenMarks.PrefixOf(table.Id));
         state.Blobs.Clean(group, state.Positions.Head);
     }
 

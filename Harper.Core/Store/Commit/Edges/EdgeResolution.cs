@@ -4,6 +4,7 @@ using Harper.Core.Membership;
 using Harper.Core.Positions;
 using Harper.Core.Records;
 using Harper.Core.Routing;
+using Harper.Core.Schema;
 using Harper.Core.Transactions;
 
 namespace Harper.Core.Edges;
@@ -145,7 +146,7 @@ internal static class EdgeResolution
     private static bool Leave(CommitGroup group, RowFilter filter, in Change change, Stamp stamp)
     {
         if (filter.Edge != group.State.Self || !group.State.Tables.TryGetValue(change.Table, out var table)) return false;
-        if (!RowSifting.CanFilter(table.Definition) || group.Find(table, change.Key) is not { Current: { } current } row) return false;
+        if (!table.Definition.Allows(TableFeature.RowFilter) || group.Find(table, change.Key) is not { Current: { } current } row) return false;
 
         // Another hub has given the row back since. A write that this hub has refused must go all the same.
         var condition = filter.Down[change.Table];
@@ -159,7 +160,7 @@ internal static class EdgeResolution
     private static List<CopiedChange> Taken(CommitGroup group, RowFilter filter, NodeName via, List<CopiedChange> changes, bool isRow = false)
     {
         var (first, isEdge) = (changes[0].Change, filter.Edge == group.State.Self);
-        if (TableChanges.FindOrMake(group, first.Table) is not { } table || !RowSifting.CanFilter(table.Definition)) return [];
+        if (TableChanges.FindOrMake(group, first.Table) is not { } table || !table.Definition.Allows(TableFeature.RowFilter)) return [];
         if (filter.ConditionOf(first.Table, isEdge) is not { } condition) return changes;
         var before = group.Find(table, first.Key).Current is { IsGoneHere: false } current ? current : null;
 

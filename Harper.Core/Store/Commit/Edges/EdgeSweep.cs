@@ -2,6 +2,7 @@ using Harper.Core.Commit;
 using Harper.Core.Keys;
 using Harper.Core.Positions;
 using Harper.Core.Records;
+using Harper.Core.Schema;
 using Harper.Core.Storage;
 using Harper.Core.Storage.Layout;
 
@@ -16,7 +17,7 @@ internal static class EdgeSweep
     public static long Run(CommitGroup group, CommitRequest.FilteredRows request, RowSweep sweep)
     {
         var range = sweep.Range;
-        if (!group.State.Tables.TryGetValue(range.Table, out var table) || !RowSifting.CanFilter(table.Definition)) return 0;
+        if (!group.State.Tables.TryGetValue(range.Table, out var table) || !table.Definition.Allows(TableFeature.RowFilter)) return 0;
         var listed = request.Changes.Select(each => each.Copied.Change.Key).ToHashSet();
         var isAhead = range is { UpTo: null, Ends: false };
         var removed = 0L;

@@ -23,7 +23,10 @@ internal static class RepeatedChanges
 
         // A base decides exactly about puts and deletes. Node records come in any order, and keep their tombstones.
         if ((kind != ChangeKind.Patch && row.Current is { } current && current.Base != default) || group.State.Name.IsSystem) return false;
-        return (request is not null && WasSettled(group, request, row.Table.Name)) || group.Receipts.Has(stamp, row);
+
+        // The vector also passes over a change of an edge that this hub has refused. Without a row, a delete has beaten it since.
+        var wasSettled = request is not null && WasSettled(group, request, row.Table.Name) && (row.Current is null || !IsSetAside(group, stamp, row.Key));
+        return wasSettled || group.Receipts.Has(stamp, row);
     }
 
     /// <summary>Gives receipts for changes that the vector will not vouch for, also for those that lost: the tombstone that beat them will go.</summary>
